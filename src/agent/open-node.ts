@@ -41,14 +41,14 @@ export const openNode = async ({ settings, warnings, log, signal }: OpenNodeOpti
     reach: (name) =>
       makeReachableAtStartup(toAdvertiseOptions({ settings, engine, name, log, signal })),
   })
-  const kept = await readSavedRole()
-  const own = createLocalNodeState(settings, { ...boot, ...kept })
+  const savedRole = await readSavedRole()
+  const localNode = createLocalNodeState(settings, { ...boot, ...savedRole })
   const needs = [...new Set(settings.children.flatMap((child) => [...child.needs, ...child.wants]))]
   const status = createStatusFile(
     {
-      ...own.advertisement(),
+      ...localNode.advertisement(),
       id: boot.id,
-      address: own.answer().service_ip,
+      address: localNode.answer().service_ip,
       cluster: boot.cluster,
       version: VERSION,
       reach: boot.reach,
@@ -64,5 +64,13 @@ export const openNode = async ({ settings, warnings, log, signal }: OpenNodeOpti
   status.setWarning('networks', advertised.warnings.join('; ') || undefined)
   for (const warning of status.current().warnings) log.warn({}, warning)
   await mkdir(SHARED_DIR, { recursive: true })
-  return { engine, boot, kept, isAgentRestart, own, status, releasePorts: advertised.releasePorts }
+  return {
+    engine,
+    boot,
+    savedRole,
+    isAgentRestart,
+    localNode,
+    status,
+    releasePorts: advertised.releasePorts,
+  }
 }

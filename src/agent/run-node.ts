@@ -64,7 +64,7 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
     log,
     signal: AbortSignal.any([signal, stop]),
   })
-  const { engine, boot, isAgentRestart, own, status, releasePorts } = node
+  const { engine, boot, isAgentRestart, localNode, status, releasePorts } = node
   const catalog = createCatalog({ self: boot.id })
   const common = { settings, boot, engine, catalog, onProblem: status.setWarning, log, signal }
   const onTime: PeerTimeListener = (id, time) => clock.recordPeerTime(id, time)
@@ -79,7 +79,7 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
   const handlers = await createNodeHandlers({
     settings,
     boot,
-    own,
+    localNode,
     socketPath: engine?.socketPath,
     client: {
       raise: (...args) => events.raise(...args),
@@ -98,7 +98,7 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
     boot,
     isAgentRestart,
     catalog,
-    own,
+    localNode,
     path: EVENTS_FILE,
     bodies: BODIES_DIR,
     session: () => membership.session,
@@ -110,15 +110,15 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
   // At debug level, Serf prints everything itself.
   const logSerfLine = settings.log_level === 'debug' ? undefined : createSerfLog(log)
   const remembered = await readPeers()
-  const split = createNodePartition({
+  const partition = createNodePartition({
     self: boot.id,
     isAgentRestart,
     remembered,
     catalog,
     probe: channel.probe,
-    records: () => events.history.since(0),
+    history: () => events.history.since(0),
     emit: events.split,
-    onChange: (partition) => status.set({ partition }),
+    onChange: (current) => status.set({ partition: current }),
     onAnswer: () => membership.joinNow(),
     save: savePeers,
     log,
@@ -127,15 +127,15 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
   const membership = createMembership({
     ...common,
     engineNodes,
-    advertisement: own.advertisement,
+    advertisement: localNode.advertisement,
     isAgentRestart,
     remembered: isAgentRestart ? remembered.length : 0,
-    filterMember: split.filterMember,
-    lost: split.lost,
+    filterMember: partition.filterMember,
+    lost: partition.lost,
     onSecret: async (secret) => {
       releasePorts()
       channel.useSecret(secret?.secret)
-      own.update({ keyEpoch: secret?.epoch ?? 0 })
+      localNode.update({ keyEpoch: secret?.epoch ?? 0 })
       keys.useSecret(secret)
       await forward.useSecret(secret?.secret)
       const clockSynced = clock.syncWithSeeds(membership.seeds())
@@ -161,15 +161,15 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
       // A replayed line was counted and logged before, and its problem may be long resolved.
       if (isOld) return
       keys.onSerfLine(line)
-      split.line(line)
-      reach.line(line)
+      partition.onSerfLine(line)
+      reachability.onSerfLine(line)
     },
-    answer: (name, payload) => answerBuiltinQuery(name, payload, own.answer()),
-    onMessage: (message) => reach.handleMessage(message) || events.message(message),
+    answer: (name, payload) => answerBuiltinQuery(name, payload, localNode.answer()),
+    onMessage: (message) => reachability.handleMessage(message) || events.message(message),
   })
 
   let wakeChildren = (): void => {}
-  const reach = createNodeReachability({
+  const reachability = createNodeReachability({
     ...common,
     session: () => membership.session,
     onPublished: () => wakeChildren(),
@@ -181,14 +181,14 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
   }
   const role = createNodeRole({
     ...common,
-    own,
+    localNode,
     remembered,
     status,
     republish,
     raise: events.raise,
-    records: () => events.history.since(0),
+    history: () => events.history.since(0),
     childControl,
-    kept: node.kept,
+    savedRole: node.savedRole,
     onChange: () => wakeChildren(),
   })
   const clock = createNodeClock({
@@ -196,7 +196,7 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
     catalog,
     probe: channel.probe,
     getClient: channel.getClient,
-    onTimestamp: (timestamp) => void republish(own.update({ timestamp })),
+    onTimestamp: (timestamp) => void republish(localNode.update({ timestamp })),
     onProblem: (problem) => status.setWarning('clock', problem),
     log,
     signal,
@@ -205,9 +205,9 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
     boot,
     catalog,
     membership,
-    split,
+    partition,
     getClient: channel.getClient,
-    onKeyEpoch: (keyEpoch) => republish(own.update({ keyEpoch })),
+    onKeyEpoch: (keyEpoch) => republish(localNode.update({ keyEpoch })),
     onOldKeysKept: (message) => status.setWarning('keys', message),
     log,
     signal,
@@ -230,7 +230,7 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
   const records = await createSharedTables({
     ...common,
     channel,
-    onTables: (tables) => void republish(own.update({ tables })),
+    onTables: (tables) => void republish(localNode.update({ tables })),
   })
   const templates = createNodeTemplates({ ...common, forward, kv: records.kv })
   const children = createNodeChildren({
@@ -238,7 +238,7 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
     events,
     role,
     proxy: forward,
-    localNode: own,
+    localNode,
     membership,
     stop,
   })
@@ -247,7 +247,7 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
     forward,
     channel,
     records,
-    probes: split.probes,
+    probes: partition.probes,
     stop,
     onChildren: children.setReplicas,
   })
@@ -256,8 +256,8 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
     isAgentRestart,
     childControl,
     membership,
-    reach,
-    split,
+    reach: reachability,
+    split: partition,
     channel,
     clock,
     keys,
@@ -285,9 +285,9 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
     boot,
     names: forward.names,
     templateFiles: templates.filesOf,
-    startBlocker: role.waitsFor,
+    startBlocker: role.startBlocker,
     isDrained: role.isDrained,
-    relayed: reach.published,
+    relayed: reachability.published,
     log,
     signal,
     onChange: children.update,
@@ -300,7 +300,7 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
   await Promise.race([untilAborted(AbortSignal.any([signal, stop])), crash])
   if (stop.aborted) {
     const drainMs = role.drainMs()
-    await stopNode({ events, handlers, membership, own, status, supervision, drainMs, log })
+    await stopNode({ events, handlers, membership, localNode, status, supervision, drainMs, log })
   }
   await status.flushed()
   if (signal.aborted) await Promise.all(running)

@@ -18,7 +18,7 @@ export type StopNodeOptions = {
   events: { stop(): void; settle(ms: number): Promise<void> }
   handlers: { settle(ms: number): Promise<void> }
   membership: { publish(advertisement: NodeAdvertisement): Promise<void> }
-  own: LocalNodeState
+  localNode: LocalNodeState
   status: StatusFile
   supervision: Omit<ChildSupervision, 'wake'>
   /** How long clients may keep using the service after its names are removed. 0 if there are none. */
@@ -31,7 +31,7 @@ export type StopNodeOptions = {
  * or earlier if time runs short.
  */
 export const stopNode = async (options: StopNodeOptions): Promise<void> => {
-  const { events, handlers, membership, own, status, supervision, drainMs, log } = options
+  const { events, handlers, membership, localNode, status, supervision, drainMs, log } = options
   const startedAt = performance.now()
   const spent = (): number => performance.now() - startedAt
   const givenMs = await supervision.givenMs()
@@ -39,7 +39,7 @@ export const stopNode = async (options: StopNodeOptions): Promise<void> => {
   log.info({}, 'stopping')
   status.set({ phase: 'stopping' })
   events.stop()
-  const advertisement = own.update({ up: false, ports: {}, isStopping: true })
+  const advertisement = localNode.update({ up: false, ports: {}, isStopping: true })
   status.setAdvertised(advertisement)
   const published = membership.publish(advertisement)
   // Bounded, because a hanging Serf must not use up the children's time.

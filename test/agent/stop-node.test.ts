@@ -19,7 +19,7 @@ const settleMs = async (
       },
     },
     membership: { publish },
-    own: { update: () => ({}) } as unknown as Options['own'],
+    localNode: { update: () => ({}) } as unknown as Options['localNode'],
     status: { set: () => {}, setAdvertised: () => {} } as unknown as Options['status'],
     supervision: { givenMs: async () => givenMs, stop: async () => {}, done: Promise.resolve() },
     drainMs: 0,
@@ -57,7 +57,7 @@ test('events about the children are awaited after they have stopped, within the 
     },
     handlers: { settle: async () => {} },
     membership: { publish: async () => {} },
-    own: { update: () => ({}) } as unknown as Options['own'],
+    localNode: { update: () => ({}) } as unknown as Options['localNode'],
     status: { set: () => {}, setAdvertised: () => {} } as unknown as Options['status'],
     supervision: {
       givenMs: async () => 500,

@@ -26,7 +26,7 @@ export type NodeKeysOptions = {
   boot: Pick<BootRecord, 'id' | 'cluster'>
   catalog: Pick<Catalog, 'snapshot'>
   membership: Pick<Membership, 'session' | 'seeds' | 'useKeys' | 'joinNow'>
-  split: Pick<NodePartition, 'known' | 'probes'>
+  partition: Pick<NodePartition, 'known' | 'probes'>
   getClient(): PeerClient | undefined
   /** Advertises the key epoch of the primary key. */
   onKeyEpoch(epoch: number): Promise<void>
@@ -54,7 +54,7 @@ export const createNodeKeys = (options: NodeKeysOptions) => {
   const alive = (): Member[] =>
     catalog.snapshot().members.filter(({ status }) => status === 'alive')
   const absenceInput = () => ({
-    known: options.split.known(),
+    known: options.partition.known(),
     findAddress: findPeerAddress,
     now: monotonicNow(),
   })
@@ -75,7 +75,7 @@ export const createNodeKeys = (options: NodeKeysOptions) => {
     /** Provides the cluster secret, or undefined in insecure mode. Only the first call counts. */
     useSecret: acquired.resolve,
     onSerfLine: (line: SerfLogLine): void => {
-      const refusal = refusals.line(line)
+      const refusal = refusals.onSerfLine(line)
       if (refusal) log.warn({ from: refusal.from }, refusal.message)
     },
     keys: () => requireManager().status(),
@@ -94,7 +94,7 @@ export const createNodeKeys = (options: NodeKeysOptions) => {
         secret: secret.secret,
         epochs: { epoch: secret.epoch, epochs: secret.epochs },
         serf: () => toKeySerf(membership.session.withConnection),
-        isReachable: (id) => options.split.probes.of(id).channel === 'ok',
+        isReachable: (id) => options.partition.probes.of(id).channel === 'ok',
         readKeys: async () => parseKeyring(await readFileIfExists(SERF_KEYRING_FILE)),
         members: alive,
         absent: () => listAbsentNodes(absenceInput()),

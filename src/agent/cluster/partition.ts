@@ -26,7 +26,7 @@ export type NodePartitionOptions = {
   /** Replaces the default prober, which uses `probe` and the gossip port. */
   probes?: ReturnType<typeof createProber>
   /** This node's event history. */
-  records(): readonly EventRecord[]
+  history(): readonly EventRecord[]
   /** Emits an event to the handlers. */
   emit(event: PartitionEvent): void
   onChange(partition: Partition): void
@@ -78,7 +78,7 @@ export const createNodePartition = (options: NodePartitionOptions) => {
     known: (): Iterable<KnownMember> => tracker.known().values(),
     /** Members that disappeared without leaving. */
     lost: (): LostMember[] => tracker.lost(),
-    line: watcher.line,
+    onSerfLine: watcher.onSerfLine,
     /** Like the catalog's `markDead`: the local engine saw the nodes at these addresses exit. */
     markDead: (addresses: readonly string[], diedAt: number): void => {
       tracker.markDead(addresses, diedAt)

@@ -18,7 +18,7 @@ export type AgentEventsOptions = {
   boot: BootRecord
   isAgentRestart: boolean
   catalog: Catalog
-  own: LocalNodeState
+  localNode: LocalNodeState
   /** The event history file, which lasts as long as the container runs. */
   path: string
   /** The directory for large payloads. */
@@ -37,7 +37,7 @@ export type AgentEventsOptions = {
 
 /** Wires up the event bus. Emits `start` once Serf is up and all children are running. */
 export const createAgentEvents = (options: AgentEventsOptions) => {
-  const { boot, isAgentRestart, catalog, own, session, handlers, log, signal } = options
+  const { boot, isAgentRestart, catalog, localNode, session, handlers, log, signal } = options
   const events = createEventBus({
     self: boot,
     path: options.path,
@@ -47,7 +47,7 @@ export const createAgentEvents = (options: AgentEventsOptions) => {
     isSettled: (ltime) => session().isSettled(ltime),
     mayReplayOldEvents: () => session().mayReplayOldEvents?.(),
     catalog,
-    own: own.answer,
+    own: localNode.answer,
     handlers,
     large: { dir: options.bodies, get: options.channel.fetch, isReady: options.channel.isOpen },
     log,

@@ -19,7 +19,7 @@ import type { StatusFile } from '../node/status.ts'
 export type NodeHandlersOptions = {
   settings: Settings
   boot: BootRecord
-  own: LocalNodeState
+  localNode: LocalNodeState
   /** The Docker socket, for handlers that request it. */
   socketPath: string | undefined
   /** The API that handler modules can call. Not used before the first event. */
@@ -40,7 +40,7 @@ export type NodeHandlers = EventHandlers & {
 
 /** Loads the handlers in /handlers and in serfnode.yml, each with a sandbox of its own. */
 export const createNodeHandlers = async (options: NodeHandlersOptions): Promise<NodeHandlers> => {
-  const { settings, boot, own, socketPath, client, status, onHandled, log, signal } = options
+  const { settings, boot, localNode, socketPath, client, status, onHandled, log, signal } = options
   const { specs, warnings } = await findHandlers(
     HANDLERS_DIR,
     settings.handlers.map(toDeclaredHandler),
@@ -58,7 +58,7 @@ export const createNodeHandlers = async (options: NodeHandlersOptions): Promise<
       id: boot.id,
       name: boot.name,
       role: boot.role,
-      tags: encodeTags(own.advertisement()).tags,
+      tags: encodeTags(localNode.advertisement()).tags,
     }),
     client,
     sandboxes: await allocateSandboxes({ specs, dir: HANDLER_DIRS, socketPath }),

@@ -7,7 +7,7 @@ import { type SavedRole, saveRole } from '../node/saved-role.ts'
 import type { StatusFile } from '../node/status.ts'
 
 export type NodeDrainOptions = {
-  kept: SavedRole
+  savedRole: SavedRole
   /** How long other nodes may keep using the service after its names are withdrawn. */
   drainMs: number
   childControl: Pick<ChildControl, 'start' | 'stop'>
@@ -23,9 +23,9 @@ export type NodeDrainOptions = {
 
 /** Takes the node out of service while it stays in the cluster: its names go first, then its children. */
 export const createNodeDrain = (options: NodeDrainOptions) => {
-  const { kept, drainMs, childControl, status, update, republish, log, signal } = options
+  const { savedRole, drainMs, childControl, status, update, republish, log, signal } = options
   const children = () => status.current().children
-  let drained = kept.isDrained ?? false
+  let drained = savedRole.isDrained ?? false
 
   const setDrained = async (isDrained: boolean): Promise<void> => {
     drained = isDrained

@@ -44,7 +44,7 @@ export const createNodeReachability = (options: NodeReachabilityOptions) => {
   const handleMessage = createReachabilityResponder({
     members,
     respond: (id, payload) => session().respond(id, payload),
-    answers,
+    canConnect: answers,
     log,
   })
   const udp = createBlockedUdpDetector({
@@ -57,7 +57,7 @@ export const createNodeReachability = (options: NodeReachabilityOptions) => {
   return {
     /** Answers a reachability query. Returns false for any other message. */
     handleMessage,
-    line: udp.line,
+    onSerfLine: udp.onSerfLine,
     /** The ports that the node's relay publishes for its children. */
     published: relay.published,
     parts: {

@@ -96,7 +96,7 @@ export const createNodeFounding = (options: NodeFoundingOptions) => {
 
   return {
     /** What the children are waiting for, if anything. */
-    waitsFor: (): string | undefined => {
+    startBlocker: (): string | undefined => {
       if (founders === undefined || decision?.type === 'found' || decision?.type === 'join') return
       return decision?.for ?? 'the other founders'
     },

@@ -16,22 +16,22 @@ const ANNOUNCEMENT_WAIT_MS = 2_000
 
 export type LeadershipOptions = {
   boot: BootRecord
-  kept: SavedRole
+  savedRole: SavedRole
   catalog: Pick<Catalog, 'snapshot' | 'changes'>
   /** Sets the leader epoch of this node's claim, or withdraws the claim with undefined. */
   update(epoch: number | undefined): NodeAdvertisement
   republish(advertisement: NodeAdvertisement): Promise<void>
   raise: EmitEvent
-  records(): readonly EventRecord[]
+  history(): readonly EventRecord[]
   log: Logger
   signal: AbortSignal
 }
 
 /** Manages this node's claim to lead its role, which ends when another node has a newer one. */
 export const createLeadership = (options: LeadershipOptions) => {
-  const { boot, kept, catalog, update, republish, raise, records, log, signal } = options
+  const { boot, savedRole, catalog, update, republish, raise, history, log, signal } = options
   const { id, name, role } = boot
-  let claimedEpoch = kept.lead
+  let claimedEpoch = savedRole.lead
 
   const claim = async (epoch: number | undefined): Promise<void> => {
     claimedEpoch = epoch
@@ -48,7 +48,7 @@ export const createLeadership = (options: LeadershipOptions) => {
     raise(LEADER_EVENT, Buffer.from(JSON.stringify({ role, ...leader })), { origin: 'lead' })
 
   const wasAnnounced = (epoch: number): boolean =>
-    records().some(
+    history().some(
       (record) =>
         record.type === 'user' &&
         record.name === LEADER_EVENT &&

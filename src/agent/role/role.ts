@@ -17,15 +17,15 @@ import { createLeadership } from './leadership.ts'
 export type NodeRoleOptions = {
   settings: Settings
   boot: BootRecord
-  kept: SavedRole
+  savedRole: SavedRole
   engine: LocalEngine | undefined
   catalog: Catalog
-  own: LocalNodeState
+  localNode: LocalNodeState
   remembered: readonly KnownMember[]
   republish(advertisement: NodeAdvertisement): Promise<void>
   raise: EmitEvent
   /** This node's event history. */
-  records(): readonly EventRecord[]
+  history(): readonly EventRecord[]
   childControl: ChildControl
   status: StatusFile
   /** Called when the children may be able to start, or their files have changed. */
@@ -36,21 +36,21 @@ export type NodeRoleOptions = {
 
 /** Combines this node's state within its role: leadership, founding and draining. */
 export const createNodeRole = (options: NodeRoleOptions) => {
-  const { settings, boot, catalog, own } = options
+  const { settings, boot, catalog, localNode } = options
   const lead = createLeadership({
     ...options,
-    update: (leaderEpoch = 0) => own.update({ leaderEpoch }),
+    update: (leaderEpoch = 0) => localNode.update({ leaderEpoch }),
   })
   const founding = createNodeFounding({
     ...options,
-    update: () => own.update({ isFounded: true }),
+    update: () => localNode.update({ isFounded: true }),
     // The founder leads until another node claims the role.
     onFounded: lead.take,
   })
   const drain = createNodeDrain({
     ...options,
     drainMs: settings.drain,
-    update: (isDrained) => own.update({ isDrained }),
+    update: (isDrained) => localNode.update({ isDrained }),
   })
   let isInHostsFile = false
   return {
@@ -61,7 +61,7 @@ export const createNodeRole = (options: NodeRoleOptions) => {
     /** How long clients may keep using the service after its names are removed. */
     drainMs: (): number => {
       const { members } = catalog.snapshot()
-      const isAdvertised = own.advertisement().service_ip !== undefined
+      const isAdvertised = localNode.advertisement().service_ip !== undefined
       const isAlone = !members.some(({ id, status }) => id !== boot.id && status === 'alive')
       return isAdvertised && !isAlone ? settings.drain : 0
     },
@@ -71,9 +71,9 @@ export const createNodeRole = (options: NodeRoleOptions) => {
       options.onChange()
     },
     /** What the children must wait for before their first start, if anything. */
-    waitsFor: (): string | undefined => {
+    startBlocker: (): string | undefined => {
       if (drain.isDrained()) return 'serfnode undrain'
-      return isInHostsFile ? founding.waitsFor() : 'the hosts file'
+      return isInHostsFile ? founding.startBlocker() : 'the hosts file'
     },
   }
 }

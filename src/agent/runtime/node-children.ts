@@ -43,7 +43,7 @@ export const createNodeChildren = (options: NodeChildrenOptions) => {
       if (!service) return
       if (service.up) role.founding.up()
       proxy.serve(view.proxiedPorts)
-      const advertised = localNode.update({ ...service, isForwarded: view.proxiedPorts.length > 0 })
+      const advertised = localNode.update({ ...service, isProxied: view.proxiedPorts.length > 0 })
       status.setAdvertised(advertised)
       void membership.publish(advertised)
     },

@@ -29,7 +29,7 @@ export const createLocalNodeState = (settings: ServiceAddressSettings, node: Loc
   let ports: NodeInfo['ports'] = {}
   let keyEpoch = 0
   let timestamp = node.timestamp
-  let isForwarded = false
+  let isProxied = false
   let unhealthyPorts: readonly string[] = []
   let leaderEpoch = node.lead
   let isFounded = false
@@ -49,7 +49,7 @@ export const createLocalNodeState = (settings: ServiceAddressSettings, node: Loc
     timestamp,
     ports,
     ...(node.peer_bind === 0 ? {} : { peer_port: `${node.peer_port}` }),
-    ...(isServing && isForwarded && node.forwarder_port !== undefined
+    ...(isServing && isProxied && node.forwarder_port !== undefined
       ? { forwarder_port: `${node.forwarder_port}` }
       : {}),
     ...(leaderEpoch === undefined ? {} : { lead: `${leaderEpoch}` }),
@@ -69,7 +69,7 @@ export const createLocalNodeState = (settings: ServiceAddressSettings, node: Loc
       keyEpoch?: number
       timestamp?: string
       /** Whether some ports are reached through the proxy of this node. */
-      isForwarded?: boolean
+      isProxied?: boolean
       /** The ports of unhealthy children, such as `80/tcp`. */
       out?: readonly string[]
       /** 0 withdraws the claim to lead. */
@@ -84,7 +84,7 @@ export const createLocalNodeState = (settings: ServiceAddressSettings, node: Loc
       ports = change.ports ?? ports
       keyEpoch = change.keyEpoch ?? keyEpoch
       timestamp = change.timestamp ?? timestamp
-      isForwarded = change.isForwarded ?? isForwarded
+      isProxied = change.isProxied ?? isProxied
       tables = change.tables ?? tables
       unhealthyPorts = change.out ?? unhealthyPorts
       isFounded = change.isFounded ?? isFounded

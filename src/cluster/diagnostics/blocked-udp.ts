@@ -25,7 +25,7 @@ export type BlockedUdpOptions = {
 export const createBlockedUdpDetector = ({ members, onProblem, quietMs }: BlockedUdpOptions) => {
   const tracked = new Map<string, { failures: number; timer: NodeJS.Timeout }>()
   return {
-    line: (line: SerfLogLine): void => {
+    onSerfLine: (line: SerfLogLine): void => {
       if (line.type !== 'udp-blocked') return
       const { id } = line
       const allMembers = members()

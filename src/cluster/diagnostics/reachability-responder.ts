@@ -9,7 +9,7 @@ export type ReachabilityResponderOptions = {
   members(): readonly Member[]
   respond(queryId: number, payload: Uint8Array): Promise<void>
   /** Whether a TCP connection to the address succeeds. */
-  answers(address: string): Promise<boolean>
+  canConnect(address: string): Promise<boolean>
   log: Logger
 }
 
@@ -24,7 +24,7 @@ const MAX_REMEMBERED_RESULTS = 256
 export const createReachabilityResponder = ({
   members,
   respond,
-  answers,
+  canConnect,
   log,
 }: ReachabilityResponderOptions) => {
   const results = new Map<string, boolean>()
@@ -47,7 +47,7 @@ export const createReachabilityResponder = ({
     if (!requester || activeProbes >= MAX_CONCURRENT_PROBES) return respond(id, Buffer.alloc(0))
     const address = joinHostPort(requester.addr, requester.port)
     activeProbes++
-    const isReachable = await answers(address).finally(() => activeProbes--)
+    const isReachable = await canConnect(address).finally(() => activeProbes--)
     logResult(requester, address, isReachable)
     await respond(id, Buffer.from(isReachable ? 'yes' : 'no'))
   }

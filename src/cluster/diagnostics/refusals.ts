@@ -24,7 +24,7 @@ export const createRefusalTracker = (now: () => number) => {
   }
   return {
     /** Takes a line of Serf's log and returns the message to log for it, usually none. */
-    line: (line: SerfLogLine): { message: string; from: string } | undefined => {
+    onSerfLine: (line: SerfLogLine): { message: string; from: string } | undefined => {
       if (line.type !== 'refused') return undefined
       const reason = line.reason === 'unwanted-key' ? 'other-key' : line.reason
       counts[reason]++

@@ -42,9 +42,9 @@ export const diffPartition = (
 }
 
 /** The members that the previous agent reported as missing. */
-export const reportedMissingIds = (records: readonly ReportedEvent[]): Set<string> => {
+export const reportedMissingIds = (history: readonly ReportedEvent[]): Set<string> => {
   const reported = new Set<string>()
-  for (const { type, members = [] } of records) {
+  for (const { type, members = [] } of history) {
     if (type === 'healed') reported.clear()
     if (type === 'split') for (const { id } of members) reported.add(id)
   }

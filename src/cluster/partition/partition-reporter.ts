@@ -11,7 +11,7 @@ export type PartitionReport = { type: 'split' | 'healed'; members: readonly Memb
 export type PartitionReporterOptions = {
   isAgentRestart: boolean
   /** This node's event history, including the events of the previous agent. */
-  records(): readonly ReportedEvent[]
+  history(): readonly ReportedEvent[]
   report(event: PartitionReport): void
   log: Logger
 }
@@ -22,7 +22,7 @@ const WARM_UP_MS = 12_000
 /** Logs and emits one event for each change in the set of missing members. */
 export const createPartitionReporter = ({
   isAgentRestart,
-  records,
+  history,
   report,
   log,
 }: PartitionReporterOptions) => {
@@ -30,7 +30,7 @@ export const createPartitionReporter = ({
   let reportedIds: Set<string> | undefined
   let isIsolationReported = false
   return (partition: Partition, members: KnownMembers): void => {
-    reportedIds ??= isAgentRestart ? reportedMissingIds(records()) : new Set()
+    reportedIds ??= isAgentRestart ? reportedMissingIds(history()) : new Set()
     const { seen, known, isolated } = partition
     const reported = { ids: reportedIds, isolated: isIsolationReported }
     const change = diffPartition(reported, partition, monotonicNow() + wallClockOffsetMs())

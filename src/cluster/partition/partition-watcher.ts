@@ -92,7 +92,7 @@ export const createPartitionWatcher = (options: PartitionWatcherOptions) => {
   return {
     /** Triggers an immediate check. */
     wake: wake.now,
-    line: (line: SerfLogLine): void => {
+    onSerfLine: (line: SerfLogLine): void => {
       if (line.type === 'suspect' && tracker.known().has(line.id))
         suspectedAt.set(line.id, monotonicNow())
     },

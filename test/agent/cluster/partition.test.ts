@@ -41,7 +41,7 @@ describe('partition detection in the agent', () => {
       remembered: [],
       catalog,
       probe: () => undefined,
-      records: () => [],
+      history: () => [],
       emit: (event) => told.push(event),
       onChange: (partition) => shown.push(partition),
       onAnswer: () => {},
@@ -163,7 +163,7 @@ describe('partition detection in the agent', () => {
     await node.untilKnown(3)
     assert.ok(serviceNames().includes('web-2'))
     const suspect = `memberlist: Suspect ${listedMember(2).name} has failed, no acks received`
-    node.split.line(parseLogLine(suspect))
+    node.split.onSerfLine(parseLogLine(suspect))
     await eventually(() => assert.deepEqual(serviceNames(), ['web-1', 'web-3']))
   })
 
@@ -189,7 +189,7 @@ describe('partition detection in the agent', () => {
       })
     }
     const remembered = await readPeers(join(dir, 'former'))
-    const records = () => [
+    const history = () => [
       {
         index: 1,
         id: 'split-1',
@@ -199,7 +199,7 @@ describe('partition detection in the agent', () => {
         members: [{ ...listedMember(3), id: listedMember(3).name, name: 'web-3', role: 'web' }],
       },
     ]
-    await using node = startDetection('former', { isAgentRestart: true, remembered, records })
+    await using node = startDetection('former', { isAgentRestart: true, remembered, history })
     node.see('alive', 'failed')
     await eventually(async () => assert.equal((await node.file()).missing.length, 1))
     assert.deepEqual(node.news(), [])

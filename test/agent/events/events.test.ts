@@ -39,7 +39,7 @@ describe('the events of a node', () => {
       boot,
       isAgentRestart,
       catalog,
-      own: createLocalNodeState({ service_port: 0 }, boot),
+      localNode: createLocalNodeState({ service_port: 0 }, boot),
       path,
       bodies: `${path}-bodies`,
       session: () => ({

@@ -25,11 +25,11 @@ test('blocked UDP is reported at the third failed probe, and resolved when Serf 
     line('nobody.cccccc'),
     line('a b'),
   ]) {
-    detector.line(unrelated)
+    detector.onSerfLine(unrelated)
   }
   assert.deepEqual(reports, [])
   const failProbes = (count: number) => {
-    for (let index = 0; index < count; index++) detector.line(line('db-1.bbbbbb'))
+    for (let index = 0; index < count; index++) detector.onSerfLine(line('db-1.bbbbbb'))
   }
   failProbes(2)
   assert.deepEqual(reports, [])
@@ -60,7 +60,7 @@ for (const [others, seconds] of [
       members: () => catalog.snapshot().members,
       onProblem: (_, problem) => reports.push(problem),
     })
-    for (let index = 0; index < 3; index++) detector.line(line('db-1.bbbbbb'))
+    for (let index = 0; index < 3; index++) detector.onSerfLine(line('db-1.bbbbbb'))
     assert.equal(reports.length, 1)
     context.mock.timers.tick(seconds * 1000 - 1)
     assert.equal(reports.length, 1)

@@ -74,7 +74,7 @@ const createResponder = (overrides: Partial<ReachabilityResponderOptions> = {}) 
   const handle = createReachabilityResponder({
     members: () => catalog.snapshot().members,
     respond: async (_, payload) => void replies.push(Buffer.from(payload).toString()),
-    answers: async (address) => {
+    canConnect: async (address) => {
       tried.push(address)
       return address === '10.0.0.5:7946'
     },
@@ -213,11 +213,11 @@ describe('the reachability responder', () => {
   test('limits the number of concurrent probes', async () => {
     const never = new Promise<boolean>(() => {})
     let tries = 0
-    const answers = () => {
+    const canConnect = () => {
       tries++
       return never
     }
-    const { handle, replies } = createResponder({ answers })
+    const { handle, replies } = createResponder({ canConnect })
     for (let count = 0; count < 40; count++) handle(query(JSON.stringify({ id: PEER })))
     await eventually(() => assert.equal(replies.length, 24))
     assert.equal(tries, 16)

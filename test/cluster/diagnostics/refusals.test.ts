@@ -13,7 +13,7 @@ describe('refused packets and joins', () => {
   test('are all counted, and logged once per source and reason', () => {
     const refusals = createRefusalTracker(() => 0)
     const messages = [OTHER_KEY, OTHER_KEY, NO_KEY, PACKET, PACKET].map(
-      (text) => refusals.line(line(text))?.message,
+      (text) => refusals.onSerfLine(line(text))?.message,
     )
     assert.deepEqual(messages, [
       '10.0.0.9 tried to join with the secret of another cluster, or with an old gossip key: refused',
@@ -22,18 +22,18 @@ describe('refused packets and joins', () => {
       undefined,
       undefined,
     ])
-    assert.equal(refusals.line(line(OTHER_KEY, '[fd00::9]:4000'))?.from, 'fd00::9')
+    assert.equal(refusals.onSerfLine(line(OTHER_KEY, '[fd00::9]:4000'))?.from, 'fd00::9')
     assert.deepEqual(refusals.counts(), { 'other-key': 5, 'no-key': 1, unreadable: 0 })
   })
 
   test('are logged again after ten minutes', () => {
     let now = 0
     const refusals = createRefusalTracker(() => now)
-    assert.ok(refusals.line(line(OTHER_KEY)))
+    assert.ok(refusals.onSerfLine(line(OTHER_KEY)))
     now = 599_999
-    assert.equal(refusals.line(line(OTHER_KEY)), undefined)
+    assert.equal(refusals.onSerfLine(line(OTHER_KEY)), undefined)
     now = 600_000
-    assert.ok(refusals.line(line(OTHER_KEY)))
+    assert.ok(refusals.onSerfLine(line(OTHER_KEY)))
   })
 
   test('from thousands of spoofed sources are counted, but only a few are logged', () => {
@@ -41,13 +41,13 @@ describe('refused packets and joins', () => {
     const refusals = createRefusalTracker(() => now)
     let loggedCount = 0
     for (let index = 0; index < 10_000; index++) {
-      if (refusals.line(line(PACKET, `10.1.${index >> 8}.${index & 255}:1`))) loggedCount++
+      if (refusals.onSerfLine(line(PACKET, `10.1.${index >> 8}.${index & 255}:1`))) loggedCount++
     }
     assert.equal(loggedCount, 32)
     assert.equal(refusals.counts()['other-key'], 10_000)
     // Sources that have gone quiet make room for others.
     now = 700_000
-    assert.ok(refusals.line(line(OTHER_KEY, '10.9.9.9:1')))
+    assert.ok(refusals.onSerfLine(line(OTHER_KEY, '10.9.9.9:1')))
   })
 
   test('do not include other lines of the Serf log', () => {
@@ -58,7 +58,7 @@ describe('refused packets and joins', () => {
       `2026/11/23 16:00:00 [ERR] memberlist: ${'x'.repeat(100_000)}`,
       '',
     ]) {
-      assert.equal(refusals.line(parseLogLine(text)), undefined)
+      assert.equal(refusals.onSerfLine(parseLogLine(text)), undefined)
     }
     assert.deepEqual(refusals.counts(), { 'other-key': 0, 'no-key': 0, unreadable: 0 })
   })

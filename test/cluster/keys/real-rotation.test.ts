@@ -193,7 +193,7 @@ describe('a join that Serf refuses', () => {
     return serf
       .log()
       .split('\n')
-      .flatMap((line) => refusals.line(parseLogLine(line))?.message ?? [])
+      .flatMap((line) => refusals.onSerfLine(parseLogLine(line))?.message ?? [])
   }
 
   test('for a different secret is explained on both sides, and once in the cluster', async () => {
