@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs'
 import { stat } from 'node:fs/promises'
-import { ClusterError } from '../cluster/membership/cluster-error.ts'
+import { ClusterError } from '../cluster/cluster-error.ts'
 import { configuredTokens } from '../cluster/peer-settings.ts'
 import { OPEN_TO_HOSTS_FILE } from '../cluster/secret/secret-file.ts'
 import { decodeToken } from '../cluster/secret/token.ts'

@@ -1,6 +1,6 @@
 import type { SerfKeyReply } from '../../drivers/serf/client.ts'
 import { SerfnodeError } from '../../lib/errors.ts'
-import { ClusterError } from '../membership/cluster-error.ts'
+import { ClusterError } from '../cluster-error.ts'
 import { gossipKey } from '../secret/secret.ts'
 import { nearbyKeyEpochs } from './keyring.ts'
 

@@ -5,7 +5,7 @@
 import { createSerialQueue, createWaker } from '../../lib/async.ts'
 import { describeError } from '../../lib/errors.ts'
 import { pause } from '../../lib/time.ts'
-import { ClusterError } from '../membership/cluster-error.ts'
+import { ClusterError } from '../cluster-error.ts'
 import type { PeerAddress } from '../rpc/peer-client.ts'
 import { type KeyEpochs, MAX_KEY_EPOCH, MAX_KEYRING_SIZE, toKeyEpochs } from '../secret/secret.ts'
 import { convergeKeys } from './converge-keys.ts'

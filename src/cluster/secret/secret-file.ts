@@ -2,7 +2,7 @@ import { mkdir, rename } from 'node:fs/promises'
 import { join } from 'node:path'
 import * as v from 'valibot'
 import { readFileIfExists, writeDurable } from '../../lib/files.ts'
-import { ClusterError } from '../membership/cluster-error.ts'
+import { ClusterError } from '../cluster-error.ts'
 import { type ClusterSecret, KeyEpochSchema, SECRET_BYTES, toKeyEpochs } from './secret.ts'
 
 /** A node's persistent state, with mode 0700. It is in the container's layer or in a volume. */

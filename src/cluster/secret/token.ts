@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import { ClusterError } from '../membership/cluster-error.ts'
+import { ClusterError } from '../cluster-error.ts'
 import { clusterId, SECRET_BYTES } from './secret.ts'
 import { splitToken, type TokenParts } from './token-parts.ts'
 

@@ -1,4 +1,4 @@
-import { SerfnodeError } from '../../lib/errors.ts'
+import { SerfnodeError } from '../lib/errors.ts'
 
 /**
  * - `token`: a join token is invalid.
