@@ -77,8 +77,7 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
     findReplicaContainer: (child) => children.findReplicaContainer(child),
   })
   const handlers = await createNodeHandlers({
-    settings,
-    boot,
+    ...common,
     localNode,
     socketPath: engine?.socketPath,
     client: {
@@ -91,21 +90,16 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
     },
     onHandled: (id, result) => events.onHandled(id, result),
     status,
-    log,
-    signal,
   })
   const events = createAgentEvents({
-    boot,
+    ...common,
     isAgentRestart,
-    catalog,
     localNode,
     path: EVENTS_FILE,
     bodies: BODIES_DIR,
     session: () => membership.session,
     handlers,
     channel,
-    log,
-    signal,
   })
   // At debug level, Serf prints everything itself.
   const logSerfLine = settings.log_level === 'debug' ? undefined : createSerfLog(log)
@@ -192,25 +186,19 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
     onChange: () => wakeChildren(),
   })
   const clock = createNodeClock({
-    boot,
-    catalog,
+    ...common,
     probe: channel.probe,
     getClient: channel.getClient,
     onTimestamp: (timestamp) => void republish(localNode.update({ timestamp })),
     onProblem: (problem) => status.setWarning('clock', problem),
-    log,
-    signal,
   })
   const keys = createNodeKeys({
-    boot,
-    catalog,
+    ...common,
     membership,
     partition,
     getClient: channel.getClient,
     onKeyEpoch: (keyEpoch) => republish(localNode.update({ keyEpoch })),
     onOldKeysKept: (message) => status.setWarning('keys', message),
-    log,
-    signal,
   })
   const dns = createNodeDns({
     // A host's node has no children, and runs a separate DNS server for its services.
@@ -279,17 +267,13 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
   // Start DNS first, because children with an older libc read resolv.conf only once.
   await dnsOpened
   const supervision = await startChildSupervision({
-    engine,
-    settings,
+    ...common,
     privatePaths: options.privatePaths,
-    boot,
     names: forward.names,
     templateFiles: templates.filesOf,
     startBlocker: role.startBlocker,
     isDrained: role.isDrained,
     relayed: reachability.published,
-    log,
-    signal,
     onChange: children.update,
   })
 

@@ -17,7 +17,7 @@ import type { Settings } from '../../spec/types.ts'
 import { type BootRecord, createBoot, readBoot, saveBoot } from './boot.ts'
 import { LOGIN_FILES, OWN_INSPECT_FILE } from './paths.ts'
 
-export class NodeError extends SerfnodeError<'no-address' | 'setting'> {}
+class NodeError extends SerfnodeError<'no-address'> {}
 
 /** The local Docker engine, and this node's container on it. */
 export type LocalEngine = { docker: Docker; socketPath: string; inspect: ContainerInspect }

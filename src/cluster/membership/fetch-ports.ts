@@ -30,8 +30,7 @@ export type FetchPortsOptions = {
  * per second among 9 nodes, 17 among 99 and 11 among 999. This delay uses three quarters of that
  * when all nodes query at once. Above that rate, queries and events are late and answers are lost.
  */
-export const queryPauseMs = (members: number): number =>
-  40 * members * Math.ceil(Math.log10(members + 1))
+const queryPauseMs = (members: number): number => 40 * members * Math.ceil(Math.log10(members + 1))
 
 /** Silence may be one lost packet, whereas a wrong answer will probably be wrong again. */
 const NO_ANSWER_BACKOFF = { firstMs: 1_000, maxMs: 60_000 }

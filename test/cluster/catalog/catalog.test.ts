@@ -270,6 +270,8 @@ describe('catalog changes', () => {
     const stop = new AbortController()
     const changes = catalog.changes(stop.signal)[Symbol.asyncIterator]()
     const view = new Map<string, unknown>()
+    const sorted = (members: readonly unknown[]) =>
+      members.toSorted((a, b) => JSON.stringify(a).localeCompare(JSON.stringify(b)))
     let listed = new Map<number, ListedMember>()
     for (let round = 0; round < 500; round++) {
       listed = new Map(listed)
@@ -288,12 +290,7 @@ describe('catalog changes', () => {
       assert.ok(value && 'member' in value)
       if (value.type === 'member-reap') view.delete(value.member.id)
       else view.set(value.member.id, value.member)
-      assert.deepEqual(
-        [...view.values()].toSorted((a, b) => JSON.stringify(a).localeCompare(JSON.stringify(b))),
-        catalog
-          .snapshot()
-          .members.toSorted((a, b) => JSON.stringify(a).localeCompare(JSON.stringify(b))),
-      )
+      assert.deepEqual(sorted([...view.values()]), sorted(catalog.snapshot().members))
     }
     stop.abort()
   })
