@@ -64,7 +64,7 @@ export const createWaker = () => {
 export type TimeoutSignal = {
   signal: AbortSignal
   /** Cancels the timeout. The signal still aborts with its parent. */
-  began(): void
+  clearTimer(): void
   /** Cancels the timeout and detaches from the parent. */
   end(): void
 }
@@ -86,7 +86,7 @@ export const createTimeoutSignal = (
   else parent.addEventListener('abort', onAbort, { once: true })
   return {
     signal: controller.signal,
-    began: () => clearTimeout(timer),
+    clearTimer: () => clearTimeout(timer),
     end: () => {
       clearTimeout(timer)
       parent.removeEventListener('abort', onAbort)

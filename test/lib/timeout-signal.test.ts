@@ -34,7 +34,7 @@ describe('a timeout signal', () => {
   test('does not time out once its timer is cleared', ({ mock }) => {
     mock.timers.enable({ apis: ['setTimeout'] })
     const [call, other] = [createTimeoutSignal(never, 5, late), createTimeoutSignal(never, 5, late)]
-    call.began()
+    call.clearTimer()
     mock.timers.tick(60_000)
     assert.deepEqual([call.signal.aborted, other.signal.aborted], [false, true])
   })

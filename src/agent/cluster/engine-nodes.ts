@@ -82,9 +82,9 @@ export const createEngineNodes = (options: EngineNodesOptions): EngineNodes => {
     image: options.imageId,
     labels: { [LABEL.helper]: 'founding', [LABEL.cluster]: cluster },
     holder: { label: LABEL.owner, id: containerId },
-    mostMs: FOUNDING_LOCK_MS,
+    maxAgeMs: FOUNDING_LOCK_MS,
     now,
-    onLeftOver: (error: unknown) =>
+    onReleaseError: (error: unknown) =>
       log.warn(
         { error: describeError(error) },
         'could not release the lock for creating the cluster',

@@ -135,8 +135,8 @@ export const createNodeServices = (options: NodeServicesOptions) => {
       updateState((table, view) => rollbackService(table, view, `${project}/${service}`, version)),
     hosts: async (hypothesis) =>
       toPlacementView(simulate((await awaitHost()).view, hypothesis), Date.now()),
-    moments: timeline.list,
-    order: (name, changes) =>
+    timeline: timeline.list,
+    updateHost: (name, changes) =>
       updateState((table, view) => updateHostSpec(table, view, name, changes)),
     rebalance: () => updateState(rebalance),
     engine: async (id, mayForward) => {

@@ -16,7 +16,7 @@ export const historyRoutes: readonly Route[] = [
     handle: (request) => {
       const projects = requireProjects(request)
       return longPollValue<ApiBody<'Moments'>>(request, projects, () => ({
-        moments: projects.moments(),
+        moments: projects.timeline(),
       }))
     },
   },

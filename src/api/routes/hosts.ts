@@ -48,7 +48,7 @@ export const hostRoutes: readonly Route[] = [
     body: { schema: HostUpdateBodySchema, payloadFields: ['drained', 'labels', 'forget'] },
     statuses: { ...APPLYING, ...NO_HOST },
     handle: async (request, update) => {
-      await requireProjects(request).order(request.params['host'] ?? '', update)
+      await requireProjects(request).updateHost(request.params['host'] ?? '', update)
       return { status: 204 }
     },
   }),

@@ -15,8 +15,8 @@ export type ProjectsApi = {
   down(project: string, only?: readonly string[]): Promise<void>
   rollback(project: string, service: string, version?: string): Promise<void>
   hosts(whatIf: WhatIf): Promise<PlacementView>
-  moments(): readonly TimelineEntry[]
-  order(host: string, update: unknown): Promise<void>
+  timeline(): readonly TimelineEntry[]
+  updateHost(host: string, update: unknown): Promise<void>
   rebalance(): Promise<void>
   /** Connects to the Docker engine of the host with this id; to another host only if `mayForward`. */
   engine(host: string, mayForward: boolean): Promise<Duplex>

@@ -66,7 +66,7 @@ export const createPeerClient = (credentials: PeerCredentials): PeerClient => {
     const { signal } = timeout
     try {
       const response = await openWithRetry(agent, address, { ...options, signal })
-      timeout.began()
+      timeout.clearTimer()
       return { ...response, body: streamBody(response.body, address, timeout) }
     } catch (error) {
       timeout.end()

@@ -10,10 +10,10 @@ export type NameLockOptions = {
   /** The label that identifies the holder. */
   holder: { label: string; id: string }
   /** A lock that is older than this counts as abandoned by a killed holder. */
-  mostMs: number
+  maxAgeMs: number
   now(): number
   /** Called if the lock cannot be removed after use. It later counts as abandoned. */
-  onLeftOver(error: unknown): void
+  onReleaseError(error: unknown): void
 }
 
 type LockClient = Pick<Docker, 'createContainer' | 'listContainers' | 'removeContainer'>
@@ -32,7 +32,7 @@ export const withNameLock = async (
   try {
     await action()
   } finally {
-    await removeLock(docker, id).catch(options.onLeftOver)
+    await removeLock(docker, id).catch(options.onReleaseError)
   }
   return true
 }
@@ -42,7 +42,7 @@ const removeLock = (docker: LockClient, id: string): Promise<void> =>
 
 const takeLock = async (
   docker: LockClient,
-  { name, image, labels, holder, mostMs, now }: NameLockOptions,
+  { name, image, labels, holder, maxAgeMs, now }: NameLockOptions,
 ): Promise<string | undefined> => {
   try {
     const Labels = { ...labels, [holder.label]: holder.id }
@@ -54,7 +54,7 @@ const takeLock = async (
   const [lock] = await docker.listContainers({ all: true, labels: filters })
   const isAbandoned =
     lock !== undefined &&
-    (lock.Labels[holder.label] === holder.id || now() - lock.Created * 1000 > mostMs)
+    (lock.Labels[holder.label] === holder.id || now() - lock.Created * 1000 > maxAgeMs)
   // Remove it by id, so that a lock that another process has just taken is never removed.
   if (isAbandoned) await removeLock(docker, lock.Id)
   return undefined

@@ -43,7 +43,7 @@ export const createImageFetcher = (options: ImageFetcherOptions) => {
   const pull = async ({ image, image_digest }: ImageIdentity, signal: AbortSignal) => {
     if (image_digest === undefined) return
     await docker
-      .pullImage(image_digest, { signal, quietMs: REGISTRY_IDLE_MS })
+      .pullImage(image_digest, { signal, idleTimeoutMs: REGISTRY_IDLE_MS })
       .catch(async (error) => {
         // The pull is aborted as soon as the engine has the image, which may be before its stream
         // ends.

@@ -93,7 +93,7 @@ const refreshImage = async ({ image }: Task, context: StepContext): Promise<void
   const { docker, signal } = context
   context.onState('pulling')
   const warning = await docker
-    .pullImage(image, { signal, quietMs: REGISTRY_IDLE_MS })
+    .pullImage(image, { signal, idleTimeoutMs: REGISTRY_IDLE_MS })
     .then(() => undefined, staleImageWarning)
   signal.throwIfAborted()
   context.onWarning('image', warning)

@@ -21,7 +21,7 @@ export const createFakeProjects = (
 ): ProjectsApi => ({
   list: () => toServiceViews(simulatedView(), new Map()),
   hosts: async () => toPlacementView(simulatedView(), 0),
-  moments: () => {
+  timeline: () => {
     const moments = createTimeline()
     moments.record(observeCluster(simulatedView()), 0)
     return moments.list()
@@ -31,7 +31,7 @@ export const createFakeProjects = (
   up: async (project) => void actions.push(`up ${project}`),
   scale: async (project) => void actions.push(`scale ${project}`),
   down: async (project) => void actions.push(`down ${project}`),
-  order: async (host) => void actions.push(`order ${host}`),
+  updateHost: async (host) => void actions.push(`order ${host}`),
   rebalance: async () => void actions.push('rebalance'),
   engine: async (host) =>
     host === 'h1' ? new PassThrough() : Promise.reject(new Error('no such host')),

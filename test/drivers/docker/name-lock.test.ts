@@ -26,10 +26,10 @@ const createLockRunner = () => {
         name: 'lock',
         image: 'sha256:0',
         labels: { for: 'test' },
-        mostMs: 30_000,
+        maxAgeMs: 30_000,
         holder: { label: 'holder', id },
         now: () => nowS * 1000,
-        onLeftOver: () => {},
+        onReleaseError: () => {},
       },
       action,
     )

@@ -65,7 +65,7 @@ describe('a pull', () => {
         const onProgress = () => {
           lines += 1
         }
-        const pulled = docker.pullImage('a', { quietMs: 200, onProgress })
+        const pulled = docker.pullImage('a', { idleTimeoutMs: 200, onProgress })
         const timedOut = assert.rejects(pulled, { code: 'timeout' })
         for (let sent = 1; sent <= 5; sent++) {
           while (lines < sent) await Promise.race([nextTurn(), timedOut])

@@ -82,7 +82,7 @@ export const waitForChange = async (
     if (await hasChanged()) return
     for await (const _ of changes) if (await hasChanged()) return
   } finally {
-    timeout.began()
+    timeout.clearTimer()
   }
 }
 

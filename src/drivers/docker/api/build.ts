@@ -48,7 +48,7 @@ export type BuildApi = {
     control?: {
       onProgress?: (line: BuildProgress) => void
       /** How long a step may be silent. Default: 20 min. */
-      quietMs?: number
+      idleTimeoutMs?: number
       signal?: AbortSignal
     },
   ): Promise<string>
@@ -58,7 +58,7 @@ export const createBuildApi = (
   connection: EngineConnection,
   logins?: CredentialStore,
 ): BuildApi => ({
-  async buildImage(context, options, { onProgress, quietMs = IDLE_TIMEOUT_MS, signal } = {}) {
+  async buildImage(context, options, { onProgress, idleTimeoutMs = IDLE_TIMEOUT_MS, signal } = {}) {
     const operation = `build image ${options.tag}`
     const credentials = await logins?.all()
     const session = options.buildkit
@@ -75,7 +75,7 @@ export const createBuildApi = (
           ...(credentials && { 'X-Registry-Config': encodeAuthHeader(credentials) }),
         },
         body: session ? undefined : context,
-        timeoutMs: quietMs,
+        timeoutMs: idleTimeoutMs,
         signal: session
           ? AbortSignal.any([session.contextFailed, ...(signal ? [signal] : [])])
           : signal,
@@ -88,7 +88,7 @@ export const createBuildApi = (
         facts: { step: trace.failedStep() ?? step },
       })
       for await (const message of readProgress(
-        withIdleTimeout(opened, quietMs),
+        withIdleTimeout(opened, idleTimeoutMs),
         operation,
         classifyError,
       )) {

@@ -18,7 +18,7 @@ export type PullOptions = {
   platform?: string
   onProgress?: (line: PullProgress) => void
   /** How long the engine may be silent. Default: 60 s. */
-  quietMs?: number
+  idleTimeoutMs?: number
   signal?: AbortSignal
 }
 
@@ -32,7 +32,7 @@ export type PullApi = {
 }
 
 export const createPullApi = ({ open }: EngineConnection, logins?: CredentialStore): PullApi => ({
-  async pullImage(ref, { platform, onProgress, quietMs = IDLE_TIMEOUT_MS, signal } = {}) {
+  async pullImage(ref, { platform, onProgress, idleTimeoutMs = IDLE_TIMEOUT_MS, signal } = {}) {
     const operation = `pull image ${ref}`
     // Most images need no credentials, so a failure to read them is reported only if the registry refuses.
     let credentialError: unknown
@@ -51,10 +51,10 @@ export const createPullApi = ({ open }: EngineConnection, logins?: CredentialSto
         path: '/images/create',
         query: { fromImage, tag, platform },
         ...(credentials && { headers: { 'X-Registry-Auth': encodeAuthHeader(credentials) } }),
-        timeoutMs: quietMs,
+        timeoutMs: idleTimeoutMs,
         signal,
       })
-      const lines = readProgress(withIdleTimeout(opened, quietMs), operation, classifyError)
+      const lines = readProgress(withIdleTimeout(opened, idleTimeoutMs), operation, classifyError)
       for await (const line of lines) onProgress?.(line)
     } catch (error) {
       throw toPullError(error, credentialError)
