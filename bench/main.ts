@@ -12,23 +12,22 @@ import { describeError } from '../src/lib/errors.ts'
 import { IMAGE } from '../test/support/images.ts'
 import { verdict } from './kit/figure.ts'
 import { describeMachine } from './kit/machine.ts'
-import { type Report, renderReport, reportJson } from './kit/report.ts'
+import { type BenchReport, renderReport, reportJson } from './kit/report.ts'
 import { runScenarios } from './kit/run-scenarios.ts'
 import { readResults, withReport, writeResults } from './page/results.ts'
 import { writePages } from './page/write-pages.ts'
 import { SCENARIOS } from './scenarios/all.ts'
 
 const USAGE = `usage: npm run bench [-- SCENARIO... [options]]
-  --quick       a few runs of each, to see that it works
-  --runs N      N runs of each instead of its own number
-  --json FILE   the report with all samples (always in dist/bench.json)
-  --write       keeps the results of these scenarios, without those that failed, and makes bench/figures.md
-                and bench/method.md anew
-  --render      makes these pages from the results that are kept, and measures nothing
-  --strict      exit 1 when a target is missed
-scenarios: ${SCENARIOS.map(({ name }) => name).join(', ')}
-Those of several hosts (host-killed, cuts, forgotten, takeover and others) need root; all of them
-take about an hour and a half, 12 hosts at a time at most.`
+  --quick       do only a few runs, to check that the scenarios work
+  --runs N      do N runs of each scenario instead of its default
+  --json FILE   also write the report with all samples to FILE (it is always in dist/bench.json)
+  --write       save the results of the scenarios that succeeded, and regenerate the pages
+  --render      regenerate the pages from the saved results, without measuring
+  --strict      exit with 1 when a target is missed
+  scenarios: ${SCENARIOS.map(({ name }) => name).join(', ')}
+  Scenarios with several hosts (host-killed, cuts, forgotten, takeover and others) need root. Together
+  they take about an hour and a half, with at most 12 hosts at a time.`
 
 const OPTIONS = {
   quick: { type: 'boolean', default: false },
@@ -55,29 +54,25 @@ const readOptions = () => {
   const scenarios = SCENARIOS.filter(
     ({ name }) => positionals.length === 0 || positionals.includes(name),
   )
-  const unknown = positionals.filter((name) => !SCENARIOS.some((each) => each.name === name))
+  const unknown = positionals.filter(
+    (name) => !SCENARIOS.some((scenario) => scenario.name === name),
+  )
   if (unknown.length > 0) throw new UsageError(`no such scenario: ${unknown.join(', ')}`)
   const runs = values.runs === undefined ? undefined : Number(values.runs)
   if (runs !== undefined && !(Number.isInteger(runs) && runs > 0)) {
-    throw new UsageError(`--runs: expected a number from 1, found ${values.runs}`)
+    throw new UsageError(`--runs: expected a positive integer, found ${values.runs}`)
   }
   if (values.write && values.quick) {
-    throw new UsageError('--write keeps what was measured in full: leave --quick away')
+    throw new UsageError('--write saves only full measurements: remove --quick')
   }
-  const command = [
-    'npm run bench --',
-    ...positionals,
-    ...(runs === undefined ? [] : [`--runs ${runs}`]),
-    '--write',
-  ].join(' ')
-  return { ...values, runs, scenarios, command }
+  return { ...values, runs, scenarios }
 }
 
 const signal = stopSignal()
 
 const bench = async (options: ReturnType<typeof readOptions>, steps: Steps): Promise<number> => {
   const arch = LOCAL_ARCH
-  const began = performance.now()
+  const startedAt = performance.now()
   const { docker } = await ensureEngine(steps, 'test', signal)
   try {
     if (process.env['SERFNODE_IMAGE'] === undefined) {
@@ -93,14 +88,17 @@ const bench = async (options: ReturnType<typeof readOptions>, steps: Steps): Pro
       step,
       signal,
     })
-    const tookS = Math.round((performance.now() - began) / 1000)
-    return await tell({ machine, tookS, results }, options)
+    const tookS = Math.round((performance.now() - startedAt) / 1000)
+    return await publishReport({ machine, tookS, results }, options)
   } finally {
     await stopEngineIfOurs(docker, 'test', steps)
   }
 }
 
-const tell = async (report: Report, options: ReturnType<typeof readOptions>): Promise<number> => {
+const publishReport = async (
+  report: BenchReport,
+  options: ReturnType<typeof readOptions>,
+): Promise<number> => {
   const text = renderReport(report)
   console.log(`\n${text}`)
   const failed = report.results.filter((result) => result.failed !== undefined)
@@ -111,7 +109,7 @@ const tell = async (report: Report, options: ReturnType<typeof readOptions>): Pr
   }
   if (signal.aborted) return 130
   if (options.write) {
-    const results = withReport(await readResults(), report, options.command)
+    const results = withReport(await readResults(), report)
     await writeResults(results)
     await writePages(results)
   }
@@ -146,5 +144,5 @@ main()
     console.error(isUsage ? `${error.message}\n${USAGE}` : `\n${describeError(error)}`)
     return isUsage ? 2 : 1
   })
-  // What a scenario that was cut short holds open must not hold the prompt.
+  // Exit explicitly: an interrupted scenario may still hold handles open.
   .then((code) => process.exit(code))

@@ -5,17 +5,17 @@ import { run } from '../../scripts/setup/run.ts'
 import { describeError } from '../../src/lib/errors.ts'
 import { measureCrowd } from './measure.ts'
 import { HUB_PRIORITY } from './members.ts'
-import { makeNetworks } from './network.ts'
-import { type Answer, type Order, placesOf } from './orders.ts'
+import { createNetworks } from './network.ts'
+import { type CrowdRequest, type CrowdResponse, createSlots } from './orders.ts'
 import { unpackImage } from './unpack-image.ts'
 
 /*
- * A crowd of members on this machine, each with a network and folders of its own and no engine.
- * This is the first process of its namespaces: when it ends, all of it has ended, and nothing that
- * it has mounted or connected was ever seen outside.
+ * Runs many members on this machine, each in its own network and mount namespace, without Docker.
+ * This process is PID 1 of its namespaces: when it exits, every member exits too, and none of its
+ * mounts or interfaces is ever visible outside.
  */
-const answer = (said: Answer): void => {
-  process.stdout.write(`${JSON.stringify(said)}\n`)
+const respond = (response: CrowdResponse): void => {
+  process.stdout.write(`${JSON.stringify(response)}\n`)
 }
 
 const main = async ([
@@ -24,20 +24,20 @@ const main = async ([
   count = '',
 ]: readonly string[]): Promise<void> => {
   const lines = createInterface({ input: process.stdin })
-  // The bench has ended, or was killed.
+  // The benchmark has exited or was killed.
   lines.on('close', () => process.exit(0))
-  const places = placesOf(Number(count))
+  const slots = createSlots(Number(count))
   setPriority(HUB_PRIORITY)
-  // Its files are in memory, and gone with it.
+  // A tmpfs, so that the files disappear with this process.
   await run('mount', ['-t', 'tmpfs', 'tmpfs', folder])
   const image = join(folder, 'image')
   await unpackImage(container, image)
-  await makeNetworks(places)
-  answer('ready')
+  await createNetworks(slots)
+  respond('ready')
   for await (const line of lines) {
-    const order: Order = JSON.parse(line)
-    answer(
-      await measureCrowd(order, { image, folder, places }).catch((error: unknown) => ({
+    const request: CrowdRequest = JSON.parse(line)
+    respond(
+      await measureCrowd(request, { image, folder, slots }).catch((error: unknown) => ({
         failed: describeError(error),
       })),
     )

@@ -3,89 +3,92 @@ import { join } from 'node:path'
 import { run } from '../../scripts/setup/run.ts'
 import { pause } from '../../src/lib/time.ts'
 import { until } from '../kit/until.ts'
-import { isAtGate, isUp, killMember, type Started, startMember } from './members.ts'
-import type { Order, Outcome, Place } from './orders.ts'
-import { countAlive, nodeView, serfView, type View } from './views.ts'
+import { type CrowdMember, isAtGate, isUp, killMember, startMember } from './members.ts'
+import type { CrowdRequest, CrowdResult, CrowdSlot } from './orders.ts'
+import { countAlive, type MemberView, nodeView, serfView } from './views.ts'
 
 const EVERY_MS = 20
-const LOOK = { everyMs: EVERY_MS, signal: new AbortController().signal }
-/** As many views are named as a note has room for. */
-const NAMED = 5
-/** `serf members` is a program each time: not fifty at once. */
-const AT_ONCE = 4
+const POLL = { everyMs: EVERY_MS, signal: new AbortController().signal }
+/** The most members that a progress message names. */
+const MAX_NAMED = 5
+/** Each `serf members` call starts a process, so limit the concurrency. */
+const CONCURRENCY = 4
 
-export type CrowdOptions = { image: string; folder: string; places: readonly Place[] }
+export type CrowdOptions = { image: string; folder: string; slots: readonly CrowdSlot[] }
 
-/** Starts the whole crowd, measures until all see all, and ends it. */
-export const measureCrowd = async (order: Order, options: CrowdOptions): Promise<Outcome> => {
-  const { image, places } = options
-  const { withinMs } = order
-  const first = places[0]!
+/** Starts all members, measures how long they take to converge, and kills them. */
+export const measureCrowd = async (
+  request: CrowdRequest,
+  options: CrowdOptions,
+): Promise<CrowdResult> => {
+  const { image, slots } = options
+  const { withinMs } = request
+  const first = slots[0]!
   const folder = join(options.folder, 'run')
   await mkdir(folder)
-  const started: Started[] = []
-  const start = (place: Place): void => {
-    started.push(startMember(place, { image, folder, order, first }))
+  const started: CrowdMember[] = []
+  const start = (slot: CrowdSlot): void => {
+    started.push(startMember(slot, { image, folder, request, first }))
   }
-  /** The agents, which take this machine a while; when all are there, their serfs at once. */
+  /** Starts the agents, which is slow, and then releases all their Serf processes at once. */
   const startNodes = async (): Promise<number> => {
-    for (const place of places) start(place)
-    await until('all agents are there', every(started, isAtGate), { ...LOOK, withinMs })
-    const began = performance.now()
-    // A line for each; some may come to it only now.
-    opened = await open(gate, 'w')
-    await opened.write('\n'.repeat(places.length))
-    return began
+    for (const slot of slots) start(slot)
+    await until('all agents wait at the gate', allPass(started, isAtGate), { ...POLL, withinMs })
+    const startedAt = performance.now()
+    // One line per member. The FIFO stays open, because some members may reach it only now.
+    gateFile = await open(gate, 'w')
+    await gateFile.write('\n'.repeat(slots.length))
+    return startedAt
   }
-  /** One that finds no seed tries again after 30 s: the first one is there before the others. */
+  /** Serf retries a failed join only after 30 s, so the seed starts before the others. */
   const startSerfs = async (): Promise<void> => {
     start(first)
-    await until('the first RPC is up', every(started, isUp), { ...LOOK, withinMs })
-    for (const place of places.slice(1)) start(place)
+    await until('the first RPC is up', allPass(started, isUp), { ...POLL, withinMs })
+    for (const slot of slots.slice(1)) start(slot)
   }
   const gate = join(folder, 'gate')
-  let opened: FileHandle | undefined
+  let gateFile: FileHandle | undefined
   await run('mkfifo', [gate])
   try {
-    const began = order.kind === 'node' ? await startNodes() : performance.now()
-    if (order.kind === 'serf') await startSerfs()
-    await until('the RPC of each is up', every(started, isUp), { ...LOOK, withinMs })
+    const startedAt = request.kind === 'node' ? await startNodes() : performance.now()
+    if (request.kind === 'serf') await startSerfs()
+    await until('every RPC port is open', allPass(started, isUp), { ...POLL, withinMs })
     const up = performance.now()
-    const seen = await untilAllSeen(started, order, places)
-    return { upS: (up - began) / 1000, ...seen }
+    const convergence = await waitForConvergence(started, request, slots)
+    return { upS: (up - startedAt) / 1000, ...convergence }
   } finally {
     await Promise.all(started.map(killMember))
-    await opened?.close()
+    await gateFile?.close()
     await rm(folder, { recursive: true, force: true, maxRetries: 5 })
   }
 }
 
-/** Looks at those again of which it was not so; undefined as long as there are any. */
-const every = (members: readonly Started[], isSo: (member: Started) => boolean) => {
+/** Returns a probe that rechecks the pending members, and is true once all have passed. */
+const allPass = (members: readonly CrowdMember[], predicate: (member: CrowdMember) => boolean) => {
   const waiting = new Set(members)
   return (): true | undefined => {
-    for (const member of waiting) if (isSo(member)) waiting.delete(member)
+    for (const member of waiting) if (predicate(member)) waiting.delete(member)
     return waiting.size === 0 || undefined
   }
 }
 
-const untilAllSeen = async (
-  started: readonly Started[],
-  { kind, withinMs }: Order,
-  places: readonly Place[],
-): Promise<Pick<Outcome, 'allS' | 'lacking'>> => {
-  const viewOf = kind === 'node' ? nodeView : serfView
-  const views = started.map((member) => viewOf(member, places))
-  const began = performance.now()
+const waitForConvergence = async (
+  started: readonly CrowdMember[],
+  { kind, withinMs }: CrowdRequest,
+  slots: readonly CrowdSlot[],
+): Promise<Pick<CrowdResult, 'convergedS' | 'missing'>> => {
+  const createView = kind === 'node' ? nodeView : serfView
+  const views = started.map((member) => createView(member, slots))
+  const startedAt = performance.now()
   try {
     for (;;) {
-      const lacking = await lackingIn(views)
-      const at = performance.now() - began
-      if (lacking.length === 0) {
-        const short = kind === 'node' ? await shortLists(started, places.length) : []
-        if (short.length === 0) return { allS: at / 1000, lacking: [] }
-        if (at > withinMs) return { lacking: short }
-      } else if (at > withinMs) return { lacking }
+      const missing = await describeMissing(views)
+      const elapsedMs = performance.now() - startedAt
+      if (missing.length === 0) {
+        const incomplete = kind === 'node' ? await findIncompleteLists(started, slots.length) : []
+        if (incomplete.length === 0) return { convergedS: elapsedMs / 1000, missing: [] }
+        if (elapsedMs > withinMs) return { missing: incomplete }
+      } else if (elapsedMs > withinMs) return { missing }
       await pause(EVERY_MS)
     }
   } finally {
@@ -93,30 +96,33 @@ const untilAllSeen = async (
   }
 }
 
-/** One after the other: fifty answers at once would hold up those who give them. */
-const lackingIn = async (views: readonly View[]): Promise<string[]> => {
-  const all: string[] = []
-  for (const { member, lacks } of views) {
-    const lacking = await lacks()
-    if (lacking.length > 0) all.push(`${member.place.name} lacks ${few(lacking)}`)
-    if (all.length > NAMED) break
+/** Queries the members sequentially: fifty requests at once would slow them down. */
+const describeMissing = async (views: readonly MemberView[]): Promise<string[]> => {
+  const problems: string[] = []
+  for (const { member, findMissing } of views) {
+    const missing = await findMissing()
+    if (missing.length > 0) problems.push(`${member.slot.name} is missing ${formatNames(missing)}`)
+    if (problems.length > MAX_NAMED) break
   }
-  return all
+  return problems
 }
 
-/** The hosts files have all; that the lists of serf have them too is looked at afterwards. */
-const shortLists = async (started: readonly Started[], count: number): Promise<string[]> => {
-  const short: string[] = []
+/** Finds members whose Serf list is incomplete. Called once the hosts files are complete. */
+const findIncompleteLists = async (
+  started: readonly CrowdMember[],
+  count: number,
+): Promise<string[]> => {
+  const incomplete: string[] = []
   const waiting = [...started]
-  const work = async (): Promise<void> => {
+  const worker = async (): Promise<void> => {
     for (let next = waiting.shift(); next; next = waiting.shift()) {
       const alive = await countAlive(next)
-      if (alive !== count) short.push(`serf of ${next.place.name} lists ${alive}`)
+      if (alive !== count) incomplete.push(`serf of ${next.slot.name} lists ${alive}`)
     }
   }
-  await Promise.all(Array.from({ length: AT_ONCE }, work))
-  return short
+  await Promise.all(Array.from({ length: CONCURRENCY }, worker))
+  return incomplete
 }
 
-const few = (names: readonly string[]): string =>
-  names.length > NAMED ? `${names.length}` : names.join(' ')
+const formatNames = (names: readonly string[]): string =>
+  names.length > MAX_NAMED ? `${names.length}` : names.join(' ')

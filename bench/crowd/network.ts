@@ -1,28 +1,28 @@
 import { writeFile } from 'node:fs/promises'
 import { run } from '../../scripts/setup/run.ts'
-import { GATEWAY, type Place } from './orders.ts'
+import { type CrowdSlot, GATEWAY } from './orders.ts'
 
 /**
- * A network for each place, with a line to this one, which passes packets on. They are not on one
- * bridge: the kernel has one table of neighbours for all networks, and it ends at about a thousand.
+ * Creates a network namespace per member, routed through this one over a veth pair. A bridge would
+ * not scale: all namespaces share one neighbour table, which holds about a thousand entries.
  */
-export const makeNetworks = async (places: readonly Place[]): Promise<void> => {
-  // What is made is named there; nobody else is to see it.
+export const createNetworks = async (slots: readonly CrowdSlot[]): Promise<void> => {
+  // `ip netns` registers namespaces in /run. Keep them private.
   await run('mount', ['-t', 'tmpfs', 'tmpfs', '/run'])
   await run('ip', ['link', 'set', 'lo', 'up'])
   await writeFile('/proc/sys/net/ipv4/ip_forward', '1')
-  for (const [at, place] of places.entries()) await connectPlace(place, `v${at}`)
+  for (const [index, slot] of slots.entries()) await connectSlot(slot, `v${index}`)
 }
 
-const connectPlace = async ({ name, address }: Place, line: string): Promise<void> => {
+const connectSlot = async ({ name, address }: CrowdSlot, veth: string): Promise<void> => {
   await run('ip', ['netns', 'add', name])
   await batch(
     [],
     [
-      `link add ${line} type veth peer name eth0 netns ${name}`,
-      `link set ${line} up`,
-      `address add ${GATEWAY}/32 dev ${line}`,
-      `route add ${address}/32 dev ${line}`,
+      `link add ${veth} type veth peer name eth0 netns ${name}`,
+      `link set ${veth} up`,
+      `address add ${GATEWAY}/32 dev ${veth}`,
+      `route add ${address}/32 dev ${veth}`,
     ],
   )
   await batch(
@@ -37,5 +37,5 @@ const connectPlace = async ({ name, address }: Place, line: string): Promise<voi
   )
 }
 
-const batch = (where: readonly string[], lines: readonly string[]) =>
-  run('ip', [...where, '-batch', '-'], { input: `${lines.join('\n')}\n` })
+const batch = (args: readonly string[], lines: readonly string[]) =>
+  run('ip', [...args, '-batch', '-'], { input: `${lines.join('\n')}\n` })

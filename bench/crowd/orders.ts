@@ -1,32 +1,35 @@
-/** What the bench asks of the crowd, a line of JSON each; every order is answered by one line. */
-export type Order = {
-  /** Whole nodes, or bare serfs of the same image. */
+/** A request from the benchmark, as one line of JSON. The response is one line too. */
+export type CrowdRequest = {
+  /** Full nodes, or bare Serf agents from the same image. */
   kind: 'node' | 'serf'
-  /** How long to wait for all to see all, and before that for the last RPC. */
+  /** The timeout for the last RPC port to open, and again for convergence. */
   withinMs: number
-  /** For nodes: the token of their cluster, with the first one's address. */
+  /** For nodes: the cluster token, which holds the address of the first node. */
   token: string
-  /** For serfs: the gossip key, as base64. */
+  /** For Serf agents: the gossip key in base64. */
   key: string
 }
 
-export type Outcome = {
-  /** From the start of the first serf until the last one listens at its RPC. */
+export type CrowdResult = {
+  /** Seconds from the start of the first Serf agent until the last one listens for RPC. */
   upS: number
-  /** From then until all see all; undefined: not within the time. */
-  allS?: number
-  /** Who did not see all, each with what it lacks; a few of them. */
-  lacking: string[]
+  /** Seconds from then until every member lists all others. Undefined after a timeout. */
+  convergedS?: number
+  /** The first few members that did not converge, each with the names that it is missing. */
+  missing: string[]
 }
 
-export type Answer = 'ready' | Outcome | { failed: string }
+export type CrowdResponse = 'ready' | CrowdResult | { failed: string }
 
-/** Where members of the crowd are: each in a network of its own. */
-export type Place = { name: string; address: string }
+/** The name and address of a member. Each has its own network namespace. */
+export type CrowdSlot = { name: string; address: string }
 
 export const GATEWAY = '10.199.255.254'
 
-export const placesOf = (count: number): Place[] =>
-  Array.from({ length: count }, (_, at) => ({ name: `n${at + 1}`, address: addressAt(at) }))
+export const createSlots = (count: number): CrowdSlot[] =>
+  Array.from({ length: count }, (_, index) => ({
+    name: `n${index + 1}`,
+    address: slotAddress(index),
+  }))
 
-export const addressAt = (at: number): string => `10.199.${at >> 7}.${(at & 127) + 1}`
+export const slotAddress = (index: number): string => `10.199.${index >> 7}.${(index & 127) + 1}`

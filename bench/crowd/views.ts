@@ -2,55 +2,59 @@ import { readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { tryRun } from '../../scripts/setup/run.ts'
 import { connectSerf, type SerfConnection } from '../../src/drivers/serf/client.ts'
-import { RPC_PORT, type Started } from './members.ts'
-import type { Place } from './orders.ts'
+import { type CrowdMember, RPC_PORT } from './members.ts'
+import type { CrowdSlot } from './orders.ts'
 
-/** What one member lacks of all, by name; it is asked again and again. */
-export type View = { member: Started; lacks: () => Promise<string[]>; close: () => void }
+/** One member's view of the cluster. `findMissing` is polled for the names that it lacks. */
+export type MemberView = {
+  member: CrowdMember
+  findMissing: () => Promise<string[]>
+  close: () => void
+}
 
-/** The hosts file of a node, read when it has changed: looking at it costs the node nothing. */
-export const nodeView = (member: Started, places: readonly Place[]): View => {
-  // Of the layer above the image; it is not there before the agent has written it.
+/** Reads a node's hosts file when it changes, which costs the node nothing. */
+export const nodeView = (member: CrowdMember, slots: readonly CrowdSlot[]): MemberView => {
+  // In the overlay's upper layer, so it exists only after the agent has written it.
   const path = join(member.folder, 'up/etc/hosts')
-  const names = places.map(({ name }) => name)
-  let at = -1n
-  let lacking = names
+  const names = slots.map(({ name }) => name)
+  let lastMtime = -1n
+  let missing = names
   return {
     member,
-    lacks: async () => {
+    findMissing: async () => {
       const mtime = statSync(path, { bigint: true, throwIfNoEntry: false })?.mtimeNs
-      if (mtime === undefined || mtime === at) return lacking
-      at = mtime
+      if (mtime === undefined || mtime === lastMtime) return missing
+      lastMtime = mtime
       const text = readFileSync(path, 'latin1')
-      lacking = places
+      missing = slots
         .filter(({ name, address }) => !new RegExp(`^${address} \\S+ ${name} `, 'm').test(text))
         .map(({ name }) => name)
-      return lacking
+      return missing
     },
     close: () => {},
   }
 }
 
-/** The list of a bare serf, by its RPC. */
-export const serfView = (member: Started, places: readonly Place[]): View => {
+/** Reads the member list of a bare Serf agent over RPC. */
+export const serfView = (member: CrowdMember, slots: readonly CrowdSlot[]): MemberView => {
   let serf: SerfConnection | undefined
   return {
     member,
-    lacks: async () => {
-      serf ??= await connectSerf({ host: member.place.address, port: RPC_PORT, timeoutMs: 10_000 })
+    findMissing: async () => {
+      serf ??= await connectSerf({ host: member.slot.address, port: RPC_PORT, timeoutMs: 10_000 })
       const members = await serf.members()
-      const alive = new Set(members.flatMap((one) => (one.status === 'alive' ? [one.name] : [])))
-      return places.flatMap(({ name }) => (alive.has(name) ? [] : [name]))
+      const alive = new Set(members.flatMap((peer) => (peer.status === 'alive' ? [peer.name] : [])))
+      return slots.flatMap(({ name }) => (alive.has(name) ? [] : [name]))
     },
     close: () => serf?.close(),
   }
 }
 
-/** How many members the serf of a node itself lists as alive, as `serf members` there says. */
-export const countAlive = async ({ pid, folder }: Started): Promise<number> => {
-  const within = ['--target', `${pid}`, '--mount', '--net', 'chroot', join(folder, 'root')]
+/** Counts the alive members by running `serf members` inside a node. */
+export const countAlive = async ({ pid, folder }: CrowdMember): Promise<number> => {
+  const nsenterArgs = ['--target', `${pid}`, '--mount', '--net', 'chroot', join(folder, 'root')]
   const { code, stdout, stderr } = await tryRun('nsenter', [
-    ...within,
+    ...nsenterArgs,
     '/usr/local/bin/serf',
     'members',
     '-status=alive',

@@ -1,13 +1,22 @@
 import { encode } from '@msgpack/msgpack'
-import type { Members } from './members.ts'
-import type { Asked, Client } from './rpc.ts'
-import type { FakeConfig, Tell } from './serf.ts'
+import type { FakeMemberList } from './members.ts'
+import type { FakeRpcRequest, RpcClient } from './rpc.ts'
+import type { EmitMemberEvent, FakeSerfConfig } from './serf.ts'
 
-type World = { members: Members; config: FakeConfig; tell: Tell; client: Client; seq: number }
-type Body = Asked['body']
+type CommandContext = {
+  members: FakeMemberList
+  config: FakeSerfConfig
+  emit: EmitMemberEvent
+  client: RpcClient
+  seq: number
+}
+type RequestBody = FakeRpcRequest['body']
 
-/** What each command does; gives the body of the answer, if it has one. Throws an error's text. */
-const COMMANDS: Record<string, (body: Body, world: World) => Uint8Array | undefined> = {
+/** The RPC handlers. Each returns the response body, if any, or throws Serf's error message. */
+const COMMANDS: Record<
+  string,
+  (body: RequestBody, context: CommandContext) => Uint8Array | undefined
+> = {
   handshake: () => undefined,
   auth: ({ AuthKey }, { client, config }) => {
     client.authorized = AuthKey === config.rpc_auth
@@ -24,22 +33,22 @@ const COMMANDS: Record<string, (body: Body, world: World) => Uint8Array | undefi
     client.monitors.push(seq)
     return undefined
   },
-  tags: ({ Tags, DeleteTags }, { members, config, tell }) => {
-    const own = members.get(config.node_name)!
-    const tags = { ...own.tags }
+  tags: ({ Tags, DeleteTags }, { members, config, emit }) => {
+    const self = members.get(config.node_name)!
+    const tags = { ...self.tags }
     for (const tag of (DeleteTags as string[] | null) ?? []) delete tags[tag]
-    const next = { ...own, tags: { ...tags, ...(Tags as Record<string, string>) } }
+    const next = { ...self, tags: { ...tags, ...(Tags as Record<string, string>) } }
     members.set(next)
-    tell('member-update', next)
+    emit('member-update', next)
     return undefined
   },
   join: ({ Existing }) => encode({ Num: (Existing as string[]).length }),
   stats: (_, { config }) => encode({ agent: { name: config.node_name } }),
   event: () => undefined,
-  // The only one that the agent asks is whether others reach it.
+  // The agent's only query asks whether other nodes can reach it.
   query: ({ FilterNodes }, { client, seq }) => {
     const send = (Type: string, From: string) =>
-      client.answer(seq, encode({ Type, From, Payload: Buffer.from('yes') }))
+      client.respond(seq, encode({ Type, From, Payload: Buffer.from('yes') }))
     setImmediate(() => {
       for (const name of FilterNodes as string[]) send('response', name)
       send('done', '')
@@ -53,17 +62,20 @@ const COMMANDS: Record<string, (body: Body, world: World) => Uint8Array | undefi
 
 const BEFORE_AUTH = ['handshake', 'auth']
 
-/** Answers one request as Serf would. */
-export const answer = ({ command, seq, body }: Asked, world: Omit<World, 'seq'>): void => {
-  const { client } = world
+/** Responds to one request as Serf would. */
+export const handleRequest = (
+  { command, seq, body }: FakeRpcRequest,
+  context: Omit<CommandContext, 'seq'>,
+): void => {
+  const { client } = context
   const run = COMMANDS[command]
   try {
     if (!client.authorized && !BEFORE_AUTH.includes(command)) {
       throw new Error('Authentication required')
     }
     if (!run) throw new Error('Unsupported command')
-    client.answer(seq, run(body, { ...world, seq }))
+    client.respond(seq, run(body, { ...context, seq }))
   } catch (error) {
-    client.answer(seq, undefined, (error as Error).message)
+    client.respond(seq, undefined, (error as Error).message)
   }
 }

@@ -3,35 +3,35 @@ import { createServer } from 'node:net'
 import { createInterface } from 'node:readline'
 import type { FakeSerf } from './serf.ts'
 
-/** What the bench tells the fake, one JSON line each, answered by one. */
-export type Order =
+/** A command from the benchmark, as one line of JSON. The response is one line too. */
+export type ControlCommand =
   | { do: 'members'; count: number }
   | { do: 'move'; index: number }
-  /** Members from `first` on join and leave, one every `everyMs`; 0 ends it. */
+  /** Members from `first` on join and leave, one every `everyMs`. 0 stops the churn. */
   | { do: 'churn'; first: number; count: number; everyMs: number }
 
-export type Answer = {
-  /** `Date.now` when the list had changed. */
+export type ControlResponse = {
+  /** `Date.now()` after the member list changed. */
   at: number
-  /** The new address, of `move`. */
+  /** For `move`: the new address. */
   address?: string
-  /** Changes so far, of `churn`. */
+  /** For `churn`: the number of changes so far. */
   changes: number
 }
 
-/** Takes orders on a unix socket, which the bench reaches through a mounted folder. */
+/** Accepts commands on a Unix socket, which the benchmark reaches through a bind mount. */
 export const serveControl = (path: string, serf: FakeSerf): void => {
-  let churning: NodeJS.Timeout | undefined
+  let churnTimer: NodeJS.Timeout | undefined
   let changes = 0
 
-  const obey = (order: Order): Omit<Answer, 'at' | 'changes'> => {
-    if (order.do === 'move') return { address: serf.move(order.index) }
-    if (order.do === 'members') serf.setMembers(order.count)
-    if (order.do === 'churn') {
-      clearInterval(churning)
-      const { first, count, everyMs } = order
+  const execute = (command: ControlCommand): Omit<ControlResponse, 'at' | 'changes'> => {
+    if (command.do === 'move') return { address: serf.move(command.index) }
+    if (command.do === 'members') serf.setMembers(command.count)
+    if (command.do === 'churn') {
+      clearInterval(churnTimer)
+      const { first, count, everyMs } = command
       if (everyMs > 0) {
-        churning = setInterval(() => {
+        churnTimer = setInterval(() => {
           serf.toggle(first + Math.floor(Math.random() * count))
           changes += 1
         }, everyMs)
@@ -44,8 +44,10 @@ export const serveControl = (path: string, serf: FakeSerf): void => {
   const server = createServer((socket) => {
     socket.on('error', () => socket.destroy())
     createInterface({ input: socket }).on('line', (line) => {
-      const done = obey(JSON.parse(line))
-      socket.write(`${JSON.stringify({ ...done, at: Date.now(), changes } satisfies Answer)}\n`)
+      const result = execute(JSON.parse(line))
+      socket.write(
+        `${JSON.stringify({ ...result, at: Date.now(), changes } satisfies ControlResponse)}\n`,
+      )
     })
   })
   server.listen(path)

@@ -2,14 +2,14 @@ import { encode } from '@msgpack/msgpack'
 
 export type FakeMember = {
   name: string
-  /** Four numbers of an IPv4 address. */
+  /** The four octets of an IPv4 address. */
   addr: readonly [number, number, number, number]
   port: number
   tags: Record<string, string>
   status: 'alive' | 'left'
 }
 
-/** A member that is a node with a service under a role of its own. */
+/** Creates a member that looks like a node with one service and a unique role. */
 export const fakeMember = (index: number, startedAt: number): FakeMember => {
   const addr = [10, 99, Math.floor(index / 250), 1 + (index % 250)] as const
   const role = `role${index}`
@@ -18,11 +18,11 @@ export const fakeMember = (index: number, startedAt: number): FakeMember => {
     addr,
     port: 7946,
     status: 'alive',
-    tags: tagsOf(role, addr.join('.'), startedAt),
+    tags: createTags(role, addr.join('.'), startedAt),
   }
 }
 
-const tagsOf = (role: string, ip: string, startedAt: number): Record<string, string> => ({
+const createTags = (role: string, ip: string, startedAt: number): Record<string, string> => ({
   name: role,
   role,
   ip,
@@ -33,15 +33,15 @@ const tagsOf = (role: string, ip: string, startedAt: number): Record<string, str
   timestamp: startedAt.toFixed(3),
 })
 
-/** The same member after its service has moved to another address. */
-export const moved = (member: FakeMember, addr: FakeMember['addr']): FakeMember => ({
+/** Returns the member with its service at another address. */
+export const withAddress = (member: FakeMember, addr: FakeMember['addr']): FakeMember => ({
   ...member,
   addr,
   tags: { ...member.tags, ip: addr.join('.'), service: addr.join('.') },
 })
 
-/** As Serf sends it: the address as the 16 bytes of Go's net.IP. */
-const wireOf = ({ name, addr, port, tags, status }: FakeMember) => ({
+/** Serf's wire format, in which the address is the 16 bytes of Go's net.IP. */
+const toWire = ({ name, addr, port, tags, status }: FakeMember) => ({
   Name: name,
   Addr: Uint8Array.from([...new Array(10).fill(0), 0xff, 0xff, ...addr]),
   Port: port,
@@ -56,30 +56,30 @@ const wireOf = ({ name, addr, port, tags, status }: FakeMember) => ({
 })
 
 /**
- * The list of members, each encoded once: what the fake itself takes for an answer must not count
- * against the agent.
+ * The member list. Each member is encoded only once, so that the fake's own response time is not
+ * attributed to the agent.
  */
 export const createMembers = () => {
-  const all = new Map<string, { member: FakeMember; bytes: Uint8Array }>()
+  const entries = new Map<string, { member: FakeMember; bytes: Uint8Array }>()
   return {
-    get: (name: string): FakeMember | undefined => all.get(name)?.member,
+    get: (name: string): FakeMember | undefined => entries.get(name)?.member,
     set: (member: FakeMember): void => {
-      all.set(member.name, { member, bytes: encode(wireOf(member)) })
+      entries.set(member.name, { member, bytes: encode(toWire(member)) })
     },
-    remove: (name: string): boolean => all.delete(name),
-    names: (): string[] => [...all.keys()],
-    /** The body of the answer to `members`, or to `members-filtered` by a name's expression. */
+    remove: (name: string): boolean => entries.delete(name),
+    names: (): string[] => [...entries.keys()],
+    /** The response body of `members`, or of `members-filtered` with a name pattern. */
     encoded: (name = ''): Uint8Array => {
-      const fits = new RegExp(`^${name || '.*'}$`)
-      const listed = [...all.values()].filter(({ member }) => fits.test(member.name))
+      const pattern = new RegExp(`^${name || '.*'}$`)
+      const listed = [...entries.values()].filter(({ member }) => pattern.test(member.name))
       const head = Buffer.from([0x81, ...encode('Members'), 0xdd, 0, 0, 0, 0])
       head.writeUInt32BE(listed.length, head.length - 4)
       return Buffer.concat([head, ...listed.map(({ bytes }) => bytes)])
     },
     /** The body of a member event. */
     event: (type: string, member: FakeMember): Uint8Array =>
-      encode({ Event: type, Members: [wireOf(member)] }),
+      encode({ Event: type, Members: [toWire(member)] }),
   }
 }
 
-export type Members = ReturnType<typeof createMembers>
+export type FakeMemberList = ReturnType<typeof createMembers>

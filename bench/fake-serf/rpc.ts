@@ -1,32 +1,32 @@
 import { createServer, type Server, type Socket } from 'node:net'
 import { Decoder, encode } from '@msgpack/msgpack'
 
-/** One connection to the RPC. */
-export type Client = {
+/** One RPC connection. */
+export type RpcClient = {
   authorized: boolean
-  /** The Seq of its stream of events and of its log, once it asked for them. */
+  /** The Seq numbers of its event and log subscriptions. */
   streams: number[]
   monitors: number[]
-  answer: (seq: number, body?: Uint8Array, error?: string) => void
+  respond: (seq: number, body?: Uint8Array, error?: string) => void
 }
 
-export type Asked = { command: string; seq: number; body: Record<string, unknown> }
+export type FakeRpcRequest = { command: string; seq: number; body: Record<string, unknown> }
 
-/** Commands that come without a body. */
+/** Commands that have no body. */
 const BODILESS = new Set(['members', 'leave', 'stats', 'list-keys'])
 
-/** Serf's RPC as far as its frames go; what is asked is answered by `handle`. */
+/** Implements the framing of Serf's RPC, and passes each request to `handle`. */
 export const serveRpc = (
   { host, port }: { host: string; port: number },
-  handle: (asked: Asked, client: Client) => void,
-): { server: Server; clients: Set<Client> } => {
-  const clients = new Set<Client>()
+  handle: (request: FakeRpcRequest, client: RpcClient) => void,
+): { server: Server; clients: Set<RpcClient> } => {
+  const clients = new Set<RpcClient>()
   const server = createServer({ noDelay: true }, (socket) => {
-    const client: Client = {
+    const client: RpcClient = {
       authorized: false,
       streams: [],
       monitors: [],
-      answer: (seq, body, error = '') => {
+      respond: (seq, body, error = '') => {
         const header = encode({ Seq: seq, Error: error })
         socket.write(body ? Buffer.concat([header, body]) : header)
       },
@@ -34,13 +34,16 @@ export const serveRpc = (
     clients.add(client)
     socket.on('error', () => socket.destroy())
     socket.on('close', () => clients.delete(client))
-    readRequests(socket, (asked) => handle(asked, client)).catch(() => socket.destroy())
+    readRequests(socket, (request) => handle(request, client)).catch(() => socket.destroy())
   })
   server.listen(port, host)
   return { server, clients }
 }
 
-const readRequests = async (socket: Socket, take: (asked: Asked) => void): Promise<void> => {
+const readRequests = async (
+  socket: Socket,
+  onRequest: (request: FakeRpcRequest) => void,
+): Promise<void> => {
   let header: { Command: string; Seq: number } | undefined
   for await (const value of new Decoder().decodeStream(socket)) {
     const isBody = header !== undefined
@@ -48,6 +51,6 @@ const readRequests = async (socket: Socket, take: (asked: Asked) => void): Promi
     if (!isBody && !BODILESS.has(header.Command)) continue
     const { Command: command, Seq: seq } = header
     header = undefined
-    take({ command, seq, body: (isBody ? value : {}) as Record<string, unknown> })
+    onRequest({ command, seq, body: (isBody ? value : {}) as Record<string, unknown> })
   }
 }

@@ -1,24 +1,24 @@
-/** What is wrong with a hosts file as it was read; `names` maps our roles to their addresses. */
-export type Fault = 'empty' | 'no localhost' | 'half a line' | 'wrong address'
+/** The ways in which a read of the hosts file can be corrupt. */
+export type HostsFileFault = 'empty' | 'no localhost' | 'half a line' | 'wrong address'
 
-const OURS =
+const MANAGED_LINE =
   /^(?:(\d+\.\d+\.\d+\.\d+) (?:\S+\.node\.serf )?(\S+) *|# begin: names of the cluster *| *|# end *)# kept by serfnode$/
 
-/** A line that is neither ours as it should be nor one of `foreign` is a part of one. */
-export const faultIn = (
+/** Checks one read. A line that is neither a valid managed line nor in `foreign` is torn. */
+export const findFault = (
   text: string,
   foreign: ReadonlySet<string>,
-  addressOf: (name: string) => string | undefined,
-): Fault | undefined => {
+  lookup: (name: string) => string | undefined,
+): HostsFileFault | undefined => {
   if (text === '') return 'empty'
   if (!/^127\.0\.0\.1\s+localhost$/m.test(text)) return 'no localhost'
   if (!text.endsWith('\n')) return 'half a line'
-  // Blank lines at the end are room that a growing file makes first.
+  // Trailing blank lines are padding, which the agent writes first when the file grows.
   for (const line of text.trimEnd().split('\n')) {
     if (foreign.has(line)) continue
-    const [, address, name] = OURS.exec(line) ?? []
-    if (!OURS.test(line)) return 'half a line'
-    if (name !== undefined && addressOf(name) !== address) return 'wrong address'
+    const [, address, name] = MANAGED_LINE.exec(line) ?? []
+    if (!MANAGED_LINE.test(line)) return 'half a line'
+    if (name !== undefined && lookup(name) !== address) return 'wrong address'
   }
   return undefined
 }

@@ -14,32 +14,34 @@ const WITHIN_MS = 120_000
 export type ComposeProject = {
   name: string
   port: number
-  /** Runs `serfnode`, as from a shell in the project's folder. */
+  /** Runs `serfnode` in the project's folder. */
   serfnode(...argv: string[]): Promise<string>
-  /** The same for Docker Compose. */
+  /** Runs Docker Compose in the project's folder. */
   compose(...argv: string[]): Promise<string>
-  /** Resolves when the page answers, with the time in Unix ms. */
-  untilAnswers(): Promise<number>
+  /** Waits until the web service responds, and returns the time in Unix ms. */
+  untilResponds(): Promise<number>
 }
 
-const answers = (port: number): Promise<number | undefined> =>
+const probe = (port: number): Promise<number | undefined> =>
   new Promise((resolve) => {
-    const no = () => resolve(undefined)
-    const asked = get({ port, agent: false, timeout: 200 }, (answer) => {
-      answer.resume().on('end', () => resolve(answer.statusCode === 200 ? Date.now() : undefined))
+    const fail = () => resolve(undefined)
+    const request = get({ port, agent: false, timeout: 200 }, (response) => {
+      response
+        .resume()
+        .on('end', () => resolve(response.statusCode === 200 ? Date.now() : undefined))
     })
-    // Some take a connection before there is anybody to answer.
-    asked
-      .on('timeout', () => asked.destroy())
-      .on('error', no)
-      .on('close', no)
+    // A proxy may accept the connection before a backend is ready.
+    request
+      .on('timeout', () => request.destroy())
+      .on('error', fail)
+      .on('close', fail)
   })
 
-/** Whether the page answers, however long it takes. */
-export const asks = (port: number): Promise<boolean> =>
+/** Sends one request without a timeout, and reports whether it succeeded. */
+export const requestSucceeds = (port: number): Promise<boolean> =>
   new Promise((resolve) => {
-    get({ port, agent: false }, (answer) => {
-      answer.resume().on('end', () => resolve(answer.statusCode === 200))
+    get({ port, agent: false }, (response) => {
+      response.resume().on('end', () => resolve(response.statusCode === 200))
     }).on('error', () => resolve(false))
   })
 
@@ -49,10 +51,10 @@ const app = (script: string) => ({
   stop_signal: 'SIGKILL',
 })
 
-/** A service that has a page at port 80. */
-export const pageService = app("require('http').createServer((_, to) => to.end('ok')).listen(80)")
+/** A service that serves HTTP on port 80. */
+export const httpService = app("require('http').createServer((_, to) => to.end('ok')).listen(80)")
 
-/** Three services, of which one has a page at `port`; `more` are besides these. */
+/** Writes a project of three services plus those in `more`. `web` is published at `port`. */
 export const composeProject = (
   folder: string,
   { name, port, more = {} }: { name: string; port: number; more?: Record<string, object> },
@@ -62,7 +64,7 @@ export const composeProject = (
   const services = {
     db: app('setInterval(() => {}, 1e6)'),
     cache: app('setInterval(() => {}, 1e6)'),
-    web: { ...pageService, ports: [`${port}:80`], depends_on: ['db', 'cache'] },
+    web: { ...httpService, ports: [`${port}:80`], depends_on: ['db', 'cache'] },
     ...more,
   }
   mkdirSync(cwd)
@@ -78,7 +80,11 @@ export const composeProject = (
         if (cause.code !== 'ENOENT') throw cause
         throw new Error('Docker Compose is missing: apt-get install docker-compose', { cause })
       }),
-    untilAnswers: () =>
-      until('the page answers', () => answers(port), { signal, withinMs: WITHIN_MS, everyMs: 5 }),
+    untilResponds: () =>
+      until('the web service responds', () => probe(port), {
+        signal,
+        withinMs: WITHIN_MS,
+        everyMs: 5,
+      }),
   }
 }

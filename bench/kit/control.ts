@@ -1,6 +1,8 @@
 import { connect, type Serfnode } from '../../src/api/client/index.ts'
-import { pidOf } from './processes.ts'
+import { getContainerPid } from './processes.ts'
 
-/** The API of a node over its control socket, which root on the machine reaches by the node's PID 1. */
-export const controlOf = async (container: string): Promise<Serfnode> =>
-  connect({ socketPath: `/proc/${await pidOf(container)}/root/run/serfnode/control.sock` })
+/** Connects to a node's control socket, which root reaches through /proc of the node's PID 1. */
+export const connectToNode = async (container: string): Promise<Serfnode> =>
+  connect({
+    socketPath: `/proc/${await getContainerPid(container)}/root/run/serfnode/control.sock`,
+  })

@@ -9,21 +9,26 @@ import { encodeToken } from '../../src/cluster/secret/token.ts'
 import { docker, TEST_LABEL } from '../../test/support/docker.ts'
 import { IMAGE } from '../../test/support/images.ts'
 import { checkMachine } from '../../test/support/lab/requirements.ts'
-import { type Answer, addressAt, type Order, type Outcome } from '../crowd/orders.ts'
-import type { Context } from './context.ts'
+import {
+  type CrowdRequest,
+  type CrowdResponse,
+  type CrowdResult,
+  slotAddress,
+} from '../crowd/orders.ts'
+import type { ScenarioContext } from './context.ts'
 
 export type Crowd = {
-  /** Starts all of them, until all see all, and ends them. */
-  measure: (kind: Order['kind'], withinMs: number) => Promise<Outcome>
+  /** Starts all members, waits for convergence, and kills them. */
+  measure: (kind: CrowdRequest['kind'], withinMs: number) => Promise<CrowdResult>
 }
 
-/** Many members as plain processes of this machine, without an engine; nothing of them stays. */
-export const openCrowd = async (context: Context, count: number): Promise<Crowd> => {
+/** Prepares many members as plain processes, without Docker. They leave nothing behind. */
+export const openCrowd = async (context: ScenarioContext, count: number): Promise<Crowd> => {
   checkMachine()
   const { cluster } = context
   const folder = join(cluster.folder, 'crowd')
   mkdirSync(folder)
-  // Never started: the crowd takes its files.
+  // This container is never started: only its files are used.
   const image = cluster.container('image')
   await docker('create', '--name', image, '--label', `${TEST_LABEL}=${cluster.cluster}`, IMAGE)
   const program = ['--import', import.meta.resolve('tsx'), join(ROOT, 'bench/crowd/main.ts')]
@@ -44,29 +49,35 @@ export const openCrowd = async (context: Context, count: number): Promise<Crowd>
     ],
     { cwd: ROOT, stdio: ['pipe', 'pipe', 'inherit'] },
   )
-  const ended = once(child, 'exit')
+  const exited = once(child, 'exit')
   context.atEnd(async () => {
     child.stdin.end()
-    await ended
+    await exited
   })
   child.stdin.on('error', () => {
-    // It has ended: the missing answer says so.
+    // The process has exited, which `next` reports.
   })
-  const answers = createInterface({ input: child.stdout })[Symbol.asyncIterator]()
-  const next = async (): Promise<Answer> => {
-    const { value, done } = await answers.next()
-    if (done) throw new Error('the crowd has ended')
+  const responses = createInterface({ input: child.stdout })[Symbol.asyncIterator]()
+  const next = async (): Promise<CrowdResponse> => {
+    const { value, done } = await responses.next()
+    if (done) throw new Error('the crowd process exited')
     return JSON.parse(value)
   }
   await next()
   return {
     measure: async (kind, withinMs) => {
-      const order: Order = { kind, withinMs, token: token(), key: randomKey().toString('base64') }
-      child.stdin.write(`${JSON.stringify(order)}\n`)
-      const answer = await next()
-      if (answer === 'ready') throw new Error('the crowd answers out of turn')
-      if ('failed' in answer) throw new Error(`a crowd of ${kind}s: ${answer.failed}`)
-      return answer
+      const request: CrowdRequest = {
+        kind,
+        withinMs,
+        token: token(),
+        key: randomKey().toString('base64'),
+      }
+      child.stdin.write(`${JSON.stringify(request)}\n`)
+      const response = await next()
+      if (response === 'ready')
+        throw new Error('the crowd process sent an unexpected "ready"')
+      if ('failed' in response) throw new Error(`a crowd of ${kind}s: ${response.failed}`)
+      return response
     },
   }
 }
@@ -74,4 +85,4 @@ export const openCrowd = async (context: Context, count: number): Promise<Crowd>
 const randomKey = (): Buffer => randomBytes(32)
 
 const token = (): string =>
-  encodeToken({ secret: randomKey(), epoch: 0, seeds: [{ address: `${addressAt(0)}:7946` }] })
+  encodeToken({ secret: randomKey(), epoch: 0, seeds: [{ address: `${slotAddress(0)}:7946` }] })

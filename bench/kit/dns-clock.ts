@@ -2,21 +2,21 @@ import { spawn } from 'node:child_process'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { docker } from '../../test/support/docker.ts'
-import type { Context } from './context.ts'
+import type { ScenarioContext } from './context.ts'
 import { bundleProgram } from './fake-serf.ts'
 import { until } from './until.ts'
 
 export type DnsClock = {
-  /** From now on the node's DNS is asked for this name, until it is at this address. */
+  /** Starts polling the node's DNS until `name` resolves to `address`. */
   watch: (name: string, address: string) => void
-  /** When it first was, in ms of the machine's clock. */
+  /** When a name first resolved to `address`, in Unix ms. */
   at: (address: string) => number | undefined
   close: () => void
 }
 
-/** Asks the DNS of a node as its children do, in its container. */
+/** Queries a node's DNS from inside its container, as its children do. */
 export const startDnsClock = async (
-  { cluster, signal }: Context,
+  { cluster, signal }: ScenarioContext,
   container: string,
 ): Promise<DnsClock> => {
   const program = await bundleProgram('dns-clock/main.ts', join(cluster.folder, 'dns-clock'))
@@ -24,17 +24,17 @@ export const startDnsClock = async (
   const child = spawn('docker', ['exec', '-i', container, '/tmp/dns-clock', '127.0.0.1'], {
     stdio: ['pipe', 'pipe', 'inherit'],
   })
-  const seen = new Map<string, number>()
+  const resolvedAt = new Map<string, number>()
   let ready = false
   createInterface({ input: child.stdout }).on('line', (line) => {
     const [address, at] = line.split(' ')
     if (address === 'ready') ready = true
-    else seen.set(address!, Number(at))
+    else resolvedAt.set(address!, Number(at))
   })
   await until('the DNS clock runs', () => ready || undefined, { signal })
   return {
     watch: (name, address) => child.stdin.write(`${name} ${address}\n`),
-    at: (address) => seen.get(address),
+    at: (address) => resolvedAt.get(address),
     close: () => child.stdin.end(),
   }
 }

@@ -2,24 +2,24 @@ import type { Docker } from '../../src/drivers/docker/client.ts'
 import { until } from './until.ts'
 
 export type EngineEvents = {
-  /** When the engine says that `container` (a name) did `action`, the first time since `after`. */
+  /** The time of the first `action` event of the named container since `after`. */
   next: (container: string, action: string, after: number) => Promise<number>
 }
 
-/** Follows the engine: its own instants, without asking it again and again while we measure. */
+/** Subscribes to the engine's events, which gives exact times without polling. */
 export const followEngine = async (docker: Docker, signal: AbortSignal): Promise<EngineEvents> => {
-  const seen = new Map<string, number[]>()
-  const keyOf = (container: string, action: string) => `${action} ${container}`
+  const eventTimes = new Map<string, number[]>()
+  const eventKey = (container: string, action: string) => `${action} ${container}`
   const stream = docker.events({ filters: { type: ['container'] }, signal })
-  let broken: unknown
+  let streamError: unknown
   const read = async (): Promise<void> => {
     for await (const { Action, Actor, timeNano } of stream) {
-      const key = keyOf(Actor.Attributes['name'] ?? Actor.ID, Action)
-      seen.set(key, [...(seen.get(key) ?? []), timeNano / 1e6])
+      const key = eventKey(Actor.Attributes['name'] ?? Actor.ID, Action)
+      eventTimes.set(key, [...(eventTimes.get(key) ?? []), timeNano / 1e6])
     }
   }
   read().catch((error: unknown) => {
-    broken = error
+    streamError = error
   })
   await stream.opened
   return {
@@ -27,9 +27,9 @@ export const followEngine = async (docker: Docker, signal: AbortSignal): Promise
       until(
         `${container}: ${action}`,
         () => {
-          if (broken) throw broken
-          // The engine's instants are finer than ours.
-          return seen.get(keyOf(container, action))?.find((at) => at >= after - 1)
+          if (streamError) throw streamError
+          // The engine's timestamps are more precise than our whole milliseconds.
+          return eventTimes.get(eventKey(container, action))?.find((at) => at >= after - 1)
         },
         { signal },
       ),

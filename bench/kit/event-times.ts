@@ -3,11 +3,11 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { docker } from '../../test/support/docker.ts'
 import { inside } from '../../test/support/inside.ts'
-import type { Context } from './context.ts'
+import type { ScenarioContext } from './context.ts'
 import { bundleProgram } from './fake-serf.ts'
 import { until } from './until.ts'
 
-/** A module that notes by the machine's clock when its first line runs for an event of this name. */
+/** The source of a handler module that records when it starts handling the named event. */
 export const timingModule = (event: string): string => `import { appendFileSync } from 'node:fs'
 export default {
   'user:${event}'(event) {
@@ -18,17 +18,17 @@ export default {
 `
 
 export type StreamTimes = {
-  /** Milliseconds from the record to the first line, for each event that both have. */
+  /** Milliseconds from the stream record to the start of the handler, for each event in both. */
   latencies: () => Promise<number[]>
   end: () => void
 }
 
 /**
- * Watches serf's stream in a node with a `timingModule`: another client of it, in the same container,
- * has each record in the same moment as the agent.
+ * Watches Serf's event stream in a node that has a `timingModule`. A second client in the same
+ * container receives each record at the same moment as the agent.
  */
 export const watchStream = async (
-  { cluster, signal }: Context,
+  { cluster, signal }: ScenarioContext,
   node: string,
   event: string,
 ): Promise<StreamTimes> => {
@@ -44,7 +44,7 @@ export const watchStream = async (
     if (name === 'ready') ready = true
     else if (name === event && payload && at) records.set(payload, BigInt(at))
   })
-  await until('the stream is watched', () => ready || undefined, { signal })
+  await until('the stream clock is ready', () => ready || undefined, { signal })
   return {
     latencies: async () => {
       const text = await inside(node, 'sh', '-c', 'cat /run/serfnode/handlers/*/times')

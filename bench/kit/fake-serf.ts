@@ -6,26 +6,26 @@ import { build } from 'esbuild'
 import { ROOT } from '../../scripts/setup/paths.ts'
 import { type Deferred, deferred } from '../../src/lib/async.ts'
 import { docker, TEST_LABEL } from '../../test/support/docker.ts'
-import type { Answer, Order } from '../fake-serf/control.ts'
-import type { Context } from './context.ts'
-import { hostsFileOf } from './hosts-file.ts'
+import type { ControlCommand, ControlResponse } from '../fake-serf/control.ts'
+import type { ScenarioContext } from './context.ts'
+import { findHostsFile } from './hosts-file.ts'
 import { until } from './until.ts'
 
 export type FakeNode = {
   container: string
   hostsFile: string
-  order: (order: Order) => Promise<Answer>
+  send: (command: ControlCommand) => Promise<ControlResponse>
   [Symbol.dispose]: () => void
 }
 
-/** Bundles a program for the image's Node into a file that can be run as it is. */
+/** Bundles a program into one executable file for the image's Node. */
 export const bundleProgram = async (entry: string, outfile: string): Promise<string> => {
   await build({
     entryPoints: [join(ROOT, 'bench', entry)],
     outfile,
     bundle: true,
     platform: 'node',
-    // A file without an ending is CommonJS to Node.
+    // Node treats a file without an extension as CommonJS.
     format: 'cjs',
     target: 'node24',
     banner: { js: '#!/usr/local/bin/node' },
@@ -35,7 +35,7 @@ export const bundleProgram = async (entry: string, outfile: string): Promise<str
   return outfile
 }
 
-/** Has the addresses of all made-up members, so that the node takes them for neighbours and no probe leaves the machine. */
+/** The subnet covers all fake members, so they count as local and no probe leaves the machine. */
 const ensureNetwork = async (name: string): Promise<void> => {
   if (await docker('network', 'ls', '-q', '--filter', `name=^${name}$`)) return
   const range = [
@@ -57,18 +57,18 @@ const ensureNetwork = async (name: string): Promise<void> => {
   )
 }
 
-/** A real node whose serf is the fake: the agent and its supervisor do not know. */
+/** Starts a real node with the fake Serf. The agent and its supervisor are unmodified. */
 export const startFakeNode = async (
-  { cluster, signal }: Context,
+  { cluster, signal }: ScenarioContext,
   role: string,
 ): Promise<FakeNode> => {
   const program = await bundleProgram('fake-serf/main.ts', join(cluster.folder, `serf-${role}`))
   const folder = join(cluster.folder, role)
   mkdirSync(folder)
-  // The fake makes its socket here, as serf's uid.
+  // The fake creates its socket here, with Serf's uid.
   chmodSync(folder, 0o777)
   const mounts = ['-v', `${program}:/usr/bin/serf:ro`, '-v', `${folder}:/bench`]
-  // A cluster each: nodes of one cluster on an engine would try to join each other.
+  // One cluster per node: nodes of the same cluster on one engine would try to join each other.
   const env = { SERFNODE_CLUSTER: `${cluster.cluster}-${role}` }
   await ensureNetwork(cluster.cluster)
   const container = await cluster.start(role, {
@@ -77,30 +77,30 @@ export const startFakeNode = async (
     env,
   })
   const open = () => openControl(join(folder, 'control.sock')).catch(() => undefined /* not yet */)
-  const control = await until(`the fake serf of ${role} takes orders`, open, {
+  const control = await until(`the fake Serf of ${role} accepts commands`, open, {
     signal,
     everyMs: 50,
   })
-  return { container, hostsFile: await hostsFileOf(container), ...control }
+  return { container, hostsFile: await findHostsFile(container), ...control }
 }
 
-const openControl = (path: string): Promise<Pick<FakeNode, 'order' | typeof Symbol.dispose>> =>
+const openControl = (path: string): Promise<Pick<FakeNode, 'send' | typeof Symbol.dispose>> =>
   new Promise((resolve, reject) => {
     const socket = connect(path)
-    const waiting: Deferred<Answer>[] = []
+    const waiting: Deferred<ControlResponse>[] = []
     socket.on('error', reject)
     socket.on('close', () => {
-      for (const { reject } of waiting) reject(new Error(`${path}: the fake serf has ended`))
+      for (const { reject } of waiting) reject(new Error(`${path}: the fake Serf exited`))
     })
     socket.once('connect', () => {
-      const answers = createInterface({ input: socket })
-      answers.on('line', (line) => waiting.shift()?.resolve(JSON.parse(line)))
+      const responses = createInterface({ input: socket })
+      responses.on('line', (line) => waiting.shift()?.resolve(JSON.parse(line)))
       resolve({
-        order: (order) => {
-          const answer = deferred<Answer>()
-          waiting.push(answer)
-          socket.write(`${JSON.stringify(order)}\n`)
-          return answer.promise
+        send: (command) => {
+          const response = deferred<ControlResponse>()
+          waiting.push(response)
+          socket.write(`${JSON.stringify(command)}\n`)
+          return response.promise
         },
         [Symbol.dispose]: () => socket.destroy(),
       })

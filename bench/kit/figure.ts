@@ -2,29 +2,29 @@ import { max, median, p95, p99 } from './stats.ts'
 
 export type Unit = 's' | 'ms' | 'µs' | 'MB' | 'MB/s' | '%' | ''
 
-export type Target = {
+export type FigureTarget = {
   of: 'median' | 'p95' | 'p99' | 'max'
   atMost: number
-  /** What we would like even more. */
+  /** A stricter stretch goal. */
   better?: number
 }
 
 export type Figure = {
   name: string
-  /** In words: from which instant to which, or what was added up. */
+  /** The method in prose: from which moment to which, or what was summed. */
   measured: string
   unit: Unit
   samples: readonly number[]
-  /** The same without Serfnode, taken in turns with `samples`. */
+  /** The baseline without Serfnode, measured alternately with `samples`. */
   plain?: { what: string; samples: readonly number[] }
-  target?: Target
-  /** Where the time goes: by what had happened, the time since the start, in order. */
+  target?: FigureTarget
+  /** A breakdown: for each step, the time from the start until it was reached. */
   steps?: Record<string, readonly number[]>
 }
 
 const STATISTICS = { median, p95, p99, max }
 
-/** `met`, `met (also N)`, `MISSED`, or nothing for a figure without a target. */
+/** Returns `met`, `met (also N)` or `MISSED`, or an empty string if there is no target. */
 export const verdict = ({ samples, target }: Figure): string => {
   if (!target) return ''
   const value = STATISTICS[target.of](samples)
@@ -33,15 +33,15 @@ export const verdict = ({ samples, target }: Figure): string => {
   return isBetter ? `met (also ${target.better})` : 'met'
 }
 
-/** What Serfnode costs more than the plain thing, pair by pair. */
-export const surplus = (figure: Figure, name: string, target?: Target): Figure => {
+/** Derives the overhead over the baseline, pair by pair. */
+export const overhead = (figure: Figure, name: string, target?: FigureTarget): Figure => {
   const plain = figure.plain?.samples ?? []
   if (plain.length !== figure.samples.length) throw new RangeError(`${figure.name}: no pairs`)
   return {
     name,
     measured: `"${figure.name}" minus the compared figure of the same pair`,
     unit: figure.unit,
-    samples: figure.samples.map((sample, at) => sample - plain[at]!),
+    samples: figure.samples.map((sample, index) => sample - plain[index]!),
     ...(target && { target }),
   }
 }

@@ -3,10 +3,10 @@ import { docker } from '../../test/support/docker.ts'
 import { inside } from '../../test/support/inside.ts'
 
 /**
- * The file on this machine that a container has as /etc/hosts. Reading it costs the container
- * nothing, and our clock is the one that counts. Children of a node have the node's.
+ * The host path of a container's /etc/hosts. Reading it costs the container nothing and lets the
+ * benchmark use its own clock. Children share the file of their node.
  */
-export const hostsFileOf = async (container: string): Promise<string> => {
+export const findHostsFile = async (container: string): Promise<string> => {
   const path = await docker('inspect', '-f', '{{.HostsPath}}', container)
   try {
     accessSync(path, constants.R_OK)
@@ -16,14 +16,14 @@ export const hostsFileOf = async (container: string): Promise<string> => {
   return path
 }
 
-/** The address that a hosts file has for a name. */
-export const addressIn = (path: string, name: string): string | undefined =>
+/** Looks up a name in a hosts file. */
+export const lookupAddress = (path: string, name: string): string | undefined =>
   new RegExp(`^(\\S+) (?:\\S+ )?${name} `, 'm').exec(readFileSync(path, 'latin1'))?.[1]
 
-/** Makes sure that what we read here is what a process in the container reads. */
+/** Asserts that the file at `path` is what processes in the container read. */
 export const assertSameFile = async (container: string, path: string): Promise<void> => {
-  const within = await inside(container, 'cat', '/etc/hosts')
-  if (within !== readFileSync(path, 'latin1').trim()) {
+  const content = await inside(container, 'cat', '/etc/hosts')
+  if (content !== readFileSync(path, 'latin1').trim()) {
     throw new Error(`${path} is not /etc/hosts of ${container}`)
   }
 }

@@ -1,21 +1,21 @@
 import { randomBytes } from 'node:crypto'
-import type { Context } from './context.ts'
-import { controlOf } from './control.ts'
+import type { ScenarioContext } from './context.ts'
+import { connectToNode } from './control.ts'
 import { startNodes } from './nodes.ts'
 import { createPlainSerfs } from './plain-serfs.ts'
 
-/** Three members that raise events in turn, and what each of them hears. */
+/** Three members that take turns emitting events, and what each of them receives. */
 export type LoadedCluster = {
-  raise: (payload: string) => Promise<void>
-  /** Of each member: the payloads that it has heard. */
-  heard: readonly ReadonlySet<string>[]
-  /** How often one of them was told that a member is not alive any more. */
+  emit: (payload: string) => Promise<void>
+  /** The payloads that each member has received. */
+  received: readonly ReadonlySet<string>[]
+  /** How often any member observed another one fail or leave. */
   lost: () => number
-  /** How many each of them lists as alive. */
+  /** The number of alive members in each member's list. */
   alive: () => Promise<number[]>
-  /** Begins the next key; resolves when all use it. */
+  /** Rotates the key, and resolves when all members use the new one. */
   rotate: () => Promise<void>
-  /** Whether the older key is gone everywhere. */
+  /** Whether every member has removed the old key. */
   isDone: () => Promise<boolean>
   close: () => void
 }
@@ -23,17 +23,17 @@ export type LoadedCluster = {
 const EVENT = 'load'
 const NAMES = ['one', 'two', 'three']
 
-const inTurn = <T>(list: readonly T[]): (() => T) => {
+const roundRobin = <T>(list: readonly T[]): (() => T) => {
   let turn = 0
   return () => list[turn++ % list.length]!
 }
 
 /** Three nodes. */
-export const loadedNodes = async (context: Context): Promise<LoadedCluster> => {
+export const loadedNodes = async (context: ScenarioContext): Promise<LoadedCluster> => {
   const nodes = await startNodes(context, NAMES)
-  const apis = await Promise.all(nodes.map(({ container }) => controlOf(container)))
+  const apis = await Promise.all(nodes.map(({ container }) => connectToNode(container)))
   let lost = 0
-  const heard = apis.map((api) => {
+  const received = apis.map((api) => {
     const payloads = new Set<string>()
     const follow = async (): Promise<void> => {
       for await (const message of api.stream()) {
@@ -44,14 +44,14 @@ export const loadedNodes = async (context: Context): Promise<LoadedCluster> => {
         }
       }
     }
-    // What is not heard then counts as lost.
+    // If the stream fails, the missing events count as lost.
     void follow().catch(() => {})
     return payloads
   })
-  const [raiser, rotator] = [inTurn(apis), inTurn(apis)]
+  const [nextSender, nextRotator] = [roundRobin(apis), roundRobin(apis)]
   return {
-    heard,
-    raise: (payload) => raiser().raise(EVENT, payload),
+    received,
+    emit: (payload) => nextSender().raise(EVENT, payload),
     lost: () => lost,
     alive: () =>
       Promise.all(
@@ -60,11 +60,13 @@ export const loadedNodes = async (context: Context): Promise<LoadedCluster> => {
         ),
       ),
     rotate: async () => {
-      await rotator().rotateKeys()
+      await nextRotator().rotateKeys()
     },
     isDone: async () => {
-      const all = await Promise.all(apis.map((api) => api.keys()))
-      return all.every(({ epoch, epochs }) => epochs.length === 1 && epoch === all[0]?.epoch)
+      const keyrings = await Promise.all(apis.map((api) => api.keys()))
+      return keyrings.every(
+        ({ epoch, epochs }) => epochs.length === 1 && epoch === keyrings[0]?.epoch,
+      )
     },
     close: () => {
       for (const api of apis) api.close()
@@ -72,16 +74,16 @@ export const loadedNodes = async (context: Context): Promise<LoadedCluster> => {
   }
 }
 
-/** Three bare serfs, whose key is changed by hand: install, use and remove. */
-export const loadedSerfs = async (context: Context): Promise<LoadedCluster> => {
+/** Three bare Serf agents, whose key is rotated manually: install, use, remove. */
+export const loadedSerfs = async (context: ScenarioContext): Promise<LoadedCluster> => {
   const names = NAMES.map((name) => `serf-${name}`)
   let key = randomBytes(32).toString('base64')
-  const all = createPlainSerfs(context, { key })
-  const plain = await all.startAll(names)
+  const launcher = createPlainSerfs(context, { key })
+  const plain = await launcher.startAll(names)
   const serfs = plain.map(({ serf }) => serf)
   let lost = 0
-  const listening = await Promise.all(plain.map(({ container }) => all.connect(container)))
-  const heard = listening.map((serf) => {
+  const listening = await Promise.all(plain.map(({ container }) => launcher.connect(container)))
+  const received = listening.map((serf) => {
     const payloads = new Set<string>()
     const follow = async (): Promise<void> => {
       for await (const event of serf.stream('user,member-failed,member-leave', context.signal)) {
@@ -92,10 +94,10 @@ export const loadedSerfs = async (context: Context): Promise<LoadedCluster> => {
     void follow().catch(() => {})
     return payloads
   })
-  const [raiser, rotator] = [inTurn(serfs), inTurn(listening)]
+  const [nextSender, nextRotator] = [roundRobin(serfs), roundRobin(listening)]
   return {
-    heard,
-    raise: (payload) => raiser().event(EVENT, Buffer.from(payload)),
+    received,
+    emit: (payload) => nextSender().event(EVENT, Buffer.from(payload)),
     lost: () => lost,
     alive: () =>
       Promise.all(
@@ -105,7 +107,7 @@ export const loadedSerfs = async (context: Context): Promise<LoadedCluster> => {
       ),
     rotate: async () => {
       const next = randomBytes(32).toString('base64')
-      const serf = rotator()
+      const serf = nextRotator()
       await serf.installKey(next)
       await serf.useKey(next)
       await serf.removeKey(key)

@@ -4,12 +4,12 @@ import { ROOT } from '../../scripts/setup/paths.ts'
 import { tryRun } from '../../scripts/setup/run.ts'
 import { docker } from '../../test/support/docker.ts'
 
-/** On what the figures were taken. */
-export type Machine = Record<string, string>
+/** The hardware and software on which figures were measured. */
+export type MachineInfo = Record<string, string>
 
 const git = async (...args: string[]): Promise<string | undefined> => {
-  const ran = await tryRun('git', args, { cwd: ROOT }).catch(() => undefined)
-  return ran?.code === 0 ? ran.stdout.trim() : undefined
+  const result = await tryRun('git', args, { cwd: ROOT }).catch(() => undefined)
+  return result?.code === 0 ? result.stdout.trim() : undefined
 }
 
 const commit = async (): Promise<string> => {
@@ -26,7 +26,7 @@ const system = (): string => {
   }
 }
 
-export const describeMachine = async (image: string, now: Date): Promise<Machine> => {
+export const describeMachine = async (image: string, now: Date): Promise<MachineInfo> => {
   const [cpu] = cpus()
   const [load = 0] = loadavg()
   const inImage = [

@@ -1,33 +1,36 @@
-import type { Summary } from './summary.ts'
-import { showValue } from './value.ts'
+import type { FigureSummary } from './summary.ts'
+import { formatValue } from './value.ts'
 
-/** The steps of one figure, each as its median since the start, in the order of time. */
-export const renderSteps = ({ steps = {}, unit }: Summary): string =>
+/** Formats the steps of a figure in chronological order, each as its median since the start. */
+export const renderSteps = ({ steps = {}, unit }: FigureSummary): string =>
   Object.entries(steps)
-    .sort(([, one], [, other]) => one - other)
-    .map(([step, value]) => `${step} ${showValue(value, unit)}`)
+    .sort(([, left], [, right]) => left - right)
+    .map(([step, value]) => `${step} ${formatValue(value, unit)}`)
     .join(', ')
 
-/** A line for each text, with the names of all figures that have it. */
-const linesBy = (figures: readonly Summary[], textOf: (figure: Summary) => string | undefined) => {
+/** Returns one line per distinct text, listing all figures that share it. */
+const groupByText = (
+  figures: readonly FigureSummary[],
+  getText: (figure: FigureSummary) => string | undefined,
+) => {
   const names = new Map<string, string[]>()
   for (const figure of figures) {
-    const text = textOf(figure)
+    const text = getText(figure)
     if (text !== undefined) names.set(text, [...(names.get(text) ?? []), `**${figure.name}**`])
   }
-  return [...names].map(([text, of]) => `- ${of.join('; ')}: ${text}.`)
+  return [...names].map(([text, figureNames]) => `- ${figureNames.join('; ')}: ${text}.`)
 }
 
-/** How each figure was measured, where the time goes, and what was typed in by hand. */
-export const renderMeasured = (figures: readonly Summary[]): string => {
+/** Renders each figure's method, its steps, and any notes on manually entered values. */
+export const renderMethods = (figures: readonly FigureSummary[]): string => {
   const steps = figures
     .map((figure) => ({ name: figure.name, text: renderSteps(figure) }))
     .filter(({ text }) => text !== '')
     .map(({ name, text }) => `Steps of "${name}" (median): ${text}.`)
-  const notes = linesBy(figures, ({ note }) => note)
+  const notes = groupByText(figures, ({ note }) => note)
   return [
-    linesBy(figures, ({ measured }) => measured).join('\n'),
+    groupByText(figures, ({ measured }) => measured).join('\n'),
     ...steps,
-    ...(notes.length > 0 ? [`Not written by a run:\n\n${notes.join('\n')}`] : []),
+    ...(notes.length > 0 ? [`Entered manually:\n\n${notes.join('\n')}`] : []),
   ].join('\n\n')
 }

@@ -1,18 +1,18 @@
 import { readLog } from '../../test/support/node.ts'
 
-export type LogLine = { at: number; msg: string; [fact: string]: unknown }
+export type AgentLogLine = { at: number; msg: string; [fact: string]: unknown }
 
-/** The lines that the agent of a node logged, with their instants; serf's own lines left out. */
-export const readNodeLog = async (node: string): Promise<LogLine[]> =>
-  (await readLog(node)).split('\n').flatMap((line): LogLine[] => {
+/** Reads the agent's log lines with their timestamps, skipping Serf's own output. */
+export const readNodeLog = async (node: string): Promise<AgentLogLine[]> =>
+  (await readLog(node)).split('\n').flatMap((line): AgentLogLine[] => {
     if (!line.startsWith('{')) return []
-    const { time, ...facts } = JSON.parse(line)
-    return [{ at: Date.parse(time), ...facts }]
+    const { time, ...fields } = JSON.parse(line)
+    return [{ at: Date.parse(time), ...fields }]
   })
 
-/** When the first line like this was logged, since an instant. */
+/** The time of the first matching line at or after `since`. */
 export const whenLogged = (
-  lines: readonly LogLine[],
-  what: RegExp,
+  lines: readonly AgentLogLine[],
+  pattern: RegExp,
   since = 0,
-): number | undefined => lines.find(({ at, msg }) => at >= since && what.test(msg))?.at
+): number | undefined => lines.find(({ at, msg }) => at >= since && pattern.test(msg))?.at

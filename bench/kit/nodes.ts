@@ -1,32 +1,33 @@
 import { docker, TEST_LABEL } from '../../test/support/docker.ts'
 import { BASE } from '../../test/support/images.ts'
-import type { Context } from './context.ts'
-import { addressIn, hostsFileOf } from './hosts-file.ts'
+import type { ScenarioContext } from './context.ts'
+import { findHostsFile, lookupAddress } from './hosts-file.ts'
 import { until } from './until.ts'
 
-/** A child that ends at once when it is told to, and the same as a plain container. */
+/** A child that exits as soon as it is stopped. PLAIN_ARGS is the same as a plain container. */
 export const CHILD = { image: BASE, command: 'sleep 1d', init: true }
 const PLAIN_ARGS = ['--init', BASE, 'sleep', '1d']
 
-export const ymlOf = (...children: string[]): string =>
+export const nodeFile = (...children: string[]): string =>
   JSON.stringify({ children: children.map((name) => ({ [name]: CHILD })) })
 
-export type Up = { role: string; container: string; child: string; hostsFile: string }
+export type RunningNode = { role: string; container: string; child: string; hostsFile: string }
 
-/** Nodes with one child each, the cluster's usual state; resolves when all know each other. */
+/** Starts nodes with one child each, and resolves when they all know each other. */
 export const startNodes = async (
-  { cluster, signal }: Context,
+  { cluster, signal }: ScenarioContext,
   roles: readonly string[],
-  yml = ymlOf('app'),
-): Promise<Up[]> => {
-  const nodes: Up[] = []
+  yml = nodeFile('app'),
+): Promise<RunningNode[]> => {
+  const nodes: RunningNode[] = []
   for (const role of roles) {
     const container = await cluster.start(role, { role, yml })
-    const hostsFile = await hostsFileOf(container)
+    const hostsFile = await findHostsFile(container)
     nodes.push({ role, container, child: cluster.child(role, 'app'), hostsFile })
   }
-  const knows = ({ hostsFile }: Up) => roles.every((role) => addressIn(hostsFile, role))
-  await until('the nodes know each other', () => nodes.every(knows) || undefined, {
+  const knowsAllRoles = ({ hostsFile }: RunningNode) =>
+    roles.every((role) => lookupAddress(hostsFile, role))
+  await until('the nodes know each other', () => nodes.every(knowsAllRoles) || undefined, {
     signal,
     withinMs: 60_000,
     everyMs: 50,
@@ -34,9 +35,9 @@ export const startNodes = async (
   return nodes
 }
 
-/** `docker run -d` of what the nodes have as a child, without a node. */
+/** Runs the child's image with `docker run -d`, without a node. */
 export const runPlain = async (
-  { cluster }: Context,
+  { cluster }: ScenarioContext,
   name: string,
   ...args: string[]
 ): Promise<string> => {
@@ -46,5 +47,5 @@ export const runPlain = async (
   return container
 }
 
-export const remove = (...containers: string[]): Promise<string> =>
+export const removeContainers = (...containers: string[]): Promise<string> =>
   docker('rm', '-fv', ...containers)

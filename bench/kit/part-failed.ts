@@ -1,8 +1,8 @@
 import type { Figure } from './figure.ts'
 
-/** Some of a scenario was measured, and the rest was not: what was, counts. */
-export class PartFailed extends Error {
-  override readonly name = 'PartFailed'
+/** A scenario failed after it had measured some figures, which are still reported. */
+export class PartialFailure extends Error {
+  override readonly name = 'PartialFailure'
   readonly figures: readonly Figure[]
 
   constructor(figures: readonly Figure[], message: string, options?: ErrorOptions) {

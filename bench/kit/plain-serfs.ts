@@ -3,7 +3,7 @@ import { connectSerf, type SerfConnection } from '../../src/drivers/serf/client.
 import { containerAddress } from '../../test/support/cluster.ts'
 import { docker, TEST_LABEL } from '../../test/support/docker.ts'
 import { IMAGE } from '../../test/support/images.ts'
-import type { Context } from './context.ts'
+import type { ScenarioContext } from './context.ts'
 import { until } from './until.ts'
 
 export type PlainSerf = { container: string; serf: SerfConnection }
@@ -12,19 +12,21 @@ export type PlainSerfsOptions = {
   args?: readonly string[]
   mounts?: readonly string[]
   image?: string
-  /** The gossip key as base64; random unless given. */
+  /** The gossip key in base64. Random by default. */
   key?: string
-  /** A serf that has ended is started again at once, in the same container. */
+  /** Restarts Serf in the same container as soon as it exits. */
   respawn?: boolean
 }
 
 const RESPAWN = 'while :; do /usr/bin/serf "$@"; done'
 
-/** Serf of the same image without anything of ours around it, encrypted like that of a node. */
-export const createPlainSerfs = (context: Context, more: PlainSerfsOptions = {}) => {
+/** Runs bare Serf agents from the node image, with gossip encrypted as in a node. */
+export const createPlainSerfs = (context: ScenarioContext, options: PlainSerfsOptions = {}) => {
   const { cluster, signal } = context
-  const { key = randomBytes(32).toString('base64'), image = IMAGE } = more
-  const program = more.respawn ? ['/bin/sh', image, '-c', RESPAWN, 'sh'] : ['/usr/bin/serf', image]
+  const { key = randomBytes(32).toString('base64'), image = IMAGE } = options
+  const program = options.respawn
+    ? ['/bin/sh', image, '-c', RESPAWN, 'sh']
+    : ['/usr/bin/serf', image]
   let seed: string | undefined
 
   const run = async (name: string): Promise<string> => {
@@ -37,13 +39,13 @@ export const createPlainSerfs = (context: Context, more: PlainSerfsOptions = {})
       container,
       '--label',
       `${TEST_LABEL}=${cluster.cluster}`,
-      // Of the image, but no node; serf leaves at SIGINT only.
+      // The label marks it as not a node. Serf leaves gracefully only on SIGINT.
 
       '--label',
       'io.serfnode.helper=bench',
       '--stop-signal',
       'SIGINT',
-      ...(more.mounts ?? []),
+      ...(options.mounts ?? []),
       '--entrypoint',
       ...program,
       'agent',
@@ -51,34 +53,34 @@ export const createPlainSerfs = (context: Context, more: PlainSerfsOptions = {})
       `-encrypt=${key}`,
       '-rpc-addr=0.0.0.0:7373',
       ...join,
-      ...(more.args ?? []),
+      ...(options.args ?? []),
     )
     return container
   }
 
   const hosts = new Map<string, Promise<string>>()
-  const hostOf = (container: string): Promise<string> => {
+  const getAddress = (container: string): Promise<string> => {
     const host = hosts.get(container) ?? containerAddress(container)
     hosts.set(container, host)
     return host
   }
   const connect = async (container: string): Promise<SerfConnection> =>
-    connectSerf({ host: await hostOf(container), port: 7373, signal })
+    connectSerf({ host: await getAddress(container), port: 7373, signal })
 
   const start = async (name: string): Promise<PlainSerf> => {
     const container = await run(name)
-    seed ??= await hostOf(container)
-    const answers = () => connect(container).catch(() => undefined /* not up yet */)
-    const serf = await until(`${name} answers`, answers, { signal, everyMs: 50 })
+    seed ??= await getAddress(container)
+    const tryConnect = () => connect(container).catch(() => undefined /* not up yet */)
+    const serf = await until(`${name} answers`, tryConnect, { signal, everyMs: 50 })
     return { container, serf }
   }
 
   return {
-    /** Only `docker run -d`: the container's name. */
+    /** Runs `docker run -d` without waiting for Serf, and returns the container's name. */
     run,
-    /** One more connection to a serf; rejects with SerfError. */
+    /** Opens another connection to an agent. Rejects with SerfError. */
     connect,
-    /** Started one after the other; resolves when all know each other. */
+    /** Starts the agents sequentially, and resolves when they all know each other. */
     startAll: async (names: readonly string[]): Promise<PlainSerf[]> => {
       const serfs: PlainSerf[] = []
       for (const name of names) serfs.push(await start(name))
@@ -88,7 +90,7 @@ export const createPlainSerfs = (context: Context, more: PlainSerfsOptions = {})
   }
 }
 
-/** Waits until all of them list the member with this status; they are asked every 5 ms. */
+/** Polls every 5 ms until all agents list the member with this status. */
 export const untilStatus = (
   serfs: readonly PlainSerf[],
   name: string,
@@ -99,10 +101,10 @@ export const untilStatus = (
     `${name} is ${status}`,
     async () => {
       const lists = await Promise.all(serfs.map(({ serf }) => serf.members()))
-      const isSo = lists.every((list) =>
+      const allAgree = lists.every((list) =>
         list.some((member) => member.name === name && member.status === status),
       )
-      return isSo || undefined
+      return allAgree || undefined
     },
     { signal, everyMs: 5 },
   )

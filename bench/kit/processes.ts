@@ -1,23 +1,23 @@
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs'
 import { docker } from '../../test/support/docker.ts'
 
-/** What a process of a node is. */
-export type Part = 's6' | 'serf' | 'dns' | 'module' | 'agent'
+/** The component of a node that a process belongs to. */
+export type NodeComponent = 's6' | 'serf' | 'dns' | 'module' | 'agent'
 
-export type Process = { pid: number; part: Part }
+export type NodeProcess = { pid: number; component: NodeComponent }
 
-/** A clock tick of the kernel's accounting; 100 a second wherever Linux runs Docker. */
+/** The kernel's USER_HZ, which is 100 wherever Linux runs Docker. */
 const TICKS_PER_S = 100
 
 const read = (pid: number, file: string): string => {
   try {
     return readFileSync(`/proc/${pid}/${file}`, 'latin1')
   } catch {
-    return '' // it has ended
+    return '' // the process has exited
   }
 }
 
-const namespaceOf = (pid: number): string => {
+const readPidNamespace = (pid: number): string => {
   try {
     return readlinkSync(`/proc/${pid}/ns/pid`)
   } catch {
@@ -25,7 +25,7 @@ const namespaceOf = (pid: number): string => {
   }
 }
 
-const partOf = (pid: number): Part => {
+const identifyComponent = (pid: number): NodeComponent => {
   if (read(pid, 'comm').startsWith('s6-')) return 's6'
   const [program = '', first = ''] = read(pid, 'cmdline').split('\0')
   if (/\/dnsmasq$/.test(program)) return 'dns'
@@ -33,40 +33,44 @@ const partOf = (pid: number): Part => {
   return /\/serf$/.test(program) || /\/serf$/.test(first) ? 'serf' : 'agent'
 }
 
-export const pidOf = async (container: string): Promise<number> =>
+export const getContainerPid = async (container: string): Promise<number> =>
   Number(await docker('inspect', '-f', '{{.State.Pid}}', container))
 
-const parentOf = (pid: number): number => Number(/^PPid:\s+(\d+)/m.exec(read(pid, 'status'))?.[1])
+const readParentPid = (pid: number): number =>
+  Number(/^PPid:\s+(\d+)/m.exec(read(pid, 'status'))?.[1])
 
 /**
- * PID 1 of a container and all that descends from it: what `docker exec` starts does not, and the
- * children of a node are not in it.
+ * Lists a container's PID 1 and its descendants. That excludes processes started by `docker exec`,
+ * and a node's children, which are separate containers.
  */
-export const processesOf = async (container: string): Promise<Process[]> => {
-  const first = await pidOf(container)
-  const namespace = namespaceOf(first)
+export const listProcesses = async (container: string): Promise<NodeProcess[]> => {
+  const first = await getContainerPid(container)
+  const namespace = readPidNamespace(first)
   if (namespace === '') {
     throw new Error(`/proc/${first}: run this as root on the machine of the engine`)
   }
-  const within = readdirSync('/proc')
+  const namespacePids = readdirSync('/proc')
     .map(Number)
-    .filter((pid) => pid > 0 && namespaceOf(pid) === namespace)
+    .filter((pid) => pid > 0 && readPidNamespace(pid) === namespace)
   const descends = (pid: number): boolean =>
-    pid === first || (within.includes(pid) && descends(parentOf(pid)))
-  return within.filter(descends).map((pid) => ({ pid, part: partOf(pid) }))
+    pid === first || (namespacePids.includes(pid) && descends(readParentPid(pid)))
+  return namespacePids.filter(descends).map((pid) => ({ pid, component: identifyComponent(pid) }))
 }
 
-export const pidOfPart = async (container: string, part: Part): Promise<number> => {
-  const found = (await processesOf(container)).find((process) => process.part === part)
-  if (!found) throw new Error(`${container} has no ${part}`)
-  return found.pid
+export const getComponentPid = async (
+  container: string,
+  component: NodeComponent,
+): Promise<number> => {
+  const match = (await listProcesses(container)).find((process) => process.component === component)
+  if (!match) throw new Error(`${container} has no ${component}`)
+  return match.pid
 }
 
 const kilobytes = (text: string, field: string): number =>
   Number(new RegExp(`^${field}:\\s+(\\d+)`, 'm').exec(text)?.[1] ?? 0)
 
-/** Megabytes (10^6 bytes) that processes hold: resident, and with what they share divided. */
-export const memoryOf = (processes: readonly Process[]): { rss: number; pss: number } => {
+/** Sums the RSS and PSS of the processes, in megabytes (10^6 bytes). */
+export const readMemory = (processes: readonly NodeProcess[]): { rss: number; pss: number } => {
   const sum = (file: string, field: string) =>
     processes.reduce((total, { pid }) => total + kilobytes(read(pid, file), field), 0)
   return {
@@ -75,21 +79,21 @@ export const memoryOf = (processes: readonly Process[]): { rss: number; pss: num
   }
 }
 
-/** Reads the CPU that processes have used since now, in percent of one core. */
-export const createCpuMeter = (processes: readonly Process[]): (() => number) => {
-  const [cpu, at] = [cpuSecondsOf(processes), performance.now()]
-  return () => (100 * (cpuSecondsOf(processes) - cpu)) / ((performance.now() - at) / 1000)
+/** Returns a function that reads the CPU usage since this call, in percent of one core. */
+export const createCpuMeter = (processes: readonly NodeProcess[]): (() => number) => {
+  const [cpu, startedAt] = [readCpuSeconds(processes), performance.now()]
+  return () => (100 * (readCpuSeconds(processes) - cpu)) / ((performance.now() - startedAt) / 1000)
 }
 
-/** In seconds, with what those of their own that ended have used. */
-const cpuSecondsOf = (processes: readonly Process[]): number =>
+/** Sums the CPU seconds of the processes, including those of their exited children. */
+const readCpuSeconds = (processes: readonly NodeProcess[]): number =>
   processes.reduce((total, { pid }) => {
     // The name in parentheses may contain anything.
     const fields = read(pid, 'stat')
       .replace(/^.*\) /s, '')
       .split(' ')
-    const [user = 0, system = 0, ofChildrenUser = 0, ofChildrenSystem = 0] = fields
+    const [user = 0, system = 0, childrenUser = 0, childrenSystem = 0] = fields
       .slice(11, 15)
       .map(Number)
-    return total + (user + system + ofChildrenUser + ofChildrenSystem) / TICKS_PER_S
+    return total + (user + system + childrenUser + childrenSystem) / TICKS_PER_S
   }, 0)

@@ -1,40 +1,44 @@
 import { verdict } from './figure.ts'
-import type { Machine } from './machine.ts'
-import { renderMeasured } from './measured.ts'
-import type { Result } from './run-scenarios.ts'
+import type { MachineInfo } from './machine.ts'
+import { renderMethods } from './measured.ts'
+import type { ScenarioResult } from './run-scenarios.ts'
 import { max, median, p95 } from './stats.ts'
 import { summarize } from './summary.ts'
 import { renderFigures } from './table.ts'
 
-export type Report = { machine: Machine; tookS: number; results: readonly Result[] }
+export type BenchReport = {
+  machine: MachineInfo
+  tookS: number
+  results: readonly ScenarioResult[]
+}
 
-const section = ({ title, figures, failed, tookS }: Result): string =>
+const section = ({ title, figures, failed, tookS }: ScenarioResult): string =>
   [
     `### ${title[0]?.toUpperCase()}${title.slice(1)} (${tookS} s)`,
     ...(failed === undefined ? [] : [`**Not measured**: ${failed}`]),
-    ...(figures.length === 0 ? [] : [renderMeasured(figures.map(summarize))]),
+    ...(figures.length === 0 ? [] : [renderMethods(figures.map(summarize))]),
   ].join('\n\n')
 
-/** One run for the terminal: the table, the machine, and how each figure is measured. */
-export const renderReport = ({ machine, tookS, results }: Report): string => {
+/** Renders a report for the terminal: the table, the machine, and each figure's method. */
+export const renderReport = ({ machine, tookS, results }: BenchReport): string => {
   const figures = results.flatMap((result) => result.figures)
   const failed = results.filter((result) => result.failed !== undefined)
   return [
     figures.length > 0 ? renderFigures(figures.map(summarize)) : 'Nothing was measured.',
-    ...failed.map(({ scenario, failed: why }) => `**${scenario} was not measured**: ${why}`),
+    ...failed.map(({ scenario, failed: reason }) => `**${scenario} was not measured**: ${reason}`),
     '## The machine',
     Object.entries(machine)
-      .map(([fact, value]) => `- ${fact}: ${value}`)
+      .map(([key, value]) => `- ${key}: ${value}`)
       .join('\n'),
-    `The whole bench took ${Math.ceil(tookS / 60)} minutes.`,
-    '## How each is measured',
+    `The benchmarks took ${Math.ceil(tookS / 60)} minutes.`,
+    '## Method',
     ...results.map(section),
   ].join('\n\n')
 }
 
-/** For a program, raw samples included. */
-export const reportJson = (report: Report): string => {
-  const withStatistics = (figure: Result['figures'][number]) => ({
+/** Renders a report as JSON, including the raw samples. */
+export const reportJson = (report: BenchReport): string => {
+  const withStatistics = (figure: ScenarioResult['figures'][number]) => ({
     ...figure,
     median: median(figure.samples),
     p95: p95(figure.samples),

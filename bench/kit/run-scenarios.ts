@@ -4,26 +4,26 @@ import { describeError } from '../../src/lib/errors.ts'
 import { pause, untilAborted } from '../../src/lib/time.ts'
 import { testCluster } from '../../test/support/cluster.ts'
 import { sweep, TEST_PREFIX } from '../../test/support/docker.ts'
-import type { Context, Scenario } from './context.ts'
+import type { Scenario, ScenarioContext } from './context.ts'
 import { followEngine } from './engine-events.ts'
 import type { Figure } from './figure.ts'
-import { PartFailed } from './part-failed.ts'
+import { PartialFailure } from './part-failed.ts'
 
-export type Result = {
+export type ScenarioResult = {
   scenario: string
   title: string
   tookS: number
   figures: Figure[]
-  /** Why it did not run to its end. */
+  /** Why the scenario did not finish. */
   failed?: string
 }
 
-export type RunOptions = {
+export type BenchRunOptions = {
   socketPath: string
-  /** In the place of every scenario's own number of runs. */
+  /** Overrides every scenario's default number of runs. */
   runs?: number
   quick: boolean
-  /** Runs a piece of work under a title, with its progress. */
+  /** Runs `work` under a title and shows its progress. */
   step: <T>(title: string, work: (note: (text: string) => void) => Promise<T>) => Promise<T>
   signal: AbortSignal
 }
@@ -31,65 +31,65 @@ export type RunOptions = {
 const QUICK_RUNS = 2
 const clusterName = ({ name }: Scenario) => `bench-${name}`
 
-/** Runs scenarios one after the other; one that fails does not keep the others. */
+/** Runs the scenarios sequentially. A failure does not stop the remaining ones. */
 export const runScenarios = async (
   scenarios: readonly Scenario[],
-  options: RunOptions,
-): Promise<Result[]> => {
-  // What a run that was killed has left would be measured too.
+  options: BenchRunOptions,
+): Promise<ScenarioResult[]> => {
+  // Containers left by a killed benchmark would distort the figures.
   for (const scenario of scenarios) sweep(`${TEST_PREFIX}${clusterName(scenario)}`)
   const docker = connectDocker({ socketPath: options.socketPath })
-  const results: Result[] = []
+  const results: ScenarioResult[] = []
   for (const scenario of scenarios) {
     if (options.signal.aborted) break
-    results.push(await runOne(scenario, docker, options))
+    results.push(await runScenario(scenario, docker, options))
   }
   return results
 }
 
-const runOne = async (
+const runScenario = async (
   scenario: Scenario,
-  docker: Context['docker'],
-  { runs, quick, step, signal: stop }: RunOptions,
-): Promise<Result> => {
+  docker: ScenarioContext['docker'],
+  { runs, quick, step, signal: stop }: BenchRunOptions,
+): Promise<ScenarioResult> => {
   const started = performance.now()
-  const ended = new AbortController()
-  const signal = AbortSignal.any([stop, ended.signal])
-  // One a connection: Node would take more than ten for a leak.
+  const finished = new AbortController()
+  const signal = AbortSignal.any([stop, finished.signal])
+  // Each connection adds a listener, and Node warns of a leak above ten.
   setMaxListeners(0, signal)
-  const of = { scenario: scenario.name, title: scenario.title }
+  const identity = { scenario: scenario.name, title: scenario.title }
   const tookS = () => Math.round((performance.now() - started) / 1000)
-  const last: (() => Promise<void>)[] = []
-  let cluster: Context['cluster'] | undefined
+  const cleanups: (() => Promise<void>)[] = []
+  let cluster: ScenarioContext['cluster'] | undefined
   try {
     cluster = testCluster(clusterName(scenario))
-    const made = cluster
+    const scenarioCluster = cluster
     const events = await followEngine(docker, signal)
-    const run = (note: Context['note']) =>
+    const run = (note: ScenarioContext['note']) =>
       scenario.run({
-        cluster: made,
+        cluster: scenarioCluster,
         docker,
         events,
         runs: (usual) => runs ?? (quick ? QUICK_RUNS : usual),
         amount: (usual, small) => (quick ? small : usual),
         note,
         atEnd: (work) => {
-          last.push(work)
+          cleanups.push(work)
         },
         signal,
       })
     const figures = await step(`${scenario.name}: ${scenario.title}`, (note) =>
       Promise.race([run(note), interrupted(signal)]),
     )
-    return { ...of, tookS: tookS(), figures }
+    return { ...identity, tookS: tookS(), figures }
   } catch (error) {
     const failed = stop.aborted ? INTERRUPTED : describeError(error)
-    const figures = error instanceof PartFailed ? [...error.figures] : []
-    return { ...of, tookS: tookS(), figures, failed }
+    const figures = error instanceof PartialFailure ? [...error.figures] : []
+    return { ...identity, tookS: tookS(), figures, failed }
   } finally {
-    ended.abort()
-    for (const ran of await Promise.allSettled(last.map((work) => work()))) {
-      if (ran.status === 'rejected') console.error(`clean up: ${describeError(ran.reason)}`)
+    finished.abort()
+    for (const outcome of await Promise.allSettled(cleanups.map((work) => work()))) {
+      if (outcome.status === 'rejected') console.error(`clean up: ${describeError(outcome.reason)}`)
     }
     if (cluster) await cleanUp(cluster, stop.aborted)
   }
@@ -97,23 +97,26 @@ const runOne = async (
 
 const INTERRUPTED = 'interrupted'
 
-/** Rejects at once: a scenario may be in the middle of minutes of work that nothing ends. */
+/** Rejects on abort, because a scenario may be in minutes of work that ignores the signal. */
 const interrupted = async (signal: AbortSignal): Promise<never> => {
   await untilAborted(signal)
   throw new Error(INTERRUPTED)
 }
 
-const ROUNDS = 4
-const ROUND_MS = 1_000
+const SWEEPS = 4
+const SWEEP_INTERVAL_MS = 1_000
 
-/** A run that was cut short may have asked the engine for what comes after the first look. */
-const cleanUp = async (cluster: Context['cluster'], isCutShort: boolean): Promise<void> => {
-  for (let round = 0; round < (isCutShort ? ROUNDS : 1); round += 1) {
-    if (round > 0) await pause(ROUND_MS)
+/** After an interruption, pending engine calls may still create containers, so sweep repeatedly. */
+const cleanUp = async (
+  cluster: ScenarioContext['cluster'],
+  wasInterrupted: boolean,
+): Promise<void> => {
+  for (let attempt = 0; attempt < (wasInterrupted ? SWEEPS : 1); attempt += 1) {
+    if (attempt > 0) await pause(SWEEP_INTERVAL_MS)
     try {
       cluster[Symbol.dispose]()
     } catch (error) {
-      // The figures count; the next run sweeps again.
+      // The figures are still valid, and the next run sweeps again.
       console.error(`clean up ${cluster.cluster}: ${describeError(error)}`)
     }
   }

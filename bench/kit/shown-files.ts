@@ -1,29 +1,29 @@
 import { readFileSync, statSync } from 'node:fs'
-import { pidOf } from './processes.ts'
+import { getContainerPid } from './processes.ts'
 
-/** A file of a node that is read again only when it has changed: looking at it costs nothing. */
-const changingFile = (path: string): ((text: string) => boolean) => {
-  let at = -1n
+/** Returns a substring test on a file, which is read again only when it has changed. */
+const cachedFile = (path: string): ((text: string) => boolean) => {
+  let lastMtime = -1n
   let inode = -1n
   let content = ''
   return (text) => {
     const { mtimeNs, ino } = statSync(path, { bigint: true })
-    if (mtimeNs !== at || ino !== inode) {
+    if (mtimeNs !== lastMtime || ino !== inode) {
       content = readFileSync(path, 'latin1')
-      at = mtimeNs
+      lastMtime = mtimeNs
       inode = ino
     }
     return content.includes(text)
   }
 }
 
-/** Whether the files of a node show an address: the hosts file and the JSON. */
-export const shownFilesOf = async (
+/** Returns a test of whether both a node's hosts file and its JSON file contain an address. */
+export const watchOutputFiles = async (
   container: string,
   hostsFile: string,
 ): Promise<(address: string) => boolean> => {
-  const root = `/proc/${await pidOf(container)}/root`
-  const hosts = changingFile(hostsFile)
-  const json = changingFile(`${root}/serfnode/serfnodes_by_id.json`)
+  const root = `/proc/${await getContainerPid(container)}/root`
+  const hosts = cachedFile(hostsFile)
+  const json = cachedFile(`${root}/serfnode/serfnodes_by_id.json`)
   return (address) => hosts(`${address} `) && json(`"${address}"`)
 }

@@ -1,45 +1,45 @@
-import { type Figure, type Target, type Unit, verdict } from './figure.ts'
+import { type Figure, type FigureTarget, type Unit, verdict } from './figure.ts'
 import { max, median, p95, p99 } from './stats.ts'
-import { rounded } from './value.ts'
+import { roundValue } from './value.ts'
 
-/** A number that is not there was never written down, and is shown as missing. */
+/** An absent number was not recorded, and is rendered as missing. */
 export type Statistics = { median?: number; p95?: number; p99?: number; max?: number; n?: number }
 
-/** What is kept of a figure when its samples are not. */
-export type Summary = Statistics & {
+/** A figure's statistics without its samples, as stored in results.json. */
+export type FigureSummary = Statistics & {
   name: string
   measured: string
   unit: Unit
-  /** How many were written down, when that is not what the unit has. */
+  /** The recorded precision, if it differs from the unit's default. */
   decimals?: number
-  target?: Target & { result: string }
+  target?: FigureTarget & { result: string }
   plain?: Statistics & { what: string }
   /** The medians of its steps. */
   steps?: Record<string, number>
-  /** How it came here when no run wrote it. */
+  /** The origin of a value that was entered manually. */
   note?: string
 }
 
-const statisticsOf = (samples: readonly number[], unit: Unit): Statistics => ({
-  median: rounded(median(samples), unit),
-  p95: rounded(p95(samples), unit),
-  max: rounded(max(samples), unit),
+const computeStatistics = (samples: readonly number[], unit: Unit): Statistics => ({
+  median: roundValue(median(samples), unit),
+  p95: roundValue(p95(samples), unit),
+  max: roundValue(max(samples), unit),
   n: samples.length,
 })
 
-export const summarize = (figure: Figure): Summary => {
+export const summarize = (figure: Figure): FigureSummary => {
   const { name, measured, unit, samples, plain, target, steps = {} } = figure
   const medians = Object.entries(steps)
     .filter(([, reached]) => reached.length > 0)
-    .map(([step, reached]) => [step, rounded(median(reached), unit)] as const)
+    .map(([step, reached]) => [step, roundValue(median(reached), unit)] as const)
   return {
     name,
     measured,
     unit,
-    ...statisticsOf(samples, unit),
-    ...(target?.of === 'p99' && { p99: rounded(p99(samples), unit) }),
+    ...computeStatistics(samples, unit),
+    ...(target?.of === 'p99' && { p99: roundValue(p99(samples), unit) }),
     ...(target && { target: { ...target, result: verdict(figure) } }),
-    ...(plain && { plain: { what: plain.what, ...statisticsOf(plain.samples, unit) } }),
+    ...(plain && { plain: { what: plain.what, ...computeStatistics(plain.samples, unit) } }),
     ...(medians.length > 0 && { steps: Object.fromEntries(medians) }),
   }
 }

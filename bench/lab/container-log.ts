@@ -1,11 +1,11 @@
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs'
 
-/** A line that a container wrote, with the instant at which its engine got it. */
+/** A line of container output, with the time at which the engine received it. */
 export type LoggedLine = { at: number; text: string }
 
 /**
- * Reads what a container wrote since the last look, from the file that its engine keeps: that costs
- * the container and the engine nothing, and it goes on when the container is started again.
+ * Returns a function that reads a container's new output from the engine's log file. This costs
+ * neither the container nor the engine anything, and keeps working across restarts.
  */
 export const followLog = (path: string): (() => LoggedLine[]) => {
   let offset = 0
@@ -29,7 +29,7 @@ const readFrom = (path: string, offset: number): Buffer => {
   }
 }
 
-/** undefined for a line that a power cut has cut short. */
+/** Returns undefined for a line that was truncated by a power failure. */
 const parse = (line: string): LoggedLine | undefined => {
   try {
     const { log, time } = JSON.parse(line) as { log: string; time: string }

@@ -1,29 +1,29 @@
 import { describeError } from '../../src/lib/errors.ts'
 import type { Figure } from '../kit/figure.ts'
-import { PartFailed } from '../kit/part-failed.ts'
+import { PartialFailure } from '../kit/part-failed.ts'
 
 /**
- * Does works of which each waits most of the time: one after the other, or side by side, each on a
- * lab of its own, which saves many minutes. One that fails does not lose the figures of the others.
+ * Measures several cases, sequentially or concurrently. Cases mostly wait, so running each on its own
+ * lab saves many minutes. If one fails, the figures of the others are kept.
  */
-export const eachOf = async <Item>(
+export const runCases = async <Item>(
   items: readonly Item[],
-  work: (item: Item) => Promise<Figure[]>,
-  { sideBySide }: { sideBySide: boolean },
+  measure: (item: Item) => Promise<Figure[]>,
+  { concurrent }: { concurrent: boolean },
 ): Promise<Figure[]> => {
-  const problems: unknown[] = []
-  const tried = async (item: Item): Promise<Figure[]> => {
+  const errors: unknown[] = []
+  const tryMeasure = async (item: Item): Promise<Figure[]> => {
     try {
-      return await work(item)
+      return await measure(item)
     } catch (error) {
-      problems.push(error)
+      errors.push(error)
       return []
     }
   }
   const figures: Figure[] = []
-  if (sideBySide) figures.push(...(await Promise.all(items.map(tried))).flat())
-  else for (const item of items) figures.push(...(await tried(item)))
-  if (problems.length === 0) return figures
-  const why = problems.map(describeError).join('; ')
-  throw new PartFailed(figures, why, { cause: problems[0] })
+  if (concurrent) figures.push(...(await Promise.all(items.map(tryMeasure))).flat())
+  else for (const item of items) figures.push(...(await tryMeasure(item)))
+  if (errors.length === 0) return figures
+  const message = errors.map(describeError).join('; ')
+  throw new PartialFailure(figures, message, { cause: errors[0] })
 }

@@ -1,36 +1,36 @@
 import { pause } from '../../src/lib/time.ts'
 
-/** When a thing has happened: an instant, `true` for just now, or not yet. */
+/** When a condition became true: a timestamp, `true` for now, or false or undefined for not yet. */
 export type Instant = number | boolean | undefined
 
-/** The last of several instants, when all have happened. */
-export const lastOf = (instants: readonly Instant[]): Instant =>
+/** The latest of several instants, once all of them have happened. */
+export const latest = (instants: readonly Instant[]): Instant =>
   instants.every((at) => at !== undefined && at !== false)
     ? instants.some((at) => at === true) || Math.max(...(instants as number[]))
     : undefined
 
-const LOOK_MS = 10
+const POLL_MS = 10
 
 /**
- * Looks every 10 ms until each of them has happened, and for `boundS` after `began` at most. Gives
- * when each was first seen to be so; undefined for what was not.
+ * Polls the conditions every 10 ms until all hold, or until `timeoutS` after `began`. Returns when
+ * each was first observed, or undefined for those that timed out.
  */
-export const instantsOf = async <Name extends string>(
-  things: Record<Name, () => Instant>,
-  { began, boundS, signal }: { began: number; boundS: number; signal: AbortSignal },
+export const observeInstants = async <Name extends string>(
+  conditions: Record<Name, () => Instant>,
+  { startedAt, timeoutS, signal }: { startedAt: number; timeoutS: number; signal: AbortSignal },
 ): Promise<Record<Name, number | undefined>> => {
-  const names = Object.keys(things) as Name[]
-  const seen = {} as Record<Name, number | undefined>
-  while (Date.now() - began < boundS * 1000) {
+  const names = Object.keys(conditions) as Name[]
+  const observed = {} as Record<Name, number | undefined>
+  while (Date.now() - startedAt < timeoutS * 1000) {
     signal.throwIfAborted()
     for (const name of names) {
-      if (seen[name] !== undefined) continue
-      const at = things[name]()
-      if (at === true) seen[name] = Date.now()
-      else if (typeof at === 'number') seen[name] = at
+      if (observed[name] !== undefined) continue
+      const at = conditions[name]()
+      if (at === true) observed[name] = Date.now()
+      else if (typeof at === 'number') observed[name] = at
     }
-    if (names.every((name) => seen[name] !== undefined)) break
-    await pause(LOOK_MS)
+    if (names.every((name) => observed[name] !== undefined)) break
+    await pause(POLL_MS)
   }
-  return seen
+  return observed
 }

@@ -3,35 +3,35 @@ import { IMAGE } from '../../test/support/images.ts'
 import type { LabHost } from '../../test/support/lab/host.ts'
 import type { Lab } from '../../test/support/lab/lab.ts'
 import { until } from '../kit/until.ts'
-import { filesOf } from './lab-files.ts'
-import { type Sights, serfSights } from './sights.ts'
+import { findContainerFiles } from './lab-files.ts'
+import { type MemberLog, serfMemberLog } from './sights.ts'
 
-export type LabSerf = { host: LabHost; container: string; name: string; sights: Sights }
+export type LabSerf = { host: LabHost; container: string; name: string; memberLog: MemberLog }
 
 const PORT = 8946
-/** The container's name. */
-export const PLAIN = 'plain'
+/** The name of the bare Serf container on each host. */
+export const SERF_CONTAINER = 'plain'
 export const SERF_CONFIG = '/srv/plain.json'
 
-const writeConfig = (host: LabHost, lab: Lab, more: Record<string, unknown>): Promise<void> =>
+const writeConfig = (host: LabHost, lab: Lab, overrides: Record<string, unknown>): Promise<void> =>
   host.write(
     SERF_CONFIG,
     JSON.stringify({
       node_name: `plain-${host.name}`,
       bind: `0.0.0.0:${PORT}`,
-      // Docker's own bridge would be taken for the address of the host.
+      // Otherwise Serf would advertise the address of Docker's bridge.
       advertise: `${host.address}:${PORT}`,
       rpc_addr: '127.0.0.1:8373',
       retry_join: lab.hosts
-        .filter((each) => each !== host)
-        .map((each) => `${each.address}:${PORT}`),
-      ...more,
+        .filter((peer) => peer !== host)
+        .map((peer) => `${peer.address}:${PORT}`),
+      ...overrides,
     }),
   )
 
 /**
- * A bare serf on each host, on the host's network and with Serf's own settings, which knows the
- * addresses of all the others; in the place of those of before. Resolves when all know each other.
+ * Starts a bare Serf agent on each host, replacing any earlier one. Each uses the host's network and
+ * Serf's defaults, and has all the others as seeds. Resolves when they all know each other.
  */
 export const startSerfs = async (
   lab: Lab,
@@ -47,12 +47,12 @@ export const startSerfs = async (
       'run',
       '-d',
       '--name',
-      PLAIN,
+      SERF_CONTAINER,
       '--network',
       'host',
       '-v',
       `${SERF_CONFIG}:/plain.json:ro`,
-      // Of the image, but no node.
+      // The label marks it as not a node.
       '--label',
       'io.serfnode.helper=bench',
       '--entrypoint',
@@ -61,27 +61,32 @@ export const startSerfs = async (
       'agent',
       '-config-file=/plain.json',
     )
-    const { log } = await filesOf(lab, host.name, PLAIN)
+    const { log } = await findContainerFiles(lab, host.name, SERF_CONTAINER)
     const name = `plain-${host.name}`
-    serfs.push({ host, container: PLAIN, name, sights: serfSights(log) })
+    serfs.push({ host, container: SERF_CONTAINER, name, memberLog: serfMemberLog(log) })
   }
-  await untilSerfsKnow(serfs, signal)
+  await untilSerfsConverged(serfs, signal)
   return serfs
 }
 
 export const removeSerfs = async (lab: Lab): Promise<void> => {
-  await Promise.all(lab.hosts.map((host) => host.docker('rm', '-fv', PLAIN).catch(() => '')))
+  await Promise.all(
+    lab.hosts.map((host) => host.docker('rm', '-fv', SERF_CONTAINER).catch(() => '')),
+  )
 }
 
-/** Whether each lists each other one as alive. */
-export const serfsKnow = (serfs: readonly LabSerf[]): boolean =>
-  serfs.every(({ name, sights }) =>
-    serfs.every((other) => other.name === name || sights.when(other.name, ['join'], 0)),
+/** Whether every agent lists every other one as alive. */
+export const areSerfsConverged = (serfs: readonly LabSerf[]): boolean =>
+  serfs.every(({ name, memberLog }) =>
+    serfs.every((other) => other.name === name || memberLog.when(other.name, ['join'], 0)),
   )
 
-/** They try again every 30 s only when the first one was not up yet. */
-export const untilSerfsKnow = (serfs: readonly LabSerf[], signal: AbortSignal): Promise<true> =>
-  until('the bare serfs know each other', () => serfsKnow(serfs) || undefined, {
+/** Can be slow: an agent that finds no seed retries only every 30 s. */
+export const untilSerfsConverged = (
+  serfs: readonly LabSerf[],
+  signal: AbortSignal,
+): Promise<true> =>
+  until('the bare Serf agents know each other', () => areSerfsConverged(serfs) || undefined, {
     signal,
     withinMs: 120_000,
     everyMs: 50,

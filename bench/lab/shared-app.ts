@@ -14,25 +14,26 @@ import {
 } from '../../test/support/lab/shop.ts'
 import { until } from '../kit/until.ts'
 
-/** Serfnode or Docker Swarm on the hosts of a lab. Both get the same file. */
-export type Runner = {
+/** Serfnode or Docker Swarm on the hosts of a lab. Both deploy the same Compose file. */
+export type Orchestrator = {
   lab: Lab
   up(services: object): Promise<unknown>
   down(): Promise<unknown>
-  /** Resolves when all hosts take replicas. */
-  whole(): Promise<unknown>
+  /** Resolves when all hosts accept replicas. */
+  untilReady(): Promise<unknown>
 }
 
 export const waitFor = (
   what: string,
-  is: () => Promise<boolean>,
+  predicate: () => Promise<boolean>,
   signal: AbortSignal,
   everyMs = 500,
-) => until(what, async () => (await is()) || undefined, { signal, withinMs: 180_000, everyMs })
+) =>
+  until(what, async () => (await predicate()) || undefined, { signal, withinMs: 180_000, everyMs })
 
-const fileOf = (services: object) => ({ version: '3.8', services })
+const composeFile = (services: object) => ({ version: '3.8', services })
 
-export const withSerfnode = async (lab: Lab): Promise<Runner> => {
+export const setUpSerfnode = async (lab: Lab): Promise<Orchestrator> => {
   const first = lab.host('h1')
   const down = () => run(first, 'down', '-p', 'shop')
   await up(first, { services: { web: serving('ok') } })
@@ -41,12 +42,12 @@ export const withSerfnode = async (lab: Lab): Promise<Runner> => {
   return {
     lab,
     down,
-    up: (services) => up(first, fileOf(services)),
-    whole: () => untilSettled(first, lab.hosts.length),
+    up: (services) => up(first, composeFile(services)),
+    untilReady: () => untilSettled(first, lab.hosts.length),
   }
 }
 
-export const withSwarm = async (lab: Lab, signal: AbortSignal): Promise<Runner> => {
+export const setUpSwarm = async (lab: Lab, signal: AbortSignal): Promise<Orchestrator> => {
   const first = lab.host('h1')
   await first.docker('swarm', 'init', '--advertise-addr', first.address)
   const token = await first.docker('swarm', 'join-token', '-q', 'worker')
@@ -56,27 +57,28 @@ export const withSwarm = async (lab: Lab, signal: AbortSignal): Promise<Runner> 
   return {
     lab,
     up: async (services) => {
-      await first.write(SHOP_FILE, JSON.stringify(fileOf(services)))
+      await first.write(SHOP_FILE, JSON.stringify(composeFile(services)))
       await first.docker('stack', 'deploy', '--resolve-image', 'never', '-c', SHOP_FILE, 'shop')
     },
     down: async () => {
       await first.exec(['sh', '-c', 'docker service ls -q | xargs docker service rm'])
       await waitFor(
-        'all tasks end',
-        async () => (await containersOn(lab.hosts)).length === 0,
+        'all tasks have exited',
+        async () => (await listAppContainers(lab.hosts)).length === 0,
         signal,
       )
     },
-    whole: () => waitFor('all are ready', async () => !/Down|Unknown/.test(await states()), signal),
+    untilReady: () =>
+      waitFor('all are ready', async () => !/Down|Unknown/.test(await states()), signal),
   }
 }
 
-/** The containers of the app that run. */
-export const containersOn = async (hosts: readonly LabHost[]) => {
-  const found = await Promise.all(
+/** Lists the running containers of the app. */
+export const listAppContainers = async (hosts: readonly LabHost[]) => {
+  const outputs = await Promise.all(
     hosts.map((host) => host.docker('ps', '--format', '{{.ID}} {{.Names}}')),
   )
-  return [...found.join('\n').matchAll(/^(\w+) shop[-_]([a-z]+\d?)[-.]/gm)].map(
+  return [...outputs.join('\n').matchAll(/^(\w+) shop[-_]([a-z]+\d?)[-.]/gm)].map(
     ([, id = '', service = '']) => ({ id, service }),
   )
 }
@@ -86,7 +88,7 @@ export const service = (deploy: object = {}) => ({
   deploy: { endpoint_mode: 'dnsrr', ...deploy },
 })
 
-/** A program on one host; without arguments it only waits. */
+/** A service pinned to one host. By default it only sleeps. */
 export const pinned = (host: string, entrypoint = ['sleep', '1d']) => ({
   image: IMAGE,
   entrypoint,
@@ -95,37 +97,49 @@ export const pinned = (host: string, entrypoint = ['sleep', '1d']) => ({
   deploy: { endpoint_mode: 'dnsrr', placement: { constraints: [`node.hostname == ${host}`] } },
 })
 
-export const inClient = async (host: LabHost) => {
-  const client = (await containersOn([host])).find((one) => one.service === 'client')
+export const clientExec = async (host: LabHost) => {
+  const client = (await listAppContainers([host])).find(
+    (container) => container.service === 'client',
+  )
   return (...line: string[]) => host.docker('exec', client?.id ?? '', ...line)
 }
 
-/** Prints the time at which each of the names has answered, or the end of its patience. */
-const EVERY_NAME = `
+/** Prints the time at which every name has responded, or at which the timeout expired. */
+const AWAIT_NAMES_SCRIPT = `
 const [ms, ...names] = process.argv.slice(1), open = new Set(names), end = () => { console.log(Date.now()); process.exit() }
 setTimeout(end, +ms)
 setInterval(() => open.forEach((name) => require('http').get('http://' + name, { agent: false, signal: AbortSignal.timeout(1500) },
   () => { open.delete(name); if (!open.size) end() }).on('error', () => {})), 200)`
 
-/** Unix ms at which the client has had an answer from each name. */
-export const everyName = async (
+/** Waits until the client has had a response from every name, and returns the time in Unix ms. */
+export const untilNamesRespond = async (
   host: LabHost,
   names: readonly string[],
-  patienceMs = 90_000,
+  timeoutMs = 90_000,
 ): Promise<number> =>
-  Number(await (await inClient(host))('node', '-e', EVERY_NAME, `${patienceMs}`, ...names))
+  Number(await (await clientExec(host))('node', '-e', AWAIT_NAMES_SCRIPT, `${timeoutMs}`, ...names))
 
-/** Cuts the power of a host, while a client on another one asks `web`. */
-export const killHost = async (lab: Lab, dead: string, on: string, patienceMs?: number) => {
-  const client = await inClient(lab.host(on))
-  const names = (await containersOn([lab.host(dead)])).map((one) => one.service)
+/** Powers off a host while a client on another host sends requests to `web`. */
+export const killHost = async (
+  lab: Lab,
+  deadHost: string,
+  clientHost: string,
+  timeoutMs?: number,
+) => {
+  const client = await clientExec(lab.host(clientHost))
+  const names = (await listAppContainers([lab.host(deadHost)])).map(
+    (container) => container.service,
+  )
   const file = `/tmp/over-${Date.now()}`
-  const asking = client('node', '-e', CLIENT, 'http://web', file, '3000')
+  const clientOutput = client('node', '-e', CLIENT, 'http://web', file, '3000')
   await pause(2_000)
   const diedAt = Date.now()
-  await lab.kill(dead)
-  const seconds = ((await everyName(lab.host(on), names, patienceMs)) - diedAt) / 1000
+  await lab.kill(deadHost)
+  const seconds =
+    ((await untilNamesRespond(lab.host(clientHost), names, timeoutMs)) - diedAt) / 1000
   await client('touch', file)
-  const asked: TimedRequest[] = (await asking).split('\n').map((line) => JSON.parse(line))
-  return { seconds, asked, diedAt }
+  const timedRequests: TimedRequest[] = (await clientOutput)
+    .split('\n')
+    .map((line) => JSON.parse(line))
+  return { seconds, timedRequests, diedAt }
 }

@@ -1,66 +1,78 @@
 import { followLog, type LoggedLine } from './container-log.ts'
 
-/** What serf says of a member: `reap` when it has forgotten it. */
-export type Sight = {
+/** A membership event from Serf. `reap` means that Serf has forgotten the member. */
+export type LoggedMemberEvent = {
   at: number
-  /** A role, or a plain serf's member name. */
-  who: string
-  what: 'join' | 'failed' | 'leave' | 'reap'
-  /** Where it is, when that was said. */
+  /** A role, or the member name of a bare Serf agent. */
+  memberName: string
+  type: 'join' | 'failed' | 'leave' | 'reap'
+  /** The member's address, if it was logged. */
   address?: string
 }
 
-/** What one member has seen of the others, in order, from its log. */
-export type Sights = {
-  /** All until now. */
-  all: () => readonly Sight[]
-  /** When it first saw that of `who` since an instant, if it still is so. */
-  when: (who: string, what: readonly Sight['what'][], since: number) => number | undefined
-  /** Its host was off: what it knew, it does not know any more. */
-  forget: () => void
+/** The membership events that one member has logged, in order. */
+export type MemberLog = {
+  /** All events so far. */
+  all: () => readonly LoggedMemberEvent[]
+  /** The time of the first such event since `since`, provided that it is still the current state. */
+  when: (
+    memberName: string,
+    type: readonly LoggedMemberEvent['type'][],
+    since: number,
+  ) => number | undefined
+  /** Clears the events, because the member lost its state when its host was powered off. */
+  clear: () => void
 }
 
-const follow = (path: string, parse: (line: LoggedLine) => Sight | undefined): Sights => {
-  const look = followLog(path)
-  const seen: Sight[] = []
-  const all = (): readonly Sight[] => {
-    for (const line of look()) {
-      const sight = parse(line)
-      if (sight) seen.push(sight)
+const follow = (
+  path: string,
+  parse: (line: LoggedLine) => LoggedMemberEvent | undefined,
+): MemberLog => {
+  const readNewLines = followLog(path)
+  const events: LoggedMemberEvent[] = []
+  const all = (): readonly LoggedMemberEvent[] => {
+    for (const line of readNewLines()) {
+      const event = parse(line)
+      if (event) events.push(event)
     }
-    return seen
+    return events
   }
-  const when: Sights['when'] = (who, what, since) => {
-    const of = all().filter((sight) => sight.who === who)
-    const last = of.at(-1)
-    if (!last || !what.includes(last.what)) return undefined
-    return of.find((sight) => sight.at >= since && what.includes(sight.what))?.at
+  const when: MemberLog['when'] = (memberName, type, since) => {
+    const memberEvents = all().filter((event) => event.memberName === memberName)
+    const last = memberEvents.at(-1)
+    if (!last || !type.includes(last.type)) return undefined
+    return memberEvents.find((event) => event.at >= since && type.includes(event.type))?.at
   }
-  const forget = (): void => {
+  const clear = (): void => {
     all()
-    seen.length = 0
+    events.length = 0
   }
-  return { all, when, forget }
+  return { all, when, clear }
 }
 
-const SERF = /serf: EventMember(Join|Failed|Leave|Reap): (\S+)(?: (\S+))?/
+const SERF_EVENT = /serf: EventMember(Join|Failed|Leave|Reap): (\S+)(?: (\S+))?/
 
-/** Of a bare serf: `[INFO] serf: EventMemberFailed: NAME ADDRESS`. */
-export const serfSights = (path: string): Sights =>
+/** Parses the log of a bare Serf agent: `[INFO] serf: EventMemberFailed: NAME ADDRESS`. */
+export const serfMemberLog = (path: string): MemberLog =>
   follow(path, ({ at, text }) => {
-    const [, what, who, address] = SERF.exec(text) ?? []
-    if (!what || !who) return undefined
-    return { at, who, what: what.toLowerCase() as Sight['what'], ...(address && { address }) }
+    const [, type, memberName, address] = SERF_EVENT.exec(text) ?? []
+    if (!type || !memberName) return undefined
+    return {
+      at,
+      memberName,
+      type: type.toLowerCase() as LoggedMemberEvent['type'],
+      ...(address && { address }),
+    }
   })
 
-const NODE = /^member-(join|failed|leave|reap)$/
+const AGENT_EVENT = /^member-(join|failed|leave|reap)$/
 
-/** Of a node: its agent logs what is new in serf's list as soon as serf says so. */
-export const nodeSights = (path: string): Sights =>
+/** Parses the log of a node, whose agent logs each membership change as soon as Serf reports it. */
+export const nodeMemberLog = (path: string): MemberLog =>
   follow(path, ({ text }) => {
     if (!text.startsWith('{')) return undefined
     const { time, msg, role } = JSON.parse(text) as Record<string, string>
-    const what = NODE.exec(msg ?? '')?.[1]
-    if (what === undefined || role === undefined) return undefined
-    return { at: Date.parse(time ?? ''), who: role, what: what as Sight['what'] }
+    const type = AGENT_EVENT.exec(msg ?? '')?.[1]
+    if (type === undefined || role === undefined) return undefined
+    return { at: Date.parse(time ?? ''), memberName: role, type: type as LoggedMemberEvent['type'] }
   })

@@ -1,28 +1,28 @@
-/** Samples of a story that may not end: one that does not counts as its bound, and is told. */
-export type Tally = {
+/** Durations of an operation that may time out. A timeout counts as the limit, and is reported. */
+export type Durations = {
   samples: number[]
-  /** Of a run that began at `began`: until `at`, or not at all. */
-  add: (began: number, at: number | undefined) => void
-  /** In words, for the end of what was measured: how many did not end. */
-  late: () => string
+  /** Records a run from `began` to `at`. An undefined `at` is a timeout. */
+  add: (startedAt: number, at: number | undefined) => void
+  /** A suffix for the method text that says how many runs timed out. */
+  timeoutNote: () => string
 }
 
-export const createTally = (boundS: number): Tally => {
+export const createDurations = (timeoutS: number): Durations => {
   const samples: number[] = []
-  let late = 0
+  let timeouts = 0
   return {
     samples,
-    add: (began, at) => {
-      if (at === undefined) late += 1
-      samples.push(at === undefined ? boundS : Math.max(0, at - began) / 1000)
+    add: (startedAt, at) => {
+      if (at === undefined) timeouts += 1
+      samples.push(at === undefined ? timeoutS : Math.max(0, at - startedAt) / 1000)
     },
-    late: () =>
-      late === 0
+    timeoutNote: () =>
+      timeouts === 0
         ? ''
-        : `; in ${late} of ${samples.length} runs not within ${boundS} s, counted as ${boundS} s`,
+        : `; in ${timeouts} of ${samples.length} runs not within ${timeoutS} s, counted as ${timeoutS} s`,
   }
 }
 
-/** Adds a figure's plain side when it was taken. */
-export const plainOf = (what: string, { samples, late }: Tally) =>
-  samples.length === 0 ? {} : { plain: { what: `${what}${late()}`, samples } }
+/** Returns the baseline of a figure, if it has any samples. */
+export const baseline = (what: string, { samples, timeoutNote }: Durations) =>
+  samples.length === 0 ? {} : { plain: { what: `${what}${timeoutNote()}`, samples } }

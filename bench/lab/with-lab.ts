@@ -1,17 +1,17 @@
 import { describeError } from '../../src/lib/errors.ts'
 import { type Lab, openLab } from '../../test/support/lab/lab.ts'
 import { noLab } from '../../test/support/lab/requirements.ts'
-import type { Context } from '../kit/context.ts'
+import type { ScenarioContext } from '../kit/context.ts'
 
-/** Opens a lab for a piece of work and closes it, when the bench is cut short too. */
+/** Opens a lab, runs `work` and closes the lab, even when the benchmark is interrupted. */
 export const withLab = async <T>(
-  { signal, atEnd }: Pick<Context, 'signal' | 'atEnd'>,
+  { signal, atEnd }: Pick<ScenarioContext, 'signal' | 'atEnd'>,
   hosts: number,
   work: (lab: Lab) => Promise<T>,
   images?: readonly string[],
 ): Promise<T> => {
-  const why = noLab()
-  if (why) throw new Error(why)
+  const unavailable = noLab()
+  if (unavailable) throw new Error(unavailable)
   signal.throwIfAborted()
   const opening = openLab({ hosts, ...(images && { images }) })
   let closing: Promise<void> | undefined
@@ -19,7 +19,7 @@ export const withLab = async <T>(
     closing ??= opening.then(
       (lab) => closeLab(lab),
       () => {
-        // One that could not be opened has left nothing.
+        // A lab that failed to open has nothing to clean up.
       },
     )
     return closing
@@ -32,14 +32,14 @@ export const withLab = async <T>(
   }
 }
 
-const TRIES = 3
+const MAX_ATTEMPTS = 3
 
-/** On a machine that is busy its processes end late; that must not cost what was measured. */
-const closeLab = async (lab: Lab, tries = TRIES): Promise<void> => {
+/** Retries, because processes exit slowly on a busy machine. A failure must not lose the figures. */
+const closeLab = async (lab: Lab, attempts = MAX_ATTEMPTS): Promise<void> => {
   try {
     await lab.close()
   } catch (error) {
-    if (tries > 1) return await closeLab(lab, tries - 1)
+    if (attempts > 1) return await closeLab(lab, attempts - 1)
     console.error(`close lab ${lab.id}: ${describeError(error)}; the next lab sweeps it`)
   }
 }

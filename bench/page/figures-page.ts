@@ -1,25 +1,40 @@
 import { renderFigures } from '../kit/table.ts'
-import { renderOpening } from './opening.ts'
-import type { Results } from './results.ts'
-import { SUBJECTS, type Subject } from './subjects.ts'
+import { countTargets, type SavedResults, selectScenarios } from './results.ts'
+import { type FigureSection, SECTIONS } from './sections.ts'
 
-const TO_READ = `In the tables, 95 % of the samples are not above the p95, the max is the highest sample, and n is the number
-of samples. A target is the highest value that we accept; MISSED means that it was higher. "–" stands for a
-number that was not recorded.`
+const INTRO = `# Figures
 
-const section = ({ title, scenarios, about }: Subject, { results }: Results): string => {
-  const figures = scenarios.flatMap((name) =>
-    results.filter(({ scenario }) => scenario === name).flatMap((result) => result.figures),
-  )
+Every measured figure of Serfnode. [Performance](../docs/operate/performance.md) has the headlines, and
+[the method](method.md) has the machine and the commands. Bare Serf is a Serf agent without Serfnode.
+
+In the tables, 95 % of the samples are at or below the p95, max is the highest sample, and n is the number of
+samples. A target is the highest acceptable value, and MISSED means that the figure exceeded it. "–" is a number
+that was not recorded.`
+
+const toAnchor = (title: string): string =>
+  title
+    .toLowerCase()
+    .replace(/[^\w ]/g, '')
+    .replaceAll(' ', '-')
+
+const renderMissedTargets = (saved: SavedResults): string => {
+  const { total, missed } = countTargets(saved.results)
+  if (missed === 0) return `**Missed targets**: none of ${total}.`
+  const links = SECTIONS.flatMap(({ title, scenarios }) => {
+    const count = countTargets(selectScenarios(saved, scenarios)).missed
+    return count === 0 ? [] : `- [${title}](#${toAnchor(title)}) (${count})`
+  })
+  return `**Missed targets**, ${missed} of ${total}, are in these tables:\n\n${links.join('\n')}`
+}
+
+const renderSection = ({ title, scenarios, about }: FigureSection, saved: SavedResults): string => {
+  const figures = selectScenarios(saved, scenarios).flatMap((result) => result.figures)
   const table = figures.length > 0 ? renderFigures(figures) : 'Not measured.'
   return [`## ${title}`, ...(about === undefined ? [] : [about]), table].join('\n\n')
 }
 
-/** bench/figures.md */
-export const renderFiguresPage = (results: Results): string =>
-  `${[
-    '# Figures',
-    renderOpening(results),
-    TO_READ,
-    ...SUBJECTS.map((subject) => section(subject, results)),
-  ].join('\n\n')}\n`
+/** Renders bench/figures.md. */
+export const renderFiguresPage = (saved: SavedResults): string => {
+  const sections = SECTIONS.map((section) => renderSection(section, saved))
+  return `${[INTRO, renderMissedTargets(saved), ...sections].join('\n\n')}\n`
+}

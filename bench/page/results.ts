@@ -1,53 +1,59 @@
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { ROOT } from '../../scripts/setup/paths.ts'
-import type { Machine } from '../kit/machine.ts'
-import type { Report } from '../kit/report.ts'
-import { type Summary, summarize } from '../kit/summary.ts'
+import type { MachineInfo } from '../kit/machine.ts'
+import type { BenchReport } from '../kit/report.ts'
+import { type FigureSummary, summarize } from '../kit/summary.ts'
 
-/** One call of the bench, with the facts of the machine and what is worth knowing about it. */
-export type Run = Machine & { id: string }
-
-export type Stored = {
+/** The current figures of one scenario, and the machine on which they were measured. */
+export type SavedScenario = {
   scenario: string
   title: string
-  /** The `id` of its run. */
-  run: string
   tookS?: number
-  figures: Summary[]
+  machine: MachineInfo
+  figures: FigureSummary[]
 }
 
-/** What the pages are made from: for each scenario the newest results. */
-export type Results = { runs: Run[]; results: Stored[] }
+/** The content of results.json, from which the pages are generated. */
+export type SavedResults = { results: SavedScenario[] }
 
-export const RESULTS = join(ROOT, 'bench/results.json')
+const RESULTS_FILE = join(ROOT, 'bench/results.json')
 
-export const readResults = async (): Promise<Results> => JSON.parse(await readFile(RESULTS, 'utf8'))
+export const readResults = async (): Promise<SavedResults> =>
+  JSON.parse(await readFile(RESULTS_FILE, 'utf8'))
 
-export const writeResults = (results: Results): Promise<void> =>
-  writeFile(RESULTS, `${JSON.stringify(results, null, 2)}\n`)
+export const writeResults = (results: SavedResults): Promise<void> =>
+  writeFile(RESULTS_FILE, `${JSON.stringify(results, null, 2)}\n`)
 
-/** A report takes the place of what its scenarios had before; one that failed changes nothing. */
-export const withReport = (
-  { runs, results }: Results,
-  { machine, tookS, results: measured }: Report,
-  command: string,
-): Results => {
-  const id = machine['date'] ?? 'unknown'
-  const run = { id, ...machine, command, took: `${Math.ceil(tookS / 60)} minutes` }
-  const fresh = measured
+/** Replaces the saved figures of each scenario that succeeded in the report. */
+export const withReport = ({ results }: SavedResults, report: BenchReport): SavedResults => {
+  // These identify a run, not the machine. The git history of results.json records them.
+  const { date, commit, image, ...machine } = report.machine
+  const updated = report.results
     .filter(({ failed }) => failed === undefined)
     .map(
-      ({ scenario, title, tookS, figures }): Stored => ({
+      ({ scenario, title, tookS, figures }): SavedScenario => ({
         scenario,
         title,
-        run: id,
         tookS,
+        machine,
         figures: figures.map(summarize),
       }),
     )
-  const kept = results.filter(({ scenario }) => !fresh.some((each) => each.scenario === scenario))
-  const all = [...kept, ...fresh]
-  const isUsed = ({ id }: Run) => all.some((each) => each.run === id)
-  return { runs: [...runs.filter((old) => old.id !== id), run].filter(isUsed), results: all }
+  const replaced = new Set(updated.map(({ scenario }) => scenario))
+  return { results: [...results.filter(({ scenario }) => !replaced.has(scenario)), ...updated] }
+}
+
+/** Returns the saved scenarios with these names, in the order of the names. */
+export const selectScenarios = (
+  { results }: SavedResults,
+  names: readonly string[],
+): SavedScenario[] => names.flatMap((name) => results.filter(({ scenario }) => scenario === name))
+
+/** Counts the figures that have a target, and those that missed it. */
+export const countTargets = (
+  scenarios: readonly SavedScenario[],
+): { total: number; missed: number } => {
+  const targets = scenarios.flatMap(({ figures }) => figures.flatMap(({ target }) => target ?? []))
+  return { total: targets.length, missed: targets.filter(({ result }) => result === 'MISSED').length }
 }

@@ -3,15 +3,17 @@ import { join } from 'node:path'
 import { ROOT } from '../../scripts/setup/paths.ts'
 import { renderFiguresPage } from './figures-page.ts'
 import { renderMethodPage } from './method-page.ts'
-import type { Results } from './results.ts'
+import { renderPerformancePage } from './performance-page.ts'
+import type { SavedResults } from './results.ts'
 
-/** The pages by their path in the repository. */
-export const renderPages = (results: Results): Record<string, string> => ({
+/** Renders the generated pages, keyed by their path in the repository. */
+export const renderPages = (results: SavedResults): Record<string, string> => ({
   'bench/figures.md': renderFiguresPage(results),
   'bench/method.md': renderMethodPage(results),
+  'docs/operate/performance.md': renderPerformancePage(results),
 })
 
-export const writePages = async (results: Results): Promise<void> => {
+export const writePages = async (results: SavedResults): Promise<void> => {
   for (const [path, text] of Object.entries(renderPages(results))) {
     await writeFile(join(ROOT, path), text)
   }

@@ -1,74 +1,86 @@
 import { pause } from '../../src/lib/time.ts'
 import type { Lab } from '../../test/support/lab/lab.ts'
 import { type LabNode, startNode } from '../../test/support/lab/nodes.ts'
-import type { Context, Scenario } from '../kit/context.ts'
+import type { Scenario, ScenarioContext } from '../kit/context.ts'
 import type { Figure } from '../kit/figure.ts'
 import { createStepTimes } from '../kit/steps.ts'
 import { until } from '../kit/until.ts'
-import { eachOf } from '../lab/each-of.ts'
-import { instantsOf, lastOf } from '../lab/instants.ts'
-import { anyMoment } from '../lab/lab-cluster.ts'
-import { isWhole, watchNode } from '../lab/lab-files.ts'
-import { PLAIN, removeSerfs, SERF_CONFIG, startSerfs } from '../lab/lab-serfs.ts'
-import { series } from '../lab/series.ts'
-import type { Sight } from '../lab/sights.ts'
-import { createTally, plainOf, type Tally } from '../lab/tally.ts'
+import { runCases } from '../lab/each-of.ts'
+import { latest, observeInstants } from '../lab/instants.ts'
+import { randomDelayMs } from '../lab/lab-cluster.ts'
+import { isConverged, watchNode } from '../lab/lab-files.ts'
+import { removeSerfs, SERF_CONFIG, SERF_CONTAINER, startSerfs } from '../lab/lab-serfs.ts'
+import { runSeries } from '../lab/series.ts'
+import type { LoggedMemberEvent } from '../lab/sights.ts'
+import { baseline, createDurations, type Durations } from '../lab/tally.ts'
 import { withLab } from '../lab/with-lab.ts'
 
-const MOVES = 'h3'
-const BOUND_S = 30
-/** Bare serfs never follow: that is waited for in the first run only. */
+const MOVED_HOST = 'h3'
+const TIMEOUT_S = 30
+/** Bare Serf never learns the new address, so it is measured in the first run only. */
 const PLAIN_RUNS = 1
 const STEPS = ['in the first hosts file', 'in the last']
 
-type Story = 'runs on' | 'started again'
+type AddressCase = 'runs on' | 'started again'
 
-/** Nothing but the token: each finds its host's address, and a relay publishes its ports. */
+/** Starts nodes with only a token. Each detects its host's address, and a relay publishes its ports. */
 const startNodes = async (lab: Lab): Promise<LabNode[]> => {
   const [first, ...rest] = lab.hosts
-  const one = await startNode(first!, { role: 'n1', env: { SERFNODE_REACH: 'hosts' } })
-  await one.inside('/me')
-  const env = { PEER: await one.inside('serfnode', 'token') }
+  const seed = await startNode(first!, { role: 'n1', env: { SERFNODE_REACH: 'hosts' } })
+  await seed.inside('/me')
+  const env = { PEER: await seed.inside('serfnode', 'token') }
   const others = rest.map((host) => startNode(host, { role: host.name.replace('h', 'n'), env }))
-  return [one, ...(await Promise.all(others))]
+  return [seed, ...(await Promise.all(others))]
 }
 
-/** The host gets its address; on a host that is started again the container has died before. */
-const move = async (lab: Lab, story: Story, container: string, to: string): Promise<number> => {
-  const host = lab.host(MOVES)
-  if (story === 'runs on') {
-    const began = Date.now()
-    await lab.readdress(MOVES, to)
-    return began
+/** Changes the host's address. In the restart case, the container is killed first. */
+const move = async (
+  lab: Lab,
+  variant: AddressCase,
+  container: string,
+  to: string,
+): Promise<number> => {
+  const host = lab.host(MOVED_HOST)
+  if (variant === 'runs on') {
+    const startedAt = Date.now()
+    await lab.readdress(MOVED_HOST, to)
+    return startedAt
   }
   await host.docker('kill', '-s', 'KILL', container)
   const before = host.address
-  await lab.readdress(MOVES, to)
-  // A bare serf is told by hand what a node finds out.
-  if (container === PLAIN) await host.exec(['sed', '-i', `s/${before}:/${to}:/`, SERF_CONFIG])
-  const began = Date.now()
+  await lab.readdress(MOVED_HOST, to)
+  // Bare Serf must be given the address that a node detects by itself.
+  if (container === SERF_CONTAINER)
+    await host.exec(['sed', '-i', `s/${before}:/${to}:/`, SERF_CONFIG])
+  const startedAt = Date.now()
   await host.docker('start', container)
-  return began
+  return startedAt
 }
 
-/** Started anew for each run: one that has moved is lost for good. */
-const plainMove = async (context: Context, lab: Lab, story: Story, to: string, plain: Tally) => {
+/** Starts new agents for each run, because one that has moved never rejoins. */
+const plainMove = async (
+  context: ScenarioContext,
+  lab: Lab,
+  variant: AddressCase,
+  to: string,
+  plain: Durations,
+) => {
   const { signal } = context
   const serfs = await startSerfs(lab, signal)
-  const moved = serfs.find(({ host }) => host.name === MOVES)!
+  const moved = serfs.find(({ host }) => host.name === MOVED_HOST)!
   const others = serfs.filter((serf) => serf !== moved)
-  const began = await move(lab, story, moved.container, to)
-  const isThere = ({ who, what, address, at }: Sight) =>
-    who === moved.name && what === 'join' && address === to && at >= began
-  const seen = await instantsOf(
-    { all: () => lastOf(others.map(({ sights }) => sights.all().find(isThere)?.at)) },
-    { began, boundS: BOUND_S, signal },
+  const startedAt = await move(lab, variant, moved.container, to)
+  const isRejoin = ({ memberName, type, address, at }: LoggedMemberEvent) =>
+    memberName === moved.name && type === 'join' && address === to && at >= startedAt
+  const observed = await observeInstants(
+    { all: () => latest(others.map(({ memberLog }) => memberLog.all().find(isRejoin)?.at)) },
+    { startedAt, timeoutS: TIMEOUT_S, signal },
   )
-  plain.add(began, seen.all)
+  plain.add(startedAt, observed.all)
   await removeSerfs(lab)
 }
 
-/** Addresses that no host had before. */
+/** Returns a generator of unused addresses. */
 const createAddresses = (): (() => string) => {
   let last = 119
   return () => {
@@ -78,65 +90,66 @@ const createAddresses = (): (() => string) => {
 }
 
 const measure = async (
-  context: Context,
-  { lab, nodes, next }: Labelled,
-  story: Story,
+  context: ScenarioContext,
+  { lab, nodes, next }: AddressLab,
+  variant: AddressCase,
 ): Promise<Figure> => {
   const { signal } = context
-  const moved = nodes.find(({ host }) => host === MOVES)!
+  const moved = nodes.find(({ host }) => host === MOVED_HOST)!
   const others = nodes.filter((node) => node !== moved)
-  const [tally, plain] = [createTally(BOUND_S), createTally(BOUND_S)]
+  const [durations, plain] = [createDurations(TIMEOUT_S), createDurations(TIMEOUT_S)]
   const steps = createStepTimes(STEPS)
-  const early = await series(context, story, context.runs(20), async (run) => {
-    const whole = () => isWhole(nodes) || undefined
-    await until('the nodes know each other', whole, { signal, withinMs: 120_000, everyMs: 50 })
-    await pause(anyMoment(), signal)
+  const abortNote = await runSeries(context, variant, context.runs(20), async (run) => {
+    const converged = () => isConverged(nodes) || undefined
+    await until('the nodes know each other', converged, { signal, withinMs: 120_000, everyMs: 50 })
+    await pause(randomDelayMs(), signal)
     const to = next()
-    const began = await move(lab, story, moved.node.container, to)
-    const has = others.map(
-      ({ addressOf }) =>
+    const startedAt = await move(lab, variant, moved.node.container, to)
+    const checks = others.map(
+      ({ lookup }) =>
         () =>
-          addressOf(moved.role) === to,
+          lookup(moved.role) === to,
     )
-    const seen = await instantsOf(
+    const observed = await observeInstants(
       {
-        'in the first hosts file': () => has.some((is) => is()),
-        'in the last': () => has.every((is) => is()),
+        'in the first hosts file': () => checks.some((check) => check()),
+        'in the last': () => checks.every((check) => check()),
       },
-      { began, boundS: BOUND_S, signal },
+      { startedAt, timeoutS: TIMEOUT_S, signal },
     )
-    tally.add(began, seen['in the last'])
-    steps.add(began, seen)
-    if (run <= PLAIN_RUNS) await plainMove(context, lab, story, next(), plain)
+    durations.add(startedAt, observed['in the last'])
+    steps.add(startedAt, observed)
+    if (run <= PLAIN_RUNS) await plainMove(context, lab, variant, next(), plain)
   })
   const from =
-    story === 'runs on'
+    variant === 'runs on'
       ? 'from the moment at which the host of a running node has another address'
-      : 'a node was killed, and its host got another address before the node starts again: from the call of `docker start`'
+      : 'a node was killed, and its host got a new address before the node starts again: from the call of `docker start`'
   return {
-    name:
-      story === 'runs on' ? 'a host gets another address' : 'a node starts with another address',
-    measured: `${from} until the hosts files of the nodes on the other two hosts have it${tally.late()}${early}; compared: until two bare Serf agents list the third one as alive at its new address, measured once`,
+    name: variant === 'runs on' ? 'a host gets a new address' : 'a node starts with a new address',
+    measured: `${from} until the hosts files of the nodes on the other two hosts have it${durations.timeoutNote()}${abortNote}; compared: until two bare Serf agents list the third one as alive at its new address, measured once`,
     unit: 's',
-    samples: tally.samples,
-    ...plainOf('bare Serf', plain),
+    samples: durations.samples,
+    ...baseline('bare Serf', plain),
     target: { of: 'p95', atMost: 10 },
     steps: steps.samples,
   }
 }
 
-type Labelled = { lab: Lab; nodes: Awaited<ReturnType<typeof watchNode>>[]; next: () => string }
+type AddressLab = { lab: Lab; nodes: Awaited<ReturnType<typeof watchNode>>[]; next: () => string }
 
-/** A host gets another address, while its node runs and while it does not. */
+/** A host's address changes, once while its node runs and once while it is down. */
 export const address: Scenario = {
   name: 'address',
-  title: 'a host gets another address',
+  title: 'a host gets a new address',
   run: (context) =>
     withLab(context, 3, async (lab) => {
       const nodes = await Promise.all((await startNodes(lab)).map((node) => watchNode(lab, node)))
-      const all = { lab, nodes, next: createAddresses() }
-      const stories = ['runs on', 'started again'] as const
-      const of = async (story: Story) => [await measure(context, all, story)]
-      return await eachOf(stories, of, { sideBySide: false })
+      const addressLab = { lab, nodes, next: createAddresses() }
+      const variants = ['runs on', 'started again'] as const
+      const measureCase = async (variant: AddressCase) => [
+        await measure(context, addressLab, variant),
+      ]
+      return await runCases(variants, measureCase, { concurrent: false })
     }),
 }

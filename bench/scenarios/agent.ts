@@ -1,17 +1,17 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { pause } from '../../src/lib/time.ts'
 import { containerFingerprint } from '../../test/support/node.ts'
-import type { Context, Scenario } from '../kit/context.ts'
+import type { Scenario, ScenarioContext } from '../kit/context.ts'
 import type { Figure } from '../kit/figure.ts'
-import { addressIn } from '../kit/hosts-file.ts'
+import { lookupAddress } from '../kit/hosts-file.ts'
 import { readNodeLog, whenLogged } from '../kit/node-log.ts'
-import { startNodes, type Up } from '../kit/nodes.ts'
-import { pidOfPart } from '../kit/processes.ts'
+import { type RunningNode, startNodes } from '../kit/nodes.ts'
+import { getComponentPid } from '../kit/processes.ts'
 import { createStepTimes } from '../kit/steps.ts'
 import { until } from '../kit/until.ts'
 
-/** What a new agent does to the children, it does in this time. */
-const LOOK_MS = 700
+/** A restarted agent that touches its children does so within this time. */
+const SETTLE_MS = 700
 
 const isGone = (pid: number): boolean => {
   try {
@@ -21,52 +21,52 @@ const isGone = (pid: number): boolean => {
   }
 }
 
-/** Writes the file without the line of a name, as nobody but the agent would put it back. */
-const takeOut = (path: string, name: string): void => {
+/** Removes a name from the hosts file. Only a working agent puts it back. */
+const removeName = (path: string, name: string): void => {
   const lines = readFileSync(path, 'latin1').split('\n')
   writeFileSync(path, lines.filter((line) => !line.includes(` ${name} `)).join('\n'), 'latin1')
 }
 
 const killAgent = async (
-  { signal }: Context,
-  node: Up,
+  { signal }: ScenarioContext,
+  node: RunningNode,
   lost: string,
-): Promise<{ began: number; serves: number }> => {
-  const pid = await pidOfPart(node.container, 'agent')
-  const began = Date.now()
+): Promise<{ startedAt: number; serves: number }> => {
+  const pid = await getComponentPid(node.container, 'agent')
+  const startedAt = Date.now()
   process.kill(pid, 'SIGKILL')
   await until('the agent is dead', () => isGone(pid) || undefined, { signal })
-  takeOut(node.hostsFile, lost)
-  await until(`${lost} is back`, () => addressIn(node.hostsFile, lost), { signal })
-  return { began, serves: Date.now() }
+  removeName(node.hostsFile, lost)
+  await until(`${lost} is back`, () => lookupAddress(node.hostsFile, lost), { signal })
+  return { startedAt, serves: Date.now() }
 }
 
-/** The agent is killed until it keeps the hosts file again; its children must not notice. */
+/** Kills the agent and waits until it maintains the hosts file again. Children must be unaffected. */
 export const agent: Scenario = {
   name: 'agent',
   title: 'the agent is killed with -9',
   run: async (context) => {
     const nodes = await startNodes(context, ['one', 'two', 'three'])
-    const lives = () => Promise.all(nodes.map(({ child }) => containerFingerprint(child)))
+    const fingerprints = () => Promise.all(nodes.map(({ child }) => containerFingerprint(child)))
     const steps = createStepTimes(['the new agent is connected to Serf', 'it serves'])
     const [served, touched]: [number[], number[]] = [[], []]
-    await pause(LOOK_MS, context.signal)
-    let before = await lives()
+    await pause(SETTLE_MS, context.signal)
+    let before = await fingerprints()
     for (let run = 0; run < context.runs(100); run += 1) {
       context.note(`run ${run + 1}`)
       const node = nodes[run % nodes.length]!
       const lost = nodes[(run + 1) % nodes.length]!.role
-      const { began, serves } = await killAgent(context, node, lost)
-      served.push((serves - began) / 1000)
-      await pause(LOOK_MS, context.signal)
-      const after = await lives()
-      touched.push(after.filter((life, at) => life !== before[at]).length)
+      const { startedAt, serves } = await killAgent(context, node, lost)
+      served.push((serves - startedAt) / 1000)
+      await pause(SETTLE_MS, context.signal)
+      const after = await fingerprints()
+      touched.push(after.filter((fingerprint, index) => fingerprint !== before[index]).length)
       before = after
-      steps.add(began, {
+      steps.add(startedAt, {
         'the new agent is connected to Serf': whenLogged(
           await readNodeLog(node.container),
           /^serf is up/,
-          began,
+          startedAt,
         ),
         'it serves': serves,
       })
@@ -82,9 +82,9 @@ export const agent: Scenario = {
         steps: steps.samples,
       },
       {
-        name: 'children touched when an agent is killed',
+        name: 'children disturbed when an agent is killed',
         measured:
-          'children of the three nodes that have another container, process or start time 0.7 s after the agent serves again, or in the runs that follow',
+          'children of the three nodes that have a different container, process or start time 0.7 s after the agent serves again, or in the runs that follow',
         unit: '',
         samples: touched,
         target: { of: 'max', atMost: 0 },

@@ -4,11 +4,11 @@ import { agent } from './agent.ts'
 import { bursts } from './bursts.ts'
 import { child } from './child.ts'
 import { crowd } from './crowd.ts'
-import { cuts } from './cuts.ts'
+import { partitions } from './cuts.ts'
 import { deploy } from './deploy.ts'
 import { dns } from './dns.ts'
 import { events } from './events.ts'
-import { forgotten } from './forgotten.ts'
+import { longPartition } from './forgotten.ts'
 import { health } from './health.ts'
 import { hostCost, hundredHosts } from './host-cost.ts'
 import { hostKilled } from './host-killed.ts'
@@ -18,19 +18,19 @@ import { image } from './image.ts'
 import { join } from './join.ts'
 import { keys } from './keys.ts'
 import { loss } from './loss.ts'
-import { many } from './many.ts'
-import { page } from './page.ts'
+import { largeCluster } from './many.ts'
+import { dashboard } from './page.ts'
 import { query } from './query.ts'
 import { reads } from './reads.ts'
 import { relay } from './relay.ts'
 import { serf } from './serf.ts'
 import { services } from './services.ts'
-import { shared } from './shared.ts'
+import { roleFailover } from './shared.ts'
 import { start } from './start.ts'
 import { stop } from './stop.ts'
-import { takeover, takeoverOfTwo } from './takeover.ts'
+import { takeover, takeoverTwoHosts } from './takeover.ts'
 
-/** In the order in which they run. */
+/** The scenarios, in the order in which they run. */
 export const SCENARIOS: readonly Scenario[] = [
   start,
   stop,
@@ -42,7 +42,7 @@ export const SCENARIOS: readonly Scenario[] = [
   crowd,
   keys,
   idle,
-  many,
+  largeCluster,
   reads,
   query,
   events,
@@ -51,17 +51,17 @@ export const SCENARIOS: readonly Scenario[] = [
   dns,
   image,
   hostKilled,
-  cuts,
-  forgotten,
+  partitions,
+  longPartition,
   address,
   services,
   takeover,
-  takeoverOfTwo,
+  takeoverTwoHosts,
   hostCost,
   hundredHosts,
-  page,
+  dashboard,
   relay,
-  shared,
+  roleFailover,
   loss,
   deploy,
 ]

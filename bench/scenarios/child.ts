@@ -1,17 +1,17 @@
 import { pause } from '../../src/lib/time.ts'
 import { docker } from '../../test/support/docker.ts'
-import type { Context, Scenario } from '../kit/context.ts'
+import type { Scenario, ScenarioContext } from '../kit/context.ts'
 import type { Figure } from '../kit/figure.ts'
-import { runPlain, startNodes, ymlOf } from '../kit/nodes.ts'
-import { pidOf } from '../kit/processes.ts'
+import { nodeFile, runPlain, startNodes } from '../kit/nodes.ts'
+import { getContainerPid } from '../kit/processes.ts'
 import { createStepTimes } from '../kit/steps.ts'
 
-/** After so long a run both Docker and Serfnode restart without a longer wait than at first. */
+/** After this uptime, both Docker and Serfnode reset their restart backoff. */
 const STEADY_MS = 11_000
 const CHILDREN = ['first', 'second', 'third', 'fourth']
 
-/** Children, or containers, of which always one is killed that has run long enough. */
-const createTurns = (containers: readonly string[], signal: AbortSignal) => {
+/** Kills the containers round-robin, each only after its backoff has been reset. */
+const createRoundRobin = (containers: readonly string[], signal: AbortSignal) => {
   const since = new Map<string, number>()
   let turn = 0
   return async (kill: (container: string) => Promise<number>): Promise<void> => {
@@ -23,9 +23,9 @@ const createTurns = (containers: readonly string[], signal: AbortSignal) => {
   }
 }
 
-const startVictims = async (context: Context) => {
+const startVictims = async (context: ScenarioContext) => {
   const roles = ['one', 'two']
-  await startNodes(context, roles, ymlOf('app', ...CHILDREN))
+  await startNodes(context, roles, nodeFile('app', ...CHILDREN))
   const children = roles.flatMap((role) =>
     CHILDREN.map((child) => context.cluster.child(role, child)),
   )
@@ -37,34 +37,37 @@ const startVictims = async (context: Context) => {
   return { children, plain }
 }
 
-/** A child is killed until it runs again: by `docker kill`, and by a signal of its own kind. */
+/** Measures how long a child takes to run again after `docker kill`, and after a crash. */
 export const child: Scenario = {
   name: 'child',
   title: 'a child is killed',
   run: async (context) => {
     const { events, signal } = context
     const victims = await startVictims(context)
-    const nextChild = createTurns(victims.children, signal)
-    const nextPlain = createTurns(victims.plain, signal)
+    const nextChild = createRoundRobin(victims.children, signal)
+    const nextPlain = createRoundRobin(victims.plain, signal)
     const steps = createStepTimes(['the engine reports that it died', 'it runs again'])
     const times = { killed: [] as number[], crashed: [] as number[], plain: [] as number[] }
 
     const dockerKill = async (container: string): Promise<number> => {
-      const began = Date.now()
+      const startedAt = Date.now()
       await docker('kill', container)
-      const died = await events.next(container, 'die', began)
-      const runs = await events.next(container, 'start', began)
-      steps.add(began, { 'the engine reports that it died': died, 'it runs again': runs })
-      times.killed.push((runs - began) / 1000)
-      return runs
+      const died = await events.next(container, 'die', startedAt)
+      const restartedAt = await events.next(container, 'start', startedAt)
+      steps.add(startedAt, {
+        'the engine reports that it died': died,
+        'it runs again': restartedAt,
+      })
+      times.killed.push((restartedAt - startedAt) / 1000)
+      return restartedAt
     }
-    const crash = (into: number[]) => async (container: string) => {
-      const pid = await pidOf(container)
-      const began = Date.now()
+    const crash = (samples: number[]) => async (container: string) => {
+      const pid = await getContainerPid(container)
+      const startedAt = Date.now()
       process.kill(pid, 'SIGKILL')
-      const runs = await events.next(container, 'start', began)
-      into.push((runs - began) / 1000)
-      return runs
+      const restartedAt = await events.next(container, 'start', startedAt)
+      samples.push((restartedAt - startedAt) / 1000)
+      return restartedAt
     }
 
     for (let run = 1; run <= context.runs(30); run += 1) {
@@ -87,7 +90,7 @@ export const child: Scenario = {
       {
         name: 'a child runs again after a crash',
         measured:
-          "from a SIGKILL to the child's first process, sent past the engine, until the engine reports that it runs again; compared: the same with a container of `--restart always`. All had run for at least 11 s",
+          "from a SIGKILL to the child's first process, bypassing the engine, until the engine reports that it runs again; compared: the same with a container of `--restart always`. All had run for at least 11 s",
         unit: 's',
         samples: times.crashed,
         plain: { what: '--restart always', samples: times.plain },

@@ -1,111 +1,127 @@
 import { pause } from '../../src/lib/time.ts'
-import type { Context, Scenario } from '../kit/context.ts'
+import type { Scenario, ScenarioContext } from '../kit/context.ts'
 import type { Figure } from '../kit/figure.ts'
 import { createStepTimes } from '../kit/steps.ts'
-import { eachOf } from '../lab/each-of.ts'
-import { instantsOf, lastOf } from '../lab/instants.ts'
-import { anyMoment, type Both, startBoth, untilBothWhole } from '../lab/lab-cluster.ts'
-import { isWhole } from '../lab/lab-files.ts'
-import { serfsKnow } from '../lab/lab-serfs.ts'
-import { series } from '../lab/series.ts'
-import { createTally, plainOf } from '../lab/tally.ts'
+import { runCases } from '../lab/each-of.ts'
+import { latest, observeInstants } from '../lab/instants.ts'
+import {
+  type PairedCluster,
+  randomDelayMs,
+  startPairedCluster,
+  untilConverged,
+} from '../lab/lab-cluster.ts'
+import { isConverged } from '../lab/lab-files.ts'
+import { areSerfsConverged } from '../lab/lab-serfs.ts'
+import { runSeries } from '../lab/series.ts'
+import { baseline, createDurations } from '../lab/tally.ts'
 import { withLab } from '../lab/with-lab.ts'
 
-const HOWS = ['input', 'output', 'link'] as const
-type How = (typeof HOWS)[number]
+const PARTITION_KINDS = ['input', 'output', 'link'] as const
+type PartitionKind = (typeof PARTITION_KINDS)[number]
 
-const WORDS: Record<How, string> = {
-  input: 'nothing comes in',
-  output: 'nothing goes out',
-  link: 'its card is down',
+const LABELS: Record<PartitionKind, string> = {
+  input: 'inbound traffic dropped',
+  output: 'outbound traffic dropped',
+  link: 'link down',
 }
-const BOUND_S = 45
-const CUT = 'h3'
-/** More are worth a lab for each way. */
-const FEW_RUNS = 5
+const TIMEOUT_S = 45
+const ISOLATED_HOST = 'h3'
+/** Above this number of runs, each kind of partition gets a concurrent lab. */
+const MAX_SEQUENTIAL_RUNS = 5
 const STEPS = ['gone on the other hosts', 'the others gone on its own host']
 
-/** When each end holds the other for failed, by serf, and when names are gone. */
-const apart = ({ nodes, serfs }: Both, began: number) => {
-  const [one, two, cut] = nodes as [Both['nodes'][0], Both['nodes'][0], Both['nodes'][0]]
-  const others = serfs.filter(({ host }) => host.name !== CUT)
-  const cutSerf = serfs.find(({ host }) => host.name === CUT)!
+/** The conditions to observe: each side marks the other as failed, and the names are removed. */
+const partitionConditions = ({ nodes, serfs }: PairedCluster, startedAt: number) => {
+  const [first, second, isolatedNode] = nodes as [
+    PairedCluster['nodes'][0],
+    PairedCluster['nodes'][0],
+    PairedCluster['nodes'][0],
+  ]
+  const others = serfs.filter(({ host }) => host.name !== ISOLATED_HOST)
+  const isolatedSerf = serfs.find(({ host }) => host.name === ISOLATED_HOST)!
   return {
-    isolated: () => cut.partition()?.isolated === true,
-    'gone on the other hosts': () => [one, two].every(({ addressOf }) => !addressOf(cut.role)),
-    'the others gone on its own host': () => [one, two].every(({ role }) => !cut.addressOf(role)),
+    isolated: () => isolatedNode.partition()?.isolated === true,
+    'gone on the other hosts': () =>
+      [first, second].every(({ lookup }) => !lookup(isolatedNode.role)),
+    'the others gone on its own host': () =>
+      [first, second].every(({ role }) => !isolatedNode.lookup(role)),
     plainGone: () =>
-      lastOf(others.map(({ sights }) => sights.when(cutSerf.name, ['failed'], began))),
-    plainApart: () =>
-      lastOf(others.map(({ name }) => cutSerf.sights.when(name, ['failed'], began))),
+      latest(
+        others.map(({ memberLog }) => memberLog.when(isolatedSerf.name, ['failed'], startedAt)),
+      ),
+    plainIsolated: () =>
+      latest(others.map(({ name }) => isolatedSerf.memberLog.when(name, ['failed'], startedAt))),
   }
 }
 
-const measure = (context: Context, how: How, runs: number): Promise<Figure[]> =>
+const measure = (context: ScenarioContext, how: PartitionKind, runs: number): Promise<Figure[]> =>
   withLab(context, 3, async (lab) => {
     const { signal } = context
-    const both = await startBoth(lab, signal)
-    const tally = () => createTally(BOUND_S)
-    const [isolated, gone, healed] = [tally(), tally(), tally()]
-    const [plainGone, plainHealed] = [tally(), tally()]
+    const cluster = await startPairedCluster(lab, signal)
+    const durations = () => createDurations(TIMEOUT_S)
+    const [isolated, gone, healed] = [durations(), durations(), durations()]
+    const [plainGone, plainHealed] = [durations(), durations()]
     const steps = createStepTimes(STEPS)
-    const early = await series(context, WORDS[how], runs, async () => {
-      await untilBothWhole(both, signal)
-      await pause(anyMoment(), signal)
-      const began = Date.now()
-      await lab.cut({ host: CUT, how })
-      const { isolated: isolatedAt, ...seen } = await instantsOf(apart(both, began), {
-        began,
-        boundS: BOUND_S,
-        signal,
-      })
-      isolated.add(began, isolatedAt)
-      gone.add(began, seen['gone on the other hosts'])
-      plainGone.add(began, seen.plainGone)
-      steps.add(began, seen)
-      const heals = Date.now()
-      await lab.heal()
-      const back = await instantsOf(
-        { nodes: () => isWhole(both.nodes), serfs: () => serfsKnow(both.serfs) },
-        { began: heals, boundS: BOUND_S, signal },
+    const abortNote = await runSeries(context, LABELS[how], runs, async () => {
+      await untilConverged(cluster, signal)
+      await pause(randomDelayMs(), signal)
+      const startedAt = Date.now()
+      await lab.cut({ host: ISOLATED_HOST, how })
+      const { isolated: isolatedAt, ...observed } = await observeInstants(
+        partitionConditions(cluster, startedAt),
+        {
+          startedAt,
+          timeoutS: TIMEOUT_S,
+          signal,
+        },
       )
-      healed.add(heals, back.nodes)
-      plainHealed.add(heals, back.serfs)
+      isolated.add(startedAt, isolatedAt)
+      gone.add(startedAt, observed['gone on the other hosts'])
+      plainGone.add(startedAt, observed.plainGone)
+      steps.add(startedAt, observed)
+      const healedAt = Date.now()
+      await lab.heal()
+      const recovered = await observeInstants(
+        { nodes: () => isConverged(cluster.nodes), serfs: () => areSerfsConverged(cluster.serfs) },
+        { startedAt: healedAt, timeoutS: TIMEOUT_S, signal },
+      )
+      healed.add(healedAt, recovered.nodes)
+      plainHealed.add(healedAt, recovered.serfs)
     })
     return [
       {
-        name: `a host is cut off, ${WORDS[how]}: it reports the cut`,
-        measured: `from the cut of one of three hosts until its own node reports \`isolated\` in partition.json${isolated.late()}${early}`,
+        name: `a host is partitioned, ${LABELS[how]}: it reports the partition`,
+        measured: `from the partition of one of three hosts until its own node reports \`isolated\` in partition.json${isolated.timeoutNote()}${abortNote}`,
         unit: 's',
         samples: isolated.samples,
         target: { of: 'max', atMost: 12 },
         steps: steps.samples,
       },
       {
-        name: `a host is cut off, ${WORDS[how]}: its name is gone`,
-        measured: `from the cut until its name is in no hosts file of the other two${gone.late()}; compared: until the bare Serf agents on both other hosts report the failure`,
+        name: `a host is partitioned, ${LABELS[how]}: its name is gone`,
+        measured: `from the start of the partition until its name is in no hosts file of the other two${gone.timeoutNote()}; compared: until the bare Serf agents on both other hosts report the failure`,
         unit: 's',
         samples: gone.samples,
-        ...plainOf('bare Serf', plainGone),
+        ...baseline('bare Serf', plainGone),
       },
       {
-        name: `a host is cut off, ${WORDS[how]}: healed`,
-        measured: `once both sides list each other as failed: from the end of the cut until all three nodes list all three, miss none and have every name in the hosts file${healed.late()}; compared: until every bare Serf agent lists every other one as alive`,
+        name: `a host is partitioned, ${LABELS[how]}: healed`,
+        measured: `once both sides list each other as failed: from the end of the partition until all three nodes list all three, miss none and have every name in the hosts file${healed.timeoutNote()}; compared: until every bare Serf agent lists every other one as alive`,
         unit: 's',
         samples: healed.samples,
-        ...plainOf('bare Serf', plainHealed),
+        ...baseline('bare Serf', plainHealed),
         target: { of: 'p95', atMost: 15 },
       },
     ]
   })
 
-/** One of three hosts is cut off in each of the three ways, and healed. */
-export const cuts: Scenario = {
+/** Partitions one of three hosts in each of three ways, and heals the partition. */
+export const partitions: Scenario = {
   name: 'cuts',
-  title: 'one of three hosts is cut off, and healed',
+  title: 'one of three hosts is partitioned, and the partition heals',
   run: async (context) => {
     const runs = context.runs(20)
-    const of = (how: How) => measure(context, how, runs)
-    return await eachOf(HOWS, of, { sideBySide: runs > FEW_RUNS })
+    const measureKind = (how: PartitionKind) => measure(context, how, runs)
+    return await runCases(PARTITION_KINDS, measureKind, { concurrent: runs > MAX_SEQUENTIAL_RUNS })
   },
 }

@@ -8,17 +8,17 @@ import {
   untilLookup,
 } from '../../test/support/dns.ts'
 import { docker, TEST_LABEL, tryDocker } from '../../test/support/docker.ts'
-import type { Context, Scenario } from '../kit/context.ts'
+import type { Scenario, ScenarioContext } from '../kit/context.ts'
 import type { Figure } from '../kit/figure.ts'
 import { p99 } from '../kit/stats.ts'
 
 const LIBCS = ['glibc', 'musl'] as const
-/** Each waits as long after a lookup, so that none has the machine for itself. */
+/** The pause after each lookup, so that no resolver monopolises the machine. */
 const PAUSE_MS = 1
 const KILL_EVERY_MS = 1_000
 
-/** A node with a child, and two plain containers, all on a network that has Docker's own DNS. */
-const startAll = async ({ cluster }: Context) => {
+/** Starts a node with a child, and a plain container, on a network with Docker's embedded DNS. */
+const startContainers = async ({ cluster }: ScenarioContext) => {
   await buildDnsTools()
   const network = `${cluster.cluster}-net`
   await docker('network', 'create', '--label', `${TEST_LABEL}=${cluster.cluster}`, network)
@@ -33,54 +33,54 @@ const startAll = async ({ cluster }: Context) => {
   return { node, child, plain }
 }
 
-type All = Awaited<ReturnType<typeof startAll>>
+type DnsContainers = Awaited<ReturnType<typeof startContainers>>
 
-/** What a child finds while its agent is killed again and again. */
-const withoutAgent = async ({ node, child }: All, ms: number, signal: AbortSignal) => {
-  const over = new AbortController()
+/** Runs lookups in a child while its agent is killed repeatedly. */
+const withoutAgent = async ({ node, child }: DnsContainers, ms: number, signal: AbortSignal) => {
+  const finished = new AbortController()
   const killing = (async () => {
-    while (!over.signal.aborted && !signal.aborted) {
+    while (!finished.signal.aborted && !signal.aborted) {
       await tryDocker(['exec', node, 's6-svc', '-k', '/run/service/agent'])
-      await pause(KILL_EVERY_MS, over.signal)
+      await pause(KILL_EVERY_MS, finished.signal)
     }
   })()
-  const looking = LIBCS.map((libc) => lookUpFor(child, libc, 'own.serf', { ms, pauseMs: PAUSE_MS }))
-  const results = await Promise.all(looking)
-  over.abort()
+  const lookups = LIBCS.map((libc) => lookUpFor(child, libc, 'own.serf', { ms, pauseMs: PAUSE_MS }))
+  const results = await Promise.all(lookups)
+  finished.abort()
   await killing
   return results
 }
 
-/** A name is looked up in a child: in DNS, in the hosts file, and beside it in Docker's DNS. */
+/** Compares a child's lookups in DNS and in the hosts file with lookups in Docker's DNS. */
 export const dns: Scenario = {
   name: 'dns',
   title: 'a child looks up names',
   run: async (context) => {
-    const all = await startAll(context)
-    const { child, plain } = all
+    const containers = await startContainers(context)
+    const { child, plain } = containers
     const ms = context.amount(2_000, 500)
-    const found: Record<string, LookupStats[]> = {}
-    const look = async (
+    const stats: Record<string, LookupStats[]> = {}
+    const measureLookup = async (
       key: string,
-      ...[where, libc, name]: [string, 'glibc' | 'musl', string]
+      ...[container, libc, name]: [string, 'glibc' | 'musl', string]
     ) => {
-      const result = await lookUpFor(where, libc, name, { ms, pauseMs: PAUSE_MS })
+      const result = await lookUpFor(container, libc, name, { ms, pauseMs: PAUSE_MS })
       if (result.failures > 0) throw new Error(`${name}: ${result.error}`)
-      found[key] = [...(found[key] ?? []), result]
+      stats[key] = [...(stats[key] ?? []), result]
     }
     for (let run = 0; run < context.runs(5); run++) {
       context.note(`run ${run + 1}`)
       context.signal.throwIfAborted()
       for (const libc of LIBCS) {
-        await look(`${libc} dns`, child, libc, 'own.serf')
-        await look(`${libc} hosts`, child, libc, 'own')
-        await look(`${libc} docker`, plain, libc, plain)
+        await measureLookup(`${libc} dns`, child, libc, 'own.serf')
+        await measureLookup(`${libc} hosts`, child, libc, 'own')
+        await measureLookup(`${libc} docker`, plain, libc, plain)
       }
     }
     context.note('the agent is killed every second')
-    const killed = await withoutAgent(all, context.amount(20_000, 3_000), context.signal)
+    const killed = await withoutAgent(containers, context.amount(20_000, 3_000), context.signal)
     return [
-      ...LIBCS.flatMap((libc) => figuresOf(libc, found)),
+      ...LIBCS.flatMap((libc) => toFigures(libc, stats)),
       {
         name: 'failed lookups while the agent is killed every second',
         measured: `of ${killed.reduce((sum, { lookups }) => sum + lookups, 0)} lookups of \`own.serf\` in a child, by glibc and by musl`,
@@ -98,9 +98,9 @@ export const dns: Scenario = {
   },
 }
 
-const figuresOf = (libc: string, found: Record<string, LookupStats[]>): Figure[] => {
-  const runs = (from: string) => found[`${libc} ${from}`] ?? []
-  const all = (from: string) => runs(from).flatMap(({ us }) => us)
+const toFigures = (libc: string, stats: Record<string, LookupStats[]>): Figure[] => {
+  const runs = (from: string) => stats[`${libc} ${from}`] ?? []
+  const latencies = (from: string) => runs(from).flatMap(({ us }) => us)
   const worst = (from: string) => runs(from).map(({ us }) => p99(us))
   const docker = "Docker's DNS"
   return [
@@ -108,12 +108,12 @@ const figuresOf = (libc: string, found: Record<string, LookupStats[]>): Figure[]
       name: `lookup of a name in DNS, ${libc}`,
       measured: `getaddrinfo of \`own.serf\` in a child, for IPv4 and IPv6; compared: the name of a container, looked up in a container without a node by ${docker}`,
       unit: 'µs',
-      samples: all('dns'),
-      plain: { what: docker, samples: all('docker') },
+      samples: latencies('dns'),
+      plain: { what: docker, samples: latencies('docker') },
     },
     {
       name: `lookup of a name in DNS, ${libc}: p99`,
-      measured: 'the 99th of 100 of the same lookups, one sample a run',
+      measured: 'the p99 of the same lookups, one sample a run',
       unit: 'µs',
       samples: worst('dns'),
       plain: { what: docker, samples: worst('docker') },
@@ -122,7 +122,7 @@ const figuresOf = (libc: string, found: Record<string, LookupStats[]>): Figure[]
       name: `lookup of a name in the hosts file, ${libc}`,
       measured: 'getaddrinfo of `own` in the same child',
       unit: 'µs',
-      samples: all('hosts'),
+      samples: latencies('hosts'),
     },
   ]
 }

@@ -1,107 +1,121 @@
 import { pause } from '../../src/lib/time.ts'
-import type { Context, Scenario } from '../kit/context.ts'
+import type { Scenario, ScenarioContext } from '../kit/context.ts'
 import { until } from '../kit/until.ts'
-import { instantsOf } from '../lab/instants.ts'
-import { anyMoment, type Both, startBoth } from '../lab/lab-cluster.ts'
-import { isWhole } from '../lab/lab-files.ts'
-import { removeSerfs, serfsKnow } from '../lab/lab-serfs.ts'
-import { series } from '../lab/series.ts'
-import type { Sights } from '../lab/sights.ts'
-import { createTally, plainOf, type Tally } from '../lab/tally.ts'
+import { observeInstants } from '../lab/instants.ts'
+import { type PairedCluster, randomDelayMs, startPairedCluster } from '../lab/lab-cluster.ts'
+import { isConverged } from '../lab/lab-files.ts'
+import { areSerfsConverged, removeSerfs } from '../lab/lab-serfs.ts'
+import { runSeries } from '../lab/series.ts'
+import type { MemberLog } from '../lab/sights.ts'
+import { baseline, createDurations, type Durations } from '../lab/tally.ts'
 import { withLab } from '../lab/with-lab.ts'
 
 const HALVES = [
   ['h1', 'h2'],
   ['h3', 'h4'],
 ] as const
-const BOUND_S = 60
+const TIMEOUT_S = 60
 /**
- * Serf looks every 15 s whom it may forget. Below it, who has failed is told news for 30 s more, which
- * would heal a shorter cut.
+ * Serf reaps failed members every 15 s. Memberlist gossips to a failed member for another 30 s, which
+ * would heal a shorter partition.
  */
 const MEMORY_MS = 32_000
 const FORGOTTEN_MS = 120_000
-/** Plain serfs stay apart for ever: they are waited for in the first run only. */
+/** Bare Serf agents never reunite, so they are measured in the first run only. */
 const PLAIN_RUNS = 1
-/** Side by side: each waits most of the time. */
+/** Labs run concurrently, because each mostly waits. */
 const LABS = 3
 
-const halfOf = (host: string): number => HALVES.findIndex((half) => half.some((h) => h === host))
+const halfIndex = (host: string): number => HALVES.findIndex((half) => half.some((h) => h === host))
 
 const haveForgotten = (
-  all: readonly { host: string; name: string; sights: Sights }[],
+  members: readonly { host: string; name: string; memberLog: MemberLog }[],
   since: number,
 ): boolean =>
-  all.every(({ host, sights }) => {
-    const others = all.filter((other) => halfOf(other.host) !== halfOf(host))
-    if (!others.every(({ name }) => sights.when(name, ['reap'], since))) return false
-    const failed = sights.all().filter(({ what, at }) => what === 'failed' && at >= since)
+  members.every(({ host, memberLog }) => {
+    const others = members.filter((other) => halfIndex(other.host) !== halfIndex(host))
+    if (!others.every(({ name }) => memberLog.when(name, ['reap'], since))) return false
+    const failed = memberLog.all().filter(({ type, at }) => type === 'failed' && at >= since)
     return Date.now() - Math.max(0, ...failed.map(({ at }) => at)) > MEMORY_MS
   })
 
-const nodesOf = ({ nodes }: Both) =>
-  nodes.map(({ host, role, sights }) => ({ host, name: role, sights }))
-const serfsOf = ({ serfs }: Both) =>
-  serfs.map(({ host, name, sights }) => ({ host: host.name, name, sights }))
+const nodeLogs = ({ nodes }: PairedCluster) =>
+  nodes.map(({ host, role, memberLog }) => ({ host, name: role, memberLog }))
+const serfLogs = ({ serfs }: PairedCluster) =>
+  serfs.map(({ host, name, memberLog }) => ({ host: host.name, name, memberLog }))
 
 type Lane = { lane: number; runs: number }
-type Tallies = { healed: Tally; plain: Tally }
+type HealDurations = { healed: Durations; plain: Durations }
 
-const measure = (context: Context, { lane, runs }: Lane, tallies: Tallies): Promise<string> =>
+const measure = (
+  context: ScenarioContext,
+  { lane, runs }: Lane,
+  durations: HealDurations,
+): Promise<string> =>
   withLab(context, 4, async (lab) => {
     const { signal } = context
-    // Without PEER: once they are joined, nothing but memory says where the others are.
+    // Without PEER, the nodes can find each other only through the addresses that they remember.
     const env = { SERFNODE_RECONNECT_TIMEOUT: '5s' }
     const serf = { reconnect_timeout: '5s' }
-    const both = await startBoth(lab, signal, { env, hasPeer: false, serf })
-    return series(context, `lab ${lane}`, runs, async (run) => {
+    const cluster = await startPairedCluster(lab, signal, { env, hasPeer: false, serf })
+    return runSeries(context, `lab ${lane}`, runs, async (run) => {
       const isPlain = run <= PLAIN_RUNS
-      const whole = () => isWhole(both.nodes) || undefined
-      await until('the nodes know each other', whole, { signal, withinMs: 120_000, everyMs: 50 })
-      await pause(anyMoment(), signal)
-      const began = Date.now()
+      const converged = () => isConverged(cluster.nodes) || undefined
+      await until('the nodes know each other', converged, {
+        signal,
+        withinMs: 120_000,
+        everyMs: 50,
+      })
+      await pause(randomDelayMs(), signal)
+      const startedAt = Date.now()
       await lab.split(...HALVES)
       const forgot = () =>
-        (haveForgotten(nodesOf(both), began) &&
-          (!isPlain || haveForgotten(serfsOf(both), began))) ||
+        (haveForgotten(nodeLogs(cluster), startedAt) &&
+          (!isPlain || haveForgotten(serfLogs(cluster), startedAt))) ||
         undefined
       await until('the halves have forgotten each other', forgot, {
         signal,
         withinMs: FORGOTTEN_MS,
         everyMs: 50,
       })
-      const heals = Date.now()
+      const healedAt = Date.now()
       await lab.heal()
-      const back = await instantsOf(
-        { nodes: () => isWhole(both.nodes), serfs: () => !isPlain || serfsKnow(both.serfs) },
-        { began: heals, boundS: BOUND_S, signal },
+      const recovered = await observeInstants(
+        {
+          nodes: () => isConverged(cluster.nodes),
+          serfs: () => !isPlain || areSerfsConverged(cluster.serfs),
+        },
+        { startedAt: healedAt, timeoutS: TIMEOUT_S, signal },
       )
-      tallies.healed.add(heals, back.nodes)
+      durations.healed.add(healedAt, recovered.nodes)
       if (!isPlain) return
-      tallies.plain.add(heals, back.serfs)
+      durations.plain.add(healedAt, recovered.serfs)
       await removeSerfs(lab)
     })
   })
 
-/** Two halves are cut apart for longer than serf remembers, and healed. */
-export const forgotten: Scenario = {
+/** Partitions the cluster in half for longer than Serf remembers members, and heals it. */
+export const longPartition: Scenario = {
   name: 'forgotten',
-  title: 'halves that have forgotten each other are healed',
+  title: 'a partition heals after the halves have forgotten each other',
   run: async (context) => {
     const runs = context.runs(20)
-    const tallies = { healed: createTally(BOUND_S), plain: createTally(BOUND_S) }
-    const share = (lab: number) => Math.ceil((runs - lab) / LABS)
-    const lanes = runs < 2 * LABS ? [runs] : Array.from({ length: LABS }, (_, lab) => share(lab))
-    const early = await Promise.all(
-      lanes.map((each, at) => measure(context, { lane: at + 1, runs: each }, tallies)),
+    const durations = { healed: createDurations(TIMEOUT_S), plain: createDurations(TIMEOUT_S) }
+    const runsForLab = (lab: number) => Math.ceil((runs - lab) / LABS)
+    const lanes =
+      runs < 2 * LABS ? [runs] : Array.from({ length: LABS }, (_, lab) => runsForLab(lab))
+    const abortNotes = await Promise.all(
+      lanes.map((laneRuns, index) =>
+        measure(context, { lane: index + 1, runs: laneRuns }, durations),
+      ),
     )
     return [
       {
-        name: 'a cut longer than Serf remembers: healed',
-        measured: `four hosts are cut into two halves, with a reconnect timeout of 5 s, until Serf lists none of the other half, and for half a minute more. From the end of that cut until all four nodes list all four, miss none and have every name in the hosts file${tallies.healed.late()}${early.join('')}; compared: until every bare Serf agent lists every other one as alive, once in each lab`,
+        name: 'a partition longer than Serf remembers: healed',
+        measured: `four hosts are partitioned into two halves, with a reconnect timeout of 5 s, until Serf lists none of the other half, and for half a minute more. From the end of that partition until all four nodes list all four, miss none and have every name in the hosts file${durations.healed.timeoutNote()}${abortNotes.join('')}; compared: until every bare Serf agent lists every other one as alive, once in each lab`,
         unit: 's',
-        samples: tallies.healed.samples,
-        ...plainOf('bare Serf', tallies.plain),
+        samples: durations.healed.samples,
+        ...baseline('bare Serf', durations.plain),
         target: { of: 'p95', atMost: 15 },
       },
     ]

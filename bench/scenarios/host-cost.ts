@@ -5,27 +5,27 @@ import { isUp } from '../../test/scheduler/simulated-host.ts'
 import { createSimulation, TICK_MS } from '../../test/scheduler/simulation.ts'
 import { IMAGE } from '../../test/support/images.ts'
 import type { LabHost } from '../../test/support/lab/host.ts'
-import type { Context, Scenario } from '../kit/context.ts'
+import type { Scenario, ScenarioContext } from '../kit/context.ts'
 import { bundleProgram } from '../kit/fake-serf.ts'
 import type { Figure } from '../kit/figure.ts'
 import {
-  containersOn,
-  inClient,
+  clientExec,
+  listAppContainers,
+  type Orchestrator,
   pinned,
-  type Runner,
   service,
+  setUpSerfnode,
+  setUpSwarm,
   waitFor,
-  withSerfnode,
-  withSwarm,
 } from '../lab/shared-app.ts'
 import { withLab } from '../lab/with-lab.ts'
 import type { TrafficResult } from '../traffic/main.ts'
 
-const OF_NODE = 'docker top serfnode-host -o pid | tail -n +2'
-const OF_ENGINE = 'pgrep -x dockerd'
+const NODE_PIDS = 'docker top serfnode-host -o pid | tail -n +2'
+const ENGINE_PIDS = 'pgrep -x dockerd'
 
-/** Megabytes and percent of a core of the processes that a script lists on a host. */
-const costOf = async (host: LabHost, pids: string, seconds: number) => {
+/** The memory (MB) and CPU (percent of a core) of the processes that the `pids` command lists. */
+const measureCost = async (host: LabHost, pids: string, seconds: number) => {
   const files = (await host.exec(['sh', '-c', pids])).split(/\s+/).map((pid) => `/proc/${pid}/stat`)
   const sum = async (fields: string) =>
     Number(await host.exec(['awk', `{ sum += ${fields} } END { print sum }`, ...files]))
@@ -36,53 +36,53 @@ const costOf = async (host: LabHost, pids: string, seconds: number) => {
 }
 
 const idle = async (
-  { amount, signal }: Context,
-  ours: Runner,
-  swarm: Runner,
+  { amount, signal }: ScenarioContext,
+  serfnode: Orchestrator,
+  swarm: Orchestrator,
 ): Promise<Figure[]> => {
   await pause(amount(40_000, 1_000), signal)
-  const on = ({ lab }: Runner, pids: string) =>
-    Promise.all(lab.hosts.map((host) => costOf(host, pids, amount(60, 3))))
-  const [node, engine, ofSwarm] = await Promise.all([
-    on(ours, OF_NODE),
-    on(ours, OF_ENGINE),
-    on(swarm, OF_ENGINE),
+  const measureHosts = ({ lab }: Orchestrator, pids: string) =>
+    Promise.all(lab.hosts.map((host) => measureCost(host, pids, amount(60, 3))))
+  const [node, engine, swarmEngine] = await Promise.all([
+    measureHosts(serfnode, NODE_PIDS),
+    measureHosts(serfnode, ENGINE_PIDS),
+    measureHosts(swarm, ENGINE_PIDS),
   ])
   const kinds = [
     ['rss', 'memory', 'MB', 120],
     ['cpu', 'CPU', '%', 1.2],
   ] as const
-  return kinds.flatMap(([key, what, unit, atMost]): Figure[] => {
-    const of = (all: typeof node) => all.map((one) => one[key])
+  return kinds.flatMap(([key, label, unit, atMost]): Figure[] => {
+    const pick = (costs: typeof node) => costs.map((cost) => cost[key])
     const measured =
       'each of three idle hosts with eight replicas in all; RSS, and percent of one core over a minute'
     return [
       {
-        name: `${what} of the node of one of three hosts`,
+        name: `${label} of the node of one of three hosts`,
         measured,
         unit,
-        samples: of(node),
+        samples: pick(node),
         target: { of: 'median', atMost },
       },
       {
-        name: `${what} of dockerd beside that node`,
+        name: `${label} of dockerd on that host`,
         measured,
         unit,
-        samples: of(engine),
-        plain: { what: 'dockerd with Swarm', samples: of(ofSwarm) },
+        samples: pick(engine),
+        plain: { what: 'dockerd with Swarm', samples: pick(swarmEngine) },
       },
     ]
   })
 }
 
 const traffic = async (
-  context: Context,
-  ours: Runner,
-  swarm: Runner,
+  context: ScenarioContext,
+  serfnode: Orchestrator,
+  swarm: Orchestrator,
   program: string,
 ): Promise<Figure[]> => {
-  const there = ours.lab.host('h2')
-  await there.docker(
+  const serverHost = serfnode.lab.host('h2')
+  await serverHost.docker(
     'run',
     '-d',
     '-p',
@@ -98,19 +98,19 @@ const traffic = async (
     'serve',
     '80',
   )
-  const load = async ({ lab }: Runner, host: string, port: string): Promise<number> => {
-    const client = await inClient(lab.host('h1'))
-    const found: TrafficResult = JSON.parse(
+  const load = async ({ lab }: Orchestrator, host: string, port: string): Promise<number> => {
+    const client = await clientExec(lab.host('h1'))
+    const result: TrafficResult = JSON.parse(
       await client('node', '/traffic', 'load', host, port, '4', '200', '10'),
     )
-    return (found.downMbPerS + found.upMbPerS) / 2
+    return (result.downMbPerS + result.upMbPerS) / 2
   }
   const runs: Record<'name' | 'port' | 'overlay', number>[] = []
   for (let count = 0; count < context.runs(10); count++) {
     runs.push({
-      name: await load(ours, 'server', '80'),
+      name: await load(serfnode, 'server', '80'),
       overlay: await load(swarm, 'server', '80'),
-      port: await load(ours, there.address, '9000'),
+      port: await load(serfnode, serverHost.address, '9000'),
     })
   }
   const measured = 'four TCP streams between two containers, the mean of both directions'
@@ -124,8 +124,8 @@ const traffic = async (
       plain: { what: 'Swarm, not encrypted', samples: runs.map(({ overlay }) => overlay) },
     },
     {
-      name: 'lost speed to a replica on another host',
-      measured: `${measured}; beside a published port, run by run`,
+      name: 'throughput loss to a replica on another host',
+      measured: `${measured}; against a published port, run by run`,
       unit: '%',
       samples: runs.map(({ name, port }) => 100 * (1 - name / port)),
       target: { of: 'median', atMost: 40 },
@@ -135,17 +135,20 @@ const traffic = async (
 
 export const hostCost: Scenario = {
   name: 'host-cost',
-  title: 'what sharing the work costs',
+  title: 'the cost of running services on several hosts',
   run: (context) =>
-    withLab(context, 3, (one) =>
-      withLab(context, 3, async (two) => {
+    withLab(context, 3, (serfnodeLab) =>
+      withLab(context, 3, async (swarmLab) => {
         const program = await bundleProgram(
           'traffic/main.ts',
           join(context.cluster.folder, 'traffic'),
         )
         const volumes = [`${program}:/traffic:ro`]
-        const [ours, swarm] = [await withSerfnode(one), await withSwarm(two, context.signal)]
-        for (const { lab, up } of [ours, swarm]) {
+        const [serfnode, swarm] = [
+          await setUpSerfnode(serfnodeLab),
+          await setUpSwarm(swarmLab, context.signal),
+        ]
+        for (const { lab, up } of [serfnode, swarm]) {
           const server = pinned('h2', ['node', '/traffic', 'serve', '80'])
           await up({
             web: service({ replicas: 6 }),
@@ -154,13 +157,13 @@ export const hostCost: Scenario = {
           })
           await waitFor(
             'all run',
-            async () => (await containersOn(lab.hosts)).length === 8,
+            async () => (await listAppContainers(lab.hosts)).length === 8,
             context.signal,
           )
         }
         return [
-          ...(await idle(context, ours, swarm)),
-          ...(await traffic(context, ours, swarm, program)),
+          ...(await idle(context, serfnode, swarm)),
+          ...(await traffic(context, serfnode, swarm, program)),
         ]
       }),
     ),
@@ -171,48 +174,50 @@ export const hundredHosts: Scenario = {
   title: '100 simulated hosts with 1,000 replicas',
   run: async ({ runs }) => {
     const sim = createSimulation(100)
-    const untilWhole = (): number => {
-      const began = sim.time.now
+    const untilSettled = (): number => {
+      const startedAt = sim.time.now
       const ready = () =>
         sim.hosts.flatMap(({ containers }) =>
-          [...containers].flatMap(([key, one]) => (isUp(one, sim.time.now) ? key : [])),
+          [...containers].flatMap(([key, container]) => (isUp(container, sim.time.now) ? key : [])),
         )
       while (ready().length !== 1_000 || new Set(ready()).size !== 1_000) {
-        if (sim.time.now - began > 120_000) throw new Error('the hosts do not settle')
+        if (sim.time.now - startedAt > 120_000) throw new Error('the hosts do not settle')
         sim.run(TICK_MS)
       }
-      const seconds = (sim.time.now - began) / 1000
+      const seconds = (sim.time.now - startedAt) / 1000
       sim.run(2_000)
       return seconds
     }
     sim.up(
       'h1',
-      Object.fromEntries(Array.from({ length: 200 }, (_, at) => [`s${at}`, spec({ replicas: 5 })])),
+      Object.fromEntries(
+        Array.from({ length: 200 }, (_, index) => [`s${index}`, spec({ replicas: 5 })]),
+      ),
     )
-    untilWhole()
-    const found = sim.hosts.slice(0, runs(5)).map((dead) => {
+    untilSettled()
+    const failures = sim.hosts.slice(0, runs(5)).map((dead) => {
       for (const host of sim.hosts) host.busyMs = 0
       dead.kill()
       return {
-        seconds: untilWhole(),
+        seconds: untilSettled(),
         busy: Math.max(...sim.hosts.map(({ busyMs }) => busyMs)) / 1000,
       }
     })
     return [
       {
-        name: '100 simulated hosts: a death is settled',
+        name: '100 simulated hosts: recovery from a host failure',
         measured:
-          "the product's table and rule with 1,000 replicas; finding the death (5 to 7 s), messages and containers are simulated",
+          'the real cluster state and scheduler with 1,000 replicas; failure detection (5 to 7 s), messages and containers are simulated',
         unit: 's',
-        samples: found.map(({ seconds }) => seconds),
+        samples: failures.map(({ seconds }) => seconds),
         target: { of: 'max', atMost: 15 },
       },
       {
-        name: '100 simulated hosts: processor time of the busiest',
+        name: '100 simulated hosts: CPU time of the busiest host',
         measured:
-          'for merging and deciding during that death, with the optimizing compilers that the agent does without',
+          'for merging state and scheduling during that failure, with the optimizing compilers of V8, which the agent disables',
         unit: 's',
-        samples: found.map(({ busy }) => busy),
+        samples: failures.map(({ busy }) => busy),
         target: { of: 'max', atMost: 1 },
       },
     ]

@@ -1,31 +1,31 @@
 import { pause } from '../../src/lib/time.ts'
-import type { Context, Scenario } from '../kit/context.ts'
+import type { Scenario, ScenarioContext } from '../kit/context.ts'
 import type { Figure } from '../kit/figure.ts'
 import { createStepTimes } from '../kit/steps.ts'
 import { startDnsWatch } from '../lab/dns-watch.ts'
-import { eachOf } from '../lab/each-of.ts'
-import { instantsOf, lastOf } from '../lab/instants.ts'
-import { anyMoment, bootBoth, startBoth, untilBothWhole } from '../lab/lab-cluster.ts'
-import { series } from '../lab/series.ts'
-import { createTally, plainOf } from '../lab/tally.ts'
+import { runCases } from '../lab/each-of.ts'
+import { latest, observeInstants } from '../lab/instants.ts'
+import { bootHosts, randomDelayMs, startPairedCluster, untilConverged } from '../lab/lab-cluster.ts'
+import { runSeries } from '../lab/series.ts'
+import { baseline, createDurations } from '../lab/tally.ts'
 import { withLab } from '../lab/with-lab.ts'
 
-type Story = { hosts: number; dead: number; atMost: number }
+type PowerLossCase = { hosts: number; dead: number; atMost: number }
 
-const STORIES: readonly Story[] = [
+const CASES: readonly PowerLossCase[] = [
   { hosts: 3, dead: 1, atMost: 8 },
   { hosts: 5, dead: 1, atMost: 8 },
   { hosts: 4, dead: 2, atMost: 14 },
 ]
-const BOUND_S = 45
+const TIMEOUT_S = 45
 /**
- * Below serf, a dead member counts as one of the cluster for 30 s more. A node that is started again
- * has another member name, so that of the next death serf would be as slow to be sure as in a larger
- * cluster of which half is silent.
+ * Memberlist counts a dead member for another 30 s, and a restarted node has a new member name.
+ * Without this wait, Serf would confirm the next failure as slowly as in a larger cluster in which
+ * half of the members are silent.
  */
 const MEMORY_MS = 35_000
-/** More are worth a lab for each story. */
-const FEW_RUNS = 5
+/** Above this number of runs, each case gets a concurrent lab. */
+const MAX_SEQUENTIAL_RUNS = 5
 const STEPS = [
   'the first Serf reports it',
   'the last Serf reports it',
@@ -34,81 +34,82 @@ const STEPS = [
   'from the last DNS',
 ]
 
-const nameOf = ({ hosts, dead }: Story): string =>
+const figureName = ({ hosts, dead }: PowerLossCase): string =>
   dead === 1
     ? `one of ${hosts} hosts loses power: its name is gone`
     : `${dead} of ${hosts} hosts lose power at once: their names are gone`
 
-const measure = (context: Context, story: Story): Promise<Figure> =>
-  withLab(context, story.hosts, async (lab) => {
+const measure = (context: ScenarioContext, variant: PowerLossCase): Promise<Figure> =>
+  withLab(context, variant.hosts, async (lab) => {
     const { signal } = context
-    const both = await startBoth(lab, signal)
-    const first = story.hosts - story.dead
-    const [alive, dead] = [both.nodes.slice(0, first), both.nodes.slice(first)]
-    const [aliveSerfs, deadSerfs] = [both.serfs.slice(0, first), both.serfs.slice(first)]
+    const cluster = await startPairedCluster(lab, signal)
+    const first = variant.hosts - variant.dead
+    const [alive, dead] = [cluster.nodes.slice(0, first), cluster.nodes.slice(first)]
+    const [aliveSerfs, deadSerfs] = [cluster.serfs.slice(0, first), cluster.serfs.slice(first)]
     const roles = dead.map(({ role }) => role)
     const watches = await Promise.all(alive.map((node) => startDnsWatch(context, node, roles)))
-    const [gone, plain] = [createTally(BOUND_S), createTally(BOUND_S)]
+    const [gone, plain] = [createDurations(TIMEOUT_S), createDurations(TIMEOUT_S)]
     const steps = createStepTimes(STEPS)
     let killedAt = 0
-    const early = await series(context, nameOf(story), context.runs(20), async () => {
-      await untilBothWhole(both, signal)
-      await pause(Math.max(0, killedAt + MEMORY_MS - Date.now()) + anyMoment(), signal)
+    const abortNote = await runSeries(context, figureName(variant), context.runs(20), async () => {
+      await untilConverged(cluster, signal)
+      await pause(Math.max(0, killedAt + MEMORY_MS - Date.now()) + randomDelayMs(), signal)
       const hosts = dead.map(({ host }) => host)
-      const began = Date.now()
+      const startedAt = Date.now()
       const killing = hosts.map((host) => lab.kill(host))
-      const since = (at: number | undefined) => (at !== undefined && at >= began ? at : undefined)
-      const failed = alive.flatMap(({ sights }) =>
-        roles.map((role) => () => sights.when(role, ['failed'], began)),
+      const since = (at: number | undefined) =>
+        at !== undefined && at >= startedAt ? at : undefined
+      const failed = alive.flatMap(({ memberLog }) =>
+        roles.map((role) => () => memberLog.when(role, ['failed'], startedAt)),
       )
-      const lacks = alive.map(
-        ({ addressOf }) =>
+      const removalChecks = alive.map(
+        ({ lookup }) =>
           () =>
-            !roles.some(addressOf),
+            !roles.some(lookup),
       )
-      const looking = instantsOf(
+      const observing = observeInstants(
         {
           'the first Serf reports it': () => failed.map((at) => at()).find(Boolean),
-          'the last Serf reports it': () => lastOf(failed.map((at) => at())),
-          'gone from the first hosts file': () => lacks.some((is) => is()),
-          'from the last': () => lacks.every((is) => is()),
+          'the last Serf reports it': () => latest(failed.map((at) => at())),
+          'gone from the first hosts file': () => removalChecks.some((check) => check()),
+          'from the last': () => removalChecks.every((check) => check()),
           'from the last DNS': () =>
-            lastOf(watches.flatMap((dns) => roles.map((role) => since(dns.goneSince(role))))),
+            latest(watches.flatMap((dns) => roles.map((role) => since(dns.goneSince(role))))),
           plain: () =>
-            lastOf(
-              aliveSerfs.flatMap(({ sights }) =>
-                deadSerfs.map(({ name }) => sights.when(name, ['failed'], began)),
+            latest(
+              aliveSerfs.flatMap(({ memberLog }) =>
+                deadSerfs.map(({ name }) => memberLog.when(name, ['failed'], startedAt)),
               ),
             ),
         },
-        { began, boundS: BOUND_S, signal },
+        { startedAt, timeoutS: TIMEOUT_S, signal },
       )
-      const [seen] = await Promise.all([looking, ...killing])
-      const [inFiles, inDns] = [seen['from the last'], seen['from the last DNS']]
-      gone.add(began, inFiles && inDns && Math.max(inFiles, inDns))
-      plain.add(began, seen.plain)
-      steps.add(began, seen)
+      const [observed] = await Promise.all([observing, ...killing])
+      const [inFiles, inDns] = [observed['from the last'], observed['from the last DNS']]
+      gone.add(startedAt, inFiles && inDns && Math.max(inFiles, inDns))
+      plain.add(startedAt, observed.plain)
+      steps.add(startedAt, observed)
       killedAt = Date.now()
-      await bootBoth(both, hosts)
+      await bootHosts(cluster, hosts)
     })
     for (const watch of watches) watch.close()
     return {
-      name: nameOf(story),
-      measured: `from the power cut, which comes more than half a minute after the last one, until ${story.dead === 1 ? 'its name is' : 'their names are'} in no hosts file and no DNS of the nodes on the other hosts${gone.late()}${early}; compared: until the bare Serf agents on all other hosts report the failure`,
+      name: figureName(variant),
+      measured: `from the power loss, which comes more than half a minute after the last one, until ${variant.dead === 1 ? 'its name is' : 'their names are'} in no hosts file and no DNS of the nodes on the other hosts${gone.timeoutNote()}${abortNote}; compared: until the bare Serf agents on all other hosts report the failure`,
       unit: 's',
       samples: gone.samples,
-      ...plainOf('bare Serf', plain),
-      target: { of: 'p95', atMost: story.atMost },
+      ...baseline('bare Serf', plain),
+      target: { of: 'p95', atMost: variant.atMost },
       steps: steps.samples,
     }
   })
 
-/** Power cuts, until nobody is led to what is dead. */
+/** Powers hosts off, and measures how long their names keep resolving. */
 export const hostKilled: Scenario = {
   name: 'host-killed',
   title: 'hosts lose power',
   run: (context) => {
-    const of = async (story: Story) => [await measure(context, story)]
-    return eachOf(STORIES, of, { sideBySide: context.runs(20) > FEW_RUNS })
+    const measureCase = async (variant: PowerLossCase) => [await measure(context, variant)]
+    return runCases(CASES, measureCase, { concurrent: context.runs(20) > MAX_SEQUENTIAL_RUNS })
   },
 }

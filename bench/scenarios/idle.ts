@@ -3,61 +3,72 @@ import type { Scenario } from '../kit/context.ts'
 import type { Figure } from '../kit/figure.ts'
 import { startNodes } from '../kit/nodes.ts'
 import { createPlainSerfs } from '../kit/plain-serfs.ts'
-import { createCpuMeter, memoryOf, type Part, processesOf } from '../kit/processes.ts'
+import { createCpuMeter, listProcesses, type NodeComponent, readMemory } from '../kit/processes.ts'
 
-const PARTS: readonly Part[] = ['s6', 'serf', 'dns', 'agent']
-/** How long after the start it counts as idle: caches are filled, V8 has tidied up once. */
+const COMPONENTS: readonly NodeComponent[] = ['s6', 'serf', 'dns', 'agent']
+/** The time until a node counts as idle: caches are warm and V8 has collected garbage once. */
 const SETTLE_S = 30
 const EVERY_MS = 2_000
 
-/** What three nodes hold and use when nothing happens, beside three bare serfs. */
+/** Measures the memory and CPU of three idle nodes, and of three bare Serf agents. */
 export const idle: Scenario = {
   name: 'idle',
-  title: 'three nodes with a child each, when nothing happens',
+  title: 'three nodes with one child each, idle',
   run: async (context) => {
     const { amount, signal, note } = context
-    const up = await startNodes(context, ['one', 'two', 'three'])
+    const running = await startNodes(context, ['one', 'two', 'three'])
     const plain = await createPlainSerfs(context).startAll(['serf1', 'serf2', 'serf3'])
     note('settling')
     await pause(amount(SETTLE_S, 3) * 1000, signal)
-    const nodes = await Promise.all(up.map(({ container }) => processesOf(container)))
-    const serfs = await Promise.all(plain.map(({ container }) => processesOf(container)))
+    const nodes = await Promise.all(running.map(({ container }) => listProcesses(container)))
+    const serfs = await Promise.all(plain.map(({ container }) => listProcesses(container)))
     const meters = { nodes: nodes.map(createCpuMeter), serfs: serfs.map(createCpuMeter) }
-    const partMeters = PARTS.map((part) =>
-      nodes.map((all) => createCpuMeter(all.filter((one) => one.part === part))),
+    const componentMeters = COMPONENTS.map((component) =>
+      nodes.map((processes) =>
+        createCpuMeter(processes.filter((process) => process.component === component)),
+      ),
     )
 
     const memory = { rss: [] as number[], pss: [] as number[] }
-    const asked: number[] = []
+    const withoutDns: number[] = []
     const plainMemory = { rss: [] as number[], pss: [] as number[] }
-    const parts: Record<string, number[]> = Object.fromEntries(PARTS.map((part) => [part, []]))
+    const componentMemory: Record<string, number[]> = Object.fromEntries(
+      COMPONENTS.map((component) => [component, []]),
+    )
     const rounds = Math.ceil((amount(60, 4) * 1000) / EVERY_MS)
     for (let round = 0; round < rounds; round += 1) {
       note(`${(round * EVERY_MS) / 1000} s`)
       await pause(EVERY_MS, signal)
       signal.throwIfAborted()
       for (const processes of nodes) {
-        const { rss, pss } = memoryOf(processes)
+        const { rss, pss } = readMemory(processes)
         memory.rss.push(rss)
         memory.pss.push(pss)
-        asked.push(memoryOf(processes.filter(({ part }) => part !== 'dns')).rss)
-        for (const part of PARTS) {
-          parts[part]?.push(memoryOf(processes.filter((each) => each.part === part)).rss)
+        withoutDns.push(readMemory(processes.filter(({ component }) => component !== 'dns')).rss)
+        for (const component of COMPONENTS) {
+          componentMemory[component]?.push(
+            readMemory(processes.filter((process) => process.component === component)).rss,
+          )
         }
       }
       for (const processes of serfs) {
-        const { rss, pss } = memoryOf(processes)
+        const { rss, pss } = readMemory(processes)
         plainMemory.rss.push(rss)
         plainMemory.pss.push(pss)
       }
     }
     const cpu = { nodes: meters.nodes.map((read) => read()), serfs: meters.serfs.map((r) => r()) }
-    const cpuOfParts = Object.fromEntries(
-      partMeters.map((all, at) => [PARTS[at], all.map((read) => read())]),
+    const componentCpu = Object.fromEntries(
+      componentMeters.map((nodeMeters, index) => [
+        COMPONENTS[index],
+        nodeMeters.map((read) => read()),
+      ]),
     )
-    const still = await Promise.all(up.map(({ container }) => processesOf(container)))
-    if (JSON.stringify(still) !== JSON.stringify(nodes)) {
-      throw new Error('a process of a node ended meanwhile, so nothing was idle')
+    const processesAfter = await Promise.all(
+      running.map(({ container }) => listProcesses(container)),
+    )
+    if (JSON.stringify(processesAfter) !== JSON.stringify(nodes)) {
+      throw new Error("a node's process exited during the measurement, so the node was not idle")
     }
     const seconds = (rounds * EVERY_MS) / 1000
     const figures: Figure[] = [
@@ -68,13 +79,13 @@ export const idle: Scenario = {
         samples: memory.rss,
         plain: { what: 'bare Serf', samples: plainMemory.rss },
         target: { of: 'median', atMost: 90 },
-        steps: parts,
+        steps: componentMemory,
       },
       {
         name: 'memory of an idle node without dnsmasq',
         measured: 'the sum for PID 1, the supervisors, Serf and the agent alone',
         unit: 'MB',
-        samples: asked,
+        samples: withoutDns,
       },
       {
         name: 'memory of an idle node (PSS)',
@@ -90,7 +101,7 @@ export const idle: Scenario = {
         samples: cpu.nodes,
         plain: { what: 'bare Serf', samples: cpu.serfs },
         target: { of: 'median', atMost: 0.7 },
-        steps: cpuOfParts,
+        steps: componentCpu,
       },
     ]
     return figures

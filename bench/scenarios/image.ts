@@ -6,13 +6,13 @@ import { createGzip } from 'node:zlib'
 import { extract } from 'tar-stream'
 import { docker, TEST_LABEL } from '../../test/support/docker.ts'
 import { BASE, IMAGE } from '../../test/support/images.ts'
-import type { Context, Scenario } from '../kit/context.ts'
-import { type Figure, surplus } from '../kit/figure.ts'
-import { remove } from '../kit/nodes.ts'
-import { pidOf } from '../kit/processes.ts'
+import type { Scenario, ScenarioContext } from '../kit/context.ts'
+import { type Figure, overhead } from '../kit/figure.ts'
+import { removeContainers } from '../kit/nodes.ts'
+import { getContainerPid } from '../kit/processes.ts'
 import { until } from '../kit/until.ts'
 
-type Layers = { count: number; bytes: number; compressed: number }
+type LayerSizes = { count: number; bytes: number; compressed: number }
 
 const diffIds = async (image: string): Promise<string[]> =>
   JSON.parse(await docker('image', 'inspect', '-f', '{{json .RootFS.Layers}}', image))
@@ -33,62 +33,63 @@ const compressedSize = async (
   return size
 }
 
-/** The layers of an image above those of its base, as a registry would keep them. */
-const layersAbove = async (image: string, base: string): Promise<Layers> => {
+/** Measures the layers that an image adds to its base, raw and as a registry stores them. */
+const layersAbove = async (image: string, base: string): Promise<LayerSizes> => {
   const below = (await diffIds(base)).length
   const above = (await diffIds(image)).length - below
   const sizes = new Map<string, { bytes: number; compressed: number }>()
   let order: string[] = []
-  // By its id: a name without a tag would save all images of that name.
+  // Save by id: a name without a tag would save every tag of that name.
   const id = await docker('image', 'inspect', '-f', '{{.Id}}', image)
   const saved = spawn('docker', ['save', id], { stdio: ['ignore', 'pipe', 'inherit'] })
-  const ended = once(saved, 'close')
+  const closed = once(saved, 'close')
   for await (const entry of saved.stdout.pipe(extract())) {
     const { name, type } = entry.header
     if (name === 'manifest.json') {
-      const parts: Buffer[] = []
-      for await (const part of entry) parts.push(part as Buffer)
-      order = JSON.parse(Buffer.concat(parts).toString())[0].Layers
+      const chunks: Buffer[] = []
+      for await (const chunk of entry) chunks.push(chunk as Buffer)
+      order = JSON.parse(Buffer.concat(chunks).toString())[0].Layers
     } else if (type === 'file' && !name.endsWith('.json') && !name.endsWith('VERSION')) {
       sizes.set(name, await compressedSize(entry as AsyncIterable<Buffer>))
     } else entry.resume()
   }
-  const [code] = await ended
+  const [code] = await closed
   const layers = order.slice(below).map((name) => sizes.get(name))
   if (code !== 0 || layers.length !== above || layers.includes(undefined)) {
     throw new Error(`docker save ${image}: exit ${code}, ${layers.length} of ${above} layers read`)
   }
-  const sum = (of: 'bytes' | 'compressed') => layers.reduce((total, layer) => total + layer![of], 0)
+  const sum = (field: 'bytes' | 'compressed') =>
+    layers.reduce((total, layer) => total + layer![field], 0)
   return { count: above, bytes: sum('bytes'), compressed: sum('compressed') }
 }
 
-/** When which process of this program was seen first, looking every millisecond. */
+/** Records when each process of this program is first observed. `poll` runs every millisecond. */
 const watchProcesses = (program: string) => {
-  const seen = new Map<number, number>()
+  const firstSeenAt = new Map<number, number>()
   const known = new Set(readdirSync('/proc'))
-  const look = (): undefined => {
+  const poll = (): undefined => {
     for (const entry of readdirSync('/proc')) {
       if (known.has(entry) || !/^\d+$/.test(entry)) continue
       try {
         if (readFileSync(`/proc/${entry}/comm`, 'utf8').trim() !== program) continue
-        seen.set(Number(entry), Date.now())
+        firstSeenAt.set(Number(entry), Date.now())
         known.add(entry)
       } catch {
-        // It has ended.
+        // The process has exited.
       }
     }
   }
-  return { seen, look }
+  return { firstSeenAt, poll }
 }
 
-/** `docker run -d` until the container's first process is `program`. */
+/** Seconds from `docker run -d` until the container's first process is `program`. */
 const untilProgram = async (
-  { cluster, signal }: Context,
+  { cluster, signal }: ScenarioContext,
   { name, program, args }: { name: string; program: string; args: readonly string[] },
 ): Promise<number> => {
   const container = cluster.container(name)
-  const { seen, look } = watchProcesses(program)
-  const began = Date.now()
+  const { firstSeenAt, poll } = watchProcesses(program)
+  const startedAt = Date.now()
   const running = docker(
     'run',
     '-d',
@@ -100,35 +101,35 @@ const untilProgram = async (
   )
   let pid: number | undefined
   running
-    .then(() => pidOf(container))
+    .then(() => getContainerPid(container))
     .then(
-      (found) => {
-        pid = found
+      (containerPid) => {
+        pid = containerPid
       },
       () => {
-        // `running` says why, below.
+        // The error is thrown below, where `running` is awaited.
       },
     )
-  const isThere = () => look() ?? (pid === undefined ? undefined : seen.get(pid))
-  const when = until(`${program} runs in ${container}`, isThere, { signal })
+  const startTime = () => poll() ?? (pid === undefined ? undefined : firstSeenAt.get(pid))
+  const when = until(`${program} runs in ${container}`, startTime, { signal })
   const [at] = await Promise.all([when, running])
-  await remove(container)
-  return (at - began) / 1000
+  await removeContainers(container)
+  return (at - startedAt) / 1000
 }
 
-/** How large the image is above its base, and how soon a container of it is PID 1. */
+/** Measures the image's size above its base, and how soon its PID 1 starts. */
 export const image: Scenario = {
   name: 'image',
   title: 'the image',
   run: async (context) => {
-    const [own, plain]: [number[], number[]] = [[], []]
+    const [nodeTimes, plain]: [number[], number[]] = [[], []]
     for (let run = 1; run <= context.runs(30); run += 1) {
       context.note(`run ${run}`)
       const sleep = ['--entrypoint', '/bin/sleep', BASE, '1d']
       plain.push(
         await untilProgram(context, { name: `plain${run}`, program: 'sleep', args: sleep }),
       )
-      own.push(
+      nodeTimes.push(
         await untilProgram(context, { name: `own${run}`, program: 's6-svscan', args: [IMAGE] }),
       )
     }
@@ -139,7 +140,7 @@ export const image: Scenario = {
       measured:
         "from the call of `docker run -d` until the container's first process has become s6-svscan; compared: until it is `sleep`, in the base image",
       unit: 's',
-      samples: own,
+      samples: nodeTimes,
       plain: { what: 'base image', samples: plain },
     }
     return [
@@ -157,12 +158,12 @@ export const image: Scenario = {
       },
       {
         name: 'compressed size of the image above its Debian base',
-        measured: 'these layers after gzip -6, as a registry keeps them',
+        measured: 'these layers after gzip -6, as a registry stores them',
         unit: 'MB',
         samples: [layers.compressed / 1e6],
       },
       toPid1,
-      surplus(toPid1, 'extra time to the first process, over the base image'),
+      overhead(toPid1, 'extra time to the first process, over the base image'),
     ]
   },
 }

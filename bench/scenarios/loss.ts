@@ -1,62 +1,63 @@
 import { pause } from '../../src/lib/time.ts'
-import type { Context, Scenario } from '../kit/context.ts'
+import type { Scenario, ScenarioContext } from '../kit/context.ts'
 import type { Figure } from '../kit/figure.ts'
-import { eachOf } from '../lab/each-of.ts'
-import { startBoth, untilBothWhole } from '../lab/lab-cluster.ts'
+import { runCases } from '../lab/each-of.ts'
+import { startPairedCluster, untilConverged } from '../lab/lab-cluster.ts'
 import type { WatchedNode } from '../lab/lab-files.ts'
-import { series } from '../lab/series.ts'
-import type { Sights } from '../lab/sights.ts'
+import { runSeries } from '../lab/series.ts'
+import type { MemberLog } from '../lab/sights.ts'
 import { withLab } from '../lab/with-lab.ts'
 
 const LEVELS = [10, 20, 40] as const
 const HOSTS = 4
-const LOOK_MS = 20
+const POLL_MS = 20
 
-/** How often a serf held somebody for failed who runs. */
-const failuresOf = (all: readonly { sights: Sights }[], since: number): number =>
-  all
-    .flatMap(({ sights }) => sights.all())
-    .filter(({ what, at }) => what === 'failed' && at >= since).length
+/** Counts how often a running member was marked as failed. */
+const countFalseFailures = (members: readonly { memberLog: MemberLog }[], since: number): number =>
+  members
+    .flatMap(({ memberLog }) => memberLog.all())
+    .filter(({ type, at }) => type === 'failed' && at >= since).length
 
-/** How often a name went out of a hosts file; looked at until the deadline. */
-const namesLost = async (
+/** Polls until the deadline, and counts how often a name disappears from a hosts file. */
+const countLostNames = async (
   nodes: readonly WatchedNode[],
   { until, signal }: { until: number; signal: AbortSignal },
 ): Promise<number> => {
-  const has = new Map<string, boolean>()
+  const wasPresent = new Map<string, boolean>()
   let lost = 0
   while (Date.now() < until) {
     signal.throwIfAborted()
-    for (const { role: of, addressOf } of nodes) {
+    for (const { role: observer, lookup } of nodes) {
       for (const { role } of nodes) {
-        const isThere = addressOf(role) !== undefined
-        if (!isThere && has.get(`${of} ${role}`)) lost += 1
-        has.set(`${of} ${role}`, isThere)
+        const isPresent = lookup(role) !== undefined
+        if (!isPresent && wasPresent.get(`${observer} ${role}`)) lost += 1
+        wasPresent.set(`${observer} ${role}`, isPresent)
       }
     }
-    await pause(LOOK_MS)
+    await pause(POLL_MS)
   }
   return lost
 }
 
-const measure = (context: Context, level: number, seconds: number): Promise<Figure[]> =>
+const measure = (context: ScenarioContext, level: number, seconds: number): Promise<Figure[]> =>
   withLab(context, HOSTS, async (lab) => {
     const { signal } = context
-    const both = await startBoth(lab, signal)
+    const cluster = await startPairedCluster(lab, signal)
     const nodeHours = (HOSTS * seconds) / 3_600
     const [failed, lost, plain]: [number[], number[], number[]] = [[], [], []]
-    const early = await series(context, `${level} %`, context.runs(1), async () => {
-      await untilBothWhole(both, signal)
-      const began = Date.now()
+    const abortNote = await runSeries(context, `${level} %`, context.runs(1), async () => {
+      await untilConverged(cluster, signal)
+      const startedAt = Date.now()
       await lab.loss(level)
       lost.push(
-        (await namesLost(both.nodes, { until: began + seconds * 1000, signal })) / nodeHours,
+        (await countLostNames(cluster.nodes, { until: startedAt + seconds * 1000, signal })) /
+          nodeHours,
       )
-      failed.push(failuresOf(both.nodes, began) / nodeHours)
-      plain.push(failuresOf(both.serfs, began) / nodeHours)
+      failed.push(countFalseFailures(cluster.nodes, startedAt) / nodeHours)
+      plain.push(countFalseFailures(cluster.serfs, startedAt) / nodeHours)
       await lab.heal()
     })
-    const watched = `${HOSTS} hosts that each lose this share of what comes in, for ${seconds} s, added up over all of them${early}`
+    const watched = `${HOSTS} hosts that each drop this share of incoming packets, for ${seconds} s, summed over all of them${abortNote}`
     return [
       {
         name: `${level} % loss: false failures per node-hour`,
@@ -74,13 +75,13 @@ const measure = (context: Context, level: number, seconds: number): Promise<Figu
     ]
   })
 
-/** Nobody is dead, and packets are lost. */
+/** All hosts stay up, but lose packets. */
 export const loss: Scenario = {
   name: 'loss',
   title: 'hosts that lose packets',
   run: async (context) => {
     const seconds = context.amount(300, 20)
-    const of = (level: number) => measure(context, level, seconds)
-    return await eachOf(LEVELS, of, { sideBySide: seconds > 60 })
+    const measureLevel = (level: number) => measure(context, level, seconds)
+    return await runCases(LEVELS, measureLevel, { concurrent: seconds > 60 })
   },
 }

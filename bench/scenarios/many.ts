@@ -1,176 +1,184 @@
 import { pause } from '../../src/lib/time.ts'
-import type { Context, Scenario } from '../kit/context.ts'
-import { controlOf } from '../kit/control.ts'
+import type { Scenario, ScenarioContext } from '../kit/context.ts'
+import { connectToNode } from '../kit/control.ts'
 import { type DnsClock, startDnsClock } from '../kit/dns-clock.ts'
 import { type FakeNode, startFakeNode } from '../kit/fake-serf.ts'
 import type { Figure } from '../kit/figure.ts'
-import { addressIn } from '../kit/hosts-file.ts'
-import { createCpuMeter, memoryOf, type Process, processesOf } from '../kit/processes.ts'
-import { shownFilesOf } from '../kit/shown-files.ts'
+import { lookupAddress } from '../kit/hosts-file.ts'
+import { createCpuMeter, listProcesses, type NodeProcess, readMemory } from '../kit/processes.ts'
+import { watchOutputFiles } from '../kit/shown-files.ts'
 import { until } from '../kit/until.ts'
 
-/** The first is what the others are compared with. */
 const LARGEST = 1_000
+/** The first size is the baseline for the others. */
 const SIZES = [3, 200, LARGEST]
 const SETTLE_MS = 10_000
 const SAMPLE_MS = 2_000
 
-type Subject = {
+type MeasuredNode = {
   size: number
   node: FakeNode
-  agent: Process[]
-  /** In MB, in percent of a core, and in ms. */
+  agent: NodeProcess[]
+  /** Memory is in MB, CPU in percent of a core, and latencies in ms. */
   memory: { idle: number[]; changing: number[] }
   cpu: { idle: number; changing: number }
   written: number[]
   everywhere: number[]
-  isShown: (address: string) => boolean
+  isInFiles: (address: string) => boolean
   stream: HttpStream
   dns: DnsClock
 }
 
-/** The addresses of which the node's HTTP stream has told, with their instants. */
-type HttpStream = { told: Map<string, number>; close: () => void }
+/** When the node's HTTP stream delivered each address. */
+type HttpStream = { receivedAt: Map<string, number>; close: () => void }
 
 const followHttp = async (container: string): Promise<HttpStream> => {
-  const api = await controlOf(container)
-  const told = new Map<string, number>()
+  const api = await connectToNode(container)
+  const receivedAt = new Map<string, number>()
   const follow = async (): Promise<void> => {
     for await (const message of api.stream({ topics: ['catalog'] })) {
       if (message.type !== 'catalog') continue
-      for (const { member } of message.changes) told.set(member.addr, Date.now())
+      for (const { member } of message.changes) receivedAt.set(member.addr, Date.now())
     }
   }
   void follow().catch(() => {
-    // What was not told is waited for in vain, and that is said there.
+    // If the stream fails, the wait for the address times out and reports it.
   })
-  return { told, close: api.close }
+  return { receivedAt, close: api.close }
 }
 
-const startSubject = async (context: Context, size: number): Promise<Subject> => {
+const startMeasuredNode = async (context: ScenarioContext, size: number): Promise<MeasuredNode> => {
   const node = await startFakeNode(context, `of${size}`)
-  await node.order({ do: 'members', count: size })
+  await node.send({ do: 'members', count: size })
   const last = `role${size - 1}`
-  await until(`${size} members are in the hosts file`, () => addressIn(node.hostsFile, last), {
+  await until(`${size} members are in the hosts file`, () => lookupAddress(node.hostsFile, last), {
     signal: context.signal,
     everyMs: 50,
   })
-  const agent = (await processesOf(node.container)).filter(({ part }) => part === 'agent')
+  const agent = (await listProcesses(node.container)).filter(
+    ({ component }) => component === 'agent',
+  )
   const memory = { idle: [], changing: [] }
-  const isShown = await shownFilesOf(node.container, node.hostsFile)
+  const isInFiles = await watchOutputFiles(node.container, node.hostsFile)
   const stream = await followHttp(node.container)
   const dns = await startDnsClock(context, node.container)
   const cpu = { idle: 0, changing: 0 }
-  return { size, node, agent, memory, cpu, written: [], everywhere: [], isShown, stream, dns }
+  return { size, node, agent, memory, cpu, written: [], everywhere: [], isInFiles, stream, dns }
 }
 
-/** One member moves, until its new address is in the hosts file, and then everywhere. */
-const moveOne = async (subject: Subject, { signal }: Context): Promise<void> => {
-  const { node, size, written, everywhere, isShown, stream, dns } = subject
+/** Moves one member, and times its new address into the hosts file and then into all outputs. */
+const moveMember = async (measured: MeasuredNode, { signal }: ScenarioContext): Promise<void> => {
+  const { node, size, written, everywhere, isInFiles, stream, dns } = measured
   const index = Math.floor(Math.random() * size)
-  const { at, address } = await node.order({ do: 'move', index })
+  const { at, address } = await node.send({ do: 'move', index })
   if (address === undefined) throw new Error(`member ${index} did not move`)
   dns.watch(`role${index}.serf`, address)
-  const isThere = () => addressIn(node.hostsFile, `role${index}`) === address || undefined
-  await until(`${address} is in the hosts file`, isThere, { signal, withinMs: 10_000 })
+  const isInHostsFile = () => lookupAddress(node.hostsFile, `role${index}`) === address || undefined
+  await until(`${address} is in the hosts file`, isInHostsFile, { signal, withinMs: 10_000 })
   written.push(Date.now() - at)
-  await until(`${address} is in the files`, () => isShown(address) || undefined, { signal })
+  await until(`${address} is in the files`, () => isInFiles(address) || undefined, { signal })
   const inFiles = Date.now()
   const isEverywhere = () => {
-    const [told, answered] = [stream.told.get(address), dns.at(address)]
-    return told !== undefined && answered !== undefined && Math.max(inFiles, told, answered)
+    const [streamed, answered] = [stream.receivedAt.get(address), dns.at(address)]
+    return streamed !== undefined && answered !== undefined && Math.max(inFiles, streamed, answered)
   }
-  const last = await until(`${address} is shown everywhere`, () => isEverywhere() || undefined, {
+  const last = await until(`${address} is in all outputs`, () => isEverywhere() || undefined, {
     signal,
     withinMs: 10_000,
   })
   everywhere.push(last - at)
 }
 
-const watchIdle = async (subjects: readonly Subject[], context: Context): Promise<number> => {
-  const meters = subjects.map(({ agent }) => createCpuMeter(agent))
+const watchIdle = async (
+  nodes: readonly MeasuredNode[],
+  context: ScenarioContext,
+): Promise<number> => {
+  const meters = nodes.map(({ agent }) => createCpuMeter(agent))
   const seconds = context.amount(30, 4)
-  for (let past = 0; past < seconds * 1000; past += SAMPLE_MS) {
+  for (let elapsedMs = 0; elapsedMs < seconds * 1000; elapsedMs += SAMPLE_MS) {
     await pause(SAMPLE_MS, context.signal)
-    for (const { agent, memory } of subjects) memory.idle.push(memoryOf(agent).rss)
+    for (const { agent, memory } of nodes) memory.idle.push(readMemory(agent).rss)
   }
-  for (const [at, subject] of subjects.entries()) subject.cpu.idle = meters[at]!()
+  for (const [index, measured] of nodes.entries()) measured.cpu.idle = meters[index]!()
   return seconds
 }
 
-/** Each subject changes once a second, in turns, so that no two work at the same moment. */
-const watchChanges = async (subjects: readonly Subject[], context: Context): Promise<void> => {
-  const meters = subjects.map(({ agent }) => createCpuMeter(agent))
+/** Changes each node once a second, staggered so that no two work at the same moment. */
+const watchChanges = async (
+  nodes: readonly MeasuredNode[],
+  context: ScenarioContext,
+): Promise<void> => {
+  const meters = nodes.map(({ agent }) => createCpuMeter(agent))
   for (let run = 0; run < context.runs(40); run += 1) {
     context.note(`change ${run + 1}`)
-    for (const subject of subjects) {
-      const next = performance.now() + 1000 / subjects.length
-      await moveOne(subject, context)
-      subject.memory.changing.push(memoryOf(subject.agent).rss)
+    for (const measured of nodes) {
+      const next = performance.now() + 1000 / nodes.length
+      await moveMember(measured, context)
+      measured.memory.changing.push(readMemory(measured.agent).rss)
       await pause(Math.max(0, next - performance.now()), context.signal)
       context.signal.throwIfAborted()
     }
   }
-  for (const [at, subject] of subjects.entries()) subject.cpu.changing = meters[at]!()
+  for (const [index, measured] of nodes.entries()) measured.cpu.changing = meters[index]!()
 }
 
-/** The agent of a node in a large cluster, which a fake serf plays to it. */
-export const many: Scenario = {
+/** Measures an agent in a large cluster, which a fake Serf simulates. */
+export const largeCluster: Scenario = {
   name: 'many',
   title: '200 and 1,000 members',
   run: async (context) => {
-    const subjects: Subject[] = []
-    for (const size of SIZES) subjects.push(await startSubject(context, size))
+    const nodes: MeasuredNode[] = []
+    for (const size of SIZES) nodes.push(await startMeasuredNode(context, size))
     context.note('settling')
     await pause(context.amount(SETTLE_MS, 1_000), context.signal)
-    const seconds = await watchIdle(subjects, context)
-    await watchChanges(subjects, context)
-    for (const { node, stream, dns } of subjects) {
+    const seconds = await watchIdle(nodes, context)
+    await watchChanges(nodes, context)
+    for (const { node, stream, dns } of nodes) {
       stream.close()
       dns.close()
       node[Symbol.dispose]()
     }
-    const [small, ...large] = subjects as [Subject, ...Subject[]]
+    const [small, ...large] = nodes as [MeasuredNode, ...MeasuredNode[]]
     const what = `${small.size} members`
-    return large.flatMap((subject): Figure[] => {
-      const name = (of: string) => `${subject.size} members: ${of}`
+    return large.flatMap((measured): Figure[] => {
+      const name = (label: string) => `${measured.size} members: ${label}`
       return [
         {
           name: name('memory of the agent (RSS)'),
-          measured: `VmRSS of the agent, every 2 s for ${seconds} s while nothing changes. The agent reads the list of members, each with a role of its own, every 3 s, and a long list at intervals of up to 10 s`,
+          measured: `VmRSS of the agent, every 2 s for ${seconds} s while nothing changes. The agent reads the list of members, each with a unique role, every 3 s, and a long list at intervals of up to 10 s`,
           unit: 'MB',
-          samples: subject.memory.idle,
+          samples: measured.memory.idle,
           plain: { what, samples: small.memory.idle },
         },
         {
           name: name('CPU of the agent'),
           measured: `user and system time of the agent during that time, in percent of one core`,
           unit: '%',
-          samples: [subject.cpu.idle],
+          samples: [measured.cpu.idle],
           plain: { what, samples: [small.cpu.idle] },
         },
         {
           name: name('memory of the agent (RSS), one change a second'),
           measured: 'VmRSS of the agent after each change, with one change a second',
           unit: 'MB',
-          samples: subject.memory.changing,
+          samples: measured.memory.changing,
           plain: { what, samples: small.memory.changing },
-          ...(subject.size === LARGEST && { target: { of: 'max', atMost: 120 } as const }),
+          ...(measured.size === LARGEST && { target: { of: 'max', atMost: 120 } as const }),
         },
         {
           name: name('CPU of the agent, one change a second'),
           measured:
             'user and system time of the agent while one member a second moves to another address',
           unit: '%',
-          samples: [subject.cpu.changing],
+          samples: [measured.cpu.changing],
           plain: { what, samples: [small.cpu.changing] },
         },
         {
           name: name('until a change is in the hosts file'),
           measured:
-            "from a change in the member list of the stand-in for Serf, which logs it at once, until the node's hosts file has the new address",
+            "from a change in the member list of the fake Serf, which logs it at once, until the node's hosts file has the new address",
           unit: 'ms',
-          samples: subject.written,
+          samples: measured.written,
           plain: { what, samples: small.written },
         },
         {
@@ -178,9 +186,9 @@ export const many: Scenario = {
           measured:
             'from such a change until the hosts file and serfnodes_by_id.json have the new address, the DNS of the node answers with it, and the HTTP stream has sent it',
           unit: 'ms',
-          samples: subject.everywhere,
+          samples: measured.everywhere,
           plain: { what, samples: small.everywhere },
-          ...(subject.size === LARGEST && { target: { of: 'p95', atMost: 50 } as const }),
+          ...(measured.size === LARGEST && { target: { of: 'p95', atMost: 50 } as const }),
         },
       ]
     })

@@ -8,19 +8,19 @@ import { pause } from '../../src/lib/time.ts'
 import { child, fakeCluster, member } from '../../test/dashboard/fake-cluster.ts'
 import { openBrowser } from '../../test/support/browser.ts'
 import { openWorkstation } from '../../test/support/lab/workstation.ts'
-import type { Context, Scenario } from '../kit/context.ts'
+import type { Scenario, ScenarioContext } from '../kit/context.ts'
 import type { Figure } from '../kit/figure.ts'
 import { withLab } from '../lab/with-lab.ts'
 
-/** Unix ms at which the first heading matches. */
-const whenShown = (page: Page, text: RegExp): Promise<number> =>
+/** Waits until the first heading matches, and returns the time in Unix ms. */
+const waitForHeading = (page: Page, text: RegExp): Promise<number> =>
   page.evaluate(`new Promise((resolve, reject) => {
     const look = () => ${text}.test(document.querySelector('h1')?.textContent) ? resolve(Date.now()) : setTimeout(look, 10)
     setTimeout(() => reject(new Error('not shown: ' + ${text})), 60000)
     look()
   })`)
 
-const live = (context: Context): Promise<Figure[]> =>
+const live = (context: ScenarioContext): Promise<Figure[]> =>
   withLab(context, 3, async (lab) => {
     const { browser, open } = await openWorkstation(lab)
     const [changes, switches]: [number[], number[]] = [[], []]
@@ -28,10 +28,10 @@ const live = (context: Context): Promise<Figure[]> =>
       const [page, h2] = [await browser.window(), lab.host('h2')]
       await page.goto(await (await open())())
       for (let run = 0; run < context.runs(20); run++) {
-        await whenShown(page, /All is well/)
+        await waitForHeading(page, /All is well/)
         await pause(1_000)
         const [at] = await Promise.all([
-          whenShown(page, /shop.db is (stopped|down)/),
+          waitForHeading(page, /shop.db is (stopped|down)/),
           h2.docker('stop', 'shop-db-1'),
         ])
         changes.push(
@@ -42,39 +42,39 @@ const live = (context: Context): Promise<Figure[]> =>
         await h2.docker('start', 'shop-db-1')
       }
       for (let run = 0; run < context.runs(5); run++) {
-        await whenShown(page, /All is well/)
-        const asked = (await page.getByRole('banner').innerText()).includes('as h1 sees')
+        await waitForHeading(page, /All is well/)
+        const connectedHost = (await page.getByRole('banner').innerText()).includes('as h1 sees')
           ? 'h1'
           : 'h2'
-        const began = Date.now()
-        await lab.kill(asked)
-        await whenShown(page, /Looking for a node/)
-        switches.push(((await whenShown(page, /^(?!Looking)/)) - began) / 1000)
-        await whenShown(page, /down|unreachable/)
-        await lab.boot(asked)
+        const startedAt = Date.now()
+        await lab.kill(connectedHost)
+        await waitForHeading(page, /Looking for a node/)
+        switches.push(((await waitForHeading(page, /^(?!Looking)/)) - startedAt) / 1000)
+        await waitForHeading(page, /down|unreachable/)
+        await lab.boot(connectedHost)
       }
     } finally {
       await browser.close()
     }
     return [
       {
-        name: 'a replica ends: until the page says so',
+        name: 'a replica exits: until the dashboard shows it',
         measured:
-          'from the end of its process on one host to the headline in Chromium, which asks the other host over ssh',
+          'from the exit of its process on one host to the headline in Chromium, which is connected to the other host over ssh',
         unit: 's',
         samples: changes,
         target: { of: 'p95', atMost: 1 },
       },
       {
-        name: 'the host that is asked dies: until the page goes on',
-        measured: 'from the power cut until the page shows what the other host sees',
+        name: 'the connected host dies: until the dashboard recovers',
+        measured: 'from the power loss until the dashboard shows the view of the other host',
         unit: 's',
         samples: switches,
       },
     ]
   })
 
-const times = <T>(length: number, make: (at: number) => T): T[] =>
+const times = <T>(length: number, make: (index: number) => T): T[] =>
   Array.from({ length }, (_, at) => make(at))
 
 const largeCluster = () => {
@@ -139,7 +139,7 @@ const SCROLL = `(async () => {
   return frames
 })()`
 
-const large = async ({ runs }: Context): Promise<Figure[]> => {
+const large = async ({ runs }: ScenarioContext): Promise<Figure[]> => {
   const [end, browser, { links, change }] = [
     new AbortController(),
     await openBrowser(),
@@ -158,17 +158,17 @@ const large = async ({ runs }: Context): Promise<Figure[]> => {
     })
     const [loads, frames]: [number[], number[]] = [[], []]
     for (let run = 0; run < runs(3); run++) {
-      const [page, began] = [await browser.window(), Date.now()]
+      const [page, startedAt] = [await browser.window(), Date.now()]
       await page.goto(served.invite())
-      loads.push(((await whenShown(page, /All is well/)) - began) / 1000)
+      loads.push(((await waitForHeading(page, /All is well/)) - startedAt) / 1000)
       frames.push(...(await page.evaluate<number[]>(SCROLL)).map(Math.round))
       await page.close()
     }
     const measured =
-      'Chromium without a graphics card; a stand-in answers for 1,000 members and 2,000 replicas, of which one changes each second'
+      'Chromium without a GPU; a fake cluster has 1,000 members and 2,000 replicas, of which one changes each second'
     return [
       {
-        name: '1,000 members, 2,000 replicas: the page opens',
+        name: '1,000 members, 2,000 replicas: the dashboard loads',
         measured,
         unit: 's',
         samples: loads,
@@ -188,9 +188,9 @@ const large = async ({ runs }: Context): Promise<Figure[]> => {
   }
 }
 
-export const page: Scenario = {
+export const dashboard: Scenario = {
   name: 'page',
-  title: 'the page in a browser',
+  title: 'the dashboard in a browser',
   run: async (context) => {
     await ensureChromium(createSteps(), context.signal)
     return [...(await large(context)), ...(await live(context))]

@@ -3,37 +3,37 @@ import { containerAddress } from '../../test/support/cluster.ts'
 import { TEST_LABEL, tryDocker } from '../../test/support/docker.ts'
 import { IMAGE } from '../../test/support/images.ts'
 import type { ReaderResult } from '../hosts-reader/main.ts'
-import type { Context, Scenario } from '../kit/context.ts'
+import type { Scenario, ScenarioContext } from '../kit/context.ts'
 import { bundleProgram, startFakeNode } from '../kit/fake-serf.ts'
 import type { Figure } from '../kit/figure.ts'
-import { addressIn } from '../kit/hosts-file.ts'
+import { lookupAddress } from '../kit/hosts-file.ts'
 import { until } from '../kit/until.ts'
 
 const ROLE = 'hub'
-/** Roles that stay, and roles that come and go all the time: 60 to 100 lines, over 4,096 bytes. */
-const STAYING = 60
-const COMING = 40
+/** Stable and churning roles. Together they make 60 to 100 lines, which exceeds 4,096 bytes. */
+const STABLE_ROLES = 60
+const CHURNING_ROLES = 40
 const EVERY_MS = 5
-/** Bytes of one read: all at once, and as libc does it. */
+/** Read sizes in bytes: the whole file at once, and libc's buffer size. */
 const CHUNKS = [1 << 20, 4_096]
 
 type ReaderOptions = {
   program: string
   node: string
-  /** At least so many. */
+  /** The minimum numbers of reads and changes. */
   reads: number
   changes: number
-  /** Bytes of one read. */
+  /** The size of one read, in bytes. */
   chunk: number
 }
 
-/** A container beside the node that shares its hosts file, as a child does. */
+/** Runs a reader in a container that shares the node's hosts file, as a child does. */
 const startReader = async (
-  { cluster }: Context,
-  { program, node, chunk, ...least }: ReaderOptions,
+  { cluster }: ScenarioContext,
+  { program, node, chunk, ...minimum }: ReaderOptions,
 ): Promise<ReaderResult> => {
-  const asked = [least.reads, least.changes, chunk].map(String)
-  const own = [ROLE, await containerAddress(node)]
+  const limits = [minimum.reads, minimum.changes, chunk].map(String)
+  const self = [ROLE, await containerAddress(node)]
   const { code, stdout, stderr } = await tryDocker(
     [
       'run',
@@ -50,8 +50,8 @@ const startReader = async (
       '/usr/local/bin/node',
       IMAGE,
       '/reader',
-      ...asked,
-      ...own,
+      ...limits,
+      ...self,
     ],
     600_000,
   )
@@ -59,39 +59,43 @@ const startReader = async (
   return JSON.parse(stdout)
 }
 
-const cutShort = (signal: AbortSignal): Promise<never> =>
+const rejectOnAbort = (signal: AbortSignal): Promise<never> =>
   new Promise((_, reject) => {
     signal.addEventListener('abort', () => reject(signal.reason), { once: true })
   })
 
-/** Readers of a hosts file that an agent rewrites all the time see it whole every time. */
+/** Checks that readers never see a torn hosts file while the agent rewrites it continually. */
 export const reads: Scenario = {
   name: 'reads',
   title: 'a million reads of /etc/hosts while it is rewritten',
   run: async (context) => {
     const { cluster, signal } = context
     const node = await startFakeNode(context, ROLE)
-    await node.order({ do: 'members', count: STAYING })
-    const last = `role${STAYING - 1}`
-    await until(`${last} is in the hosts file`, () => addressIn(node.hostsFile, last), { signal })
+    await node.send({ do: 'members', count: STABLE_ROLES })
+    const last = `role${STABLE_ROLES - 1}`
+    await until(`${last} is in the hosts file`, () => lookupAddress(node.hostsFile, last), {
+      signal,
+    })
     const program = await bundleProgram('hosts-reader/main.ts', join(cluster.folder, 'reader'))
     const total = context.amount(1_000_000, 20_000)
     const changes = context.amount(500, 20)
-    const churn = { do: 'churn', first: STAYING, count: COMING } as const
-    await node.order({ ...churn, everyMs: EVERY_MS })
+    const churn = { do: 'churn', first: STABLE_ROLES, count: CHURNING_ROLES } as const
+    await node.send({ ...churn, everyMs: EVERY_MS })
     context.note(`${CHUNKS.length} readers`)
-    const each = { program, node: node.container, reads: total / CHUNKS.length, changes }
-    const reading = CHUNKS.map((chunk) => startReader(context, { ...each, chunk }))
-    // The readers end with the cluster's containers.
-    const results = await Promise.race([Promise.all(reading), cutShort(signal)])
-    const { changes: told } = await node.order({ ...churn, everyMs: 0 })
+    const readerOptions = { program, node: node.container, reads: total / CHUNKS.length, changes }
+    const reading = CHUNKS.map((chunk) => startReader(context, { ...readerOptions, chunk }))
+    // On abort, the readers are removed with the cluster's other containers.
+    const results = await Promise.race([Promise.all(reading), rejectOnAbort(signal)])
+    const { changes: churnCount } = await node.send({ ...churn, everyMs: 0 })
     node[Symbol.dispose]()
 
-    const seen = results.map((result) => result.changes)
-    if (Math.min(...seen) < changes) {
-      throw new Error(`the file was hardly rewritten: readers saw ${seen.join(' and ')} changes`)
+    const observedChanges = results.map((result) => result.changes)
+    if (Math.min(...observedChanges) < changes) {
+      throw new Error(
+        `the file was hardly rewritten: readers saw ${observedChanges.join(' and ')} changes`,
+      )
     }
-    for (const { sample } of results) if (sample) console.log(`a faulty text:\n${sample}`)
+    for (const { sample } of results) if (sample) console.log(`a corrupt read:\n${sample}`)
     const count = (
       name: string,
       fault: keyof ReaderResult['faults'],
@@ -103,20 +107,20 @@ export const reads: Scenario = {
       samples: results.map(({ faults }) => faults[fault]),
       target: { of: 'max', atMost: 0 },
     })
-    const done = `${results.reduce((sum, each) => sum + each.reads, 0).toLocaleString('en')} reads`
+    const totalReads = `${results.reduce((sum, result) => sum + result.reads, 0).toLocaleString('en')} reads`
     return [
       {
-        name: `${done} of the hosts file: changes seen`,
-        measured: `how often each of two readers found another text than the time before. Readers are containers that share the node's network, as children do; one reads the whole file at once, the other 4,096 bytes at a time like libc. During that time members joined or left ${told} times, one every ${EVERY_MS} ms, and the agent rewrote the file`,
+        name: `${totalReads} of the hosts file: changes seen`,
+        measured: `how often each of two readers read different content than in its previous read. Readers are containers that share the node's network, as children do; one reads the whole file at once, the other 4,096 bytes at a time like libc. During that time members joined or left ${churnCount} times, one every ${EVERY_MS} ms, and the agent rewrote the file`,
         unit: '',
-        samples: seen,
+        samples: observedChanges,
       },
       count('reads that found an empty file', 'empty', 'reads of no bytes, one sample a reader'),
       count('reads without localhost', 'no localhost', 'reads without the line of localhost'),
       count(
-        'reads with half a line',
+        'reads with a torn line',
         'half a line',
-        'reads with a line that is neither one of Docker nor a whole one of the agent',
+        'reads with a line that is neither from Docker nor a complete line from the agent',
       ),
       count(
         'reads with a wrong address',
@@ -127,7 +131,7 @@ export const reads: Scenario = {
         name: 'time of one read',
         measured: "a reader's time divided by its reads, checking included",
         unit: 'µs',
-        samples: results.map(({ ms, reads: of }) => (1000 * ms) / of),
+        samples: results.map(({ ms, reads: readCount }) => (1000 * ms) / readCount),
       },
     ]
   },

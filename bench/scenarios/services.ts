@@ -2,11 +2,16 @@ import { join } from 'node:path'
 import { pause } from '../../src/lib/time.ts'
 import { docker } from '../../test/support/docker.ts'
 import { IMAGE } from '../../test/support/images.ts'
-import { asks, type ComposeProject, composeProject, pageService } from '../kit/compose-project.ts'
-import type { Context, Scenario } from '../kit/context.ts'
+import {
+  type ComposeProject,
+  composeProject,
+  httpService,
+  requestSucceeds,
+} from '../kit/compose-project.ts'
+import type { Scenario, ScenarioContext } from '../kit/context.ts'
 import { bundleProgram } from '../kit/fake-serf.ts'
-import { type Figure, surplus } from '../kit/figure.ts'
-import { createCpuMeter, memoryOf, processesOf } from '../kit/processes.ts'
+import { type Figure, overhead } from '../kit/figure.ts'
+import { createCpuMeter, listProcesses, readMemory } from '../kit/processes.ts'
 import type { TrafficResult } from '../traffic/main.ts'
 
 const HOST = 'serfnode-host'
@@ -16,55 +21,55 @@ const PAIR = 18_084
 const SETTLE_S = 30
 const COMPOSE = 'docker-compose up -d'
 
-/** From the call of `act` until `end`, in seconds; resolves when both are done. */
+/** Seconds from calling `act` until `end`. Resolves when both are done. */
 const timed = async (act: () => Promise<unknown>, end?: () => Promise<number>): Promise<number> => {
-  const began = Date.now()
+  const startedAt = Date.now()
   const [ended, acted] = await Promise.all([end?.(), act().then(() => Date.now())])
-  return ((ended ?? acted) - began) / 1000
+  return ((ended ?? acted) - startedAt) / 1000
 }
 
-/** `up` on a host that has no node yet, on one that has, and of what runs already; beside Compose. */
-const starts = async (
-  context: Context,
+/** Times `up` on a new host, on a host with a node, and with nothing to do, against Compose. */
+const measureStarts = async (
+  context: ScenarioContext,
   first: ComposeProject,
   second: ComposeProject,
 ): Promise<Figure[]> => {
   const times = { first: [], second: [], again: [], compose: [] } as Record<string, number[]>
   for (let run = 1; run <= context.runs(10); run += 1) {
     context.note(`up, run ${run}`)
-    times['first']?.push(await timed(() => first.serfnode('up'), first.untilAnswers))
-    times['second']?.push(await timed(() => second.serfnode('up'), second.untilAnswers))
+    times['first']?.push(await timed(() => first.serfnode('up'), first.untilResponds))
+    times['second']?.push(await timed(() => second.serfnode('up'), second.untilResponds))
     times['again']?.push(await timed(() => second.serfnode('up')))
     await second.serfnode('down', '-v')
     await first.serfnode('down', '-v')
-    times['compose']?.push(await timed(() => first.compose('up', '-d'), first.untilAnswers))
+    times['compose']?.push(await timed(() => first.compose('up', '-d'), first.untilResponds))
     await first.compose('down', '-v', '-t', '0')
   }
-  const { first: one = [], second: two = [], again = [], compose = [] } = times
+  const { first: firstTimes = [], second: secondTimes = [], again = [], compose = [] } = times
   const plain = { what: COMPOSE, samples: compose }
-  const measured = 'from the call until the page of an app with three services answers'
+  const measured = 'from the call until an app with three services responds to HTTP'
   const onNew: Figure = {
     name: '`serfnode up` on a new host',
     measured,
     unit: 's',
-    samples: one,
+    samples: firstTimes,
     plain,
   }
   const onHost: Figure = {
     name: '`serfnode up` where the node of the host runs',
     measured,
     unit: 's',
-    samples: two,
+    samples: secondTimes,
     plain,
   }
   return [
     onNew,
-    surplus(onNew, 'extra time on a new host', { of: 'median', atMost: 1.5 }),
+    overhead(onNew, 'extra time on a new host', { of: 'median', atMost: 1.5 }),
     onHost,
-    surplus(onHost, 'extra time where the node runs', { of: 'median', atMost: 0.3 }),
+    overhead(onHost, 'extra time where the node runs', { of: 'median', atMost: 0.3 }),
     {
       name: '`serfnode up` with nothing to do',
-      measured: 'the whole command, when all runs as the file says',
+      measured: 'the whole command, when everything already matches the file',
       unit: 's',
       samples: again,
       target: { of: 'median', atMost: 0.6 },
@@ -72,8 +77,8 @@ const starts = async (
   ]
 }
 
-/** A client in a container of the project asks a service by its name, and at its container's own address. */
-const traffic = async (context: Context, project: ComposeProject): Promise<Figure[]> => {
+/** Compares traffic to a service by its name with traffic to its container's address. */
+const traffic = async (context: ScenarioContext, project: ComposeProject): Promise<Figure[]> => {
   const [client, server] = [`${project.name}-client-1`, `${project.name}-server-1`]
   const format = '{{.NetworkSettings.Networks.serfnode.IPAddress}}'
   const own = await docker('inspect', '-f', format, server)
@@ -88,8 +93,10 @@ const traffic = async (context: Context, project: ComposeProject): Promise<Figur
     results.name.push(await load('server'))
     results.own.push(await load(own))
   }
-  const lost = (of: 'downMbPerS' | 'upMbPerS'): number[] =>
-    results.name.map((one, at) => 100 * (1 - one[of] / (results.own[at]?.[of] ?? 1)))
+  const lost = (field: 'downMbPerS' | 'upMbPerS'): number[] =>
+    results.name.map(
+      (result, index) => 100 * (1 - result[field] / (results.own[index]?.[field] ?? 1)),
+    )
   const what = "the container's own address"
   return [
     {
@@ -100,25 +107,25 @@ const traffic = async (context: Context, project: ComposeProject): Promise<Figur
       plain: { what, samples: results.own.map(({ downMbPerS }) => downMbPerS) },
     },
     {
-      name: 'lost speed by the name',
+      name: 'throughput loss by service name',
       measured: 'how much slower that is, run by run, in both directions',
       unit: '%',
       samples: [...lost('downMbPerS'), ...lost('upMbPerS')],
       target: { of: 'median', atMost: 20 },
     },
     {
-      name: 'extra time of a request by the name',
-      measured: 'median of requests of 100 bytes, one after the other over one connection',
+      name: 'extra time of a request by service name',
+      measured: 'median of requests of 100 bytes, sent sequentially over one connection',
       unit: 'µs',
-      samples: results.name.map((one, at) => one.p50Us - (results.own[at]?.p50Us ?? 0)),
+      samples: results.name.map((result, index) => result.p50Us - (results.own[index]?.p50Us ?? 0)),
       target: { of: 'median', atMost: 150 },
     },
   ]
 }
 
-/** Asks for the page all the time, and kills one of the two containers that have it. */
-const killed = async (
-  { runs, note, signal }: Context,
+/** Sends requests continually while one of the service's two containers is killed. */
+const measureKill = async (
+  { runs, note, signal }: ScenarioContext,
   { name, port }: ComposeProject,
 ): Promise<Figure[]> => {
   const [slowest, lost]: [number[], number[]] = [[], []]
@@ -126,11 +133,11 @@ const killed = async (
     note(`killed, run ${run}`)
     let isOver = false
     let [longest, failures] = [0, 0]
-    const asking = (async () => {
+    const requesting = (async () => {
       while (!isOver) {
-        const began = performance.now()
-        if (!(await asks(port))) failures += 1
-        longest = Math.max(longest, performance.now() - began)
+        const startedAt = performance.now()
+        if (!(await requestSucceeds(port))) failures += 1
+        longest = Math.max(longest, performance.now() - startedAt)
         await pause(5, signal)
       }
     })()
@@ -138,12 +145,12 @@ const killed = async (
     await docker('kill', `${name}-pair-${1 + (run % 2)}`)
     await pause(4_000, signal)
     isOver = true
-    await asking
+    await requesting
     slowest.push(longest / 1000)
     lost.push(failures)
   }
   const measured =
-    'one of two containers of a service is killed while a client asks for its page, one request after the other'
+    'one of two containers of a service is killed while a client sends it sequential requests'
   return [
     {
       name: 'a killed container: the slowest request',
@@ -154,7 +161,7 @@ const killed = async (
     },
     {
       name: 'a killed container: lost requests',
-      measured: `${measured}; one that it was answering at that moment is lost with it`,
+      measured: `${measured}; a request that it was serving at that moment is lost`,
       unit: '',
       samples: lost,
       target: { of: 'max', atMost: 0 },
@@ -162,20 +169,20 @@ const killed = async (
   ]
 }
 
-const idleHost = async ({ amount, note, signal }: Context): Promise<Figure[]> => {
+const measureIdleHost = async ({ amount, note, signal }: ScenarioContext): Promise<Figure[]> => {
   note('idle')
   await pause(amount(SETTLE_S, 3) * 1000, signal)
-  const processes = await processesOf(HOST)
+  const processes = await listProcesses(HOST)
   const cpu = createCpuMeter(processes)
   const memory: number[] = []
   for (let round = 0; round < amount(30, 2); round += 1) {
     await pause(2_000, signal)
-    memory.push(memoryOf(processes).rss)
+    memory.push(readMemory(processes).rss)
   }
   return [
     {
       name: `memory of the node of a host with ${IDLE_SERVICES} services (RSS)`,
-      measured: 'the sum of VmRSS of all its processes, its forwarder too, every 2 s',
+      measured: 'the sum of VmRSS of all its processes, including its proxy, every 2 s',
       unit: 'MB',
       samples: memory,
       target: { of: 'median', atMost: 120 },
@@ -190,7 +197,7 @@ const idleHost = async ({ amount, note, signal }: Context): Promise<Figure[]> =>
   ]
 }
 
-/** `serfnode up` beside Docker Compose, and what the node of the host costs. */
+/** Compares `serfnode up` with Docker Compose, and measures the cost of the host's node. */
 export const services: Scenario = {
   name: 'services',
   title: 'the services of a Compose file',
@@ -201,24 +208,28 @@ export const services: Scenario = {
       composeProject(cluster.folder, { name, port, ...(more && { more }) }, signal)
     const [first, second] = [project('sntest-one', 18_081), project('sntest-two', 18_082)]
     const app = { image: IMAGE, stop_signal: 'SIGKILL', volumes: [`${program}:/traffic:ro`] }
-    const waits = { ...app, entrypoint: [NODE, '-e', 'setInterval(() => {}, 1e6)'] }
-    const others = Array.from({ length: IDLE_SERVICES - 6 }, (_, at) => [`idle${at}`, waits])
+    const idleService = { ...app, entrypoint: [NODE, '-e', 'setInterval(() => {}, 1e6)'] }
+    const others = Array.from({ length: IDLE_SERVICES - 6 }, (_, index) => [
+      `idle${index}`,
+      idleService,
+    ])
     const many = project('sntest-many', 18_083, {
       server: { ...app, entrypoint: [NODE, '/traffic', 'serve', '80'] },
-      client: waits,
-      pair: { ...pageService, scale: 2, ports: [`${PAIR}:80`] },
+      client: idleService,
+      pair: { ...httpService, scale: 2, ports: [`${PAIR}:80`] },
       ...Object.fromEntries(others),
     })
     context.atEnd(async () => {
-      for (const one of [first, second, many]) await one.serfnode('down', '-v').catch(() => {})
+      for (const composed of [first, second, many])
+        await composed.serfnode('down', '-v').catch(() => {})
     })
-    const figures = await starts(context, first, second)
+    const figures = await measureStarts(context, first, second)
     await many.serfnode('up')
     return [
       ...figures,
       ...(await traffic(context, many)),
-      ...(await killed(context, { ...many, port: PAIR })),
-      ...(await idleHost(context)),
+      ...(await measureKill(context, { ...many, port: PAIR })),
+      ...(await measureIdleHost(context)),
     ]
   },
 }

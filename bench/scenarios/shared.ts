@@ -3,15 +3,15 @@ import { startNode } from '../../test/support/lab/nodes.ts'
 import { manyRequests, type RequestTally } from '../../test/support/many-requests.ts'
 import type { Scenario } from '../kit/context.ts'
 import { until } from '../kit/until.ts'
-import { series } from '../lab/series.ts'
+import { runSeries } from '../lab/series.ts'
 import { withLab } from '../lab/with-lab.ts'
 
 const PORT = 8080
 const SERVER = `require('http').createServer((_, to) => to.end(process.env.HOSTNAME)).listen(${PORT})`
 const REQUESTS = 200
 
-/** A host with one of two members loses power while a client asks `all.web`. */
-export const shared: Scenario = {
+/** The host of one of two members loses power while a client sends requests to `all.web`. */
+export const roleFailover: Scenario = {
   name: 'shared',
   title: 'a member of a role dies',
   run: (context) =>
@@ -29,33 +29,33 @@ export const shared: Scenario = {
       const token = () => client.inside('serfnode', 'token').catch(() => undefined)
       const PEER = await until('the node has a token', token, { signal, withinMs: 30_000 })
       for (const host of ['h2', 'h3']) await start(host, 'web', { PEER })
-      const ask = (count: number): Promise<RequestTally> =>
+      const sendRequests = (count: number): Promise<RequestTally> =>
         manyRequests(client.inside, `http://all.web:${PORT}`, { count, atOnce: 1 })
       const bothAnswer = async () => {
-        const { answers } = await ask(10)
+        const { answers } = await sendRequests(10)
         return Object.keys(answers).length === 2 || undefined
       }
       const [slowest, lost]: [number[], number[]] = [[], []]
-      const early = await series(context, 'a member dies', context.runs(10), async () => {
+      const abortNote = await runSeries(context, 'a member dies', context.runs(10), async () => {
         await until('both answer', bothAnswer, { signal, withinMs: 120_000, everyMs: 500 })
         await lab.kill('h3')
-        const { slowestMs, errors } = await ask(REQUESTS)
+        const { slowestMs, errors } = await sendRequests(REQUESTS)
         slowest.push(slowestMs / 1_000)
         lost.push(Object.values(errors).reduce((sum, count) => sum + count, 0))
         await lab.boot('h3')
       })
-      const asked = `${REQUESTS} requests to \`all.web\`, one after the other and each by a new connection, that begin when the host of one of two members has lost power${early}`
+      const requestText = `${REQUESTS} requests to \`all.web\`, sequential and each on a new connection, that begin when the host of one of two members has lost power${abortNote}`
       return [
         {
           name: 'a member dies: the slowest request',
-          measured: `the slowest of ${asked}`,
+          measured: `the slowest of ${requestText}`,
           unit: 's',
           samples: slowest,
           target: { of: 'max', atMost: 1.5 },
         },
         {
           name: 'a member dies: lost requests',
-          measured: `how many were not answered of ${asked}`,
+          measured: `how many were not answered of ${requestText}`,
           unit: '',
           samples: lost,
           target: { of: 'max', atMost: 0 },

@@ -1,10 +1,10 @@
 import { containerAddress, resolveFromHostsFile } from '../../test/support/cluster.ts'
 import { docker } from '../../test/support/docker.ts'
-import type { Context, Scenario } from '../kit/context.ts'
-import { type Figure, surplus } from '../kit/figure.ts'
-import { addressIn, assertSameFile, hostsFileOf } from '../kit/hosts-file.ts'
+import type { Scenario, ScenarioContext } from '../kit/context.ts'
+import { type Figure, overhead } from '../kit/figure.ts'
+import { assertSameFile, findHostsFile, lookupAddress } from '../kit/hosts-file.ts'
 import { readNodeLog, whenLogged } from '../kit/node-log.ts'
-import { remove, runPlain, startNodes, ymlOf } from '../kit/nodes.ts'
+import { nodeFile, removeContainers, runPlain, startNodes } from '../kit/nodes.ts'
 import { createStepTimes } from '../kit/steps.ts'
 import { until } from '../kit/until.ts'
 
@@ -14,53 +14,53 @@ const STEPS = [
   'its Serf is up',
   "its child's container is created",
   'its child runs',
-  'its Serf has taken its service',
+  'its Serf advertises its service',
   'its role is in the hosts file',
 ]
 
-const plainStart = async (context: Context, run: number): Promise<number> => {
-  const began = Date.now()
+const plainStart = async (context: ScenarioContext, run: number): Promise<number> => {
+  const startedAt = Date.now()
   const plain = await runPlain(context, `plain-${run}`)
-  const runs = await context.events.next(plain, 'start', began)
-  await remove(plain)
-  return (runs - began) / 1000
+  const runningAt = await context.events.next(plain, 'start', startedAt)
+  await removeContainers(plain)
+  return (runningAt - startedAt) / 1000
 }
 
-/** One node with one child, from nothing until a child of another node resolves its role. */
+/** Starts a node with one child, and measures until a child of another node resolves its role. */
 export const start: Scenario = {
   name: 'start',
   title: 'a node starts with one child',
   run: async (context) => {
     const { cluster, events, signal } = context
     const [watcher] = await startNodes(context, ['watcher'])
-    const path = await hostsFileOf(watcher!.child)
+    const path = await findHostsFile(watcher!.child)
     await assertSameFile(watcher!.child, path)
     const steps = createStepTimes(STEPS)
 
     const nodeStart = async (run: number): Promise<number> => {
       const role = `fresh${run}`
-      const began = Date.now()
-      const node = await cluster.start(role, { role, yml: ymlOf('app') })
-      await until(`${role} is in ${path}`, () => addressIn(path, role), { signal })
-      const resolves = Date.now()
+      const startedAt = Date.now()
+      const node = await cluster.start(role, { role, yml: nodeFile('app') })
+      await until(`${role} is in ${path}`, () => lookupAddress(path, role), { signal })
+      const resolvedAt = Date.now()
       if ((await resolveFromHostsFile(watcher!.child, role)) !== (await containerAddress(node))) {
-        throw new Error(`${role} leads to another address than that of ${node}`)
+        throw new Error(`${role} does not resolve to the address of ${node}`)
       }
       const child = cluster.child(role, 'app')
       await docker('stop', node)
-      // All of it: the last line may come after the name.
+      // Read the log after the stop, because its last line may come after the name resolves.
       const log = await readNodeLog(node)
-      steps.add(began, {
-        "the node's container runs": await events.next(node, 'start', began),
+      steps.add(startedAt, {
+        "the node's container runs": await events.next(node, 'start', startedAt),
         'its agent logs its first line': log[0]?.at,
         'its Serf is up': whenLogged(log, /^serf is up/),
-        "its child's container is created": await events.next(child, 'create', began),
-        'its child runs': await events.next(child, 'start', began),
-        'its Serf has taken its service': whenLogged(log, /^other nodes now see the service/),
-        'its role is in the hosts file': resolves,
+        "its child's container is created": await events.next(child, 'create', startedAt),
+        'its child runs': await events.next(child, 'start', startedAt),
+        'its Serf advertises its service': whenLogged(log, /^other nodes now see the service/),
+        'its role is in the hosts file': resolvedAt,
       })
-      await remove(node, child)
-      return (resolves - began) / 1000
+      await removeContainers(node, child)
+      return (resolvedAt - startedAt) / 1000
     }
 
     const [nodes, plain]: [number[], number[]] = [[], []]
@@ -78,7 +78,7 @@ export const start: Scenario = {
       plain: { what: 'docker run -d', samples: plain },
       steps: steps.samples,
     }
-    const more = 'extra time to start a node, over `docker run -d`'
-    return [figure, surplus(figure, more, { of: 'max', atMost: 1.5 })]
+    const overheadName = 'extra time to start a node, over `docker run -d`'
+    return [figure, overhead(figure, overheadName, { of: 'max', atMost: 1.5 })]
   },
 }

@@ -2,11 +2,11 @@ import { existsSync } from 'node:fs'
 import { docker } from '../../test/support/docker.ts'
 import type { Scenario } from '../kit/context.ts'
 import type { Figure } from '../kit/figure.ts'
-import { addressIn } from '../kit/hosts-file.ts'
+import { lookupAddress } from '../kit/hosts-file.ts'
 import { readNodeLog, whenLogged } from '../kit/node-log.ts'
-import { remove, startNodes, type Up } from '../kit/nodes.ts'
+import { type RunningNode, removeContainers, startNodes } from '../kit/nodes.ts'
 import { createPlainSerfs, untilStatus } from '../kit/plain-serfs.ts'
-import { pidOfPart } from '../kit/processes.ts'
+import { getComponentPid } from '../kit/processes.ts'
 import { createStepTimes } from '../kit/steps.ts'
 import { until } from '../kit/until.ts'
 
@@ -15,12 +15,12 @@ const STEPS = [
   'its service is hidden',
   'its name is gone everywhere',
   'its children are stopped',
-  'its Serf has left and ended',
-  'its container ends',
+  'its Serf has left and exited',
+  'its container exits',
   '`docker stop` returns',
 ]
 
-/** `docker stop` of a node until its name is gone from the hosts files of three others. */
+/** Measures from `docker stop` of a node until three other nodes have removed its name. */
 export const stop: Scenario = {
   name: 'stop',
   title: 'a node is stopped',
@@ -35,21 +35,21 @@ export const stop: Scenario = {
       const name = `leaving-serf${run}`
       const container = await plainSerfs.run(name)
       await untilStatus(serfs, name, 'alive', signal)
-      const began = Date.now()
+      const startedAt = Date.now()
       const leaving = untilStatus(serfs, name, 'left', signal).then(() => Date.now())
       const [left] = await Promise.all([leaving, docker('stop', container)])
-      await remove(container)
-      return (left - began) / 1000
+      await removeContainers(container)
+      return (left - startedAt) / 1000
     }
 
     const nodeStop = async (run: number): Promise<{ gone: number; afterLeave: number }> => {
       const role = `leaving${run}`
       const [node] = await startNodes(context, [role])
-      const has = ({ hostsFile }: Up) => addressIn(hostsFile, role) !== undefined
-      await until(`all have ${role}`, () => nodes.every(has) || undefined, { signal })
-      const serf = `/proc/${await pidOfPart(node!.container, 'serf')}`
-      const began = Date.now()
-      const isGone = () => (nodes.some(has) ? undefined : Date.now())
+      const hasRole = ({ hostsFile }: RunningNode) => lookupAddress(hostsFile, role) !== undefined
+      await until(`all have ${role}`, () => nodes.every(hasRole) || undefined, { signal })
+      const serf = `/proc/${await getComponentPid(node!.container, 'serf')}`
+      const startedAt = Date.now()
+      const isGone = () => (nodes.some(hasRole) ? undefined : Date.now())
       const hasLeft = () => (existsSync(serf) ? undefined : Date.now())
       const stopping = docker('stop', node!.container).then(() => Date.now())
       const [gone, left, returned] = await Promise.all([
@@ -58,17 +58,21 @@ export const stop: Scenario = {
         stopping,
       ])
       const log = await readNodeLog(node!.container)
-      steps.add(began, {
+      steps.add(startedAt, {
         'its agent logs that it stops': whenLogged(log, /^stopping/),
-        'its service is hidden': whenLogged(log, /^other nodes no longer see the service/, began),
+        'its service is hidden': whenLogged(
+          log,
+          /^other nodes no longer see the service/,
+          startedAt,
+        ),
         'its name is gone everywhere': gone,
         'its children are stopped': whenLogged(log, /^the children are stopped/),
-        'its Serf has left and ended': left,
-        'its container ends': await events.next(node!.container, 'die', began),
+        'its Serf has left and exited': left,
+        'its container exits': await events.next(node!.container, 'die', startedAt),
         '`docker stop` returns': returned,
       })
-      await remove(node!.container, node!.child)
-      return { gone: (gone - began) / 1000, afterLeave: Math.max(0, gone - left) / 1000 }
+      await removeContainers(node!.container, node!.child)
+      return { gone: (gone - startedAt) / 1000, afterLeave: Math.max(0, gone - left) / 1000 }
     }
 
     const runs: { gone: number; afterLeave: number; plain: number }[] = []
@@ -81,7 +85,7 @@ export const stop: Scenario = {
       {
         name: "a stopped node's name is gone",
         measured:
-          'from the call of `docker stop` for a node whose child ends at once until none of the hosts files of three other nodes has its role; compared: from the call of `docker stop` for a bare Serf agent until three others list it as left',
+          'from the call of `docker stop` for a node whose child exits immediately until none of the hosts files of three other nodes has its role; compared: from the call of `docker stop` for a bare Serf agent until three others list it as left',
         unit: 's',
         samples: runs.map(({ gone }) => gone),
         plain: { what: 'bare Serf', samples: runs.map(({ plain }) => plain) },
@@ -91,7 +95,7 @@ export const stop: Scenario = {
       {
         name: "a stopped node's name is gone, time after Serf has left",
         measured:
-          "the part of that time after the node's Serf has left and its process has ended; 0 when the name was gone before that, since a node hides its service first",
+          "the part of that time after the node's Serf has left and its process has exited; 0 when the name was gone before that, since a node hides its service first",
         unit: 's',
         samples: runs.map(({ afterLeave }) => afterLeave),
         target: { of: 'max', atMost: 1 },

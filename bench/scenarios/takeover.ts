@@ -1,17 +1,17 @@
 import { pause } from '../../src/lib/time.ts'
 import { lostRequests, run } from '../../test/support/lab/shop.ts'
-import type { Context, Scenario } from '../kit/context.ts'
+import type { Scenario, ScenarioContext } from '../kit/context.ts'
 import type { Figure } from '../kit/figure.ts'
 import {
-  containersOn,
-  everyName,
   killHost,
+  listAppContainers,
+  type Orchestrator,
   pinned,
-  type Runner,
   service,
+  setUpSerfnode,
+  setUpSwarm,
+  untilNamesRespond,
   waitFor,
-  withSerfnode,
-  withSwarm,
 } from '../lab/shared-app.ts'
 import { withLab } from '../lab/with-lab.ts'
 
@@ -23,39 +23,39 @@ const APP = {
 }
 const REPLICAS = 10
 
-/** Two labs of the same size, one with Serfnode and one with Docker Swarm. */
-const inBoth = (
-  context: Context,
+/** Opens two labs of the same size, one with Serfnode and one with Docker Swarm. */
+const withBothOrchestrators = (
+  context: ScenarioContext,
   hosts: number,
-  work: (ours: Runner, swarm: Runner) => Promise<Figure[]>,
+  work: (serfnode: Orchestrator, swarm: Orchestrator) => Promise<Figure[]>,
 ) =>
-  withLab(context, hosts, (one) =>
-    withLab(context, hosts, async (two) =>
-      work(await withSerfnode(one), await withSwarm(two, context.signal)),
+  withLab(context, hosts, (serfnodeLab) =>
+    withLab(context, hosts, async (swarmLab) =>
+      work(await setUpSerfnode(serfnodeLab), await setUpSwarm(swarmLab, context.signal)),
     ),
   )
 
-const untilRunning = (hosts: Runner['lab']['hosts'], count: number, signal: AbortSignal) =>
+const untilRunning = (hosts: Orchestrator['lab']['hosts'], count: number, signal: AbortSignal) =>
   waitFor(
     `${count} containers run`,
-    async () => (await containersOn(hosts)).length === count,
+    async () => (await listAppContainers(hosts)).length === count,
     signal,
   )
 
-/** Seconds until the last container has started, by the engines' own times. */
-const timeOfUp = async ({ lab, up }: Runner, signal: AbortSignal): Promise<number> => {
-  const began = Date.now()
+/** Seconds until the last container has started, by the engines' timestamps. */
+const measureUp = async ({ lab, up }: Orchestrator, signal: AbortSignal): Promise<number> => {
+  const startedAt = Date.now()
   await up(APP)
   await untilRunning(lab.hosts, REPLICAS, signal)
   const script = 'docker ps -q | xargs docker inspect -f {{.State.StartedAt}}'
   const times = await Promise.all(lab.hosts.map((host) => host.exec(['sh', '-c', script])))
-  await everyName(lab.host('h1'), ['web', ...SOLOS])
-  return (Math.max(...times.join('\n').split('\n').map(Date.parse)) - began) / 1000
+  await untilNamesRespond(lab.host('h1'), ['web', ...SOLOS])
+  return (Math.max(...times.join('\n').split('\n').map(Date.parse)) - startedAt) / 1000
 }
 
-/** Cuts h2 off until the others have taken over, and heals that. */
-const cutAndHeal = async ({ lab, whole }: Runner, signal: AbortSignal) => {
-  const before = await containersOn(lab.hosts)
+/** Partitions h2 until the other hosts have taken over, then heals the partition. */
+const partitionAndHeal = async ({ lab, untilReady }: Orchestrator, signal: AbortSignal) => {
+  const before = await listAppContainers(lab.hosts)
   await lab.cut({ host: 'h2', how: 'link' })
   await untilRunning([lab.host('h1'), lab.host('h3')], REPLICAS, signal)
   await pause(4_000, signal)
@@ -63,87 +63,103 @@ const cutAndHeal = async ({ lab, whole }: Runner, signal: AbortSignal) => {
   const healedAt = Date.now()
   await untilRunning(lab.hosts, REPLICAS, signal)
   const once = (Date.now() - healedAt) / 1000
-  await whole()
-  const after = new Set((await containersOn(lab.hosts)).map(({ id }) => id))
+  await untilReady()
+  const after = new Set((await listAppContainers(lab.hosts)).map(({ id }) => id))
   return { once, interrupted: before.filter(({ id }) => !after.has(id)).length }
 }
 
-const ofThree = (context: Context) =>
-  inBoth(context, 3, async (...runners) => {
+const measureThreeHosts = (context: ScenarioContext) =>
+  withBothOrchestrators(context, 3, async (...orchestrators) => {
     const { signal } = context
-    const found: Record<string, number>[][] = [[], []]
+    const results: Record<string, number>[][] = [[], []]
     for (let count = 1; count <= context.runs(10); count++) {
       context.note(`three hosts, run ${count}`)
-      const ups = [await timeOfUp(runners[0], signal), await timeOfUp(runners[1], signal)]
-      // Both mostly wait for their time-outs.
-      const cuts = await Promise.all(runners.map((one) => cutAndHeal(one, signal)))
-      const deaths = await Promise.all(runners.map(({ lab }) => killHost(lab, 'h3', 'h1')))
-      for (const [at, { seconds, asked, diedAt }] of deaths.entries()) {
-        found[at]?.push({
-          up: ups[at] ?? 0,
-          ...cuts[at],
+      const ups = [
+        await measureUp(orchestrators[0], signal),
+        await measureUp(orchestrators[1], signal),
+      ]
+      // Run concurrently, because both mostly wait for timeouts.
+      const partitions = await Promise.all(
+        orchestrators.map((orchestrator) => partitionAndHeal(orchestrator, signal)),
+      )
+      const deaths = await Promise.all(orchestrators.map(({ lab }) => killHost(lab, 'h3', 'h1')))
+      for (const [index, { seconds, timedRequests, diedAt }] of deaths.entries()) {
+        results[index]?.push({
+          up: ups[index] ?? 0,
+          ...partitions[index],
           seconds,
-          lost: lostRequests(asked).length,
-          late: lostRequests(asked, diedAt + 2_000).length,
+          lost: lostRequests(timedRequests).length,
+          late: lostRequests(timedRequests, diedAt + 2_000).length,
         })
       }
       await Promise.all(
-        runners.map(({ lab, whole, down }) => lab.boot('h3').then(whole).then(down)),
+        orchestrators.map(({ lab, untilReady, down }) =>
+          lab.boot('h3').then(untilReady).then(down),
+        ),
       )
     }
-    const of = (key: string) => {
-      const [ours = [], swarm = []] = found.map((runs) => runs.map((one) => one[key] ?? 0))
-      return { samples: ours, plain: { what: 'Docker Swarm', samples: swarm } }
+    const compare = (key: string) => {
+      const [serfnode = [], swarm = []] = results.map((runs) =>
+        runs.map((sample) => sample[key] ?? 0),
+      )
+      return { samples: serfnode, plain: { what: 'Docker Swarm', samples: swarm } }
     }
-    const asking =
-      'a client on another host asks a service with three replicas 20 times a second, and waits 3 s for each answer'
+    const clientText =
+      'a client on another host sends 20 requests a second to a service with three replicas, with a timeout of 3 s'
     return [
       {
         name: 'ten replicas start on three hosts',
-        measured: 'from the call until the last container has started; the images are there',
+        measured:
+          'from the call until the last container has started; the images are already present',
         unit: 's',
-        ...of('up'),
+        ...compare('up'),
         target: { of: 'p95', atMost: 4 },
       },
       {
         name: 'one of three hosts dies: until every name answers',
         measured:
-          'from the power cut until a client has an answer from each service of that host, most of which have one replica',
+          'from the power loss until a client has an answer from each service of that host, most of which have one replica',
         unit: 's',
-        ...of('seconds'),
+        ...compare('seconds'),
         target: { of: 'p95', atMost: 12 },
       },
-      { name: 'requests lost meanwhile', measured: asking, unit: '', ...of('lost') },
       {
-        name: 'requests lost later than 2 s after the death',
-        measured: asking,
+        name: 'requests lost during the failover',
+        measured: clientText,
         unit: '',
-        ...of('late'),
+        ...compare('lost'),
+      },
+      {
+        name: 'requests lost later than 2 s after the failure',
+        measured: clientText,
+        unit: '',
+        ...compare('late'),
         target: { of: 'max', atMost: 0 },
       },
       {
-        name: 'a healed cut: interrupted containers',
-        measured: 'of those that ran before one host was cut off until the others had taken over',
-        unit: '',
-        ...of('interrupted'),
-        target: { of: 'max', atMost: 0 },
-      },
-      {
-        name: 'a healed cut: until each replica runs once',
+        name: 'a healed partition: interrupted containers',
         measured:
-          'from the healing until the engines list ten containers again, looked at twice a second',
+          'containers from before the partition that no longer run after it; one host was partitioned until the others had taken over',
+        unit: '',
+        ...compare('interrupted'),
+        target: { of: 'max', atMost: 0 },
+      },
+      {
+        name: 'a healed partition: until each replica runs once',
+        measured:
+          'from the end of the partition until the engines list ten containers again, polled twice a second',
         unit: 's',
-        ...of('once'),
+        ...compare('once'),
         target: { of: 'p95', atMost: 3 },
       },
     ]
   })
 
-const PATIENCE_S = 120
+const TIMEOUT_S = 120
 
-const ofTwo = (context: Context) =>
-  inBoth(context, 2, async (ours, swarm) => {
-    for (const { lab, up } of [ours, swarm]) {
+const measureTwoHosts = (context: ScenarioContext) =>
+  withBothOrchestrators(context, 2, async (serfnode, swarm) => {
+    for (const { lab, up } of [serfnode, swarm]) {
       await up({
         web: service({ replicas: 2 }),
         client: pinned('h2'),
@@ -157,24 +173,24 @@ const ofTwo = (context: Context) =>
       const samples: number[] = []
       for (let count = 1; count <= context.runs(10); count++) {
         context.note(`two hosts, run ${count}`)
-        samples.push((await killHost(ours.lab, 'h1', 'h2')).seconds)
-        await ours.lab.boot('h1')
-        await ours.whole()
-        await run(ours.lab.host('h1'), 'rebalance')
+        samples.push((await killHost(serfnode.lab, 'h1', 'h2')).seconds)
+        await serfnode.lab.boot('h1')
+        await serfnode.untilReady()
+        await run(serfnode.lab.host('h1'), 'rebalance')
       }
       return samples
     }
-    const patienceS = context.amount(PATIENCE_S, 10)
+    const timeoutS = context.amount(TIMEOUT_S, 10)
     const [samples, { seconds }] = await Promise.all([
       measure(),
-      killHost(swarm.lab, 'h1', 'h2', patienceS * 1000),
+      killHost(swarm.lab, 'h1', 'h2', timeoutS * 1000),
     ])
-    const ofSwarm =
-      seconds < patienceS ? `took ${seconds} s` : `had not taken over after ${patienceS} s`
+    const swarmText =
+      seconds < timeoutS ? `took ${seconds} s` : `had not taken over after ${timeoutS} s`
     return [
       {
         name: 'one of two hosts dies: until every name answers',
-        measured: `the first host loses power. Docker Swarm, whose manager that is, ${ofSwarm}`,
+        measured: `the first host loses power. Docker Swarm, whose manager runs there, ${swarmText}`,
         unit: 's',
         samples,
         target: { of: 'p95', atMost: 12 },
@@ -184,11 +200,11 @@ const ofTwo = (context: Context) =>
 
 export const takeover: Scenario = {
   name: 'takeover',
-  title: 'three hosts share a Compose file',
-  run: ofThree,
+  title: 'three hosts run a Compose file',
+  run: measureThreeHosts,
 }
-export const takeoverOfTwo: Scenario = {
+export const takeoverTwoHosts: Scenario = {
   name: 'takeover-two',
-  title: 'two hosts share a Compose file',
-  run: ofTwo,
+  title: 'two hosts run a Compose file',
+  run: measureTwoHosts,
 }

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs'
 import { connectSerf } from '../../src/drivers/serf/client.ts'
 
-// `stream-clock PORT KEY_FILE`: prints `name payload nanoseconds` as soon as it has a record of a user
-// event from serf's stream, by the clock that all processes of the machine share.
+// `stream-clock PORT KEY_FILE` prints `name payload nanoseconds` as soon as Serf's stream delivers
+// a user event. It uses the monotonic clock, which all processes of the machine share.
 const [port, keyFile] = process.argv.slice(2) as [string, string]
 
 const main = async (): Promise<void> => {

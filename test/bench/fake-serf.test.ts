@@ -7,12 +7,12 @@ import { parseMember } from '../../src/cluster/catalog/member.ts'
 import type { SerfConnection } from '../../src/drivers/serf/client.ts'
 import { connectSerf } from '../support/connect-serf.ts'
 
-const first = async <T>(items: AsyncIterable<T>, fits: (item: T) => boolean): Promise<T> => {
-  for await (const item of items) if (fits(item)) return item
+const first = async <T>(items: AsyncIterable<T>, predicate: (item: T) => boolean): Promise<T> => {
+  for await (const item of items) if (predicate(item)) return item
   throw new Error('the stream ended')
 }
 
-describe('the fake serf', () => {
+describe('the fake Serf', () => {
   let fake: FakeSerf
   let port: number
   let serf: SerfConnection
@@ -34,11 +34,11 @@ describe('the fake serf', () => {
     fake.server.close()
   })
 
-  test('takes only the key of its configuration', async () => {
+  test('rejects a wrong auth key', async () => {
     await assert.rejects(connectSerf({ port, authKey: 'wrong' }), { code: 'auth' })
   })
 
-  test('lists itself and as many members as it was told, each with a service', async () => {
+  test('lists itself and the requested number of members, each with a service', async () => {
     fake.setMembers(300)
     const members = await serf.members()
     assert.equal(members.length, 301)
@@ -48,7 +48,7 @@ describe('the fake serf', () => {
     assert.equal(services[299]?.role, 'role299')
   })
 
-  test('lists those that a filter names', async () => {
+  test('filters members by name', async () => {
     const members = await serf.membersFiltered({ name: 'role7\\.000007|none' })
     assert.deepEqual(
       members.map(({ name }) => name),
@@ -56,13 +56,13 @@ describe('the fake serf', () => {
     )
   })
 
-  test('keeps the tags that it is given', async () => {
+  test('sets and deletes tags', async () => {
     await serf.tags({ set: { service: '10.1.2.3', timestamp: '1' }, remove: ['name'] })
-    const [own] = await serf.members()
-    assert.deepEqual({ ...own?.tags }, { role: 'hub', service: '10.1.2.3', timestamp: '1' })
+    const [self] = await serf.members()
+    assert.deepEqual({ ...self?.tags }, { role: 'hub', service: '10.1.2.3', timestamp: '1' })
   })
 
-  test('tells of a change in its log at once, and on the stream later', async () => {
+  test('logs a change immediately, and emits it on the stream later', async () => {
     const stop = new AbortController()
     const client = await connectSerf({ port, authKey: 'secret', signal: stop.signal })
     try {
@@ -71,7 +71,7 @@ describe('the fake serf', () => {
         client.stream('member-update', stop.signal),
         ({ type }) => type === 'member-update',
       )
-      // Both are subscribed to once a later command is answered.
+      // Once a later command is answered, both subscriptions are active.
       await client.stats()
       const address = fake.move(7)
       assert.match(await line, /EventMemberUpdate: role7\./)
@@ -91,7 +91,7 @@ describe('the fake serf', () => {
     assert.equal(await has(), false)
   })
 
-  test('does not know commands that serf does not have', async () => {
+  test('rejects unsupported commands', async () => {
     await assert.rejects(serf.getCoordinate('hub.000000'), /Unsupported command/)
   })
 })

@@ -1,18 +1,18 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { type Figure, surplus, verdict } from '../../bench/kit/figure.ts'
+import { type Figure, overhead, verdict } from '../../bench/kit/figure.ts'
 import { renderSteps } from '../../bench/kit/measured.ts'
 import { renderReport, reportJson } from '../../bench/kit/report.ts'
 import { max, median, p95 } from '../../bench/kit/stats.ts'
 import { summarize } from '../../bench/kit/summary.ts'
 import { renderFigures } from '../../bench/kit/table.ts'
 
-const upTo = (n: number): number[] => Array.from({ length: n }, (_, at) => at + 1).reverse()
+const upTo = (n: number): number[] => Array.from({ length: n }, (_, index) => index + 1).reverse()
 
 const figure: Figure = { name: 'a', measured: 'from x until y', unit: 's', samples: [3, 1, 2] }
 
 describe('statistics', () => {
-  test('the median is the middle one, or lies between the two middle ones', () => {
+  test('the median is the middle sample, or the mean of the two middle samples', () => {
     assert.equal(median([3, 1, 2]), 2)
     assert.equal(median([4, 1, 3, 2]), 2.5)
     assert.equal(median([10, 9, 100]), 10)
@@ -27,7 +27,7 @@ describe('statistics', () => {
     assert.equal(max(upTo(30)), 30)
   })
 
-  test('no samples are an error and never a figure, and the samples stay as they were', () => {
+  test('an empty sample list is an error, and the samples are not mutated', () => {
     assert.throws(() => median([]), /no samples/)
     const samples = [2, 1]
     p95(samples)
@@ -36,7 +36,7 @@ describe('statistics', () => {
 })
 
 describe('a figure', () => {
-  test('meets its target, or misses it, by the statistic that the target names', () => {
+  test('meets or misses its target by the statistic that the target names', () => {
     assert.equal(verdict(figure), '')
     assert.equal(verdict({ ...figure, target: { of: 'median', atMost: 2 } }), 'met')
     assert.equal(verdict({ ...figure, target: { of: 'p95', atMost: 2 } }), 'MISSED')
@@ -45,13 +45,13 @@ describe('a figure', () => {
     assert.equal(verdict({ ...figure, target: { ...better, better: 2 } }), 'met')
   })
 
-  test('is compared with the plain one pair by pair', () => {
+  test('is compared with its baseline pair by pair', () => {
     const paired = { ...figure, plain: { what: 'docker', samples: [1, 1, 1.5] } }
-    assert.deepEqual(surplus(paired, 'more').samples, [2, 0, 0.5])
-    assert.throws(() => surplus(figure, 'more'), /no pairs/)
+    assert.deepEqual(overhead(paired, 'more').samples, [2, 0, 0.5])
+    assert.throws(() => overhead(figure, 'more'), /no pairs/)
   })
 
-  test('is a row of a table with unit, target and the plain column', () => {
+  test('renders as a table row with its unit, target and baseline', () => {
     const table = renderFigures([
       summarize({
         ...figure,
@@ -77,13 +77,13 @@ describe('a figure', () => {
     assert.equal(widths.size, 1)
   })
 
-  test('shows a number that was not recorded as missing, and no column that is empty', () => {
+  test('renders an unrecorded number as missing, and omits empty columns', () => {
     const known = { name: 'a', measured: 'by hand', unit: 's', decimals: 0, median: 78 } as const
     const row = renderFigures([known]).split('\n')[2] ?? ''
     assert.equal(row.replace(/ +/g, ' '), '| a | 78 s | – | – | – |')
   })
 
-  test('tells its steps in the order of time, without those that never came', () => {
+  test('lists its steps chronologically, without those that were never reached', () => {
     const steps = { late: [2, 2], early: [1], never: [] }
     assert.equal(renderSteps(summarize({ ...figure, steps })), 'early 1.00 s, late 2.00 s')
   })
@@ -99,7 +99,7 @@ describe('the report', () => {
     ],
   }
 
-  test('says what each figure is, and what could not be measured', () => {
+  test('describes each figure, and names the scenarios that failed', () => {
     const text = renderReport(report)
     assert.match(text, /^\| a +\| 2\.00 s/m)
     assert.match(text, /^- \*\*a\*\*: from x until y\.$/m)
@@ -107,10 +107,10 @@ describe('the report', () => {
     assert.match(text, /^- cpu: 2 x slow$/m)
   })
 
-  test('has all samples as JSON', () => {
-    const [one] = JSON.parse(reportJson(report)).results
-    assert.deepEqual(one.figures[0].samples, [3, 1, 2])
-    assert.equal(one.figures[0].p95, 3)
-    assert.equal(one.figures[0].n, 3)
+  test('includes all samples in its JSON form', () => {
+    const [result] = JSON.parse(reportJson(report)).results
+    assert.deepEqual(result.figures[0].samples, [3, 1, 2])
+    assert.equal(result.figures[0].p95, 3)
+    assert.equal(result.figures[0].n, 3)
   })
 })

@@ -8,7 +8,7 @@ import { openCrowd } from '../../bench/kit/crowd.ts'
 import { runScenarios } from '../../bench/kit/run-scenarios.ts'
 import { noLab } from '../support/lab/requirements.ts'
 
-/** Three of each, and what they came to. */
+/** Measures three nodes and three bare Serf agents. */
 const three: Scenario = {
   name: 'three',
   title: 'a small crowd',
@@ -16,16 +16,16 @@ const three: Scenario = {
     const crowd = await openCrowd(context, 3)
     const took: number[] = []
     for (const kind of ['serf', 'node'] as const) {
-      const { upS, allS = -1, lacking } = await crowd.measure(kind, 120_000)
-      assert.deepEqual(lacking, [])
-      took.push(upS, allS)
+      const { upS, convergedS = -1, missing } = await crowd.measure(kind, 120_000)
+      assert.deepEqual(missing, [])
+      took.push(upS, convergedS)
     }
     return [{ name: 'three', measured: 'from x until y', unit: 's', samples: took }]
   },
 }
 
-describe('a crowd without an engine', { skip: noLab() }, () => {
-  test('of nodes and of bare serfs sees all of itself, and nothing of it stays', async () => {
+describe('a crowd of members without Docker', { skip: noLab() }, () => {
+  test('converges with nodes and with bare Serf agents, and leaves nothing behind', async () => {
     const [result] = await runScenarios([three], {
       socketPath: '/var/run/docker.sock',
       quick: true,

@@ -3,12 +3,12 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import type { Scenario } from '../../bench/kit/context.ts'
-import { type RunOptions, runScenarios } from '../../bench/kit/run-scenarios.ts'
+import { type BenchRunOptions, runScenarios } from '../../bench/kit/run-scenarios.ts'
 import { start } from '../../bench/scenarios/start.ts'
 import { docker, TEST_LABEL } from '../support/docker.ts'
 import { IMAGE } from '../support/images.ts'
 
-const options: RunOptions = {
+const options: BenchRunOptions = {
   socketPath: '/var/run/docker.sock',
   runs: 1,
   quick: true,
@@ -16,15 +16,15 @@ const options: RunOptions = {
   signal: new AbortController().signal,
 }
 
-/** It starts what a stop has to take back, and never comes to its end. */
-const endless = (begun: () => void): Scenario => ({
+/** Creates resources that an interruption must clean up, and never finishes. */
+const endless = (onStarted: () => void): Scenario => ({
   name: 'endless',
-  title: 'a scenario that looks at no signal',
+  title: 'a scenario that ignores the abort signal',
   run: async ({ cluster }) => {
     const label = `${TEST_LABEL}=${cluster.cluster}`
     await docker('network', 'create', '--label', label, `${cluster.cluster}-net`)
     await docker('run', '-d', '--label', label, '--entrypoint', 'sleep', IMAGE, '1d')
-    begun()
+    onStarted()
     return new Promise(() => {})
   },
 })
@@ -37,16 +37,16 @@ const broken: Scenario = {
   },
 }
 
-describe('the bench', () => {
-  test('measures a real node beside a plain container, goes on after a failure, and leaves nothing', async () => {
+describe('the benchmark runner', () => {
+  test('measures a real node against a plain container, continues after a failure, and cleans up', async () => {
     const [failed, measured] = await runScenarios([broken, start], options)
     assert.equal(failed?.failed, 'it cannot be measured')
     assert.equal(measured?.failed, undefined)
-    const [figure, more] = measured?.figures ?? []
+    const [figure, extra] = measured?.figures ?? []
     const [node = 0] = figure?.samples ?? []
     const [plain = 0] = figure?.plain?.samples ?? []
     assert.ok(plain > 0 && node > plain && node < 30, `${plain} s, ${node} s`)
-    assert.deepEqual(more?.samples, [node - plain])
+    assert.deepEqual(extra?.samples, [node - plain])
     const steps = Object.entries(figure?.steps ?? {})
     assert.ok(steps.length > 5)
     for (const [step, [at = -1]] of steps) assert.ok(at > 0, `${step} was not seen`)
@@ -55,7 +55,7 @@ describe('the bench', () => {
     const owned = 'io.serfnode.cluster=sntest-bench-start'
     assert.equal(await docker('ps', '-aq', '--filter', `label=${owned}`), '')
   })
-  test('ends at once what it has begun when it is stopped, and removes it', async () => {
+  test('stops immediately when it is interrupted, and removes what it started', async () => {
     const stop = new AbortController()
     const scenario = endless(() => stop.abort())
     const results = await runScenarios([scenario, broken], { ...options, signal: stop.signal })

@@ -1,0 +1,79 @@
+/** One table of figures.md: its scenarios, and what a reader needs to know about it. */
+export type FigureSection = { title: string; scenarios: readonly string[]; about?: string }
+
+export const SECTIONS: readonly FigureSection[] = [
+  {
+    title: 'An idle node',
+    scenarios: ['idle'],
+    about:
+      'RSS counts shared memory once per process; PSS divides it among the processes. CPU is in percent of one core.',
+  },
+  { title: 'The image', scenarios: ['image'], about: 'All nodes on a host share the image.' },
+  { title: 'Starting and stopping nodes', scenarios: ['start', 'join', 'stop'] },
+  {
+    title: 'Process failures',
+    scenarios: ['child', 'health', 'agent', 'serf'],
+    about:
+      'A child is one of your containers. The agent and Serf are the two processes that keep a node in the cluster.',
+  },
+  {
+    title: 'Host failures and partitions',
+    scenarios: ['host-killed', 'cuts', 'forgotten'],
+    about:
+      'A partition counts as healed when every node lists all others again. [Failures](../docs/operate/failures.md) explains how nodes detect both.',
+  },
+  { title: 'Packet loss and address changes', scenarios: ['loss', 'address'] },
+  {
+    title: 'Large clusters',
+    scenarios: ['many', 'crowd'],
+    about:
+      'With 200 and 1,000 members, one real node reads its member list from a fake Serf. The 50 nodes are real.',
+  },
+  {
+    title: 'Names in DNS and in the hosts file',
+    scenarios: ['dns', 'reads'],
+    about:
+      'The reads check that no program sees a partly written hosts file while the agent rewrites it.',
+  },
+  {
+    title: 'Events, handlers and queries',
+    scenarios: ['events', 'bursts', 'query'],
+    about:
+      'A [handler module](../docs/nodes/handlers.md) stays loaded, whereas bare Serf starts a process for each event.',
+  },
+  {
+    title: 'The HTTP API',
+    scenarios: ['http'],
+    about: 'A watcher is a client that waits for changes to the member list.',
+  },
+  {
+    title: 'Compose services on one host',
+    scenarios: ['services'],
+    about:
+      '[`serfnode up`](../docs/guides/compose-apps.md) and Docker Compose start the same file on one host.',
+  },
+  {
+    title: 'Compose services on several hosts',
+    scenarios: ['takeover', 'takeover-two', 'host-cost', 'hundred-hosts'],
+    about:
+      'Docker Swarm runs the same file as [Serfnode](../docs/guides/adding-hosts.md) in a second lab, with its default timeouts and `endpoint_mode: dnsrr`. All hosts share the CPUs of one machine.',
+  },
+  {
+    title: 'Traffic between hosts',
+    scenarios: ['relay', 'shared'],
+    about:
+      'The [proxy](../docs/nodes/discovery.md#ports-across-hosts) carries encrypted connections to ports that no host publishes. The [relay](../docs/operate/networking.md#the-relay) publishes the ports of a node that is already running. Both are compared with a port that Docker publishes. `all.ROLE` balances connections over all members of a role.',
+  },
+  {
+    title: 'The dashboard',
+    scenarios: ['page'],
+    about:
+      '`serfnode open` shows the [dashboard](../docs/guides/dashboard.md). At 60 frames a second, a frame takes 17 ms.',
+  },
+  { title: 'Rotating the gossip key', scenarios: ['keys'] },
+  {
+    title: 'Deploying with Ansible',
+    scenarios: ['deploy'],
+    about: '[One command](../docs/operate/ansible.md) deploys three hosts.',
+  },
+]
