@@ -6,7 +6,7 @@ import { describeError } from '../../src/lib/errors.ts'
 import { measureCrowd } from './measure.ts'
 import { HUB_PRIORITY } from './members.ts'
 import { createNetworks } from './network.ts'
-import { type CrowdRequest, type CrowdResponse, createSlots } from './orders.ts'
+import { type CrowdRequest, type CrowdResponse, createSlots } from './protocol.ts'
 import { unpackImage } from './unpack-image.ts'
 
 /*

@@ -4,7 +4,7 @@ import { run } from '../../scripts/setup/run.ts'
 import { pause } from '../../src/lib/time.ts'
 import { until } from '../kit/until.ts'
 import { type CrowdMember, isAtGate, isUp, killMember, startMember } from './members.ts'
-import type { CrowdRequest, CrowdResult, CrowdSlot } from './orders.ts'
+import type { CrowdRequest, CrowdResult, CrowdSlot } from './protocol.ts'
 import { countAlive, type MemberView, nodeView, serfView } from './views.ts'
 
 const EVERY_MS = 20

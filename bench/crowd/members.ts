@@ -2,7 +2,7 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { closeSync, existsSync, mkdirSync, openSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { CrowdRequest, CrowdSlot } from './orders.ts'
+import type { CrowdRequest, CrowdSlot } from './protocol.ts'
 
 export const RPC_PORT = 7373
 const GOSSIP_PORT = 7946

@@ -1,6 +1,6 @@
 import { writeFile } from 'node:fs/promises'
 import { run } from '../../scripts/setup/run.ts'
-import { type CrowdSlot, GATEWAY } from './orders.ts'
+import { type CrowdSlot, GATEWAY } from './protocol.ts'
 
 /**
  * Creates a network namespace per member, routed through this one over a veth pair. A bridge would

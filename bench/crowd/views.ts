@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { tryRun } from '../../scripts/setup/run.ts'
 import { connectSerf, type SerfConnection } from '../../src/drivers/serf/client.ts'
 import { type CrowdMember, RPC_PORT } from './members.ts'
-import type { CrowdSlot } from './orders.ts'
+import type { CrowdSlot } from './protocol.ts'
 
 /** One member's view of the cluster. `findMissing` is polled for the names that it lacks. */
 export type MemberView = {

@@ -14,8 +14,8 @@ import {
   type CrowdResponse,
   type CrowdResult,
   slotAddress,
-} from '../crowd/orders.ts'
-import type { ScenarioContext } from './context.ts'
+} from '../crowd/protocol.ts'
+import type { ScenarioContext } from './scenario.ts'
 
 export type Crowd = {
   /** Starts all members, waits for convergence, and kills them. */
@@ -74,8 +74,7 @@ export const openCrowd = async (context: ScenarioContext, count: number): Promis
       }
       child.stdin.write(`${JSON.stringify(request)}\n`)
       const response = await next()
-      if (response === 'ready')
-        throw new Error('the crowd process sent an unexpected "ready"')
+      if (response === 'ready') throw new Error('the crowd process sent an unexpected "ready"')
       if ('failed' in response) throw new Error(`a crowd of ${kind}s: ${response.failed}`)
       return response
     },

@@ -2,8 +2,8 @@ import { spawn } from 'node:child_process'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { docker } from '../../test/support/docker.ts'
-import type { ScenarioContext } from './context.ts'
 import { bundleProgram } from './fake-serf.ts'
+import type { ScenarioContext } from './scenario.ts'
 import { until } from './until.ts'
 
 export type DnsClock = {

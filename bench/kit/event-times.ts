@@ -3,8 +3,8 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { docker } from '../../test/support/docker.ts'
 import { inside } from '../../test/support/inside.ts'
-import type { ScenarioContext } from './context.ts'
 import { bundleProgram } from './fake-serf.ts'
+import type { ScenarioContext } from './scenario.ts'
 import { until } from './until.ts'
 
 /** The source of a handler module that records when it starts handling the named event. */

@@ -7,8 +7,8 @@ import { ROOT } from '../../scripts/setup/paths.ts'
 import { type Deferred, deferred } from '../../src/lib/async.ts'
 import { docker, TEST_LABEL } from '../../test/support/docker.ts'
 import type { ControlCommand, ControlResponse } from '../fake-serf/control.ts'
-import type { ScenarioContext } from './context.ts'
 import { findHostsFile } from './hosts-file.ts'
+import type { ScenarioContext } from './scenario.ts'
 import { until } from './until.ts'
 
 export type FakeNode = {

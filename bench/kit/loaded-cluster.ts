@@ -1,8 +1,8 @@
 import { randomBytes } from 'node:crypto'
-import type { ScenarioContext } from './context.ts'
-import { connectToNode } from './control.ts'
+import { connectToNode } from './connect-to-node.ts'
 import { startNodes } from './nodes.ts'
 import { createPlainSerfs } from './plain-serfs.ts'
+import type { ScenarioContext } from './scenario.ts'
 
 /** Three members that take turns emitting events, and what each of them receives. */
 export type LoadedCluster = {

@@ -1,7 +1,7 @@
 import { docker, TEST_LABEL } from '../../test/support/docker.ts'
 import { BASE } from '../../test/support/images.ts'
-import type { ScenarioContext } from './context.ts'
 import { findHostsFile, lookupAddress } from './hosts-file.ts'
+import type { ScenarioContext } from './scenario.ts'
 import { until } from './until.ts'
 
 /** A child that exits as soon as it is stopped. PLAIN_ARGS is the same as a plain container. */

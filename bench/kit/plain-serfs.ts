@@ -3,7 +3,7 @@ import { connectSerf, type SerfConnection } from '../../src/drivers/serf/client.
 import { containerAddress } from '../../test/support/cluster.ts'
 import { docker, TEST_LABEL } from '../../test/support/docker.ts'
 import { IMAGE } from '../../test/support/images.ts'
-import type { ScenarioContext } from './context.ts'
+import type { ScenarioContext } from './scenario.ts'
 import { until } from './until.ts'
 
 export type PlainSerf = { container: string; serf: SerfConnection }

@@ -4,10 +4,10 @@ import { describeError } from '../../src/lib/errors.ts'
 import { pause, untilAborted } from '../../src/lib/time.ts'
 import { testCluster } from '../../test/support/cluster.ts'
 import { sweep, TEST_PREFIX } from '../../test/support/docker.ts'
-import type { Scenario, ScenarioContext } from './context.ts'
+import type { Figure } from '../report/figure.ts'
 import { followEngine } from './engine-events.ts'
-import type { Figure } from './figure.ts'
-import { PartialFailure } from './part-failed.ts'
+import { PartialFailure } from './partial-failure.ts'
+import type { Scenario, ScenarioContext } from './scenario.ts'
 
 export type ScenarioResult = {
   scenario: string

@@ -3,10 +3,10 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { enterHostArgs } from '../../test/support/lab/engine.ts'
 import { hostEnv } from '../../test/support/lab/programs.ts'
-import type { ScenarioContext } from '../kit/context.ts'
 import { bundleProgram } from '../kit/fake-serf.ts'
+import type { ScenarioContext } from '../kit/scenario.ts'
 import { until } from '../kit/until.ts'
-import type { WatchedNode } from './lab-files.ts'
+import type { WatchedNode } from './watched-node.ts'
 
 export type DnsWatch = {
   /** When the role stopped resolving in the node's DNS. Undefined while it resolves. */

@@ -3,8 +3,8 @@ import { IMAGE } from '../../test/support/images.ts'
 import type { LabHost } from '../../test/support/lab/host.ts'
 import type { Lab } from '../../test/support/lab/lab.ts'
 import { until } from '../kit/until.ts'
-import { findContainerFiles } from './lab-files.ts'
-import { type MemberLog, serfMemberLog } from './sights.ts'
+import { type MemberLog, serfMemberLog } from './member-log.ts'
+import { findContainerFiles } from './watched-node.ts'
 
 export type LabSerf = { host: LabHost; container: string; name: string; memberLog: MemberLog }
 

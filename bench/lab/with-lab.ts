@@ -1,7 +1,7 @@
 import { describeError } from '../../src/lib/errors.ts'
 import { type Lab, openLab } from '../../test/support/lab/lab.ts'
 import { noLab } from '../../test/support/lab/requirements.ts'
-import type { ScenarioContext } from '../kit/context.ts'
+import type { ScenarioContext } from '../kit/scenario.ts'
 
 /** Opens a lab, runs `work` and closes the lab, even when the benchmark is interrupted. */
 export const withLab = async <T>(

@@ -1,14 +1,14 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { pause } from '../../src/lib/time.ts'
 import { containerFingerprint } from '../../test/support/node.ts'
-import type { Scenario, ScenarioContext } from '../kit/context.ts'
-import type { Figure } from '../kit/figure.ts'
 import { lookupAddress } from '../kit/hosts-file.ts'
 import { readNodeLog, whenLogged } from '../kit/node-log.ts'
 import { type RunningNode, startNodes } from '../kit/nodes.ts'
 import { getComponentPid } from '../kit/processes.ts'
-import { createStepTimes } from '../kit/steps.ts'
+import type { Scenario, ScenarioContext } from '../kit/scenario.ts'
+import { createStepTimes } from '../kit/step-times.ts'
 import { until } from '../kit/until.ts'
+import type { Figure } from '../report/figure.ts'
 
 /** A restarted agent that touches its children does so within this time. */
 const SETTLE_MS = 700

@@ -3,11 +3,11 @@ import { join } from 'node:path'
 import { pause } from '../../src/lib/time.ts'
 import { docker } from '../../test/support/docker.ts'
 import { handlerFiles } from '../../test/support/handler-files.ts'
-import type { Scenario } from '../kit/context.ts'
-import { connectToNode } from '../kit/control.ts'
+import { connectToNode } from '../kit/connect-to-node.ts'
 import { timingModule, watchStream } from '../kit/event-times.ts'
 import { lookupAddress } from '../kit/hosts-file.ts'
 import { startNodes } from '../kit/nodes.ts'
+import type { Scenario } from '../kit/scenario.ts'
 import { until } from '../kit/until.ts'
 
 const BURST = 50

@@ -1,10 +1,10 @@
 import { pause } from '../../src/lib/time.ts'
 import { docker } from '../../test/support/docker.ts'
-import type { Scenario, ScenarioContext } from '../kit/context.ts'
-import type { Figure } from '../kit/figure.ts'
 import { nodeFile, runPlain, startNodes } from '../kit/nodes.ts'
 import { getContainerPid } from '../kit/processes.ts'
-import { createStepTimes } from '../kit/steps.ts'
+import type { Scenario, ScenarioContext } from '../kit/scenario.ts'
+import { createStepTimes } from '../kit/step-times.ts'
+import type { Figure } from '../report/figure.ts'
 
 /** After this uptime, both Docker and Serfnode reset their restart backoff. */
 const STEADY_MS = 11_000

@@ -1,6 +1,6 @@
-import type { Scenario } from '../kit/context.ts'
 import { openCrowd } from '../kit/crowd.ts'
-import type { Figure } from '../kit/figure.ts'
+import type { Scenario } from '../kit/scenario.ts'
+import type { Figure } from '../report/figure.ts'
 
 const COUNT = 50
 const WITHIN_MS = 60_000

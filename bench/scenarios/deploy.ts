@@ -7,10 +7,10 @@ import { inventory, inventoryHosts } from '../../test/support/ansible/inventory.
 import { IMAGE } from '../../test/support/images.ts'
 import type { Lab } from '../../test/support/lab/lab.ts'
 import { openSsh } from '../../test/support/lab/ssh.ts'
-import type { Scenario, ScenarioContext } from '../kit/context.ts'
-import type { Figure } from '../kit/figure.ts'
-import { runSeries } from '../lab/series.ts'
+import type { Scenario, ScenarioContext } from '../kit/scenario.ts'
+import { runSeries } from '../lab/run-series.ts'
 import { withLab } from '../lab/with-lab.ts'
+import type { Figure } from '../report/figure.ts'
 
 const HOSTS = 3
 

@@ -8,9 +8,9 @@ import {
   untilLookup,
 } from '../../test/support/dns.ts'
 import { docker, TEST_LABEL, tryDocker } from '../../test/support/docker.ts'
-import type { Scenario, ScenarioContext } from '../kit/context.ts'
-import type { Figure } from '../kit/figure.ts'
-import { p99 } from '../kit/stats.ts'
+import type { Scenario, ScenarioContext } from '../kit/scenario.ts'
+import type { Figure } from '../report/figure.ts'
+import { p99 } from '../report/stats.ts'
 
 const LIBCS = ['glibc', 'musl'] as const
 /** The pause after each lookup, so that no resolver monopolises the machine. */

@@ -2,14 +2,14 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { inside } from '../../test/support/inside.ts'
 import type { Lab } from '../../test/support/lab/lab.ts'
-import type { Scenario, ScenarioContext } from '../kit/context.ts'
-import type { Figure } from '../kit/figure.ts'
 import { lookupAddress } from '../kit/hosts-file.ts'
 import { CHILD, startNodes } from '../kit/nodes.ts'
 import { getContainerPid } from '../kit/processes.ts'
+import type { Scenario, ScenarioContext } from '../kit/scenario.ts'
 import { until } from '../kit/until.ts'
 import { startSwarm } from '../lab/swarm-task.ts'
 import { withLab } from '../lab/with-lab.ts'
+import type { Figure } from '../report/figure.ts'
 
 const CHECK = { test: 'test ! -e /tmp/unhealthy', interval: '1s', timeout: '20s', retries: 1 }
 const ROLES = ['one', 'two', 'flaky']

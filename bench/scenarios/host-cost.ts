@@ -5,9 +5,8 @@ import { isUp } from '../../test/scheduler/simulated-host.ts'
 import { createSimulation, TICK_MS } from '../../test/scheduler/simulation.ts'
 import { IMAGE } from '../../test/support/images.ts'
 import type { LabHost } from '../../test/support/lab/host.ts'
-import type { Scenario, ScenarioContext } from '../kit/context.ts'
 import { bundleProgram } from '../kit/fake-serf.ts'
-import type { Figure } from '../kit/figure.ts'
+import type { Scenario, ScenarioContext } from '../kit/scenario.ts'
 import {
   clientExec,
   listAppContainers,
@@ -17,8 +16,9 @@ import {
   setUpSerfnode,
   setUpSwarm,
   waitFor,
-} from '../lab/shared-app.ts'
+} from '../lab/orchestrators.ts'
 import { withLab } from '../lab/with-lab.ts'
+import type { Figure } from '../report/figure.ts'
 import type { TrafficResult } from '../traffic/main.ts'
 
 const NODE_PIDS = 'docker top serfnode-host -o pid | tail -n +2'

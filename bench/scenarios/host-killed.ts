@@ -1,14 +1,19 @@
 import { pause } from '../../src/lib/time.ts'
-import type { Scenario, ScenarioContext } from '../kit/context.ts'
-import type { Figure } from '../kit/figure.ts'
-import { createStepTimes } from '../kit/steps.ts'
+import type { Scenario, ScenarioContext } from '../kit/scenario.ts'
+import { createStepTimes } from '../kit/step-times.ts'
 import { startDnsWatch } from '../lab/dns-watch.ts'
-import { runCases } from '../lab/each-of.ts'
+import { baseline, createDurations } from '../lab/durations.ts'
 import { latest, observeInstants } from '../lab/instants.ts'
-import { bootHosts, randomDelayMs, startPairedCluster, untilConverged } from '../lab/lab-cluster.ts'
-import { runSeries } from '../lab/series.ts'
-import { baseline, createDurations } from '../lab/tally.ts'
+import {
+  bootHosts,
+  randomDelayMs,
+  startPairedCluster,
+  untilConverged,
+} from '../lab/paired-cluster.ts'
+import { runCases } from '../lab/run-cases.ts'
+import { runSeries } from '../lab/run-series.ts'
 import { withLab } from '../lab/with-lab.ts'
+import type { Figure } from '../report/figure.ts'
 
 type PowerLossCase = { hosts: number; dead: number; atMost: number }
 

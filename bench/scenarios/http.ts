@@ -2,10 +2,10 @@ import { join } from 'node:path'
 import { docker, TEST_LABEL, tryDocker } from '../../test/support/docker.ts'
 import { IMAGE } from '../../test/support/images.ts'
 import type { LoadResult } from '../http-load/main.ts'
-import type { Scenario, ScenarioContext } from '../kit/context.ts'
 import { bundleProgram } from '../kit/fake-serf.ts'
-import type { Figure } from '../kit/figure.ts'
 import { startNodes } from '../kit/nodes.ts'
+import type { Scenario, ScenarioContext } from '../kit/scenario.ts'
+import type { Figure } from '../report/figure.ts'
 
 const RATE = 200
 /** Seconds between catalog changes during the load. */

@@ -1,9 +1,9 @@
 import { pause } from '../../src/lib/time.ts'
-import type { Scenario } from '../kit/context.ts'
-import type { Figure } from '../kit/figure.ts'
 import { startNodes } from '../kit/nodes.ts'
 import { createPlainSerfs } from '../kit/plain-serfs.ts'
 import { createCpuMeter, listProcesses, type NodeComponent, readMemory } from '../kit/processes.ts'
+import type { Scenario } from '../kit/scenario.ts'
+import type { Figure } from '../report/figure.ts'
 
 const COMPONENTS: readonly NodeComponent[] = ['s6', 'serf', 'dns', 'agent']
 /** The time until a node counts as idle: caches are warm and V8 has collected garbage once. */

@@ -6,11 +6,11 @@ import { createGzip } from 'node:zlib'
 import { extract } from 'tar-stream'
 import { docker, TEST_LABEL } from '../../test/support/docker.ts'
 import { BASE, IMAGE } from '../../test/support/images.ts'
-import type { Scenario, ScenarioContext } from '../kit/context.ts'
-import { type Figure, overhead } from '../kit/figure.ts'
 import { removeContainers } from '../kit/nodes.ts'
 import { getContainerPid } from '../kit/processes.ts'
+import type { Scenario, ScenarioContext } from '../kit/scenario.ts'
 import { until } from '../kit/until.ts'
+import { type Figure, overhead } from '../report/figure.ts'
 
 type LayerSizes = { count: number; bytes: number; compressed: number }
 

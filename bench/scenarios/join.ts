@@ -1,12 +1,12 @@
 import { docker } from '../../test/support/docker.ts'
-import type { Scenario } from '../kit/context.ts'
-import type { Figure } from '../kit/figure.ts'
 import { findHostsFile, lookupAddress } from '../kit/hosts-file.ts'
 import { readNodeLog, whenLogged } from '../kit/node-log.ts'
 import { removeContainers, startNodes } from '../kit/nodes.ts'
 import { createPlainSerfs, untilStatus } from '../kit/plain-serfs.ts'
-import { createStepTimes } from '../kit/steps.ts'
+import type { Scenario } from '../kit/scenario.ts'
+import { createStepTimes } from '../kit/step-times.ts'
 import { until } from '../kit/until.ts'
+import type { Figure } from '../report/figure.ts'
 
 const STEPS = [
   'its container runs',

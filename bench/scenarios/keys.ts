@@ -1,8 +1,8 @@
 import { pause } from '../../src/lib/time.ts'
-import type { Scenario, ScenarioContext } from '../kit/context.ts'
-import type { Figure } from '../kit/figure.ts'
 import { type LoadedCluster, loadedNodes, loadedSerfs } from '../kit/loaded-cluster.ts'
+import type { Scenario, ScenarioContext } from '../kit/scenario.ts'
 import { until } from '../kit/until.ts'
+import type { Figure } from '../report/figure.ts'
 
 /** Twenty events a second, from three members in turn. */
 const EVERY_MS = 50

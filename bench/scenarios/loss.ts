@@ -1,12 +1,12 @@
 import { pause } from '../../src/lib/time.ts'
-import type { Scenario, ScenarioContext } from '../kit/context.ts'
-import type { Figure } from '../kit/figure.ts'
-import { runCases } from '../lab/each-of.ts'
-import { startPairedCluster, untilConverged } from '../lab/lab-cluster.ts'
-import type { WatchedNode } from '../lab/lab-files.ts'
-import { runSeries } from '../lab/series.ts'
-import type { MemberLog } from '../lab/sights.ts'
+import type { Scenario, ScenarioContext } from '../kit/scenario.ts'
+import type { MemberLog } from '../lab/member-log.ts'
+import { startPairedCluster, untilConverged } from '../lab/paired-cluster.ts'
+import { runCases } from '../lab/run-cases.ts'
+import { runSeries } from '../lab/run-series.ts'
+import type { WatchedNode } from '../lab/watched-node.ts'
 import { withLab } from '../lab/with-lab.ts'
+import type { Figure } from '../report/figure.ts'
 
 const LEVELS = [10, 20, 40] as const
 const HOSTS = 4

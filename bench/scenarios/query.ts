@@ -1,8 +1,8 @@
 import type { Serfnode } from '../../src/api/client/index.ts'
-import type { Scenario } from '../kit/context.ts'
-import { connectToNode } from '../kit/control.ts'
+import { connectToNode } from '../kit/connect-to-node.ts'
 import { startNodes } from '../kit/nodes.ts'
 import { createPlainSerfs, type PlainSerf } from '../kit/plain-serfs.ts'
+import type { Scenario } from '../kit/scenario.ts'
 
 const NAMES = ['one', 'two', 'three']
 

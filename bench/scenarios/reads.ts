@@ -3,11 +3,11 @@ import { containerAddress } from '../../test/support/cluster.ts'
 import { TEST_LABEL, tryDocker } from '../../test/support/docker.ts'
 import { IMAGE } from '../../test/support/images.ts'
 import type { ReaderResult } from '../hosts-reader/main.ts'
-import type { Scenario, ScenarioContext } from '../kit/context.ts'
 import { bundleProgram, startFakeNode } from '../kit/fake-serf.ts'
-import type { Figure } from '../kit/figure.ts'
 import { lookupAddress } from '../kit/hosts-file.ts'
+import type { Scenario, ScenarioContext } from '../kit/scenario.ts'
 import { until } from '../kit/until.ts'
+import type { Figure } from '../report/figure.ts'
 
 const ROLE = 'hub'
 /** Stable and churning roles. Together they make 60 to 100 lines, which exceeds 4,096 bytes. */

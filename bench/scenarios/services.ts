@@ -8,10 +8,10 @@ import {
   httpService,
   requestSucceeds,
 } from '../kit/compose-project.ts'
-import type { Scenario, ScenarioContext } from '../kit/context.ts'
 import { bundleProgram } from '../kit/fake-serf.ts'
-import { type Figure, overhead } from '../kit/figure.ts'
 import { createCpuMeter, listProcesses, readMemory } from '../kit/processes.ts'
+import type { Scenario, ScenarioContext } from '../kit/scenario.ts'
+import { type Figure, overhead } from '../report/figure.ts'
 import type { TrafficResult } from '../traffic/main.ts'
 
 const HOST = 'serfnode-host'

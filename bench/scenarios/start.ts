@@ -1,12 +1,12 @@
 import { containerAddress, resolveFromHostsFile } from '../../test/support/cluster.ts'
 import { docker } from '../../test/support/docker.ts'
-import type { Scenario, ScenarioContext } from '../kit/context.ts'
-import { type Figure, overhead } from '../kit/figure.ts'
 import { assertSameFile, findHostsFile, lookupAddress } from '../kit/hosts-file.ts'
 import { readNodeLog, whenLogged } from '../kit/node-log.ts'
 import { nodeFile, removeContainers, runPlain, startNodes } from '../kit/nodes.ts'
-import { createStepTimes } from '../kit/steps.ts'
+import type { Scenario, ScenarioContext } from '../kit/scenario.ts'
+import { createStepTimes } from '../kit/step-times.ts'
 import { until } from '../kit/until.ts'
+import { type Figure, overhead } from '../report/figure.ts'
 
 const STEPS = [
   "the node's container runs",

@@ -1,14 +1,14 @@
 import { existsSync } from 'node:fs'
 import { docker } from '../../test/support/docker.ts'
-import type { Scenario } from '../kit/context.ts'
-import type { Figure } from '../kit/figure.ts'
 import { lookupAddress } from '../kit/hosts-file.ts'
 import { readNodeLog, whenLogged } from '../kit/node-log.ts'
 import { type RunningNode, removeContainers, startNodes } from '../kit/nodes.ts'
 import { createPlainSerfs, untilStatus } from '../kit/plain-serfs.ts'
 import { getComponentPid } from '../kit/processes.ts'
-import { createStepTimes } from '../kit/steps.ts'
+import type { Scenario } from '../kit/scenario.ts'
+import { createStepTimes } from '../kit/step-times.ts'
 import { until } from '../kit/until.ts'
+import type { Figure } from '../report/figure.ts'
 
 const STEPS = [
   'its agent logs that it stops',

@@ -1,7 +1,6 @@
 import { pause } from '../../src/lib/time.ts'
 import { lostRequests, run } from '../../test/support/lab/shop.ts'
-import type { Scenario, ScenarioContext } from '../kit/context.ts'
-import type { Figure } from '../kit/figure.ts'
+import type { Scenario, ScenarioContext } from '../kit/scenario.ts'
 import {
   killHost,
   listAppContainers,
@@ -12,8 +11,9 @@ import {
   setUpSwarm,
   untilNamesRespond,
   waitFor,
-} from '../lab/shared-app.ts'
+} from '../lab/orchestrators.ts'
 import { withLab } from '../lab/with-lab.ts'
+import type { Figure } from '../report/figure.ts'
 
 const SOLOS = ['solo1', 'solo2', 'solo3', 'solo4', 'solo5', 'solo6']
 const APP = {

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { type Figure, overhead, verdict } from '../../bench/kit/figure.ts'
-import { renderSteps } from '../../bench/kit/measured.ts'
-import { renderReport, reportJson } from '../../bench/kit/report.ts'
-import { max, median, p95 } from '../../bench/kit/stats.ts'
-import { summarize } from '../../bench/kit/summary.ts'
-import { renderFigures } from '../../bench/kit/table.ts'
+import { type Figure, overhead, verdict } from '../../bench/report/figure.ts'
+import { renderSteps } from '../../bench/report/render-methods.ts'
+import { renderReport, reportJson } from '../../bench/report/report.ts'
+import { max, median, p95 } from '../../bench/report/stats.ts'
+import { summarize } from '../../bench/report/summary.ts'
+import { renderFigures } from '../../bench/report/table.ts'
 
 const upTo = (n: number): number[] => Array.from({ length: n }, (_, index) => index + 1).reverse()
 

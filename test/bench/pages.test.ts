@@ -4,11 +4,11 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, test } from 'node:test'
-import { summarize } from '../../bench/kit/summary.ts'
-import { renderPerformancePage } from '../../bench/page/performance-page.ts'
-import { type SavedResults, readResults, withReport } from '../../bench/page/results.ts'
-import { SECTIONS } from '../../bench/page/sections.ts'
-import { renderPages } from '../../bench/page/write-pages.ts'
+import { renderPerformancePage } from '../../bench/pages/performance-page.ts'
+import { readResults, type SavedResults, withReport } from '../../bench/pages/results.ts'
+import { SECTIONS } from '../../bench/pages/sections.ts'
+import { renderPages } from '../../bench/pages/write-pages.ts'
+import { summarize } from '../../bench/report/summary.ts'
 import { SCENARIOS } from '../../bench/scenarios/all.ts'
 import { ROOT } from '../../scripts/setup/paths.ts'
 
@@ -33,9 +33,7 @@ describe('the generated pages', () => {
   })
 
   test('count the missed targets, and link to every table that has one', () => {
-    const [intro = '', ...tables] = (renderPages(results)['bench/figures.md'] ?? '').split(
-      '\n## ',
-    )
+    const [intro = '', ...tables] = (renderPages(results)['bench/figures.md'] ?? '').split('\n## ')
     const marked = tables
       .map((table) => ({ title: table.split('\n')[0], count: table.split(': MISSED').length - 1 }))
       .filter(({ count }) => count > 0)
@@ -68,7 +66,10 @@ describe('saving a report', () => {
       results: [{ ...measured, scenario: 'one' }],
     }
     const { results } = withReport(before, report)
-    assert.deepEqual(results.map(({ scenario }) => scenario), ['two', 'one'])
+    assert.deepEqual(
+      results.map(({ scenario }) => scenario),
+      ['two', 'one'],
+    )
     assert.deepEqual(results[0], saved('two'))
     assert.equal(results[1]?.figures[0]?.median, 3)
     assert.deepEqual(results[1]?.machine, { cpu: '2 x slow' })

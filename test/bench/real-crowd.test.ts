@@ -3,9 +3,9 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { describe, test } from 'node:test'
-import type { Scenario } from '../../bench/kit/context.ts'
 import { openCrowd } from '../../bench/kit/crowd.ts'
 import { runScenarios } from '../../bench/kit/run-scenarios.ts'
+import type { Scenario } from '../../bench/kit/scenario.ts'
 import { noLab } from '../support/lab/requirements.ts'
 
 /** Measures three nodes and three bare Serf agents. */

@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import type { Scenario } from '../../bench/kit/context.ts'
 import { type BenchRunOptions, runScenarios } from '../../bench/kit/run-scenarios.ts'
+import type { Scenario } from '../../bench/kit/scenario.ts'
 import { start } from '../../bench/scenarios/start.ts'
 import { docker, TEST_LABEL } from '../support/docker.ts'
 import { IMAGE } from '../support/images.ts'

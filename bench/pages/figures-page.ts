@@ -1,4 +1,4 @@
-import { renderFigures } from '../kit/table.ts'
+import { renderFigures } from '../report/table.ts'
 import { countTargets, type SavedResults, selectScenarios } from './results.ts'
 import { type FigureSection, SECTIONS } from './sections.ts'
 

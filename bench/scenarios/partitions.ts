@@ -1,20 +1,20 @@
 import { pause } from '../../src/lib/time.ts'
-import type { Scenario, ScenarioContext } from '../kit/context.ts'
-import type { Figure } from '../kit/figure.ts'
-import { createStepTimes } from '../kit/steps.ts'
-import { runCases } from '../lab/each-of.ts'
+import type { Scenario, ScenarioContext } from '../kit/scenario.ts'
+import { createStepTimes } from '../kit/step-times.ts'
+import { baseline, createDurations } from '../lab/durations.ts'
 import { latest, observeInstants } from '../lab/instants.ts'
+import { areSerfsConverged } from '../lab/lab-serfs.ts'
 import {
   type PairedCluster,
   randomDelayMs,
   startPairedCluster,
   untilConverged,
-} from '../lab/lab-cluster.ts'
-import { isConverged } from '../lab/lab-files.ts'
-import { areSerfsConverged } from '../lab/lab-serfs.ts'
-import { runSeries } from '../lab/series.ts'
-import { baseline, createDurations } from '../lab/tally.ts'
+} from '../lab/paired-cluster.ts'
+import { runCases } from '../lab/run-cases.ts'
+import { runSeries } from '../lab/run-series.ts'
+import { isConverged } from '../lab/watched-node.ts'
 import { withLab } from '../lab/with-lab.ts'
+import type { Figure } from '../report/figure.ts'
 
 const PARTITION_KINDS = ['input', 'output', 'link'] as const
 type PartitionKind = (typeof PARTITION_KINDS)[number]

@@ -1,6 +1,6 @@
 import { type Figure, type FigureTarget, type Unit, verdict } from './figure.ts'
+import { roundValue } from './format-value.ts'
 import { max, median, p95, p99 } from './stats.ts'
-import { roundValue } from './value.ts'
 
 /** An absent number was not recorded, and is rendered as missing. */
 export type Statistics = { median?: number; p95?: number; p99?: number; max?: number; n?: number }

@@ -1,5 +1,5 @@
+import { formatValue } from './format-value.ts'
 import type { FigureSummary } from './summary.ts'
-import { formatValue } from './value.ts'
 
 /** Formats the steps of a figure in chronological order, each as its median since the start. */
 export const renderSteps = ({ steps = {}, unit }: FigureSummary): string =>

@@ -1,6 +1,6 @@
 import { describeError } from '../../src/lib/errors.ts'
-import type { Figure } from '../kit/figure.ts'
-import { PartialFailure } from '../kit/part-failed.ts'
+import { PartialFailure } from '../kit/partial-failure.ts'
+import type { Figure } from '../report/figure.ts'
 
 /**
  * Measures several cases, sequentially or concurrently. Cases mostly wait, so running each on its own

@@ -1,7 +1,7 @@
 import type { Docker } from '../../src/drivers/docker/client.ts'
 import type { TestCluster } from '../../test/support/cluster.ts'
+import type { Figure } from '../report/figure.ts'
 import type { EngineEvents } from './engine-events.ts'
-import type { Figure } from './figure.ts'
 
 /** What a scenario receives. All times are wall-clock milliseconds (`Date.now`). */
 export type ScenarioContext = {

@@ -1,4 +1,4 @@
-import type { Figure } from './figure.ts'
+import type { Figure } from '../report/figure.ts'
 
 /** A scenario failed after it had measured some figures, which are still reported. */
 export class PartialFailure extends Error {

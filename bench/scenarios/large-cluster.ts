@@ -1,13 +1,13 @@
 import { pause } from '../../src/lib/time.ts'
-import type { Scenario, ScenarioContext } from '../kit/context.ts'
-import { connectToNode } from '../kit/control.ts'
+import { connectToNode } from '../kit/connect-to-node.ts'
 import { type DnsClock, startDnsClock } from '../kit/dns-clock.ts'
 import { type FakeNode, startFakeNode } from '../kit/fake-serf.ts'
-import type { Figure } from '../kit/figure.ts'
 import { lookupAddress } from '../kit/hosts-file.ts'
+import { watchOutputFiles } from '../kit/output-files.ts'
 import { createCpuMeter, listProcesses, type NodeProcess, readMemory } from '../kit/processes.ts'
-import { watchOutputFiles } from '../kit/shown-files.ts'
+import type { Scenario, ScenarioContext } from '../kit/scenario.ts'
 import { until } from '../kit/until.ts'
+import type { Figure } from '../report/figure.ts'
 
 const LARGEST = 1_000
 /** The first size is the baseline for the others. */

@@ -1,5 +1,5 @@
 import { describeError } from '../../src/lib/errors.ts'
-import type { ScenarioContext } from '../kit/context.ts'
+import type { ScenarioContext } from '../kit/scenario.ts'
 
 /**
  * Repeats a measurement and reports the remaining time. A failed run ends the series, but the earlier

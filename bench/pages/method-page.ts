@@ -1,5 +1,5 @@
-import { renderMethods } from '../kit/measured.ts'
-import { renderTable } from '../kit/table.ts'
+import { renderMethods } from '../report/render-methods.ts'
+import { renderTable } from '../report/table.ts'
 import { type SavedResults, type SavedScenario, selectScenarios } from './results.ts'
 import { SECTIONS } from './sections.ts'
 

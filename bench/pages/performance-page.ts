@@ -1,5 +1,5 @@
-import { renderTable } from '../kit/table.ts'
-import { formatValue } from '../kit/value.ts'
+import { formatValue } from '../report/format-value.ts'
+import { renderTable } from '../report/table.ts'
 import { countTargets, type SavedResults } from './results.ts'
 
 /** The rows of the table: a label, and the name of the figure in results.json. */

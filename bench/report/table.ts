@@ -1,5 +1,5 @@
+import { formatValue, MISSING } from './format-value.ts'
 import type { FigureSummary } from './summary.ts'
-import { formatValue, MISSING } from './value.ts'
 
 const HEAD = ['figure', 'median', 'p95', 'max', 'n', 'target', 'compared with', 'its median (p95)']
 

@@ -1,8 +1,8 @@
 import { type LabClusterOptions, startCluster } from '../../test/support/lab/cluster.ts'
 import type { Lab } from '../../test/support/lab/lab.ts'
 import { until } from '../kit/until.ts'
-import { isConverged, type WatchedNode, watchNode } from './lab-files.ts'
 import { type LabSerf, startSerfs, untilSerfsConverged } from './lab-serfs.ts'
+import { isConverged, type WatchedNode, watchNode } from './watched-node.ts'
 
 /** Nodes and bare Serf agents on the same hosts, so that every fault hits both. */
 export type PairedCluster = { lab: Lab; nodes: WatchedNode[]; serfs: LabSerf[] }

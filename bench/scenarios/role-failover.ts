@@ -1,9 +1,9 @@
 import { IMAGE } from '../../test/support/images.ts'
 import { startNode } from '../../test/support/lab/nodes.ts'
 import { manyRequests, type RequestTally } from '../../test/support/many-requests.ts'
-import type { Scenario } from '../kit/context.ts'
+import type { Scenario } from '../kit/scenario.ts'
 import { until } from '../kit/until.ts'
-import { runSeries } from '../lab/series.ts'
+import { runSeries } from '../lab/run-series.ts'
 import { withLab } from '../lab/with-lab.ts'
 
 const PORT = 8080

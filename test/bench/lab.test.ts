@@ -3,11 +3,11 @@ import { appendFileSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, describe, test } from 'node:test'
-import { runCases } from '../../bench/lab/each-of.ts'
+import { baseline, createDurations } from '../../bench/lab/durations.ts'
 import { latest, observeInstants } from '../../bench/lab/instants.ts'
-import { runSeries } from '../../bench/lab/series.ts'
-import { nodeMemberLog, serfMemberLog } from '../../bench/lab/sights.ts'
-import { baseline, createDurations } from '../../bench/lab/tally.ts'
+import { nodeMemberLog, serfMemberLog } from '../../bench/lab/member-log.ts'
+import { runCases } from '../../bench/lab/run-cases.ts'
+import { runSeries } from '../../bench/lab/run-series.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'sntest-bench-lab-'))
 after(() => rmSync(folder, { recursive: true }))

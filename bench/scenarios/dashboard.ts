@@ -8,9 +8,9 @@ import { pause } from '../../src/lib/time.ts'
 import { child, fakeCluster, member } from '../../test/dashboard/fake-cluster.ts'
 import { openBrowser } from '../../test/support/browser.ts'
 import { openWorkstation } from '../../test/support/lab/workstation.ts'
-import type { Scenario, ScenarioContext } from '../kit/context.ts'
-import type { Figure } from '../kit/figure.ts'
+import type { Scenario, ScenarioContext } from '../kit/scenario.ts'
 import { withLab } from '../lab/with-lab.ts'
+import type { Figure } from '../report/figure.ts'
 
 /** Waits until the first heading matches, and returns the time in Unix ms. */
 const waitForHeading = (page: Page, text: RegExp): Promise<number> =>

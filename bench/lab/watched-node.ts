@@ -5,7 +5,7 @@ import type { Lab } from '../../test/support/lab/lab.ts'
 import { labNames } from '../../test/support/lab/names.ts'
 import type { LabNode } from '../../test/support/lab/nodes.ts'
 import { lookupAddress } from '../kit/hosts-file.ts'
-import { type MemberLog, nodeMemberLog } from './sights.ts'
+import { type MemberLog, nodeMemberLog } from './member-log.ts'
 
 type ContainerPaths = {
   HostsPath: string

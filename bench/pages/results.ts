@@ -1,9 +1,9 @@
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { ROOT } from '../../scripts/setup/paths.ts'
-import type { MachineInfo } from '../kit/machine.ts'
-import type { BenchReport } from '../kit/report.ts'
-import { type FigureSummary, summarize } from '../kit/summary.ts'
+import type { MachineInfo } from '../report/machine.ts'
+import type { BenchReport } from '../report/report.ts'
+import { type FigureSummary, summarize } from '../report/summary.ts'
 
 /** The current figures of one scenario, and the machine on which they were measured. */
 export type SavedScenario = {
@@ -55,5 +55,8 @@ export const countTargets = (
   scenarios: readonly SavedScenario[],
 ): { total: number; missed: number } => {
   const targets = scenarios.flatMap(({ figures }) => figures.flatMap(({ target }) => target ?? []))
-  return { total: targets.length, missed: targets.filter(({ result }) => result === 'MISSED').length }
+  return {
+    total: targets.length,
+    missed: targets.filter(({ result }) => result === 'MISSED').length,
+  }
 }
