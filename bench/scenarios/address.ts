@@ -123,7 +123,7 @@ const measure = async (
   })
   const from =
     variant === 'runs on'
-      ? 'from the moment at which the host of a running node has another address'
+      ? 'from the moment at which the host of a running node has a new address'
       : 'a node was killed, and its host got a new address before the node starts again: from the call of `docker start`'
   return {
     name: variant === 'runs on' ? 'a host gets a new address' : 'a node starts with a new address',

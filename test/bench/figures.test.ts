@@ -78,7 +78,7 @@ describe('a figure', () => {
   })
 
   test('renders an unrecorded number as missing, and omits empty columns', () => {
-    const known = { name: 'a', measured: 'by hand', unit: 's', decimals: 0, median: 78 } as const
+    const known = { name: 'a', measured: 'manually', unit: 's', decimals: 0, median: 78 } as const
     const row = renderFigures([known]).split('\n')[2] ?? ''
     assert.equal(row.replace(/ +/g, ' '), '| a | 78 s | – | – | – |')
   })

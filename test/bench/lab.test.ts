@@ -36,7 +36,7 @@ describe('the member log of a lab container', () => {
     const time = '2030-01-01T00:00:00.250Z'
     log(path, JSON.stringify({ time, msg: 'member-failed', role: 'n3' }))
     log(path, JSON.stringify({ time, msg: 'listening', role: 'n3' }))
-    appendFileSync(path, '{"log":"cut short')
+    appendFileSync(path, '{"log":"truncated')
     const { all, when, clear } = nodeMemberLog(path)
     assert.equal(when('n3', ['failed'], 0), Date.parse(time))
     clear()
