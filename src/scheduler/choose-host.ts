@@ -15,7 +15,7 @@ import {
 import { buildSlots, type Slot } from './slots.ts'
 import { type ClusterState, hostName } from './state.ts'
 
-const MOVING_DATA_HINT = 'see "Moving data" in docs/guides/adding-hosts.md'
+const MOVING_DATA_HINT = 'see "Moving a service with its data" in docs/guides/data.md'
 const MAX_LISTED_REJECTIONS = 5
 
 type PlacementContext = {

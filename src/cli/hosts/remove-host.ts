@@ -72,7 +72,7 @@ export const drainAndRemoveHost = async (
     throw new CliError(
       'conflict',
       `${pinned.map(replicaName).join(', ')} cannot move off that host, so the host is drained but not removed`,
-      { hint: 'see "Moving data" in docs/guides/adding-hosts.md' },
+      { hint: 'see "Moving a service with its data" in docs/guides/data.md' },
     )
   }
   await removeHost(docker, node, context)

@@ -1,4 +1,5 @@
 import type { ContainerConfig, HostConfig } from '../../drivers/docker/container-types.ts'
+import { updateOrder } from '../../spec/service/service-spec.ts'
 import type { LocalImageNames } from '../images/find-image.ts'
 import { LABEL } from '../labels.ts'
 import type { DesiredContainer } from '../reconciler/task.ts'
@@ -71,7 +72,10 @@ export const replicaContainer = (
   }
   return {
     // The container that it replaces keeps the name until it is removed.
-    name: takenNames.has(name) && !spec.in_place ? `${name}_${spec.version.slice(0, 6)}` : name,
+    name:
+      takenNames.has(name) && updateOrder(spec) === 'start-first'
+        ? `${name}_${spec.version.slice(0, 6)}`
+        : name,
     body: {
       ...body,
       ...(usesReplicaNetwork &&

@@ -1,7 +1,7 @@
 // Decides which containers of its replicas a host needs right now. During an update a replica may
 // have two: the new one starts beside the old one, which drains once the new one is ready. The
 // scheduler says whose turn it is, and the reconciler does the starting and removing. Pure.
-import type { ServiceSpec } from '../../spec/service/service-spec.ts'
+import { needsQuorum, type ServiceSpec, updateOrder } from '../../spec/service/service-spec.ts'
 import type { ObservedContainer } from '../observed-container.ts'
 import type { HostAssignments, ServiceAssignment } from './assignments.ts'
 
@@ -66,8 +66,11 @@ const CONNECTION_POLL_MS = 500
 /** The task id of a replica. A version that starts beside its predecessor has an id of its own. */
 export const replicaId = (
   { project, service, number }: ReplicaSlot,
-  { in_place, version }: Pick<ServiceSpec, 'in_place' | 'version'>,
-): string => [project, service, number, ...(in_place ? [] : [version])].join('/')
+  spec: Pick<ServiceSpec, 'in_place' | 'version'>,
+): string =>
+  [project, service, number, ...(updateOrder(spec) === 'stop-first' ? [] : [spec.version])].join(
+    '/',
+  )
 
 export const parseReplicaId = (id: string): ReplicaSlot => {
   const [project = '', service = '', number] = id.split('/')
@@ -156,7 +159,7 @@ const retireSlot = (state: SlotState, input: RolloutInput): RolloutDecision[] =>
 
 /** A deleted service has no clients to wait for, and one that must run only once may not linger. */
 const mustStopAtOnce = ({ deletion, spec }: ServiceAssignment): boolean =>
-  deletion !== undefined || spec.placement.is_once
+  deletion !== undefined || needsQuorum(spec)
 
 const keep = (
   { slot, assignment: { spec } }: SlotState,
@@ -194,6 +197,6 @@ const drain = (
 export const findInPlaceUpdates = (before: RolloutPlan, after: RolloutPlan): Replica[] =>
   after.replicas.filter(({ id, intent, spec }) => {
     const previous = before.replicas.findLast((replica) => replica.id === id)
-    if (!previous || intent !== 'run' || !spec.in_place) return false
+    if (!previous || intent !== 'run' || updateOrder(spec) === 'start-first') return false
     return previous.intent !== 'run' || previous.spec.version !== spec.version
   })
