@@ -86,8 +86,8 @@ export const createComponents = (
   const hostsOptions = {
     aliases: settings.children.flatMap(({ links }) => links.map(({ alias }) => alias)),
     extra: extraHosts(settings.children, engine?.inspect),
-    own: { name: boot.name, ip: self.address },
-    onFirst: options.role.onHostsFileWritten,
+    localNode: { name: boot.name, ip: self.address },
+    onFirstWrite: options.role.onHostsFileWritten,
   }
   const catalogReady = waitForCatalog({ catalog, isAgentRestart: options.isAgentRestart, signal })
   const usage = createUsageSampler({ engine, isHost: settings.host, log, signal })
@@ -131,7 +131,7 @@ export const createComponents = (
     pipe: () =>
       servePipe({
         path: `${SHARED_DIR}/parent`,
-        raise: (name, payload) => events.raise(name, Buffer.from(payload), { origin: 'pipe' }),
+        emit: (name, payload) => events.raise(name, Buffer.from(payload), { origin: 'pipe' }),
         log,
         signal,
       }),
@@ -152,10 +152,16 @@ export const createComponents = (
       await catalogReady.names
       await forward.run()
     },
-    ...(options.dns.isWanted && {
+    ...(options.dns.isEnabled && {
       'dns names': async () => {
         await Promise.all([catalogReady.names, forward.ready, options.dns.opened])
-        await dnsOutput.run({ catalog: forward.names, signal, log, folder: DNS_DIR, own: self })
+        await dnsOutput.run({
+          catalog: forward.names,
+          signal,
+          log,
+          folder: DNS_DIR,
+          localNode: self,
+        })
       },
       'dns watch': options.dns.parts.watch,
       'dns upstream': options.dns.parts.upstream,
@@ -185,7 +191,7 @@ export const createComponents = (
     records: options.records.run,
     services: options.services.run,
     ...(engine &&
-      options.dns.isWanted &&
+      options.dns.isEnabled &&
       !settings.host && {
         'host services': async () => {
           await options.dns.opened

@@ -154,7 +154,7 @@ describe('an event', () => {
   test('cannot be a query with a name that Serf reserves', async () => {
     const { code, stderr } = await serfnode(['query', '_serf_ping'], options)
     assert.equal(code, 2)
-    assert.match(stderr, /_serf_ is for Serf itself/)
+    assert.match(stderr, /_serf_ is reserved for Serf/)
   })
 })
 

@@ -47,7 +47,7 @@ export const createAgentEvents = (options: AgentEventsOptions) => {
     isSettled: (ltime) => session().isSettled(ltime),
     mayReplayOldEvents: () => session().mayReplayOldEvents?.(),
     catalog,
-    own: localNode.answer,
+    localNode: localNode.answer,
     handlers,
     large: { dir: options.bodies, get: options.channel.fetch, isReady: options.channel.isOpen },
     log,

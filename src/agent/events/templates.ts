@@ -154,7 +154,7 @@ export const createNodeTemplates = (options: NodeTemplatesOptions) => {
     /** The files that a child gets before it starts. */
     filesOf: async (child: string): Promise<FileToWrite[]> => {
       await joined?.then(waitUntilRouted)
-      return (await files.filesOf(child)).map(({ template, text }) =>
+      return (await files.renderFiles(child)).map(({ template, text }) =>
         toFile(template, text, template.path),
       )
     },

@@ -61,7 +61,7 @@ export const rejoinOnAddressChange = async (options: AddressWatcherOptions): Pro
       signal,
     })
   }
-  const resolveAddress = async () => (await makeReachable(await advertiseOptions())).own
+  const resolveAddress = async () => (await makeReachable(await advertiseOptions())).advertisement
   const serialize = createSerialQueue()
   const rejoinIfMoved = () =>
     serialize(

@@ -138,6 +138,6 @@ export const createEngineNeighborFinder = (
       }))
     },
     isInOtherCluster,
-    readNote: (id) => readContainerBoot(docker, id).catch(() => undefined),
+    readState: (id) => readContainerBoot(docker, id).catch(() => undefined),
   })
 }

@@ -43,13 +43,13 @@ export const createNodeDns = (options: NodeDnsOptions) => {
     path: RESOLV_CONF,
     folder: DNS_DIR,
     address: DNS_ADDRESS,
-    own: LOCAL_DNS_ADDRESSES,
+    localAddresses: LOCAL_DNS_ADDRESSES,
     overrides: [...new Set(settings.children.flatMap(({ dns = [] }) => dns))],
   })
   const upstream = createUpstreamMonitor({ resolvConf, answers: probeUpstream, log, signal })
   const { watch, open, opened, answered } = createDnsSupervisor({
     ...options,
-    isWanted: settings.dns,
+    isEnabled: settings.dns,
     servers: {
       isStarted: isDnsStarted,
       prepare: () => writeLocalNames(DNS_DIR, options.self),
@@ -62,7 +62,7 @@ export const createNodeDns = (options: NodeDnsOptions) => {
     isStopping: () => existsSync(STOPPING_FILE),
   })
   return {
-    isWanted: settings.dns,
+    isEnabled: settings.dns,
     /** Resolves when the children may start. */
     open: async (): Promise<void> => {
       await open()
@@ -76,8 +76,8 @@ export const createNodeDns = (options: NodeDnsOptions) => {
         // Wait until DNS works: on the host network, another server may be using these addresses.
         await Promise.race([answered, untilAborted(signal)])
         if (signal.aborted) return
-        const { catalog, self: own, isAgentRestart } = options
-        const zone = createLiveZone({ catalog, own, isAgentRestart })
+        const { catalog, self: localNode, isAgentRestart } = options
+        const zone = createLiveZone({ catalog, localNode, isAgentRestart })
         await runResponder({ host: AGENT_ADDRESS, port: DNS_PORT, zone, signal })
       },
     },

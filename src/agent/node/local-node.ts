@@ -152,15 +152,22 @@ export const loadBoot = async (
   const name = node_name
     ? expandHostPlaceholder(node_name, hostName ?? containerId?.slice(0, 6) ?? 'node')
     : defaultNodeName(role, containerId, swarmTaskSlot(labels))
-  const { own, warnings, release } = await reach(name)
-  const { serf_ip } = own
+  const { advertisement, warnings, release } = await reach(name)
+  const { serf_ip } = advertisement
   if (serf_ip === undefined) {
     throw new NodeError(
       'no-address',
       'this container has no network: connect it to one, or set SERF_IP',
     )
   }
-  const fields = { ...own, name, cluster, role, serf_ip, ...(hostName && { host: hostName }) }
+  const fields = {
+    ...advertisement,
+    name,
+    cluster,
+    role,
+    serf_ip,
+    ...(hostName && { host: hostName }),
+  }
   const boot = createBoot(fields, startedAt)
   await saveBoot(boot)
   const isHostUnknown = hostName === undefined && node_name?.includes('{host}')

@@ -49,7 +49,7 @@ export type EventBusOptions = {
   /** Whether a member may still replay old events; undefined if certainly not. */
   mayReplayOldEvents?(): Promise<boolean> | undefined
   catalog: { snapshot(): CatalogSnapshot; changes(signal: AbortSignal): AsyncIterable<unknown> }
-  own(): LocalNodeInfo
+  localNode(): LocalNodeInfo
   handlers: EventHandlers
   /** The transport for payloads above gossip's limit. Without it they are rejected. */
   large?: {
@@ -116,7 +116,7 @@ export const createEventBus = (options: EventBusOptions): EventBus => {
     signal,
   })
   const answer = createQueryResponder({
-    own: options.own,
+    localNode: options.localNode,
     answer: handlers.answer,
     respond: options.respond,
     recordQuery: receiver.recordQuery,

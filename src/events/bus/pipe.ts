@@ -57,7 +57,7 @@ export const createLineSplitter = (onLine: (line: string) => void, onTooLong: ()
 export type EventPipeOptions = {
   path: string
   /** Emits the event. A rejection is logged, and reading continues. */
-  raise(name: string, payload: string): Promise<void>
+  emit(name: string, payload: string): Promise<void>
   log: Logger
   signal: AbortSignal
 }
@@ -66,11 +66,11 @@ export type EventPipeOptions = {
  * Serves the event pipe of 2015, to which any process in the node or its children can write one
  * `["name", {payload}]` per line. The pipe is recreated if it is removed. Returns on abort.
  */
-export const servePipe = async ({ path, raise, log, signal }: EventPipeOptions): Promise<void> => {
+export const servePipe = async ({ path, emit, log, signal }: EventPipeOptions): Promise<void> => {
   while (!signal.aborted) {
     try {
       await ensurePipe(path)
-      await readPipe({ path, raise, log, signal })
+      await readPipe({ path, emit, log, signal })
     } catch (error) {
       log.warn({ path, error: describeError(error) }, 'event pipe: could not open it, trying again')
     }
@@ -86,7 +86,7 @@ const ensurePipe = async (path: string): Promise<void> => {
   await promisify(execFile)('mkfifo', ['-m', '0666', path], { timeout: 5_000 })
 }
 
-const readPipe = async ({ path, raise, log, signal }: EventPipeOptions): Promise<void> => {
+const readPipe = async ({ path, emit, log, signal }: EventPipeOptions): Promise<void> => {
   // Open for writing too, so that the reader sees no EOF when a writer closes.
   const { O_RDWR, O_NONBLOCK, O_NOFOLLOW } = constants
   // A raw descriptor, because the socket closes it. Opening a FIFO this way never blocks.
@@ -103,7 +103,7 @@ const readPipe = async ({ path, raise, log, signal }: EventPipeOptions): Promise
     (line) => {
       try {
         const { name, payload } = parseLine(line)
-        track(raise(name, payload).catch((error: unknown) => warnings.add(describeError(error))))
+        track(emit(name, payload).catch((error: unknown) => warnings.add(describeError(error))))
       } catch (error) {
         warnings.add(describeError(error))
       }

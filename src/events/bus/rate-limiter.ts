@@ -30,7 +30,9 @@ export const createRateLimiter = ({
   return {
     /** Takes a token and returns 0, or returns the milliseconds until one is available. */
     take,
-    /** Like `take` for a caller that retries: reserves the next token, so a flood cannot starve it. */
+    /**
+     * Like `take` for a caller that retries: reserves the next token, so a flood cannot starve it.
+     */
     takeReserved: (): number => {
       if (reservedAt === undefined) {
         const waitMs = take()

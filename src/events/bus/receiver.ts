@@ -39,7 +39,10 @@ export type EventReceiverOptions = {
   answer(query: QueryEvent, key: string): Promise<void>
   /** Whether no other member is alive. */
   isAlone(): boolean
-  /** Whether the current Serf process had joined when this event arrived. Until then it gets replays. */
+  /**
+   * Whether the current Serf process had joined when this event arrived. Until then it gets
+   * replays.
+   */
   isSettled(ltime: number): boolean
   /** Whether a member may still replay old events; undefined if certainly not. */
   mayReplayOldEvents?(): Promise<boolean> | undefined
@@ -109,7 +112,9 @@ export const createEventReceiver = (options: EventReceiverOptions) => {
     if (isAlone() && !signal.aborted) accept(event)
   }
 
-  /** A member that joins a new Serf replays all that it remembers, so only newer events are certain. */
+  /**
+   * A member that joins a new Serf replays all that it remembers, so only newer events are certain.
+   */
   const mayBeOld = ({ ltime }: UserEvent): boolean =>
     history.newest() === 0 || ltime <= history.newest()
 

@@ -31,7 +31,8 @@ export const filesOutput: CatalogOutput<FilesOutputOptions> = {
     /** Resolves to true if all files were already up to date. */
     const sync = async (): Promise<boolean> => {
       const { services } = context.catalog.snapshot()
-      // The array keeps its identity until it changes, so a large cluster is not rendered every second.
+      // The array keeps its identity until it changes, so a large cluster is not rendered every
+      // second.
       if (services !== renderedServices) {
         contents = [
           [FILE_NAMES[0], Buffer.from(renderById(services))],

@@ -3,7 +3,9 @@ import { join } from 'node:path'
 import { createSandbox, type Sandbox, type SandboxLookup } from './sandbox.ts'
 import type { HandlerSpec } from './types.ts'
 
-/** Reserved for handlers: nothing else in the container may use them. Serf has 60000, dnsmasq 60001. */
+/**
+ * Reserved for handlers: nothing else in the container may use them. Serf has 60000, dnsmasq 60001.
+ */
 export const FIRST_UID = 60_100
 export const LAST_UID = 60_999
 

@@ -41,7 +41,7 @@ export const eventKeyFromFileName = (file: string): string | undefined => {
 export type EventSelector = Readonly<{ type: string; name?: string }>
 
 /** The keys that match an event, the most specific first. */
-export const eventKeys = (event: EventSelector): readonly string[] =>
+const eventKeys = (event: EventSelector): readonly string[] =>
   event.type === 'user' || event.type === 'query'
     ? [`${event.type}:${event.name}`, event.type, '*']
     : [event.type, '*']

@@ -1,7 +1,7 @@
 import type { NodeEvent } from '../bus/types.ts'
 import type { HandlerJob } from './types.ts'
 
-export const MAX_QUEUED_JOBS = 1_000
+const MAX_QUEUED_JOBS = 1_000
 /** The total of members in queued events, so that merging is bounded too. */
 const MAX_QUEUED_MEMBERS = 10_000
 

@@ -6,7 +6,9 @@ export const createRunTimes = (size = 256) => {
     add: (ms: number): void => {
       ring[count++ % size] = ms
     },
-    /** The nearest-rank quantile in milliseconds, to two decimals; undefined before the first run. */
+    /**
+     * The nearest-rank quantile in milliseconds, to two decimals; undefined before the first run.
+     */
     quantile: (q: number): number | undefined => {
       const length = Math.min(count, size)
       if (length === 0) return undefined

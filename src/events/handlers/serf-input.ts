@@ -41,7 +41,9 @@ export const serfEnvironment = (event: NodeEvent, self: SelfMember): SandboxEnvi
 
 const NEWLINE = 0x0a
 
-/** What Serf writes to a handler's stdin: a line per member, or the payload with a final newline. */
+/**
+ * What Serf writes to a handler's stdin: a line per member, or the payload with a final newline.
+ */
 export const serfInput = (event: NodeEvent): Buffer => {
   if ('members' in event) {
     const lines = event.members.map(({ id, addr, role, tags }) => {

@@ -6,7 +6,10 @@ import type { HandlerReport } from './types.ts'
 
 const INTERVAL_MS = 1_000
 
-/** Writes the reports to a file whenever they change, at most once a second, until the signal aborts. */
+/**
+ * Writes the reports to a file whenever they change, at most once a second, until the signal
+ * aborts.
+ */
 export const writeReports = async (
   path: string,
   { report, log, signal }: { report: () => HandlerReport[]; log: Logger; signal: AbortSignal },

@@ -27,7 +27,9 @@ export type TemplateData = {
   self: Readonly<{ name: string; role: string; address: string; host: string }>
 }
 
-/** `ips` has, by member id, the address at which no port is remapped. The default is `service_ip`. */
+/**
+ * `ips` has, by member id, the address at which no port is remapped. The default is `service_ip`.
+ */
 export type TemplateSource = Pick<CatalogSnapshot, 'services' | 'members'> & {
   ips?: ReadonlyMap<string, string>
   kv?: readonly { key: string; value: string }[]

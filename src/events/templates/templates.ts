@@ -69,7 +69,7 @@ export const createTemplates = <T extends ChildTemplate>(options: TemplatesOptio
 
   return {
     /** Renders the files of a child that is about to start. */
-    filesOf: async (child: string): Promise<{ template: T; text: string }[]> => {
+    renderFiles: async (child: string): Promise<{ template: T; text: string }[]> => {
       const childTemplates = templates.filter((template) => template.child === child)
       return Promise.all(
         childTemplates.map(async (template) => {

@@ -4,7 +4,9 @@ import type { Reachability, ReachabilityDecision } from './decide-reachability.t
 import { findGossipBinding, findHostBindings } from './published-ports.ts'
 import type { RelayPort } from './relay/relay-ports.ts'
 
-/** The addresses and ports that this node advertises. Saved on disk, so the field names are fixed. */
+/**
+ * The addresses and ports that this node advertises. Saved on disk, so the field names are fixed.
+ */
 export type Advertisement = {
   reach: Reachability
   /** Where others reach Serf, which listens on `bind_port` inside the node. */
@@ -27,7 +29,7 @@ export type Advertisement = {
 
 /** `serf_ip` is absent when the node has no network at all. */
 export type AdvertiseResult = {
-  own: Omit<Advertisement, 'serf_ip'> & { serf_ip?: string }
+  advertisement: Omit<Advertisement, 'serf_ip'> & { serf_ip?: string }
   warnings: string[]
   /** Frees the reserved ports, so that Serf and the peer channel can listen on them. */
   release(): void
@@ -54,7 +56,7 @@ export const toAdvertisement = (
     return host === undefined ? port : { ...port, host, fixed: true }
   })
   return {
-    own: {
+    advertisement: {
       reach,
       ...(ip !== undefined && { serf_ip: ip }),
       serf_port,

@@ -29,7 +29,9 @@ export const createNodeAddressCache = (hostAddress: string | undefined) => {
       for (const port of udpPorts(container))
         ports.set(port, container.Config.Labels?.[RELAY_OF] ?? id)
     },
-    /** Forgets a dead container. Returns its IP addresses, and its `address:port` pairs on the host. */
+    /**
+     * Forgets a dead container. Returns its IP addresses, and its `address:port` pairs on the host.
+     */
     remove: (id: string): string[] => {
       const ips = addresses.get(id) ?? []
       addresses.delete(id)

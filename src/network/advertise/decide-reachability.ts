@@ -16,7 +16,9 @@ export type Reachability = 'engine' | 'hosts'
 export type ReachabilityFacts = {
   /** The user's settings, which take precedence. */
   configured: { reach?: Reachability; serf_ip?: string; serf_port?: number }
-  /** The ports inside the node. `peer` is absent without a channel, `proxy` with nothing to serve. */
+  /**
+   * The ports inside the node. `peer` is absent without a channel, `proxy` with nothing to serve.
+   */
   listen: { gossip: number; peer?: number; proxy?: number }
   /** The node's container; absent without a Docker socket. */
   container?: { networks: readonly AttachedNetwork[]; published: PortMap }

@@ -56,8 +56,8 @@ export const makeReachableAtStartup = async (
       ...facts,
       configured: { ...facts.configured, reach: 'engine' },
     })
-    const { own, release } = toAdvertisement(facts, onEngine)
-    return { own: { ...own, problem }, warnings: decision.warnings, release }
+    const { advertisement, release } = toAdvertisement(facts, onEngine)
+    return { advertisement: { ...advertisement, problem }, warnings: decision.warnings, release }
   }
 }
 
@@ -83,7 +83,7 @@ const applyDecision = async (
   const result = usesContainerAddress
     ? toAdvertisement(facts, decision)
     : await publishOnHost({ ...options, engine }, facts, decision)
-  const { reach, serf_ip, serf_port, peer_port, relay } = result.own
+  const { reach, serf_ip, serf_port, peer_port, relay } = result.advertisement
   const relayed = relay?.ports.map(({ container, protocol }) => `${container}/${protocol}`)
   log.info({ peer_port, relayed }, `reach: ${reach}, ${serf_ip}:${serf_port}; ${decision.why}`)
   return result

@@ -33,7 +33,7 @@ export type NeighborFinderOptions = {
   /** True only if the container certainly belongs to another cluster. */
   isInOtherCluster(id: string): Promise<boolean>
   /** The saved state of the node in a container; undefined if it is missing or unreadable. */
-  readNote(id: string): Promise<NeighborState | undefined>
+  readState(id: string): Promise<NeighborState | undefined>
 }
 
 /** Each read starts a process in another container. */
@@ -44,7 +44,7 @@ const MAX_READS = 4
  * that are not on all of this node's networks. The search stops at the first decisive one.
  */
 export const createNeighborFinder = (options: NeighborFinderOptions) => {
-  const { self, cluster, containers, isInOtherCluster, readNote } = options
+  const { self, cluster, containers, isInOtherCluster, readState } = options
   const states = new Map<string, NeighborState>()
   const unreadable = new Set<string>()
 
@@ -54,7 +54,7 @@ export const createNeighborFinder = (options: NeighborFinderOptions) => {
   ): Promise<NeighborState | undefined> => {
     const cached = states.get(cacheKey(container))
     if (cached || !mayRead) return cached
-    const state = await readNote(container.Id)
+    const state = await readState(container.Id)
     if (state) states.set(cacheKey(container), state)
     else unreadable.add(cacheKey(container))
     return state
@@ -141,7 +141,8 @@ export const chooseSharedNetwork = (
     }))
     .sort((a, b) => b.peers.length - a.peers.length || +(b.ip === address) - +(a.ip === address))
   const ip = best && best.peers.length > 0 ? best.ip : address
-  // An undecided neighbor may belong to another cluster, and one with `hosts` needs no shared network.
+  // An undecided neighbor may belong to another cluster, and one with `hosts` needs no shared
+  // network.
   const isolated =
     best && neighbors.find((other) => other.reach === 'engine' && !best.peers.includes(other))
   return { ...(ip !== undefined && { ip }), ...(isolated && { isolated }) }

@@ -23,7 +23,9 @@ export const findHostBindings = (published: PortMap, key: string): HostBinding[]
 export const boundPorts = (ports: PortMap): PortMap =>
   Object.fromEntries(Object.entries(ports).filter(([, bindings]) => (bindings ?? []).length > 0))
 
-/** Where other hosts reach gossip. Serf advertises one port, so TCP and UDP must share the number. */
+/**
+ * Where other hosts reach gossip. Serf advertises one port, so TCP and UDP must share the number.
+ */
 export const findGossipBinding = (published: PortMap, port: number): HostBinding | undefined => {
   const udp = findHostBindings(published, `${port}/udp`)
   return findHostBindings(published, `${port}/tcp`).find((tcp) =>

@@ -8,7 +8,9 @@ export type WatchReachabilityOptions = {
   advertised: { reach: ReachabilityDecision['reach']; serf_ip: string }
   /** Decides again, from current facts. */
   decide(): Promise<ReachabilityDecision>
-  /** Called when the decision has changed. If it rejects or resolves to false, watching continues. */
+  /**
+   * Called when the decision has changed. If it rejects or resolves to false, watching continues.
+   */
   onChanged(): Promise<boolean>
   /** Receives the reason why others may not reach the node, or undefined if they can. */
   onWarning(warning: string | undefined): void

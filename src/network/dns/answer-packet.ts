@@ -26,8 +26,8 @@ export const answerPacket = (packet: Buffer, context: DnsRequestContext): Buffer
 
 type ResponseFrame = { packet: Buffer; question: Buffer; limit: number; hasOpt: boolean }
 
-// Shrinks a response to the limit. Glue goes first. Then over UDP all answers go, so that the client
-// retries over TCP, and over TCP as many as needed.
+// Shrinks a response to the limit. Glue goes first. Then over UDP all answers go, so that the
+// client retries over TCP, and over TCP as many as needed.
 const encodeWithinLimit = (result: LookupResult, frame: ResponseFrame): Buffer => {
   const full = encodeResponse(result, frame)
   if (full.length <= frame.limit) return full

@@ -21,14 +21,16 @@ const PAUSE_PER_LINE_MS = 0.2
 export type DnsOutputOptions = {
   /** dnsmasq reads the subfolder `hosts/`. */
   folder: string
-  own?: LocalDnsNode
+  localNode?: LocalDnsNode
   checkMs?: number
 }
 
-/** Writes the zone's addresses to dnsmasq's hosts folder, so they resolve while the agent is down. */
+/**
+ * Writes the zone's addresses to dnsmasq's hosts folder, so they resolve while the agent is down.
+ */
 export const dnsOutput: CatalogOutput<DnsOutputOptions, EndpointView> = {
   name: 'dns',
-  run: async ({ folder, own, checkMs = 10_000, ...context }) => {
+  run: async ({ folder, localNode, checkMs = 10_000, ...context }) => {
     const hostsFolder = join(folder, 'hosts')
     const warn = createOmittedNamesWarning('dns', context.log)
     let lastView: EndpointView | undefined
@@ -38,7 +40,7 @@ export const dnsOutput: CatalogOutput<DnsOutputOptions, EndpointView> = {
       const view = context.catalog.snapshot()
       if (lastView && isSameView(view, lastView)) return
       const names = nameServices(view.services)
-      const desired = renderDnsmasqHosts(names.services, view.endpoints, own)
+      const desired = renderDnsmasqHosts(names.services, view.endpoints, localNode)
       written ??= await readExistingFiles(hostsFolder)
       let lines = 0
       for (const file of writeOrder(written, desired)) {

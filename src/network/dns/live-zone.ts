@@ -5,19 +5,19 @@ import { buildZone, type Zone } from './zone.ts'
 
 export type LiveZoneOptions = {
   catalog: Pick<Catalog, 'snapshot'>
-  own: LocalDnsNode
+  localNode: LocalDnsNode
   /** A restarted agent knows no members at first, and must not deny names that existed before. */
   isAgentRestart: boolean
 }
 
 /** Returns the current zone, rebuilt lazily after a change; undefined until it is known. */
-export const createLiveZone = ({ catalog, own, isAgentRestart }: LiveZoneOptions) => {
+export const createLiveZone = ({ catalog, localNode, isAgentRestart }: LiveZoneOptions) => {
   let cached: { zone: Zone; serial: number } | undefined
   return (): { zone: Zone; serial: number } | undefined => {
     const { services, members, version } = catalog.snapshot()
     if (isAgentRestart && version === 0) return undefined
     if (cached?.serial !== version) {
-      cached = { zone: buildZone(nameServices(services), members, own), serial: version }
+      cached = { zone: buildZone(nameServices(services), members, localNode), serial: version }
     }
     return cached
   }

@@ -26,7 +26,9 @@ export type LookupResult = {
   glue: Answer[]
 }
 
-/** Answers a question from the zone: NXDOMAIN for an unknown name, no answers for a missing type. */
+/**
+ * Answers a question from the zone: NXDOMAIN for an unknown name, no answers for a missing type.
+ */
 export const lookUp = (
   question: DnsQuestion,
   { zone, serial, random }: LookupContext,

@@ -6,7 +6,10 @@ export const MAX_UDP_BYTES = 1232
 
 export type DnsQuestion = { name: string; type: string; class?: string | undefined }
 
-/** Parses a packet's single question, with its bytes and the client's UDP limit; undefined if malformed. */
+/**
+ * Parses a packet's single question, with its bytes and the client's UDP limit; undefined if
+ * malformed.
+ */
 export const parseQuestion = (packet: Buffer) => {
   const end = questionEnd(packet)
   if (end === undefined) return undefined

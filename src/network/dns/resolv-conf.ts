@@ -17,14 +17,14 @@ export type ResolvConfOptions = {
   /** The address of the node's DNS server. */
   address: string
   /** All addresses of the node's DNS servers. As upstreams they would loop. */
-  own: readonly string[]
+  localAddresses: readonly string[]
   /** Upstream servers to use instead of those in the file. */
   overrides?: readonly string[]
 }
 
 /** Points the node's resolv.conf at the node's DNS server, and restores it. */
 export const createResolvConf = (options: ResolvConfOptions) => {
-  const { path, folder, address, own, overrides = [] } = options
+  const { path, folder, address, localAddresses, overrides = [] } = options
   const originalPath = join(folder, 'resolv.conf')
   const upstreamPath = join(folder, 'upstream')
   let wasEmpty = false
@@ -33,7 +33,7 @@ export const createResolvConf = (options: ResolvConfOptions) => {
   const serialized = createSerialQueue()
 
   const serversIn = (original: string): string[] =>
-    overrides.length > 0 ? [...overrides] : upstreamServers(original, own)
+    overrides.length > 0 ? [...overrides] : upstreamServers(original, localAddresses)
 
   const save = (original: string): Promise<void> =>
     serialized(async () => {
@@ -73,7 +73,8 @@ export const createResolvConf = (options: ResolvConfOptions) => {
     saveOriginal: async (): Promise<void> => {
       const text = await readLimited(path)
       if (!isManaged(text)) await save(text)
-      // A killed node left it managed. The file survives if it belongs to another container's network.
+      // A killed node left it managed. The file survives if it belongs to another container's
+      // network.
       else if ((await readFileIfExists(originalPath)) === undefined)
         await save(recoverOriginal(text))
     },
@@ -120,13 +121,13 @@ const replaceAtomically = async (path: string, text: string): Promise<void> => {
 
 const MARK = '# kept by serfnode'
 
-export const isManaged = (text: string): boolean => text.startsWith(MARK)
+const isManaged = (text: string): boolean => text.startsWith(MARK)
 
 /**
  * The original with our DNS as its only server; search domains and options are kept. A second server
  * would get the cluster's names too: musl queries all servers and accepts the first answer.
  */
-export const renderManaged = (original: string, address: string): string => {
+const renderManaged = (original: string, address: string): string => {
   const rest = original.split('\n').filter((line) => !NAMESERVER_LINE.test(line))
   const originalServers = parseServers(original).join(' ') || 'none'
   return [`${MARK}; servers before: ${originalServers}`, `nameserver ${address}`, ...rest].join(
@@ -135,7 +136,7 @@ export const renderManaged = (original: string, address: string): string => {
 }
 
 /** Reconstructs the original from a managed file, whose first line lists the original servers. */
-export const recoverOriginal = (managed: string): string => {
+const recoverOriginal = (managed: string): string => {
   const [mark = '', ...rest] = managed.split('\n')
   const servers = (mark.split('servers before: ')[1] ?? '').split(' ').filter(isServerAddress)
   return [
@@ -144,13 +145,13 @@ export const recoverOriginal = (managed: string): string => {
   ].join('\n')
 }
 
-export const upstreamServers = (original: string, localAddresses: readonly string[]): string[] =>
+const upstreamServers = (original: string, localAddresses: readonly string[]): string[] =>
   parseServers(original).filter(
     (server) => server !== '0.0.0.0' && !localAddresses.includes(server),
   )
 
 /** A resolv.conf with `servers`, those in `demoted` last. */
-export const renderUpstream = (servers: readonly string[], demoted: ReadonlySet<string>): string =>
+const renderUpstream = (servers: readonly string[], demoted: ReadonlySet<string>): string =>
   [
     ...servers.filter((server) => !demoted.has(server)),
     ...servers.filter((server) => demoted.has(server)),

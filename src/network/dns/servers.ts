@@ -3,7 +3,9 @@ import { once } from 'node:events'
 import { createServer } from 'node:net'
 import { isResponsive, queryAddresses } from './client.ts'
 
-/** The dnsmasq that children query, the dnsmasq for the rest of the zone, and the agent's responder. */
+/**
+ * The dnsmasq that children query, the dnsmasq for the rest of the zone, and the agent's responder.
+ */
 export const DNS_ADDRESS = '127.0.0.1'
 export const ZONE_ADDRESS = '127.0.0.2'
 export const AGENT_ADDRESS = '127.0.0.3'
@@ -30,7 +32,9 @@ export const probeDnsmasq = async (name: string, timeoutMs: number): Promise<boo
 export const probeUpstream = (host: string): Promise<boolean> =>
   isResponsive({ host, port: DNS_PORT, timeoutMs: 750 })
 
-/** Why the DNS port cannot be opened; undefined if it can. Call it only while our dnsmasq is down. */
+/**
+ * Why the DNS port cannot be opened; undefined if it can. Call it only while our dnsmasq is down.
+ */
 export const findPortProblem = async (): Promise<string | undefined> => {
   const udp = createSocket('udp4')
   const tcp = createServer()

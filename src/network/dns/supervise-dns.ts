@@ -20,7 +20,7 @@ export type DnsServers = {
 export type DnsSupervisorOptions = {
   servers: DnsServers
   resolvConf: Pick<ResolvConf, 'findWriteProblem' | 'saveOriginal' | 'takeOver' | 'restore'>
-  isWanted: boolean
+  isEnabled: boolean
   isAgentRestart: boolean
   /** Whether the node is being stopped. */
   isStopping(): boolean
@@ -121,7 +121,7 @@ export const createDnsSupervisor = (options: DnsSupervisorOptions) => {
     open: async (): Promise<void> => {
       try {
         isStarted = options.isAgentRestart && (await servers.isStarted())
-        if (options.isWanted) await check()
+        if (options.isEnabled) await check()
       } finally {
         opened.resolve()
       }

@@ -13,7 +13,7 @@ export type ZoneRecords = { a: string[]; aaaa: string[]; srv: SrvRecord[]; txt: 
 export type Zone = ReadonlyMap<string, ZoneRecords>
 
 /** A member's tags become TXT records of its node's names. */
-export type TaggedMember = Pick<Member, 'id' | 'tags'>
+export type ZoneMember = Pick<Member, 'id' | 'tags'>
 
 /**
  * Builds all records: addresses, SRV at `_<port>._tcp.<role>.serf`, and TXT from tags. The local
@@ -21,7 +21,7 @@ export type TaggedMember = Pick<Member, 'id' | 'tags'>
  */
 export const buildZone = (
   { services }: ZoneNames,
-  members: readonly TaggedMember[],
+  members: readonly ZoneMember[],
   localNode?: LocalDnsNode,
 ): Zone => {
   const zone = new Map<string, ZoneRecords>()

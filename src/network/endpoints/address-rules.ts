@@ -7,9 +7,9 @@ import { isDeepStrictEqual } from 'node:util'
 import type { NodeInfo } from '../../cluster/catalog/node-info.ts'
 import type { Backend, Endpoint } from './endpoint.ts'
 import {
+  type AdvertisedPort,
   isRemapped,
   type MemberLocation,
-  type ServicePort,
   servicePorts,
 } from './member-locations.ts'
 
@@ -17,7 +17,7 @@ import {
 export type EndpointMember = {
   service: NodeInfo
   location: MemberLocation
-  ports: readonly ServicePort[]
+  ports: readonly AdvertisedPort[]
   /** The published numbers of each TCP port that the service listens on. */
   listening: ReadonlyMap<number, readonly number[]>
   /** All published TCP port numbers. */

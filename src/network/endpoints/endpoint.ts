@@ -33,7 +33,9 @@ export type Backend = {
 
 /** The part of an endpoint that the proxy needs. */
 export type ProxyRoute = Pick<Endpoint, 'virtualAddress' | 'backends' | 'ports'> & {
-  /** For a Compose service: the id by which other hosts request it, and its backends on this host. */
+  /**
+   * For a Compose service: the id by which other hosts request it, and its backends on this host.
+   */
   service?: { id: string; localBackends: readonly Backend[] }
 }
 

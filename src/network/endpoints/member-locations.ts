@@ -87,10 +87,13 @@ const parseLocationTags = (
 }
 
 /** A port that a service listens on, and the numbers under which `service_ip` publishes it. */
-export type ServicePort = { container: number; protocol: string; published: readonly number[] }
+export type AdvertisedPort = { container: number; protocol: string; published: readonly number[] }
 
 /** The ports of a service, without those of its node. */
-export const servicePorts = ({ ports }: NodeInfo, { nodePorts }: MemberLocation): ServicePort[] =>
+export const servicePorts = (
+  { ports }: NodeInfo,
+  { nodePorts }: MemberLocation,
+): AdvertisedPort[] =>
   Object.entries(ports).flatMap(([key, numbers]) => {
     const [container = '', protocol = ''] = key.split('/')
     const published = numbers.filter((number) => !nodePorts.has(number))
@@ -98,5 +101,5 @@ export const servicePorts = ({ ports }: NodeInfo, { nodePorts }: MemberLocation)
     return [{ container: Number(container), protocol, published: published.map(Number) }]
   })
 
-export const isRemapped = ({ container, published }: ServicePort): boolean =>
+export const isRemapped = ({ container, published }: AdvertisedPort): boolean =>
   !published.includes(container)

@@ -14,9 +14,9 @@ export type HostsOutputOptions = {
   /** The user's `extra_hosts`. */
   extra?: readonly HostsEntry[]
   /** The node itself. Any other entry of that name takes precedence. */
-  own?: HostsEntry
+  localNode?: HostsEntry
   /** Called after the first attempt to write the file, successful or not. */
-  onFirst?: () => void
+  onFirstWrite?: () => void
   path?: string
   /** How often to check the file for changes by other programs. */
   checkMs?: number
@@ -26,7 +26,7 @@ export type HostsOutputOptions = {
 export const hostsOutput: CatalogOutput<HostsOutputOptions, EndpointView> = {
   name: 'hosts',
   run: async ({ path = '/etc/hosts', checkMs = 1_000, ...context }) => {
-    const { aliases = [], extra = [], own, onFirst = () => {} } = context
+    const { aliases = [], extra = [], localNode, onFirstWrite = () => {} } = context
     const { catalog, log } = context
     let wasEmpty = false
     let written: { text: string; view: EndpointView } | undefined
@@ -47,7 +47,12 @@ export const hostsOutput: CatalogOutput<HostsOutputOptions, EndpointView> = {
         const mustWait = isEmpty && !wasEmpty
         wasEmpty = isEmpty
         if (mustWait) return text
-        const rendered = renderHosts(text, { ...view, aliases, extra, ...(own && { own }) })
+        const rendered = renderHosts(text, {
+          ...view,
+          aliases,
+          extra,
+          ...(localNode && { localNode }),
+        })
         omitted = rendered.omitted
         written = { text: rendered.text, view }
         return rendered.text
@@ -56,7 +61,7 @@ export const hostsOutput: CatalogOutput<HostsOutputOptions, EndpointView> = {
       return isCurrent
     }
 
-    let afterUpdate = onFirst
+    let afterUpdate = onFirstWrite
     const update = (): Promise<void> => {
       const isNew = !written || !isSameView(catalog.snapshot(), written.view)
       return guard.unless(sync, { isNew }).finally(() => {

@@ -63,7 +63,9 @@ export const foreignNames = (foreign: string): Set<string> =>
       .map((name) => name.toLowerCase()),
   )
 
-/** Renders the foreign lines, then our block. `names` maps a name to its line, which ends with it. */
+/**
+ * Renders the foreign lines, then our block. `names` maps a name to its line, which ends with it.
+ */
 export const layOut = (
   { foreign, slots }: ParsedHosts,
   names: ReadonlyMap<string, string>,

@@ -25,7 +25,7 @@ export type DesiredHosts = {
   /** The user's `extra_hosts`, which also take precedence over roles. */
   extra?: readonly HostsEntry[]
   /** The node itself, unless another entry has its name. */
-  own?: HostsEntry
+  localNode?: HostsEntry
   /** See `EndpointView`. */
   endpoints?: ReadonlyMap<string, Endpoint>
 }
@@ -42,8 +42,8 @@ export const renderHosts = (
   desired: DesiredHosts,
 ): { text: string; omitted: OmittedHostName[] } => {
   const { aliases, extra = [] } = desired
-  const own = desired.own ? [desired.own] : []
-  const fixed = [...aliases.map((name) => ({ name, ip: '127.0.0.1' })), ...extra, ...own]
+  const localNode = desired.localNode ? [desired.localNode] : []
+  const fixed = [...aliases.map((name) => ({ name, ip: '127.0.0.1' })), ...extra, ...localNode]
   const parsed = parseHosts(
     current,
     fixed.map(({ name, ip }) => `${ip}\t${name}`),
@@ -83,7 +83,7 @@ export const renderHosts = (
     names.set(allMembers.name, `${linePrefix(allMembers)} ${allMembers.name}`)
     taken.set(allMembers.name.toLowerCase(), CASE_CONFLICT)
   }
-  for (const { name, ip } of own) {
+  for (const { name, ip } of localNode) {
     const node = nodeDnsName(name)
     if (taken.has(name.toLowerCase())) continue
     names.set(

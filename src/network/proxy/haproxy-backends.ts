@@ -18,7 +18,9 @@ export type ProxySpec = {
     address: string
     ports: readonly number[]
   }
-  /** The path of the cluster's certificate and key. Without it there is no traffic between proxies. */
+  /**
+   * The path of the cluster's certificate and key. Without it there is no traffic between proxies.
+   */
   certificate?: string
   /** Remote proxies that do not answer, as `address:port`. They are used only as a last resort. */
   unreachable?: ReadonlySet<string>

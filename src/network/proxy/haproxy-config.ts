@@ -11,7 +11,8 @@ import {
   toHaproxyBackends,
 } from './haproxy-backends.ts'
 
-// Idle connections stay open for days, as they would without a proxy. TCP keepalive finds dead peers.
+// Idle connections stay open for days, as they would without a proxy. TCP keepalive finds dead
+// peers.
 const DEFAULTS_SECTION = `defaults
   mode tcp
   timeout connect 1s
@@ -31,7 +32,9 @@ const DEFAULTS_SECTION = `defaults
 /** The file is `fixed` + `names`. A change in `fixed` always needs a reload. */
 export type HaproxyConfig = { fixed: string; names: string; backends: readonly HaproxyBackend[] }
 
-/** A connection to a dead member moves on after a second. `controlSocket` is HAProxy's admin socket. */
+/**
+ * A connection to a dead member moves on after a second. `controlSocket` is HAProxy's admin socket.
+ */
 export const renderHaproxyConfig = (spec: ProxySpec, controlSocket: string): HaproxyConfig => {
   const backends = toHaproxyBackends(spec)
   const names = [

@@ -83,7 +83,8 @@ export const planRuntimeCommands = (
   const desired = new Map(backends.map((backend) => [backend.name, backend.servers]))
   if (backends.some(({ name, servers }) => servers.size > 0 && !running.has(name))) return undefined
   const names = [...running.keys()].filter((name) => !name.startsWith('own_'))
-  // An obsolete per-port backend would still take connections that are meant for the name's default.
+  // An obsolete per-port backend would still take connections that are meant for the name's
+  // default.
   if (names.some((name) => name.includes('_') && !desired.has(name))) return undefined
   return names.flatMap((name) => {
     const servers = desired.get(name) ?? new Map<string, string>()

@@ -121,7 +121,7 @@ describe('a query in a cluster of nodes and plain Serf agents', () => {
     ])
     assert.deepEqual(
       [code, stderr.split('\n')[0]],
-      [1, 'error: query the members: ask nobody: no member of that name'],
+      [1, 'error: query the members: recipient nobody: no member of that name'],
     )
     await untilMembers(web, 5)
   })

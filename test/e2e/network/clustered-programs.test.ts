@@ -83,7 +83,7 @@ describe('programs that form their own clusters get', () => {
   })
 
   test('external names without waiting for a silent name server', async () => {
-    await untilLogged(parent, /does not answer: others are asked first/)
+    await untilLogged(parent, /does not answer: others are queried first/)
     // dnsmasq rereads its list of servers within two seconds.
     await pause(2_500)
     for (const libc of ['musl', 'glibc'] as const) {

@@ -66,7 +66,7 @@ describe('the DNS server of a node', () => {
     )
     await cluster.start('own', { role: 'own', args })
     await inside(own, '/me')
-    await untilWarned(/DNS is off: somebody else listens on port 53/)
+    await untilWarned(/DNS is off: another program listens on port 53/)
     assert.equal(await resolvConf(own), original)
     await docker('rm', '-f', other)
     await eventually(async () => assert.match(await resolvConf(own), MANAGED_RESOLV_CONF))

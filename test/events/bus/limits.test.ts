@@ -11,7 +11,8 @@ describe('the limits of an event', () => {
   test("match Serf's encoding, so that the largest payload just fits", () => {
     for (const name of ['a', 'deploy', 'n'.repeat(32), 'n'.repeat(64)]) {
       const payload = 'x'.repeat(maxPayloadBytes(name))
-      // Serf's old msgpack spec needs 3 header bytes for 32 to 255 bytes, where the new one needs 2.
+      // Serf's old msgpack spec needs 3 header bytes for 32 to 255 bytes, where the new one needs
+      // 2.
       const oldSpec =
         (name.length > 31 ? 1 : 0) + (payload.length > 31 && payload.length < 256 ? 1 : 0)
       const message = encode({ LTime: 0xffff_ffff, Name: name, Payload: payload, CC: false })

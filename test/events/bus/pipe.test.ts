@@ -67,7 +67,7 @@ describe('the pipe', () => {
     path = join(dir, 'parent')
     served = servePipe({
       path,
-      raise: async (name, payload) => {
+      emit: async (name, payload) => {
         if (name === 'refused') throw new Error('too large')
         emitted.push({ name, payload })
       },

@@ -45,7 +45,7 @@ const setUp = ({ answer = async () => undefined }: { answer?: EventHandlers['ans
     wait: () => state.pause.promise,
   })
   const responder = createQueryResponder({
-    own: () => localNode,
+    localNode: () => localNode,
     answer,
     respond: async (id, payload) => {
       if (id === 666) throw new Error('past the deadline')

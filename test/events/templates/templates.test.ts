@@ -108,7 +108,7 @@ describe('a file rendered from a template', () => {
     const delivered: string[] = []
     const { catalog, templates } = start(0, async (text) => void delivered.push(text))
     catalog.apply(MEMBERS.slice(0, 1))
-    const [file] = await templates.filesOf('proxy')
+    const [file] = await templates.renderFiles('proxy')
     assert.deepEqual([file?.text, delivered], ['web-1 ', []])
     catalog.apply(MEMBERS)
     await untilEqual(() => delivered, ['web-1 web-2 '])
@@ -126,7 +126,7 @@ describe('a file rendered from a template', () => {
   test('changes at most once per interval while many members join', async () => {
     const delivered: string[] = []
     const { catalog, templates } = start(500, async (text) => void delivered.push(text))
-    await templates.filesOf('proxy')
+    await templates.renderFiles('proxy')
     const many = Array.from({ length: 50 }, (_, i) => listedMember(i + 1, 'web'))
     for (const i of many.keys()) {
       catalog.apply(many.slice(0, i + 1))
@@ -143,7 +143,7 @@ describe('a file rendered from a template', () => {
       if (refusals-- > 0) throw new Error('refused')
       delivered.push(text)
     })
-    await templates.filesOf('proxy')
+    await templates.renderFiles('proxy')
     catalog.apply(MEMBERS)
     await untilEqual(() => delivered, ['web-1 web-2 '])
   })

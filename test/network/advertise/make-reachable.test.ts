@@ -43,9 +43,15 @@ const onBadEngine = (published: PortMap = {}) => {
 
 describe('when the engine cannot start the relay or the helpers', () => {
   test('a starting node is reachable on its engine only, and reports why', async () => {
-    const { own, warnings } = await makeReachableAtStartup(onBadEngine())
-    assert.deepEqual([own.reach, own.ports_at, own.relay], ['engine', 'own', undefined])
-    assert.equal(own.problem, 'other hosts cannot reach this node: create a container: no room')
+    const { advertisement, warnings } = await makeReachableAtStartup(onBadEngine())
+    assert.deepEqual(
+      [advertisement.reach, advertisement.ports_at, advertisement.relay],
+      ['engine', 'own', undefined],
+    )
+    assert.equal(
+      advertisement.problem,
+      'other hosts cannot reach this node: create a container: no room',
+    )
     assert.deepEqual(warnings, [])
   })
 
@@ -55,11 +61,14 @@ describe('when the engine cannot start the relay or the helpers', () => {
 
   test('a node whose gossip is published has no lasting problem, since the relay is retried', async () => {
     const bindings = [{ HostIp: '10.0.0.5', HostPort: '7946' }]
-    const { own, warnings } = await makeReachableAtStartup(
+    const { advertisement, warnings } = await makeReachableAtStartup(
       onBadEngine({ '7946/tcp': bindings, '7946/udp': bindings }),
     )
-    assert.deepEqual([own.reach, own.serf_ip, own.problem], ['hosts', '10.0.0.5', undefined])
-    assert.deepEqual(own.relay?.ports, [
+    assert.deepEqual(
+      [advertisement.reach, advertisement.serf_ip, advertisement.problem],
+      ['hosts', '10.0.0.5', undefined],
+    )
+    assert.deepEqual(advertisement.relay?.ports, [
       { use: 'peer', container: 7947, protocol: 'tcp', host: 7947, fixed: true },
     ])
     assert.deepEqual(warnings, [])

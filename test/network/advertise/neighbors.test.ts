@@ -18,7 +18,9 @@ const UDP = [{ Type: 'udp' as const, PrivatePort: 7946, PublicPort: 7946 }]
 const ON_HOSTS = { cluster: 'c', reach: 'hosts' as const }
 const ON_ENGINE = { cluster: 'c', reach: 'engine' as const }
 
-/** A finder for a node among `nodes`. Each call returns the neighbors, and how many states it read. */
+/**
+ * A finder for a node among `nodes`. Each call returns the neighbors, and how many states it read.
+ */
 const finderAmong = (nodes: FakeNode[], localNetworks = ['bridge']) => {
   const read: string[] = []
   const find = createNeighborFinder({
@@ -41,7 +43,7 @@ const finderAmong = (nodes: FakeNode[], localNetworks = ['bridge']) => {
         },
       })),
     isInOtherCluster: async (id) => nodes.find(({ Id }) => Id === id)?.isInOtherCluster ?? false,
-    readNote: async (id) => {
+    readState: async (id) => {
       read.push(id)
       return nodes.find(({ Id = 'other' }) => Id === id)?.state
     },

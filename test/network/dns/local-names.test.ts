@@ -40,21 +40,23 @@ describe('the name of the local node', () => {
     catalog.apply([
       { name: 'rabbit-h1.000001', addr: '10.0.0.5', port: 7946, status: 'alive', tags },
     ])
-    const own = { ...LOCAL_NODE, id: 'rabbit-h1.000001' }
-    const zone = createLiveZone({ catalog, own, isAgentRestart: false })()?.zone ?? new Map()
+    const localNode = { ...LOCAL_NODE, id: 'rabbit-h1.000001' }
+    const zone = createLiveZone({ catalog, localNode, isAgentRestart: false })()?.zone ?? new Map()
     assert.deepEqual(resolveRecords(zone, 'rabbit-h1.node.serf', 'A'), ['NOERROR', '172.17.0.3'])
     assert.deepEqual(resolveRecords(zone, '_80._tcp.mq.serf', 'SRV'), [
       'NOERROR',
       '80 rabbit-h1.node.serf',
     ])
     const { services } = catalog.snapshot()
-    const lines = [...renderDnsmasqHosts(nameServices(services).services, undefined, own).values()]
+    const lines = [
+      ...renderDnsmasqHosts(nameServices(services).services, undefined, localNode).values(),
+    ]
     assert.deepEqual(lines, ['10.0.0.5 mq.serf oldest.mq.serf leader.mq.serf\n'])
   })
 
   test('is also in the zone, so that other record types do not get NXDOMAIN', () => {
     const catalog = createCatalog({ self: 'rabbit-h1.000001' })
-    const current = createLiveZone({ catalog, own: LOCAL_NODE, isAgentRestart: false })()
+    const current = createLiveZone({ catalog, localNode: LOCAL_NODE, isAgentRestart: false })()
     const zone = current?.zone ?? new Map()
     assert.deepEqual(resolveRecords(zone, 'rabbit-h1.node.serf', 'A'), ['NOERROR', '172.17.0.3'])
     assert.deepEqual(resolveRecords(zone, 'rabbit-h1.node.serf', 'TXT'), ['NOERROR'])

@@ -17,7 +17,12 @@ const start = async (t: TestContext, text = DOCKER) => {
   const path = join(folder, 'etc')
   writeFileSync(path, text, 'latin1')
   const create = () =>
-    createResolvConf({ path, folder, address: '127.0.0.1', own: ['127.0.0.1', '127.0.0.2'] })
+    createResolvConf({
+      path,
+      folder,
+      address: '127.0.0.1',
+      localAddresses: ['127.0.0.1', '127.0.0.2'],
+    })
   const read = (name = 'etc') => readFileSync(join(folder, name), 'latin1')
   return {
     folder,

@@ -7,7 +7,7 @@ import { eventually } from '../../support/eventually.ts'
 import { recordingLogger } from '../../support/recording-logger.ts'
 
 /** A supervisor of fake servers that behave as `state` says. `steps` records its actions. */
-const supervised = (change: { isAgentRestart?: boolean; isWanted?: boolean } = {}) => {
+const supervised = (change: { isAgentRestart?: boolean; isEnabled?: boolean } = {}) => {
   const stop = new AbortController()
   const steps: string[] = []
   const problems: (string | undefined)[] = []
@@ -28,7 +28,7 @@ const supervised = (change: { isAgentRestart?: boolean; isWanted?: boolean } = {
       takeOver: step('take over'),
       restore: step('restore'),
     },
-    isWanted: true,
+    isEnabled: true,
     isAgentRestart: false,
     isStopping: () => false,
     onProblem: (problem) => problems.push(problem),
@@ -64,7 +64,7 @@ describe('the DNS of a node', () => {
     using restarted = supervised({ isAgentRestart: true })
     await restarted.dns.open()
     assert.deepEqual(restarted.steps, ['take over'])
-    using disabled = supervised({ isWanted: false })
+    using disabled = supervised({ isEnabled: false })
     await disabled.dns.open()
     assert.deepEqual(disabled.steps, [])
   })

@@ -19,7 +19,12 @@ const start = async (t: TestContext, servers: readonly string[]) => {
   const write = (list: readonly string[]) =>
     writeFileSync(path, list.map((server) => `nameserver ${server}\n`).join(''))
   write(servers)
-  const resolvConf = createResolvConf({ path, folder, address: '127.0.0.1', own: ['127.0.0.1'] })
+  const resolvConf = createResolvConf({
+    path,
+    folder,
+    address: '127.0.0.1',
+    localAddresses: ['127.0.0.1'],
+  })
   await resolvConf.takeOver()
   const silent = new Map<string, number>()
   const probed: string[] = []

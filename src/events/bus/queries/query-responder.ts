@@ -18,7 +18,7 @@ const MAX_CACHED_ANSWERS = 256
 const SAME_TICK_MS = 10_000
 
 export type QueryResponderOptions = {
-  own(): LocalNodeInfo
+  localNode(): LocalNodeInfo
   answer: EventHandlers['answer']
   respond(serfId: number, payload: Uint8Array): Promise<void>
   /** Records a query in the history; undefined if it was received before. */
@@ -36,7 +36,7 @@ export type QueryResponderOptions = {
  * would count an empty one as an answer.
  */
 export const createQueryResponder = (options: QueryResponderOptions) => {
-  const { own, answer, respond, recordQuery, onHandled, log, signal } = options
+  const { localNode, answer, respond, recordQuery, onHandled, log, signal } = options
   const { now = () => performance.now() } = options
   // Identical queries from two members at the same Lamport time share one run of the handler.
   const answers = new Map<string, { at: number; response: Promise<Uint8Array> }>()
@@ -45,7 +45,7 @@ export const createQueryResponder = (options: QueryResponderOptions) => {
     const { id, name } = query
     try {
       const payload = (await answer(query, signal)) ?? NO_ANSWER
-      const limit = maxAnswerBytes(own().id)
+      const limit = maxAnswerBytes(localNode().id)
       if (payload.length <= limit) return payload
       const facts = { query: name, id, bytes: payload.length, limit }
       log.warn(facts, 'the answer to a query is too long for serf: sent an empty answer')
@@ -57,7 +57,7 @@ export const createQueryResponder = (options: QueryResponderOptions) => {
   const computeResponse = (query: QueryEvent, key: string): Promise<Uint8Array> => {
     const { name } = query
     const text = Buffer.from(query.payload).toString()
-    const builtinText = answerBuiltinQuery(name, text, own())
+    const builtinText = answerBuiltinQuery(name, text, localNode())
     const builtin = builtinText === undefined ? NO_ANSWER : Buffer.from(builtinText)
     if (isPortChunkQuery(name, text)) return Promise.resolve(builtin)
     const cached = answers.get(key)
@@ -75,7 +75,7 @@ export const createQueryResponder = (options: QueryResponderOptions) => {
 
   return async (query: QueryEvent, key: string): Promise<void> => {
     const role = queriedRole(query.name, Buffer.from(query.payload).toString())
-    if (role !== undefined && role !== own().role) return
+    if (role !== undefined && role !== localNode().role) return
     try {
       await respond(query.serfId, await computeResponse(query, key))
     } catch (error) {

@@ -54,7 +54,7 @@ export const matchingMembers = (
     if (alive.some((member) => hasName(member, name))) continue
     const inactive = members.find((member) => hasName(member, name))
     const reason = inactive ? `it is ${inactive.status}` : 'no member of that name'
-    throw new EventError('no-member', `query ${name}: ${reason}`, { facts: { name } })
+    throw new EventError('no-member', `recipient ${name}: ${reason}`, { facts: { name } })
   }
   return alive.filter(
     (member) =>

@@ -1,7 +1,7 @@
 import type { HandlerEvent, HandlerNode } from '../../../api/client/handler-types.ts'
 import { findMatchingKey, parseEventKey } from '../event-keys.ts'
 
-export type HandlerFunction = (event: HandlerEvent, node: HandlerNode) => unknown
+export type ExportedHandler = (event: HandlerEvent, node: HandlerNode) => unknown
 
 const EXAMPLE = "export default { 'user:deploy'(event, node) {} }"
 
@@ -14,18 +14,18 @@ export const readExports = (imported: unknown) => {
   if (typeof handlers !== 'object' || handlers === null) {
     throw new TypeError(`no handlers: expected ${EXAMPLE}`)
   }
-  const functions = new Map<string, HandlerFunction>()
+  const functions = new Map<string, ExportedHandler>()
   for (const [name, handler] of Object.entries(handlers)) {
     const key = parseEventKey(name)
     if (key === undefined) throw new TypeError(`no such event: ${name}; expected as in ${EXAMPLE}`)
     if (typeof handler !== 'function') throw new TypeError(`${name}: expected a function`)
     // Bind it, so that `this` is the exported object, as the source suggests.
-    functions.set(key, handler.bind(handlers) as HandlerFunction)
+    functions.set(key, handler.bind(handlers) as ExportedHandler)
   }
   if (functions.size === 0) throw new TypeError(`handles no events: expected ${EXAMPLE}`)
   return {
     keys: [...functions.keys()],
-    findHandler: (event: HandlerEvent): HandlerFunction | undefined =>
+    findHandler: (event: HandlerEvent): ExportedHandler | undefined =>
       functions.get(findMatchingKey(functions.keys(), event) ?? ''),
   }
 }

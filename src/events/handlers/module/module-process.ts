@@ -9,7 +9,10 @@ import type { Sandbox } from '../sandbox.ts'
 import { parseModuleMessage } from './parse-module-message.ts'
 import { createLineReader, type FromModule, type ToModule } from './protocol.ts'
 
-/** Loading may compile a large bundle on a small, busy machine. Afterwards the shorter limit applies. */
+/**
+ * Loading may compile a large bundle on a small, busy machine. Afterwards the shorter limit
+ * applies.
+ */
 const LOAD_TIMEOUT_MS = 60_000
 const TICK_MS = 1_000
 const SILENCE_TIMEOUT_MS = 5_000

@@ -1,4 +1,5 @@
-// Separate from `protocol.ts`, which the module host imports: that bundle must stay free of valibot.
+// Separate from `protocol.ts`, which the module host imports: that bundle must stay free of
+// valibot.
 import * as v from 'valibot'
 import { HandlerError } from '../errors.ts'
 import type { FromModule } from './protocol.ts'

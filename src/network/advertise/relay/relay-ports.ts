@@ -17,7 +17,9 @@ export type RelayPort = RequestedPort & {
   fixed?: boolean
 }
 
-/** Whether any TCP port is not published under its own number, so that other hosts need the proxy. */
+/**
+ * Whether any TCP port is not published under its own number, so that other hosts need the proxy.
+ */
 export const needsProxyPort = (
   ports: readonly Pick<RequestedPort, 'container' | 'protocol'>[],
   published: PortMap,

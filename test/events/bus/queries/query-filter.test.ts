@@ -86,11 +86,11 @@ describe("a query's filter", () => {
     const dead = member('d', { status: 'failed' })
     await assert.rejects(runFakeQuery([a, dead], [], { filter: { nodes: ['a', 'zoo'] } }), {
       code: 'no-member',
-      message: 'query zoo: no member of that name',
+      message: 'recipient zoo: no member of that name',
     })
     await assert.rejects(runFakeQuery([a, dead], [], { filter: { nodes: ['d'] } }), {
       code: 'no-member',
-      message: 'query d: it is failed',
+      message: 'recipient d: it is failed',
     })
   })
 })
