@@ -1,186 +1,157 @@
 import assert from 'node:assert/strict'
-import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
+import { readdirSync, readFileSync } from 'node:fs'
 import { join, relative, resolve } from 'node:path'
 import { describe, test } from 'node:test'
 
-const root = resolve(import.meta.dirname, '..')
+const ROOT = resolve(import.meta.dirname, '..')
 
-/** Which folder may import which; the drawing in docs/internals/architecture.md says why. */
+/**
+ * The folders of src/, lowest first, each with what it may import. `:types` allows only
+ * `import type`. docs/internals/architecture.md has the reasons.
+ */
 const MAY_IMPORT: Record<string, string[]> = {
+  'api/client': [],
   lib: [],
-  serf: ['lib'],
-  docker: ['lib'],
-  config: ['lib'],
-  compose: ['lib', 'config', 'docker:types', 'replicas:types'],
-  catalog: ['lib', 'serf:types'],
-  ways: ['lib', 'catalog'],
-  peer: ['lib', 'catalog'],
-  reach: ['lib', 'docker'],
-  cluster: ['lib', 'catalog', 'serf:types', 'peer:types'],
-  replicas: ['lib', 'docker', 'catalog', 'children', 'config:types', 'ways:types'],
-  records: ['lib', 'catalog'],
-  placement: ['lib', 'replicas', 'records:types', 'children:types'],
-  past: ['placement'],
-  page: ['lib', 'catalog', 'client', 'past', 'placement:types', 'surfaces'],
-  surfaces: [
-    'lib',
-    'past:types',
-    'placement:types',
-    'records:types',
-    'catalog',
-    'ways',
-    'children:types',
-    'cluster:types',
-    'events:types',
-    'handlers:types',
-    'peer:types',
-  ],
-  events: ['lib', 'catalog'],
-  handlers: ['lib', 'catalog', 'events', 'client:types'],
-  client: [],
-  children: ['lib', 'docker', 'catalog', 'config:types'],
+  drivers: ['lib'],
+  spec: ['lib', 'drivers:types'],
+  cluster: ['lib', 'drivers:types'],
+  network: ['lib', 'drivers', 'cluster'],
+  events: ['lib', 'cluster', 'api/client:types'],
+  runtime: ['lib', 'drivers', 'spec', 'network:types'],
+  scheduler: ['lib', 'spec', 'cluster:types', 'runtime:types'],
+  history: ['cluster', 'scheduler'],
+  api: ['lib', 'spec', 'cluster', 'events:types', 'scheduler:types', 'history:types', 'api/client'],
+  dashboard: ['lib', 'spec', 'cluster', 'scheduler:types', 'history', 'api', 'api/client'],
   agent: [
     'lib',
-    'serf',
-    'catalog',
-    'ways',
-    'peer',
-    'reach',
+    'drivers',
+    'spec',
     'cluster',
-    'surfaces',
+    'network',
     'events',
-    'handlers',
-    'docker',
-    'children',
-    'config',
-    'replicas',
-    'records',
-    'placement',
-    'past',
+    'runtime',
+    'scheduler',
+    'history',
+    'api',
   ],
   cli: [
     'lib',
-    'serf',
-    'catalog',
+    'drivers',
+    'spec',
     'cluster',
     'events',
-    'handlers',
-    'client',
-    'docker',
-    'children',
-    'config',
-    'compose',
-    'replicas',
-    'placement:types',
-    'records:types',
-    'peer',
-    'page',
+    'runtime',
+    'scheduler:types',
+    'api',
+    'api/client',
+    'dashboard',
   ],
 }
 
-const filesBelow = (dir: string, ending: string): string[] =>
-  existsSync(dir)
-    ? readdirSync(dir).flatMap((name) => {
-        const path = join(dir, name)
-        if (statSync(path).isDirectory()) return filesBelow(path, ending)
-        return name.endsWith(ending) ? [path] : []
-      })
-    : []
+/** Folders that must not import each other: each output depends only on the catalog and endpoints. */
+const OUTPUTS = [
+  'network/dns',
+  'network/hosts-file',
+  'network/proxy',
+  'events/files',
+  'events/templates',
+  'api',
+]
 
-type Import = { from: string; to: string; types: boolean; text: string }
+const MAX_LINES = 300
 
-const importsOf = (file: string): Import[] => {
-  const source = readFileSync(file, 'utf8')
+const sourceFiles = (folder: string): string[] =>
+  readdirSync(join(ROOT, folder), { recursive: true, encoding: 'utf8' }).filter((file) =>
+    /\.tsx?$/.test(file),
+  )
+
+type Import = { from: string; to: string; isType: boolean; isDynamic: boolean }
+
+/** The imports of a file within src/; all paths are relative to src/. */
+const readImports = (from: string): Import[] => {
+  const source = readFileSync(join(ROOT, 'src', from), 'utf8')
   const statements = source.matchAll(/(?:import|export)\s+(type\s)?[^'"]*?from\s+'(\.[^']+)'/g)
-  const dynamic = source.matchAll(/()import\('(\.[^']+)'\)/g)
-  return [...statements, ...dynamic].map(([text, types, path]) => ({
-    from: relative(join(root, 'src'), file),
-    to: relative(join(root, 'src'), resolve(file, '..', path ?? '')),
-    types: types !== undefined && types !== '',
-    text: text.split('\n')[0] ?? '',
-  }))
+  const calls = source.matchAll(/()import\('(\.[^']+)'\)/g)
+  return [...statements, ...calls]
+    .map(([text, type, path = '']) => ({
+      from,
+      to: relative('.', join(from, '..', path)),
+      isType: Boolean(type),
+      isDynamic: text.startsWith('import('),
+    }))
+    .filter(({ to }) => !to.startsWith('..'))
 }
 
-const folderOf = (path: string): string => path.split('/')[0] ?? ''
+const findFolder = (folders: readonly string[], file: string): string | undefined =>
+  folders.find((folder) => file.startsWith(`${folder}/`))
 
-describe('the house', () => {
-  const sources = ['.ts', '.tsx'].flatMap((ending) => filesBelow(join(root, 'src'), ending))
+const describeImport = ({ from, to }: Import): string => `${from} imports ${to}`
 
-  test('has only folders that the import table knows', () => {
-    const folders = new Set(sources.map((file) => folderOf(relative(join(root, 'src'), file))))
+describe('the architecture', () => {
+  const layers = Object.keys(MAY_IMPORT)
+  const sources = sourceFiles('src')
+  const imports = sources.flatMap(readImports)
+
+  test('has only folders that the import table lists', () => {
     assert.deepEqual(
-      [...folders].filter((folder) => !(folder in MAY_IMPORT)),
+      sources.filter((file) => findFolder(layers, file) === undefined),
       [],
     )
-    assert.ok(sources.length > 20)
+    assert.ok(imports.length > 1_000)
   })
 
-  test('imports along the flow only', () => {
-    const wrong = sources.flatMap(importsOf).filter(({ from, to, types }) => {
-      const [asker, asked] = [folderOf(from), folderOf(to)]
-      if (asker === asked || to.startsWith('..')) return false
-      const allowed = MAY_IMPORT[asker] ?? []
-      return !allowed.includes(asked) && !(types && allowed.includes(`${asked}:types`))
+  test('lets a folder import only lower ones, so folders form no cycle', () => {
+    const upwards = layers.flatMap((layer, level) =>
+      (MAY_IMPORT[layer] ?? [])
+        .filter((allowed) => !layers.slice(0, level).includes(allowed.replace(':types', '')))
+        .map((allowed) => `${layer} may import ${allowed}`),
+    )
+    assert.deepEqual(upwards, [])
+  })
+
+  test('has only imports that the table allows', () => {
+    const forbidden = imports.filter(({ from, to, isType }) => {
+      const [importer = '', imported = ''] = [findFolder(layers, from), findFolder(layers, to)]
+      const allowed = [importer, ...(MAY_IMPORT[importer] ?? [])]
+      return !allowed.includes(imported) && !(isType && allowed.includes(`${imported}:types`))
     })
-    assert.deepEqual(wrong, [])
+    assert.deepEqual(forbidden.map(describeImport), [])
   })
 
-  test('has no circle of imports, types included', () => {
-    // What is loaded only when it is called closes no circle, such as the commands of the CLI.
-    const imports = sources.flatMap(importsOf).filter(({ text }) => !text.startsWith('import('))
+  test('has no import cycle between files, types included', () => {
+    // A module that is loaded on demand, such as a command, closes no cycle.
+    const eager = imports.filter(({ isDynamic }) => !isDynamic)
     const direct = new Map<string, string[]>()
-    for (const { from, to } of imports) direct.set(from, [...(direct.get(from) ?? []), to])
-    /** All that a file imports, also through others. */
-    const below = (file: string, seen = new Set<string>()): Set<string> => {
-      for (const to of direct.get(file) ?? []) if (!seen.has(to)) below(to, seen.add(to))
-      return seen
+    for (const { from, to } of eager) direct.set(from, [...(direct.get(from) ?? []), to])
+    const reachable = (file: string, visited = new Set<string>()): Set<string> => {
+      for (const to of direct.get(file) ?? []) if (!visited.has(to)) reachable(to, visited.add(to))
+      return visited
     }
-    const circles = imports.filter(({ from, to }) => below(to).has(from))
-    assert.deepEqual(
-      circles.map(({ from, to }) => `${from} imports ${to}`),
-      [],
-    )
+    const cyclic = eager.filter(({ from, to }) => reachable(to).has(from))
+    assert.deepEqual(cyclic.map(describeImport), [])
   })
 
-  test('keeps surfaces apart from each other, each with a README of the four parts', () => {
-    const surfaces = readdirSync(join(root, 'src/cluster/outputs'), { withFileTypes: true })
-      .filter((entry) => entry.isDirectory())
-      .map(({ name }) => name)
-    for (const surface of surfaces) {
-      const readme = readFileSync(join(root, 'src/cluster/outputs', surface, 'README.md'), 'utf8')
-      for (const part of ['Name', 'Description', 'Settings', 'Examples']) {
-        assert.match(readme, new RegExp(`^## ${part}`, 'm'), `${surface}/README.md: ${part}`)
+  test('keeps the outputs of the catalog independent of each other', () => {
+    const coupled = imports.filter(({ from, to }) => {
+      const [importer, imported] = [findFolder(OUTPUTS, from), findFolder(OUTPUTS, to)]
+      return importer !== undefined && imported !== undefined && importer !== imported
+    })
+    assert.deepEqual(coupled.map(describeImport), [])
+  })
+
+  test('documents each output in a README with the same four sections', () => {
+    for (const output of OUTPUTS) {
+      const readme = readFileSync(join(ROOT, 'src', output, 'README.md'), 'utf8')
+      for (const section of ['Name', 'Description', 'Settings', 'Examples']) {
+        assert.match(readme, new RegExp(`^## ${section}`, 'm'), `${output}/README.md: ${section}`)
       }
-      const others = surfaces.filter((other) => other !== surface)
-      const wrong = filesBelow(join(root, 'src/cluster/outputs', surface), '.ts')
-        .flatMap(importsOf)
-        .filter(({ to }) => others.some((other) => to.startsWith(`surfaces/${other}/`)))
-      assert.deepEqual(wrong, [])
     }
   })
 
-  test('has small files', () => {
-    const long = [...sources, ...filesBelow(join(root, 'test'), '.ts')]
-      .map((file) => ({
-        file: relative(root, file),
-        lines: readFileSync(file, 'utf8').split('\n').length,
-      }))
-      .filter(({ lines }) => lines > 300)
+  test(`has no file of more than ${MAX_LINES} lines`, () => {
+    const long = ['src', 'test']
+      .flatMap((folder) => sourceFiles(folder).map((file) => join(folder, file)))
+      .filter((file) => readFileSync(join(ROOT, file), 'utf8').split('\n').length > MAX_LINES)
     assert.deepEqual(long, [])
-  })
-
-  test('links in its documents lead somewhere', () => {
-    const documents = ['', 'docs', 'examples', 'src', 'templates'].flatMap((dir) =>
-      dir === ''
-        ? readdirSync(root).filter((name) => name.endsWith('.md'))
-        : filesBelow(join(root, dir), '.md').map((file) => relative(root, file)),
-    )
-    const broken = documents.flatMap((document) =>
-      [...readFileSync(join(root, document), 'utf8').matchAll(/\]\(([^)#:\s]+)(#[^)]*)?\)/g)]
-        .map(([, link]) => link ?? '')
-        .filter((link) => !existsSync(join(root, document, '..', link)))
-        .map((link) => `${document}: ${link}`),
-    )
-    assert.deepEqual(broken, [])
   })
 })

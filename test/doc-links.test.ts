@@ -1,0 +1,61 @@
+import assert from 'node:assert/strict'
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { dirname, join, resolve } from 'node:path'
+import { test } from 'node:test'
+
+const ROOT = resolve(import.meta.dirname, '..')
+
+const read = (file: string): string => readFileSync(join(ROOT, file), 'utf8')
+
+const filesBelow = (folder: string, pattern: RegExp): string[] =>
+  readdirSync(join(ROOT, folder), { recursive: true, encoding: 'utf8' })
+    .filter((file) => pattern.test(file))
+    .map((file) => join(folder, file))
+
+const PAGES = [
+  ...readdirSync(ROOT).filter((file) => file.endsWith('.md')),
+  ...['docs', 'bench', 'examples', 'src', 'templates'].flatMap((dir) => filesBelow(dir, /\.md$/)),
+]
+
+/** The anchors that a Markdown renderer gives the headings of a page. */
+const anchors = (page: string): string[] =>
+  [...read(page).matchAll(/^#+ (.*)/gm)].map(([, heading = '']) =>
+    heading
+      .toLowerCase()
+      .replace(/[^\w -]/g, '')
+      .replaceAll(' ', '-'),
+  )
+
+/** The targets of a page's relative links and pictures, by their paths in the project. */
+const links = (page: string): { file: string; anchor: string | undefined }[] =>
+  [...read(page).matchAll(/(?:\]\(|<img src=")([^)#:\s"]*)(?:#([^)]*))?[)"]/g)].map(
+    ([, path, anchor]) => ({ file: path ? join(dirname(page), path) : page, anchor }),
+  )
+
+test('every link in the docs points to a file, and to a heading that it has', () => {
+  const broken = PAGES.flatMap((page) =>
+    links(page)
+      .filter(
+        ({ file, anchor }) =>
+          !existsSync(join(ROOT, file)) || (anchor && !anchors(file).includes(anchor)),
+      )
+      .map(({ file, anchor }) => `${page}: ${file}${anchor ? `#${anchor}` : ''}`),
+  )
+  assert.deepEqual(broken, [])
+})
+
+test('the table of contents lists every page of the manual', () => {
+  const listed = ['docs/README.md', ...links('docs/README.md').map(({ file }) => file)]
+  assert.deepEqual(
+    filesBelow('docs', /\.md$/).filter((page) => !listed.includes(page)),
+    [],
+  )
+})
+
+test('every page that a message or comment names exists', () => {
+  const missing = ['src', 'image', 'templates', 'deploy']
+    .flatMap((folder) => filesBelow(folder, /\.(tsx?|ya?ml|md|sh)$/))
+    .flatMap((file) => [...read(file).matchAll(/\bdocs\/[\w/-]+\.md/g)].map(([page]) => page))
+    .filter((page) => !existsSync(join(ROOT, page)))
+  assert.deepEqual(missing, [])
+})
