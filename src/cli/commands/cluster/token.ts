@@ -109,7 +109,7 @@ export const token = defineCommand<TokenCommandOptions>({
   examples: [
     ['serfnode token > cluster.token', 'write the token to a file'],
     [
-      'docker run -d -v $PWD/cluster.token:/cluster.token:ro -e SERFNODE_TOKEN_FILE=/cluster.token IMAGE',
+      'docker run -d --restart unless-stopped -v $PWD/cluster.token:/cluster.token:ro -e SERFNODE_TOKEN_FILE=/cluster.token IMAGE',
       'join with that file on another host',
     ],
     [
