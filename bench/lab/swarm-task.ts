@@ -10,7 +10,7 @@ const poll = async () => {
   const now = (await resolve4('tasks.web').catch(() => [])).sort().join()
   if (now !== before) console.log(Date.now() + ' ' + now)
   before = now
-    setTimeout(poll, 5)
+  setTimeout(poll, 5)
 }
 poll()`
 
