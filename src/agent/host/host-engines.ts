@@ -42,7 +42,7 @@ export const createHostEngines = ({ socketPath, catalog, channel, signal }: Host
         .map(([id, { name }]) => {
           const endpoint = {
             at: name,
-            opening: { agent: createAsyncHttpAgent(() => open(view, id)) },
+            target: { agent: createAsyncHttpAgent(() => open(view, id)) },
           }
           return { name, docker: connectDocker({ endpoint, timeoutMs: REMOTE_TIMEOUT_MS }) }
         }),

@@ -63,7 +63,7 @@ export const openLinks = async (
       ),
       Promise.resolve(
         connectDocker({
-          endpoint: { at: target.name, opening: { agent } },
+          endpoint: { at: target.name, target: { agent } },
           timeoutMs: REMOTE_TIMEOUT_MS,
         }),
       ),

@@ -39,7 +39,7 @@ const dial = async ({ docker, id, signal }: LocalHostNode, target: TargetHost): 
 export const connectHostEngine = (host: LocalHostNode, target: TargetHost): Docker => {
   const agent = createAsyncHttpAgent(() => dial(host, target), { keepAlive: true })
   return connectDocker({
-    endpoint: { at: target.name, opening: { agent } },
+    endpoint: { at: target.name, target: { agent } },
     timeoutMs: REMOTE_TIMEOUT_MS,
   })
 }

@@ -7,7 +7,7 @@ type ConnectionTarget = Pick<RequestOptions, 'socketPath' | 'host' | 'port' | 'a
 export type EngineEndpoint = {
   /** For messages: `/run/docker.sock`, `ssh://h1`. */
   at: string
-  opening: ConnectionTarget
+  target: ConnectionTarget
   /** For long-lived streams, if they must not occupy the shared connection pool. */
   streamTarget?: ConnectionTarget
   /** Closes what all calls share, such as an ssh login. */
@@ -17,5 +17,5 @@ export type EngineEndpoint = {
 /** Uses no pool: an idle connection that the engine has closed would fail the next call. */
 export const unixEndpoint = (socketPath: string): EngineEndpoint => ({
   at: socketPath,
-  opening: { socketPath, agent: false },
+  target: { socketPath, agent: false },
 })

@@ -50,7 +50,7 @@ export const connectSshHost = async (
     at,
     endpoint: {
       at,
-      opening: { agent: pool },
+      target: { agent: pool },
       streamTarget: { agent: createHttpAgent(open) },
       close,
     },

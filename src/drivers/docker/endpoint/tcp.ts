@@ -20,8 +20,8 @@ const readTlsFiles = async ({ ca, cert, key }: TlsFiles) => {
 export const tcpEndpoint = async (address: TcpAddress): Promise<EngineEndpoint> => {
   const { host, port, tls } = address
   const at = formatEngineAddress(address)
-  if (!tls) return { at, opening: { host, port, agent: false } }
+  if (!tls) return { at, target: { host, port, agent: false } }
   const files = await readTlsFiles(tls)
   const options = { ...files, host, port, rejectUnauthorized: tls.verify }
-  return { at, opening: { agent: createHttpAgent(() => connectTls(options)) } }
+  return { at, target: { agent: createHttpAgent(() => connectTls(options)) } }
 }

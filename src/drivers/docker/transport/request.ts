@@ -40,7 +40,7 @@ export const sendRequest = (
     const upgrade = options.upgrade ? { Connection: 'Upgrade', Upgrade: 'tcp' } : {}
     // Not `Connection: close`: the engine might close before reading the whole request, losing its response.
     const request = httpRequest({
-      ...((options.isLongLived && endpoint.streamTarget) || endpoint.opening),
+      ...((options.isLongLived && endpoint.streamTarget) || endpoint.target),
       method,
       path,
       headers: { Host: 'docker', Connection: 'keep-alive', ...upgrade, ...headers, ...length },
