@@ -45,15 +45,15 @@ export type ComponentsOptions = {
   childControl: ChildControl
   catalog: Catalog
   membership: Membership
-  reach: NodeReachability
-  split: NodePartition
+  reachability: NodeReachability
+  partition: NodePartition
   channel: PeerChannel
   clock: NodeClock
   keys: NodeKeys
   events: AgentEvents
   handlers: NodeHandlers
   dns: NodeDns
-  forward: NodeProxy
+  proxy: NodeProxy
   role: NodeRole
   templates: NodeTemplates
   services: NodeServices
@@ -75,12 +75,12 @@ export const createComponents = (
     engine,
     catalog,
     membership,
-    split,
+    partition,
     events,
     status,
     log,
     signal,
-    forward,
+    proxy,
   } = options
   const self = describeLocalNode(settings, boot, engine)
   const hostsOptions = {
@@ -94,12 +94,12 @@ export const createComponents = (
   return {
     serf: membership.parts.serf,
     join: membership.parts.join,
-    ...split.parts,
+    ...partition.parts,
     keys: options.keys.run,
     lead: options.role.lead.run,
     founding: options.role.founding.run,
     clock: options.clock.run,
-    ...options.reach.parts,
+    ...options.reachability.parts,
     ...(engine && {
       'orphaned helpers': async () => {
         await removeOrphanedHelpers(engine.docker, { cluster: boot.cluster }, log)
@@ -112,7 +112,7 @@ export const createComponents = (
           hostAddress:
             boot.ports_at === 'host' && settings.serf_ip === undefined ? boot.serf_ip : undefined,
           onDeath: (addresses, diedAt) => {
-            split.markDead(addresses, diedAt)
+            partition.markDead(addresses, diedAt)
             catalog.markDead(addresses, diedAt)
           },
           onTaskEnd: (task) =>
@@ -139,9 +139,9 @@ export const createComponents = (
     'member events': events.parts.members,
     'supervisor events': events.parts.supervisor,
     hosts: async () => {
-      await Promise.all([catalogReady.names, forward.ready])
+      await Promise.all([catalogReady.names, proxy.ready])
       await hostsOutput.run({
-        catalog: forward.names,
+        catalog: proxy.names,
         signal,
         log,
         path: HOSTS_FILE,
@@ -150,13 +150,13 @@ export const createComponents = (
     },
     proxy: async () => {
       await catalogReady.names
-      await forward.run()
+      await proxy.run()
     },
     ...(options.dns.isEnabled && {
       'dns names': async () => {
-        await Promise.all([catalogReady.names, forward.ready, options.dns.opened])
+        await Promise.all([catalogReady.names, proxy.ready, options.dns.opened])
         await dnsOutput.run({
-          catalog: forward.names,
+          catalog: proxy.names,
           signal,
           log,
           folder: DNS_DIR,
@@ -175,14 +175,14 @@ export const createComponents = (
         events,
         status,
         handlers: options.handlers.report,
-        names: forward.names,
+        names: proxy.names,
         role: options.role,
         channel: options.channel,
         trust: options.keys,
         projects: options.services.api,
         records: options.records,
         usage: usage.show,
-        channelTo: (id) => split.probes.of(id).channel,
+        channelTo: (id) => partition.probes.of(id).channel,
         peerPlace: { host: wildcardAddress(boot.serf_ip), port: boot.peer_bind },
         log,
         signal,
@@ -209,7 +209,7 @@ export const createComponents = (
       }),
     heartbeat: () => status.heartbeat(signal),
     templates: async () => {
-      await Promise.all([catalogReady.names, forward.ready])
+      await Promise.all([catalogReady.names, proxy.ready])
       await options.templates.run()
     },
     files: async () => {

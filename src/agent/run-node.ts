@@ -131,7 +131,7 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
       channel.useSecret(secret?.secret)
       localNode.update({ keyEpoch: secret?.epoch ?? 0 })
       keys.useSecret(secret)
-      await forward.useSecret(secret?.secret)
+      await proxy.useSecret(secret?.secret)
       const clockSynced = clock.syncWithSeeds(membership.seeds())
       // After an agent restart, Serf is already running and its events must not wait for a dead seed.
       if (!isAgentRestart) await clockSynced
@@ -214,25 +214,25 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
     log.error({ error: describeError(error) }, 'DNS could not be started, trying again')
   })
 
-  const forward = createNodeProxy(common)
+  const proxy = createNodeProxy(common)
   const records = await createSharedTables({
     ...common,
     channel,
     onTables: (tables) => void republish(localNode.update({ tables })),
   })
-  const templates = createNodeTemplates({ ...common, forward, kv: records.kv })
+  const templates = createNodeTemplates({ ...common, proxy, kv: records.kv })
   const children = createNodeChildren({
     status,
     events,
     role,
-    proxy: forward,
+    proxy,
     localNode,
     membership,
     stop,
   })
   const services = createNodeServices({
     ...common,
-    forward,
+    proxy,
     channel,
     records,
     probes: partition.probes,
@@ -244,15 +244,15 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
     isAgentRestart,
     childControl,
     membership,
-    reach: reachability,
-    split: partition,
+    reachability,
+    partition,
     channel,
     clock,
     keys,
     events,
     handlers,
     dns,
-    forward,
+    proxy,
     role,
     templates,
     services,
@@ -269,7 +269,7 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
   const supervision = await startChildSupervision({
     ...common,
     privatePaths: options.privatePaths,
-    names: forward.names,
+    names: proxy.names,
     templateFiles: templates.filesOf,
     startBlocker: role.startBlocker,
     isDrained: role.isDrained,

@@ -28,7 +28,7 @@ export type NodeTemplatesOptions = {
   engine: LocalEngine | undefined
   catalog: Catalog
   kv: Kv
-  forward: Pick<NodeProxy, 'names' | 'ips' | 'routedServices'>
+  proxy: Pick<NodeProxy, 'names' | 'ips' | 'routedServices'>
   /** Called with undefined when the problem with `topic` is resolved. */
   onProblem(topic: string, problem: string | undefined): void
   log: Logger
@@ -37,7 +37,7 @@ export type NodeTemplatesOptions = {
 
 /** Renders the children's templates, and installs the files in their containers. */
 export const createNodeTemplates = (options: NodeTemplatesOptions) => {
-  const { settings, boot, engine, catalog, kv, forward, onProblem, log, signal } = options
+  const { settings, boot, engine, catalog, kv, proxy, onProblem, log, signal } = options
   const templates = settings.children.flatMap(({ name, templates }) =>
     templates.map((template): ConfiguredTemplate => ({ ...template, child: name })),
   )
@@ -120,7 +120,7 @@ export const createNodeTemplates = (options: NodeTemplatesOptions) => {
   }
   /** A new member has no working address until the proxy has been configured for it. */
   const routedServices = () => {
-    const routedIds = new Set(forward.routedServices().map(({ id }) => id))
+    const routedIds = new Set(proxy.routedServices().map(({ id }) => id))
     return catalog.snapshot().services.filter(({ id }) => routedIds.has(id))
   }
   const waitUntilRouted = async (): Promise<void> => {
@@ -135,7 +135,7 @@ export const createNodeTemplates = (options: NodeTemplatesOptions) => {
     snapshot: () => ({
       ...catalog.snapshot(),
       services: routedServices(),
-      ips: forward.ips(),
+      ips: proxy.ips(),
       kv: kv.list(),
     }),
     changes,
@@ -160,7 +160,7 @@ export const createNodeTemplates = (options: NodeTemplatesOptions) => {
     },
     run: async (): Promise<void> => {
       if (templates.length === 0) return untilAborted(signal)
-      const following = [catalog, forward.names, kv].map((source) => follow(source.changes(signal)))
+      const following = [catalog, proxy.names, kv].map((source) => follow(source.changes(signal)))
       await Promise.all([files.run(), ...following])
     },
   }

@@ -17,12 +17,12 @@ import { DNS_DIR } from '../node/paths.ts'
 export type HostNamesOptions = {
   net: HostSubnet
   store: HostStore
-  forward: Pick<NodeProxy, 'names' | 'serveServices'>
+  proxy: Pick<NodeProxy, 'names' | 'serveServices'>
   onError(error: unknown): void
 }
 
 /** Gives each service and role an address on this host, and points the proxy and DNS at its backends. */
-export const createHostNames = ({ net, store, forward, onError }: HostNamesOptions) => {
+export const createHostNames = ({ net, store, proxy, onError }: HostNamesOptions) => {
   const enqueue = createSerialQueue()
   let lastWritten = ''
 
@@ -51,7 +51,7 @@ export const createHostNames = ({ net, store, forward, onError }: HostNamesOptio
       observed: ObservedReplicas | undefined,
       remoteBackends: ReadonlyMap<string, RemoteReplicas[]>,
     ): void => {
-      const { endpoints: roles = new Map() } = forward.names.snapshot()
+      const { endpoints: roles = new Map() } = proxy.names.snapshot()
       const keys = Object.entries(assignments).flatMap(([project, { services }]) =>
         Object.keys(services).map((service) => serviceAddressKey(project, service)),
       )
@@ -62,7 +62,7 @@ export const createHostNames = ({ net, store, forward, onError }: HostNamesOptio
           gateway: net.gateway,
           remoteBackends,
         })
-        forward.serveServices({
+        proxy.serveServices({
           address: net.node,
           endpoints: [...endpoints, ...roleEndpoints(roles, addresses)],
         })

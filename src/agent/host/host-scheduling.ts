@@ -60,7 +60,7 @@ export type HostSchedulingOptions = {
   channel: Pick<PeerChannel, 'tunnel'>
   records: Pick<SharedTables, 'share' | 'syncProblem'>
   /** Supplies the endpoints of other nodes' roles, and proxies connections to services. */
-  forward: Pick<NodeProxy, 'names' | 'serveServices'>
+  proxy: Pick<NodeProxy, 'names' | 'serveServices'>
   onView(view: ClusterView, services: readonly ServiceView[]): void
   log: Logger
   signal: AbortSignal
@@ -70,7 +70,7 @@ export type HostSchedulingOptions = {
 const MAX_IDLE_MS = 60_000
 
 export const openHostScheduling = async (options: HostSchedulingOptions) => {
-  const { settings, boot, engine, net, catalog, probes, forward, log, signal } = options
+  const { settings, boot, engine, net, catalog, probes, proxy, log, signal } = options
   const { docker, inspect, socketPath } = engine
   const store = await openHostStore(SERVICES_FILE)
   // The network's id is a stable fallback: it outlives a node without a volume, and a cloned machine has another.
@@ -85,7 +85,7 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
   const engines = createHostEngines({ ...options, socketPath })
   const onError = (error: unknown) =>
     log.warn({ error: describeError(error) }, 'could not save the names of services')
-  const names = createHostNames({ net, store, forward, onError })
+  const names = createHostNames({ net, store, proxy, onError })
   const wake = createWaker()
   let local: { containers: LocalReplicas['containers']; data: readonly string[] } | undefined
   let observed: ObservedReplicas | undefined
@@ -156,7 +156,7 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
     for await (const _ of source.changes(signal)) wake.now()
   }
   const run = async (): Promise<void> => {
-    const watchers = [table, catalog, probes, forward.names].map(wakeOnChange)
+    const watchers = [table, catalog, probes, proxy.names].map(wakeOnChange)
     await Promise.all([
       replicas.run(),
       wakeOnDockerEvent({

@@ -21,7 +21,7 @@ export type ServiceNetworkOptions = {
   settings: Pick<Settings, 'names_port'>
   boot: BootRecord
   engine: LocalEngine
-  forward: Pick<NodeProxy, 'serveServices'>
+  proxy: Pick<NodeProxy, 'serveServices'>
   /** Reports why no service can run here, and undefined once that is resolved. */
   onProblem(problem: string | undefined): void
   signal: AbortSignal
@@ -41,7 +41,7 @@ const SUBNET_CLAIMED_FILE = `${PROXY_DIR}/services`
 
 /** Joins this node to the services' network, with its own address and the addresses of all services. */
 export const createServiceNetwork = (options: ServiceNetworkOptions) => {
-  const { settings, boot, engine, forward, onProblem, signal } = options
+  const { settings, boot, engine, proxy, onProblem, signal } = options
 
   const claimSubnet = async ({ upper, node: address }: HostSubnet): Promise<void> => {
     const { node, labels } = toHelperEngine(engine, boot)
@@ -55,7 +55,7 @@ export const createServiceNetwork = (options: ServiceNetworkOptions) => {
     const { addresses } = (await openHostStore(SERVICES_FILE)).current()
     if (Object.keys(addresses).length === 0) return
     await taken
-    forward.serveServices({ address: node, endpoints: pendingEndpoints(addresses) })
+    proxy.serveServices({ address: node, endpoints: pendingEndpoints(addresses) })
     const deadline = performance.now() + PROXY_READY_TIMEOUT_MS
     const proxyAddress = joinHostPort(node, settings.names_port)
     while (
