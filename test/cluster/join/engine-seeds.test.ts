@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { beforeEach, describe, test } from 'node:test'
 import type { NeighbourBootRecord } from '../../../src/cluster/engine-node.ts'
-import { createEngineSeeds } from '../../../src/cluster/join/neighbours.ts'
+import { createEngineSeeds } from '../../../src/cluster/join/engine-seeds.ts'
 
 type FakeNode = {
   id: string
