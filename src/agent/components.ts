@@ -183,7 +183,7 @@ export const createComponents = (
         records: options.records,
         usage: usage.show,
         channelTo: (id) => partition.probes.of(id).channel,
-        peerPlace: { host: wildcardAddress(boot.serf_ip), port: boot.peer_bind },
+        peerAddress: { host: wildcardAddress(boot.serf_ip), port: boot.peer_bind },
         log,
         signal,
       }),

@@ -115,7 +115,10 @@ export const createFileChangeGuard = (paths: readonly string[]) => {
   let verifiedStamp: string | undefined
   return {
     /** Runs `check`, which says whether the files are correct, unless they are unchanged and `isNew` is false. */
-    unless: async (check: () => Promise<boolean>, { isNew }: { isNew: boolean }): Promise<void> => {
+    runIfChanged: async (
+      check: () => Promise<boolean>,
+      { isNew }: { isNew: boolean },
+    ): Promise<void> => {
       const before = readStamp(paths)
       if (!isNew && before.text === verifiedStamp) return
       verifiedStamp = undefined

@@ -32,20 +32,20 @@ export type NodeHttpOptions = {
   usage: NodeApi['usage']
   records: Pick<NodeApi, 'kv' | 'table'>
   /** The address of the peer channel; port 0 disables it. */
-  peerPlace: { host: string; port: number }
+  peerAddress: { host: string; port: number }
   log: Logger
   signal: AbortSignal
 }
 
 /** Serves the node's HTTP API on every configured listener until the signal aborts. */
 export const serveNodeHttp = (options: NodeHttpOptions): Promise<void> => {
-  const { settings, channel, peerPlace, status, log, signal } = options
+  const { settings, channel, peerAddress, status, log, signal } = options
   return serveHttp({
     api: createNodeApi(options),
     listeners: configureListeners({
       api: settings.api,
       controlSocket: CONTROL_SOCKET,
-      peerAddress: peerPlace,
+      peerAddress,
       secure: channel.secure,
     }),
     onProblem: (name, problem) => {

@@ -26,7 +26,7 @@ export const createPartitionFile = ({
       if (!isCurrent) await replaceFile(path, text)
       return isCurrent
     }
-    await changeGuard.unless(ensureContent, { isNew }).catch((error: unknown) => {
+    await changeGuard.runIfChanged(ensureContent, { isNew }).catch((error: unknown) => {
       log.debug(
         { path, error: describeError(error) },
         'could not write partition.json, trying again',

@@ -26,7 +26,7 @@ export const filesOutput: CatalogOutput<FilesOutputOptions> = {
       folders.flatMap((folder) => FILE_NAMES.map((name) => join(folder, name))),
     )
     const update = (): Promise<void> =>
-      guard.unless(sync, { isNew: context.catalog.snapshot().services !== renderedServices })
+      guard.runIfChanged(sync, { isNew: context.catalog.snapshot().services !== renderedServices })
 
     /** Resolves to true if all files were already up to date. */
     const sync = async (): Promise<boolean> => {

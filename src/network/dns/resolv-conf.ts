@@ -89,7 +89,7 @@ export const createResolvConf = (options: ResolvConfOptions) => {
         if (text !== undefined && text !== desired) await replaceAtomically(upstreamPath, desired)
       }),
     /** Points the file at the node's DNS server, even if another program has rewritten it. */
-    takeOver: (): Promise<void> => guard.unless(applyManaged, { isNew: false }),
+    takeOver: (): Promise<void> => guard.runIfChanged(applyManaged, { isNew: false }),
     restore: async (): Promise<void> => {
       const original = await readFileIfExists(originalPath, 'latin1')
       if (original === undefined) return

@@ -64,7 +64,7 @@ export const hostsOutput: CatalogOutput<HostsOutputOptions, EndpointView> = {
     let afterUpdate = onFirstWrite
     const update = (): Promise<void> => {
       const isNew = !written || !isSameView(catalog.snapshot(), written.view)
-      return guard.unless(sync, { isNew }).finally(() => {
+      return guard.runIfChanged(sync, { isNew }).finally(() => {
         afterUpdate()
         afterUpdate = () => {}
       })
