@@ -181,7 +181,7 @@ export const createComponents = (
         trust: options.keys,
         projects: options.services.api,
         records: options.records,
-        usage: usage.show,
+        usage: usage.snapshot,
         channelTo: (id) => partition.probes.of(id).channel,
         peerAddress: { host: wildcardAddress(boot.serf_ip), port: boot.peer_bind },
         log,

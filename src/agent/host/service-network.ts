@@ -29,7 +29,7 @@ export type ServiceNetworkOptions = {
 type JoinedNetwork = {
   net: HostSubnet
   /** Resolves once the node owns the services' addresses. Containers can start before that. */
-  taken: Promise<void>
+  subnetClaimed: Promise<void>
 }
 
 /** The node that this one replaces holds the address until it is removed. */
@@ -51,10 +51,13 @@ export const createServiceNetwork = (options: ServiceNetworkOptions) => {
   }
 
   /** Connections that arrive with the node's address are held until the containers have been observed. */
-  const holdConnections = async ({ node }: HostSubnet, taken: Promise<void>): Promise<void> => {
+  const holdConnections = async (
+    { node }: HostSubnet,
+    subnetClaimed: Promise<void>,
+  ): Promise<void> => {
     const { addresses } = (await openHostStore(SERVICES_FILE)).current()
     if (Object.keys(addresses).length === 0) return
-    await taken
+    await subnetClaimed
     proxy.serveServices({ address: node, endpoints: pendingEndpoints(addresses) })
     const deadline = performance.now() + PROXY_READY_TIMEOUT_MS
     const proxyAddress = joinHostPort(node, settings.names_port)
@@ -73,15 +76,15 @@ export const createServiceNetwork = (options: ServiceNetworkOptions) => {
     await writeAtomic(`${DNS_DIR}/services-at`, `${net.node}\n`)
     // After a restart of the agent alone, the subnet is already claimed and the proxy still runs.
     const isClaimed = existsSync(SUBNET_CLAIMED_FILE)
-    const taken = isClaimed ? Promise.resolve() : claimSubnet(net)
-    taken.catch(() => {
-      // The caller that awaits `taken` gets the error.
+    const subnetClaimed = isClaimed ? Promise.resolve() : claimSubnet(net)
+    subnetClaimed.catch(() => {
+      // The caller that awaits `subnetClaimed` gets the error.
     })
-    if (!isClaimed) await holdConnections(net, taken)
+    if (!isClaimed) await holdConnections(net, subnetClaimed)
     // This comes last, because a node that this one replaces holds the address until then.
     await joinHostNetwork(engine.docker, engine.inspect.Id, net)
     await controlService('dns-services', ['-u'])
-    return { net, taken }
+    return { net, subnetClaimed }
   }
 
   return {

@@ -85,7 +85,7 @@ export const createUsageSampler = ({ engine, isHost, log, signal }: UsageSampler
     })
 
   return {
-    show: async (): Promise<UsageHistory> => {
+    snapshot: async (): Promise<UsageHistory> => {
       await sample()
       return usage.snapshot()
     },

@@ -93,7 +93,7 @@ export const createNodeServices = (options: NodeServicesOptions) => {
         onView,
         signal,
       })
-      await Promise.all([opened.taken, host.run()])
+      await Promise.all([opened.subnetClaimed, host.run()])
     } finally {
       cleanup.abort()
     }
