@@ -41,7 +41,7 @@ const MAX_FAILURES = 5
 const RETRY_MS = 5_000
 
 const formatDnsOff = (reason: string): string =>
-  `DNS is off: ${reason}; names of the cluster are in the hosts file only`
+  `DNS is off: ${reason}; cluster names are in the hosts file only`
 
 /** Runs the node's name servers, and points resolv.conf at them for as long as they answer. */
 export const createDnsSupervisor = (options: DnsSupervisorOptions) => {

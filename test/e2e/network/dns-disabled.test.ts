@@ -48,7 +48,7 @@ describe('the DNS server of a node', () => {
     await cluster.start('own', { yml: JSON.stringify({ children: [{ named: child }] }) })
     await untilState(cluster.child('own', 'named'), 'running')
     assert.equal(await resolvConf(own), original)
-    await untilWarned(/DNS is off: child "named" has port 53; names .* hosts file only/)
+    await untilWarned(/DNS is off: child "named" has port 53; cluster names .* hosts file only/)
   })
 
   test('is off with a warning while another program uses port 53, and starts afterwards', async () => {
