@@ -53,7 +53,7 @@ export const createNodeClock = ({
     },
   })
   const fetchSeedTime = async (seed: Seed): Promise<number> => {
-    const request = { path: '/healthz', answerMs: SEED_TIMEOUT_MS, maxBytes: MAX_BYTES }
+    const request = { path: '/healthz', timeoutMs: SEED_TIMEOUT_MS, maxBytes: MAX_BYTES }
     const response = await getClient()?.read(seedPeerAddress(seed), {
       ...request,
       signal: options.signal,

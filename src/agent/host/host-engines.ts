@@ -31,7 +31,7 @@ export const createHostEngines = ({ socketPath, catalog, channel, signal }: Host
     if (member?.status !== 'alive') {
       throw new SchedulerError('conflict', `${hostName(state, hostId)} is not up`)
     }
-    return channel.tunnel(member, { path: hostId, answerMs: REMOTE_TIMEOUT_MS, signal })
+    return channel.tunnel(member, { path: hostId, timeoutMs: REMOTE_TIMEOUT_MS, signal })
   }
   return {
     open,

@@ -85,7 +85,7 @@ const forward = async (
   const { status, headers, body } = await api.peers.get(member, {
     path: `/v1/${path}${search === '' ? '' : `?${search}`}`,
     headers: { ...Object.fromEntries(requestHeaders), ...FORWARDED_HEADERS },
-    answerMs: query['watch'] === undefined ? RESPONSE_TIMEOUT_MS : WATCH_TIMEOUT_MS,
+    timeoutMs: query['watch'] === undefined ? RESPONSE_TIMEOUT_MS : WATCH_TIMEOUT_MS,
     signal,
   })
   const responseHeaders = RESPONSE_HEADERS.flatMap((name) =>

@@ -55,7 +55,7 @@ export const openLinks = async (
     const target = { id: getHostId(host) ?? '', name: host.name }
     const agent = createAsyncHttpAgent(async () => {
       const { dial, address } = peerChannelTo(host)
-      return dial.tunnel(address, { path: target.id, answerMs: REMOTE_TIMEOUT_MS, signal })
+      return dial.tunnel(address, { path: target.id, timeoutMs: REMOTE_TIMEOUT_MS, signal })
     })
     return [
       findHostNode(docker).then((hostNode) =>
@@ -108,7 +108,7 @@ export const openLinks = async (
         // After a restart another member of the cluster has that address, and can answer instead.
         return dial.open(
           { ...address, id: target?.id },
-          { path: `/v1${path}`, answerMs: RESPONSE_TIMEOUT_MS, signal },
+          { path: `/v1${path}`, timeoutMs: RESPONSE_TIMEOUT_MS, signal },
         )
       },
     control: async (member, host, signal) => {

@@ -13,7 +13,7 @@ export const fetchKeyEpochs = async (
   address: PeerAddress,
   { log, signal }: { log: Logger; signal: AbortSignal },
 ): Promise<KeyEpochs | undefined> => {
-  const request = { path: '/v1/keys', answerMs: TIMEOUT_MS, maxBytes: MAX_BYTES, signal }
+  const request = { path: '/v1/keys', timeoutMs: TIMEOUT_MS, maxBytes: MAX_BYTES, signal }
   try {
     const response = await client?.read(address, request)
     if (response?.status !== 200) return undefined

@@ -103,7 +103,7 @@ export const createChannel = ({
       until: AbortSignal,
     ): Promise<Buffer> => {
       const { client, address } = route(member)
-      const request = { path, maxBytes, answerMs: FETCH_TIMEOUT_MS, signal: until }
+      const request = { path, maxBytes, timeoutMs: FETCH_TIMEOUT_MS, signal: until }
       const { status, body } = await client.read(address, request)
       if (status === 200) return body
       throw new PeerError('peer-answer', `request to ${member.name} for ${path}: status ${status}`)

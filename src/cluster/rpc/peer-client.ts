@@ -17,7 +17,7 @@ export type PeerRequest = {
   path: string
   headers?: Readonly<Record<string, string>>
   /** The time limit for the response headers, including the connection and the handshake. */
-  answerMs: number
+  timeoutMs: number
   signal: AbortSignal
 }
 
@@ -60,7 +60,7 @@ export const createPeerClient = (credentials: PeerCredentials): PeerClient => {
   })
 
   const open = async (address: PeerAddress, options: PeerRequest): Promise<PeerResponse> => {
-    const timeout = createTimeoutSignal(options.signal, options.answerMs, () =>
+    const timeout = createTimeoutSignal(options.signal, options.timeoutMs, () =>
       timeoutError(address, options),
     )
     const { signal } = timeout
@@ -76,7 +76,7 @@ export const createPeerClient = (credentials: PeerCredentials): PeerClient => {
   return {
     open,
     read: async (address, { maxBytes, ...options }) => {
-      const timeout = createTimeoutSignal(options.signal, options.answerMs, () =>
+      const timeout = createTimeoutSignal(options.signal, options.timeoutMs, () =>
         timeoutError(address, options),
       )
       try {
@@ -87,7 +87,7 @@ export const createPeerClient = (credentials: PeerCredentials): PeerClient => {
       }
     },
     tunnel: async (address, options) => {
-      const { signal, end } = createTimeoutSignal(options.signal, options.answerMs, () =>
+      const { signal, end } = createTimeoutSignal(options.signal, options.timeoutMs, () =>
         timeoutError(address, options),
       )
       try {
@@ -203,9 +203,9 @@ const describeRequest = ({ host, port, id }: PeerAddress): string => {
 
 const timeoutError = (
   address: PeerAddress,
-  { answerMs }: Pick<PeerRequest, 'answerMs'>,
+  { timeoutMs }: Pick<PeerRequest, 'timeoutMs'>,
 ): PeerError =>
-  new PeerError('peer-timeout', `${describeRequest(address)}: no answer within ${answerMs} ms`, {
+  new PeerError('peer-timeout', `${describeRequest(address)}: no answer within ${timeoutMs} ms`, {
     retryable: true,
   })
 

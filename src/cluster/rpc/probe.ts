@@ -19,7 +19,7 @@ export const createProbe =
   (member, signal) => {
     const [address, client] = [findPeerAddress(member), getClient()]
     if (address === undefined || client === undefined) return undefined
-    const request = { path: '/healthz', answerMs: TIMEOUT_MS, maxBytes: MAX_BYTES, signal }
+    const request = { path: '/healthz', timeoutMs: TIMEOUT_MS, maxBytes: MAX_BYTES, signal }
     return client.read(address, request).then(
       ({ status, headers }) => {
         const time = Date.parse(headers.date ?? '')

@@ -28,7 +28,7 @@ const memberAt = (port: number, change: Partial<Member> = {}): Member => ({
   ...change,
 })
 
-const request = { path: '/v1/node', answerMs: 60_000, signal: new AbortController().signal }
+const request = { path: '/v1/node', timeoutMs: 60_000, signal: new AbortController().signal }
 
 describe('the peer channel of a node', () => {
   test('connects nodes that share a secret', async () => {

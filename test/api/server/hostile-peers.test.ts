@@ -65,7 +65,7 @@ describe('the peer channel listener', () => {
     eventually(async () => {
       using client = createTestClient()
       const peer = { host: '127.0.0.1', port, id: 'web-1.0000a1' }
-      const request = { path: '/healthz', answerMs: 60_000, maxBytes: 1_000 }
+      const request = { path: '/healthz', timeoutMs: 60_000, maxBytes: 1_000 }
       const { status } = await client.read(peer, {
         ...request,
         signal: new AbortController().signal,

@@ -28,8 +28,8 @@ describe('a request for another node', () => {
   test('carries only the allowed headers', async () => {
     const node = createFakeNode()
     let received: object | undefined
-    node.behave.peer = async (_member, { headers, answerMs }) => {
-      received = { ...headers, answerMs }
+    node.behave.peer = async (_member, { headers, timeoutMs }) => {
+      received = { ...headers, timeoutMs }
       return { status: 304, headers: { etag: '"x"' }, body: (async function* () {})() }
     }
     await using served = await startServer(node)
@@ -45,9 +45,9 @@ describe('a request for another node', () => {
     assert.deepEqual([status, headers['etag'], text], [304, '"x"', ''])
     const forwardedMarker = { 'x-serfnode-handed-on': '1' }
     const expectedHeaders = { accept: 'text/plain', 'if-none-match': '"x"', ...forwardedMarker }
-    assert.deepEqual(received, { ...expectedHeaders, answerMs: 10_000 })
+    assert.deepEqual(received, { ...expectedHeaders, timeoutMs: 10_000 })
     await sendRequest(served, '/v1/nodes/web-2/node?watch=abc&wait=5m')
-    assert.equal((received as { answerMs: number }).answerMs, 310_000)
+    assert.equal((received as { timeoutMs: number }).timeoutMs, 310_000)
   })
 
   test('is served locally when it names this node', async () => {

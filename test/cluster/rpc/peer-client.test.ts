@@ -6,9 +6,9 @@ import { describe, test } from 'node:test'
 import { eventually } from '../../support/eventually.ts'
 import { createTestClient, credentials, startPeerServer } from './peer-fixtures.ts'
 
-const requestOptions = (path = '/healthz', answerMs = 60_000) => ({
+const requestOptions = (path = '/healthz', timeoutMs = 60_000) => ({
   path,
-  answerMs,
+  timeoutMs,
   maxBytes: 1_000,
   signal: new AbortController().signal,
 })

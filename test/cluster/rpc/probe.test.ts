@@ -65,7 +65,7 @@ describe('a probe', () => {
     })
     using client = createTestClient()
     const read: typeof client.read = (address, request) =>
-      client.read(address, { ...request, answerMs: 60_000 })
+      client.read(address, { ...request, timeoutMs: 60_000 })
     const probe = createProbe(() => ({ ...client, read }))
     assert.equal(await probe(memberAt(server.address), signal), true)
     assert.equal(await probe(memberAt({ ...server.address, id: 'web-1.00000b' }), signal), false)
