@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process'
+import { ROOT } from './docs.ts'
 import { eventually } from './eventually.ts'
-import { ROOT } from './readme.ts'
 
 /** A running program, with its output so far. */
 export type RunningProgram = {

@@ -1,6 +1,6 @@
 import { execFileSync, spawn } from 'node:child_process'
 import { join } from 'node:path'
-import { ROOT } from './readme.ts'
+import { ROOT } from './docs.ts'
 
 const HOME = '\u001b[H'
 const STYLES = /\u001b\[[0-9;?]*[A-Za-z]/g

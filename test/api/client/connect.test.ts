@@ -34,7 +34,7 @@ describe('the client', () => {
     const node = createFakeNode()
     await using served = await startServer(node)
     const client = connect(served)
-    node.heard()
+    node.addEvent()
     assert.deepEqual(
       (await client.members()).map(({ id }) => id),
       ['web-1.000001', 'web-2.000002'],
@@ -68,7 +68,7 @@ describe('the client', () => {
       node.emitted.map(({ payload }) => payload),
       ['', 'text', '{"v":1}', 'bytes'],
     )
-    node.behave.raise = () => new EventError('rate', 'too many', { retryable: true })
+    node.stubs.raise = () => new EventError('rate', 'too many', { retryable: true })
     await assert.rejects(client.raise('a'), (error: ApiError) => {
       assert.deepEqual([error.status, error.code, error.retryable], [429, 'rate', true])
       assert.match(error.message, /too many/)
@@ -81,7 +81,7 @@ describe('the client', () => {
 
   test('sends a query and yields the answers as they arrive', async () => {
     const node = createFakeNode()
-    node.behave.answers = async function* () {
+    node.stubs.answers = async function* () {
       yield { type: 'answer', id: 'a.1', name: 'a', payload: Buffer.from('3') }
       yield { type: 'answer', id: 'b.1', name: 'b', payload: Buffer.from([0xff]) }
       yield { type: 'end', answered: 2, none: 1, silent: [{ id: 'c.1', name: 'c' }] }
@@ -134,11 +134,11 @@ describe('the client', () => {
     })()
     // The stream starts at the time it connects, so emit events until one arrives.
     await eventually(() => {
-      node.heard()
+      node.addEvent()
       assert.equal(seen.length > 0, true)
     })
     await served[Symbol.asyncDispose]()
-    node.heard()
+    node.addEvent()
     const expected = node.api.events.history.last
     node.api.instanceId = 'second'
     await using again = await startServer(node, [], {}, served.socketPath)

@@ -188,7 +188,7 @@ describe('bad input', () => {
       [new DockerError('conflict', 'paused'), '409 conflict'],
       [new Error('a defect of /run/secret'), '500 internal'],
     ] as const) {
-      node.behave.raise = () => failure
+      node.stubs.raise = () => failure
       assert.equal(await getErrorCode(served, '/v1/events', json({ name: 'x' })), expected)
       if (failure !== rate) continue
       const { headers } = await sendRequest(served, '/v1/events', json({ name: 'x' }))
@@ -196,6 +196,6 @@ describe('bad input', () => {
     }
     const { text } = await sendRequest(served, '/v1/events', json({ name: 'x' }))
     assert.doesNotMatch(text, /secret/)
-    node.behave.raise = () => undefined
+    node.stubs.raise = () => undefined
   })
 })

@@ -65,7 +65,7 @@ export const createFakeNode = (instanceId = 'life1') => {
   const actions: string[] = []
   const receivedQueries: ReceivedQuery[] = []
   const emitted: { name: string; payload: string }[] = []
-  const behave = {
+  const stubs = {
     raise: (): Error | undefined => undefined,
     control: (): Error | undefined => undefined,
     keys: (): KeysView => ({ epoch: 1, epochs: [0, 1], members: 3, kept_for: ['db-1'] }),
@@ -86,7 +86,7 @@ export const createFakeNode = (instanceId = 'life1') => {
   const forwarded: string[] = []
   const bodies = new Map<string, Buffer>()
   const control = (verb: string) => async (name: string) => {
-    const failure = behave.control()
+    const failure = stubs.control()
     if (failure) throw failure
     actions.push(`${verb} ${name}`)
   }
@@ -98,9 +98,9 @@ export const createFakeNode = (instanceId = 'life1') => {
     node: { status: () => status, changes: (signal) => statusFeed.read(signal) },
     children: {
       logs: async (_name, { follow, signal }) => {
-        const failure = behave.control()
+        const failure = stubs.control()
         if (failure) throw failure
-        return behave.lines(follow, signal)
+        return stubs.lines(follow, signal)
       },
       restart: control('restart'),
       stop: control('stop'),
@@ -108,14 +108,14 @@ export const createFakeNode = (instanceId = 'life1') => {
     },
     events: {
       raise: async (name, payload) => {
-        const failure = behave.raise()
+        const failure = stubs.raise()
         if (failure) throw failure
         emitted.push({ name, payload: Buffer.from(payload).toString() })
       },
       ask: (request, signal) => {
         checkFilter(request.filter ?? {})
         receivedQueries.push({ ...request, signal })
-        return behave.answers({ ...request, signal })
+        return stubs.answers({ ...request, signal })
       },
       history: {
         get last() {
@@ -128,16 +128,16 @@ export const createFakeNode = (instanceId = 'life1') => {
       body: (digest) => bodies.get(digest),
       counts: () => ({ raised: emitted.length, refused: 0, queries: receivedQueries.length }),
     },
-    logs: async ({ follow, signal }) => behave.lines(follow, signal),
+    logs: async ({ follow, signal }) => stubs.lines(follow, signal),
     trust: {
-      keys: () => behave.keys(),
-      rotate: async () => ({ ...behave.keys(), epoch: 2, epochs: [1, 2] }),
+      keys: () => stubs.keys(),
+      rotate: async () => ({ ...stubs.keys(), epoch: 2, epochs: [1, 2] }),
       refused: () => ({ 'other-key': 3 }),
     },
     peers: {
       get: async (member, request) => {
         forwarded.push(`${member.id} ${request.path}`)
-        return behave.peer(member, request)
+        return stubs.peer(member, request)
       },
       channels: () => [
         { id: 'b.1', name: 'b', channel: 'ok' },
@@ -183,12 +183,12 @@ export const createFakeNode = (instanceId = 'life1') => {
     emitted,
     forwarded,
     bodies,
-    behave,
-    become: (change: Partial<NodeView>) => {
+    stubs,
+    updateStatus: (change: Partial<NodeView>) => {
       status = { ...status, ...change }
       statusFeed.publish(['news'])
     },
-    heard: (change: Partial<EventRecord> = {}) => {
+    addEvent: (change: Partial<EventRecord> = {}) => {
       const index = (records.at(-1)?.index ?? 0) + 1
       const time = '2026-01-01T00:00:00.000Z'
       const record = { index, id: `${index}-00000000`, time, type: 'user' as const, handled: [] }

@@ -165,7 +165,7 @@ describe('the peer channel listener', () => {
 
   test('disconnects a member that does not read its response', async () => {
     let hasEnded = false
-    node.behave.lines = async function* (_follow, signal) {
+    node.stubs.lines = async function* (_follow, signal) {
       const line = 'x'.repeat(10_000)
       while (!signal.aborted) yield { time: '2026-01-01T00:00:00.1Z', stream: 'stdout', line }
       hasEnded = true

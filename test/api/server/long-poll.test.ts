@@ -19,8 +19,8 @@ describe('long polling', () => {
       answered = true
       return value
     })
-    node.heard()
-    node.become({ warnings: ['something'] })
+    node.addEvent()
+    node.updateStatus({ warnings: ['something'] })
     await pause(100)
     assert.equal(answered, false)
     node.catalog.apply([listedMember(1)])
@@ -110,7 +110,7 @@ describe('long polling', () => {
       assert.equal((await again('"x"')).status, 200)
     }
     const { etag = '' } = (await sendRequest(served, '/v1/children')).headers
-    node.become({ children: [child('web', { state: 'backoff' })] })
+    node.updateStatus({ children: [child('web', { state: 'backoff' })] })
     const changed = await sendRequest(served, '/v1/children', {
       headers: { 'if-none-match': etag },
     })
@@ -120,7 +120,7 @@ describe('long polling', () => {
   test('a new handler result changes the ETag of the events, even without a new event', async () => {
     const node = createFakeNode()
     await using served = await startServer(node)
-    node.heard()
+    node.addEvent()
     const { etag = '' } = (await sendRequest(served, '/v1/events')).headers
     const [record] = node.api.events.history.since(0)
     Object.assign(record ?? {}, { handled: [{ handler: 'x', outcome: 'ok', ms: 1 }] })
@@ -132,7 +132,7 @@ describe('long polling', () => {
   test('events are paged from an index without a gap', async () => {
     const node = createFakeNode()
     await using served = await startServer(node)
-    for (let count = 0; count < 7; count++) node.heard()
+    for (let count = 0; count < 7; count++) node.addEvent()
     const seen: number[] = []
     let { index } = await get(served, '/v1/events?since=0&limit=1')
     seen.push(1)

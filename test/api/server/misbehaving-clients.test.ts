@@ -145,7 +145,7 @@ describe('misbehaving clients', () => {
     const payload = 'x'.repeat(400)
     const count = 4_000
     for (let sent = 0; sent < count; sent++) {
-      node.heard({ payload })
+      node.addEvent({ payload })
       if (sent % 50 === 0) await pause(1)
     }
     await eventually(() => assert.equal(seen, count))
@@ -160,7 +160,7 @@ describe('misbehaving clients', () => {
   })
 
   test('a large response is aborted if the client stalls, and completed if it only reads slowly', async () => {
-    for (let count = 0; count < 1_000; count++) node.heard({ payload: 'x'.repeat(1_000) })
+    for (let count = 0; count < 1_000; count++) node.addEvent({ payload: 'x'.repeat(1_000) })
     const before = await countResponses('/v1/events')
     const [stalled, slow] = [
       await openRequest(served, '/v1/events'),

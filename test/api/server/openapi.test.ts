@@ -19,12 +19,12 @@ const createPopulatedNode = () => {
   const node = createFakeNode()
   node.bodies.set('d'.repeat(43), Buffer.from('"bytes"'))
   const members = [{ id: 'a.1', name: 'a', role: 'r', addr: '10.0.0.1', status: 'alive' as const }]
-  node.heard()
-  node.heard({ type: 'member-join', members, more_members: 3 })
+  node.addEvent()
+  node.addEvent({ type: 'member-join', members, more_members: 3 })
   const handled = [{ handler: 'x.sh', outcome: 'failed' as const, ms: 1.5, error: 'exit 1' }]
-  node.heard({ payload_bytes: 7, payload_digest: 'd'.repeat(43) })
-  node.heard({ type: 'query', payload_base64: '/w==', origin: 'web-1', via: 'http', handled })
-  node.behave.answers = async function* () {
+  node.addEvent({ payload_bytes: 7, payload_digest: 'd'.repeat(43) })
+  node.addEvent({ type: 'query', payload_base64: '/w==', origin: 'web-1', via: 'http', handled })
+  node.stubs.answers = async function* () {
     yield { type: 'answer', id: 'a.1', name: 'a', payload: Buffer.from('3') }
     yield { type: 'answer', id: 'b.1', name: 'b', payload: Buffer.from([0xff]) }
     yield { type: 'end', answered: 2, none: 1, silent: [{ id: 'c.1', name: 'c' }] }
@@ -207,7 +207,7 @@ describe('the OpenAPI document', () => {
 
   test('matches a log stream that fails midway', async () => {
     const node = createPopulatedNode()
-    node.behave.lines = async function* () {
+    node.stubs.lines = async function* () {
       yield { time: '2026-01-01T00:00:00.1Z', stream: 'stdout', line: 'hello' }
       throw new DockerError('timeout', 'no answer')
     }
@@ -226,7 +226,7 @@ describe('the OpenAPI document', () => {
     node.catalog.markStale()
     const { service_ip: _, children, ...rest } = node.api.node.status()
     const waiting = { ...children[0]!, state: 'waiting' as const, waiting_for: ['role db'] }
-    node.become({ ...rest, phase: 'joining', children: [waiting] })
+    node.updateStatus({ ...rest, phase: 'joining', children: [waiting] })
     await eventually(async () => {
       const schema = (name: string) => ['components', 'schemas', name]
       check(schema('Node'), await get(served, '/v1/node'))

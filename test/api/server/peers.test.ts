@@ -28,7 +28,7 @@ describe('a request for another node', () => {
   test('carries only the allowed headers', async () => {
     const node = createFakeNode()
     let received: object | undefined
-    node.behave.peer = async (_member, { headers, timeoutMs }) => {
+    node.stubs.peer = async (_member, { headers, timeoutMs }) => {
       received = { ...headers, timeoutMs }
       return { status: 304, headers: { etag: '"x"' }, body: (async function* () {})() }
     }
@@ -63,7 +63,7 @@ describe('a request for another node', () => {
   test('streams the response, and ends when the client disconnects', async () => {
     const node = createFakeNode()
     let ended = false
-    node.behave.peer = async (_member, { signal }) => ({
+    node.stubs.peer = async (_member, { signal }) => ({
       status: 200,
       headers: { 'content-type': 'text/event-stream' },
       body: (async function* () {
@@ -129,7 +129,7 @@ describe('a request for another node', () => {
   ] as const) {
     test(`reports why the node cannot be reached: ${code}`, async () => {
       const node = createFakeNode()
-      node.behave.peer = async () => {
+      node.stubs.peer = async () => {
         throw new PeerError(code, 'ask web-2: the reason')
       }
       await using served = await startServer(node)

@@ -106,7 +106,7 @@ describe('the server', () => {
   test('streams logs line by line, and stops following when the client disconnects', async () => {
     const node = createFakeNode()
     let ended = false
-    node.behave.lines = async function* (follow, signal) {
+    node.stubs.lines = async function* (follow, signal) {
       const line = { time: '2026-01-01T00:00:00Z', stream: 'stderr' as const, line: 'one' }
       yield line
       while (follow && !signal.aborted) await pause(20, signal)
@@ -129,7 +129,7 @@ describe('the server', () => {
   test('refuses logs of a child without a container, as JSON and as text', async () => {
     const node = createFakeNode()
     await using served = await startServer(node)
-    node.behave.control = () => new DockerError('conflict', 'child db has no container now')
+    node.stubs.control = () => new DockerError('conflict', 'child db has no container now')
     for (const accept of ['application/x-ndjson', 'text/plain']) {
       const refused = await getErrorCode(served, '/v1/children/db/logs', { headers: { accept } })
       assert.equal(refused, '409 conflict')
@@ -139,7 +139,7 @@ describe('the server', () => {
   test('streams query answers one by one, and aborts the query when the client disconnects', async () => {
     const node = createFakeNode()
     let aborted = false
-    node.behave.answers = async function* ({ signal }): AsyncGenerator<MemberQueryRecord> {
+    node.stubs.answers = async function* ({ signal }): AsyncGenerator<MemberQueryRecord> {
       yield { type: 'answer', id: 'a.1', name: 'a', payload: Buffer.from('1') }
       await pause(600_000, signal)
       aborted = signal.aborted
@@ -162,7 +162,7 @@ describe('the server', () => {
   test('refuses queries over the concurrency limit, and frees their slots afterwards', async () => {
     const node = createFakeNode()
     const released = deferred()
-    node.behave.answers = async function* (): AsyncGenerator<MemberQueryRecord> {
+    node.stubs.answers = async function* (): AsyncGenerator<MemberQueryRecord> {
       await released.promise
       yield { type: 'end', answered: 0, none: 1, silent: [] }
     }

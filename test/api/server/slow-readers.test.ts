@@ -21,7 +21,7 @@ describe('slow readers', () => {
   const startNode = async () => {
     const node = createFakeNode()
     node.bodies.set(DIGEST, Buffer.alloc(1_000_000, 1))
-    node.behave.lines = async function* (_follow, signal) {
+    node.stubs.lines = async function* (_follow, signal) {
       yield { time: '2026-01-01T00:00:00.1Z', stream: 'stdout', line: 'hello' }
       await new Promise((resolve) => signal.addEventListener('abort', resolve))
     }

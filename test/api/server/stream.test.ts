@@ -48,7 +48,7 @@ describe('the stream', () => {
   test('sends catalog changes and events that happen after it opens', async () => {
     const node = createFakeNode()
     await using served = await startServer(node)
-    node.heard()
+    node.addEvent()
     const stream = await follow(served)
     await stream.until('hello')
     node.catalog.apply([listedMember(1), listedMember(3)])
@@ -61,7 +61,7 @@ describe('the stream', () => {
       'member-join web-3.000003',
       'member-reap web-2.000002',
     ])
-    node.heard({ name: 'deploy', payload: 'a\nb' })
+    node.addEvent({ name: 'deploy', payload: 'a\nb' })
     await stream.until('hello', 'catalog', 'event')
     assert.deepEqual(
       [stream.messages[2]?.data['index'], stream.messages[2]?.data['payload']],
@@ -75,13 +75,13 @@ describe('the stream', () => {
     await using served = await startServer(node)
     const first = await follow(served)
     await first.until('hello')
-    node.heard()
+    node.addEvent()
     await first.until('hello', 'event')
     first.end()
-    node.heard()
+    node.addEvent()
     node.catalog.apply([listedMember(1)])
     node.catalog.apply([listedMember(1), listedMember(4)])
-    node.heard()
+    node.addEvent()
     await eventually(() => assert.equal(node.api.catalog.snapshot().members.length, 2))
     const again = await follow(served, '/v1/stream', first.last())
     await eventually(() => assert.equal(again.messages.length >= 4, true))
@@ -105,14 +105,14 @@ describe('the stream', () => {
   test('sends a reset for an id from another agent, an expired id or an invented one', async () => {
     const node = createFakeNode('life2')
     await using served = await startServer(node)
-    for (let count = 0; count < 5; count++) node.heard()
+    for (let count = 0; count < 5; count++) node.addEvent()
     const stream = await follow(served)
     await stream.until('hello')
     const now = stream.last()
     stream.end()
     const resets = async (id: string): Promise<unknown[]> => {
       const resumed = await follow(served, '/v1/stream', id)
-      node.heard()
+      node.addEvent()
       await eventually(() => assert.equal(resumed.messages.at(-1)?.event, 'event'), { every: 5 })
       resumed.end()
       return resumed.messages
@@ -158,7 +158,7 @@ describe('the stream', () => {
       header: () => undefined,
       query: {},
     }
-    const unrelatedChanges = setInterval(() => node.become({ warnings: [] }), 20)
+    const unrelatedChanges = setInterval(() => node.updateStatus({ warnings: [] }), 20)
     const startedAt = performance.now()
     const messages: string[] = []
     for await (const message of streamChanges(request, ['catalog'], 100)) {
@@ -176,7 +176,7 @@ describe('the stream', () => {
     await using served = await startServer(node)
     const readers = await Promise.all(Array.from({ length: 100 }, () => follow(served)))
     await Promise.all(readers.map((reader) => reader.until('hello')))
-    for (let count = 0; count < 50; count++) node.heard()
+    for (let count = 0; count < 50; count++) node.addEvent()
     const expected = ['hello', ...Array<string>(50).fill('event')]
     await Promise.all(readers.map((reader) => reader.until(...expected)))
     for (const reader of readers) reader.end()

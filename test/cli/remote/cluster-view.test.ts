@@ -13,7 +13,7 @@ describe('the nodes of a cluster on all hosts', () => {
   const member = (index: number, id: string, status: 'alive' | 'failed' | 'left' = 'alive') =>
     listedMember(index, { name: id, status, tags: { name: id.slice(0, -7), role: 'db' } })
   before(async () => {
-    remote.become({
+    remote.updateStatus({
       id: REMOTE_ID,
       name: 'db-1',
       role: 'db',
@@ -30,7 +30,7 @@ describe('the nodes of a cluster on all hosts', () => {
       member(5, 'db-1.000005', 'failed'),
       member(6, 'gone.000006', 'left'),
     ])
-    local.behave.peer = async ({ id }, { path }) => {
+    local.stubs.peer = async ({ id }, { path }) => {
       if (id !== REMOTE_ID)
         throw new PeerError('peer-unreachable', 'ask mute: nobody listens there')
       return queryRemote(path)

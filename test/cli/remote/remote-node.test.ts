@@ -20,12 +20,12 @@ describe('a command with --node', () => {
   })
   let requests: string[] = []
   before(async () => {
-    remote.become({ id: REMOTE_ID, name: 'db-1', role: 'db' })
+    remote.updateStatus({ id: REMOTE_ID, name: 'db-1', role: 'db' })
     local.catalog.apply([
       listedMember(1),
       listedMember(15, { name: REMOTE_ID, tags: { name: 'db-1', role: 'db' } }),
     ])
-    local.behave.peer = async (_member, { path, headers }) => {
+    local.stubs.peer = async (_member, { path, headers }) => {
       requests.push(path)
       return queryRemote(path, headers)
     }
@@ -52,8 +52,8 @@ describe('a command with --node', () => {
   })
 
   test('shows its handlers and its events', async () => {
-    remote.heard({ payload_bytes: 5_000, payload_digest: 'd'.repeat(43) })
-    remote.heard({ name: 'second' })
+    remote.addEvent({ payload_bytes: 5_000, payload_digest: 'd'.repeat(43) })
+    remote.addEvent({ name: 'second' })
     assert.match((await run('handlers', '--node', 'db-1')).stdout, /all\.sh/)
     const { stdout } = await run('events', '--node', 'db-1')
     assert.match(stdout, /deploy .*\n.*second/)
@@ -79,7 +79,7 @@ describe('a command with --node', () => {
       },
     })
     await eventually(() => assert.match(output, /second/))
-    remote.heard({ name: 'third' })
+    remote.addEvent({ name: 'third' })
     await eventually(() => assert.match(output, /third/))
     stop.abort()
     assert.equal((await running).code, 130)
@@ -110,10 +110,10 @@ describe('a command with --node', () => {
   })
 
   test('skips a child without a container, unless that child was requested', async () => {
-    remote.behave.control = () => new ChildControlError('conflict', 'db has no container now')
+    remote.stubs.control = () => new ChildControlError('conflict', 'db has no container now')
     const { code, stdout, stderr } = await run('logs', '--node', 'db-1')
     const single = await run('logs', '--node', 'db-1', 'db')
-    remote.behave.control = () => undefined
+    remote.stubs.control = () => undefined
     assert.deepEqual([code, stderr], [0, ''])
     assert.match(stdout, /^db-1 +\| hello\n$/)
     assert.equal(single.code, 1)
@@ -121,10 +121,10 @@ describe('a command with --node', () => {
   })
 
   test('follows a child across restarts', async () => {
-    const lines = remote.behave.lines
+    const lines = remote.stubs.lines
     const stop = new AbortController()
     let starts = 0
-    remote.behave.lines = async function* (_follow, signal) {
+    remote.stubs.lines = async function* (_follow, signal) {
       starts++
       // A restarted container still has its earlier log.
       const logLines = ['first', 'second', 'third'].slice(0, starts)
@@ -145,14 +145,14 @@ describe('a command with --node', () => {
     await eventually(() => assert.match(output, /third/))
     stop.abort()
     assert.equal((await running).code, 130)
-    remote.behave.lines = lines
+    remote.stubs.lines = lines
     assert.equal(output.replace(/.*\| /gm, ''), 'first\nsecond\nthird\n')
   })
 
   test('reads whole logs before printing, because a stalled reader is disconnected', async () => {
-    const lines = remote.behave.lines
+    const lines = remote.stubs.lines
     let done = 0
-    remote.behave.lines = async function* () {
+    remote.stubs.lines = async function* () {
       for (let index = 0; index < 100; index++) {
         yield {
           time: `2026-01-01T00:00:00.${100 + index}Z`,
@@ -165,7 +165,7 @@ describe('a command with --node', () => {
     const doneAtOutput: number[] = []
     const onOutput = () => doneAtOutput.push(done)
     const { code } = await serfnode(['logs', '--node', 'db-1'], { inNode: true, runDir, onOutput })
-    remote.behave.lines = lines
+    remote.stubs.lines = lines
     assert.deepEqual([code, doneAtOutput.length, doneAtOutput[0]], [0, 300, 3])
   })
 
@@ -200,8 +200,8 @@ describe('a command with --node', () => {
   })
 
   test('reports a member without a peer channel, and does not query the engine', async () => {
-    const before = local.behave.peer
-    local.behave.peer = async () => {
+    const before = local.stubs.peer
+    local.stubs.peer = async () => {
       throw new PeerError('peer-none', 'db-1 has no peer channel')
     }
     let isEngineQueried = false
@@ -210,7 +210,7 @@ describe('a command with --node', () => {
       throw new Error('no engine')
     }
     const { code, stderr } = await serfnode(['status', 'db-1'], { inNode: true, runDir, docker })
-    local.behave.peer = before
+    local.stubs.peer = before
     assert.deepEqual([code, isEngineQueried], [1, false])
     assert.match(stderr, /^error: query node db-1: db-1 has no peer channel\n/)
   })
@@ -227,12 +227,12 @@ describe('a command with --node', () => {
   })
 
   test('reports why the other node cannot be queried, with a hint', async () => {
-    const before = local.behave.peer
-    local.behave.peer = async () => {
+    const before = local.stubs.peer
+    local.stubs.peer = async () => {
       throw new PeerError('peer-unreachable', 'ask db-1 at 10.0.0.5:7947: nobody listens there')
     }
     const { code, stderr } = await run('ps', '--node', 'db-1')
-    local.behave.peer = before
+    local.stubs.peer = before
     assert.equal(code, 1)
     assert.match(
       stderr,

@@ -15,10 +15,10 @@ import {
   untilState,
 } from '../../support/cluster.ts'
 import { docker, tryDocker } from '../../support/docker.ts'
+import { ROOT } from '../../support/docs.ts'
 import { eventually, untilEqual } from '../../support/eventually.ts'
 import { inside } from '../../support/inside.ts'
 import { containerFingerprint, untilChild } from '../../support/node.ts'
-import { ROOT } from '../../support/readme.ts'
 import { startProgram, untilPrinted } from '../../support/running-program.ts'
 
 const API = 'http://127.0.0.1:7380'

@@ -7,13 +7,13 @@ import { after, before, describe, test } from 'node:test'
 import { ADAMA, exampleImages } from '../../../scripts/setup/example.ts'
 import { type ControlMachine, openControlMachine } from '../../support/ansible/control-machine.ts'
 import { docker } from '../../support/docker.ts'
+import { ROOT, readTour } from '../../support/docs.ts'
 import { eventually, untilEqual } from '../../support/eventually.ts'
 import { IMAGE } from '../../support/images.ts'
 import { type Lab, openLab } from '../../support/lab/lab.ts'
 import { SUBNET } from '../../support/lab/names.ts'
 import { noLab } from '../../support/lab/requirements.ts'
 import { openSsh, type SshAccess, startSshd } from '../../support/lab/ssh.ts'
-import { ROOT, readTour } from '../../support/readme.ts'
 
 const EXAMPLE = join(ROOT, 'examples/adama')
 /** RabbitMQ takes long to start after its host has booted. */

@@ -5,10 +5,10 @@ import { after, before, describe, test } from 'node:test'
 import { API_TOOLS, buildApiTools } from '../../support/api.ts'
 import { containerAddress, testCluster, untilState } from '../../support/cluster.ts'
 import { untilLookup } from '../../support/dns.ts'
+import { snippet } from '../../support/docs.ts'
 import { eventually, untilMatch } from '../../support/eventually.ts'
 import { inside } from '../../support/inside.ts'
 import { untilLogged } from '../../support/node.ts'
-import { snippet } from '../../support/readme.ts'
 
 // Python runs in a child. Node.js runs in the node, which has the same network and shared folder.
 describe('the code in the guides on discovery and events', () => {

@@ -5,20 +5,20 @@ import { after, before, describe, test } from 'node:test'
 import { jobs } from '../../../scripts/demo/jobs/demo.ts'
 import { createDockerCli } from '../../../scripts/setup/docker.ts'
 import { docker, tryDocker } from '../../support/docker.ts'
+import { runDocCommand, snippet } from '../../support/docs.ts'
 import { eventually } from '../../support/eventually.ts'
-import { runShown, snippet } from '../../support/readme.ts'
 
 const README = '../examples/jobs/README.md'
 
 const run = async (heading: string): Promise<void> => {
-  const { code, output } = await runShown(`set -e\n${snippet(README, heading, 'sh')}`)
+  const { code, output } = await runDocCommand(`set -e\n${snippet(README, heading, 'sh')}`)
   assert.equal(code, 0, output)
 }
 
 const request = async (path: string, body?: string) => {
   const data = body === undefined ? '' : ` -d '${body}'`
   const line = `curl -sS -m 30 -w '%{http_code}' localhost:8080${path}${data}`
-  const [json = '', status] = (await runShown(line)).output.split('\n')
+  const [json = '', status] = (await runDocCommand(line)).output.split('\n')
   return { status: Number(status), reply: JSON.parse(json) }
 }
 
@@ -69,7 +69,7 @@ describe('the jobs example, run with the commands of its README', () => {
     const { reply } = await request('/jobs', '{"number": 15}')
     await docker('rm', '-f', 'jobs-queue')
     const [line = ''] = snippet(README, 'Run it', 'sh').split('\n')
-    await runShown(line)
+    await runDocCommand(line)
     await eventually(
       async () => {
         assert.deepEqual((await request(`/jobs/${reply.id}`)).reply.factors, [3, 5])

@@ -4,21 +4,21 @@ import assert from 'node:assert/strict'
 import { createServer } from 'node:net'
 import { after, before, describe, test } from 'node:test'
 import { docker, tryDocker } from '../../support/docker.ts'
+import { runDocCommand } from '../../support/docs.ts'
 import { existingDemoContainers } from '../../support/notebooks.ts'
-import { runShown } from '../../support/readme.ts'
 import { atTerminal, untilPrinted } from '../../support/running-program.ts'
 import { mountedVolumes, remainingVolumes } from '../../support/volumes.ts'
 
 const DEMO = 'npm run demo -- notebooks'
 
 const demo = async (): Promise<string> => {
-  const { code, output } = await runShown(DEMO)
+  const { code, output } = await runDocCommand(DEMO)
   assert.equal(code, 0, output)
   return output
 }
 
 const refused = async (): Promise<string> => {
-  const { code, output } = await runShown(DEMO)
+  const { code, output } = await runDocCommand(DEMO)
   assert.equal(code, 1, output)
   return output
 }
@@ -32,7 +32,7 @@ describe(DEMO, () => {
     isOurs = true
   })
   after(async () => {
-    if (isOurs) await runShown(`${DEMO} --stop`)
+    if (isOurs) await runDocCommand(`${DEMO} --stop`)
   })
 
   test('prints the transferred numbers and links to the notebooks', async () => {
@@ -59,7 +59,7 @@ describe(DEMO, () => {
 
   test('leaves nothing behind when all demos are stopped, even after a node was removed', async () => {
     await docker('rm', '-f', 'ipython2')
-    const { output } = await runShown('npm run demo -- --stop')
+    const { output } = await runDocCommand('npm run demo -- --stop')
     assert.match(output, /images are kept/)
     assert.deepEqual(await existingDemoContainers(), [])
     assert.ok(volumes.length >= 3)
@@ -89,7 +89,7 @@ describe(DEMO, () => {
     await docker('create', '--name', 'rabbit', '--label', 'io.serfnode.test=notebooks', 'serfnode')
     try {
       assert.match(await refused(), /a container named rabbit is not the demo's/)
-      await runShown(`${DEMO} --stop`)
+      await runDocCommand(`${DEMO} --stop`)
       assert.deepEqual(await existingDemoContainers(), ['rabbit'])
     } finally {
       await tryDocker(['rm', '-fv', 'rabbit'])

@@ -6,9 +6,9 @@ import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { containerAddress, untilResolved } from '../../support/cluster.ts'
 import { docker } from '../../support/docker.ts'
+import { ROOT, runDocCommand } from '../../support/docs.ts'
 import { eventually, untilEqual } from '../../support/eventually.ts'
 import { existingDemoContainers } from '../../support/notebooks.ts'
-import { ROOT, runShown } from '../../support/readme.ts'
 import {
   atTerminal,
   type RunningProgram,
@@ -36,7 +36,7 @@ const notebook = (server: string, file: string, ...options: string[]): RunningPr
 /** The link that a server logs at its start. */
 const loggedLink = (server: string): Promise<URL> =>
   eventually(async () => {
-    const { output } = await runShown(`docker logs ${server} 2>&1`)
+    const { output } = await runDocCommand(`docker logs ${server} 2>&1`)
     const [link] = /http:\/\/localhost:\d+\/\?token=\w+/.exec(output) ?? []
     if (link === undefined) throw new Error(`${server} has logged no link:\n${output}`)
     return new URL(link)
@@ -62,11 +62,11 @@ describe('the demo of the 2015 talk', () => {
     isOurs = true
   })
   after(async () => {
-    if (isOurs) await runShown('npm run demo -- notebooks --stop')
+    if (isOurs) await runDocCommand('npm run demo -- notebooks --stop')
   })
 
   test('starts with the four original commands, and `rabbit` resolves in both servers', async () => {
-    const { code, output } = await runShown(`set -e\n${SERVERS}\necho "PEER is $PEER"`)
+    const { code, output } = await runDocCommand(`set -e\n${SERVERS}\necho "PEER is $PEER"`)
     assert.equal(code, 0, output)
     peer = /PEER is (.*)/.exec(output)?.[1] ?? ''
     assert.equal(peer, `${await containerAddress('ipython1')}:7946`)
@@ -129,7 +129,7 @@ describe('the demo of the 2015 talk', () => {
   })
 
   test('leaves nothing behind when it is stopped', async () => {
-    const { code, output } = await runShown('npm run demo -- notebooks --stop')
+    const { code, output } = await runDocCommand('npm run demo -- notebooks --stop')
     assert.equal(code, 0, output)
     assert.deepEqual(await existingDemoContainers(), [])
     assert.ok(volumes.length >= 2)

@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
+import { snippet } from '../../support/docs.ts'
 import { eventually } from '../../support/eventually.ts'
 import { IMAGE } from '../../support/images.ts'
 import { untilPartition } from '../../support/lab/cluster.ts'
@@ -9,7 +10,6 @@ import type { LabHost } from '../../support/lab/host.ts'
 import { type Lab, openLab } from '../../support/lab/lab.ts'
 import { type LabNode, labNode, startNode } from '../../support/lab/nodes.ts'
 import { noLab } from '../../support/lab/requirements.ts'
-import { snippet } from '../../support/readme.ts'
 
 const PORT = 80
 /** The swarm manager may have to start first, and it replaces one task at a time. */

@@ -4,12 +4,12 @@ import { join, resolve } from 'node:path'
 
 export const ROOT = resolve(import.meta.dirname, '../..')
 
-export type Shown = { command: string; output: string[] }
+export type DocCommand = { command: string; output: string[] }
 
 /** The console blocks below a `tour` mark: every command with the output below it. */
-export const readTour = (text: string): Shown[] =>
+export const readTour = (text: string): DocCommand[] =>
   [...text.matchAll(/<!-- tour -->\n```console\n([\s\S]*?)```/g)].flatMap(([, block = '']) => {
-    const shown: Shown[] = []
+    const shown: DocCommand[] = []
     for (const line of block.trimEnd().split('\n')) {
       if (line.startsWith('$ ')) shown.push({ command: line.slice(2), output: [] })
       else shown.at(-1)?.output.push(line)
@@ -27,7 +27,7 @@ export const snippet = (page: string, heading: string, language: string): string
 }
 
 /** Removes what differs between runs: numbers, ids, the order of tags, the width of columns. */
-export const shapeOf = (line: string): string =>
+export const normalizeOutput = (line: string): string =>
   line
     .replace(/\b\w+=\S+/g, (tags) => tags.split(',').sort().join(','))
     .replace(/\b(\d+[smhd])+\b/g, '#')
@@ -40,7 +40,7 @@ export const shapeOf = (line: string): string =>
 const COMMAND_TIMEOUT_MS = 600_000
 
 /** Runs a command of the docs verbatim in the checkout. */
-export const runShown = (command: string): Promise<{ code: number; output: string }> =>
+export const runDocCommand = (command: string): Promise<{ code: number; output: string }> =>
   new Promise((done) => {
     const plain = {
       npm_config_loglevel: 'error',

@@ -4,9 +4,9 @@ import assert from 'node:assert/strict'
 import { existsSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
-import { docker, tryDocker } from '../support/docker.ts'
-import { untilEqual } from '../support/eventually.ts'
-import { ROOT, readTour, runShown, shapeOf } from '../support/readme.ts'
+import { docker, tryDocker } from '../../support/docker.ts'
+import { normalizeOutput, ROOT, readTour, runDocCommand } from '../../support/docs.ts'
+import { untilEqual } from '../../support/eventually.ts'
 
 const GUIDE = readFileSync(join(ROOT, 'docs/getting-started.md'), 'utf8')
 
@@ -44,7 +44,7 @@ const findConflicts = async (): Promise<string[]> => {
 }
 
 const succeeds = async (command: string): Promise<string> => {
-  const { code, output } = await runShown(command)
+  const { code, output } = await runDocCommand(command)
   assert.equal(code, 0, `${command}: exit ${code}: ${output}`)
   return output
 }
@@ -63,7 +63,7 @@ describe('the getting-started guide', () => {
     await tryDocker(['rm', '-fv', 'first'])
     await tryDocker(['rmi', 'my_serfnode'])
     rmSync(MY_NODE, { recursive: true, force: true })
-    await runShown('npm run demo -- --stop')
+    await runDocCommand('npm run demo -- --stop')
   })
 
   const tour = readTour(GUIDE)
@@ -73,8 +73,9 @@ describe('the getting-started guide', () => {
     test(`shows the real output of: ${command}`, async () => {
       // The output settles shortly after the cluster has come up.
       await untilEqual(
-        async () => (await succeeds(command)).split('\n').map(shapeOf).filter(Boolean).sort(),
-        output.map(shapeOf).filter(Boolean).sort(),
+        async () =>
+          (await succeeds(command)).split('\n').map(normalizeOutput).filter(Boolean).sort(),
+        output.map(normalizeOutput).filter(Boolean).sort(),
       )
     })
   }

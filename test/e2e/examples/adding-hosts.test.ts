@@ -5,10 +5,10 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { exampleImages, MYSQL_NGINX } from '../../../scripts/setup/example.ts'
+import { ROOT } from '../../support/docs.ts'
 import { IMAGE } from '../../support/images.ts'
 import { type Lab, openLab } from '../../support/lab/lab.ts'
 import { noLab } from '../../support/lab/requirements.ts'
-import { ROOT } from '../../support/readme.ts'
 
 /** The sh blocks of the guide's section on node images. */
 const blocks = (): string[] => {
