@@ -5,7 +5,6 @@ import {
   maxReplicasPerHost,
   type PlacementConstraint,
 } from '../spec/service/service-spec.ts'
-import type { HostLoad } from './scoring.ts'
 import {
   type ClusterState,
   type HostRecord,
@@ -13,6 +12,15 @@ import {
   type ServiceRecord,
   type ServiceVersion,
 } from './state.ts'
+
+/** The replicas on a host and the resources that they reserve. */
+export type HostLoad = {
+  replicas: number
+  memory: number
+  cpus: number
+  /** Replica counts by service key. */
+  byService: Map<string, number>
+}
 
 export const DRAINED = 'is drained'
 

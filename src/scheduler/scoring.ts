@@ -1,15 +1,7 @@
 // Tracks the load of each host, and ranks the hosts that have passed the filters.
 import { quickHash } from '../lib/hash.ts'
+import type { HostLoad } from './filters.ts'
 import type { Slot } from './slots.ts'
-
-/** The replicas on a host and the resources that they reserve. */
-export type HostLoad = {
-  replicas: number
-  memory: number
-  cpus: number
-  /** Replica counts by service key. */
-  byService: Map<string, number>
-}
 
 export type HostLoads = ReturnType<typeof computeLoads>
 

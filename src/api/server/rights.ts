@@ -1,5 +1,3 @@
-import type { RouteRequest } from './route.ts'
-
 /** The right that a route requires. `run` amounts to root on the host, so only the control socket grants it. */
 export type RequiredRight = 'read' | 'events' | 'control' | 'run'
 
@@ -38,5 +36,7 @@ export const FORWARDED_HEADERS = { [FORWARDED_HEADER]: '1' } as const
 export const isDirectPeerRequest = ({
   right,
   header,
-}: Pick<RouteRequest, 'right' | 'header'>): boolean =>
-  isPeerRight(right) && header(FORWARDED_HEADER) === undefined
+}: {
+  right: GrantedRight
+  header(name: string): string | undefined
+}): boolean => isPeerRight(right) && header(FORWARDED_HEADER) === undefined

@@ -11,7 +11,7 @@ import type { PortLink } from '../../dashboard/protocol.ts'
 import { connectDocker, type Docker } from '../../drivers/docker/client.ts'
 import { createAsyncHttpAgent } from '../../drivers/docker/endpoint/agent.ts'
 import { REMOTE_TIMEOUT_MS } from '../engine/connect.ts'
-import { type EngineNode, findNodes } from '../engine/nodes.ts'
+import { findNodes, type NodeOnEngine } from '../engine/nodes.ts'
 import { connectHostEngine } from '../hosts/engines.ts'
 import { findHostNode } from '../hosts/host-node.ts'
 import { openBridge } from './bridge.ts'
@@ -22,13 +22,13 @@ const RESPONSE_TIMEOUT_MS = 60_000
 /** Opens links to the cluster of `entryNode`: through the engine, and with its secret to other hosts. */
 export const openLinks = async (
   docker: Docker,
-  entryNode: EngineNode,
+  entryNode: NodeOnEngine,
   machine: string | undefined,
 ): Promise<NodeLinks> => {
   const secretFile = await docker.readText(entryNode.containerId, `${STATE_DIR}/${SECRET_FILE}`)
   const secret =
     secretFile === undefined ? undefined : parseSecret(secretFile, entryNode.container).secret
-  const dial =
+  const peerClient =
     secret &&
     createPeerClient({
       key: channelKey(secret),
@@ -39,7 +39,7 @@ export const openLinks = async (
   const peerChannelTo = (member: Member) => {
     const address =
       !member.refused && isIP(member.addr) && findPeerAddress({ ...member, refused: undefined })
-    if (dial && address) return { dial, address }
+    if (peerClient && address) return { peerClient, address }
     throw new DashboardError('refused', `${member.name} has no peer channel`)
   }
   const listRunningNodes = async (engine: Docker) =>
@@ -54,8 +54,8 @@ export const openLinks = async (
   const connectEngines = (host: Member, signal: AbortSignal): Promise<Docker>[] => {
     const target = { id: getHostId(host) ?? '', name: host.name }
     const agent = createAsyncHttpAgent(async () => {
-      const { dial, address } = peerChannelTo(host)
-      return dial.tunnel(address, { path: target.id, timeoutMs: REMOTE_TIMEOUT_MS, signal })
+      const { peerClient, address } = peerChannelTo(host)
+      return peerClient.tunnel(address, { path: target.id, timeoutMs: REMOTE_TIMEOUT_MS, signal })
     })
     return [
       findHostNode(docker).then((hostNode) =>
@@ -89,7 +89,7 @@ export const openLinks = async (
   return {
     machine,
     local: async (lost, signal) => {
-      const rank = ({ boot, container }: EngineNode): number =>
+      const rank = ({ boot, container }: NodeOnEngine): number =>
         boot?.id === lost ? 2 : container === entryNode.container ? 0 : 1
       const [node] = (await listRunningNodes(docker))
         .filter(
@@ -104,9 +104,9 @@ export const openLinks = async (
     remote:
       async (member): Promise<NodeLink> =>
       async (path, { target, signal }) => {
-        const { dial, address } = peerChannelTo(target ?? member)
+        const { peerClient, address } = peerChannelTo(target ?? member)
         // After a restart another member of the cluster has that address, and can answer instead.
-        return dial.open(
+        return peerClient.open(
           { ...address, id: target?.id },
           { path: `/v1${path}`, timeoutMs: RESPONSE_TIMEOUT_MS, signal },
         )

@@ -6,7 +6,7 @@ import { isDockerError } from '../../drivers/docker/errors.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import { findOwnedVolumes } from '../../runtime/volumes/owned-volumes.ts'
 import type { Settings } from '../../spec/types.ts'
-import type { EngineNode } from '../engine/nodes.ts'
+import type { NodeOnEngine } from '../engine/nodes.ts'
 import type { NodeRunSpec } from '../run/docker-run-line.ts'
 import { requestToken } from './cluster-token.ts'
 
@@ -19,7 +19,7 @@ export const inheritName = <Spec extends Pick<NodeRunSpec, 'env'>>(
   {
     settings,
     old,
-  }: { settings: Pick<Settings, 'node_name' | 'role'>; old: EngineNode | undefined },
+  }: { settings: Pick<Settings, 'node_name' | 'role'>; old: NodeOnEngine | undefined },
 ): Spec => {
   const { name, role } = old?.boot ?? {}
   const isDifferentNode = name === undefined || role !== settings.role
@@ -37,7 +37,7 @@ export const TOKEN_FILE = 'run/secrets/serfnode_token'
 export const inheritToken = async <Spec extends Pick<NodeRunSpec, 'files' | 'env' | 'volumes'>>(
   docker: Docker,
   node: Spec,
-  { settings, old }: { settings: Settings; old: EngineNode | undefined },
+  { settings, old }: { settings: Settings; old: NodeOnEngine | undefined },
 ): Promise<Spec> => {
   const hasTokenFile = node.files?.some(({ name }) => name === TOKEN_FILE) ?? false
   // The file cannot be written if it or a parent directory is mounted.

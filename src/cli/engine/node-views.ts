@@ -6,9 +6,9 @@ import { LABEL } from '../../runtime/labels.ts'
 import { parseStatus, type ReportedChild, type ReportedNodeStatus } from '../node-status.ts'
 import {
   describeNodes,
-  type EngineNode,
   HOST_ROLE,
   isNode,
+  type NodeOnEngine,
   primaryContainerName,
   readNodeFile,
   readNodeIdentity,
@@ -55,7 +55,7 @@ export const listNodeViews = async (
   const statuses = new Map(await Promise.all(nodeContainers.map(readStatus)))
   // The status also identifies the node. Reusing it saves an exec per node.
   const nodes = await describeNodes(docker, nodeContainers, statuses)
-  const toView = async (node: EngineNode): Promise<EngineNodeView> => {
+  const toView = async (node: NodeOnEngine): Promise<EngineNodeView> => {
     const owned = children.filter(({ Labels }) => Labels[LABEL.owner] === node.containerId)
     const ports = formatPublishedPorts(containers.find(({ Id }) => Id === node.containerId))
     const view = toNodeView(node, ports, { owned, replicas }, statuses.get(node.containerId))
@@ -86,7 +86,7 @@ export const withHostNames = (
   )
 
 const toNodeView = (
-  node: EngineNode,
+  node: NodeOnEngine,
   ports: string[],
   { owned, replicas }: Record<'owned' | 'replicas', ContainerSummary[]>,
   status: ReportedNodeStatus | undefined,

@@ -23,7 +23,7 @@ export type NodeBootIdentity = {
 }
 
 /** A node on this engine: its container, and its identity once its agent has started. */
-export type EngineNode = {
+export type NodeOnEngine = {
   containerId: string
   /** The container's name. */
   container: string
@@ -51,7 +51,7 @@ export const listNodes = async (docker: NodeListEngine): Promise<ContainerSummar
 export const findNodes = async (
   docker: NodeListEngine,
   names: readonly (string | undefined)[] = [],
-): Promise<EngineNode[]> => {
+): Promise<NodeOnEngine[]> => {
   const containers = await listNodes(docker)
   const named = containers.filter((container) => names.includes(primaryContainerName(container)))
   const areAllNamed = named.length > 0 && named.length === new Set(names).size
@@ -81,7 +81,7 @@ export const describeNodes = async (
   docker: Pick<NodeListEngine, 'readText'>,
   containers: readonly ContainerSummary[],
   known?: ReadonlyMap<string, NodeBootIdentity | undefined>,
-): Promise<EngineNode[]> => {
+): Promise<NodeOnEngine[]> => {
   const nodes = await Promise.all(
     containers.map((summary) => describeNode(docker, summary, known?.get(summary.Id))),
   )
@@ -116,7 +116,7 @@ const describeNode = async (
   docker: Pick<NodeListEngine, 'readText'>,
   summary: ContainerSummary,
   known: NodeBootIdentity | undefined,
-): Promise<EngineNode | undefined> => {
+): Promise<NodeOnEngine | undefined> => {
   const container = primaryContainerName(summary)
   const text = known ? undefined : await readNodeFile(docker, summary.Id, 'boot.json')
   if (text === 'gone') return undefined
@@ -173,8 +173,8 @@ const parseBootIdentity = (text: string | undefined): NodeBootIdentity | undefin
 /**
  * Resolves a container name, node name, member id, container id prefix or host name, in this order.
  */
-export const resolveNode = (nodes: readonly EngineNode[], name: string): EngineNode => {
-  const matchers: ((node: EngineNode) => boolean)[] = [
+export const resolveNode = (nodes: readonly NodeOnEngine[], name: string): NodeOnEngine => {
+  const matchers: ((node: NodeOnEngine) => boolean)[] = [
     (node) => node.container === name,
     (node) => node.name === name || node.boot?.id === name,
     (node) => /^[0-9a-f]{2,64}$/.test(name) && node.containerId.startsWith(name),
@@ -206,7 +206,7 @@ export const matchesContainerId = (name: string, containerId: string): boolean =
  * Whether a node on this engine has this name. A host's name does not count: a service of that name
  * wins.
  */
-export const isOnEngine = (nodes: readonly EngineNode[], target: string): boolean =>
+export const isOnEngine = (nodes: readonly NodeOnEngine[], target: string): boolean =>
   nodes.some(
     ({ container, containerId, name, boot }) =>
       [container, name, boot?.id].includes(target) || matchesContainerId(target, containerId),
@@ -218,10 +218,10 @@ export const isOnEngine = (nodes: readonly EngineNode[], target: string): boolea
  * running.
  */
 export const selectRunningNode = (
-  nodes: readonly EngineNode[],
+  nodes: readonly NodeOnEngine[],
   name?: string,
   chooseHint = 'choose with --node NAME',
-): EngineNode => {
+): NodeOnEngine => {
   if (name !== undefined) {
     const node = resolveNode(nodes, name)
     if (node.state === 'running') return node

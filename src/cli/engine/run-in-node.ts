@@ -4,10 +4,10 @@ import type { CommandContext } from '../command.ts'
 import { ENDS_WITH_STDIN, readStdin } from '../input/stdin.ts'
 import {
   describeNodes,
-  type EngineNode,
   findUnambiguousNode,
   isOnEngine,
   listNodes,
+  type NodeOnEngine,
   selectRunningNode,
 } from './nodes.ts'
 
@@ -39,7 +39,7 @@ const terminalEnv = ({ out, env }: Pick<CommandContext, 'out' | 'env'>): string[
  */
 export const captureInNode = async (
   docker: Docker,
-  { containerId, container }: EngineNode,
+  { containerId, container }: NodeOnEngine,
   argv: readonly string[],
   context: Pick<CommandContext, 'out' | 'env' | 'signal'>,
 ): Promise<string> => {

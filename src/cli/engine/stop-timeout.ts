@@ -1,6 +1,6 @@
 import type { Docker } from '../../drivers/docker/client.ts'
 import { LABEL } from '../../runtime/labels.ts'
-import type { EngineNode } from './nodes.ts'
+import type { NodeOnEngine } from './nodes.ts'
 
 /** Docker's default stop timeout. */
 const DEFAULT_STOP_TIMEOUT_S = 10
@@ -10,7 +10,7 @@ const LEAVE_TIMEOUT_S = 5
 /** The seconds that a node needs to stop its children one at a time and leave the cluster. */
 export const nodeStopTimeoutS = async (
   docker: Docker,
-  node: Pick<EngineNode, 'containerId'>,
+  node: Pick<NodeOnEngine, 'containerId'>,
 ): Promise<number> => {
   const children = await docker.listContainers({ labels: [`${LABEL.owner}=${node.containerId}`] })
   const inspected = await Promise.all(

@@ -1,5 +1,7 @@
 import { spawn } from 'node:child_process'
-import type { RegistryCredentials } from './credentials.ts'
+
+export type RegistryCredentials = { username: string; password: string } | { identitytoken: string }
+
 import { DockerError } from './errors.ts'
 
 const HELPER_TIMEOUT_MS = 30_000

@@ -1,8 +1,12 @@
 import { readFileIfExists } from '../../lib/files.ts'
-import { getHelperCredentials, listHelperRegistries } from './credential-helper.ts'
+import {
+  getHelperCredentials,
+  listHelperRegistries,
+  type RegistryCredentials,
+} from './credential-helper.ts'
 import { DockerError } from './errors.ts'
 
-export type RegistryCredentials = { username: string; password: string } | { identitytoken: string }
+export type { RegistryCredentials }
 
 /** The credentials that `docker login` has saved. A registry only ever receives its own. */
 export type CredentialStore = {

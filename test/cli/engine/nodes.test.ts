@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import {
-  type EngineNode,
   findNodes,
   isNode,
   isOnEngine,
+  type NodeOnEngine,
   resolveNode,
   selectRunningNode,
 } from '../../../src/cli/engine/nodes.ts'
@@ -12,7 +12,7 @@ import { stripNodeOption } from '../../../src/cli/engine/run-in-node.ts'
 import { DockerError } from '../../../src/drivers/docker/errors.ts'
 import { container, fakeEngine, id } from './fake-engine.ts'
 
-const node = (letter: string, change: Partial<EngineNode> = {}): EngineNode => ({
+const node = (letter: string, change: Partial<NodeOnEngine> = {}): NodeOnEngine => ({
   containerId: id(letter),
   container: `box-${letter}`,
   name: `web-${letter}`,

@@ -4,7 +4,7 @@ import { describeError } from '../../../lib/errors.ts'
 import { CliError } from '../../cli-error.ts'
 import { argument, type CommandContext, defineCommand, nodeOption, option } from '../../command.ts'
 import { listNodeViews, withHostNames } from '../../engine/node-views.ts'
-import { type EngineNode, findNodes, selectRunningNode } from '../../engine/nodes.ts'
+import { findNodes, type NodeOnEngine, selectRunningNode } from '../../engine/nodes.ts'
 import { captureInNode } from '../../engine/run-in-node.ts'
 import { parseDurationOption } from '../../input/duration.ts'
 import { collectNodeReport } from '../../local/collect-report.ts'
@@ -35,7 +35,7 @@ const renderSnapshot = async (
 }
 
 /** The named node, or the only running one. */
-const selectNode = (nodes: EngineNode[], name: string | undefined): EngineNode | undefined => {
+const selectNode = (nodes: NodeOnEngine[], name: string | undefined): NodeOnEngine | undefined => {
   if (name !== undefined) return selectRunningNode(nodes, name)
   const running = nodes.filter(({ state }) => state === 'running')
   return running.length === 1 ? running[0] : undefined

@@ -3,7 +3,7 @@ import { getSelfContainerId } from '../../../drivers/docker/self-container.ts'
 import { removeNode } from '../../../runtime/children/remove-node.ts'
 import { CliError } from '../../cli-error.ts'
 import { argument, defineCommand, option } from '../../command.ts'
-import { type EngineNode, findNodes, resolveNode } from '../../engine/nodes.ts'
+import { findNodes, type NodeOnEngine, resolveNode } from '../../engine/nodes.ts'
 import { nodeStopTimeoutS } from '../../engine/stop-timeout.ts'
 import { HOST_NODE, runsServices } from '../../hosts/host-node.ts'
 import { createProgress } from '../../output/progress.ts'
@@ -14,7 +14,7 @@ const HOST_STATE_NOTICE = `the services of this host keep running; to remove tho
 the volume ${HOST_NODE} remembers them and the other hosts for the next serfnode up; to forget them: docker volume rm ${HOST_NODE}`
 
 /** The command would die with the node before anything is removed. */
-const selfRemovalError = ({ container }: EngineNode): CliError =>
+const selfRemovalError = ({ container }: NodeOnEngine): CliError =>
   new CliError('usage', `remove ${container}: a node cannot remove itself`, {
     hint: `on its host: serfnode rm ${container}`,
   })
@@ -39,7 +39,7 @@ export const rm = defineCommand<RmCommandOptions>({
   run: async ({ nodes: names, volumes = false, force = false }, context) => {
     const docker = await context.docker()
     const nodes = await findNodes(docker, names)
-    const selected = new Set<EngineNode>()
+    const selected = new Set<NodeOnEngine>()
     for (const name of names) {
       try {
         selected.add(resolveNode(nodes, name))
