@@ -14,7 +14,7 @@ const MAX_NAMED = 5
 /** Each `serf members` call starts a process, so limit the concurrency. */
 const CONCURRENCY = 4
 
-export type CrowdOptions = { image: string; folder: string; slots: readonly CrowdSlot[] }
+type CrowdOptions = { image: string; folder: string; slots: readonly CrowdSlot[] }
 
 /** Starts all members, measures how long they take to converge, and kills them. */
 export const measureCrowd = async (

@@ -30,7 +30,7 @@ export type CrowdMember = {
   pid: number
 }
 
-export type CrowdMemberOptions = {
+type CrowdMemberOptions = {
   image: string
   folder: string
   request: CrowdRequest

@@ -17,7 +17,7 @@ import {
 } from '../crowd/protocol.ts'
 import type { ScenarioContext } from './scenario.ts'
 
-export type Crowd = {
+type Crowd = {
   /** Starts all members, waits for convergence, and kills them. */
   measure: (kind: CrowdRequest['kind'], withinMs: number) => Promise<CrowdResult>
 }

@@ -17,7 +17,7 @@ export default {
 }
 `
 
-export type StreamTimes = {
+type StreamTimes = {
   /** Milliseconds from the stream record to the start of the handler, for each event in both. */
   latencies: () => Promise<number[]>
   end: () => void

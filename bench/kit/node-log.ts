@@ -1,6 +1,6 @@
 import { readLog } from '../../test/support/node.ts'
 
-export type AgentLogLine = { at: number; msg: string; [fact: string]: unknown }
+type AgentLogLine = { at: number; msg: string; [fact: string]: unknown }
 
 /** Reads the agent's log lines with their timestamps, skipping Serf's own output. */
 export const readNodeLog = async (node: string): Promise<AgentLogLine[]> =>

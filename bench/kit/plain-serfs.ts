@@ -8,7 +8,7 @@ import { until } from './until.ts'
 
 export type PlainSerf = { container: string; serf: SerfConnection }
 
-export type PlainSerfsOptions = {
+type PlainSerfsOptions = {
   args?: readonly string[]
   mounts?: readonly string[]
   image?: string

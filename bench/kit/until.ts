@@ -20,4 +20,4 @@ export const until = async <T>(
   }
 }
 
-export type UntilOptions = { withinMs?: number; everyMs?: number; signal: AbortSignal }
+type UntilOptions = { withinMs?: number; everyMs?: number; signal: AbortSignal }

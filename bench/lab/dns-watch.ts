@@ -8,7 +8,7 @@ import type { ScenarioContext } from '../kit/scenario.ts'
 import { until } from '../kit/until.ts'
 import type { WatchedNode } from './watched-node.ts'
 
-export type DnsWatch = {
+type DnsWatch = {
   /** When the role stopped resolving in the node's DNS. Undefined while it resolves. */
   goneSince: (role: string) => number | undefined
   close: () => void

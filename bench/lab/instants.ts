@@ -1,7 +1,7 @@
 import { pause } from '../../src/lib/time.ts'
 
 /** When a condition became true: a timestamp, `true` for now, or false or undefined for not yet. */
-export type Instant = number | boolean | undefined
+type Instant = number | boolean | undefined
 
 /** The latest of several instants, once all of them have happened. */
 export const latest = (instants: readonly Instant[]): Instant =>

@@ -3,7 +3,7 @@ import { SetupError } from '../setup/errors.ts'
 import type { ReportProgress } from '../setup/steps.ts'
 import type { RunningNode } from './demo.ts'
 
-export type WaitUntilUpOptions = {
+type WaitUntilUpOptions = {
   /** For all nodes together. */
   withinMs: number
   /** Throws, with the reason, while the node is not up. */

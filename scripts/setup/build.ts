@@ -5,7 +5,7 @@ import { INPUTS_LABEL } from '../../src/cli/image/build-base-image.ts'
 import { type DockerCli, imageId, imageLabel } from './docker.ts'
 import type { Steps } from './steps.ts'
 
-export type ImageBuild = {
+type ImageBuild = {
   name: string
   /** The folder with the Dockerfile. All of it goes into the build and into the hash. */
   context: string

@@ -1,7 +1,7 @@
 import { request } from 'node:http'
 import { tryRun } from './run.ts'
 
-export type EngineState =
+type EngineState =
   | { type: 'ready' }
   | { type: 'denied' }
   | { type: 'absent' }

@@ -1,6 +1,6 @@
 import { SerfnodeError } from '../../src/lib/errors.ts'
 
-export type SetupErrorCode =
+type SetupErrorCode =
   | 'command_failed'
   | 'command_timed_out'
   | 'command_missing'

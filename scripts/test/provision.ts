@@ -19,7 +19,7 @@ export const provide = async (
   for (const part of [...(example.uses ?? []), example]) await ensureExample(part, context, signal)
 }
 
-export type Provisioning = {
+type Provisioning = {
   /**
    * Resolves when all of `needs` are provided or have failed; undefined if there is nothing to wait for.
    * A test whose image is missing fails with its own message.

@@ -15,7 +15,7 @@ export const formatResult = ({ file, passed, skipped, failures, ms }: FileResult
 }
 
 /** The details of a failed file: its output first, then the assertions that failed. */
-export const formatFailures = ({ file, failures, output }: FileResult): string =>
+const formatFailures = ({ file, failures, output }: FileResult): string =>
   [
     `\n${file}`,
     ...(output.trim() === '' ? [] : [indent(output)]),

@@ -37,7 +37,7 @@ import type { NodeRole } from './role/role.ts'
 import { followHost } from './runtime/follow-host.ts'
 import type { NodeServices } from './runtime/node-services.ts'
 
-export type ComponentsOptions = {
+type ComponentsOptions = {
   settings: Settings
   boot: BootRecord
   isAgentRestart: boolean

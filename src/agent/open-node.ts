@@ -13,7 +13,7 @@ import { SHARED_DIR } from './node/paths.ts'
 import { readSavedRole } from './node/saved-role.ts'
 import { createStatusFile } from './node/status.ts'
 
-export type OpenNodeOptions = {
+type OpenNodeOptions = {
   settings: Settings
   warnings: readonly string[]
   log: Logger

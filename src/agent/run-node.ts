@@ -41,7 +41,7 @@ import { stopNode } from './stop-node.ts'
 
 const SERF_DOWN = 'serf is not running: the list of members may be out of date'
 
-export type RunNodeOptions = {
+type RunNodeOptions = {
   settings: Settings
   warnings: readonly string[]
   /** Files in the node that no child may see. */

@@ -14,7 +14,7 @@ const EVENTS_TIMEOUT_MS = 300
 /** No step may use more than this fraction of the stop timeout, because Serf has to leave too. */
 const MAX_STEP_FRACTION = 0.3
 
-export type StopNodeOptions = {
+type StopNodeOptions = {
   events: { stop(): void; settle(ms: number): Promise<void> }
   handlers: { settle(ms: number): Promise<void> }
   membership: { publish(advertisement: NodeAdvertisement): Promise<void> }

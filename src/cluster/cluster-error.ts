@@ -6,6 +6,6 @@ import { SerfnodeError } from '../lib/errors.ts'
  * - `keys`: a gossip key has not reached every member. Retrying may help.
  * - `conflict`: there is no gossip key to rotate, or the keyring is full.
  */
-export type ClusterErrorCode = 'token' | 'state' | 'keys' | 'conflict'
+type ClusterErrorCode = 'token' | 'state' | 'keys' | 'conflict'
 
 export class ClusterError extends SerfnodeError<ClusterErrorCode> {}

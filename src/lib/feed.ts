@@ -1,5 +1,5 @@
 /** Broadcasts items to any number of readers, each of which reads at its own pace. */
-export type Feed<T> = {
+type Feed<T> = {
   publish(items: readonly T[]): void
   /** Buffers items from this call on, not from the first read. Ends when `signal` aborts. */
   read(signal: AbortSignal): AsyncGenerator<T, void, undefined>

@@ -6,6 +6,6 @@ import { SerfnodeError } from '../lib/errors.ts'
  * - `redirect`: the kernel rule that redirects connections to the proxy could not be added
  * - `no-port`: no port is free on the host's network
  */
-export type NetworkErrorCode = 'host-address' | 'relay' | 'redirect' | 'no-port'
+type NetworkErrorCode = 'host-address' | 'relay' | 'redirect' | 'no-port'
 
 export class NetworkError extends SerfnodeError<NetworkErrorCode> {}

@@ -21,7 +21,7 @@ export type LocalReplicas = {
   reports?: ReadonlyMap<string, ReplicaReport> | undefined
 }
 
-export type ClaimEnvironment = {
+type ClaimEnvironment = {
   /** Unix ms. */
   clock: number
   /** Whether competing claims have had time to arrive. The first call for a key starts its timer. */

@@ -32,7 +32,7 @@ export const isDown = (liveness: HostLiveness | undefined): boolean =>
 export const quorumMargin = (liveness: LivenessMap): number =>
   2 * [...liveness.values()].filter((host) => !isDown(host)).length - liveness.size
 
-export type LivenessOptions = {
+type LivenessOptions = {
   self: string
   /** The node was configured to join a cluster, so it should not expect to be alone. */
   hasPeer: boolean

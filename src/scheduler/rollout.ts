@@ -11,7 +11,7 @@ import {
 import { type ClusterView, servicesWithClaims } from './view.ts'
 
 /** Of two concurrent amendments the one with the higher weight wins, so a failure beats a success. */
-export type ServiceAmendment = {
+type ServiceAmendment = {
   serviceKey: string
   record: ServiceRecord | ServiceTombstone
   weight: 1 | 2

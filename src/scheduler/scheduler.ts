@@ -29,7 +29,7 @@ const CLAIM_SETTLE_MS = 600
 /** Enough to create a claim, activate it and complete the rollout of its service. */
 const MAX_PASSES = 5
 
-export type SchedulerOptions = {
+type SchedulerOptions = {
   /** The id of this host. */
   self: string
   table: Table
@@ -37,7 +37,7 @@ export type SchedulerOptions = {
   hasPeer: boolean
 }
 
-export type SchedulerInput = {
+type SchedulerInput = {
   facts: HostFacts
   local: LocalReplicas
   members: readonly ObservedMember[]

@@ -11,7 +11,7 @@ const START_MS = 800
 const EPOCH = 1_800_000_000_000
 
 /** The image `bad` never becomes ready, and `job` exits with 0. Without `upAt` it is not running. */
-export type SimulatedContainer = { spec: ServiceSpec; createdAt: number; upAt?: number | undefined }
+type SimulatedContainer = { spec: ServiceSpec; createdAt: number; upAt?: number | undefined }
 
 export const isUp = ({ spec, upAt }: SimulatedContainer, now: number): boolean =>
   upAt !== undefined && upAt <= now && spec.image !== 'bad'

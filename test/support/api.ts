@@ -9,7 +9,7 @@ export const API_TOOLS = 'serfnode-test-api-tools'
 export const buildApiTools = (): Promise<void> =>
   buildTools(API_TOOLS, resolve(import.meta.dirname, 'api-tools'))
 
-export type HttpResult = { status: number; text: string }
+type HttpResult = { status: number; text: string }
 
 /** Runs curl in a container. Status 0 means that there was no response. */
 export const curl = async (container: string, ...args: string[]): Promise<HttpResult> => {

@@ -25,8 +25,6 @@ export const openBrowser = async (pid?: number) => {
   }
 }
 
-export type Browser = Awaited<ReturnType<typeof openBrowser>>
-
 export const findRegion = (page: Page, name: string) => page.getByRole('region', { name }).first()
 
 /** The visible text of a region of the page, as one line. */

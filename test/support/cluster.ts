@@ -7,7 +7,7 @@ import { printOnFailure } from './failure-logs.ts'
 import { IMAGE, SOCKET, TIME_TO_STOP } from './images.ts'
 import { inside, tryInside } from './inside.ts'
 
-export type TestNodeOptions = {
+type TestNodeOptions = {
   role?: string
   peer?: string
   /** The content of serfnode.yml, mounted read-only. */

@@ -9,7 +9,7 @@ export const DNS_TOOLS = 'serfnode-test-dns-tools'
 export const buildDnsTools = (): Promise<void> =>
   buildTools(DNS_TOOLS, resolve(import.meta.dirname, 'dns-tools'))
 
-export type DigResult = { status: string; answers: string[]; text: string }
+type DigResult = { status: string; answers: string[]; text: string }
 
 /** Runs dig in a container. The answers are `TTL TYPE DATA`, in the order received. */
 export const dig = async (container: string, ...query: string[]): Promise<DigResult> => {
@@ -34,7 +34,7 @@ export const digAnswers = async (container: string, ...query: string[]): Promise
     .map((answer) => answer.split(' ').slice(2).join(' '))
     .sort()
 
-export type Resolver = 'glibc' | 'musl' | 'getent'
+type Resolver = 'glibc' | 'musl' | 'getent'
 
 /** The sorted addresses that a C library finds, if any. `getent` works in any child with glibc. */
 export const lookUp = async (

@@ -10,7 +10,7 @@ import { connect, type Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { deferred } from '../../src/lib/async.ts'
 
-export type ProxyFault =
+type ProxyFault =
   /** The request is forwarded after `ms`. */
   | { type: 'delay'; ms: number }
   /** The proxy answers instead of the engine. */

@@ -4,7 +4,7 @@ import { join, resolve } from 'node:path'
 
 export const ROOT = resolve(import.meta.dirname, '../..')
 
-export type DocCommand = { command: string; output: string[] }
+type DocCommand = { command: string; output: string[] }
 
 /** The console blocks below a `tour` mark: every command with the output below it. */
 export const readTour = (text: string): DocCommand[] =>

@@ -14,7 +14,7 @@ export const handlerFiles = (folder: string, files: Readonly<Record<string, stri
   return ['-v', `${dir}:/handlers:ro`]
 }
 
-export type HandlerProcessInfo = { pid: string; uid: number; command: string; rssKb: number }
+type HandlerProcessInfo = { pid: string; uid: number; command: string; rssKb: number }
 
 /** The processes in a node that run under a handler's uid. */
 export const handlerProcesses = async (node: string): Promise<HandlerProcessInfo[]> => {

@@ -70,7 +70,7 @@ export const untilChild = (
   )
 
 /** The services of a node's supervisor. */
-export type NodeService = 'agent' | 'serf' | 'dns' | 'dns-zone'
+type NodeService = 'agent' | 'serf' | 'dns' | 'dns-zone'
 
 /** The pid of a service inside the node. Throws while it is down. */
 export const servicePid = async (node: string, service: NodeService): Promise<string> => {

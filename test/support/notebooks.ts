@@ -1,7 +1,7 @@
 import { docker } from './docker.ts'
 
-export const NODES = ['ipython1', 'ipython2', 'rabbit']
-export const CHILDREN = ['ipython_app_ipython1', 'ipython_app_ipython2', 'rabbitmq_app_rabbit']
+const NODES = ['ipython1', 'ipython2', 'rabbit']
+const CHILDREN = ['ipython_app_ipython1', 'ipython_app_ipython2', 'rabbitmq_app_rabbit']
 
 /** Existing containers with the demo's names. They may belong to a demo that somebody is running. */
 export const existingDemoContainers = async (): Promise<string[]> => {

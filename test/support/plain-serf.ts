@@ -5,7 +5,7 @@ import { docker, TEST_LABEL } from './docker.ts'
 import { IMAGE } from './images.ts'
 import { inside } from './inside.ts'
 
-export type PlainSerfMember = {
+type PlainSerfMember = {
   /** Serf's member name, not validated. */
   member: string
   tags?: Record<string, string>

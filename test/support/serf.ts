@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { eventually } from './eventually.ts'
 import { randomPort } from './free-port.ts'
 
-export type StartSerfOptions = {
+type StartSerfOptions = {
   /** Defaults to a unique name. */
   name?: string
   tags?: Record<string, string>
@@ -32,7 +32,7 @@ export type RunningSerf = {
 }
 
 /** The Serf binary of the image, which the test runner copies to the cache. */
-export const serfBinary = (): string =>
+const serfBinary = (): string =>
   process.env['SERF_BINARY'] ?? join(import.meta.dirname, '../../.cache/serf/serf')
 
 /** Starts a real Serf agent on loopback and waits until it runs. It dies with this process. */

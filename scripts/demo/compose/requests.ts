@@ -3,7 +3,7 @@ import { pause } from '../../../src/lib/time.ts'
 const INTERVAL_MS = 20
 const TIMEOUT_MS = 15_000
 
-export type RequestCounts = { sent: number; retried: number; lost: string[] }
+type RequestCounts = { sent: number; retried: number; lost: string[] }
 
 /** Requests the URL continuously, each time over a new connection, until `end` is called. */
 export const sendRequests = (url: string): { end(): Promise<RequestCounts> } => {

@@ -4,7 +4,7 @@ import { waitUntilUp } from '../wait-until-up.ts'
 
 const UP_WITHIN_MS = 90_000
 
-export type PageResponse = { status: number; text: string }
+type PageResponse = { status: number; text: string }
 
 /** Fetches a page of a node. Status 0 means that the node does not answer yet. */
 export const fetchPage = async (

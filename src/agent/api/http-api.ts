@@ -15,7 +15,7 @@ import type { PeerChannel } from '../cluster/peer-channel.ts'
 import { CONTROL_SOCKET } from '../node/paths.ts'
 import type { StatusFile } from '../node/status.ts'
 
-export type NodeHttpOptions = {
+type NodeHttpOptions = {
   settings: Settings
   childControl: ChildControl
   catalog: Catalog

@@ -13,7 +13,7 @@ import { type BootRecord, formatTimestamp } from '../node/boot.ts'
 const SEED_TIMEOUT_MS = 500
 const MAX_BYTES = 4_096
 
-export type NodeClockOptions = {
+type NodeClockOptions = {
   boot: Pick<BootRecord, 'id' | 'timestamp' | 'hostUp'>
   catalog: Catalog
   probe: Probe

@@ -10,7 +10,7 @@ import { isSwarmTask } from '../../runtime/swarm-task.ts'
 /** A stream that lasted this long counts as healthy and resets the backoff. */
 const HEALTHY_STREAM_MS = 5_000
 
-export type NodeDeathsOptions = {
+type NodeDeathsOptions = {
   docker: Pick<Docker, 'events' | 'listContainers' | 'inspectContainer'>
   /** The address of this host's published ports, if it is known for certain. */
   hostAddress?: string | undefined

@@ -41,7 +41,7 @@ export const openEngineNodes = (
     now: Date.now,
   })
 
-export type EngineNodesOptions = {
+type EngineNodesOptions = {
   docker: Docker
   /** The container and image of this node. */
   containerId: string

@@ -10,7 +10,7 @@ import { createWaker } from '../../lib/async.ts'
 import type { Logger } from '../../lib/log.ts'
 import type { Settings } from '../../spec/types.ts'
 
-export type JoinerOptions = {
+type JoinerOptions = {
   /** The member name of this node. */
   self: string
   settings: Pick<Settings, 'peers' | 'token'>

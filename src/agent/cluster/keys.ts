@@ -22,7 +22,7 @@ import type { SerfSession } from '../serf/serf-session.ts'
 import type { Membership } from './membership.ts'
 import type { NodePartition } from './partition.ts'
 
-export type NodeKeysOptions = {
+type NodeKeysOptions = {
   boot: Pick<BootRecord, 'id' | 'cluster'>
   catalog: Pick<Catalog, 'snapshot'>
   membership: Pick<Membership, 'session' | 'seeds' | 'useKeys' | 'joinNow'>

@@ -27,7 +27,7 @@ import { createSerfSession } from '../serf/serf-session.ts'
 import type { EngineNodes } from './engine-nodes.ts'
 import { createJoiner } from './joiner.ts'
 
-export type MembershipOptions = {
+type MembershipOptions = {
   settings: Settings
   boot: BootRecord
   catalog: Catalog

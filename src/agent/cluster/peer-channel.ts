@@ -5,7 +5,7 @@ import { channelKey, clusterId } from '../../cluster/secret/secret.ts'
 import type { Logger } from '../../lib/log.ts'
 import type { BootRecord } from '../node/boot.ts'
 
-export type PeerChannelOptions = {
+type PeerChannelOptions = {
   boot: Pick<BootRecord, 'id'>
   /** Receives a member's clock whenever it answers a probe. */
   onTime?: PeerTimeListener

@@ -14,7 +14,7 @@ import type { ChildProcess } from '../../runtime/children/children-view.ts'
 import type { PeerChannel } from '../cluster/peer-channel.ts'
 import type { BootRecord } from '../node/boot.ts'
 
-export type AgentEventsOptions = {
+type AgentEventsOptions = {
   boot: BootRecord
   isAgentRestart: boolean
   catalog: Catalog

@@ -16,7 +16,7 @@ import type { BootRecord } from '../node/boot.ts'
 import { HANDLER_DIRS, HANDLERS_DIR, HANDLERS_FILE, MODULE_HOST } from '../node/paths.ts'
 import type { StatusFile } from '../node/status.ts'
 
-export type NodeHandlersOptions = {
+type NodeHandlersOptions = {
   settings: Settings
   boot: BootRecord
   localNode: LocalNodeState

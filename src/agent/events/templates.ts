@@ -22,7 +22,7 @@ const MAX_OUTPUT_LENGTH = 300
 
 type ConfiguredTemplate = TemplateSettings & ChildTemplate
 
-export type NodeTemplatesOptions = {
+type NodeTemplatesOptions = {
   settings: Settings
   boot: BootRecord
   engine: LocalEngine | undefined

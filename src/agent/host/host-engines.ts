@@ -11,7 +11,7 @@ import type { PeerChannel } from '../cluster/peer-channel.ts'
 
 const REMOTE_TIMEOUT_MS = 20_000
 
-export type HostEnginesOptions = {
+type HostEnginesOptions = {
   socketPath: string
   catalog: Catalog
   channel: Pick<PeerChannel, 'tunnel'>

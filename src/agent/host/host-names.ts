@@ -14,7 +14,7 @@ import {
 import type { NodeProxy } from '../network/proxy.ts'
 import { DNS_DIR } from '../node/paths.ts'
 
-export type HostNamesOptions = {
+type HostNamesOptions = {
   net: HostSubnet
   store: HostStore
   proxy: Pick<NodeProxy, 'names' | 'serveServices'>

@@ -6,7 +6,7 @@ import type { ChildControl } from '../../runtime/children/child-control.ts'
 import { type SavedRole, saveRole } from '../node/saved-role.ts'
 import type { StatusFile } from '../node/status.ts'
 
-export type NodeDrainOptions = {
+type NodeDrainOptions = {
   savedRole: SavedRole
   /** How long other nodes may keep using the service after its names are withdrawn. */
   drainMs: number
@@ -61,5 +61,3 @@ export const createNodeDrain = (options: NodeDrainOptions) => {
     },
   }
 }
-
-export type NodeDrain = ReturnType<typeof createNodeDrain>

@@ -17,7 +17,7 @@ import type { LocalEngine } from '../node/local-node.ts'
 import { DNS_DIR, PROXY_DIR, SERVICES_FILE } from '../node/paths.ts'
 import { controlService } from '../node/s6.ts'
 
-export type ServiceNetworkOptions = {
+type ServiceNetworkOptions = {
   settings: Pick<Settings, 'names_port'>
   boot: BootRecord
   engine: LocalEngine

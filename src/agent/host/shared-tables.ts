@@ -9,7 +9,7 @@ import type { PeerChannel } from '../cluster/peer-channel.ts'
 import type { BootRecord } from '../node/boot.ts'
 import { KV_FILE } from '../node/paths.ts'
 
-export type SharedTablesOptions = {
+type SharedTablesOptions = {
   boot: BootRecord
   catalog: Catalog
   channel: Pick<PeerChannel, 'fetch'>

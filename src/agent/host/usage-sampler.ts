@@ -16,7 +16,7 @@ import { parseReplicaId, replicaKey } from '../../runtime/replicas/rollout.ts'
 import { readConnectionCounts } from '../network/proxy-service.ts'
 import type { LocalEngine } from '../node/local-node.ts'
 
-export type UsageSamplerOptions = {
+type UsageSamplerOptions = {
   engine: LocalEngine | undefined
   isHost: boolean
   log: Logger

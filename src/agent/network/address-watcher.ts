@@ -24,7 +24,7 @@ import {
   toHelperEngine,
 } from './advertise-context.ts'
 
-export type AddressWatcherOptions = {
+type AddressWatcherOptions = {
   settings: Settings
   boot: BootRecord
   engine: LocalEngine | undefined

@@ -57,7 +57,7 @@ export const findRemoteAddresses = async (
   return [...seeds, ...addressesOutsideBridges(networks, members)]
 }
 
-export type AdvertiseContext = {
+type AdvertiseContext = {
   settings: Settings
   engine: LocalEngine | undefined
   /** The node name. */
@@ -117,7 +117,7 @@ const exposedPorts = async (
   ]
 }
 
-export type EngineNeighborFinder = ReturnType<typeof createNeighborFinder>
+type EngineNeighborFinder = ReturnType<typeof createNeighborFinder>
 
 /** Finds the cluster's nodes on this engine, which affect the choice of the advertise address. */
 export const createEngineNeighborFinder = (

@@ -25,7 +25,7 @@ import { controlService, readServiceState } from '../node/s6.ts'
 const DNS_SERVICE = 'dns'
 const ZONE_SERVICE = 'dns-zone'
 
-export type NodeDnsOptions = {
+type NodeDnsOptions = {
   settings: Pick<Settings, 'dns' | 'children'>
   isAgentRestart: boolean
   catalog: Pick<Catalog, 'snapshot'>

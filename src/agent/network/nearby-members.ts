@@ -7,7 +7,7 @@ import { LABEL } from '../../runtime/labels.ts'
 import type { BootRecord } from '../node/boot.ts'
 import type { LocalEngine } from '../node/local-node.ts'
 
-export type NearbyMembersOptions = {
+type NearbyMembersOptions = {
   engine: LocalEngine
   boot: Pick<BootRecord, 'ports_at' | 'serf_ip'>
   log: Logger

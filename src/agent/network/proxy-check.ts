@@ -7,7 +7,7 @@ import { closeDeadSessions } from './proxy-service.ts'
 const CHECK_INTERVAL_MS = 10_000
 const CONNECT_TIMEOUT_MS = 3_000
 
-export type ProxyCheckOptions = {
+type ProxyCheckOptions = {
   names: { snapshot(): EndpointView }
   /** The routes of Compose services. */
   services(): readonly ProxyRoute[]

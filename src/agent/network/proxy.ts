@@ -31,7 +31,7 @@ import { createNearbyMembers } from './nearby-members.ts'
 import { checkRemoteProxies } from './proxy-check.ts'
 import { applyProxyConfig, isProxyRunning, stopProxy } from './proxy-service.ts'
 
-export type NodeProxyOptions = {
+type NodeProxyOptions = {
   boot: BootRecord
   engine: LocalEngine | undefined
   catalog: Catalog

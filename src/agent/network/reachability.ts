@@ -11,7 +11,7 @@ import type { LocalEngine } from '../node/local-node.ts'
 import { rejoinOnAddressChange } from './address-watcher.ts'
 import { createNodeRelay } from './relay.ts'
 
-export type NodeReachabilityOptions = {
+type NodeReachabilityOptions = {
   settings: Settings
   boot: BootRecord
   engine: LocalEngine | undefined

@@ -9,7 +9,7 @@ import type { BootRecord } from '../node/boot.ts'
 import { type LocalEngine, refreshLocalEngine } from '../node/local-node.ts'
 import { toHelperEngine } from './advertise-context.ts'
 
-export type NodeRelayOptions = {
+type NodeRelayOptions = {
   settings: Pick<Settings, 'forwarder_port'>
   boot: BootRecord
   engine: LocalEngine | undefined

@@ -121,7 +121,7 @@ export const refreshLocalEngine = async (engine: LocalEngine): Promise<LocalEngi
 const UNKNOWN_HOST_WARNING =
   'this node gets a new name in each new container: only the Docker engine knows the {host} in NODE_NAME'
 
-export type LoadBootOptions = {
+type LoadBootOptions = {
   now: () => number
   containerId: string | undefined
   /** Returns the host name, or undefined if there is no engine to ask. */

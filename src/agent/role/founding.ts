@@ -19,7 +19,7 @@ import { SHARED_DIR } from '../node/paths.ts'
 
 const FOUNDING_FILE = `${SHARED_DIR}/founding`
 
-export type NodeFoundingOptions = {
+type NodeFoundingOptions = {
   settings: Pick<Settings, 'founders' | 'dns'>
   boot: BootRecord
   engine: LocalEngine | undefined
@@ -117,5 +117,3 @@ export const createNodeFounding = (options: NodeFoundingOptions) => {
     },
   }
 }
-
-export type NodeFounding = ReturnType<typeof createNodeFounding>

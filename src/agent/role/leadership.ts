@@ -14,7 +14,7 @@ const LEADER_EVENT = 'leader'
 /** A new leader's event arrives within this time, unless it was sent during a partition. */
 const ANNOUNCEMENT_WAIT_MS = 2_000
 
-export type LeadershipOptions = {
+type LeadershipOptions = {
   boot: BootRecord
   savedRole: SavedRole
   catalog: Pick<Catalog, 'snapshot' | 'changes'>
@@ -82,5 +82,3 @@ export const createLeadership = (options: LeadershipOptions) => {
     run: (): Promise<void> => runOnEachChange(catalog.changes(signal), yieldToNewerLeader),
   }
 }
-
-export type Leadership = ReturnType<typeof createLeadership>

@@ -14,7 +14,7 @@ import type { StatusFile } from '../node/status.ts'
 import { createNodeFounding } from './founding.ts'
 import { createLeadership } from './leadership.ts'
 
-export type NodeRoleOptions = {
+type NodeRoleOptions = {
   settings: Settings
   boot: BootRecord
   savedRole: SavedRole

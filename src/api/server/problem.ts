@@ -3,7 +3,7 @@ import type { ApiBody } from '../schema/components.ts'
 import { HTTP_ERRORS, HttpError } from './http-error.ts'
 import { json, PROBLEM_TYPE, type RouteResponse } from './route.ts'
 
-export type ProblemDetails = ApiBody<'Problem'>
+type ProblemDetails = ApiBody<'Problem'>
 
 type StatusAndTitle = readonly [status: number, title: string]
 

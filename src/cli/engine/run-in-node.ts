@@ -54,7 +54,7 @@ export const captureInNode = async (
   throw new CliError('failed', `run a command in node ${container}: ${reason}`)
 }
 
-export type RunInNodeOptions = {
+type RunInNodeOptions = {
   /** The value of `--node`, if given. */
   node: unknown
   /** Whether to forward stdin. */

@@ -1,7 +1,7 @@
 import type { CommandName } from '../registry.ts'
 
 /** A section of `--help`. Related commands share a line, so that all fit on one screen. */
-export type HelpGroup = {
+type HelpGroup = {
   title: string
   rows: readonly [commands: readonly CommandName[], purpose: string][]
 }

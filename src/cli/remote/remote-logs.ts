@@ -4,7 +4,7 @@ import { mergeOrdered } from '../logs/merge.ts'
 import type { createLogPrinter, SourcedLogLine } from '../logs/printer.ts'
 import type { RemoteNode } from './remote-node.ts'
 
-export type RemoteLogsOptions = {
+type RemoteLogsOptions = {
   node: string
   /** The node's name in text output. */
   machine: string

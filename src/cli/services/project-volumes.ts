@@ -10,7 +10,7 @@ import type { CommandContext } from '../command.ts'
 import { printable } from '../output/printable.ts'
 import { findProject, type ProjectOptions, requireProject } from './project-options.ts'
 
-export type VolumeScope = {
+type VolumeScope = {
   project: string
   /** Never deleted, even if the project once created them. */
   external: readonly string[]
@@ -19,7 +19,7 @@ export type VolumeScope = {
 }
 
 /** `marker` is the empty volume that records the owner of an anonymous one. */
-export type VolumeDeletion = { name: string; marker?: string }
+type VolumeDeletion = { name: string; marker?: string }
 
 export const readVolumeScope = async (
   project: string,
@@ -34,7 +34,7 @@ export const readVolumeScope = async (
   return { project, external: nearby ? toVolumeScope(nearby).external : [] }
 }
 
-export const toVolumeScope = (project: ComposeProject): VolumeScope => {
+const toVolumeScope = (project: ComposeProject): VolumeScope => {
   const volumes = asEntries(project['volumes']).map(([key, volume]) => ({
     name: asString(getPath(volume, 'name')) || key,
     isExternal: getPath(volume, 'external') !== undefined,

@@ -3,20 +3,13 @@
 // Inputs are plain strings because a node of another version may report a state that is unknown here.
 
 /** The state of a machine or a node, as people read it. */
-export type DisplayState =
-  | 'up'
-  | 'starting'
-  | 'drained'
-  | 'stopping'
-  | 'left'
-  | 'unreachable'
-  | 'unknown'
+type DisplayState = 'up' | 'starting' | 'drained' | 'stopping' | 'left' | 'unreachable' | 'unknown'
 
 /** Dead or partitioned away: from the outside the two look the same. */
 export const UNREACHABLE = 'unreachable' satisfies DisplayState
 
 /** What naming needs of a host in `GET /v1/hosts`. `member` is the member id of its node. */
-export type NamedHost = { id: string; name: string; member: string }
+type NamedHost = { id: string; name: string; member: string }
 
 /** What naming needs of a member. */
 export type NamedMember = { id: string; name: string; tags?: Readonly<Record<string, string>> }

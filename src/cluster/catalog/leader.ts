@@ -7,7 +7,7 @@ import type { CatalogSnapshot } from './snapshot.ts'
  * The member that leads a role. `epoch` is the leader epoch: the number of its claim, which grows
  * with each new claim. If no member claims the role, the oldest leads and there is no epoch.
  */
-export type Leader = { role: string; service: NodeInfo; epoch?: number }
+type Leader = { role: string; service: NodeInfo; epoch?: number }
 
 type TaggedMember = Pick<Member, 'tags'>
 

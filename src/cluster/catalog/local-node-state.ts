@@ -2,7 +2,7 @@ import type { NodeInfo } from './node-info.ts'
 import type { NodeAdvertisement } from './tags.ts'
 
 /** The properties of this node that are fixed when its agent starts. */
-export type LocalNodeIdentity = {
+type LocalNodeIdentity = {
   /** The Serf member name. */
   id: string
   name: string

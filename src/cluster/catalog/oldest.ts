@@ -8,7 +8,7 @@ import type { NodeInfo } from './node-info.ts'
 export const findOldest = (services: readonly NodeInfo[], role: string): NodeInfo | undefined =>
   groupByRole(services).get(role)?.[0]
 
-export type ServicesByRole = ReadonlyMap<string, readonly NodeInfo[]>
+type ServicesByRole = ReadonlyMap<string, readonly NodeInfo[]>
 
 /**
  * Groups services by role, with roles in alphabetical order and services oldest first. A service

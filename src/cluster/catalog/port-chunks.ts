@@ -11,10 +11,10 @@ const ChunkRequestSchema = v.object({ digest: v.string(), from: OffsetSchema })
 const ChunkSchema = v.object({ code: v.string(), next: v.exactOptional(OffsetSchema) })
 
 /** Requests the encoded ports that have this digest, starting at the character `from`. */
-export type PortChunkRequest = v.InferOutput<typeof ChunkRequestSchema>
+type PortChunkRequest = v.InferOutput<typeof ChunkRequestSchema>
 
 /** A piece of the encoded ports. `next` is the offset of the next chunk, and absent in the last. */
-export type PortChunk = v.InferOutput<typeof ChunkSchema>
+type PortChunk = v.InferOutput<typeof ChunkSchema>
 
 /** Serf's limit for an answer, which includes the member name. */
 const MAX_ANSWER_BYTES = 1024

@@ -29,7 +29,7 @@ export type CatalogSnapshot = Readonly<{
   stale: boolean
 }>
 
-export type SnapshotContext = Pick<CatalogSnapshot, 'version' | 'self' | 'stale'> & {
+type SnapshotContext = Pick<CatalogSnapshot, 'version' | 'self' | 'stale'> & {
   /** Members whose services are hidden. */
   suspected?: ReadonlySet<string>
 }

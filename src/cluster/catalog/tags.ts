@@ -38,7 +38,7 @@ export type NodeAdvertisement = Omit<NodeInfo, 'id' | 'service_ip'> & {
   tables?: Readonly<Record<string, string>>
 }
 
-export type EncodedTags = {
+type EncodedTags = {
   tags: Record<string, string>
   /** Ports that do not fit into the tags. Others see the `more_ports` tag and fetch them. */
   omitted: Ports
@@ -47,7 +47,7 @@ export type EncodedTags = {
 }
 
 /** A member's identity, and its service if it has one. */
-export type ParsedTags = { name: string; role: string; service?: NodeInfo }
+type ParsedTags = { name: string; role: string; service?: NodeInfo }
 
 /**
  * Encodes an advertisement as Serf tags. Ports that do not fit are omitted, usually the highest.
@@ -169,4 +169,4 @@ export const parseTags = (member: {
 }
 
 /** `tags-too-long`: this node's tags exceed Serf's 512 bytes even without ports. */
-export class CatalogError extends SerfnodeError<'tags-too-long'> {}
+class CatalogError extends SerfnodeError<'tags-too-long'> {}

@@ -10,7 +10,7 @@ const QUIET_MS_PER_MEMBER = 3_000
 const MIN_FAILURES = 3
 const MAX_TRACKED_MEMBERS = 64
 
-export type BlockedUdpOptions = {
+type BlockedUdpOptions = {
   members(): readonly Member[]
   /** Called with undefined when the problem with the member `id` is resolved. */
   onProblem(id: string, problem: string | undefined): void

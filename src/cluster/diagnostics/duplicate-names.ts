@@ -3,7 +3,7 @@ import type { Logger } from '../../lib/log.ts'
 import { joinHostPort } from '../../lib/net.ts'
 import type { Member } from '../catalog/member.ts'
 
-export type DuplicateNamesOptions = {
+type DuplicateNamesOptions = {
   /** The member name of this node. */
   self: string
   catalog: {

@@ -8,7 +8,7 @@ import type { SerfQuerier } from '../membership/query-member.ts'
 /** The query with which a node that has joined asks members whether they can reach it. */
 export const REACHABILITY_QUERY = 'serfnode-reach'
 
-export type ReachabilityCheckOptions = {
+type ReachabilityCheckOptions = {
   /** The member name of this node. */
   self: string
   /** From where this node should be reachable. */
@@ -34,7 +34,7 @@ const BATCH_SIZE = 3
 const SAMPLE_SIZE = 8
 
 /** The names of the queried members, by their reply. */
-export type ReachabilityReplies = { reached: string[]; unreached: string[]; silent: string[] }
+type ReachabilityReplies = { reached: string[]; unreached: string[]; silent: string[] }
 const NO_REPLIES: ReachabilityReplies = { reached: [], unreached: [], silent: [] }
 
 /**

@@ -1,6 +1,6 @@
 import { pause } from '../../lib/time.ts'
 
-export type CachedLookupOptions = {
+type CachedLookupOptions = {
   /** A DNS lookup. Rejects if the name does not exist. */
   resolve(host: string): Promise<string[]>
   timeoutMs?: number

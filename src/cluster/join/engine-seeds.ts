@@ -17,7 +17,7 @@ const HOST_ADDRESS_TTL_MS = 300_000
 /** How long to cache a container address. A node that is still not a member may have moved. */
 const CONTAINER_ADDRESS_TTL_MS = 15_000
 
-export type EngineSeedsOptions = {
+type EngineSeedsOptions = {
   cluster: string
   /** The start time of this node in unix seconds. */
   started: number

@@ -13,7 +13,7 @@ export type JoinCandidate = {
 /** A member that disappeared without leaving. `lostAt` is in ms, on the same clock as `now`. */
 export type LostMember = { addr: string; port: number; lostAt: number }
 
-export type JoinPlanInput = {
+type JoinPlanInput = {
   self: string
   members: readonly JoinCandidate[]
   seeds: Pick<ResolvedSeeds, 'addresses' | 'remembered'>
@@ -28,7 +28,7 @@ export type JoinPlanInput = {
   random(): number
 }
 
-export type JoinPlan = {
+type JoinPlan = {
   /** Whether no other member is alive. */
   alone: boolean
   /** Addresses to retry every few seconds. */

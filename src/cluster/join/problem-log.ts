@@ -1,6 +1,6 @@
 import type { Logger } from '../../lib/log.ts'
 
-export type PeerProblemLogOptions = {
+type PeerProblemLogOptions = {
   log: Logger
   /** Called with undefined when the problem with a peer is resolved. */
   onProblem(peer: string, problem: string | undefined): void

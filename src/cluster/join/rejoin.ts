@@ -5,7 +5,7 @@ import { newMemberId } from '../membership/member-name.ts'
 /** Serf's advertise address. `serf_ip` is absent while the node has no network. */
 type SerfAddress = { serf_ip?: string; serf_port: number }
 
-export type RejoinOptions<Address extends SerfAddress> = {
+type RejoinOptions<Address extends SerfAddress> = {
   /** The node name. */
   name: string
   /** The address that the node currently advertises. */

@@ -13,7 +13,7 @@ export type SeedEngine = {
   neighbours(): Promise<string[]>
 }
 
-export type SeedSources = {
+type SeedSources = {
   /** The hosts and ports in PEER. */
   peers: readonly { host: string; port: number }[]
   /** The `ip:port` of seeds in tokens and of former members, which may be long out of date. */

@@ -6,7 +6,7 @@ import { countsAsMember } from '../partition/partition.ts'
 import type { PeerAddress } from '../rpc/peer-client.ts'
 import type { Seed } from '../secret/token.ts'
 
-export type AbsentNodesInput = {
+type AbsentNodesInput = {
   /** Current members, and those that disappeared without leaving. */
   known: Iterable<KnownMember>
   /** Returns undefined for a member without a peer channel. */

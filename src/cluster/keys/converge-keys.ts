@@ -1,6 +1,6 @@
 import type { KeyCommands } from './key-commands.ts'
 
-export type ConvergeKeysOptions = {
+type ConvergeKeysOptions = {
   /** The newest key epoch of the local Serf. */
   target: number
   /** All key epochs of the local Serf. */

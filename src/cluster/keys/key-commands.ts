@@ -56,7 +56,7 @@ export const createKeyCommands = (serf: () => KeySerf, secret: Buffer) => {
 export type KeyCommands = ReturnType<typeof createKeyCommands>
 
 /** Maps a key epoch to the number of members that hold its key. */
-export type KeyHolderCounts = ReadonlyMap<number, number>
+type KeyHolderCounts = ReadonlyMap<number, number>
 
 /** Serf names the members that failed, but only counts those that did not answer. */
 const describeKeyFailure = (error: unknown): string => {

@@ -39,7 +39,7 @@ export type KeyManagerOptions = KeyringTrackerOptions & {
 }
 
 /** The keyring as the API shows it. Old keys are kept for the nodes in `kept_for`. */
-export type KeyringStatus = { epoch: number; epochs: number[]; members: number; kept_for: string[] }
+type KeyringStatus = { epoch: number; epochs: number[]; members: number; kept_for: string[] }
 
 const PEERS_PER_ROUND = 3
 const RETRY_MS = 1_000

@@ -2,7 +2,7 @@ import { createWaker } from '../../lib/async.ts'
 import type { Logger } from '../../lib/log.ts'
 import { alignedDelayMs } from '../../lib/time.ts'
 
-export type ClusterClockOptions = {
+type ClusterClockOptions = {
   /** The start time of this node: as advertised (unix ms), and on the monotonic clock. */
   started: { advertised: number; monotonic: number }
   /** The wall clock of this host in unix ms, which may be set at any time. */

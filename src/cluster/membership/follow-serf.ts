@@ -17,7 +17,7 @@ export type FollowedSerf = {
 /** A user event or a query that this node has to handle. */
 export type SerfMessage = Extract<SerfEvent, { type: 'user' | 'query' }>
 
-export type FollowSerfOptions = {
+type FollowSerfOptions = {
   serf: FollowedSerf
   /** Receives the full member list. */
   apply(members: readonly SerfMember[]): void

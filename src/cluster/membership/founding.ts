@@ -20,7 +20,7 @@ export type FoundingDecision =
 
 type Founder = Pick<Member, 'id' | 'name' | 'addr' | 'tags'>
 
-export type FoundingInput = {
+type FoundingInput = {
   self: Pick<Founder, 'id' | 'name'>
   /** The number of nodes that must see each other before one of them founds. */
   founders: number

@@ -29,7 +29,7 @@ export type CatalogOutput<Options extends object = object, View = CatalogView> =
   run(context: OutputContext<View> & Options): Promise<void>
 }
 
-export type OutputErrorCode = 'catalog-ended' | 'not-written'
+type OutputErrorCode = 'catalog-ended' | 'not-written'
 
 export class OutputError extends SerfnodeError<OutputErrorCode> {}
 

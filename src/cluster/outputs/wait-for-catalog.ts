@@ -4,7 +4,7 @@ import type { Catalog, CatalogSnapshot } from '../catalog/catalog.ts'
 /** The longest wait for ports that must be fetched, since their member may not answer. */
 const PORTS_TIMEOUT_MS = 5_000
 
-export type WaitForCatalogOptions = {
+type WaitForCatalogOptions = {
   catalog: Catalog
   isAgentRestart: boolean
   signal: AbortSignal

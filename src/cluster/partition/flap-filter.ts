@@ -1,7 +1,7 @@
 import type { ListedMember } from '../catalog/member.ts'
 import type { ProbeResults } from '../rpc/prober.ts'
 
-export type FlapFilterOptions = {
+type FlapFilterOptions = {
   /** Whether the catalog shows this member as failed. */
   hasFailed(name: string): boolean
   probes: Pick<ProbeResults, 'of'>

@@ -19,7 +19,7 @@ export type KnownMember = Readonly<
 
 export type KnownMembers = ReadonlyMap<string, KnownMember>
 
-export type KnownMembersContext = {
+type KnownMembersContext = {
   self: string
   /** When this node or its agent started. Its own earlier members do not count as missing. */
   startedAt: number

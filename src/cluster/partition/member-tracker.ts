@@ -14,7 +14,7 @@ import {
 import { countsAsMember } from './partition.ts'
 import { serializePeers } from './peers-file.ts'
 
-export type MemberTrackerOptions = {
+type MemberTrackerOptions = {
   /** The member name of this node. */
   self: string
   isAgentRestart: boolean

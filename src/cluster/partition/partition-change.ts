@@ -4,7 +4,7 @@ import type { MissingMember, Partition } from './partition.ts'
  * A change to report. `split` lists the newly missing members, or all missing ones if this node has
  * just become isolated. `healed` lists the members that are back.
  */
-export type PartitionChange = { type: 'split' | 'healed'; ids: readonly string[] }
+type PartitionChange = { type: 'split' | 'healed'; ids: readonly string[] }
 
 type ObservedPartition = Pick<Partition, 'isolated'> & {
   missing: readonly Pick<MissingMember, 'id' | 'state' | 'since'>[]
@@ -14,7 +14,7 @@ type ObservedPartition = Pick<Partition, 'isolated'> & {
 export type ReportedEvent = { type: string; members?: readonly { id: string }[] }
 
 /** What has been reported so far: the missing members, and whether this node is isolated. */
-export type ReportedPartition = { ids: ReadonlySet<string>; isolated: boolean }
+type ReportedPartition = { ids: ReadonlySet<string>; isolated: boolean }
 
 /** A member that answers probes is reported only after Serf has listed it as failed this long. */
 const REFUTATION_GRACE_MS = 10_000

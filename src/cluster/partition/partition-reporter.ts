@@ -6,9 +6,9 @@ import type { Partition } from './partition.ts'
 import { diffPartition, type ReportedEvent, reportedMissingIds } from './partition-change.ts'
 
 /** `split`: these members are missing. `healed`: these are back, and none is missing any more. */
-export type PartitionReport = { type: 'split' | 'healed'; members: readonly Member[] }
+type PartitionReport = { type: 'split' | 'healed'; members: readonly Member[] }
 
-export type PartitionReporterOptions = {
+type PartitionReporterOptions = {
   isAgentRestart: boolean
   /** This node's event history, including the events of the previous agent. */
   history(): readonly ReportedEvent[]

@@ -9,7 +9,7 @@ import type { MemberTracker } from './member-tracker.ts'
 import { assessPartition, type Partition } from './partition.ts'
 import { findSuspectedMembers } from './suspected-members.ts'
 
-export type PartitionWatcherOptions = {
+type PartitionWatcherOptions = {
   catalog: Pick<Catalog, 'changes' | 'setSuspected'>
   tracker: MemberTracker
   probes: ProbeResults

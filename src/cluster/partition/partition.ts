@@ -30,7 +30,7 @@ export type Partition = Readonly<{
   missing: readonly MissingMember[]
 }>
 
-export type PartitionInput = {
+type PartitionInput = {
   known: KnownMembers
   probes: { of(id: string): ProbeState; isolatedSince(): number | undefined }
   /** Unix ms on the monotonic clock, like all times in the input. */
@@ -40,7 +40,7 @@ export type PartitionInput = {
 }
 
 /** A partition, and the delay after which it may change even without new input. */
-export type PartitionAssessment = { partition: Partition; recheckMs: number | undefined }
+type PartitionAssessment = { partition: Partition; recheckMs: number | undefined }
 
 /** A member that answers no probe for this long is missing, whatever gossip says. */
 const SILENT_MS = 10_000

@@ -7,7 +7,7 @@ const MIN_MISSES = 4
 const SUSPICION_TTL_MS = 30_000
 const NONE: ReadonlySet<string> = new Set()
 
-export type SuspectInput = {
+type SuspectInput = {
   known: KnownMembers
   probes: Pick<ProbeResults, 'of'>
   /** When Serf last logged that a member did not answer, in unix ms. */

@@ -18,7 +18,7 @@ import { createProbe, type PeerTimeListener } from './probe.ts'
 import { type PeerCredentials, serverTls } from './tls.ts'
 
 /** The TLS options of the listening side, and a callback for failed handshakes. */
-export type PeerListenerTls = {
+type PeerListenerTls = {
   tls: TlsOptions
   /** `code` is a Node.js error code, such as `ERR_SSL_...` or `ERR_TLS_HANDSHAKE_TIMEOUT`. */
   onRefused(code: string, address: string): void

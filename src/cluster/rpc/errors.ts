@@ -8,7 +8,7 @@ import { SerfnodeError } from '../../lib/errors.ts'
  * - `peer-other`: a different member answered at the address.
  * - `peer-answer`: the response is invalid or too large.
  */
-export type PeerErrorCode =
+type PeerErrorCode =
   | 'peer-none'
   | 'peer-unreachable'
   | 'peer-timeout'

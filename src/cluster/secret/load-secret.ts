@@ -5,7 +5,7 @@ import { addressPeers, configuredTokens, type PeerSettings } from '../peer-setti
 import { type AcquiredSecret, acquireSecret, type SecretEngine } from './acquire-secret.ts'
 import { backUpDamagedSecret, readSecret, saveSecret } from './secret-file.ts'
 
-export type LoadSecretOptions = {
+type LoadSecretOptions = {
   settings: PeerSettings & { cluster: string; insecure: boolean }
   /** This node's advertise address and listening port. */
   own: { serf_ip: string; serf_port: number; bind_port: number }

@@ -7,7 +7,7 @@ import { splitToken, type TokenParts } from './token-parts.ts'
 export type Seed = { address: string; peer_port?: number }
 
 /** Everything a node needs to join: the cluster secret, the key epoch and some seeds. */
-export type JoinToken = { secret: Buffer; epoch: number; seeds: Seed[] }
+type JoinToken = { secret: Buffer; epoch: number; seeds: Seed[] }
 
 // Detects typos and truncated pastes. The first 32 bits of SHA-256 do that as well as a CRC.
 const checksum = (text: string): string =>

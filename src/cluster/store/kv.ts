@@ -2,7 +2,7 @@ import { SerfnodeError } from '../../lib/errors.ts'
 import type { PersistedTable } from './table-file.ts'
 
 /** The codes are those of the HTTP API. */
-export class KvError extends SerfnodeError<'name' | 'payload' | 'payload-size'> {}
+class KvError extends SerfnodeError<'name' | 'payload' | 'payload-size'> {}
 
 export type KvItem = { key: string; value: string; epoch: number; by: string }
 

@@ -24,7 +24,7 @@ export const peersToFollow = (self: string, others: readonly string[]): string[]
   )
 }
 
-export type ReplicationOptions = {
+type ReplicationOptions = {
   table: Pick<Table, 'merge'>
   /** Resolves with the peer's response once it has changes after `index`, or after a timeout. */
   poll(peer: string, index: string | undefined, signal: AbortSignal): Promise<unknown>

@@ -5,7 +5,7 @@ import { readFileIfExists, writeDurable } from '../../lib/files.ts'
 import { isTableEntry, type TableEntry } from './entry.ts'
 import { createTable, type Table } from './table.ts'
 
-export class TableError extends SerfnodeError<'newer'> {}
+class TableError extends SerfnodeError<'newer'> {}
 
 /** `save` resolves once the table's current contents are on disk. */
 export type PersistedTable = Table & { save(): Promise<void> }

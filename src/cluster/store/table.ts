@@ -4,9 +4,9 @@ import { createFeed } from '../../lib/feed.ts'
 import { supersedes, type TableEntry } from './entry.ts'
 
 /** The changed records, and the index to send with the next request. */
-export type TableChanges = { index: string; records: TableEntry[] }
+type TableChanges = { index: string; records: TableEntry[] }
 
-export type TableOptions = {
+type TableOptions = {
   /** The id of the local writer. */
   by: string
   /** Differs at each start, so that an index from before a restart is not mistaken for a current one. */

@@ -6,7 +6,7 @@ import { byUrgency, type DashboardState, getItems, type ItemMap } from './state.
 /** In the order in which users notice them. Problems of other kinds of item show up in one of these. */
 const TOP_LEVEL_KINDS: readonly DashboardItem['kind'][] = ['service', 'node', 'host']
 
-export type ClusterSummary = {
+type ClusterSummary = {
   level: StatusLevel
   text: string
   more?: string

@@ -17,7 +17,7 @@ const STAGGER_MS = 400
 const MEMBERS_PER_ATTEMPT = 8
 const SWITCH_BACK_INTERVAL_MS = 10_000
 
-export type MaintainLinkOptions = {
+type MaintainLinkOptions = {
   links: NodeLinks
   data: ClusterData
   /** Uses the link until its signal aborts. */

@@ -19,7 +19,7 @@ const TIMEOUT_MS = (WAIT_S + 10) * 1000
 const MIN_INTERVAL_MS = 200
 const RETRY_MS = 1_000
 
-export type WatchHandlers<T> = {
+type WatchHandlers<T> = {
   target?: Member
   onValue(value: T): void
   onError?(error: unknown): void

@@ -1,7 +1,7 @@
 import type { Docker } from './client.ts'
 import { isDockerError } from './errors.ts'
 
-export type NameLockOptions = {
+type NameLockOptions = {
   /** The name of the lock container. */
   name: string
   image: string

@@ -3,7 +3,7 @@ import type { Logger } from '../../lib/log.ts'
 import { backoffMs, pause } from '../../lib/time.ts'
 import type { Docker } from './client.ts'
 
-export type WakeOnDockerEventOptions = {
+type WakeOnDockerEventOptions = {
   docker: Pick<Docker, 'events'>
   /** `start`, `die`: of containers that have `label`. `volume`: any volume is created or removed. */
   event: 'start' | 'die' | 'volume'

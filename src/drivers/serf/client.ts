@@ -28,16 +28,14 @@ export type { QueryRecord, QueryRequest } from './commands/query.ts'
 export type { SerfStats } from './commands/stats.ts'
 export type {
   SerfEvent,
-  SerfMemberEvent,
-  SerfQueryEvent,
   SerfUserEvent,
 } from './commands/stream.ts'
 export type { TagsRequest } from './commands/tags.ts'
-export { SerfError, type SerfErrorCode } from './errors.ts'
-export type { SerfMember, SerfMemberStatus } from './member.ts'
+export { SerfError } from './errors.ts'
+export type { SerfMember } from './member.ts'
 export type { SerfStream } from './subscription.ts'
 
-export type SerfConnectOptions = {
+type SerfConnectOptions = {
   /** Default: 127.0.0.1. */
   host?: string
   port: number

@@ -8,7 +8,7 @@ import { SerfnodeError } from '../../lib/errors.ts'
  * - `refused`: Serf responded with an error text, which is in the message
  * - `malformed`: the data is not Serf's RPC; the connection is closed
  */
-export type SerfErrorCode = 'connect' | 'auth' | 'closed' | 'timeout' | 'refused' | 'malformed'
+type SerfErrorCode = 'connect' | 'auth' | 'closed' | 'timeout' | 'refused' | 'malformed'
 
 const RETRYABLE = new Set<SerfErrorCode>(['connect', 'closed', 'timeout'])
 

@@ -9,7 +9,7 @@ import { checkEvent, EventError, MAX_LARGE_PAYLOAD_BYTES, maxPayloadBytes } from
 import { EVENT_BURST, EVENTS_PER_SECOND, type RateLimiter } from './rate-limiter.ts'
 import type { EmitEvent } from './types.ts'
 
-export type EmitterOptions = {
+type EmitterOptions = {
   /** Serf's command connection; throws if there is none. */
   serf(): { event(name: string, payload: Uint8Array): Promise<void> }
   rate: Pick<RateLimiter, 'take'>
@@ -18,7 +18,7 @@ export type EmitterOptions = {
   large?: LargePayloadOptions | undefined
 }
 
-export type LargePayloadOptions = {
+type LargePayloadOptions = {
   store: Pick<PayloadStore, 'offer'>
   /** The member id of this node. */
   self: string

@@ -10,7 +10,7 @@ import { SerfnodeError } from '../../lib/errors.ts'
  * - `timeout`: the query's timeout is invalid, or a large payload did not arrive in time
  * - `lost`: the connection to Serf closed during a query, or a large payload was evicted
  */
-export type EventErrorCode =
+type EventErrorCode =
   | 'name'
   | 'payload-size'
   | 'payload'

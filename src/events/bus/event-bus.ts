@@ -65,7 +65,7 @@ export type EventBusOptions = {
 }
 
 /** `raise` and `ask` are named as in the public client and handler APIs. */
-export type EventBus = {
+type EventBus = {
   raise: EmitEvent
   ask: RunQuery
   history: EventHistory

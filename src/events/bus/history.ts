@@ -13,7 +13,7 @@ const MAX_BYTES = 2 * 1024 * 1024
 const MAX_SEEN_IDS = 4_096
 const MAX_RESULTS_PER_EVENT = 32
 
-export type EventHistoryOptions = {
+type EventHistoryOptions = {
   /** The journal's file. Without it the history is kept in memory only. */
   path?: string
   log: Logger

@@ -33,7 +33,7 @@ export const parseJournalEntry = (line: string): JournalEntry | undefined => {
   }
 }
 
-export type JournalOptions = {
+type JournalOptions = {
   path: string
   /** The entries that reproduce the current state, to compact the file. */
   compacted(): readonly JournalEntry[]

@@ -4,7 +4,7 @@ import type { CatalogSnapshot } from '../../cluster/catalog/snapshot.ts'
 import { runOnEachChange } from '../../lib/async.ts'
 import type { MemberEvent } from './types.ts'
 
-export type MemberEventsOptions = {
+type MemberEventsOptions = {
   catalog: { snapshot(): CatalogSnapshot; changes(signal: AbortSignal): AsyncIterable<unknown> }
   /** The members as last reported, by id. `publish` updates it. */
   reportedMembers(): ReadonlyMap<string, Member>

@@ -54,7 +54,7 @@ export const createLineSplitter = (onLine: (line: string) => void, onTooLong: ()
   }
 }
 
-export type EventPipeOptions = {
+type EventPipeOptions = {
   path: string
   /** Emits the event. A rejection is logged, and reading continues. */
   emit(name: string, payload: string): Promise<void>

@@ -2,7 +2,7 @@
 export const EVENTS_PER_SECOND = 10
 export const EVENT_BURST = 50
 
-export type RateLimiterOptions = {
+type RateLimiterOptions = {
   /** A monotonic clock, in milliseconds. */
   now(): number
   perSecond?: number

@@ -26,7 +26,7 @@ export type SerfMessage =
   | { type: 'user'; name: string; ltime: number; payload: Uint8Array }
   | { type: 'query'; id: number; name: string; ltime: number; payload: Uint8Array }
 
-export type EventReceiverOptions = {
+type EventReceiverOptions = {
   /** The node name. */
   self: string
   history: WritableEventHistory

@@ -14,7 +14,7 @@ import type { EmitEvent, EventRecord } from './types.ts'
 
 const SETTLE_CHECK_MS = 10
 
-export type SupervisorEventsOptions = {
+type SupervisorEventsOptions = {
   /** The member id. */
   node: string
   emit: EmitEvent

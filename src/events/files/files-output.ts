@@ -8,7 +8,7 @@ import { renderById, renderByRole } from './render-json.ts'
 
 const FILE_NAMES = ['serfnodes_by_id.json', 'serfnodes_by_role.json'] as const
 
-export type FilesOutputOptions = {
+type FilesOutputOptions = {
   /** The folders that get both files: the node's root, and the one shared with the children. */
   folders?: readonly string[]
   /** How often to check the files for changes by other programs. */

@@ -9,7 +9,7 @@ import type { HandlerSpec } from './types.ts'
 export const FIRST_UID = 60_100
 export const LAST_UID = 60_999
 
-export type AllocateSandboxesOptions = {
+type AllocateSandboxesOptions = {
   specs: readonly HandlerSpec[]
   /** Holds a folder for each handler. */
   dir: string

@@ -1,7 +1,7 @@
 import type { Readable } from 'node:stream'
 
 /** The start and the end of a stream's output, and its total size. */
-export type CapturedOutput = { head: Buffer; tail: Buffer; bytes: number }
+type CapturedOutput = { head: Buffer; tail: Buffer; bytes: number }
 
 /**
  * Drains a stream, keeping its first `headBytes` and the last `tailBytes` of the rest. `onFlood` is

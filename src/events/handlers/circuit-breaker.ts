@@ -1,6 +1,6 @@
 export type BreakerState = 'closed' | 'open' | 'half-open'
 
-export type CircuitBreakerOptions = {
+type CircuitBreakerOptions = {
   now: () => number
   /** The number of consecutive failures that opens the breaker. */
   failures?: number
@@ -52,5 +52,3 @@ export const createCircuitBreaker = (options: CircuitBreakerOptions) => {
     },
   }
 }
-
-export type CircuitBreaker = ReturnType<typeof createCircuitBreaker>

@@ -16,9 +16,9 @@ import type { SelfMember } from './serf-input.ts'
 import type { HandlerReport, HandlerRunner, HandlerSpec } from './types.ts'
 
 export type { ModuleClient } from './module/module-calls.ts'
-export type { HandlerReport, HandlerSpec } from './types.ts'
+export type { HandlerReport } from './types.ts'
 
-export type DispatcherOptions = {
+type DispatcherOptions = {
   specs: readonly HandlerSpec[]
   /** This node's current member data. */
   self: () => SelfMember
@@ -122,8 +122,6 @@ export const createHandlerDispatcher = (options: DispatcherOptions) => {
     },
   }
 }
-
-export type HandlerDispatcher = ReturnType<typeof createHandlerDispatcher>
 
 const EMPTY_ANSWER = new Uint8Array()
 

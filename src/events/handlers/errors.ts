@@ -8,6 +8,6 @@ import { SerfnodeError } from '../../lib/errors.ts'
  * - `stopped`: the node is shutting down
  * - `wire`: a module violated the protocol of its pipe
  */
-export type HandlerErrorCode = 'failed' | 'timeout' | 'stuck' | 'output' | 'stopped' | 'wire'
+type HandlerErrorCode = 'failed' | 'timeout' | 'stuck' | 'output' | 'stopped' | 'wire'
 
 export class HandlerError extends SerfnodeError<HandlerErrorCode> {}

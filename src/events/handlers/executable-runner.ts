@@ -9,7 +9,7 @@ import type { Sandbox } from './sandbox.ts'
 import { type SelfMember, serfEnvironment, serfInput } from './serf-input.ts'
 import type { HandlerJob, HandlerRunner, HandlerRunResult, HandlerSpec } from './types.ts'
 
-export type ExecutableRunnerOptions = {
+type ExecutableRunnerOptions = {
   spec: HandlerSpec
   /** One for each concurrent run. */
   sandboxes: readonly Sandbox[]

@@ -18,7 +18,7 @@ export type DeclaredHandler = {
   dockerSocket?: boolean
 }
 
-export type DiscoveredHandlers = { specs: HandlerSpec[]; warnings: string[] }
+type DiscoveredHandlers = { specs: HandlerSpec[]; warnings: string[] }
 
 const DEFAULT_TIMEOUT_MS = 30_000
 const MAX_SANDBOXES = LAST_UID - FIRST_UID + 1

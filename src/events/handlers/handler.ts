@@ -9,7 +9,7 @@ import { createJobQueue } from './queue.ts'
 import { createRunTimes } from './run-times.ts'
 import type { HandlerJob, HandlerReport, HandlerRunner, HandlerSpec } from './types.ts'
 
-export type HandlerOptions = {
+type HandlerOptions = {
   spec: HandlerSpec
   runner: HandlerRunner
   /** Receives the result of each event. */

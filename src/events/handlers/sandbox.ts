@@ -42,7 +42,7 @@ const ONE_SHOT_SCRIPT = `${PREPARE_SCRIPT}; "$@"; status=$?; kill -KILL -1 2>/de
 const NICE = 5
 const KILL_TIMEOUT_MS = 2_000
 
-export type SandboxOptions = {
+type SandboxOptions = {
   uid: number
   gid: number
   groups: readonly number[]

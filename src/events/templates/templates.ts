@@ -12,7 +12,7 @@ export type ChildTemplate = {
   every: number
 }
 
-export type TemplatesOptions<T extends ChildTemplate> = Omit<OutputContext, 'catalog'> & {
+type TemplatesOptions<T extends ChildTemplate> = Omit<OutputContext, 'catalog'> & {
   catalog: { snapshot(): TemplateSource; changes(signal: AbortSignal): AsyncIterable<unknown> }
   templates: readonly T[]
   self: TemplateData['self']

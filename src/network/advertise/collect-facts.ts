@@ -20,7 +20,7 @@ export type LocalNetworkFacts = ReachabilityFacts & {
   hasNoRoute: boolean
 }
 
-export type CollectFactsOptions = {
+type CollectFactsOptions = {
   settings: ListenPortSettings & {
     reach?: Reachability
     serf_ip?: string

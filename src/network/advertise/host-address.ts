@@ -2,7 +2,7 @@ import { isIPv4 } from 'node:net'
 import { NetworkError } from '../errors.ts'
 import { type HelperContext, runHelper } from '../helper-container.ts'
 
-export type HostAddressOptions = HelperContext & {
+type HostAddressOptions = HelperContext & {
   /** Addresses of other hosts. The result is the source address of the route to them. */
   towards: readonly string[]
 }

@@ -1,7 +1,7 @@
 import { type FreePortOptions, type HeldPort, holdPort } from './free-port.ts'
 
 /** The ports on which Serf, its RPC and the peer channel listen inside the node. */
-export type ListenPorts = {
+type ListenPorts = {
   gossip: number
   rpc_port: number
   peer: number

@@ -13,7 +13,7 @@ export type Neighbor = {
 }
 
 /** A running container of the Serfnode image on this engine. */
-export type NeighborContainer = Pick<
+type NeighborContainer = Pick<
   ContainerSummary,
   'Id' | 'Names' | 'Labels' | 'Ports' | 'HostConfig' | 'NetworkSettings'
 > & {
@@ -25,7 +25,7 @@ export type NeighborContainer = Pick<
 /** The part of a node's saved state that matters here. */
 type NeighborState = { cluster?: string; reach?: Neighbor['reach'] }
 
-export type NeighborFinderOptions = {
+type NeighborFinderOptions = {
   /** The id of this node's container. */
   self: string
   cluster: string

@@ -2,7 +2,7 @@ import { describeError } from '../../lib/errors.ts'
 import type { Logger } from '../../lib/log.ts'
 import { backoffMs, pause, untilAborted } from '../../lib/time.ts'
 
-export type RetryUntilReachableOptions = {
+type RetryUntilReachableOptions = {
   /** Why the node is not reachable. */
   problem: string
   /** Resolves to true if the node is reachable now, in which case the agent restarts. */

@@ -4,7 +4,7 @@ import type { Logger } from '../../lib/log.ts'
 import { backoffMs, pause, untilAborted } from '../../lib/time.ts'
 import type { ReachabilityDecision } from './decide-reachability.ts'
 
-export type WatchReachabilityOptions = {
+type WatchReachabilityOptions = {
   advertised: { reach: ReachabilityDecision['reach']; serf_ip: string }
   /** Decides again, from current facts. */
   decide(): Promise<ReachabilityDecision>

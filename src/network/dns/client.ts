@@ -3,9 +3,9 @@ import { once } from 'node:events'
 import { isIPv4 } from 'node:net'
 import { decode, encode, type Question, RECURSION_DESIRED } from 'dns-packet'
 
-export type DnsServer = { host: string; port: number; timeoutMs: number }
+type DnsServer = { host: string; port: number; timeoutMs: number }
 
-export type AddressQuery = DnsServer & { name: string; type: 'A' | 'AAAA' }
+type AddressQuery = DnsServer & { name: string; type: 'A' | 'AAAA' }
 
 /** Resolves a name at one server. Throws on an error response, a timeout or a closed port. */
 export const queryAddresses = async (query: AddressQuery): Promise<string[]> => {

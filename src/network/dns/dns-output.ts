@@ -18,7 +18,7 @@ import { writeDnsmasqHosts } from './write-dnsmasq-hosts.ts'
  */
 const PAUSE_PER_LINE_MS = 0.2
 
-export type DnsOutputOptions = {
+type DnsOutputOptions = {
   /** dnsmasq reads the subfolder `hosts/`. */
   folder: string
   localNode?: LocalDnsNode

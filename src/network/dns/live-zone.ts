@@ -3,7 +3,7 @@ import type { LocalDnsNode } from './local-names.ts'
 import { nameServices } from './names.ts'
 import { buildZone, type Zone } from './zone.ts'
 
-export type LiveZoneOptions = {
+type LiveZoneOptions = {
   catalog: Pick<Catalog, 'snapshot'>
   localNode: LocalDnsNode
   /** A restarted agent knows no members at first, and must not deny names that existed before. */

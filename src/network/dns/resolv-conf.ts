@@ -9,7 +9,7 @@ import { createFileChangeGuard, readFileIfExists } from '../../lib/files.ts'
 /** Far larger than any real resolv.conf. */
 const MAX_BYTES = 64 * 1024
 
-export type ResolvConfOptions = {
+type ResolvConfOptions = {
   /** The node's resolv.conf, which its children share. */
   path: string
   /** Holds the original file as `resolv.conf`, and its servers as `upstream`. */

@@ -4,7 +4,7 @@ import { createServer, type Socket } from 'node:net'
 import { untilAborted } from '../../lib/time.ts'
 import { answerPacket, type DnsRequestContext } from './answer-packet.ts'
 
-export type ResponderOptions = {
+type ResponderOptions = {
   host: string
   port: number
   /** The current zone. While it is undefined, nothing is answered. */

@@ -4,7 +4,7 @@ import { alignedDelayMs, pause } from '../../lib/time.ts'
 import type { ResolvConf } from './resolv-conf.ts'
 
 /** The node's dnsmasq processes, which s6 runs. */
-export type DnsServers = {
+type DnsServers = {
   /** Whether a previous agent started them. */
   isStarted(): Promise<boolean>
   /** Writes their input files, and resolves to a probe name that only they know. */
@@ -17,7 +17,7 @@ export type DnsServers = {
   findPortProblem(): Promise<string | undefined>
 }
 
-export type DnsSupervisorOptions = {
+type DnsSupervisorOptions = {
   servers: DnsServers
   resolvConf: Pick<ResolvConf, 'findWriteProblem' | 'saveOriginal' | 'takeOver' | 'restore'>
   isEnabled: boolean

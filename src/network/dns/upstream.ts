@@ -2,7 +2,7 @@ import type { Logger } from '../../lib/log.ts'
 import { pause } from '../../lib/time.ts'
 import type { ResolvConf } from './resolv-conf.ts'
 
-export type UpstreamMonitorOptions = {
+type UpstreamMonitorOptions = {
   resolvConf: Pick<ResolvConf, 'upstream' | 'demote'>
   /** Whether a server responds at all. */
   answers(server: string): Promise<boolean>

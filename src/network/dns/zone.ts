@@ -13,7 +13,7 @@ export type ZoneRecords = { a: string[]; aaaa: string[]; srv: SrvRecord[]; txt: 
 export type Zone = ReadonlyMap<string, ZoneRecords>
 
 /** A member's tags become TXT records of its node's names. */
-export type ZoneMember = Pick<Member, 'id' | 'tags'>
+type ZoneMember = Pick<Member, 'id' | 'tags'>
 
 /**
  * Builds all records: addresses, SRV at `_<port>._tcp.<role>.serf`, and TXT from tags. The local

@@ -8,7 +8,7 @@ import { createFileChangeGuard } from '../../lib/files.ts'
 import { type EndpointView, isSameView } from '../endpoints/endpoint-view.ts'
 import { type HostsEntry, type OmittedHostName, renderHosts } from './render-hosts.ts'
 
-export type HostsOutputOptions = {
+type HostsOutputOptions = {
   /** The aliases in the children's `links`, which resolve to this node. */
   aliases?: readonly string[]
   /** The user's `extra_hosts`. */

@@ -24,7 +24,7 @@ const SLOT_BYTES = 64
 const SPARE_SLOTS = 16
 
 /** A parsed hosts file: the foreign lines verbatim, and our slots in order. */
-export type ParsedHosts = { foreign: string; slots: { name: string; size: number }[] }
+type ParsedHosts = { foreign: string; slots: { name: string; size: number }[] }
 
 /**
  * Every line that is not ours is foreign, wherever it stands. `text` is latin1. `unmarkedLines` are

@@ -18,7 +18,7 @@ export type OmittedHostName = { name: string; reason: OmissionReason }
 
 export type HostsEntry = { name: string; ip: string }
 
-export type DesiredHosts = {
+type DesiredHosts = {
   services: readonly NodeInfo[]
   /** Names for this node. They take precedence over a role of the same name. */
   aliases: readonly string[]

@@ -30,7 +30,7 @@ const DEFAULTS_SECTION = `defaults
 `
 
 /** The file is `fixed` + `names`. A change in `fixed` always needs a reload. */
-export type HaproxyConfig = { fixed: string; names: string; backends: readonly HaproxyBackend[] }
+type HaproxyConfig = { fixed: string; names: string; backends: readonly HaproxyBackend[] }
 
 /**
  * A connection to a dead member moves on after a second. `controlSocket` is HAProxy's admin socket.

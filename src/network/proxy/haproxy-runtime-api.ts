@@ -4,10 +4,10 @@ import { joinHostPort } from '../../lib/net.ts'
 import type { HaproxyBackend } from './haproxy-backends.ts'
 
 /** `address` is `ip:port`, with port 0 if the server keeps the client's destination port. */
-export type RunningServer = { isEnabled: boolean; address: string }
+type RunningServer = { isEnabled: boolean; address: string }
 
 /** The servers of the running proxy, by backend and name. */
-export type RunningBackends = ReadonlyMap<string, ReadonlyMap<string, RunningServer>>
+type RunningBackends = ReadonlyMap<string, ReadonlyMap<string, RunningServer>>
 
 /** The column of a server's port in `show servers state`. */
 const PORT_COLUMN = 18

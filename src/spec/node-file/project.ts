@@ -62,7 +62,7 @@ const isFileIn =
   }
 
 /** The ports of all children in Docker's notation, in ascending order. */
-export const exposedPorts = (children: readonly ChildSettings[]): string[] => {
+const exposedPorts = (children: readonly ChildSettings[]): string[] => {
   const ports = children.flatMap((child) => [...child.ports, ...child.expose])
   ports.sort((a, b) => a.container - b.container || a.protocol.localeCompare(b.protocol))
   return [...new Set(ports.map(portKey))]

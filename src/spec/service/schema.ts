@@ -11,7 +11,7 @@ import {
 } from './service-spec.ts'
 
 /** An invalid request. The codes are those of the HTTP API. */
-export class SpecError extends SerfnodeError<'name' | 'payload'> {}
+class SpecError extends SerfnodeError<'name' | 'payload'> {}
 
 const MAX_SERVICES = 500
 

@@ -61,7 +61,7 @@ export type NodeValues = ApiValues & {
  * Every setting of a node. Parsing, the help, the JSON Schema and docs/reference/serfnode-yml.md
  * derive from this table.
  */
-export const settings: { readonly [K in keyof NodeValues]: Setting<NodeValues[K]> } = {
+const settings: { readonly [K in keyof NodeValues]: Setting<NodeValues[K]> } = {
   role: {
     variables: ['ROLE'],
     key: true,

@@ -16,7 +16,7 @@ export const createRandom = (seed: number) => {
   return { below, pick, times }
 }
 
-export type TestRandom = ReturnType<typeof createRandom>
+type TestRandom = ReturnType<typeof createRandom>
 
 export const randomPorts = ({ below, pick, times }: TestRandom, max = 12): Ports =>
   Object.fromEntries(

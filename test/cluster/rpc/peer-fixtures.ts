@@ -5,8 +5,8 @@ import type { AddressInfo, Socket } from 'node:net'
 import { createPeerClient } from '../../../src/cluster/rpc/peer-client.ts'
 import { formatIdentity, serverTls } from '../../../src/cluster/rpc/tls.ts'
 
-export const CLUSTER = '0123456789abcdef'
-export const KEY = randomBytes(32)
+const CLUSTER = '0123456789abcdef'
+const KEY = randomBytes(32)
 
 export const credentials = (member: string, { key = KEY, cluster = CLUSTER } = {}) => ({
   key,

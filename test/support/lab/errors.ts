@@ -1,6 +1,6 @@
 import { SerfnodeError } from '../../../src/lib/errors.ts'
 
-export type LabErrorCode =
+type LabErrorCode =
   | 'not_root'
   | 'program_missing'
   | 'image_missing'

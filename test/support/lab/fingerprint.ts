@@ -7,10 +7,7 @@ const PIDS = 'for s in agent serf; do s6-svstat -o pid /run/service/$s; done'
  * A string that changes when a node, its agent, its Serf or one of its children is restarted. `children` are
  * the names in serfnode.yml.
  */
-export const nodeFingerprint = async (
-  node: LabNode,
-  children: readonly string[],
-): Promise<string> => {
+const nodeFingerprint = async (node: LabNode, children: readonly string[]): Promise<string> => {
   const containers = children.map((child) => `${child}_app_${node.container}`)
   const [identities, pids] = await Promise.all([
     node.host.docker('inspect', '-f', IDENTITY_FORMAT, node.container, ...containers),

@@ -27,7 +27,7 @@ import {
 } from './state.ts'
 import { sweepLabs } from './sweep.ts'
 
-export type LabOptions = {
+type LabOptions = {
   hosts: number
   /** Images of this machine's engine that every host gets. Defaults to serfnode. */
   images?: readonly string[]

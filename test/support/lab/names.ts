@@ -19,7 +19,7 @@ export const STORES = join(CACHE, 'lab/stores')
 /** Lists the mount points that hosts had to create on this machine. */
 export const CREATED_FOLDERS_FILE = join(CACHE, 'lab/made')
 
-export const MAX_HOSTS = 99
+const MAX_HOSTS = 99
 
 export const isLabId = (text: string): boolean => /^[a-z0-9]{1,20}$/.test(text)
 

@@ -8,7 +8,7 @@ import { labNames } from './names.ts'
 import { runLocally } from './programs.ts'
 
 /** An account besides root. It can log in with the key too. */
-export type Account = { name: string; password: string }
+type Account = { name: string; password: string }
 
 /** The credentials for the hosts of one lab. They are valid nowhere else. */
 export type SshAccess = {

@@ -2,7 +2,7 @@ import { eventually } from '../eventually.ts'
 import { IMAGE } from '../images.ts'
 import type { LabHost } from './host.ts'
 
-export const ECHO_PORT = 7007
+const ECHO_PORT = 7007
 
 /** An echo server for TCP and UDP. */
 const ECHO = `

@@ -25,7 +25,7 @@ const STATUS_BY_WORD: Record<string, string> = {
 }
 
 /** A member as `members --json` prints it: the names of NodeInfo, and Serf's status. */
-export type MemberListEntry = {
+type MemberListEntry = {
   id: string
   name: string
   role: string

@@ -8,7 +8,7 @@ import { isNoSuchImage, readProgress } from '../transport/progress.ts'
 const IDLE_TIMEOUT_MS = 60_000
 
 /** One progress message, as the engine sends it. */
-export type PullProgress = {
+type PullProgress = {
   status?: string
   id?: string
   progressDetail?: { current?: number; total?: number }

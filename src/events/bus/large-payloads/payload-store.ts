@@ -22,7 +22,7 @@ const FRESH_MS = 60_000
 const LOCAL_SUFFIX = '.own'
 const FILE_NAME = /^([\w-]{43})(\.own)?$/
 
-export type PayloadStoreOptions = {
+type PayloadStoreOptions = {
   /** A dedicated folder that other users cannot read. */
   dir: string
   log: Logger

@@ -11,13 +11,13 @@ import {
 } from './builtin-queries.ts'
 
 /** An empty response, which tells the sender not to wait for this node. */
-export const NO_ANSWER = new Uint8Array(0)
+const NO_ANSWER = new Uint8Array(0)
 
 const MAX_CACHED_ANSWERS = 256
 /** Queries of one Lamport time arrive within seconds. A restarted Serf reuses the same times. */
 const SAME_TICK_MS = 10_000
 
-export type QueryResponderOptions = {
+type QueryResponderOptions = {
   localNode(): LocalNodeInfo
   answer: EventHandlers['answer']
   respond(serfId: number, payload: Uint8Array): Promise<void>

@@ -15,7 +15,7 @@ export type QuerySerf = {
   query(request: SerfQuery, signal: AbortSignal): AsyncIterable<SerfAnswer>
 }
 
-export type QueryWithRetryOptions = {
+type QueryWithRetryOptions = {
   serf: QuerySerf
   /** The id of the querying member. */
   self: string

@@ -13,7 +13,7 @@ import {
   toSerfFilter,
 } from './recipients.ts'
 
-export type QueryRunnerOptions = {
+type QueryRunnerOptions = {
   /** The id of the querying member. */
   self: string
   /** Throws when there is no connection. */

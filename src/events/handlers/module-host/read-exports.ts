@@ -1,7 +1,7 @@
 import type { HandlerEvent, HandlerNode } from '../../../api/client/handler-types.ts'
 import { findMatchingKey, parseEventKey } from '../event-keys.ts'
 
-export type ExportedHandler = (event: HandlerEvent, node: HandlerNode) => unknown
+type ExportedHandler = (event: HandlerEvent, node: HandlerNode) => unknown
 
 const EXAMPLE = "export default { 'user:deploy'(event, node) {} }"
 

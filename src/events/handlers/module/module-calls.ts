@@ -17,7 +17,7 @@ export type ModuleClient = {
 
 const MAX_CONCURRENT_CALLS = 64
 
-export type ModuleCallsOptions = {
+type ModuleCallsOptions = {
   client: ModuleClient
   /** The origin of the events that the module emits. */
   origin: string

@@ -27,7 +27,7 @@ const STDERR_BYTES = 4_096
 const MAX_MEMORY_MB = 256
 const PAGE_BYTES = 4_096
 
-export type ModuleProcessOptions = {
+type ModuleProcessOptions = {
   sandbox: Sandbox
   /** The module host and its argument. */
   command: readonly string[]

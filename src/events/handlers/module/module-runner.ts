@@ -14,7 +14,7 @@ import { createModuleCalls, type ModuleClient } from './module-calls.ts'
 import { type ModuleProcess, startModuleProcess } from './module-process.ts'
 import type { FromModule, WireEvent } from './protocol.ts'
 
-export type ModuleRunnerOptions = {
+type ModuleRunnerOptions = {
   spec: HandlerSpec
   sandbox: Sandbox
   client: ModuleClient
@@ -169,5 +169,3 @@ const toWireEvent = (event: NodeEvent): WireEvent => {
   const { name, ltime, payload } = event
   return { id, time, type, name, ltime, payload: Buffer.from(payload).toString('base64') }
 }
-
-export type ModuleRunner = ReturnType<typeof createModuleRunner>

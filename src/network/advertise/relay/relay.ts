@@ -30,7 +30,7 @@ export type RelayDocker = Pick<
   | 'logs'
 >
 
-export type Relay = { id: string; published: PortMap }
+type Relay = { id: string; published: PortMap }
 
 /** A port may turn out to be taken, by a concurrent start or by a process of the host. */
 const MAX_ATTEMPTS = 20

@@ -8,7 +8,7 @@ import { backoffMs } from '../../../lib/time.ts'
 import { ensureRelay, type RelayDocker, removeRelays } from './relay.ts'
 import { RELAY_OF, type RelaySpec } from './relay-container.ts'
 
-export type SuperviseRelayOptions = {
+type SuperviseRelayOptions = {
   docker: RelayDocker & Pick<Docker, 'events'>
   nodeId: string
   /** The desired relay; undefined while there is nothing to forward to. */
