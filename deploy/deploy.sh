@@ -15,7 +15,7 @@ while [ "$count" -gt 0 ]; do
   arg=$1
   shift
   case $last in
-    # What comes after these is theirs.
+    # These options take the next argument as their value.
     -e | --extra-vars) last= ;;
     *)
       last=$arg

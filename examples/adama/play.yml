@@ -1,5 +1,5 @@
-# Five nodes on three hosts. Those of one host share layers of their images, so all that a host needs is
-# sent with its first node.
+# Five nodes on three hosts. The images of one host share layers, so all of them are sent with its
+# first node.
 - name: The anchor, which founds the cluster, and Redis
   hosts: one
   become: true

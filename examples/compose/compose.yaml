@@ -1,4 +1,4 @@
-# An ordinary Compose file: a page that counts in a database.
+# An ordinary Compose file: a page that counts visits in a database.
 services:
   web:
     image: serfnode-example-app

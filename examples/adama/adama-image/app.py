@@ -1,4 +1,4 @@
-"""POST a shell script to /jobs, and GET what it printed at /jobs/ID. GET / tells who is where."""
+"""POST a shell script to /jobs, and GET its output at /jobs/ID. GET / shows the services' addresses."""
 
 import json
 import re
@@ -15,7 +15,7 @@ SERVICES = {"rabbitmq": 5672, "redis": 6379}
 
 
 def places():
-    """Each service as the shared file tells it, and where its name leads."""
+    """The address of each service, from the shared file and from its host name."""
     with open("/me.json", encoding="utf-8") as file:
         me = json.load(file)["inspect"]
     found = {"app": {"container": me["Id"][:12], "image": me["Image"]}}
@@ -28,7 +28,7 @@ def places():
 def submit(script):
     job = uuid.uuid4().hex[:12]
     with open_queue(*find("rabbitmq", SERVICES["rabbitmq"])) as channel:
-        # Then publishing returns when RabbitMQ has the job on its disk.
+        # With confirmations, publishing returns once RabbitMQ has the job on disk.
         channel.confirm_delivery()
         properties = pika.BasicProperties(message_id=job, delivery_mode=2)
         channel.basic_publish("", QUEUE, script, properties)

@@ -1,4 +1,4 @@
-"""Takes a job from the queue at `rabbitmq`, does it, and leaves what it printed at `redis`."""
+"""Takes a job from the queue at `rabbitmq`, runs it, and stores its output at `redis`."""
 
 import subprocess
 import time
@@ -7,8 +7,8 @@ from services import LOST, QUEUE, open_queue, open_results
 
 KEPT_S = 24 * 3600
 
-# A job is nobody's, has no network and reaches no other process. To make it such a world takes the
-# capability SYS_ADMIN; the job itself has none.
+# A job runs as `nobody`, without a network or access to other processes. Creating this sandbox needs
+# the capability SYS_ADMIN; the job itself has no capabilities.
 WORLD = """
     timeout --signal=KILL 5
     unshare --net --ipc --pid --fork --kill-child
@@ -18,7 +18,7 @@ WORLD = """
 
 
 def do(script):
-    """What the script printed; both the time and the text are cut."""
+    """Returns the script's output. Run time and output size are limited."""
     pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "stderr": subprocess.STDOUT}
     with subprocess.Popen(WORLD.split(), env={}, **pipes) as job:
         job.stdin.write(script)
@@ -31,18 +31,18 @@ def work(channel):
     for method, properties, script in channel.consume(QUEUE):
         output = do(script)
         open_results("redis", 6379).set(properties.message_id, output, ex=KEPT_S)
-        # Only now: a job whose minion or result was lost is done again.
+        # Acknowledge last, so that a job runs again if its minion or its result was lost.
         channel.basic_ack(method.delivery_tag)
         print(f"done: {properties.message_id}")
 
 
 while True:
     try:
-        # When it is closed, a job that was not acknowledged is given out again.
+        # When it closes, an unacknowledged job is redelivered.
         with open_queue("rabbitmq", 5672) as channel:
             print("waiting for jobs")
             work(channel)
     except LOST as error:
-        # The names are looked up anew: what went away may be back elsewhere.
+        # The names are resolved again, because a service may come back at another address.
         print(f"trying again: {error!r}")
         time.sleep(1)

@@ -1,4 +1,4 @@
-"""The queue and the results, for the app and its minion; where they are is up to the caller."""
+"""Connections to the queue and the result store. The caller provides the addresses."""
 
 import json
 import os
@@ -12,7 +12,7 @@ LOST = (pika.exceptions.AMQPError, redis.RedisError, OSError, LookupError)
 
 
 def find(role, port):
-    """Address and port of the oldest node of a role: as the applications of 2015 did it."""
+    """The address and port of the oldest node of a role, read as applications did in 2015."""
     with open("/serfnode/serfnodes_by_role.json", encoding="utf-8") as file:
         nodes = json.load(file)[role]
     oldest = sorted(nodes, key=lambda node: float(node["timestamp"]))[0]
@@ -21,9 +21,9 @@ def find(role, port):
 
 @contextmanager
 def open_queue(host, port):
-    """A channel to RabbitMQ, where jobs outlive its restart; closed with its connection."""
+    """A channel to RabbitMQ with a durable queue. It closes with its connection."""
     credentials = pika.PlainCredentials("demo", os.environ["RABBITMQ_PASSWORD"])
-    # A host that lost its power closes no connection: silent heartbeats tell.
+    # A host that loses power closes no connection. Missed heartbeats detect it.
     limits = {"heartbeat": 6, "socket_timeout": 2, "stack_timeout": 5}
     where = pika.ConnectionParameters(host, port, credentials=credentials, **limits)
     with pika.BlockingConnection(where) as connection:
@@ -33,7 +33,7 @@ def open_queue(host, port):
 
 
 def open_results(host, port):
-    """Redis, which keeps them."""
+    """The Redis client that stores the results."""
     password = os.environ["REDIS_PASSWORD"]
     # A job may print anything.
     text = {"decode_responses": True, "encoding_errors": "replace"}

@@ -1,4 +1,4 @@
-# What people talk to: it takes jobs and shows their results.
+# The HTTP front end: it accepts jobs and shows their results.
 serfnode:
   role: app
 children:

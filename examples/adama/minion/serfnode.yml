@@ -1,4 +1,4 @@
-# Who does the jobs.
+# The worker that runs the jobs.
 serfnode:
   role: minion
 children:
@@ -6,7 +6,7 @@ children:
     image: serfnode-example-adama
     command: python3 -u minion.py
     needs: [rabbitmq, redis]
-    # It makes namespaces for each job; its node, and the jobs, have no such right.
+    # Needed to create namespaces for each job. Neither the node nor the jobs have this capability.
     cap_add: [SYS_ADMIN]
     read_only: true
     init: true
@@ -14,5 +14,5 @@ children:
     environment:
       RABBITMQ_PASSWORD: not-a-secret
       REDIS_PASSWORD: not-a-secret
-      # While a name is not there, DNS is asked for it: not for longer than a second.
+      # A name that is not in /etc/hosts goes to DNS. Limit that lookup to a second.
       RES_OPTIONS: timeout:1 attempts:1

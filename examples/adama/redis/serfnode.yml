@@ -1,4 +1,4 @@
-# Redis, where the results are.
+# Redis, which stores the results.
 serfnode:
   role: redis
 children:

@@ -6,7 +6,7 @@ RUN apt-get update \
       redis-server python3-redis \
  && rm -rf /var/lib/apt/lists/* /var/cache/apt/*
 COPY queue api.py worker.py jobs.py /jobs/
-# Readable for the users below, whatever umask the checkout was made under.
+# Readable by the users below, whatever the umask of the checkout.
 RUN chmod 0755 /jobs && chmod 0644 /jobs/* && install -d -o redis -g redis /data
 USER redis
 WORKDIR /data

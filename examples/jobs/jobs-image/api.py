@@ -1,4 +1,4 @@
-"""POST /jobs takes a number to factor, GET /jobs/ID tells its factors, GET /workers how many work."""
+"""POST /jobs takes a number to factor, GET /jobs/ID returns its factors, GET /workers lists the workers."""
 
 import json
 import signal
@@ -33,12 +33,12 @@ def look_up(job):
         if queue.xrange(JOBS, job, job):
             return 200, {"id": job, "state": "waiting"}
     except redis.ResponseError:
-        pass  # That is no id.
+        pass  # Not a valid id.
     return 404, {"error": f"there is no job {job}"}
 
 
 def workers():
-    """Asks the handler of this node, handlers/workers.ts."""
+    """Queries this node's handler, handlers/workers.ts."""
     question = json.dumps({"name": "workers", "filter": {"role": "api"}}).encode()
     request = urllib.request.Request(QUERIES, question, {"Content-Type": "application/json"})
     with urllib.request.urlopen(request, timeout=5) as answer:
@@ -75,6 +75,6 @@ class Handler(BaseHTTPRequestHandler):
 
 
 if __name__ == "__main__":
-    # PID 1 has no default for SIGTERM.
+    # PID 1 has no default handler for SIGTERM.
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(0))
     ThreadingHTTPServer(("0.0.0.0", 8080), Handler).serve_forever()

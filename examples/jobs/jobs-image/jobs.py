@@ -10,7 +10,7 @@ WORKERS = "workers"  # a group: each job goes to one of them
 
 
 def connect():
-    """Connects when it is used, and anew after a failure, so it finds a queue that has moved."""
+    """Connects on first use and again after a failure, so it finds a queue that has moved."""
     return redis.Redis(
         host="queue",
         password=os.environ["QUEUE_PASSWORD"],

@@ -1,7 +1,7 @@
-"""Takes jobs and does them; a job leaves the queue only with its result.
+"""Takes jobs and runs them. A job leaves the queue only when its result is stored.
 
-A worker that lives renews its hold on its job each second. One that has not done so for five is
-taken for dead, and its job goes to another.
+A worker renews its claim on its job every second. After five seconds without a renewal it is
+considered dead, and another worker takes the job.
 """
 
 import signal
@@ -17,7 +17,7 @@ DEAD_AFTER_MS = 5000
 
 
 def take(queue):
-    """Id and content of a job whose worker is dead, else of the next one; None when there is none."""
+    """The id and content of a dead worker's job, else of the next job, else None."""
     _, left, *_ = queue.xautoclaim(JOBS, WORKERS, ME, DEAD_AFTER_MS, count=1)
     if left:
         return left[0]
@@ -30,11 +30,11 @@ def hold(queue, job, done):
         try:
             queue.xclaim(JOBS, WORKERS, ME, 0, [job], justid=True)
         except redis.RedisError:
-            pass  # Then another worker may do it, too.
+            pass  # Another worker may then run the job too.
 
 
 def factors(number):
-    time.sleep(1)  # as if it were hard
+    time.sleep(1)  # simulates a slow job
     found = []
     divisor = 2
     while divisor * divisor <= number:
@@ -67,7 +67,7 @@ def run(queue, stopping):
             if job:
                 do(queue, job[0], job[1]["number"])
         except redis.ResponseError:
-            # A new queue has no group yet; another worker may be quicker.
+            # A new queue has no group yet. Another worker may create it first.
             try:
                 queue.xgroup_create(JOBS, WORKERS, id="0", mkstream=True)
             except redis.RedisError as error:
@@ -78,7 +78,7 @@ def run(queue, stopping):
 
 
 if __name__ == "__main__":
-    # `docker stop`: the job at hand is finished, and no other one begun.
+    # On `docker stop`, finish the current job and start no other.
     stopping = threading.Event()
     signal.signal(signal.SIGTERM, lambda *_: stopping.set())
     run(connect(), stopping)

@@ -5,8 +5,8 @@ children:
     image: serfnode-example-jobs
     ports: ["6379:6379"]
     volumes:
-      # A volume with a name: the jobs outlive the node.
+      # A named volume, so that the jobs outlive the node.
       - serfnode-example-jobs:/data
     environment:
-      # An example's password. Yours belongs in an env_file that is not in git.
+      # An example password. Put yours in an env_file that is not in git.
       QUEUE_PASSWORD: not-a-secret

@@ -1,4 +1,4 @@
-# As many as you like, on any host.
+# Run any number of workers, on any host.
 serfnode: { role: worker }
 children:
   worker:

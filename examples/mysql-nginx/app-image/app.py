@@ -1,7 +1,7 @@
-"""A page that counts: GET / reads a row at DB_HOST, POST /hit adds one to it.
+"""A visit counter: GET / reads a row at DB_HOST, POST /hit increments it.
 
-It knows nothing of serfnode but a host name. Each request connects anew, so it looks the name up
-anew, and a database that went away and came back elsewhere is found without a restart.
+All it needs from Serfnode is a host name. Each request resolves that name and connects again, so a
+database that comes back at another address is found without a restart.
 """
 
 import html
@@ -64,7 +64,7 @@ def count(address, write):
 
 
 def answer(write):
-    """Status and facts; a database that cannot be reached is an answer too."""
+    """The HTTP status and body. An unreachable database is reported in the response."""
     facts = {"node": node_name(), "db_host": DB_HOST, "db_address": None, "hits": None}
     try:
         found = socket.getaddrinfo(DB_HOST, DB_PORT, socket.AF_INET, socket.SOCK_STREAM)
@@ -117,6 +117,6 @@ class Handler(BaseHTTPRequestHandler):
 
 
 if __name__ == "__main__":
-    # PID 1 has no default for SIGTERM.
+    # PID 1 has no default handler for SIGTERM.
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(0))
     ThreadingHTTPServer(ADDRESS, Handler).serve_forever()

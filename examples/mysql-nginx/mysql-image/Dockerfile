@@ -1,4 +1,4 @@
-# MariaDB's server from Debian, and no more of it than is needed.
+# A minimal MariaDB server from Debian.
 ARG BASE=debian:trixie-slim
 FROM ${BASE}
 RUN groupadd --gid 999 mysql \

@@ -8,11 +8,11 @@ children:
       image: serfnode-example-mariadb
       expose: ["3306"]
       volumes:
-        # A volume with a name: the rows outlive the node.
+        # A named volume, so that the data outlives the node.
         - serfnode-example-mysql-data:/var/lib/mysql
       environment:
         MARIADB_DATABASE: app
         MARIADB_USER: app
-        # An example's password. Yours belongs in an env_file that is not in git.
+        # An example password. Put yours in an env_file that is not in git.
         MARIADB_PASSWORD: not-a-secret
       stop_grace_period: 7s

@@ -3,7 +3,7 @@
 serfnode:
   role: web
 
-# A map, as in Compose; without relations among them children start in this order.
+# A map, as in Compose. Children without dependencies start in this order.
 children:
   app:
     image: serfnode-example-app

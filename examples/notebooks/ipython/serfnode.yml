@@ -4,8 +4,8 @@ children:
       image: serfnode-example-jupyter
       ports: ["8888"]
       environment:
-        # What RabbitMQ asks for; an example's password.
+        # The login for RabbitMQ, with an example password.
         RABBITMQ_USER: demo
         RABBITMQ_PASSWORD: not-a-secret
-        # While no `rabbit` is there, DNS is asked for the name: not for longer than a second.
+        # While `rabbit` is not in /etc/hosts, the name goes to DNS. Limit that lookup to a second.
         RES_OPTIONS: timeout:1 attempts:1

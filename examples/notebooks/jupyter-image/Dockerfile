@@ -9,7 +9,7 @@ RUN groupadd --gid 1000 jupyter && useradd --uid 1000 --gid 1000 --create-home j
 COPY jupyter_notebook_config.py /etc/jupyter/
 COPY run-notebook /usr/local/bin/
 COPY --chown=jupyter:jupyter notebooks /home/jupyter/notebooks
-# Whatever umask the checkout was made under.
+# Set the modes, whatever the umask of the checkout.
 RUN chmod 0644 /etc/jupyter/*.py /home/jupyter/notebooks/* \
  && chmod 0755 /usr/local/bin/run-notebook /home/jupyter/notebooks
 USER jupyter

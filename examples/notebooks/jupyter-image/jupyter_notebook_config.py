@@ -1,7 +1,7 @@
-"""For whoever reaches the port, which `docker run -p` opens to the whole network.
+"""Jupyter's settings for a port that `docker run -p` opens to the whole network.
 
-There is no password here, and no `token = ""`: a notebook is a shell. So Jupyter makes a random
-token at each start and logs the link that has it.
+A notebook is a shell, so this sets neither a password nor `token = ""`. Jupyter then generates a
+random token at each start and logs a link with it.
 """
 
 import json
@@ -10,7 +10,7 @@ PORT = 8888
 
 
 def published_port():
-    """The port on the host, which the node's agent tells in the shared folder."""
+    """The port on the host, which the node's agent writes to the shared folder."""
     try:
         with open("/serfnode/parent.json", encoding="utf-8") as file:
             ports = json.load(file)["inspect"]["NetworkSettings"]["Ports"]

@@ -4,6 +4,6 @@ children:
       image: serfnode-example-rabbitmq
       expose: ["5672"]
       environment:
-        # Takes the place of RabbitMQ's `guest`, who may come from loopback only.
+        # Replaces RabbitMQ's user `guest`, which may connect only from loopback.
         RABBITMQ_DEFAULT_USER: demo
         RABBITMQ_DEFAULT_PASS: not-a-secret

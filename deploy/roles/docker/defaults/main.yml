@@ -1,4 +1,4 @@
-# A user of the host who may use Docker besides root; that makes him root there.
+# A user of the host who may use Docker besides root. This is equivalent to root access.
 docker_user: ""
-# Whether an engine is installed where there is none.
+# Whether to install Docker if it is missing.
 docker_install: true

@@ -1,4 +1,4 @@
-# Prints the packages that Docker is in, by a name and a description each; none when it is installed.
+# Prints the name and description of each Docker package, or nothing if Docker is installed.
 set -eu
 if command -v dockerd >/dev/null; then exit; fi
 if ! command -v apt-get >/dev/null; then

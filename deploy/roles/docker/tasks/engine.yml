@@ -1,5 +1,5 @@
-# One step for four questions, since it is all that a second run asks of most hosts: is the host
-# there, may we be root, is there Python for Ansible's modules (bare Debian has none), is there Docker.
+# One task makes four checks, because a repeated run needs nothing else from most hosts: the host is
+# reachable, we can become root, Python exists for Ansible's modules (bare Debian has none), and Docker exists.
 - name: Connect to the host
   ansible.builtin.raw: |
     command -v python3 >/dev/null ||

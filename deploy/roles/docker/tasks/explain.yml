@@ -1,5 +1,4 @@
-# For `rescue`: the host by its name, what is wrong, and what to do next; the same stands in the report
-# at the end.
+# For `rescue`: prints the host, the problem and the next step. The final report repeats them.
 - name: Remember the problem
   ansible.builtin.set_fact:
     docker_problem: "{{ docker_reason | trim }}; {{ docker_next_step }}"

@@ -1,4 +1,4 @@
-# What the failure said, on whichever way.
+# The output of the failed task, from every field that may hold it.
 docker_said: |-
   {{ ansible_failed_result.stdout | default('') }}
   {{ ansible_failed_result.stderr | default('') }}
@@ -7,7 +7,7 @@ docker_said: |-
   {{ ansible_failed_result.msg | default('') | regex_replace('(Task|Action|Module) failed: ', '') }}
 docker_lines: >-
   {{ docker_said.splitlines() | map('trim') | reject('match', '^$|non-zero return code|One or more items failed|Shared connection|Warning: Permanently') }}
-# The last lines say why; those before tell what went well until then.
+# The last lines give the reason. Earlier ones only show progress.
 docker_reason: "{{ (docker_lines | list)[-3:] | join('; ') or ansible_failed_task.name }}"
 docker_next_step: >-
   {%- set found = namespace(step='run the same command again, with -v to see more') -%}
@@ -15,7 +15,7 @@ docker_next_step: >-
   {%- set found.step = hint.step -%}
   {%- endfor -%}
   {{ found.step }}
-# The first that fits counts.
+# The first match wins.
 docker_hints:
   - said: registry.*/v[12]/|pull access denied|manifest unknown|failed to resolve reference
     step: correct the image's name, or build it on this machine; what neither has is looked for in a registry

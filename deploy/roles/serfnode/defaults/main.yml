@@ -20,23 +20,23 @@ privileged: false
 tempfile: ""
 stop: false
 
-# More images that the hosts must have; those of the children in the image's serfnode.yml are found there.
+# Additional images for the hosts. Those of the children in the image's serfnode.yml are found automatically.
 child_images: []
 serfnode_cluster: default
-# A file on this machine with the token of a cluster that is there already.
+# A file on this machine with the token of an existing cluster.
 serfnode_token_file: ""
 serfnode_reach: ""
 # Variables of the node, by name.
 serfnode_env: {}
-# Files of this machine that the node and its children find in /run/secrets, by name there.
+# Files on this machine, by the name that they have in /run/secrets of the node and its children.
 serfnode_secrets: {}
-# With `stop`: the volumes of the node and its children go too.
+# With `stop`: also remove the volumes of the node and its children.
 serfnode_remove_volumes: false
-# What the host keeps for its nodes: tokens, secrets, images on their way.
+# The folder on the host for tokens, secrets and images in transfer.
 serfnode_folder: /var/lib/serfnode
-# Seconds until a node has to be up, and until all have to see all.
+# Seconds to wait for a node to start, and for all nodes to see each other.
 serfnode_timeout: 60
-# Images are sent in parts of so many megabytes; parts that are there are not sent again.
+# Images are sent in parts of this many megabytes. Parts that have arrived are not sent again.
 serfnode_part_mb: 16
-# Hosts that may have nodes of the cluster, asked when none of this play has one.
+# Hosts that may have nodes of the cluster. They are queried when no host of this play has one.
 serfnode_hosts: "{{ groups['serfnodes'] | default(groups['all']) }}"

@@ -1,6 +1,6 @@
-# Prints a line of JSON for each of the images $2... that is here. `mark` tells whether two images are
-# one: their ids do not, since engines count them in different ways. On the machine that deploys, where $1 is
-# empty, the node's image $2 also tells which images its children have.
+# Prints a line of JSON for each of the images $2... that exists here. Images are compared by `mark`,
+# because engines compute ids in different ways. On the control machine, where $1 is empty, the images
+# of the children are also read from the node image $2.
 images() {
   shift
   config='.Config.Env .Config.Entrypoint .Config.Cmd .Config.Labels .Config.User .Config.WorkingDir'
@@ -9,7 +9,7 @@ images() {
       '{"image":"'"$image"'","mark":{{json (print .Created .RootFS.Layers '"$config"')}}}' || true
   done
 }
-# An engine that does not answer is not one without images: a registry would be asked for them.
+# Do not mistake an unresponsive engine for one without images: they would be pulled from a registry.
 if command -v docker >/dev/null && ! docker version >/dev/null; then
   echo "Docker does not answer on $(uname -n)" >&2
   exit 1

@@ -1,5 +1,5 @@
-# Prints a line of JSON for each container that is a node, or has the name $1 of the one wanted: whether
-# it runs, what it was deployed as, and of which cluster it is. Of a token only the public id is kept.
+# Prints a line of JSON for each container that is a node or is named $1: whether it is running, how it
+# was deployed, and its cluster. Only the public id of a token is kept.
 ids=$({ docker ps -aq --filter "name=^/$1\$"; docker ps -aq --filter label=io.serfnode.image; } | sort -u)
 for id in $ids; do
   line=$(docker inspect --format '{{$l := .Config.Labels}}{{if not (or (index $l "io.serfnode.child") (index $l "io.serfnode.helper"))}}"container":{{json (slice .Name 1)}},"running":{{.State.Running}},"deployed":{{json (index $l "io.serfnode.deployed")}}{{end}}' "$id") || continue

@@ -1,8 +1,8 @@
-# Makes the folder $1 and sees that there is room in it for what is still to come of $2 MB.
+# Creates the folder $1 and checks that it has space for the missing parts of $2 MB.
 set -eu
 umask 077
 mkdir -p "$1"
-# Parts of other images, of runs that never ended well.
+# Remove parts of other images, left by failed runs.
 find "${1%/*}" -mindepth 1 -maxdepth 1 ! -name "${1##*/}" -exec rm -rf {} +
 free=$(df -Pm "$1" | awk 'NR == 2 { print $4 }')
 there=$(du -sm "$1" | cut -f1)

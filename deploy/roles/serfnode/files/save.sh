@@ -1,12 +1,12 @@
-# On the machine that deploys: saves images ($3...) compressed into the folder $1, in parts of $2 MB,
-# unless they are there already, and prints for each part: its name, its number, how many there are, the
-# megabytes up to its end and of all.
+# On the control machine: saves the images $3... compressed into the folder $1, in parts of $2 MB, unless
+# they exist. Prints for each part its name, its number, the number of parts, the megabytes up to its
+# end, and the total megabytes.
 set -eu
 folder=$1 mb=$2
 shift 2
 if [ ! -d "$folder" ]; then
   mkdir -p "${folder%/*}"
-  # What runs that never ended well have left.
+  # Remove what failed runs have left.
   find "${folder%/*}" -mindepth 1 -maxdepth 1 -mtime +1 -exec rm -rf {} +
   rm -rf "$folder.new"
   mkdir "$folder.new"

@@ -16,7 +16,7 @@ fi
 docker run --rm --label io.serfnode.helper=cli -v /var/run/docker.sock:/var/run/docker.sock \
   "$image" rm $([ "$2" != true ] || echo --volumes) "$1"
 for name in $names; do
-  # Another container may have it too.
+  # Another container may still use it.
   [ -z "$(docker ps -aq --filter "volume=$name")" ] || continue
   ! docker volume inspect "$name" >/dev/null 2>&1 || docker volume rm "$name"
 done

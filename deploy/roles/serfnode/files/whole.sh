@@ -1,5 +1,5 @@
-# In a node: waits, $1 seconds at most, until it sees all others ($2...) alive and its children run. Those that
-# wait for a role may wait for a node that is still to be deployed.
+# Runs in a node: waits up to $1 seconds until all other nodes ($2...) are alive and its children run.
+# Children that wait for a role do not count, because that node may not be deployed yet.
 end=$(($(date +%s) + $1))
 shift
 steady=0
@@ -9,7 +9,7 @@ while :; do
   for address; do
     case $seen in *" $address "*) ;; *) missing="$missing $address" ;; esac
   done
-  # A child that ends again and again runs now and then.
+  # A child in a crash loop is running some of the time.
   steady=$((steady + 1))
   ! grep -Eq '"state":"(backoff|pulling|starting)"' /run/serfnode/status.json || steady=0
   [ -n "$missing" ] || [ "$steady" -lt 5 ] || exit 0

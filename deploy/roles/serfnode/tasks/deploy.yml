@@ -1,8 +1,8 @@
-# Each task costs a process for each host, also when it is skipped. So what most runs do not need is in files
-# of its own, each behind one condition.
+# Each task costs a process per host, even when it is skipped. So tasks that most runs do not need are in
+# separate files, each behind one condition.
 #
-# A rescue waits until the others have come to the end of the block. So each step is a block: a host that
-# fails is out of the play before the others go on, and no one counts on it.
+# A rescue waits until the other hosts reach the end of the block. So each step is its own block: a failed
+# host leaves the play before the others continue, and none of them relies on it.
 - name: Connect to the host
   block:
     - name: Connect to the host

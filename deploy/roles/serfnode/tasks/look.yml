@@ -1,4 +1,4 @@
-# First, since an image tells which others its children need.
+# This comes first, because the node's image lists the images of its children.
 - name: List the images of this machine
   ansible.builtin.command:
     argv: "{{ ['sh', role_path ~ '/files/images.sh', ''] + serfnode_images }}"
@@ -11,7 +11,7 @@
 - name: List the nodes and images of the host
   ansible.builtin.import_tasks: host.yml
 
-# A stopped node cannot tell of which cluster it is, and another one would be founded.
+# A stopped node cannot report its cluster, so a second one would be founded.
 - name: Start the stopped node
   ansible.builtin.include_tasks: again.yml
   when:
@@ -30,7 +30,7 @@
   changed_when: false
   check_mode: false
   failed_when: false
-  # Both words: for what runs once, an unreachable host would be everybody's failure.
+  # Both are needed: in a task that runs once, one unreachable host would fail all hosts.
   ignore_unreachable: true
   ignore_errors: true
   when: not serfnode_id

@@ -12,7 +12,7 @@
   no_log: true
   when: not serfnode_token_file
 
-# On stdin, where nobody sees it.
+# Passed on stdin, so that it does not show in the process list.
 - name: Write the token
   ansible.builtin.command:
     argv: [sh, -ec, 'umask 077; mkdir -p "$0"; cat >"$0/token"', "{{ serfnode_own_folder }}"]

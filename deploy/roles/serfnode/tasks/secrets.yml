@@ -9,7 +9,7 @@
   ansible.builtin.copy:
     src: "{{ item.value }}"
     dest: "{{ serfnode_own_folder }}/secrets/{{ item.key }}"
-    # For whatever user reads it in a container.
+    # Readable by any user in a container.
     mode: "0444"
   loop: "{{ serfnode_secrets | dict2items }}"
   loop_control:

@@ -1,4 +1,4 @@
-# One after the other: the first saves what all of them use.
+# One host at a time: the first saves the archive that all of them use.
 - name: Save images
   ansible.builtin.command:
     argv: "{{ ['sh', role_path ~ '/files/save.sh', serfnode_archive_here, serfnode_part_mb | string] + serfnode_to_send }}"
@@ -28,7 +28,7 @@
     argv: [sh, -ec, 'cat "$0"/part.* | docker load; rm -rf "$0"; rmdir "${0%/*}"', "{{ serfnode_archive_there }}"]
   changed_when: true
 
-# Kept for the next run when a host is still to get them.
+# They are kept for the next run if a host has not received them.
 - name: Remove the saved images
   ansible.builtin.command:
     argv: [sh, -c, 'rm -rf "$0"; rmdir "${0%/*}" 2>/dev/null || true', "{{ serfnode_archive_here }}"]

@@ -1,13 +1,13 @@
-# Made of what the tasks have found out; not to be set.
+# Derived from the results of tasks. Do not set these.
 
 serfnode_own_folder: "{{ serfnode_folder }}/{{ serfnode_name }}"
 
-# Nodes: of this play's hosts that are well, of hosts of earlier plays, and of those that were asked.
+# The nodes on this play's remaining hosts, on hosts of earlier plays, and on hosts that were queried.
 serfnode_known: >-
   {{ (ansible_play_hosts + groups['all'] | reject('in', ansible_play_hosts_all)) | map('extract', hostvars)
      | selectattr('serfnode_nodes', 'defined') | map(attribute='serfnode_nodes') | flatten
      + serfnode_elsewhere }}
-# Hosts that nobody has looked at: of no play until now, or of a later batch of this one.
+# Hosts not inspected yet: in no play so far, or in a later batch of this one.
 serfnode_others: >-
   {{ serfnode_hosts | reject('in', ansible_play_batch) | reject('in', serfnode_known | map(attribute='host'))
      | reject('in', ansible_play_hosts_all | reject('in', ansible_play_hosts)) }}
@@ -22,7 +22,7 @@ serfnode_members: >-
   {{ serfnode_known | selectattr('id', 'defined') | selectattr('id') | selectattr('cluster', 'eq', serfnode_cluster) }}
 serfnode_token_id: >-
   {{ (lookup('ansible.builtin.file', serfnode_token_file) ~ '--').split('-')[1] if serfnode_token_file else '' }}
-# Of several clusters of one name it is the one that most nodes are of, else that of the first host.
+# Of several clusters with the same name, the one with the most nodes wins, else that of the first host.
 serfnode_id: >-
   {%- set ids = serfnode_members | map(attribute='id') | list -%}
   {%- set most = namespace(id='', count=0) -%}
@@ -30,16 +30,16 @@ serfnode_id: >-
   {%- set most.id = id -%}{%- set most.count = ids.count(id) -%}
   {%- endfor -%}
   {{ serfnode_token_id or most.id }}
-# Whom to ask for the token.
+# The node to ask for the token.
 serfnode_source: "{{ serfnode_members | selectattr('id', 'eq', serfnode_id) | first | default({}) }}"
-# Whether this host is to found the cluster.
+# Whether this host founds the cluster.
 serfnode_founds: "{{ not serfnode_id and inventory_hostname == ansible_play_batch[0] }}"
 
 serfnode_here_lines: "{{ (serfnode_look_here | default({})).stdout_lines | default([]) | select | map('from_json') }}"
 serfnode_images: >-
   {{ ([image_name] + child_images
       + (serfnode_here_lines | selectattr('child', 'defined') | map(attribute='child') | list)) | unique }}
-# Images by name: what tells one from another, here and on the host.
+# The fingerprint of each image by name, on this machine and on the host.
 serfnode_there: >-
   {{ serfnode_look.stdout_lines | select | map('from_json') | selectattr('image', 'defined') | items2dict('image', 'mark') }}
 serfnode_here: >-
@@ -66,7 +66,7 @@ serfnode_variables: >-
     'APP_VOLUMES': app_volumes | to_json if app_volumes else '',
     'APP_VOLUMES_FROM': app_volumes_from | to_json if app_volumes_from else '',
   } | combine(serfnode_env) }}
-# What `serfnode run` is told; the port of gossip it publishes by itself.
+# The arguments of `serfnode run`, which publishes the gossip port itself.
 serfnode_options: >-
   {{ ['--name=' ~ serfnode_name, '--cluster=' ~ serfnode_cluster]
      + (['--role=' ~ my_role] if my_role else [])
@@ -83,7 +83,7 @@ serfnode_env_options: >-
   {%- set _ = options.append('--env=' ~ name ~ '=' ~ value) -%}
   {%- endfor -%}
   {{ options }}
-# What the node was made of; another one is made when that has changed.
+# The inputs of the node. It is replaced when they change.
 serfnode_deployed: >-
   {{ [serfnode_options, serfnode_images | map('extract', serfnode_there | combine(serfnode_here)) | list,
       ((serfnode_secret_files | default({})).results | default([])) | map(attribute='checksum')] | to_json | hash('sha1') }}
@@ -104,7 +104,7 @@ serfnode_start: >-
       image_name, 'run', image_name, '--timeout=' ~ serfnode_timeout ~ 's',
       '--label=io.serfnode.deployed=' ~ serfnode_deployed, '--replace'] + serfnode_options }}
 
-# What this playbook has deployed on the hosts that are well.
+# What this playbook has deployed on the hosts that have not failed.
 serfnode_deployments: >-
   {{ ansible_play_hosts | map('extract', hostvars) | map(attribute='serfnode_nodes', default=[]) | flatten
      | selectattr('deployed') | selectattr('address', 'defined') }}

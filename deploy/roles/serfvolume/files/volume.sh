@@ -1,4 +1,4 @@
-# Makes the container $1 of the image $2 with the volumes $3..., unless it is there with the same ones.
+# Creates the container $1 from the image $2 with the volumes $3..., unless it exists with the same ones.
 set -eu
 name=$1 image=$2
 shift 2

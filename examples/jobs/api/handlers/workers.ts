@@ -1,6 +1,6 @@
 import type { HandlerNode, Handlers } from 'serfnode'
 
-/** Who serves the role `worker` now: one that leaves or dies is gone from here by itself. */
+/** The live members with the role `worker`. One that leaves or dies drops out automatically. */
 const workers = async (node: HandlerNode): Promise<string[]> => {
   const { services } = await node.catalog()
   return services.filter(({ role }) => role === 'worker').map(({ name }) => name)

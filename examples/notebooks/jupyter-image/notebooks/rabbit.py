@@ -1,4 +1,4 @@
-"""What both notebooks need of RabbitMQ, which is found by the host name `rabbit`."""
+"""The connection of both notebooks to RabbitMQ, at the host name `rabbit`."""
 
 import os
 import socket
@@ -17,7 +17,7 @@ def connect(address):
         pika.ConnectionParameters(
             host=address,
             credentials=pika.PlainCredentials(user, password),
-            # A rabbit that was killed closes no connection: two silent heartbeats tell.
+            # A killed RabbitMQ closes no connection. Two missed heartbeats detect it.
             heartbeat=4,
             socket_timeout=2,
             stack_timeout=5,
@@ -34,9 +34,9 @@ def why(error):
 
 
 def with_rabbit(work):
-    """Calls `work(channel)` until it returns, with a new channel whenever rabbit went away.
+    """Calls `work(channel)` until it returns, with a new channel after each lost connection.
 
-    The name is looked up each time: rabbit comes back at any address.
+    The name is resolved each time, because RabbitMQ may come back at another address.
     """
     said = None
     while True:
