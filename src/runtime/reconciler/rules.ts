@@ -29,10 +29,10 @@ export const decide = (context: RuleContext): TaskDecision => {
     refreshImage(context, container) ??
     replaceOutdated(context, container) ??
     leavePaused(context, container) ??
-    awaitRemoval(context, container) ??
     reattachNetwork(context, container) ??
     restartUnhealthy(context, container) ??
     keepRunning(context, container) ??
+    awaitExit(context, container) ??
     leaveFinished(context, container) ??
     startContainer(context, container)
   return { container, ...decision }
@@ -80,9 +80,6 @@ const replaceOutdated: ContainerRule = (context, container) => {
 const leavePaused: ContainerRule = (_, { status }) =>
   status === 'paused' ? { state: 'paused' } : undefined
 
-const awaitRemoval: ContainerRule = (_, { status }) =>
-  status === 'removing' ? { state: 'stopping' } : undefined
-
 /** A container that kept running while its node restarted is left in a dead network namespace. */
 const reattachNetwork: ContainerRule = ({ task, history, input }, container) => {
   const hasLostNetwork =
@@ -99,7 +96,7 @@ const restartUnhealthy: ContainerRule = ({ task, history, input }, container) =>
   return { state: 'starting', step: { type: 'restart-unhealthy', task, container } }
 }
 
-/** Wakes up when the run has settled, when it has become stable, or when its health runs out. */
+/** Wakes up when the run has settled, when it has become stable, or when an unhealthy restart is due. */
 const keepRunning: ContainerRule = ({ task, history, input }, container) => {
   if (!isUp(container)) return undefined
   if (!history.run) return { state: 'running' }
@@ -108,6 +105,10 @@ const keepRunning: ContainerRule = ({ task, history, input }, container) => {
   const wakeAt = Math.min(...[history.run.upAt, stableAt, restartAt].filter((at) => at > input.now))
   return { state: 'running', ...(wakeAt < Number.POSITIVE_INFINITY && { wakeAt }) }
 }
+
+/** Covers `removing`, and Podman's `stopping` and `stopped`, in which a start would come too early. */
+const awaitExit: ContainerRule = (_, { status }) =>
+  status === 'created' || status === 'exited' ? undefined : { state: 'stopping' }
 
 const leaveFinished: ContainerRule = (context, container) => {
   const state = findFinalState(context, container, context.input)

@@ -63,6 +63,12 @@ describe('a single child', () => {
       'a stopping',
     ],
     [
+      'is not started in a state that only Podman has',
+      child('a', { containers: [container('a', { status: 'stopped' as never })] }),
+      {},
+      'a stopping',
+    ],
+    [
       'is recreated if its container is dead',
       child('a', { containers: [container('a', { status: 'dead' })] }),
       {},
