@@ -92,14 +92,14 @@ export const createComponents = (
   const catalogReady = waitForCatalog({ catalog, isAgentRestart: options.isAgentRestart, signal })
   const usage = createUsageSampler({ engine, isHost: settings.host, log, signal })
   return {
-    serf: membership.parts.serf,
-    join: membership.parts.join,
-    ...partition.parts,
+    serf: membership.components.serf,
+    join: membership.components.join,
+    ...partition.components,
     keys: options.keys.run,
     lead: options.role.lead.run,
     founding: options.role.founding.run,
     clock: options.clock.run,
-    ...options.reachability.parts,
+    ...options.reachability.components,
     ...(engine && {
       'orphaned helpers': async () => {
         await removeOrphanedHelpers(engine.docker, { cluster: boot.cluster }, log)
@@ -121,7 +121,7 @@ export const createComponents = (
           signal,
         }),
     }),
-    ports: membership.parts.ports,
+    ports: membership.components.ports,
     announcement: async () => {
       await writeMe(boot)
       await options.up
@@ -136,8 +136,8 @@ export const createComponents = (
         signal,
       }),
     handlers: options.handlers.run,
-    'member events': events.parts.members,
-    'supervisor events': events.parts.supervisor,
+    'member events': events.components.members,
+    'supervisor events': events.components.supervisor,
     hosts: async () => {
       await Promise.all([catalogReady.names, proxy.ready])
       await hostsOutput.run({
@@ -163,9 +163,9 @@ export const createComponents = (
           localNode: self,
         })
       },
-      'dns watch': options.dns.parts.watch,
-      'dns upstream': options.dns.parts.upstream,
-      'dns zone': options.dns.parts.zone,
+      'dns watch': options.dns.components.watch,
+      'dns upstream': options.dns.components.upstream,
+      'dns zone': options.dns.components.zone,
     }),
     api: () =>
       serveNodeHttp({

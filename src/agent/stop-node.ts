@@ -34,8 +34,8 @@ export const stopNode = async (options: StopNodeOptions): Promise<void> => {
   const { events, handlers, membership, localNode, status, supervision, drainMs, log } = options
   const startedAt = performance.now()
   const spent = (): number => performance.now() - startedAt
-  const givenMs = await supervision.givenMs()
-  const maxStepMs = MAX_STEP_FRACTION * givenMs
+  const stopTimeoutMs = await supervision.stopTimeoutMs()
+  const maxStepMs = MAX_STEP_FRACTION * stopTimeoutMs
   log.info({}, 'stopping')
   status.set({ phase: 'stopping' })
   events.stop()
@@ -47,6 +47,9 @@ export const stopNode = async (options: StopNodeOptions): Promise<void> => {
   await pause(Math.max(0, Math.min(drainMs, maxStepMs - spent())))
   // Handlers of the `stop` event run while the children are being stopped.
   const settleMs = Math.min(HANDLERS_TIMEOUT_MS, maxStepMs) - spent()
-  await Promise.all([handlers.settle(settleMs), supervision.stop({ givenMs, spentMs: spent() })])
+  await Promise.all([
+    handlers.settle(settleMs),
+    supervision.stop({ stopTimeoutMs, spentMs: spent() }),
+  ])
   await events.settle(Math.min(EVENTS_TIMEOUT_MS, maxStepMs))
 }

@@ -6,18 +6,24 @@ type Feed<T> = {
 }
 
 /**
- * A reader that falls more than `limit` items behind gets the single item `instead` in place of its
+ * A reader that falls more than `limit` items behind gets the single item `overflowItem` in place of its
  * backlog. A slow reader thus costs little memory and still learns that something changed.
  */
-export const createFeed = <T>({ limit, instead }: { limit: number; instead: T }): Feed<T> => {
+export const createFeed = <T>({
+  limit,
+  overflowItem,
+}: {
+  limit: number
+  overflowItem: T
+}): Feed<T> => {
   const readers = new Set<(items: readonly T[]) => void>()
 
   const read = (signal: AbortSignal) => {
     let queue: T[] = []
     let wake = () => {}
     const enqueue = (items: readonly T[]) => {
-      const overflows = queue[0] === instead || queue.length + items.length > limit
-      queue = overflows ? [instead] : [...queue, ...items]
+      const overflows = queue[0] === overflowItem || queue.length + items.length > limit
+      queue = overflows ? [overflowItem] : [...queue, ...items]
       wake()
     }
     const unsubscribe = () => {
@@ -56,6 +62,6 @@ export const createFeed = <T>({ limit, instead }: { limit: number; instead: T })
 
 /** A feed without payload: readers only learn that something changed, and bursts are coalesced. */
 export const createNotifier = () => {
-  const feed = createFeed({ limit: 1, instead: 'changed' })
+  const feed = createFeed({ limit: 1, overflowItem: 'changed' })
   return { notify: (): void => feed.publish(['changed']), changes: feed.read }
 }

@@ -7,7 +7,7 @@ type Options = Parameters<typeof stopNode>[0]
 
 /** Returns the time that handlers get for `stop`. By default, Serf hangs. */
 const settleMs = async (
-  givenMs: number,
+  stopTimeoutMs: number,
   publish: () => Promise<void> = () => new Promise(() => {}),
 ): Promise<number> => {
   let handlerMs = Number.NaN
@@ -21,7 +21,11 @@ const settleMs = async (
     membership: { publish },
     localNode: { update: () => ({}) } as unknown as Options['localNode'],
     status: { set: () => {}, setAdvertised: () => {} } as unknown as Options['status'],
-    supervision: { givenMs: async () => givenMs, stop: async () => {}, done: Promise.resolve() },
+    supervision: {
+      stopTimeoutMs: async () => stopTimeoutMs,
+      stop: async () => {},
+      done: Promise.resolve(),
+    },
     drainMs: 0,
     log: recordingLogger(),
   })
@@ -60,7 +64,7 @@ test('events about the children are awaited after they have stopped, within the 
     localNode: { update: () => ({}) } as unknown as Options['localNode'],
     status: { set: () => {}, setAdvertised: () => {} } as unknown as Options['status'],
     supervision: {
-      givenMs: async () => 500,
+      stopTimeoutMs: async () => 500,
       stop: async () => {
         steps.push('children')
       },

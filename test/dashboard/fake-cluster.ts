@@ -54,7 +54,7 @@ export const fakeCluster = (
   members: Member[],
   responses: Record<string, (target: Member) => object> = {},
 ) => {
-  const feed = createFeed<'news'>({ limit: 1, instead: 'news' })
+  const feed = createFeed<'news'>({ limit: 1, overflowItem: 'news' })
   const handlers: typeof responses = {
     '/members': () => ({ self: members[0]?.id, members }),
     '/services': () => ({

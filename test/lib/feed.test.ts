@@ -7,7 +7,7 @@ const take = async <T>(source: AsyncIterable<T>, count: number): Promise<T[]> =>
   for await (const item of source) if (items.push(item) === count) break
   return items
 }
-const feed = () => createFeed<string>({ limit: 3, instead: 'look' })
+const feed = () => createFeed<string>({ limit: 3, overflowItem: 'look' })
 
 describe('a feed', () => {
   test('delivers items published after the subscription, even before the first read', async () => {

@@ -3,7 +3,7 @@ import type { Catalog, ListedMember } from '../../cluster/catalog/catalog.ts'
 import { encodeTags, type NodeAdvertisement } from '../../cluster/catalog/tags.ts'
 import type { LostMember } from '../../cluster/join/join-targets.ts'
 import { fetchPorts } from '../../cluster/membership/fetch-ports.ts'
-import type { SerfMessage } from '../../cluster/membership/follow-serf.ts'
+import type { SerfUserMessage } from '../../cluster/membership/follow-serf.ts'
 import { queryMember } from '../../cluster/membership/query-member.ts'
 import { createTagPublisher } from '../../cluster/membership/tag-publisher.ts'
 import { loadSecret } from '../../cluster/secret/load-secret.ts'
@@ -54,7 +54,7 @@ type MembershipOptions = {
   onUp(): void
   /** Called when Serf stops answering. */
   onDown(): void
-  onMessage(message: SerfMessage): void
+  onMessage(message: SerfUserMessage): void
   /** Receives each line of Serf's log. `isOld` marks lines from before this agent connected. */
   onSerfLine(line: SerfLogLine, isOld: boolean): void
   log: Logger
@@ -164,7 +164,7 @@ export const createMembership = (options: MembershipOptions) => {
     },
     joinNow: joiner.now,
     /** Each runs until the signal aborts, and may be restarted after a failure. */
-    parts: {
+    components: {
       serf: async (): Promise<void> => {
         const secret = await loadSecret({
           settings,

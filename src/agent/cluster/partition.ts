@@ -85,7 +85,7 @@ export const createNodePartition = (options: NodePartitionOptions) => {
       watcher.wake()
     },
     /** Each runs until the signal aborts, and may be restarted after a failure. */
-    parts: { probes: probes.run, partition: watcher.run, peers: tracker.persist },
+    components: { probes: probes.run, partition: watcher.run, peers: tracker.persist },
   }
 }
 

@@ -62,12 +62,12 @@ export const createAgentEvents = (options: AgentEventsOptions) => {
   return {
     ...events,
     ...countEvents(events),
-    parts: {
-      ...events.parts,
+    components: {
+      ...events.components,
       supervisor: async (): Promise<void> => {
         await up.promise
         await untilJoined(catalog, signal)
-        await events.parts.supervisor()
+        await events.components.supervisor()
       },
     },
     onSerfUp: (): void => {

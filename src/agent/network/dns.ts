@@ -69,7 +69,7 @@ export const createNodeDns = (options: NodeDnsOptions) => {
       if (settings.dns) await upstream.order()
     },
     opened,
-    parts: {
+    components: {
       watch,
       upstream: upstream.watch,
       zone: async (): Promise<void> => {

@@ -60,7 +60,7 @@ export const createNodeReachability = (options: NodeReachabilityOptions) => {
     onSerfLine: udp.onSerfLine,
     /** The ports that the node's relay publishes for its children. */
     published: relay.published,
-    parts: {
+    components: {
       address: () =>
         rejoinOnAddressChange({
           ...options,
@@ -79,7 +79,7 @@ export const createNodeReachability = (options: NodeReachabilityOptions) => {
           log,
           signal,
         }),
-      ...relay.parts,
+      ...relay.components,
     },
   }
 }

@@ -62,7 +62,7 @@ export const createNodeRelay = (options: NodeRelayOptions) => {
   return {
     /** The ports that the relay publishes for the children. */
     published: (): PortMap => published,
-    parts: engine &&
+    components: engine &&
       boot.relay && {
         relay: () => supervise(engine),
         'relay target': () => watchLocalAddresses(wake.now, signal),

@@ -50,11 +50,11 @@ export type ChildrenSummary = Pick<
 
 export type ChildSupervision = {
   /** The time from the stop signal until the node's container is killed, as far as it is known. */
-  givenMs(): Promise<number>
+  stopTimeoutMs(): Promise<number>
   /** Reconciles now. */
   wake(): void
   /** Stops the children within `givenMs`, of which `spentMs` have already passed. */
-  stop(time: { givenMs: number; spentMs: number }): Promise<void>
+  stop(time: { stopTimeoutMs: number; spentMs: number }): Promise<void>
   /** Rejects only for a bug in Serfnode. */
   done: Promise<void>
 }
@@ -83,8 +83,8 @@ export const startChildSupervision = async (
         warnings: [],
       })),
     })
-    const givenMs = async () => DEFAULT_STOP_TIMEOUT_S * 1000
-    return { givenMs, wake: () => {}, stop: async () => {}, done: Promise.resolve() }
+    const stopTimeoutMs = async () => DEFAULT_STOP_TIMEOUT_S * 1000
+    return { stopTimeoutMs, wake: () => {}, stop: async () => {}, done: Promise.resolve() }
   }
   const nodeFiles = createLegacyFiles(log)
   const supervisor: ChildSupervisor = superviseChildren({
@@ -139,11 +139,11 @@ export const startChildSupervision = async (
     log.warn({ error: describeError(error) }, 'could not save the stop timeout of the node')
   })
   return {
-    givenMs: async () =>
+    stopTimeoutMs: async () =>
       Number(await readFileIfExists(STOP_TIMEOUT_FILE).catch(() => undefined)) || configuredMs,
     wake: supervisor.wake,
-    stop: ({ givenMs, spentMs }) => {
-      const deadlineMs = Math.max(1_000, givenMs - SHUTDOWN_RESERVE_MS) - spentMs
+    stop: ({ stopTimeoutMs, spentMs }) => {
+      const deadlineMs = Math.max(1_000, stopTimeoutMs - SHUTDOWN_RESERVE_MS) - spentMs
       return supervisor.stopAll({ deadlineMs: Math.max(500, deadlineMs) })
     },
     done: supervisor.done,

@@ -48,7 +48,7 @@ const READY_TIMEOUT_MS = 60_000
 /** Runs this node as a host, if it is one, and provides the projects API. */
 export const createNodeServices = (options: NodeServicesOptions) => {
   const { settings, engine } = options
-  const feed = createFeed<'news'>({ limit: 1, instead: 'news' })
+  const feed = createFeed<'changed'>({ limit: 1, overflowItem: 'changed' })
   const timeline = createTimeline()
   let host: HostScheduling | undefined
   let view: ClusterView | undefined
@@ -64,7 +64,7 @@ export const createNodeServices = (options: NodeServicesOptions) => {
     // Changes that arrive during the initial sync happened long ago, so they stay out of the
     // timeline.
     if (!isSyncing(next)) timeline.record(observeCluster(next), Date.now())
-    feed.publish(['news'])
+    feed.publish(['changed'])
   }
 
   const onProblem = (reason: string | undefined): void => {

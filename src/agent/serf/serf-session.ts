@@ -1,5 +1,5 @@
 import { toNamesPattern } from '../../cluster/membership/changed-members.ts'
-import { followSerf, type SerfMessage } from '../../cluster/membership/follow-serf.ts'
+import { followSerf, type SerfUserMessage } from '../../cluster/membership/follow-serf.ts'
 import { createReplayedLineFilter } from '../../cluster/membership/replayed-lines.ts'
 import {
   connectSerf,
@@ -56,7 +56,7 @@ export type SerfSessionOptions = {
   joinNow(): void
   apply(members: readonly SerfMember[]): void
   update(names: readonly string[], members: readonly SerfMember[]): void
-  onMessage(message: SerfMessage): void
+  onMessage(message: SerfUserMessage): void
   /** Receives each line of Serf's log. `isOld` marks lines from before this connection. */
   onLogLine(line: SerfLogLine, isOld: boolean): void
   onLost(): void
@@ -100,7 +100,7 @@ export const createSerfSession = (options: SerfSessionOptions) => {
     if (isSettled && options.othersAlive() > 0) markJoined()
   }
   /** Serf numbers the queries of each connection from 1. This makes their ids unique. */
-  const withUniqueId = (message: SerfMessage): SerfMessage =>
+  const withUniqueId = (message: SerfUserMessage): SerfUserMessage =>
     message.type === 'query'
       ? { ...message, id: generation * IDS_PER_CONNECTION + message.id }
       : message

@@ -96,7 +96,7 @@ const requireMatch = <Item extends ReplicaIdentity>(
   const matched = matchReplicas(items, target, currentProject)
   if (matched.length > 0) return matched
   const known = [...new Set(items.map(({ project, service }) => `${project}/${service}`))]
-  throw new CliError('not-found', `no service ${target} runs`, {
+  throw new CliError('not-found', `no service ${target} is running`, {
     hint: known.length > 0 ? `known services: ${known.join(', ')}` : 'start some with: serfnode up',
   })
 }
@@ -160,7 +160,7 @@ export const selectReplicas = async (
   if (names.length > 0)
     return names.flatMap((name) => requireMatch(candidates, name, currentProject))
   if (projectReplicas.length > 0) return projectReplicas
-  throw new CliError('not-found', `no service of ${currentProject ?? 'this folder'} runs`, {
+  throw new CliError('not-found', `no service of ${currentProject ?? 'this folder'} is running`, {
     hint: 'start some with: serfnode up',
   })
 }

@@ -49,7 +49,7 @@ const SNAPSHOT_CHANGED: CatalogChange = Object.freeze({ type: 'snapshot' })
 
 /** Creates an empty catalog, which is stale until the first member list is applied. */
 export const createCatalog = ({ self }: { self: string }): Catalog => {
-  const feed = createFeed<CatalogChange>({ limit: 256, instead: SNAPSHOT_CHANGED })
+  const feed = createFeed<CatalogChange>({ limit: 256, overflowItem: SNAPSHOT_CHANGED })
   const markedDead = new Set<string>()
   let entries = new Map<string, CatalogEntry>()
   let suspected: ReadonlySet<string> = new Set()

@@ -7,7 +7,7 @@ import type { CatalogSnapshot } from './snapshot.ts'
  * The member that leads a role. `epoch` is the leader epoch: the number of its claim, which grows
  * with each new claim. If no member claims the role, the oldest leads and there is no epoch.
  */
-type Leader = { role: string; service: NodeInfo; epoch?: number }
+type RoleLeader = { role: string; service: NodeInfo; epoch?: number }
 
 type TaggedMember = Pick<Member, 'tags'>
 
@@ -21,8 +21,8 @@ export const getLeaderEpoch = ({ tags }: TaggedMember): number | undefined => {
 export const electLeader = (
   services: readonly NodeInfo[],
   getEpoch: (id: string) => number | undefined,
-): Omit<Leader, 'role'> | undefined => {
-  let leader: Omit<Leader, 'role'> | undefined
+): Omit<RoleLeader, 'role'> | undefined => {
+  let leader: Omit<RoleLeader, 'role'> | undefined
   for (const service of services) {
     const epoch = getEpoch(service.id)
     if (epoch !== undefined && isNewerClaim({ epoch, id: service.id }, leader))
@@ -35,7 +35,7 @@ export const electLeader = (
 /** Ties go to the greater member id, so that all nodes elect the same leader. */
 const isNewerClaim = (
   claim: { epoch: number; id: string },
-  other: Omit<Leader, 'role'> | undefined,
+  other: Omit<RoleLeader, 'role'> | undefined,
 ): boolean =>
   claim.epoch > (other?.epoch ?? 0) || (claim.epoch === other?.epoch && claim.id > other.service.id)
 
@@ -43,7 +43,7 @@ const isNewerClaim = (
 export const listLeaders = ({
   services,
   members,
-}: Pick<CatalogSnapshot, 'services' | 'members'>): Leader[] => {
+}: Pick<CatalogSnapshot, 'services' | 'members'>): RoleLeader[] => {
   const claims = new Map(members.map((member) => [member.id, getLeaderEpoch(member)]))
   return [...groupByRole(services)].flatMap(([role, roleServices]) => {
     const leader = electLeader(roleServices, (id) => claims.get(id))

@@ -2,7 +2,7 @@ import { describeError } from '../../lib/errors.ts'
 import type { Logger } from '../../lib/log.ts'
 import { joinHostPort } from '../../lib/net.ts'
 import type { Member } from '../catalog/member.ts'
-import type { SerfMessage } from '../membership/follow-serf.ts'
+import type { SerfUserMessage } from '../membership/follow-serf.ts'
 import { isLiveSerfnode, REACHABILITY_QUERY } from './reachability-check.ts'
 
 export type ReachabilityResponderOptions = {
@@ -52,7 +52,7 @@ export const createReachabilityResponder = ({
     await respond(id, Buffer.from(isReachable ? 'yes' : 'no'))
   }
 
-  return (message: SerfMessage): boolean => {
+  return (message: SerfUserMessage): boolean => {
     if (message.type !== 'query' || message.name !== REACHABILITY_QUERY) return false
     answer(message.id, message.payload).catch((error: unknown) => {
       log.debug(

@@ -156,7 +156,9 @@ const createProblemSummary = (onProblem: (problem: string | undefined) => void) 
       else problems.set(id, problem)
       if (problem === undefined && problems.size === previousSize) return
       const [first] = problems.values()
-      onProblem(problems.size > 1 ? `${first} (and of ${problems.size - 1} more members)` : first)
+      onProblem(
+        problems.size > 1 ? `${first} (other members affected: ${problems.size - 1})` : first,
+      )
     },
   }
 }

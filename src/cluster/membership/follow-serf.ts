@@ -15,7 +15,7 @@ export type FollowedSerf = {
 }
 
 /** A user event or a query that this node has to handle. */
-export type SerfMessage = Extract<SerfEvent, { type: 'user' | 'query' }>
+export type SerfUserMessage = Extract<SerfEvent, { type: 'user' | 'query' }>
 
 type FollowSerfOptions = {
   serf: FollowedSerf
@@ -23,7 +23,7 @@ type FollowSerfOptions = {
   apply(members: readonly SerfMember[]): void
   /** Receives the members that Serf now lists under these names. */
   update(names: readonly string[], members: readonly SerfMember[]): void
-  onMessage(message: SerfMessage): void
+  onMessage(message: SerfUserMessage): void
   onLogLine?(line: SerfLogLine): void
   /** The member list is not read before this resolves. Events are read at once. */
   prepared?: Promise<void>

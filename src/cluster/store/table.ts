@@ -21,7 +21,7 @@ const MIN_EPOCH_STEP = 10
 
 export const createTable = ({ by, incarnation, now, records = [] }: TableOptions) => {
   const rows = new Map<string, { entry: TableEntry; sequence: number }>()
-  const feed = createFeed<'news'>({ limit: 1, instead: 'news' })
+  const feed = createFeed<'changed'>({ limit: 1, overflowItem: 'changed' })
   let lastSequence = 0
   let hasSynced = false
 
@@ -32,7 +32,7 @@ export const createTable = ({ by, incarnation, now, records = [] }: TableOptions
       if (!supersedes(entry, get(entry.key))) continue
       rows.set(entry.key, { entry, sequence: ++lastSequence })
     }
-    if (lastSequence > before) feed.publish(['news'])
+    if (lastSequence > before) feed.publish(['changed'])
   }
   const write = (key: string, epoch: number, value: unknown): void =>
     apply([{ key, epoch, by, ...(value !== undefined && { value }) }])
@@ -49,7 +49,7 @@ export const createTable = ({ by, incarnation, now, records = [] }: TableOptions
     /** Applies entries from a peer. */
     merge: (entries: Iterable<TableEntry>): void => {
       apply(entries)
-      if (!hasSynced) feed.publish(['news'])
+      if (!hasSynced) feed.publish(['changed'])
       hasSynced = true
     },
     /** Whether any peer has answered since this node started. */

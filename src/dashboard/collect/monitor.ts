@@ -20,7 +20,7 @@ const IDLE_MS = 10_000
 /** Holds the dashboard's current model. Nodes are queried only while there is a viewer. */
 export const createClusterMonitor = (links: NodeLinks, signal: AbortSignal) => {
   const data = emptyClusterData()
-  const feed = createFeed<'news'>({ limit: 1, instead: 'news' })
+  const feed = createFeed<'changed'>({ limit: 1, overflowItem: 'changed' })
   let model: DashboardModel | undefined
   let link: NodeLink | undefined
   let lost: DashboardUpdate['lost']
@@ -53,7 +53,7 @@ export const createClusterMonitor = (links: NodeLinks, signal: AbortSignal) => {
         const startedAt = performance.now()
         model = buildModel(data, Date.now(), links.machine)
         lost = undefined
-        feed.publish(['news'])
+        feed.publish(['changed'])
         // A large cluster changes all the time, and the browser needs CPU too.
         await pause(Math.min(MAX_THROTTLE_MS, 10 * (performance.now() - startedAt)), until)
       }
@@ -64,7 +64,7 @@ export const createClusterMonitor = (links: NodeLinks, signal: AbortSignal) => {
   const onLost = (reason: string): void => {
     link = undefined
     lost = reason
-    feed.publish(['news'])
+    feed.publish(['changed'])
   }
 
   const removeViewer = async (): Promise<void> => {

@@ -1,7 +1,7 @@
 /*
  * A node's events and queries. Outgoing events pass `emitter.ts` on their way to Serf. Incoming ones
  * pass `receiver.ts`, which deduplicates them, records them in the history and dispatches them to
- * the handlers. This module only wires the parts together.
+ * the handlers. This module only wires the components together.
  */
 
 import type { Member } from '../../cluster/catalog/member.ts'
@@ -86,7 +86,7 @@ type EventBus = {
   /** Records a handler's result in the history. */
   onHandled(id: string, result: HandlerResult): void
   /** Background loops. Each runs until the signal aborts, and may be restarted if it fails. */
-  parts: { members(): Promise<void>; supervisor(): Promise<void> }
+  components: { members(): Promise<void>; supervisor(): Promise<void> }
 }
 
 export const createEventBus = (options: EventBusOptions): EventBus => {
@@ -152,7 +152,7 @@ export const createEventBus = (options: EventBusOptions): EventBus => {
     split: (event) => receiver.publish(event),
     settle: supervisor.settle,
     onHandled: history.addResult,
-    parts: {
+    components: {
       members: () =>
         emitMemberEvents({
           catalog,

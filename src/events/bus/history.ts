@@ -45,7 +45,7 @@ export const createEventHistory = ({
   log,
   now = Date.now,
 }: EventHistoryOptions): WritableEventHistory => {
-  const feed = createFeed<'changed'>({ limit: 1, instead: 'changed' })
+  const feed = createFeed<'changed'>({ limit: 1, overflowItem: 'changed' })
   const seen = new Set<string>()
   const members = new Map<string, Member>()
   let records: SizedRecord[] = []

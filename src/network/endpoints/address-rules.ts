@@ -59,7 +59,7 @@ export const toEndpointMember = (service: NodeInfo, location: MemberLocation): E
   const tcp = ports.filter(({ protocol }) => protocol === 'tcp')
   return {
     service,
-    location: hasCustomServiceIp(service) ? withoutDetours(location) : location,
+    location: hasCustomServiceIp(service) ? withoutAlternateRoutes(location) : location,
     ports,
     listening: new Map(tcp.map(({ container, published }) => [container, published])),
     published: new Set(tcp.flatMap(({ published }) => published)),
@@ -69,7 +69,7 @@ export const toEndpointMember = (service: NodeInfo, location: MemberLocation): E
 /** A service whose address the user chose is reached at that address only. */
 const hasCustomServiceIp = ({ service_ip, serf_ip }: NodeInfo): boolean => service_ip !== serf_ip
 
-const withoutDetours = ({ nodePorts, unhealthyPorts }: MemberLocation): MemberLocation => ({
+const withoutAlternateRoutes = ({ nodePorts, unhealthyPorts }: MemberLocation): MemberLocation => ({
   nodePorts,
   ...(unhealthyPorts && { unhealthyPorts }),
 })

@@ -7,7 +7,7 @@ import { healthFields } from './healthcheck.ts'
 import { checkLabelName, checkVariableName, keyValue } from './key-values.ts'
 import { volume } from './volumes.ts'
 
-type ChildFragment = Partial<RawChild>
+export type ChildFragment = Partial<RawChild>
 
 /** How a `docker run` option maps to the keys of a child. Repeated list options accumulate. */
 export type DockerRunOption =

@@ -12,13 +12,11 @@ import {
   type YamlSource,
   type YamlValue,
 } from '../yaml/yaml-value.ts'
-import type { RawChild } from './child-keys.ts'
 import { type CommandToken, tokenizeCommand } from './command.ts'
+import type { ChildFragment } from './docker-run-options.ts'
 import { type DockerRunOption, findRunOption, runOptionNames } from './docker-run-options.ts'
 import { UNSUPPORTED_RUN_OPTIONS } from './unsupported-keys.ts'
 import { interpolationWarning } from './variables.ts'
-
-type ChildFragment = Partial<RawChild>
 
 const EXPECTED = 'docker run options, an image and its command'
 

@@ -51,7 +51,7 @@ describe('partition detection in the agent', () => {
       path,
       ...change,
     })
-    const parts = Promise.all([split.parts.partition(), split.parts.peers()])
+    const parts = Promise.all([split.components.partition(), split.components.peers()])
     return {
       catalog,
       split,
@@ -117,7 +117,7 @@ describe('partition detection in the agent', () => {
   test('emits split again when the node becomes isolated, and healed only once', async () => {
     const unreachable = { channel: 'unreachable', reach: 'unreachable' } as const
     const silent = { ...unreachable, misses: 1, hasAnswered: true }
-    const feed = createFeed<'news'>({ limit: 1, instead: 'news' })
+    const feed = createFeed<'changed'>({ limit: 1, overflowItem: 'changed' })
     let isolatedSince: number | undefined
     const probes = {
       of: () => ({ ...silent, answeredAt: monotonicNow() }),
@@ -134,7 +134,7 @@ describe('partition detection in the agent', () => {
     await eventually(() => assert.equal(node.news().length, 2))
     assert.equal((await node.file()).isolated, false)
     isolatedSince = monotonicNow() - 20_000
-    feed.publish(['news'])
+    feed.publish(['changed'])
     await eventually(() => assert.equal(node.news().length, 3))
     assert.deepEqual(node.news()[2], ['split', 'web-2', 'web-3'])
     assert.equal((await node.file()).isolated, true)
@@ -154,7 +154,7 @@ describe('partition detection in the agent', () => {
       },
       isolatedSince: () => undefined,
       changes: (until: AbortSignal) =>
-        createFeed<'news'>({ limit: 1, instead: 'news' }).read(until),
+        createFeed<'changed'>({ limit: 1, overflowItem: 'changed' }).read(until),
       run: async () => {},
     }
     await using node = startDetection('doubted', { probes })

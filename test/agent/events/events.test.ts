@@ -118,7 +118,7 @@ describe('the events of a node', () => {
 
   test('report on the children only once another member can receive it', async () => {
     const { events, raised, catalog, end } = createNode()
-    const done = events.parts.supervisor()
+    const done = events.components.supervisor()
     events.updateChildren(running)
     catalog.apply([listed('web-1')])
     events.onSerfUp()

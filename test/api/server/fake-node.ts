@@ -58,8 +58,8 @@ type ReceivedQuery = MemberQueryRequest & { signal: AbortSignal }
 export const createFakeNode = (instanceId = 'life1') => {
   const catalog = createCatalog({ self: NODE.id })
   catalog.apply([listedMember(1), listedMember(2, { tags: { role: 'my role' } })])
-  const eventFeed = createFeed<'news'>({ limit: 1, instead: 'news' })
-  const statusFeed = createFeed<'news'>({ limit: 1, instead: 'news' })
+  const eventFeed = createFeed<'news'>({ limit: 1, overflowItem: 'news' })
+  const statusFeed = createFeed<'news'>({ limit: 1, overflowItem: 'news' })
   let status = NODE
   let records: EventRecord[] = []
   const actions: string[] = []

@@ -233,7 +233,7 @@ describe('fetching ports', () => {
     const fetcher = start({})
     fetcher.setPending([incomplete('a', ports(20)), incomplete('b', ports(20))])
     await eventually(() => assert.equal(fetcher.problems.length, 2))
-    assert.match(fetcher.problems[1] ?? '', /of a .*\(and of 1 more members\)/)
+    assert.match(fetcher.problems[1] ?? '', /of a .*\(other members affected: 1\)/)
     fetcher.setPending([])
     await eventually(() => assert.equal(fetcher.problems.at(-1), undefined))
     const count = fetcher.queried.length

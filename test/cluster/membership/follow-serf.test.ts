@@ -3,7 +3,7 @@ import { describe, test } from 'node:test'
 import {
   type FollowedSerf,
   followSerf,
-  type SerfMessage,
+  type SerfUserMessage,
 } from '../../../src/cluster/membership/follow-serf.ts'
 import type { SerfEvent, SerfMember } from '../../../src/drivers/serf/client.ts'
 import { parseLogLine, type SerfLogLine } from '../../../src/drivers/serf/log-line.ts'
@@ -39,7 +39,7 @@ const fakeSerf = (overrides: Partial<FollowedSerf>) => {
 
 const run = (serf: FollowedSerf, pollMs = 1e9) => {
   const ended = new AbortController()
-  const messages: SerfMessage[] = []
+  const messages: SerfUserMessage[] = []
   let applied = 0
   const updated: string[] = []
   const done = followSerf({

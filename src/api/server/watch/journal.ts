@@ -2,7 +2,7 @@ import { type CatalogChange, diffMember } from '../../../cluster/catalog/change.
 import type { CatalogSnapshot } from '../../../cluster/catalog/snapshot.ts'
 
 /** The changes that led to one catalog version, already serialized. */
-type JournalEntry = { version: number; json: string }
+type StreamEntry = { version: number; json: string }
 
 const MAX_ENTRIES = 1_000
 const MAX_CHARS = 1_000_000
@@ -20,7 +20,7 @@ export const createJournal = (
   let latest = snapshot()
   /** `entries` has every change after this version. */
   let baseVersion = latest.version
-  let entries: JournalEntry[] = []
+  let entries: StreamEntry[] = []
   let chars = 0
 
   const resetTo = (version: number): void => {
@@ -51,7 +51,7 @@ export const createJournal = (
   return {
     update,
     /** The entries after `version`; undefined if the journal does not cover it. */
-    since: (version: number): readonly JournalEntry[] | undefined => {
+    since: (version: number): readonly StreamEntry[] | undefined => {
       update()
       if (version < baseVersion || version > latest.version) return undefined
       return version === latest.version ? [] : entries.filter((entry) => entry.version > version)

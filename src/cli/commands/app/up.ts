@@ -186,7 +186,8 @@ export const up = defineCommand<UpCommandOptions>({
       const machine = 'host' in address ? address.host : 'localhost'
       for (const service of requested)
         for (const url of publishedAddresses(service, machine)) out.line(`${service.name}  ${url}`)
-      if (requested.every(({ open_at }) => open_at.length === 0)) out.line(`${project.name} runs`)
+      if (requested.every(({ open_at }) => open_at.length === 0))
+        out.line(`${project.name} is running`)
     }
     return 0
   },
