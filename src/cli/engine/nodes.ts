@@ -172,13 +172,19 @@ const parseBootIdentity = (text: string | undefined): NodeBootIdentity | undefin
 
 /**
  * Resolves a container name, node name, member id, container id prefix or host name, in this order.
+ * Commands that stop or remove a node turn `byHostName` off: on a machine called web, `rm -f web` is
+ * meant for a node of that name, and must not hit the host's node when there is none.
  */
-export const resolveNode = (nodes: readonly NodeOnEngine[], name: string): NodeOnEngine => {
+export const resolveNode = (
+  nodes: readonly NodeOnEngine[],
+  name: string,
+  { byHostName = true } = {},
+): NodeOnEngine => {
   const matchers: ((node: NodeOnEngine) => boolean)[] = [
     (node) => node.container === name,
     (node) => node.name === name || node.boot?.id === name,
     (node) => /^[0-9a-f]{2,64}$/.test(name) && node.containerId.startsWith(name),
-    (node) => node.boot?.machine === name,
+    (node) => byHostName && node.boot?.machine === name,
   ]
   for (const matches of matchers) {
     const [match, second] = nodes.filter(matches)

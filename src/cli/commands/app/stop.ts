@@ -31,7 +31,9 @@ export const stop = defineCommand<StopCommandOptions>({
     const services = names.filter((name) => !isOnEngine(nodes, name))
     const replicas = await findReplicasByName(services, context)
     const nodeNames = names.filter((name) => !replicas.has(name))
-    const selectedNodes = [...new Set(nodeNames.map((name) => resolveNode(nodes, name)))]
+    const selectedNodes = [
+      ...new Set(nodeNames.map((name) => resolveNode(nodes, name, { byHostName: false }))),
+    ]
     const progress = createProgress(context.err)
     const containers = [...selectedNodes, ...[...replicas.values()].flat()]
     progress.update(`stopping ${containers.map(({ container }) => container).join(', ')}`)

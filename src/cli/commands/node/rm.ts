@@ -23,7 +23,7 @@ export const rm = defineCommand<RmCommandOptions>({
   summary: 'remove nodes with their children',
   description:
     'A running node first stops its children and leaves the cluster. Volumes stay, and the next node of the same name gets them. Named volumes are kept even with --volumes.',
-  arguments: [argument('<nodes...>', 'container name or id, node name or host name')],
+  arguments: [argument('<nodes...>', 'container name, id or node name')],
   options: [
     option('-v, --volumes', 'also remove the anonymous volumes of the node and its children'),
     option(
@@ -42,7 +42,7 @@ export const rm = defineCommand<RmCommandOptions>({
     const selected = new Set<NodeOnEngine>()
     for (const name of names) {
       try {
-        selected.add(resolveNode(nodes, name))
+        selected.add(resolveNode(nodes, name, { byHostName: false }))
       } catch (error) {
         const isMissing = error instanceof CliError && error.code === 'no-node'
         if (!force || !isMissing) throw error
