@@ -162,7 +162,7 @@ const explainChoice = ({ globalHost, service }: Slot, facts: ChoiceFacts): strin
   if (best.hostId === preferred) return 'moved by rebalance'
   if (runnerUp) return explainRanking(best, runnerUp)
   const [resource] = hostBoundResources(service.spec)
-  if (best.hostId === service.home && resource) return `the ${resource} is there`
+  if (best.hostId === service.home && resource) return `it uses the ${resource} of this host`
   return 'the only eligible host at that time'
 }
 

@@ -62,3 +62,9 @@ export const withMachines = <Node extends { id?: string; node: string; phase?: s
     const { name, phase } = asMachine(machines, { ...view, id: view.id ?? '', name: view.node })
     return { ...view, node: name, ...(phase !== undefined && { phase }) }
   })
+
+/** Rewrites a message about a host's node, which has its name or member id, to name the host. */
+export const useHostName = (message: string, nodeName: string, hostName: string): string =>
+  message.replace(/[\w-]+(?:\.[\w-]+)*/g, (word) =>
+    word === nodeName || word.startsWith(`${nodeName}.`) ? hostName : word,
+  )

@@ -3,7 +3,7 @@ import type { CommandContext } from '../command.ts'
 import { findNodes, isOnEngine } from '../engine/nodes.ts'
 import { runInNode, stripNodeOption } from '../engine/run-in-node.ts'
 import { fetchMachines } from '../local/machines.ts'
-import { toMemberName } from '../output/machines.ts'
+import { toMemberName, useHostName } from '../output/machines.ts'
 import { fetchMemberStatuses } from './cluster-view.ts'
 import { inferNodeContainer } from './remote-status.ts'
 
@@ -27,7 +27,13 @@ export const retryByOtherName = async (
     return runInNode(argv, { node, stdin: false }, context)
   }
   const hostNode = toMemberName(await fetchMachines(context), node)
-  if (hostNode !== node) return retry(hostNode)
+  if (hostNode !== node) {
+    return retry(hostNode).catch((failure: unknown) => {
+      if (failure instanceof CliError)
+        failure.message = useHostName(failure.message, hostNode, node)
+      throw failure
+    })
+  }
   const remoteNode = await findNodeByContainer(node, context)
   if (remoteNode === undefined) throw error
   return retry(remoteNode)

@@ -133,7 +133,11 @@ export const SERVICE_KEYS: readonly ComposeKey[] = [
   supported('hostname', configField('Hostname', asString)),
   supported('image'),
   supported('init', hostField('Init', asBoolean)),
-  namespaceMode('ipc', 'run both programs in one container', hostField('IpcMode', asString)),
+  namespaceMode(
+    'ipc',
+    'use `host`, or run both programs in one container',
+    hostField('IpcMode', asString),
+  ),
   rejected(
     'isolation',
     'it applies only to Windows containers',
@@ -158,7 +162,11 @@ export const SERVICE_KEYS: readonly ComposeKey[] = [
   ),
   supported('oom_kill_disable', hostField('OomKillDisable', asBoolean)),
   supported('oom_score_adj', hostField('OomScoreAdj', asNumber)),
-  namespaceMode('pid', 'run both programs in one container', hostField('PidMode', asString)),
+  namespaceMode(
+    'pid',
+    'use `host`, or run both programs in one container',
+    hostField('PidMode', asString),
+  ),
   supported('pids_limit', hostField('PidsLimit', asNumber)),
   supported('platform'),
   partial(

@@ -95,6 +95,11 @@ describe('serfnode host', () => {
     )
   })
 
+  test('rm and label confirm what they have done', async () => {
+    assert.match((await run('host', 'rm', 'h3', '--yes')).stderr, /^removed host h3$/m)
+    assert.match((await run('host', 'label', 'h2', 'a=b')).stderr, /^updated the labels of h2$/m)
+  })
+
   test('add takes the user from the address, or else from --user', () => {
     assert.deepEqual(parseSshAddress('ops@h2:2222', 'root'), { user: 'ops', ip: 'h2:2222' })
     assert.deepEqual(parseSshAddress('ssh://h2', 'root'), { user: 'root', ip: 'h2' })

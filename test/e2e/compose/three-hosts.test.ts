@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { eventually, untilEqual, untilMatch } from '../../support/eventually.ts'
+import { commandOn } from '../../support/lab/command.ts'
 import type { LabHost } from '../../support/lab/host.ts'
 import { type Lab, openLab } from '../../support/lab/lab.ts'
 import { noLab } from '../../support/lab/requirements.ts'
@@ -159,6 +160,9 @@ describe('three hosts that share a Compose file', { skip: noLab() }, () => {
     await eventually(() =>
       assert.rejects(run(h2, 'host', 'rm', 'h3'), /no service waits for its data/),
     )
+    const { stderr } = await commandOn(h2, ['status', 'h3'])
+    assert.match(stderr, /^error: .*h3/)
+    assert.doesNotMatch(stderr, /host-/)
     await run(h2, 'forget', 'h3', '--yes')
     await assert.rejects(run(h2, 'leave'), /no other host is up/)
     assert.match(await fetchShop(h2), /^two /)

@@ -2,7 +2,7 @@ import { CliError } from '../../cli-error.ts'
 import { defineCommand, option } from '../../command.ts'
 import { connectOtherEngines, isHostReachable } from '../../hosts/engines.ts'
 import { createHostClient } from '../../hosts/host-client.ts'
-import { findHostNode, STARTED_BY_UP_LABEL } from '../../hosts/host-node.ts'
+import { findHostNode, HOST_NODE, STARTED_BY_UP_LABEL } from '../../hosts/host-node.ts'
 import { isHostIdle, removeHost, removeReplicas } from '../../hosts/remove-host.ts'
 import { printable } from '../../output/printable.ts'
 import { createProgress } from '../../output/progress.ts'
@@ -69,8 +69,10 @@ export const down = defineCommand<DownCommandOptions>({
       for (const engine of [docker, ...(await connectOtherEngines(host))])
         await removeProjectVolumes(engine, scope, context)
     }
-    if (host && node.Config.Labels[STARTED_BY_UP_LABEL] && (await isHostIdle(host)))
+    if (host && node.Config.Labels[STARTED_BY_UP_LABEL] && (await isHostIdle(host))) {
       await removeHost(docker, node, context)
+      err.line(`removed ${HOST_NODE} and its own volumes, since nothing else uses this host`)
+    }
     return 0
   },
 })

@@ -6,6 +6,7 @@ import { isHostReachable } from '../../hosts/engines.ts'
 import { followMoves, hostPath, setHostDrained } from '../../hosts/follow-moves.ts'
 import { requireHost } from '../../hosts/host-node.ts'
 import { confirm } from '../../input/confirm.ts'
+import { printable } from '../../output/printable.ts'
 import { renderHosts, replicaName } from '../../output/replica-table.ts'
 
 export const hostLs = defineCommand<{ json?: boolean }>({
@@ -53,6 +54,7 @@ export const hostRm = defineCommand<{ name: string; yes?: boolean }>({
       })
     }
     await followMoves(host, hostPath(name), { forget: true }, context)
+    context.err.line(printable(`removed host ${name}`))
     return 0
   },
 })
@@ -101,6 +103,7 @@ export const hostLabel = defineCommand<{ name: string; labels: string[] }>({
   run: async ({ name, labels }, context) => {
     const body = { labels: Object.fromEntries(labels.map(parseLabel)) }
     await followMoves(await requireHost(context), hostPath(name), body, context)
+    context.err.line(printable(`updated the labels of ${name}`))
     return 0
   },
 })
