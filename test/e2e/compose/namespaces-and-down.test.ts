@@ -60,12 +60,6 @@ describe('a Compose file on one host', { skip: noLab() }, () => {
     })
   }
 
-  test("rm and stop do not take the machine's name for the host's node", async () => {
-    assert.match((await commandOn(host, ['rm', '-f', 'h1'])).stderr, /no node h1/)
-    assert.match((await commandOn(host, ['stop', 'h1'])).stderr, /no node h1/)
-    assert.equal(await host.docker('inspect', '-f', '{{.State.Running}}', 'serfnode-host'), 'true')
-  })
-
   test('down -v keeps volumes that are external or no longer in the file, and lists the rest', async () => {
     const file = {
       services: { plain: { ...idle, volumes: ['own:/own', 'handed-over:/handed'] } },

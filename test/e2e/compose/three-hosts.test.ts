@@ -150,6 +150,13 @@ describe('three hosts that share a Compose file', { skip: noLab() }, () => {
     }
   })
 
+  test("are not selected by rm and stop through the machine's name", async () => {
+    // The node of h2 was started without NODE_NAME, so it is not called h2 itself.
+    assert.match((await commandOn(h2, ['rm', '-f', 'h2'])).stderr, /no node h2/)
+    assert.match((await commandOn(h2, ['stop', 'h2'])).stderr, /no node h2/)
+    assert.equal(await h2.docker('inspect', '-f', '{{.State.Running}}', 'serfnode-host'), 'true')
+  })
+
   test('let a host leave without ssh and without leftovers, unless it is the last one', async () => {
     assert.match(await run(h3, 'leave'), /shop\/web\.\d +h3 -> h2/)
     const listLeftovers = 'docker ps -a --format {{.Names}}; docker volume ls -q'
