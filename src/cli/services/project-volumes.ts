@@ -22,12 +22,12 @@ type VolumeScope = {
 type VolumeDeletion = { name: string; marker?: string }
 
 export const readVolumeScope = async (
-  project: string,
   options: ProjectOptions,
   context: Pick<CommandContext, 'cwd' | 'env' | 'err'>,
 ): Promise<VolumeScope> => {
+  const { projectName: project } = options
   const hasFile = options.file !== undefined || Boolean(context.env['COMPOSE_FILE'])
-  if (options.projectName === undefined || hasFile)
+  if (project === undefined || hasFile)
     return toVolumeScope(await requireProject(options, context, 'down'))
   // A file in this folder may be another project's, or broken: it can only protect volumes.
   const nearby = await findProject(options, context).catch(() => undefined)

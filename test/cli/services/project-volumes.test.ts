@@ -43,7 +43,7 @@ const deleted = async (t: TestContext, file: string | undefined, options: object
   const cwd = await mkdtemp(join(tmpdir(), 'sntest-down-'))
   t.after(() => rm(cwd, { recursive: true }))
   if (file !== undefined) await writeFile(join(cwd, 'compose.yaml'), file)
-  const scope = await readVolumeScope('shop', options, { cwd, env: {}, err: undefined as never })
+  const scope = await readVolumeScope(options, { cwd, env: {}, err: undefined as never })
   return selectVolumes(VOLUMES, scope).map(({ name }) => name)
 }
 

@@ -36,9 +36,10 @@ export const down = defineCommand<DownCommandOptions>({
   runsIn: 'anywhere',
   run: async ({ volumes, ...options }, context) => {
     const { err, signal } = context
+    const scope = volumes ? await readVolumeScope(options, context) : undefined
     // With a project name the Compose file is not needed; it may have been deleted.
-    const name = options.projectName ?? (await requireProject(options, context, 'down')).name
-    const scope = volumes ? await readVolumeScope(name, options, context) : undefined
+    const name =
+      options.projectName ?? scope?.project ?? (await requireProject(options, context, 'down')).name
     const docker = await context.docker()
     const node = await findHostNode(docker)
     // A stopped node would bring the services back at its next start.
