@@ -20,7 +20,7 @@ import {
   untilSettled,
   up,
 } from '../../support/lab/shop.ts'
-import { openSsh, type SshAccess, startSshd } from '../../support/lab/ssh.ts'
+import { installSshKey, openSsh, type SshAccess, startSshd } from '../../support/lab/ssh.ts'
 import { leftoverNetwork } from '../../support/leftover-network.ts'
 
 const shop = (text: string) => {
@@ -39,13 +39,7 @@ describe('two hosts that share a Compose file', { skip: noLab() }, () => {
     lab = await openLab({ hosts: 2, images: [IMAGE, BASE] })
     ;[h1, h2] = [lab.host('h1'), lab.host('h2')]
     access = await openSsh(lab)
-    const { key, knownHosts } = access
-    const ssh = '/srv/home/root/.ssh'
-    await h1.exec([
-      'sh',
-      '-ec',
-      `mkdir -m 700 ${ssh}; cp ${key} ${ssh}/id_ed25519; cp ${knownHosts} ${ssh}`,
-    ])
+    await installSshKey(h1, access)
     await up(h1, shop('one'))
   })
   after(() => lab?.close())

@@ -10,7 +10,7 @@ import type { LabHost } from '../../support/lab/host.ts'
 import { type Lab, openLab } from '../../support/lab/lab.ts'
 import { noLab } from '../../support/lab/requirements.ts'
 import { fetchShop, replicasOn, SHOP_FILE, serving, untilSettled } from '../../support/lab/shop.ts'
-import { openSsh } from '../../support/lab/ssh.ts'
+import { installSshKey, openSsh } from '../../support/lab/ssh.ts'
 import { buildRelease, RELEASES, type Release } from '../../support/released.ts'
 
 const OLD_IMAGE = 'sntest-upgrade-old'
@@ -83,10 +83,7 @@ describe(`a project on two hosts of release ${RELEASES.hosts}`, { skip: noLab() 
       await host.docker('tag', IMAGE, NEW_IMAGE)
       await host.docker('tag', OLD_IMAGE, 'serfnode')
     }
-    const { key, knownHosts } = await openSsh(lab)
-    const ssh = '/srv/home/root/.ssh'
-    const install = `mkdir -m 700 ${ssh}; cp ${key} ${ssh}/id_ed25519; cp ${knownHosts} ${ssh}`
-    await h1.exec(['sh', '-ec', install])
+    await installSshKey(h1, await openSsh(lab))
 
     const old = command(release.cli, h1)
     await h1.write(SHOP_FILE, JSON.stringify({ services: { web: { image: BASE, scale: 0 } } }))

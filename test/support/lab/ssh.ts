@@ -96,3 +96,13 @@ export const openSsh = async (lab: Lab, accounts: readonly Account[] = []): Prom
   await Promise.all(lab.hosts.map((host) => startSshd(host, access, accounts)))
   return access
 }
+
+/** Lets root on `host` log in to the other hosts, when its HOME is /srv/home/root. */
+export const installSshKey = async (
+  host: LabHost,
+  { key, knownHosts }: SshAccess,
+): Promise<void> => {
+  const ssh = '/srv/home/root/.ssh'
+  const script = `mkdir -m 700 ${ssh}; cp ${key} ${ssh}/id_ed25519; cp ${knownHosts} ${ssh}`
+  await host.exec(['sh', '-ec', script])
+}

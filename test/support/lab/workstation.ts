@@ -4,7 +4,7 @@ import { spawnCommand } from './command.ts'
 import type { LabHost } from './host.ts'
 import type { Lab } from './lab.ts'
 import { joinHosts, serving, untilSettled, up } from './shop.ts'
-import { openSsh } from './ssh.ts'
+import { installSshKey, openSsh } from './ssh.ts'
 
 /** A web tier, an API and a database whose data is on h2. */
 export const threeTiers = (version: string) => ({
@@ -23,13 +23,7 @@ export const threeTiers = (version: string) => ({
 /** Runs `threeTiers` on all hosts but the last, which is a user's workstation with a browser and ssh to h1. */
 export const openWorkstation = async (lab: Lab) => {
   const [h1, host] = [lab.host('h1'), lab.hosts.at(-1) as LabHost]
-  const { key, knownHosts } = await openSsh(lab)
-  const ssh = '/srv/home/root/.ssh'
-  await host.exec([
-    'sh',
-    '-ec',
-    `mkdir -m 700 ${ssh}; cp ${key} ${ssh}/id_ed25519; cp ${knownHosts} ${ssh}`,
-  ])
+  await installSshKey(host, await openSsh(lab))
   await up(h1, { services: { api: serving('api') } })
   await joinHosts(h1, lab.hosts.slice(1, -1))
   await up(h1, threeTiers('one'))
