@@ -37,7 +37,7 @@ type NodeFoundingOptions = {
   signal: AbortSignal
 }
 
-/** Decides whether the application in the children founds its own cluster, or whom it joins. */
+/** Decides whether the application in the children bootstraps its cluster or joins existing members. */
 export const createNodeFounding = (options: NodeFoundingOptions) => {
   const { settings, boot, engine, catalog, remembered, log, signal } = options
   // Without `founders`, founding is not in use.

@@ -1,5 +1,5 @@
 // Some applications form a cluster of their own, which exactly one instance must bootstrap. These
-// rules decide which node of a role founds that application cluster, and whom the others join.
+// rules decide which node of a role bootstraps that cluster, and which members the others join.
 
 import { getLeaderEpoch } from '../catalog/leader.ts'
 import type { Member } from '../catalog/member.ts'
