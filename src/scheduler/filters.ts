@@ -1,5 +1,6 @@
 // The filters that decide whether a host may run a replica. Each returns undefined if the host
 // passes, or else the reason, worded to follow the host's name: "h2 is drained".
+import { constraintCapability, describeCapability } from '../spec/service/capabilities.ts'
 import {
   hostBoundResources,
   maxReplicasPerHost,
@@ -68,6 +69,8 @@ const drainFilter: Filter<ConstraintInput> = ({ hostId, state }) =>
 const placementConstraintFilter: Filter<ConstraintInput> = (input) => {
   const { constraints } = input.service.spec.placement
   const unmet = constraints.find((constraint) => !meetsConstraint(constraint, input))
+  const capability = unmet && constraintCapability(unmet)
+  if (capability) return `runs a Serfnode that is too old for ${describeCapability(capability)}`
   return unmet && `does not meet ${unmet.key} ${unmet.is ? '==' : '!='} ${unmet.value}`
 }
 
@@ -135,7 +138,10 @@ const hostAttribute = (key: string, { hostId, host, state }: ConstraintInput): u
 
 /** A Compose file that says where a service runs also vouches for its resources there. */
 const selectsHosts = ({ spec: { placement } }: ServiceVersion): boolean =>
-  placement.is_global || placement.constraints.some(({ key }) => /labels|hostname|id$/.test(key))
+  placement.is_global ||
+  placement.constraints.some(
+    (constraint) => !constraintCapability(constraint) && /labels|hostname|id$/.test(constraint.key),
+  )
 
 const RESOURCE_USES = new Map([
   ['UDP port', 'publishes a UDP port'],

@@ -1,5 +1,6 @@
 // The response of `GET /v1/hosts`: which replica runs where, and why. Field names and the values of
 // `state` are part of the HTTP API.
+import { advertisedCapabilities } from '../spec/service/capabilities.ts'
 import type { TaskStatus } from '../spec/task/status.ts'
 import { checkConstraints } from './filters.ts'
 import { isDown } from './liveness.ts'
@@ -15,6 +16,8 @@ export type HostView = {
   /** `missing`: unreachable, but not yet for long enough that other hosts take over. */
   state: 'up' | 'starting' | 'drained' | 'missing' | 'gone'
   labels: Readonly<Record<string, string>>
+  /** Absent in the response of an older node. */
+  capabilities?: readonly string[]
   /** Includes replicas that are being removed. */
   replicas: number
   fetching: readonly string[]
@@ -76,6 +79,7 @@ const toHostView = (id: string, host: HostRecord, view: ClusterView): HostView =
     name: host.name,
     member: host.member,
     labels: view.state.hostSpecs.get(id)?.labels ?? {},
+    capabilities: advertisedCapabilities(host.engineLabels),
     state: toHostState(id, host, view),
     replicas: isUp ? Object.keys(host.claims).length : 0,
     fetching: isUp ? host.fetching : [],

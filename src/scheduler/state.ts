@@ -72,6 +72,7 @@ export type HostFacts = {
   /** In bytes. */
   memory: number
   cpus: number
+  /** Includes the labels that advertise its capabilities. */
   engineLabels: Readonly<Record<string, string>>
   /** The names of its volumes, and the keys of replicas that left an anonymous volume. */
   data: readonly string[]

@@ -9,6 +9,7 @@ import { parseReplicaId, replicaKey } from '../../runtime/replicas/rollout.ts'
 import type { LocalReplicas } from '../../scheduler/claims.ts'
 import type { ObservedMember } from '../../scheduler/liveness.ts'
 import type { HostFacts } from '../../scheduler/state.ts'
+import { capabilityLabels } from '../../spec/service/capabilities.ts'
 import type { BootRecord } from '../node/boot.ts'
 
 /** The name of the table that hosts share, and of the member tag that holds a host's id. */
@@ -28,7 +29,7 @@ export const readStaticFacts = async (docker: Docker, { id, forwarder_port }: Bo
     memory: info.MemTotal,
     cpus: info.NCPU,
     ...(forwarder_port !== undefined && { proxyPort: forwarder_port }),
-    engineLabels: Object.fromEntries(labels),
+    engineLabels: { ...Object.fromEntries(labels), ...capabilityLabels() },
   }
 }
 

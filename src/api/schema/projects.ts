@@ -56,6 +56,9 @@ export const HostSchema = v.strictObject({
   member: describedString("The id of the host's node."),
   state: v.picklist(['up', 'starting', 'drained', 'missing', 'gone']),
   labels: v.record(v.string(), v.string()),
+  capabilities: v.optional(
+    v.array(describedString('A feature of Compose files that older hosts lack.')),
+  ),
   replicas: CountSchema,
   warnings: v.array(v.string()),
   fetching: v.array(describedString('An image that the host is fetching.')),

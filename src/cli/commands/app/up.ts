@@ -3,10 +3,12 @@ import { asEntries, asString, getPath, isMapping } from '../../../spec/compose/c
 import type { ComposeProject } from '../../../spec/compose/project.ts'
 import { toServiceSpec } from '../../../spec/compose/service-spec.ts'
 import { findUnsupported } from '../../../spec/compose/unsupported.ts'
+import { withCapabilityConstraints } from '../../../spec/service/capabilities.ts'
 import type { ServiceSpec } from '../../../spec/service/service-spec.ts'
 import { CliError } from '../../cli-error.ts'
 import { argument, type CommandContext, defineCommand, jsonOption, option } from '../../command.ts'
 import { resolveEngineAddress } from '../../engine/connect.ts'
+import { checkCapabilities } from '../../hosts/check-capabilities.ts'
 import { createHostClient } from '../../hosts/host-client.ts'
 import { ensureHostNode } from '../../hosts/host-node.ts'
 import { createProgress, type Progress } from '../../output/progress.ts'
@@ -100,7 +102,10 @@ const buildServiceSpecs = async (
       const files = await readServiceFiles(project, name, deps.context.env)
       const image = images.get(name)
       if (!image) throw new Error(`no image for ${name}`)
-      return [name, toServiceSpec(project, name, { image, files })] as const
+      return [
+        name,
+        withCapabilityConstraints(toServiceSpec(project, name, { image, files })),
+      ] as const
     }),
   )
   return Object.fromEntries(specs)
@@ -148,6 +153,7 @@ export const up = defineCommand<UpCommandOptions>({
       listReplicas(docker),
     ])
     const host = createHostClient(docker, node.Id, signal)
+    await checkCapabilities(host, project.name, specs)
     const send = (verb: string, body?: object) =>
       followProject(host.follow(`/v1/projects/${project.name}/${verb}`, body), progress, context)
     const remove = (names: string[]) => send(`down?only=${names.join()}`)

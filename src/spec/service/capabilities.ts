@@ -1,0 +1,47 @@
+// A host of an older release ignores the fields of a spec that it does not know, and would run the
+// service wrongly. Hosts therefore advertise capabilities, and a spec lists those that it needs.
+//
+// A capability is stored as an engine label of the host, and a need as a placement constraint on
+// that label. Every release evaluates those, so even an old host that joins later stays away.
+import type { PlacementConstraint, ServiceSpec } from './service-spec.ts'
+
+type Capability = {
+  /** What the user wrote, for messages: `post_start`. */
+  feature: string
+  isNeededBy(spec: ServiceSpec): boolean
+}
+
+/** The names are stored and sent to other hosts. Add an entry for each feature that hosts must understand. */
+const CAPABILITIES: Readonly<Record<string, Capability>> = {}
+
+const LABEL_PREFIX = 'io.serfnode.capability.'
+const CONSTRAINT_PREFIX = `engine.labels.${LABEL_PREFIX}`
+
+/** The engine labels by which a host of this release advertises its capabilities. */
+export const capabilityLabels = (): Record<string, string> =>
+  Object.fromEntries(Object.keys(CAPABILITIES).map((name) => [`${LABEL_PREFIX}${name}`, 'true']))
+
+export const advertisedCapabilities = (engineLabels: Readonly<Record<string, string>>): string[] =>
+  Object.keys(engineLabels).flatMap((label) => stripPrefix(label, LABEL_PREFIX) ?? [])
+
+/** Adds a constraint for each capability that the spec needs. */
+export const withCapabilityConstraints = (spec: ServiceSpec): ServiceSpec => {
+  const needed = Object.entries(CAPABILITIES)
+    .filter(([, { isNeededBy }]) => isNeededBy(spec))
+    .map(([name]) => ({ key: `${CONSTRAINT_PREFIX}${name}`, is: true, value: 'true' }))
+  const constraints = [...spec.placement.constraints, ...needed]
+  return { ...spec, placement: { ...spec.placement, constraints } }
+}
+
+/** Undefined for a constraint that the user wrote. */
+export const constraintCapability = ({ key }: PlacementConstraint): string | undefined =>
+  stripPrefix(key, CONSTRAINT_PREFIX)
+
+export const requiredCapabilities = ({ placement }: ServiceSpec): string[] =>
+  placement.constraints.flatMap((constraint) => constraintCapability(constraint) ?? [])
+
+/** The name itself for a capability of a newer release. */
+export const describeCapability = (name: string): string => CAPABILITIES[name]?.feature ?? name
+
+const stripPrefix = (text: string, prefix: string): string | undefined =>
+  text.startsWith(prefix) ? text.slice(prefix.length) : undefined
