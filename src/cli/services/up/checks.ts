@@ -1,0 +1,50 @@
+import type { Docker } from '../../../drivers/docker/client.ts'
+import { asEntries, asString, isMapping } from '../../../spec/compose/compose-value.ts'
+import type { ComposeProject } from '../../../spec/compose/project.ts'
+import { findUnsupported } from '../../../spec/compose/unsupported.ts'
+import { CliError } from '../../cli-error.ts'
+
+/** Refuses a project that uses what cannot be run. */
+export const checkProject = (project: ComposeProject): void => {
+  const unsupported = findUnsupported(project)
+  if (unsupported.length === 0) return
+  throw new CliError('configuration', unsupported.join('\n'), {
+    hint: 'see docs/guides/compose-apps.md',
+  })
+}
+
+/**
+ * Fails early on conflicts that the engine would report only after half the project has started.
+ */
+export const checkEngine = async (docker: Docker, project: ComposeProject): Promise<void> => {
+  const labels = [`com.docker.compose.project=${project.name}`]
+  const foreign = (await docker.listContainers({ labels })).filter(
+    ({ Labels }) => Labels['io.serfnode.replica'] === undefined,
+  )
+  if (foreign.length > 0) {
+    throw new CliError('conflict', `project ${project.name} is run by Docker Compose`, {
+      hint: 'stop it first with: docker compose down (its volumes will be reused)',
+    })
+  }
+  const volumes = findExternal(project, 'volumes')
+  const networks = findExternal(project, 'networks')
+  const existing = {
+    volumes: volumes.length > 0 ? (await docker.listVolumes()).map(({ Name }) => Name) : [],
+    networks: networks.length > 0 ? (await docker.listNetworks()).map(({ Name }) => Name) : [],
+  }
+  for (const { kind, key, name } of [...volumes, ...networks]) {
+    if (existing[kind].includes(name)) continue
+    const noun = kind.slice(0, -1)
+    throw new CliError('usage', `${kind}.${key}: there is no ${noun} ${name}`, {
+      hint: `create it: docker ${noun} create ${name}`,
+    })
+  }
+}
+
+/** The volumes or networks that the project declares as `external`. */
+const findExternal = (project: ComposeProject, kind: 'volumes' | 'networks') =>
+  asEntries(project[kind]).flatMap(([key, resource]) =>
+    isMapping(resource) && resource['external'] !== undefined
+      ? [{ kind, key, name: asString(resource['name']) || key }]
+      : [],
+  )

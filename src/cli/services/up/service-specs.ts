@@ -1,0 +1,31 @@
+import type { Docker } from '../../../drivers/docker/client.ts'
+import type { ComposeProject } from '../../../spec/compose/project.ts'
+import { toServiceSpec } from '../../../spec/compose/service-spec.ts'
+import { withCapabilityConstraints } from '../../../spec/service/capabilities.ts'
+import type { ServiceSpec } from '../../../spec/service/service-spec.ts'
+import type { CommandContext } from '../../command.ts'
+import type { Progress } from '../../output/progress.ts'
+import { type ProjectImageOptions, prepareProjectImages } from '../project-images.ts'
+import { readServiceFiles } from '../service-files.ts'
+
+/** Builds or pulls the images of the named services, and returns what the cluster is to store. */
+export const buildServiceSpecs = async (
+  project: ComposeProject,
+  names: readonly string[],
+  options: ProjectImageOptions,
+  deps: { docker: Docker; progress: Progress; context: CommandContext },
+): Promise<Record<string, ServiceSpec>> => {
+  const images = await prepareProjectImages(project, names, options, deps)
+  const specs = await Promise.all(
+    names.map(async (name) => {
+      const files = await readServiceFiles(project, name, deps.context.env)
+      const image = images.get(name)
+      if (!image) throw new Error(`no image for ${name}`)
+      return [
+        name,
+        withCapabilityConstraints(toServiceSpec(project, name, { image, files })),
+      ] as const
+    }),
+  )
+  return Object.fromEntries(specs)
+}
