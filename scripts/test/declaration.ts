@@ -15,15 +15,17 @@ export type Tier = (typeof TIERS)[number]
  * - `serf`: the Serf binary, which is copied out of the image
  * - `docker`: an engine with the image `serfnode`; the following imply it
  * - `chromium`: a browser
+ * - `compose`: the real Docker Compose
  * - `ansible`: the images of the control machine and of a bare host
  * - `example:NAME`: the images of examples/NAME
  */
-export type Need = 'serf' | 'docker' | 'chromium' | 'ansible' | `example:${string}`
+export type Need = 'serf' | 'docker' | 'chromium' | 'compose' | 'ansible' | `example:${string}`
 
 const NEEDS: readonly Need[] = [
   'serf',
   'docker',
   'chromium',
+  'compose',
   'ansible',
   ...EXAMPLES.map(({ folder }) => `example:${folder}` as const),
 ]
@@ -54,6 +56,7 @@ export const HELPER_MODULES: Partial<Record<Need, string[]>> = {
   ],
   serf: ['test/support/serf.ts'],
   chromium: ['test/support/browser.ts'],
+  compose: ['test/support/real-compose.ts'],
   ansible: ['test/support/ansible/images.ts'],
 }
 

@@ -1,5 +1,6 @@
 import { ensureAnsibleImage } from '../setup/ansible.ts'
 import { ensureChromium } from '../setup/chromium.ts'
+import { ensureCompose } from '../setup/compose.ts'
 import { type BuildContext, EXAMPLES, ensureExample } from '../setup/example.ts'
 import type { Need } from './declaration.ts'
 
@@ -10,6 +11,7 @@ export const provide = async (
   signal: AbortSignal,
 ): Promise<void> => {
   if (need === 'chromium') await ensureChromium(context.steps, signal)
+  if (need === 'compose') await ensureCompose(context.steps, signal)
   if (need === 'ansible') {
     await ensureAnsibleImage('control-machine', context, signal)
     await ensureAnsibleImage('bare', context, signal)
