@@ -20,6 +20,9 @@ import { warn } from '../output/screen.ts'
 export type ProjectImageOptions = {
   /** Also build images that already exist. */
   build?: boolean
+  noBuild?: boolean
+  quietPull?: boolean
+  quietBuild?: boolean
   /** Overrides the file's `pull_policy`. */
   pull?: string
 }
