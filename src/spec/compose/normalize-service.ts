@@ -1,6 +1,6 @@
 import { resolveBuildContext } from './absolute-paths.ts'
 import { asEntries, asList, asString, type ComposeValue, isMapping } from './compose-value.ts'
-import { DEFAULT_DEPENDENCY, namesToMapping, toBuildMapping } from './merge.ts'
+import { DEFAULT_DEPENDENCY, namesToMapping, toBuildMapping, toSequence } from './merge.ts'
 import { normalizeMount } from './mounts.ts'
 import {
   boolean,
@@ -127,10 +127,13 @@ const build: Normalizer = (input, path, context) => {
     pull: trueOrOmitted,
     privileged: trueOrOmitted,
     shm_size: bytes,
-    ssh: unchanged,
+    ssh: (keys) => toSequence(keys),
     secrets: fileReferences(''),
     ulimits: unchanged,
     entitlements: stringList,
+    no_cache_filter: stringList,
+    provenance: string,
+    sbom: string,
   })(toBuildMapping(input), path, context)
   if (!isMapping(normalized)) return normalized
   const isInline = normalized['dockerfile_inline'] !== undefined
@@ -179,6 +182,18 @@ const extraHosts: Normalizer = (input) => {
   return entries.length > 0 ? [...new Set(entries)].sort() : undefined
 }
 
+const hooks = listOf(
+  mapping({
+    command: commandLine,
+    image: string,
+    user: string,
+    privileged: trueOrOmitted,
+    working_dir: string,
+    environment: toKeyValues,
+    per_replica: trueOrOmitted,
+  }),
+)
+
 /** The normalizer of every key of a service. */
 export const SERVICE_NORMALIZERS: Record<string, Normalizer> = {
   'x-serfnode': unchanged,
@@ -216,7 +231,10 @@ export const SERVICE_NORMALIZERS: Record<string, Normalizer> = {
   expose: stringList,
   external_links: stringList,
   environment: (input) => nonEmpty(toKeyValues(input)),
-  env_file: unchanged,
+  env_file: listOf((entry, _path, { resolve }) => {
+    const file = isMapping(entry) ? entry : { path: entry }
+    return { required: true, ...file, path: resolve(asString(file['path'])) }
+  }),
   extra_hosts: extraHosts,
   group_add: stringList,
   healthcheck,
@@ -264,6 +282,12 @@ export const SERVICE_NORMALIZERS: Record<string, Normalizer> = {
   uts: string,
   volumes,
   volumes_from: stringList,
-  volume_driver: string,
+  gpus: (input) => (input === 'all' ? [{ count: -1 }] : input),
+  label_file: listOf((file, _path, { resolve }) => resolve(asString(file))),
+  post_start: hooks,
+  pre_start: hooks,
+  pre_stop: hooks,
+  pull_refresh_after: string,
+  use_api_socket: trueOrOmitted,
   working_dir: string,
 }

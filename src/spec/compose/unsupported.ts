@@ -59,6 +59,7 @@ const findUnsupportedInService = (
     problems.push(`x-serfnode.on_cut of ${name}: expected both or majority, not ${policy}`)
   const extensionEntries = [project['x-serfnode'], service['x-serfnode']].flatMap(asEntries)
   for (const [key] of extensionEntries)
-    if (key !== 'on_cut') problems.push(`x-serfnode.${key}: unknown key; the only key is on_cut`)
+    if (key !== 'on_cut' && key !== 'restart_unhealthy')
+      problems.push(`x-serfnode.${key}: unknown key`)
   return problems
 }
