@@ -65,6 +65,8 @@ export type Command = {
   run(options: never, context: CommandContext): Promise<number | undefined>
 }
 
+export type CommandLoader = () => Promise<Command>
+
 /** Defines a command whose `run` receives its arguments and options by name, typed as `Options`. */
 export const defineCommand = <Options>(
   command: Omit<Command, 'run'> & {

@@ -1,9 +1,8 @@
 // All commands by name. Each is loaded only when it is called, to keep startup fast. A name with a
 // space is a subcommand. `help/groups.ts` arranges them for `--help` and the reference page.
 
-import type { Command } from './command.ts'
-
-type CommandLoader = () => Promise<Command>
+import type { CommandLoader } from './command.ts'
+import { COMPOSE_COMMANDS } from './compose/registry.ts'
 
 const hostCommands = () => import('./commands/cluster/host.ts')
 
@@ -70,12 +69,16 @@ export const ALIASES: Readonly<Record<string, CommandName>> = {
 
 /** The words that only introduce subcommands, with their summaries. */
 export const PARENT_COMMANDS: Readonly<Record<string, string>> = {
+  compose: 'a drop-in for docker compose that acts on all hosts',
   host: 'manage the machines that share the services',
   context: 'show the Docker engines that you can choose by name',
 }
 
 export const COMMANDS: Readonly<Record<string, CommandLoader>> = {
   ...CURRENT_COMMANDS,
+  ...Object.fromEntries(
+    Object.entries(COMPOSE_COMMANDS).map(([name, load]) => [`compose ${name}`, load]),
+  ),
   ...Object.fromEntries(
     Object.entries(ALIASES).map(([alias, name]) => [alias, CURRENT_COMMANDS[name]]),
   ),

@@ -13,15 +13,21 @@ import { ALIASES, COMMANDS, PARENT_COMMANDS, topLevelName } from './registry.ts'
 
 /**
  * Runs a command line (without `node` and `serfnode`) and resolves to its exit code: 0, 2 for usage
- * and configuration errors, 1 for other failures, 130 if it was interrupted.
+ * and configuration errors, 1 for other failures, 130 if it was interrupted. Like Compose,
+ * `serfnode compose` has 1 for all errors.
  */
 export const runCli = async (
   args: readonly string[],
   processContext: ProcessContext,
 ): Promise<number> => {
   const { err, signal, inNode, docker } = processContext
+  let isCompose = false
   try {
-    const { engine, argv } = extractEngineFlags(args)
+    const given = extractEngineFlags(args).argv
+    isCompose = given[0] === 'compose'
+    const { engine, argv } = extractEngineFlags(
+      isCompose ? [...args.slice(0, -given.length), ...(await translateCompose(given))] : args,
+    )
     // A command for another engine is not about the node that it runs in.
     const isDefaultEngine = engine.host === undefined && engine.context === undefined
     return await dispatch({
@@ -33,12 +39,15 @@ export const runCli = async (
     })
   } catch (error) {
     // Commander has already printed its message.
-    if (error instanceof CommanderError) return error.exitCode === 0 ? 0 : 2
+    if (error instanceof CommanderError) return error.exitCode === 0 ? 0 : isCompose ? 1 : 2
     if (signal.aborted) return 130
     for (const line of formatError(error, err)) err.line(line)
-    return toExitCode(error)
+    return isCompose ? 1 : toExitCode(error)
   }
 }
+
+const translateCompose = async ([, ...words]: readonly string[]): Promise<string[]> =>
+  (await import('./compose/translate-line.ts')).translateComposeLine(words)
 
 const dispatch = async (context: CommandContext): Promise<number> => {
   const { argv, out } = context
@@ -55,6 +64,7 @@ const dispatch = async (context: CommandContext): Promise<number> => {
   }
   let code = 0
   const program = createProgram(context)
+  if (argv[argv[0] === 'help' ? 1 : 0] === 'compose') await addComposeParent(program)
   for (const name of commandsToLoad(argv)) {
     const command = await COMMANDS[name]!()
     const parser = register(program, name, command)
@@ -112,9 +122,17 @@ const register = (program: Program, name: string, command: Command): Program => 
   parser.addHelpText('after', `\nExamples:\n${examples.join('\n')}`)
   if (command.passThrough) {
     program.enablePositionalOptions()
+    parser.parent?.enablePositionalOptions()
     parser.passThroughOptions()
   }
   return parser
+}
+
+/** Its options are only for the help: by now they follow the subcommand. */
+const addComposeParent = async (program: Program): Promise<void> => {
+  const { globalOptions } = await import('./compose/global-options.ts')
+  const parent = parentCommand(program.enablePositionalOptions(), 'compose')
+  for (const option of globalOptions()) parent.addOption(option)
 }
 
 const parentCommand = (program: Program, name: string): Program =>

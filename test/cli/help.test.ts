@@ -21,6 +21,8 @@ const READ_COMMANDS = [
 ]
 const names = Object.keys(COMMANDS)
 const currentNames = names.filter((name) => !Object.hasOwn(ALIASES, name))
+/** The overview has one entry for all commands of `compose`. */
+const overviewNames = [...currentNames.filter((name) => !name.startsWith('compose ')), 'compose']
 
 describe('serfnode --help', () => {
   test('fits into 45 lines of 80 columns, in groups', async () => {
@@ -35,13 +37,13 @@ describe('serfnode --help', () => {
 
   test('has each command in exactly one group', () => {
     const grouped = HELP_GROUPS.flatMap(({ rows }) => rows.flatMap(([commands]) => commands))
-    assert.deepEqual(grouped.toSorted(), currentNames.toSorted())
+    assert.deepEqual(grouped.toSorted(), overviewNames.toSorted())
   })
 
   test('is printed with all commands, as a usage error, if there is no command', async () => {
     const { code, stdout, stderr } = await serfnode([])
     assert.deepEqual([code, stdout], [2, ''])
-    for (const name of currentNames)
+    for (const name of overviewNames)
       assert.match(stderr, new RegExp(`(^ {2}|, )${name}(,| {2})`, 'm'))
     for (const [alias, name] of Object.entries(ALIASES))
       assert.ok(stderr.includes(`${alias} (${name})`))

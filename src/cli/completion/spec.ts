@@ -1,4 +1,5 @@
 import type { Argument, Option } from 'commander'
+import { globalOptions } from '../compose/global-options.ts'
 import { COMMANDS, PARENT_COMMANDS } from '../registry.ts'
 
 /**
@@ -33,6 +34,9 @@ const SOURCES_BY_NAME: Record<string, CompletionSource> = {
   peer: { type: 'names', of: 'nodes' },
   target: { type: 'names', of: 'targets' },
   dir: { type: 'files' },
+  file: { type: 'files' },
+  'env-file': { type: 'files' },
+  'project-directory': { type: 'files' },
   path: { type: 'files' },
   yaml: { type: 'files' },
 }
@@ -57,6 +61,9 @@ const toOptionCompletion = (option: Option): OptionCompletion => {
   }
 }
 
+const toOptionCompletions = (options: readonly Option[]): OptionCompletion[] =>
+  options.filter(({ hidden }) => !hidden).map(toOptionCompletion)
+
 const toArgumentCompletion = (argument: Argument): ArgumentCompletion => ({
   name: argument.name(),
   kind: findSource(argument.name(), argument.argChoices),
@@ -70,7 +77,8 @@ const parentCompletions = (): CommandCompletion[] =>
       command.startsWith(`${name} `) ? command.slice(name.length + 1) : [],
     )
     const subcommand = { name: 'command', kind: { type: 'words', words }, repeats: false } as const
-    return { name, summary, options: [HELP_OPTION], arguments: [subcommand] }
+    const options = name === 'compose' ? toOptionCompletions(globalOptions()) : []
+    return { name, summary, options: [...options, HELP_OPTION], arguments: [subcommand] }
   })
 
 /** The completions of all commands, from their definitions, sorted by name. */
@@ -81,10 +89,7 @@ export const loadCompletions = async (): Promise<CommandCompletion[]> => {
       return {
         name,
         summary: command.summary,
-        options: [
-          ...command.options.filter(({ hidden }) => !hidden).map(toOptionCompletion),
-          HELP_OPTION,
-        ],
+        options: [...toOptionCompletions(command.options), HELP_OPTION],
         arguments: command.arguments.map(toArgumentCompletion),
       }
     }),

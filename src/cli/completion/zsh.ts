@@ -81,8 +81,15 @@ ${commands
   fi
   shift words
   (( CURRENT-- ))
+  # Skip the options between compose and its command.
+  while [[ $words[1] == compose && $words[2] == -* ]]; do
+    local last=3
+    if [[ $words[2] == (--compatibility|*=*) ]]; then last=2; fi
+    (( CURRENT > last )) || break
+    words[2,last]=(); (( CURRENT -= last - 1 ))
+  done
   # A subcommand becomes one word: host/ls.
-  if (( CURRENT > 2 )) && [[ $words[1] == (${Object.keys(PARENT_COMMANDS).join('|')}) ]]; then
+  if (( CURRENT > 2 )) && [[ $words[2] != -* && $words[1] == (${Object.keys(PARENT_COMMANDS).join('|')}) ]]; then
     words[1,2]=("$words[1]/$words[2]"); (( CURRENT-- ))
   fi
   case $words[1] in

@@ -3,7 +3,7 @@ import type { CommandName } from '../registry.ts'
 /** A section of `--help`. Related commands share a line, so that all fit on one screen. */
 type HelpGroup = {
   title: string
-  rows: readonly [commands: readonly CommandName[], purpose: string][]
+  rows: readonly [commands: readonly (CommandName | 'compose')[], purpose: string][]
 }
 
 export const HELP_GROUPS: readonly HelpGroup[] = [
@@ -15,6 +15,7 @@ export const HELP_GROUPS: readonly HelpGroup[] = [
       [['start', 'stop', 'restart'], 'start, stop or restart services'],
       [['exec'], 'run a command in a container of a service'],
       [['config'], 'print the resolved Compose file'],
+      [['compose'], "docker compose's commands, on all hosts"],
     ],
   },
   {

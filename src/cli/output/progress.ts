@@ -22,7 +22,7 @@ export const createProgress = (screen: Screen): Progress => {
   return {
     rewrites: screen.isTty,
     update: (message) => {
-      if (message === last) return
+      if (message === last || screen.hidesProgress) return
       clear()
       last = message
       if (screen.isTty)

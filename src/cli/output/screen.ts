@@ -18,6 +18,8 @@ export type Screen = {
   isTty: boolean
   /** Whether colours are enabled. */
   colours: boolean
+  /** Whether the user asked for no progress messages. */
+  hidesProgress?: boolean
   /** The current width; undefined if this is not a terminal, and then nothing is truncated. */
   readonly columns: number | undefined
   /** The current height. */
@@ -41,6 +43,11 @@ const terminalWidth = (output: OutputStream, env: NodeJS.ProcessEnv): number | u
   return output.isTTY ? output.columns || 80 : undefined
 }
 
+const createPaint =
+  (colours: boolean): Screen['paint'] =>
+  (style, text) =>
+    colours && style && text ? `\x1b[${STYLE_CODES[style]}m${text}\x1b[0m` : text
+
 /**
  * Wraps an output stream. Honours NO_COLOR and FORCE_COLOR; COLUMNS overrides the terminal's width.
  */
@@ -62,14 +69,29 @@ export const createScreen = (output: OutputStream, env: NodeJS.ProcessEnv): Scre
       if (output.write(bytes) === false) await once(output, 'drain')
     },
     line: (text = '') => void output.write(`${text}\n`),
-    paint: (style, text) =>
-      colours && style && text ? `\x1b[${STYLE_CODES[style]}m${text}\x1b[0m` : text,
+    paint: createPaint(colours),
     onResize: (listener, signal) => {
       output.on('resize', listener)
       signal.addEventListener('abort', () => output.off('resize', listener), { once: true })
     },
   }
 }
+
+/** The same screen with other capabilities. */
+export const restyle = (
+  screen: Screen,
+  changes: Partial<Pick<Screen, 'isTty' | 'colours' | 'hidesProgress'>>,
+): Screen => ({
+  ...screen,
+  ...changes,
+  get columns() {
+    return screen.columns
+  },
+  get rows() {
+    return screen.rows
+  },
+  paint: createPaint(changes.colours ?? screen.colours),
+})
 
 /** Prints a warning. Text from members, children or files must already be `printable`. */
 export const warn = (err: Pick<Screen, 'line' | 'paint'>, text: string): void =>

@@ -1,0 +1,62 @@
+// The options that every command of `serfnode compose` takes, before or after its name.
+
+import { InvalidArgumentError, type Option } from 'commander'
+import { type CommandContext, option } from '../command.ts'
+import { restyle, warn } from '../output/screen.ts'
+import { type ProjectOptions, projectOptions } from '../services/project-options.ts'
+import { refusingOptions, unsupportedError } from './unsupported.ts'
+
+export type ComposeOptions = ProjectOptions & {
+  ansi?: string
+  /** `createProgress` follows this by itself. */
+  progress?: string
+  /** How many builds or pulls may run at once; may be `Infinity`. */
+  parallel?: number
+  compatibility?: boolean
+}
+
+const parseParallel = (text: string): number => {
+  if (!/^(-1|[1-9]\d*)$/.test(text))
+    throw new InvalidArgumentError('Expected a positive number, or -1.')
+  return text === '-1' ? Number.POSITIVE_INFINITY : Number(text)
+}
+
+export const globalOptions = (): Option[] => [
+  ...projectOptions(),
+  option('--ansi <when>', 'when to print colours').choices(['never', 'always', 'auto']),
+  option('--progress <type>', 'how to show progress').choices([
+    'auto',
+    'tty',
+    'plain',
+    'quiet',
+    'json',
+  ]),
+  option('--parallel <count>', 'at most this many builds or pulls at once').argParser(
+    parseParallel,
+  ),
+  option('--compatibility', 'only prints a warning: `deploy` keys always apply'),
+  ...refusingOptions({
+    '--dry-run': 'to check the file without changing anything use: serfnode compose config',
+    '--all-resources': 'leave it out; volumes are created when a service uses them',
+  }),
+]
+
+/** The context with the screens that `--ansi` and `--progress`, or their variables, ask for. */
+export const applyGlobalOptions = (
+  options: ComposeOptions,
+  context: CommandContext,
+): CommandContext => {
+  const { env, out, err } = context
+  const { ansi = env['COMPOSE_ANSI'], progress = env['COMPOSE_PROGRESS'] } = options
+  if (progress === 'json') throw unsupportedError('--progress json', 'use: --progress plain')
+  const colours = ansi === 'always' || ansi === 'never' ? { colours: ansi === 'always' } : {}
+  const isPlain = ansi === 'never' || progress === 'plain'
+  const styledErr = restyle(err, {
+    ...colours,
+    isTty: progress === 'tty' || (err.isTty && !isPlain),
+    hidesProgress: progress === 'quiet',
+  })
+  if (options.compatibility)
+    warn(styledErr, '--compatibility changes nothing: container names keep their hyphens')
+  return { ...context, out: restyle(out, colours), err: styledErr }
+}

@@ -1,0 +1,26 @@
+// The commands of `serfnode compose` by name, and those of Compose that Serfnode lacks.
+
+import type { CommandLoader } from '../command.ts'
+
+/** In alphabetical order, which is the order of the help. */
+export const COMPOSE_COMMANDS: Readonly<Record<string, CommandLoader>> = {
+  version: async () => (await import('../commands/compose/version.ts')).composeVersion,
+}
+
+const withDocker = (command: string): string =>
+  `find the container and its host with serfnode compose ps, and there use: docker ${command}`
+
+/** Each with what to use instead. */
+export const UNSUPPORTED_COMMANDS: Readonly<Record<string, string>> = {
+  attach: 'for the output use: serfnode compose logs -f; for a shell: serfnode compose exec',
+  bridge: 'it only converts files, so use: docker compose bridge',
+  commit: withDocker('commit CONTAINER'),
+  events: 'for what the cluster does use: serfnode events',
+  export: withDocker('export CONTAINER'),
+  pause: 'use: serfnode compose stop',
+  publish: 'it only uploads files, so use: docker compose publish',
+  push: 'up copies the images that it builds to the hosts; for a registry use: docker push IMAGE',
+  stats: withDocker('stats CONTAINER'),
+  unpause: 'use: serfnode compose start',
+  watch: 'bind-mount the sources, or after each change use: serfnode compose up -d --build',
+}
