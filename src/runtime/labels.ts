@@ -17,6 +17,8 @@ export const LABEL = {
    * `project/service/number`.
    */
   replica: 'io.serfnode.replica',
+  /** On a container of `compose run`, in place of `replica`: `project/service`. */
+  oneOff: 'io.serfnode.one-off',
   /** The id of the node's container. */
   owner: 'io.serfnode.owner',
   /** The id of the Swarm task, if the node is one. */

@@ -8,6 +8,8 @@ export type ObservedReplica = {
   status: TaskStatus
   /** It may get connections, or has completed. */
   isReady: boolean
+  /** Its container is about to get the replica's name. */
+  awaitsName?: boolean
   /** Its container has run since this agent started. */
   hasRun: boolean
   /** Why it will not become ready without help. */
@@ -33,10 +35,12 @@ export const toObservedReplica = (
   {
     container,
     isReady,
+    awaitsName = false,
     image,
   }: {
     container: ContainerInspect | undefined
     isReady: boolean
+    awaitsName?: boolean
     image: ImageFetchProgress | undefined
   },
 ): ObservedReplica => {
@@ -45,6 +49,7 @@ export const toObservedReplica = (
     status: result.status,
     hasRun: result.history.hasStarted && result.decision.container?.status !== 'created',
     isReady,
+    ...(awaitsName && { awaitsName }),
     ...(failure !== undefined && { failure }),
     ...(container && { container }),
   }

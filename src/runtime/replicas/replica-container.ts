@@ -1,4 +1,4 @@
-import type { ContainerConfig, HostConfig } from '../../drivers/docker/container-types.ts'
+import type { ContainerCreate, HostConfig } from '../../drivers/docker/container-types.ts'
 import { updateOrder } from '../../spec/service/service-spec.ts'
 import type { LocalImageNames } from '../images/find-image.ts'
 import { LABEL } from '../labels.ts'
@@ -35,12 +35,51 @@ export type ReplicaEnvironment = {
 
 export const replicaContainer = (
   replica: Replica,
-  { dns, logConfig, takenNames, images }: ReplicaEnvironment,
+  environment: ReplicaEnvironment,
 ): DesiredContainer => {
   const { project, service, number, spec } = replica
-  const { host, container } = spec
-  const usesReplicaNetwork = host.NetworkMode === undefined
   const name = replicaName(replica)
+  const body = serviceContainerBody(replica, environment)
+  const hasOwnAddress = spec.has_udp && spec.host.NetworkMode === undefined
+  return {
+    // The container that it replaces keeps the name until this one is ready.
+    name:
+      environment.takenNames.has(name) && updateOrder(spec) === 'start-first'
+        ? `${name}_${spec.version.slice(0, 6)}`
+        : name,
+    body: {
+      ...body,
+      Labels: {
+        ...body.Labels,
+        'com.docker.compose.container-number': String(number),
+        'com.docker.compose.oneoff': 'False',
+        [LABEL.replica]: replicaId(replica, spec),
+        [LABEL.spec]: spec.version,
+      },
+      ...(hasOwnAddress && { NetworkingConfig: networkAliases(project, [service]) }),
+    },
+    specHash: spec.version,
+    warnings: [],
+    networks: spec.networks,
+  }
+}
+
+/** Makes these names of a project resolve to the container itself, on its own host. */
+export const networkAliases = (
+  project: string,
+  names: readonly string[],
+): NonNullable<ContainerCreate['NetworkingConfig']> => ({
+  EndpointsConfig: {
+    [REPLICA_NETWORK]: { Aliases: names.map((name) => `${name}.${project}.serf`) },
+  },
+})
+
+/** What the replicas of a service and its one-off containers have in common. */
+export const serviceContainerBody = (
+  { project, service, spec }: Pick<Replica, 'project' | 'service' | 'spec'>,
+  { dns, logConfig, images }: Omit<ReplicaEnvironment, 'takenNames'>,
+): ContainerCreate => {
+  const { host, container } = spec
   const networkConfig: HostConfig = {
     NetworkMode: REPLICA_NETWORK,
     Dns: [dns],
@@ -50,7 +89,7 @@ export const replicaContainer = (
       ? host.DnsOptions
       : ['ndots:1', ...(host.DnsOptions ?? [])],
   }
-  const body: ContainerConfig & { HostConfig: HostConfig } = {
+  return {
     ...container,
     Image: images.get(spec.version) ?? spec.image,
     Labels: {
@@ -58,35 +97,12 @@ export const replicaContainer = (
       // Editors and other tools group containers by these labels.
       'com.docker.compose.project': project,
       'com.docker.compose.service': service,
-      'com.docker.compose.container-number': String(number),
-      'com.docker.compose.oneoff': 'False',
-      [LABEL.replica]: replicaId(replica, spec),
-      [LABEL.spec]: spec.version,
     },
     HostConfig: {
       ...(logConfig && { LogConfig: logConfig }),
       ...host,
-      ...(usesReplicaNetwork && networkConfig),
+      ...(host.NetworkMode === undefined && networkConfig),
       RestartPolicy: { Name: 'no' },
     },
-  }
-  return {
-    // The container that it replaces keeps the name until it is removed.
-    name:
-      takenNames.has(name) && updateOrder(spec) === 'start-first'
-        ? `${name}_${spec.version.slice(0, 6)}`
-        : name,
-    body: {
-      ...body,
-      ...(usesReplicaNetwork &&
-        spec.has_udp && {
-          NetworkingConfig: {
-            EndpointsConfig: { [REPLICA_NETWORK]: { Aliases: [`${service}.${project}.serf`] } },
-          },
-        }),
-    },
-    specHash: spec.version,
-    warnings: [],
-    networks: spec.networks,
   }
 }

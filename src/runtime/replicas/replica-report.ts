@@ -35,12 +35,13 @@ export const toReplicaReports = ({
   for (const replica of rollout.replicas) {
     const observed = replicas.get(replica.id)
     if (!observed) continue
-    const { status, container, isReady, hasRun, failure } = observed
+    const { status, container, isReady, awaitsName, hasRun, failure } = observed
     const lines = status.last_lines ?? []
     const report = reports.get(replicaKey(replica)) ?? {
       version: container?.Config.Labels[LABEL.spec] ?? '',
       hasRun,
-      isReady,
+      // `up` returns when this is true, and by then the name must mean the new container.
+      isReady: isReady && !awaitsName,
       status,
       ...(replica.intent === 'run' &&
         failure !== undefined && {

@@ -2,7 +2,6 @@
 // rollout plan, the plan into tasks, and the results into ObservedReplicas for the scheduler and
 // the proxy.
 import type { ContainerInspect, HostConfig } from '../../drivers/docker/container-types.ts'
-import { describeError } from '../../lib/errors.ts'
 import type { Logger } from '../../lib/log.ts'
 import { monotonicNow } from '../../lib/time.ts'
 import type { RuntimeDocker } from '../docker.ts'
@@ -24,6 +23,7 @@ import {
 import { createStatusTracker } from '../reconciler/task-status.ts'
 import { swarmTaskSlot } from '../swarm-task.ts'
 import type { HostAssignments } from './assignments.ts'
+import { createNameKeeper, planNameHandovers } from './name-handover.ts'
 import {
   assignmentsNeedingImages,
   createEngineCache,
@@ -43,7 +43,7 @@ import {
   needsPortProbe,
   toPortProbe,
 } from './readiness.ts'
-import { HOST_VOLUME_SCOPE, replicaName } from './replica-container.ts'
+import { HOST_VOLUME_SCOPE } from './replica-container.ts'
 import { toReplicaTask } from './replica-tasks.ts'
 import {
   findInPlaceUpdates,
@@ -143,6 +143,7 @@ const createReplicaSource = (
     signal,
   })
   const statusTracker = createStatusTracker(log, monotonicNow)
+  const names = createNameKeeper(docker, log)
   const owner = {
     containerId: node.Id,
     volumeScope: swarmTaskSlot(node.Config.Labels) ?? HOST_VOLUME_SCOPE,
@@ -153,6 +154,8 @@ const createReplicaSource = (
   const isContainerReady = (container: ObservedContainer) =>
     isReady(container, memory, monotonicNow())
   const findAddress = (inspect?: ContainerInspect) => inspect && containerAddress(inspect, gateway)
+  const planHandovers = ({ rollout, containers }: DesiredReplicas) =>
+    planNameHandovers(rollout.replicas, containers, isContainerReady)
 
   const observe = async (): Promise<HostObservation> => {
     const inspects = await inspectReplicas(docker)
@@ -234,10 +237,12 @@ const createReplicaSource = (
     )
 
   const publish = (
-    { rollout, replicas, inspects, fetching }: DesiredReplicas,
+    desired: DesiredReplicas,
     { tasks }: PassResult,
     readyIds: readonly string[],
   ): void => {
+    const { rollout, replicas, inspects, fetching } = desired
+    const unnamed = planHandovers(desired).filter(names.isAwaited)
     const observed = new Map<string, ObservedReplica>()
     for (const result of statusTracker.update(tasks)) {
       const containerId = result.decision.container?.id ?? ''
@@ -246,6 +251,7 @@ const createReplicaSource = (
       const details = {
         container: inspects.get(containerId),
         isReady: readyIds.includes(containerId),
+        awaitsName: unnamed.some((handover) => handover.containerId === containerId),
         image,
       }
       observed.set(result.task.id, toObservedReplica(result, details))
@@ -269,30 +275,14 @@ const createReplicaSource = (
     observe,
     desiredTasks,
     report,
-    afterStepsStarted: (desired) => assignFinalNames(desired, options, reconciler),
+    afterStepsStarted: async (desired) => {
+      const due = planHandovers(desired).filter(
+        ({ replicaId }) => !memory.activeSteps.has(replicaId),
+      )
+      if (await names.handOver(due)) wake()
+    },
     onPassFailed: (error, earlierFailures) => {
       if (earlierFailures === 0) log.warn({ error }, 'could not reconcile the services; retrying')
     },
-  }
-}
-
-/**
- * A container that started beside its predecessor has a temporary name until the real one is free.
- */
-const assignFinalNames = async (
-  { rollout, containers }: DesiredReplicas,
-  { docker, log }: SuperviseReplicasOptions,
-  { memory }: ReconcilerHandle,
-): Promise<void> => {
-  const takenNames = new Set(containers.map(({ name }) => name))
-  for (const replica of rollout.replicas) {
-    const name = replicaName(replica)
-    const container = containers.find(({ taskId }) => taskId === replica.id)
-    if (replica.intent !== 'run' || !container || takenNames.has(name)) continue
-    if (memory.activeSteps.has(replica.id)) continue
-    await docker.renameContainer(container.id, name).catch((error: unknown) => {
-      log.debug({ error: describeError(error) }, `could not rename a container to ${name}`)
-    })
-    takenNames.add(name)
   }
 }

@@ -1,0 +1,48 @@
+import assert from 'node:assert/strict'
+import { describe, test } from 'node:test'
+import { planNameHandovers } from '../../../src/runtime/replicas/name-handover.ts'
+import type { Replica } from '../../../src/runtime/replicas/rollout.ts'
+import { container, spec } from './fixtures.ts'
+
+const replica: Replica = {
+  project: 'shop',
+  service: 'web',
+  number: 1,
+  id: 'shop/web/1/bbbbbbbb',
+  spec: spec({ version: 'bbbbbbbb' }),
+  intent: 'run',
+}
+const old = { ...container('shop/web/1/aaaaaaaa'), name: 'shop-web-1' }
+const next = { ...container(replica.id, 'bbbbbbbb'), name: 'shop-web-1_bbbbbb' }
+const handover = { replicaId: replica.id, containerId: next.id, name: 'shop-web-1' }
+
+describe('the name of a replica', () => {
+  test('stays with the old container until the new one is ready', () => {
+    assert.deepEqual(
+      planNameHandovers([replica], [old, next], () => false),
+      [],
+    )
+  })
+
+  test('goes to the new container while the old one still runs', () => {
+    assert.deepEqual(
+      planNameHandovers([replica], [old, next], () => true),
+      [{ ...handover, holderId: old.id }],
+    )
+  })
+
+  test('is taken at once if it is free', () => {
+    assert.deepEqual(
+      planNameHandovers([replica], [next], () => false),
+      [handover],
+    )
+  })
+
+  test('is not taken from another service', () => {
+    const other = { ...container('shop/api/1/aaaaaaaa'), name: 'shop-web-1' }
+    assert.deepEqual(
+      planNameHandovers([replica], [other, next], () => true),
+      [],
+    )
+  })
+})
