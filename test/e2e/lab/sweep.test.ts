@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { type ChildProcess, spawn } from 'node:child_process'
 import { existsSync } from 'node:fs'
-import { mkdir, mkdtemp, readdir, rm, utimes, writeFile } from 'node:fs/promises'
+import { mkdir, mkdtemp, readdir, rm, rmdir, utimes, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
@@ -12,6 +12,7 @@ import { eventually } from '../../support/eventually.ts'
 import { IMAGE } from '../../support/images.ts'
 import { attachLab, openLab } from '../../support/lab/lab.ts'
 import { LAB_FOLDERS, labNames } from '../../support/lab/names.ts'
+import { killInit } from '../../support/lab/processes.ts'
 import { findUnmetRequirement, noLab } from '../../support/lab/requirements.ts'
 import { sweepLabs } from '../../support/lab/sweep.ts'
 
@@ -21,8 +22,8 @@ const OPEN_MS = 600_000
 
 /** The paths and processes that belong to a lab. */
 const traces = async (id: string): Promise<string[]> => {
-  const { folder, data, netns, cgroup } = labNames(id)
-  const paths = [folder, data, `/run/netns/${netns}`, `/sys/fs/cgroup/${cgroup}`]
+  const { folder, data, cgroup } = labNames(id)
+  const paths = [folder, data, `/sys/fs/cgroup/${cgroup}`]
   for (const name of await readdir('/sys/fs/cgroup').catch(() => [])) {
     paths.push(join('/sys/fs/cgroup', name, cgroup))
   }
@@ -93,11 +94,34 @@ describe('a lab whose test was killed', { skip: noLab() }, () => {
     const lab = await openLab({ hosts: 1, images: [], id: `x${process.pid}` })
     await lab.kill('h1')
     // As after a reboot of this machine.
-    await tryRun('ip', ['netns', 'del', other.netns])
+    await killInit(other.switchFolder)
     await rm(other.data, { recursive: true })
     await lab.close()
     assert.deepEqual(await traces(lab.id), [])
   })
+})
+
+test('a lab is removed while the engine has mounted /run a second time', {
+  skip: noLab(),
+}, async () => {
+  // As the engine does while it copies a file into a container with `-v /:/host`.
+  const copy = await mkdtemp(join(tmpdir(), 'sntest-run-'))
+  const script = `
+    const { openLab } = await import('${LAB}')
+    const { execFileSync } = await import('node:child_process')
+    const lab = await openLab({ hosts: 1, images: [] })
+    execFileSync('mount', ['--rbind', '--make-rprivate', '/run', '${copy}'])
+    await lab.close()`
+  const node = [process.execPath, '--import', import.meta.resolve('tsx'), '--input-type=module']
+  try {
+    // The mount ends with this namespace.
+    const { code, stderr } = await tryRun('unshare', ['--mount', ...node, '-e', script], {
+      timeoutMs: OPEN_MS,
+    })
+    assert.equal(code, 0, stderr)
+  } finally {
+    await rmdir(copy)
+  }
 })
 
 test('the sweep skips a foreign folder with the prefix of a lab', { skip: noLab() }, async () => {

@@ -4,6 +4,7 @@ import { docker, type ExecResult, TEST_LABEL, tryDocker } from '../docker.ts'
 import { SOCKET } from '../images.ts'
 import type { Lab } from '../lab/lab.ts'
 import { GATEWAY, labNames, SUBNET } from '../lab/names.ts'
+import { ipOnSwitch } from '../lab/network.ts'
 import { runLocally } from '../lab/programs.ts'
 import type { SshAccess } from '../lab/ssh.ts'
 import { ansibleImage } from './images.ts'
@@ -78,20 +79,18 @@ export const openControlMachine = async (lab: Lab, access: SshAccess): Promise<C
 /** The interface is removed with the container. */
 const plugIn = async (lab: Lab, container: string): Promise<void> => {
   const pid = await docker('inspect', '-f', '{{.State.Pid}}', container)
-  const ip = (args: string[], lines: string[]) =>
-    runLocally(args[0] ?? '', [...args.slice(1), '-batch', '-'], { input: `${lines.join('\n')}\n` })
-  await ip(
-    ['ip', '-n', labNames(lab.id).netns],
-    [`link add control type veth peer name eth0 netns ${pid}`, 'link set control master br0 up'],
-  )
-  await ip(
-    ['nsenter', '--target', pid, '--net', 'ip'],
-    [
-      `addr add ${CONTROL_MACHINE_ADDRESS}/24 dev eth0`,
-      'link set eth0 up',
-      `route add default via ${GATEWAY}`,
-    ],
-  )
+  await ipOnSwitch(labNames(lab.id).switchFolder, [
+    `link add control type veth peer name eth0 netns ${pid}`,
+    'link set control master br0 up',
+  ])
+  const lines = [
+    `addr add ${CONTROL_MACHINE_ADDRESS}/24 dev eth0`,
+    'link set eth0 up',
+    `route add default via ${GATEWAY}`,
+  ]
+  await runLocally('nsenter', ['--target', pid, '--net', 'ip', '-batch', '-'], {
+    input: `${lines.join('\n')}\n`,
+  })
 }
 
 /** The bytes that the control machine has sent to the hosts so far. */

@@ -89,7 +89,7 @@ describe('link faults', () => {
 
 describe('the names in a lab', () => {
   test('derive from its id, which consists of letters and digits', () => {
-    assert.equal(labNames('a1').netns, 'snlab-a1')
+    assert.equal(labNames('a1').cgroup, 'snlab-a1')
     assert.notEqual(labNames('a1').folder, labNames('a2').folder)
     for (const id of ['', '../x', 'a b', 'x'.repeat(21)]) {
       assert.throws(() => labNames(id), { code: 'bad_name' })

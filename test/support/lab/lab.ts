@@ -60,7 +60,7 @@ export const openLab = async (options: LabOptions): Promise<Lab> => {
   checkMachine()
   await sweepLabs()
   const id = options.id ?? randomBytes(3).toString('hex')
-  const { data, netns, cgroup } = labNames(id)
+  const { data, switchFolder, cgroup } = labNames(id)
   const record: LabRecord = {
     id,
     hosts: hostNames(options.hosts),
@@ -70,7 +70,7 @@ export const openLab = async (options: LabOptions): Promise<Lab> => {
   }
   const folder = await createState(record)
   try {
-    await createSwitch(netns)
+    await createSwitch(switchFolder)
     const store = await prepareStore(record.images, { folder, data, cgroup })
     const lab = createLab(record, folder)
     const started = await Promise.allSettled(
@@ -103,7 +103,7 @@ export const attachLab = async (id: string): Promise<Lab> => {
 
 const createLab = (record: LabRecord, folder: string): Lab => {
   const { id, data } = record
-  const { netns, cgroup } = labNames(id)
+  const { switchFolder, cgroup } = labNames(id)
   const image = record.images[0] ?? IMAGE
   const hosts = record.hosts.map((name) => createHost(name, folder, image))
 
@@ -125,23 +125,23 @@ const createLab = (record: LabRecord, folder: string): Lab => {
     kill: async (name) => {
       const dir = hostFolder(name)
       // Unplug first: otherwise the kernel would close the connections of the dying processes.
-      await unplug(netns, name)
+      await unplug(switchFolder, name)
       await killInit(dir)
     },
     stop: async (name) => {
       const dir = hostFolder(name)
       const pid = await initPid(dir)
       if (pid !== undefined) await stopEngine(name, pid)
-      await unplug(netns, name)
+      await unplug(switchFolder, name)
       await killInit(dir)
     },
     boot: async (name) => {
       const dir = hostFolder(name)
       let pid = await initPid(dir)
       if (pid === undefined) {
-        await unplug(netns, name)
+        await unplug(switchFolder, name)
         pid = await powerOn({ name, folder: dir, data: join(data, name) })
-        await plugIn(netns, { host: name, pid, address: readAddress(folder, name) })
+        await plugIn(switchFolder, { host: name, pid, address: readAddress(folder, name) })
         await apply(name)
       }
       await startEngine({ name, folder: dir, pid, cgroup: `/${cgroup}/${name}` })

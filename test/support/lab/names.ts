@@ -28,13 +28,14 @@ export const labNames = (id: string) => {
   if (!isLabId(id)) {
     throw new LabError('bad_name', `lab ${id}: the name must be 1 to 20 letters and digits`)
   }
+  const folder = join(tmpdir(), `${LAB_FOLDERS}${id}`)
   return {
     /** State, pid files and logs. */
-    folder: join(tmpdir(), `${LAB_FOLDERS}${id}`),
+    folder,
     /** The engines' data. It is next to the stores because hard links cannot cross file systems. */
     data: join(CACHE, 'lab/hosts', id),
-    /** The network namespace that is the switch between the hosts. */
-    netns: `snlab-${id}`,
+    /** The pid file and log of the switch between the hosts. */
+    switchFolder: join(folder, 'switch'),
     /** The parent cgroup of all containers, in each hierarchy. */
     cgroup: `snlab-${id}`,
   }

@@ -1,4 +1,7 @@
+import { LabError } from './errors.ts'
 import { GATEWAY, macAddress } from './names.ts'
+import { powerOnSwitch } from './power.ts'
+import { initPid } from './processes.ts'
 import { runLocally } from './programs.ts'
 
 /** The host's chains, in the table that Docker does not touch. */
@@ -10,8 +13,19 @@ const CHAINS = `*mangle
 COMMIT
 `
 
-const ipIn = (netns: string, lines: string[]): Promise<string> =>
-  runLocally('ip', ['-n', netns, '-batch', '-'], { input: `${lines.join('\n')}\n` })
+const runOnSwitch = async (
+  switchFolder: string,
+  command: string[],
+  input = '',
+): Promise<string> => {
+  const pid = await initPid(switchFolder)
+  if (pid === undefined) throw new LabError('not_ready', `${switchFolder}: the switch is off`)
+  return runLocally('nsenter', ['--target', `${pid}`, '--net', ...command], { input })
+}
+
+/** Runs `ip` commands on the switch. */
+export const ipOnSwitch = (switchFolder: string, lines: string[]): Promise<string> =>
+  runOnSwitch(switchFolder, ['ip', '-batch', '-'], `${lines.join('\n')}\n`)
 
 /** Enters the mount namespace too, which has the lock that iptables shares with the host's Docker. */
 const runInHostNetwork = (pid: number, script: string, input = ''): Promise<string> =>
@@ -21,9 +35,9 @@ const runInHostNetwork = (pid: number, script: string, input = ''): Promise<stri
  * Creates the switch: a network namespace with only a bridge. Because it is separate from this machine's
  * network, their iptables rules, routes and settings cannot interfere.
  */
-export const createSwitch = async (netns: string): Promise<void> => {
-  await runLocally('ip', ['netns', 'add', netns])
-  await ipIn(netns, [
+export const createSwitch = async (switchFolder: string): Promise<void> => {
+  await powerOnSwitch(switchFolder)
+  await ipOnSwitch(switchFolder, [
     'link set lo up',
     'link add br0 type bridge',
     `addr add ${GATEWAY}/24 dev br0`,
@@ -33,28 +47,15 @@ export const createSwitch = async (netns: string): Promise<void> => {
   ])
   const settings =
     'echo 1 >/proc/sys/net/ipv4/ip_forward; echo 0 >/proc/sys/net/ipv4/icmp_ratelimit'
-  await runLocally('nsenter', [`--net=/run/netns/${netns}`, 'sh', '-ec', settings])
-}
-
-const hasSwitch = async (netns: string): Promise<boolean> =>
-  (await runLocally('ip', ['netns', 'list']))
-    .split('\n')
-    .some((line) => line.split(' ')[0] === netns)
-
-export const removeSwitch = async (netns: string): Promise<void> => {
-  if (!(await hasSwitch(netns))) return
-  await runLocally('ip', ['netns', 'del', netns]).catch(async (error) => {
-    // A concurrent sweep may have removed it.
-    if (await hasSwitch(netns)) throw error
-  })
+  await runOnSwitch(switchFolder, ['sh', '-ec', settings])
 }
 
 /** Gives the host whose init process is `pid` its interface and address. */
 export const plugIn = async (
-  netns: string,
+  switchFolder: string,
   { host, pid, address }: { host: string; pid: number; address: string },
 ): Promise<void> => {
-  await ipIn(netns, [
+  await ipOnSwitch(switchFolder, [
     `link add ${host} type veth peer name eth0 address ${macAddress(host)} netns ${pid}`,
     `link set ${host} master br0 up`,
   ])
@@ -71,9 +72,10 @@ export const plugIn = async (
 }
 
 /** Removes the host's interface, so that it can neither send nor receive. */
-export const unplug = async (netns: string, host: string): Promise<void> => {
-  const links = await runLocally('ip', ['-n', netns, '-oneline', 'link', 'show'])
-  if (new RegExp(`^\\d+: ${host}[@:]`, 'm').test(links)) await ipIn(netns, [`link del ${host}`])
+export const unplug = async (switchFolder: string, host: string): Promise<void> => {
+  const links = await runOnSwitch(switchFolder, ['ip', '-oneline', 'link', 'show'])
+  if (new RegExp(`^\\d+: ${host}[@:]`, 'm').test(links))
+    await ipOnSwitch(switchFolder, [`link del ${host}`])
 }
 
 export const setAddress = async (pid: number, address: string): Promise<void> => {

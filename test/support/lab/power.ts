@@ -9,12 +9,7 @@ import { CREATED_FOLDERS_FILE } from './names.ts'
 import { initPid } from './processes.ts'
 import { readTail } from './state.ts'
 
-const NAMESPACES = ['--net', '--uts', '--mount', '--pid', '--fork']
-
-/**
- * Starts a host: new network, hostname, mount and pid namespaces, with an init process that outlives this
- * one. Returns the pid of that init process on this machine.
- */
+/** Starts a host in network, hostname and mount namespaces of its own, and returns the pid of its init process. */
 export const powerOn = async ({
   name,
   folder,
@@ -25,14 +20,36 @@ export const powerOn = async ({
   folder: string
   data: string
 }): Promise<number> => {
-  await rm(join(folder, 'pid'), { force: true })
   await mkdir(dirname(CREATED_FOLDERS_FILE), { recursive: true })
+  return startInit(`host ${name}`, folder, {
+    namespaces: ['--net', '--uts', '--mount'],
+    script: 'host-init.sh',
+    args: [name, data, CREATED_FOLDERS_FILE],
+  })
+}
+
+/** Starts the process that holds the switch's network namespace. */
+export const powerOnSwitch = async (folder: string): Promise<void> => {
+  await mkdir(folder)
+  await startInit('the switch', folder, {
+    namespaces: ['--net'],
+    script: 'switch-init.sh',
+    args: [],
+  })
+}
+
+/** Starts a script as PID 1 of new namespaces, to outlive this process. Returns its pid on this machine. */
+const startInit = async (
+  subject: string,
+  folder: string,
+  { namespaces, script, args }: { namespaces: string[]; script: string; args: string[] },
+): Promise<number> => {
+  await rm(join(folder, 'pid'), { force: true })
   const logFile = join(folder, 'init.log')
   const log = openSync(logFile, 'a')
-  const script = join(import.meta.dirname, 'host-init.sh')
   const child = spawn(
     'unshare',
-    [...NAMESPACES, 'sh', script, folder, name, data, CREATED_FOLDERS_FILE],
+    [...namespaces, '--pid', '--fork', 'sh', join(import.meta.dirname, script), folder, ...args],
     {
       detached: true,
       stdio: ['ignore', log, log],
@@ -44,7 +61,7 @@ export const powerOn = async ({
   child.unref()
   const exited = new Promise<never>((_, reject) => {
     const fail = async (cause?: unknown) => {
-      const text = `start host ${name}: ${await readTail(logFile)}`
+      const text = `start ${subject}: ${await readTail(logFile)}`
       reject(new LabError('not_ready', text, { cause }))
     }
     child.once('error', fail)
@@ -56,7 +73,7 @@ export const powerOn = async ({
   const up = eventually(
     async () => {
       const pid = await initPid(folder)
-      if (pid === undefined) throw new Error(`host ${name} is not up`)
+      if (pid === undefined) throw new Error(`${subject} is not up`)
       return pid
     },
     { every: 10 },

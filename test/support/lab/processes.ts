@@ -55,7 +55,7 @@ export const killInit = async (folder: string): Promise<void> => {
 }
 
 /**
- * Kills all hosts whose folders are under `folder`. It finds them by their arguments, because a host that was
+ * Kills the switch and all hosts whose folders are under `folder`. It finds them by their arguments, because a host that was
  * still starting when its creator was killed has no pid file.
  */
 export const killInitsBelow = async (folder: string): Promise<void> => {
@@ -66,8 +66,8 @@ export const killInitsBelow = async (folder: string): Promise<void> => {
       const args = await Promise.all(pids.map(readArgs))
       const hosts = pids.filter((_, index) => {
         const line = args[index] ?? []
-        const isHost = line.some((arg) => arg.endsWith('/host-init.sh'))
-        return isHost && line.some((arg) => arg.startsWith(`${folder}/`))
+        const isInit = line.some((arg) => /\/(host|switch)-init\.sh$/.test(arg))
+        return isInit && line.some((arg) => arg.startsWith(`${folder}/`))
       })
       for (const pid of hosts) {
         if (!killed.has(pid)) killed.set(pid, await identifyProcess(pid))

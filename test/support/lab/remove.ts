@@ -4,7 +4,6 @@ import { join } from 'node:path'
 import { readFileIfExists } from '../../../src/lib/files.ts'
 import { eventually } from '../eventually.ts'
 import { CREATED_FOLDERS_FILE, labNames } from './names.ts'
-import { removeSwitch } from './network.ts'
 import { killInitsBelow } from './processes.ts'
 import { runLocally } from './programs.ts'
 import { type LabRecord, labFolders } from './state.ts'
@@ -32,9 +31,8 @@ export const removeLab = async (
   { id, data }: Pick<LabRecord, 'id' | 'data'>,
   folder: string,
 ): Promise<void> => {
-  const { netns, cgroup } = labNames(id)
+  const { cgroup } = labNames(id)
   await killInitsBelow(folder)
-  await removeSwitch(netns)
   await removeCgroups(cgroup)
   await runLocally('rm', ['-rf', '--', data])
   // Last: as long as this folder exists, a sweep finds the rest.
