@@ -1,15 +1,13 @@
-import { lstat, readdir, readlink } from 'node:fs/promises'
-import { join, posix } from 'node:path'
+import { join } from 'node:path'
 import { Readable } from 'node:stream'
-import dockerignore from '@balena/dockerignore'
 import { type Pack, pack } from 'tar-stream'
-import { readFileIfExists } from '../../lib/files.ts'
 import { addFile, addText } from '../tar-entries.ts'
-
-const IGNORE_FILE = '.dockerignore'
+import { IGNORE_FILE, listContext, readIgnoreRules } from './context-folder.ts'
 
 export type BuildContextOptions = {
   dir: string
+  /** Used in place of the directory's .dockerignore. */
+  rules?: string
   /** Files to include even if .dockerignore excludes them, relative to `dir`. */
   always: readonly string[]
   /** Generated content by path, which replaces any file of that path in the directory. */
@@ -17,8 +15,8 @@ export type BuildContextOptions = {
 }
 
 /**
- * Packs a directory as a Docker build context, honouring its .dockerignore. Sockets and devices are
- * skipped, as Docker's client does. An unreadable file destroys the stream with that error.
+ * Packs a directory as a Docker build context, honouring its .dockerignore. An unreadable file
+ * destroys the stream with that error.
  */
 export const packBuildContext = (options: BuildContextOptions): Readable => {
   const tar = pack()
@@ -31,37 +29,19 @@ export const packBuildContext = (options: BuildContextOptions): Readable => {
 
 const addEntries = async (
   tar: Pack,
-  { dir, always, replaced }: BuildContextOptions,
+  { dir, rules, always, replaced }: BuildContextOptions,
 ): Promise<void> => {
-  const rules = (await readFileIfExists(join(dir, IGNORE_FILE))) ?? ''
-  const ignore = dockerignore.default({ ignorecase: false }).add(rules)
-  const forced = new Set([...always.map((file) => posix.normalize(file)), IGNORE_FILE])
-  // Descend into an ignored directory only if a `!` rule or a forced file may re-include something.
-  const mayReinclude = (folder: string): boolean =>
-    /^\s*!/m.test(rules) || [...forced].some((file) => file.startsWith(`${folder}/`))
-
   for (const [name, text] of Object.entries(replaced))
     await addText(tar, { name, mode: 0o644 }, text)
 
-  const visit = async (folder: string): Promise<void> => {
-    const names = (await readdir(join(dir, folder))).sort()
-    for (const name of names.map((entry) => posix.join(folder, entry))) {
-      if (Object.hasOwn(replaced, name)) continue
-      const stat = await lstat(join(dir, name))
-      const ignored = ignore.ignores(name) && !forced.has(name)
-      const common = { name, mode: stat.mode & 0o7777, mtime: stat.mtime }
-      if (stat.isDirectory()) {
-        if (!ignored) await addText(tar, { ...common, type: 'directory' })
-        if (!ignored || mayReinclude(name)) await visit(name)
-      } else if (ignored) {
-        // Excluded by .dockerignore.
-      } else if (stat.isSymbolicLink()) {
-        const linkname = await readlink(join(dir, name))
-        await addText(tar, { ...common, type: 'symlink', linkname })
-      } else if (stat.isFile()) {
-        await addFile(tar, { ...common, size: stat.size }, join(dir, name))
-      }
-    }
+  const filter = { rules: rules ?? (await readIgnoreRules(dir)), always: [...always, IGNORE_FILE] }
+  for await (const entry of listContext(dir, filter)) {
+    if (Object.hasOwn(replaced, entry.path)) continue
+    const header = { name: entry.path, mode: entry.mode, mtime: entry.mtime }
+    if (entry.type === 'file')
+      await addFile(tar, { ...header, size: entry.size }, join(dir, entry.path))
+    else if (entry.type === 'symlink')
+      await addText(tar, { ...header, type: 'symlink', linkname: entry.target })
+    else await addText(tar, { ...header, type: 'directory' })
   }
-  await visit('')
 }

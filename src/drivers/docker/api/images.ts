@@ -20,7 +20,11 @@ export type ImageInspect = {
   /** RFC 3339. */
   Created: string
   Architecture: string
+  /** Such as `v7` for `arm`. */
+  Variant?: string
   Os: string
+  /** `LastTagTime` is RFC 3339. */
+  Metadata?: { LastTagTime?: string }
   /** Bytes. */
   Size: number
   RootFS: { Layers: string[] }

@@ -3,9 +3,12 @@ import { requiresLogin } from '../diagnose.ts'
 import { DockerError, isDockerError } from '../errors.ts'
 import { splitTag } from '../image-ref.ts'
 import { type EngineConnection, withIdleTimeout } from '../transport/connection.ts'
+import { imagePath } from '../transport/path.ts'
 import { isNoSuchImage, readProgress } from '../transport/progress.ts'
 
 const IDLE_TIMEOUT_MS = 60_000
+/** A registry may verify a large layer for minutes. */
+const PUSH_IDLE_TIMEOUT_MS = 5 * 60_000
 
 /** One progress message, as the engine sends it. */
 type PullProgress = {
@@ -29,6 +32,8 @@ export type PullApi = {
    * unreachable.
    */
   pullImage(ref: string, options?: PullOptions): Promise<void>
+  /** Rejects with `denied` if the registry requires other credentials. */
+  pushImage(ref: string, options?: Pick<PullOptions, 'onProgress' | 'signal'>): Promise<void>
 }
 
 export const createPullApi = ({ open }: EngineConnection, logins?: CredentialStore): PullApi => ({
@@ -57,13 +62,35 @@ export const createPullApi = ({ open }: EngineConnection, logins?: CredentialSto
       const lines = readProgress(withIdleTimeout(opened, idleTimeoutMs), operation, classifyError)
       for await (const line of lines) onProgress?.(line)
     } catch (error) {
-      throw toPullError(error, credentialError)
+      throw toRegistryError(error, credentialError)
+    }
+  },
+
+  async pushImage(ref, { onProgress, signal } = {}) {
+    const operation = `push image ${ref}`
+    const [name, tag] = splitTag(ref)
+    try {
+      const opened = await open({
+        operation,
+        method: 'POST',
+        path: imagePath(name, 'push'),
+        query: { tag },
+        // The engine requires the header even without credentials.
+        headers: { 'X-Registry-Auth': encodeAuthHeader((await logins?.forImage(ref)) ?? {}) },
+        timeoutMs: PUSH_IDLE_TIMEOUT_MS,
+        signal,
+      })
+      const bytes = withIdleTimeout(opened, PUSH_IDLE_TIMEOUT_MS)
+      for await (const line of readProgress(bytes, operation, () => ({ code: 'server' })))
+        onProgress?.(line)
+    } catch (error) {
+      throw toRegistryError(error, undefined)
     }
   },
 })
 
 /** Classifies a registry's refusal, which the engine reports in its status or in a progress message. */
-const toPullError = (error: unknown, credentialError: unknown): unknown => {
+const toRegistryError = (error: unknown, credentialError: unknown): unknown => {
   if (!isDockerError(error) || error.facts['message'] === undefined) return error
   const { code, message, facts } = error
   const isMissing = code === 'not-found'

@@ -2,7 +2,13 @@ import * as v from 'valibot'
 import type { EngineConnection } from '../transport/connection.ts'
 import { engineDocument, parseResponse } from '../transport/parse-response.ts'
 
-export type EngineVersion = { Version: string; ApiVersion: string; Os: string; Arch: string }
+export type EngineVersion = {
+  Version: string
+  ApiVersion: string
+  Os: string
+  Arch: string
+  Components?: { Name: string }[]
+}
 
 export type EngineInfo = {
   ID: string
@@ -11,6 +17,7 @@ export type EngineInfo = {
   OperatingSystem: string
   Architecture: string
   Driver: string
+  DriverStatus?: [key: string, value: string][] | null
   NCPU: number
   /** `key=value`. */
   Labels?: string[] | null

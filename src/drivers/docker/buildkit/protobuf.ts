@@ -40,9 +40,37 @@ export const getMessages = (fields: ProtobufFields, field: number): ProtobufFiel
 export const getString = (fields: ProtobufFields, field: number): string =>
   String(fields[field]?.at(-1) ?? '')
 
-/** Encodes one length-delimited field: bytes, a string or a message. */
-export const writeBytes = (field: number, data: Buffer): Buffer =>
-  Buffer.concat([Buffer.from([field * 8 + 2, ...encodeVarint(data.length)]), data])
+/** An integer or enum field; 0 if it is absent. */
+export const getNumber = (fields: ProtobufFields, field: number): number =>
+  Number(fields[field]?.at(-1) ?? 0)
 
-const encodeVarint = (value: number): number[] =>
-  value < 128 ? [value] : [(value % 128) + 128, ...encodeVarint(Math.floor(value / 128))]
+export const getBytes = (fields: ProtobufFields, field: number): Buffer => {
+  const value = fields[field]?.at(-1)
+  return Buffer.isBuffer(value) ? value : Buffer.alloc(0)
+}
+
+/** A `map<string, string>` field. */
+export const getMap = (fields: ProtobufFields, field: number): Record<string, string> =>
+  Object.fromEntries(
+    getMessages(fields, field).map((entry) => [getString(entry, 1), getString(entry, 2)]),
+  )
+
+/** Encodes one length-delimited field: bytes, a string, or a message given as its fields. */
+export const writeBytes = (field: number, ...parts: (Buffer | string)[]): Buffer => {
+  const data = parts.map((part) => (typeof part === 'string' ? Buffer.from(part) : part))
+  const length = data.reduce((sum, part) => sum + part.length, 0)
+  return Buffer.concat([Buffer.from([field * 8 + 2, ...encodeVarint(BigInt(length))]), ...data])
+}
+
+export const writeNumber = (field: number, value: number | bigint): Buffer =>
+  Buffer.from([field * 8, ...encodeVarint(BigInt.asUintN(64, BigInt(value)))])
+
+export const writeMap = (field: number, map: Readonly<Record<string, string>>): Buffer =>
+  Buffer.concat(
+    Object.entries(map).map(([key, value]) =>
+      writeBytes(field, writeBytes(1, key), writeBytes(2, value)),
+    ),
+  )
+
+const encodeVarint = (value: bigint): number[] =>
+  value < 128n ? [Number(value)] : [Number(value % 128n) + 128, ...encodeVarint(value / 128n)]

@@ -4,19 +4,32 @@ import type { CredentialStore } from '../credentials.ts'
 import { DockerError, isDockerError } from '../errors.ts'
 import type { EngineConnection } from '../transport/connection.ts'
 import { toConnectionError } from '../transport/wire-errors.ts'
-import { type GrpcMethod, serveGrpc } from './grpc.ts'
-import { getString, readFields, writeBytes } from './protobuf.ts'
+import { createFileSync, FILE_SYNC_METHOD, type SharedFolder } from './file-sync.ts'
+import { GRPC_STATUS, GrpcError, type GrpcMethod, readRequest, serveGrpc } from './grpc.ts'
+import { getString, writeBytes } from './protobuf.ts'
+import { createSshMethods } from './ssh-forward.ts'
 
-/** The connection over which BuildKit requests the build context and registry credentials. */
-type BuildKitSession = {
-  /** The build parameters that identify the session and its context. */
-  query: { session: string; remote: string }
+/** What a build may request from this machine. None of it becomes part of the image unless a step copies it. */
+export type SessionResources = {
+  /** By name. BuildKit reads the build context from `context`, and the Dockerfile from `dockerfile`. */
+  folders?: Readonly<Record<string, SharedFolder>>
+  /** For `RUN --mount=type=secret`, by id. */
+  secrets?: ReadonlyMap<string, Buffer>
+  /** For `RUN --mount=type=ssh`: the path of an agent's socket, by id. */
+  sshAgents?: ReadonlyMap<string, string>
+}
+
+/** The connection over which BuildKit requests files, secrets and registry credentials. */
+export type BuildKitSession = {
+  id: string
+  /** Where BuildKit finds the tar stream of the build context. */
+  uploadUrl: string
   /** Aborts with the reason if the context cannot be read completely. */
   contextFailed: AbortSignal
   close(): void
 }
 
-type SessionOptions = {
+type SessionOptions = SessionResources & {
   operation: string
   context: AsyncIterable<unknown>
   logins: CredentialStore | undefined
@@ -36,21 +49,29 @@ const encodeCredentials = async (
   const ref = host === 'registry-1.docker.io' ? 'any' : `${host}/any`
   const credentials = await logins?.forImage(ref).catch(() => undefined)
   if (!credentials) return Buffer.alloc(0)
-  if ('identitytoken' in credentials) return writeBytes(2, Buffer.from(credentials.identitytoken))
+  if ('identitytoken' in credentials) return writeBytes(2, credentials.identitytoken)
   const { username, password } = credentials
-  return Buffer.concat([writeBytes(1, Buffer.from(username)), writeBytes(2, Buffer.from(password))])
+  return Buffer.concat([writeBytes(1, username), writeBytes(2, password)])
 }
 
 const createMethods = (
-  { operation, context, logins }: SessionOptions,
+  { operation, context, logins, folders = {}, secrets, sshAgents = new Map() }: SessionOptions,
   contextFailed: AbortController,
 ): Record<string, GrpcMethod> => ({
   '/grpc.health.v1.Health/Check': async function* () {
     yield SERVING
   },
-  '/moby.filesync.v1.Auth/Credentials': async function* (request) {
-    yield await encodeCredentials(getString(readFields(await request()), 1), logins)
+  '/moby.filesync.v1.Auth/Credentials': async function* (call) {
+    yield await encodeCredentials(getString(await readRequest(call), 1), logins)
   },
+  '/moby.buildkit.secrets.v1.Secrets/GetSecret': async function* (call) {
+    const id = getString(await readRequest(call), 1)
+    const secret = secrets?.get(id)
+    if (!secret) throw new GrpcError(GRPC_STATUS.notFound, `secret ${id}: not found`)
+    yield writeBytes(1, secret)
+  },
+  ...createSshMethods(sshAgents),
+  [FILE_SYNC_METHOD]: createFileSync(folders),
   '/moby.upload.v1.Upload/Pull': async function* () {
     try {
       for await (const chunk of context as AsyncIterable<Buffer>) {
@@ -72,7 +93,12 @@ export const openSession = async (
 ): Promise<BuildKitSession | undefined> => {
   const { operation, signal } = options
   const id = randomUUID()
-  const headers = { Upgrade: 'h2c', 'X-Docker-Expose-Session-Uuid': id }
+  const headers = {
+    Upgrade: 'h2c',
+    'X-Docker-Expose-Session-Uuid': id,
+    // The only method that BuildKit calls just if it is announced.
+    'X-Docker-Expose-Session-Grpc-Method': FILE_SYNC_METHOD,
+  }
   const call = {
     operation,
     method: 'POST' as const,
@@ -92,7 +118,8 @@ export const openSession = async (
   const contextFailed = new AbortController()
   serveGrpc(socket, createMethods(options, contextFailed))
   return {
-    query: { session: id, remote: `http://buildkit-session/${id}` },
+    id,
+    uploadUrl: `http://buildkit-session/${id}`,
     contextFailed: contextFailed.signal,
     close: () => {
       socket.destroy()

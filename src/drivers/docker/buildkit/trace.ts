@@ -15,7 +15,7 @@ const toStepTitle = (name: string): string | undefined => {
 }
 
 /**
- * Converts the BuildKit trace of one build (StatusResponse messages in base64) to lines like those of
+ * Converts the BuildKit trace of one build (StatusResponse messages) to lines like those of
  * the classic builder. Steps may run concurrently, so a step's title is repeated before its output
  * whenever another step has written in between.
  */
@@ -65,14 +65,14 @@ export const createTraceReader = (operation: string) => {
 
   return {
     failedStep: (): string | undefined => failedStep,
-    toLines(trace: string): TraceLine[] {
+    toLines(trace: Buffer): TraceLine[] {
       try {
-        return convertStatus(readFields(Buffer.from(trace, 'base64')))
+        return convertStatus(readFields(trace))
       } catch (cause) {
         throw malformedError(
           operation,
           'BuildKit sent a progress message that cannot be decoded',
-          trace,
+          trace.toString('base64'),
           cause,
         )
       }

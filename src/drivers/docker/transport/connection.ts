@@ -18,7 +18,8 @@ export type EngineCall = {
   operation: string
   method?: 'GET' | 'HEAD' | 'POST' | 'PUT' | 'DELETE'
   path: string
-  query?: Record<string, string | number | boolean | undefined>
+  /** A list repeats its key. */
+  query?: Record<string, string | readonly string[] | number | boolean | undefined>
   headers?: Record<string, string>
   /** Sent as JSON. */
   json?: unknown
@@ -198,7 +199,7 @@ export const readAll = async (
 
 const formatQuery = (query: EngineCall['query'] = {}): string => {
   const pairs = Object.entries(query).flatMap(([key, value]) =>
-    value === undefined ? [] : [`${key}=${encodeURIComponent(value)}`],
+    [value ?? []].flat().map((item) => `${key}=${encodeURIComponent(item)}`),
   )
   return pairs.length > 0 ? `?${pairs.join('&')}` : ''
 }
