@@ -50,6 +50,12 @@ export type Child = HandlerChild & {
   readonly waiting_for?: readonly string[]
   /** The last lines that the child logged before it failed. */
   readonly last_lines?: readonly string[]
+  /** In the states `done`, `failed` and `stopped`, unless it has never run. */
+  readonly exit_code?: number
+  /** A replica in one of those states has no container. */
+  readonly no_container?: boolean
+  /** `serfnode compose rm` has removed the replica. */
+  readonly removed?: boolean
   /** Absent if the child is not running or has no health check. */
   readonly health?: {
     readonly status: 'starting' | 'healthy' | 'unhealthy'

@@ -1,7 +1,7 @@
 // Turns the result of a pass into the TaskStatus that users and other nodes see.
 import type { Logger } from '../../lib/log.ts'
-import type { TaskStatus } from '../../spec/task/status.ts'
-import { exitReason } from '../observed-container.ts'
+import { isFinalState, type TaskStatus } from '../../spec/task/status.ts'
+import { exitReason, type ObservedContainer } from '../observed-container.ts'
 import { isHealthy } from './health-policy.ts'
 import type { PlannedTask, TaskDecision } from './plan-types.ts'
 import { type LoggedStatus, logStatusChange } from './status-log.ts'
@@ -45,14 +45,16 @@ export const toTaskStatus = (
   const { task, history, decision, warnings, lastLines } = result
   const reason = findLastReason(result)
   const health = toHealthStatus(result)
+  const exited = findFinalExit(decision)
   return {
     name: task.name,
     container: decision.container?.name ?? task.containerName,
     image: task.image,
     state: decision.state,
-    since: stateSince(decision, now, previous),
+    since: exited ? toIso(exited.finishedAt) : stateSince(decision, now, previous),
     restarts: history.restarts,
     ...(reason !== undefined && { last_reason: reason }),
+    ...(exited && { exit_code: exited.exitCode }),
     ...(lastLines?.length && { last_lines: [...lastLines] }),
     ...(health && { health }),
     ...(decision.nextTry !== undefined && { next_try: toIso(decision.nextTry) }),
@@ -60,6 +62,10 @@ export const toTaskStatus = (
     warnings: [...(task.desired?.warnings ?? []), ...warnings],
   }
 }
+
+/** The task's container, if it has exited for good. */
+const findFinalExit = ({ state, container }: TaskDecision): ObservedContainer | undefined =>
+  isFinalState(state) && container?.status === 'exited' ? container : undefined
 
 const findLastReason = ({
   history,

@@ -11,7 +11,7 @@ import {
   readonlyArray,
   StringListSchema,
 } from '../../lib/json-schemas.ts'
-import type { RestartPolicy } from '../types.ts'
+import type { RestartPolicy, UnhealthyRestarts } from '../types.ts'
 
 /** More than one host can run, and few enough to report in one response. */
 export const MAX_REPLICAS = 1_000
@@ -117,6 +117,14 @@ export const ServiceSpecSchema = v.object({
     partlyChecked<ServiceDependency>(v.object({ service: v.string(), condition: v.string() })),
   ),
   restart: partlyChecked<RestartPolicy>(v.object({ policy: v.string() })),
+  /** Absent unless the Compose file sets it. It does not count towards `version`. */
+  restart_unhealthy: v.optional(
+    partlyChecked<UnhealthyRestarts>(
+      v.object({ after: FiniteNumberSchema, times: FiniteNumberSchema }),
+    ),
+  ),
+  /** Missing and outdated containers are created but not started. Hosts clear it once they are. */
+  no_start: v.optional(v.boolean()),
   /** See `updateOrder`. */
   in_place: v.boolean(),
 })

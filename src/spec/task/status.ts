@@ -18,6 +18,12 @@ const TASK_STATES = [
 /** `done`: exited with 0 and is not meant to run again. `failed`: will not be retried. */
 export type TaskState = (typeof TASK_STATES)[number]
 
+/** The state of a task that is not started again without a user's action. */
+export type FinalState = Extract<TaskState, 'done' | 'failed' | 'stopped'>
+
+export const isFinalState = (state: string | undefined): state is FinalState =>
+  state === 'done' || state === 'failed' || state === 'stopped'
+
 const timestamp = v.pipe(v.string(), v.isoTimestamp())
 
 const healthEntries = {
@@ -43,6 +49,19 @@ const statusEntries = {
       v.string(),
       v.description('Why the child last exited, could not start, or was restarted.'),
     ),
+  ),
+  exit_code: v.optional(
+    v.pipe(
+      v.number(),
+      v.integer(),
+      v.description('In the states `done`, `failed` and `stopped`, unless it has never run.'),
+    ),
+  ),
+  no_container: v.optional(
+    v.pipe(v.boolean(), v.description('A replica in one of those states has no container.')),
+  ),
+  removed: v.optional(
+    v.pipe(v.boolean(), v.description('`serfnode compose rm` has removed the replica.')),
   ),
   last_lines: v.optional(
     v.pipe(
