@@ -74,6 +74,7 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
   const childControl = createChildControl({
     docker: engine?.docker,
     owner: engine?.inspect.Id,
+    children: settings.children,
     findReplicaContainer: (child) => children.findReplicaContainer(child),
   })
   const handlers = await createNodeHandlers({

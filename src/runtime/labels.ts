@@ -36,6 +36,8 @@ export const LABEL = {
   volumes: 'io.serfnode.volumes',
   /** Anonymous volumes inherited from an earlier container of the same task or node. */
   inherited: 'io.serfnode.inherited',
+  /** On a container with mounted configs or secrets: the name of the volume that holds them. */
+  files: 'io.serfnode.files',
   /** On a founding marker: how far the founding of the role has come. */
   founded: 'io.serfnode.founded',
   role: 'io.serfnode.role',

@@ -1,6 +1,7 @@
 import { isDockerError } from '../drivers/docker/errors.ts'
 import { inspectIfExists } from '../drivers/docker/inspect.ts'
 import type { RuntimeDocker } from './docker.ts'
+import { removeFileVolume } from './files/file-volume.ts'
 import { inheritedVolumes, isAnonymousVolume, LABEL } from './labels.ts'
 import type { ObservedContainer } from './observed-container.ts'
 import { markLeftoverVolumes } from './volumes/leftover-volumes.ts'
@@ -42,6 +43,7 @@ export const stopAndRemoveContainer = async (
   if (volumes !== 'remove') await markLeftoverVolumes(docker, container, { scope, volumes: kept })
   if (volumes === 'keep') await markVolumesOfRemovedNode(docker, container, scope)
   await ignoreNotFound(docker.removeContainer(id, { force: true, volumes: volumes !== 'keep' }))
+  await removeFileVolume(docker, labels)
   const shared = findSharedVolume(container)
   const removable = [
     ...borrowedVolumes.filter((name) => volumes === 'remove' || name === shared),

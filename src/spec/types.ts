@@ -53,8 +53,16 @@ export type ChildDependency = {
   condition: 'service_started' | 'service_healthy' | 'service_completed_successfully'
 }
 
-/** A config or secret, copied into the child before each start. */
-export type InjectedFile = { path: string; content: Buffer; uid: number; gid: number; mode: number }
+/** A config or secret of a child. */
+export type InjectedFile = {
+  path: string
+  content: Buffer
+  /** The file in the node from which the content is read again before each start. */
+  source?: string
+  uid: number
+  gid: number
+  mode: number
+}
 
 /** A file in a child that is rendered from the cluster's members, and again when they change. */
 export type TemplateSettings = {

@@ -1,6 +1,6 @@
 import type { ContainerInspect } from '../../drivers/docker/client.ts'
-import { normalizeMountPath } from '../../runtime/volumes/mount-path.ts'
 import { SHARED_DIR } from '../../runtime/volumes/owned-volumes.ts'
+import { normalizeMountPath } from '../../spec/container/mount-path.ts'
 import type { Settings } from '../../spec/types.ts'
 import type { NodeRunSpec } from '../run/docker-run-line.ts'
 import { GOSSIP_PORT } from '../run/gossip-port.ts'

@@ -1,10 +1,12 @@
 import type { ContainerCreate, MountPoint } from '../../drivers/docker/container-types.ts'
 import { stableHash } from '../../lib/hash.ts'
 import { replaceVariables } from '../../lib/strings.ts'
+import { isCopyUseless } from '../../spec/container/file-targets.ts'
 import type { ChildSettings } from '../../spec/types.ts'
 import { childContainerName, LABEL } from '../labels.ts'
 import type { DesiredContainer } from '../reconciler/task.ts'
 import { SWARM_TASK_LABEL } from '../swarm-task.ts'
+import { readChildFiles } from './child-files.ts'
 import { childMounts } from './child-mounts.ts'
 import { toHealthcheck, toHostConfig } from './host-config.ts'
 import type { ParentNode } from './parent-node.ts'
@@ -46,7 +48,7 @@ export const childContainer = (
   }
   // The hash leaves out the identity variables: a changed address recreates the container only if
   // the settings refer to it.
-  const specHash = stableHash({ body, labels: child.labels })
+  const specHash = stableHash({ body, labels: child.labels, ...requiredFileMounts(child, body) })
   const Env = toEnvList([...Object.entries(identity ?? {}), ...environment])
   const swarmTask = node.inspect.Config.Labels[SWARM_TASK_LABEL]
   const labels = {
@@ -61,7 +63,14 @@ export const childContainer = (
     ...(borrowed.length > 0 && { [LABEL.volumes]: borrowed.join(',') }),
   }
   const name = childContainerName(child.name, node.containerName)
-  return { name, body: { ...body, Env, Labels: labels }, specHash, warnings }
+  const files = () => readChildFiles(child.files)
+  return { name, body: { ...body, Env, Labels: labels }, specHash, warnings, files }
+}
+
+/** An existing container cannot be given a file that only a mount delivers. */
+const requiredFileMounts = ({ files }: ChildSettings, { HostConfig = {} }: ContainerCreate) => {
+  const paths = files.map(({ path }) => path).filter((path) => isCopyUseless(HostConfig, path))
+  return paths.length > 0 ? { fileMounts: paths } : {}
 }
 
 /** If a name occurs twice, its last value wins. */

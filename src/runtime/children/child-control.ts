@@ -1,8 +1,12 @@
 import type { Docker } from '../../drivers/docker/client.ts'
 import { type ContainerLogLine, logLines } from '../../drivers/docker/log-lines.ts'
 import { SerfnodeError } from '../../lib/errors.ts'
+import type { ChildSettings } from '../../spec/types.ts'
+import { updateContainerFiles } from '../files/container-files.ts'
+import type { FileVolumeDocker } from '../files/file-volume.ts'
 import { LABEL } from '../labels.ts'
 import { DEFAULT_GRACE_S } from '../remove-container.ts'
+import { readChildFiles } from './child-files.ts'
 
 /** `conflict`: the child has no container at the moment. `unavailable`: the node has no engine. */
 export class ChildControlError extends SerfnodeError<'conflict' | 'unavailable'> {}
@@ -18,21 +22,19 @@ export type ChildControl = ReturnType<typeof createChildControl>
 export const createChildControl = ({
   docker,
   owner,
+  children = [],
   findReplicaContainer,
 }: {
   docker:
-    | Pick<
-        Docker,
-        | 'listContainers'
-        | 'inspectContainer'
-        | 'startContainer'
-        | 'stopContainer'
-        | 'restartContainer'
-        | 'logs'
-      >
+    | (FileVolumeDocker &
+        Pick<
+          Docker,
+          'listContainers' | 'startContainer' | 'stopContainer' | 'restartContainer' | 'logs'
+        >)
     | undefined
   /** The id of the node's container. */
   owner: string | undefined
+  children?: readonly Pick<ChildSettings, 'name' | 'files'>[]
   /** A host lists its replicas as children. Returns the container name of such a replica. */
   findReplicaContainer?: (child: string) => string | undefined
 }) => {
@@ -58,6 +60,13 @@ export const createChildControl = ({
     const { Config } = await engine().inspectContainer(id)
     return { timeoutS: Config.StopTimeout ?? DEFAULT_GRACE_S }
   }
+  /** Resolves to the id of the container. */
+  const prepareStart = async (child: string): Promise<string> => {
+    const id = await findContainerId(child)
+    const { files = [] } = children.find(({ name }) => name === child) ?? {}
+    await updateContainerFiles(engine(), id, await readChildFiles(files))
+    return id
+  }
 
   const readLogs = (id: string, options: ChildLogOptions): AsyncIterable<ContainerLogLine> =>
     logLines(engine().logs(id, { ...options, timestamps: true }))
@@ -72,13 +81,13 @@ export const createChildControl = ({
     ownLogs: async (options: ChildLogOptions): Promise<AsyncIterable<ContainerLogLine>> =>
       readLogs(owner ?? '', options),
     start: async (child: string): Promise<void> =>
-      engine().startContainer(await findContainerId(child)),
+      engine().startContainer(await prepareStart(child)),
     stop: async (child: string): Promise<void> => {
       const id = await findContainerId(child)
       await engine().stopContainer(id, await readStopTimeout(id))
     },
     restart: async (child: string): Promise<void> => {
-      const id = await findContainerId(child)
+      const id = await prepareStart(child)
       await engine().restartContainer(id, await readStopTimeout(id))
     },
   }

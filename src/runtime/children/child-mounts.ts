@@ -1,7 +1,8 @@
 import type { MountPoint, MountSpec } from '../../drivers/docker/container-types.ts'
+import { isWithin, normalizeMountPath } from '../../spec/container/mount-path.ts'
 import type { ChildMount, ChildSettings } from '../../spec/types.ts'
+import { isFileMount } from '../files/file-volume.ts'
 import { isAnonymousVolume } from '../labels.ts'
-import { isWithin, normalizeMountPath } from '../volumes/mount-path.ts'
 import { shareableMounts, socketSources } from '../volumes/shareable-mounts.ts'
 import { isExternalContainer } from './observe-children.ts'
 import type { ParentNode } from './parent-node.ts'
@@ -25,7 +26,10 @@ export const childMounts = (
 ): ChildMounts => {
   const inherited = [
     { from: '', mounts: shareableMounts(node.inspect.Mounts, node) },
-    ...child.volumes_from.map((from) => ({ from, mounts: volumeSources.get(from) ?? [] })),
+    ...child.volumes_from.map((from) => ({
+      from,
+      mounts: withoutFiles(volumeSources.get(from) ?? []),
+    })),
   ]
   const byTarget = new Map<string, { spec: MountSpec; from?: string; declared?: ChildMount }>()
   for (const { from, mounts } of inherited) {
@@ -70,6 +74,10 @@ export const childMounts = (
       ),
   }
 }
+
+/** The configs and secrets of a child are not passed on to its siblings. */
+const withoutFiles = (mounts: readonly MountPoint[]): MountPoint[] =>
+  mounts.filter((mount) => !isFileMount(mount))
 
 const exposesPath = ({ Type, Source }: MountSpec, socket: string): boolean =>
   Type === 'bind' && Source !== undefined && isWithin(socket, Source)

@@ -65,10 +65,7 @@ export const toChildTask = (settings: ChildSettings, context: ChildTaskContext):
     restartUnhealthy: settings.restart_unhealthy,
     sharesNodeNetwork: true,
     persistsManualStop: false,
-    files: async () => [
-      ...settings.files.map(({ path, ...file }) => ({ name: path.replace(/^\/+/, ''), ...file })),
-      ...((await extraFiles?.(name)) ?? []),
-    ],
+    ...(extraFiles && { renderedFiles: () => extraFiles(name) }),
     meDocument: (container) => childDocument(node.memberId, container, node.inspect),
   }
 }

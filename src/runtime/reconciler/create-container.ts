@@ -1,5 +1,7 @@
 import { isDockerError } from '../../drivers/docker/errors.ts'
 import type { RuntimeDocker } from '../docker.ts'
+import { createContainerWithFiles } from '../files/container-files.ts'
+import { removeUnusedFileVolumes } from '../files/file-volume.ts'
 import { getTaskId, LABEL } from '../labels.ts'
 import type { ObservedContainer } from '../observed-container.ts'
 import { ignoreNotFound } from '../remove-container.ts'
@@ -71,11 +73,15 @@ const createWithVolumes = async (
   const imageVolumes = Object.keys(image?.Config.Volumes ?? {})
   const { body, warnings } = inheritVolumes(desired.body, candidates, imageVolumes)
   const Labels = { ...body.Labels, ...(image && { [LABEL.madeOf]: image.Id }) }
-  const created = await docker.createContainer(desired.name, { ...body, Labels })
+  const files = (await desired.files?.()) ?? []
+  const created = await createContainerWithFiles(docker, desired.name, { ...body, Labels }, files)
   await connectNetworks(docker, created.Id, desired)
   const mounted = new Set((body.HostConfig?.Mounts ?? []).flatMap(({ Source }) => Source ?? []))
   await removeStaleMarkers(docker, volumes, mounted).catch(() => {
     // A stale marker is harmless: a volume that a container mounts is not treated as leftover.
+  })
+  await removeUnusedFileVolumes(docker, volumes).catch(() => {
+    // The next create, or `serfnode gc`, tries again.
   })
   return {
     engine: created.Warnings,

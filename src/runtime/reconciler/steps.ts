@@ -1,7 +1,10 @@
 // The Docker calls behind each step. Every step is safe to repeat, because the next observation
 // decides what follows.
+
 import { describeError } from '../../lib/errors.ts'
 import type { RuntimeDocker } from '../docker.ts'
+import { updateContainerFiles } from '../files/container-files.ts'
+import { isFileMount } from '../files/file-volume.ts'
 import { ensureImage, staleImageWarning } from '../images/ensure-image.ts'
 import type { ObservedContainer } from '../observed-container.ts'
 import { DEFAULT_GRACE_S, stopAndRemoveContainer } from '../remove-container.ts'
@@ -123,8 +126,12 @@ const prepareStart = async (
   context: StepContext,
 ): Promise<void> => {
   await writeMeFile(task, container, context)
-  const files = await task.files()
-  if (files.length > 0) await context.docker.writeFiles(container.id, '/', [...files])
+  // A container of an earlier version keeps the configs and secrets that it has.
+  if (task.desired?.files && task.desired.specHash === container.specHash) {
+    await updateContainerFiles(context.docker, container.id, await task.desired.files())
+  }
+  const rendered = (await task.renderedFiles?.()) ?? []
+  if (rendered.length > 0) await context.docker.writeFiles(container.id, '/', [...rendered])
   context.signal.throwIfAborted()
 }
 
@@ -148,7 +155,7 @@ export const writeMeFile = async (
 
 /** Such a container gets the full grace: killing a database while it shuts down can corrupt it. */
 const mayWriteData = ({ mounts }: ObservedContainer): boolean =>
-  mounts.some(({ RW, Destination }) => RW && Destination !== SHARED_DIR)
+  mounts.some((mount) => mount.RW && mount.Destination !== SHARED_DIR && !isFileMount(mount))
 
 const joinWarnings = (warnings: readonly string[]): string | undefined =>
   warnings.length > 0 ? warnings.join('; ') : undefined

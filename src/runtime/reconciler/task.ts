@@ -31,8 +31,8 @@ export type Task = {
   sharesNodeNetwork: boolean
   /** A manual stop outlasts a restart of the node, whatever the restart policy. */
   persistsManualStop: boolean
-  /** Files to write before each start, by path from the root. If this rejects, the start fails. */
-  files(): Promise<readonly FileToWrite[]>
+  /** Files to copy in before each start, by path from the root. If this rejects, the start fails. */
+  renderedFiles?: () => Promise<readonly FileToWrite[]>
   /** The content of the container's /me.json. Absent: it gets no such file. */
   meDocument?: (container: ContainerInspect) => object
 }
@@ -43,6 +43,8 @@ export type DesiredContainer = {
   /** Changes if and only if the container must be recreated. */
   specHash: string
   warnings: string[]
+  /** Its configs and secrets, by path from the root. They are read again before each start. */
+  files?: () => Promise<readonly FileToWrite[]>
   /** Additional networks to connect it to, each with its aliases there. */
   networks?: readonly { name: string; aliases: readonly string[] }[]
 }

@@ -1,7 +1,9 @@
 // What a host reads from its engine for each pass: replica containers, data volumes and images.
+import type { DockerVolume } from '../../drivers/docker/api/volumes.ts'
 import type { ContainerInspect } from '../../drivers/docker/container-types.ts'
 import { inspectIfExists } from '../../drivers/docker/inspect.ts'
 import type { RuntimeDocker } from '../docker.ts'
+import { isFileVolume, removeUnusedFileVolumes } from '../files/file-volume.ts'
 import { findImage, type LocalImageNames } from '../images/find-image.ts'
 import { isAnonymousVolume, LABEL } from '../labels.ts'
 import { parseEngineTime } from '../observed-container.ts'
@@ -30,9 +32,9 @@ export const assignmentsNeedingImages = (assignments: HostAssignments): ServiceA
 
 /**
  * Reads volumes and images at most once a second, unless a container is gone or an image is
- * missing.
+ * missing. File volumes that it finds unused are removed.
  */
-export const createEngineCache = (docker: Pick<RuntimeDocker, 'listVolumes' | 'inspectImage'>) => {
+export const createEngineCache = (docker: RuntimeDocker) => {
   let data: { readAt: number; containerIds: readonly string[]; value: string[] } | undefined
   let images: { readAt: number; value: LocalImageNames } | undefined
   let invalidatedAt = 0
@@ -45,7 +47,12 @@ export const createEngineCache = (docker: Pick<RuntimeDocker, 'listVolumes' | 'i
       if (data && isFresh(data) && data.readAt > invalidatedAt && isNoneGone) {
         data.containerIds = containerIds
       } else {
-        data = { readAt: performance.now(), containerIds, value: await listData(docker) }
+        const readAt = performance.now()
+        const volumes = await docker.listVolumes()
+        data = { readAt, containerIds, value: findData(volumes) }
+        await removeUnusedFileVolumes(docker, volumes).catch(() => {
+          // The next pass tries again.
+        })
       }
       return data.value
     },
@@ -65,10 +72,9 @@ export const createEngineCache = (docker: Pick<RuntimeDocker, 'listVolumes' | 'i
 }
 
 /** The names of the named volumes, and the keys of the replicas that have left an anonymous one. */
-const listData = async (docker: Pick<RuntimeDocker, 'listVolumes'>): Promise<string[]> => {
-  const volumes = await docker.listVolumes()
+const findData = (volumes: readonly DockerVolume[]): string[] => {
   const named = volumes.filter(
-    ({ Name, Labels }) => !isAnonymousVolume(Name) && !Labels[LABEL.left],
+    ({ Name, Labels }) => !isAnonymousVolume(Name) && !isFileVolume(Name) && !Labels[LABEL.left],
   )
   const replicaKeys = findLeftoverVolumes(volumes).flatMap(({ child }) =>
     child?.includes('/') ? replicaKey(parseReplicaId(child)) : [],

@@ -1,5 +1,6 @@
 import type { ContainerCreate, HostConfig } from '../../drivers/docker/container-types.ts'
 import { updateOrder } from '../../spec/service/service-spec.ts'
+import { toFilesToWrite } from '../files/container-files.ts'
 import type { LocalImageNames } from '../images/find-image.ts'
 import { LABEL } from '../labels.ts'
 import type { DesiredContainer } from '../reconciler/task.ts'
@@ -60,6 +61,7 @@ export const replicaContainer = (
     },
     specHash: spec.version,
     warnings: [],
+    files: async () => toFilesToWrite(spec.files),
     networks: spec.networks,
   }
 }

@@ -34,12 +34,6 @@ export const toReplicaTask = (replica: Replica, context: ReplicaTaskContext): Ta
       service === PORT_PUBLISHER ? { ...RESTART_UNHEALTHY, times: 0 } : RESTART_UNHEALTHY,
     sharesNodeNetwork: false,
     persistsManualStop: true,
-    files: async () =>
-      spec.files.map(({ path, content, ...file }) => ({
-        ...file,
-        name: path.replace(/^\/+/, ''),
-        content: Buffer.from(content, 'base64'),
-      })),
   }
 }
 

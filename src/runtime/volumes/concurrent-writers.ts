@@ -3,8 +3,8 @@ import type {
   ContainerSummary,
   MountPoint,
 } from '../../drivers/docker/container-types.ts'
+import { normalizeMountPath } from '../../spec/container/mount-path.ts'
 import { LABEL } from '../labels.ts'
-import { normalizeMountPath } from './mount-path.ts'
 
 /** A younger container that is not a child may be just a backup job. */
 const MIN_WRITER_AGE_MS = 60_000

@@ -1,7 +1,7 @@
 import type { ContainerCreate, MountSpec } from '../../drivers/docker/container-types.ts'
+import { normalizeMountPath } from '../../spec/container/mount-path.ts'
 import { isAnonymousVolume, LABEL } from '../labels.ts'
 import type { ObservedContainer } from '../observed-container.ts'
-import { normalizeMountPath } from './mount-path.ts'
 import type { OwnedVolume } from './owned-volumes.ts'
 
 type VolumeInheritance = {

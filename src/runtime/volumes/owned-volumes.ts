@@ -1,7 +1,7 @@
 import type { ContainerInspect } from '../../drivers/docker/container-types.ts'
+import { normalizeMountPath } from '../../spec/container/mount-path.ts'
 import { borrowedVolumes, inheritedVolumes, isAnonymousVolume, LABEL } from '../labels.ts'
 import { swarmTaskSlot } from '../swarm-task.ts'
-import { normalizeMountPath } from './mount-path.ts'
 
 /** An anonymous volume that belongs to a container, as opposed to one that it has borrowed. */
 export type OwnedVolume = {

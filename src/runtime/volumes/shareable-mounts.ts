@@ -1,6 +1,6 @@
 import { posix } from 'node:path'
 import type { MountPoint } from '../../drivers/docker/container-types.ts'
-import { isWithin, normalizeMountPath } from './mount-path.ts'
+import { isWithin, normalizeMountPath } from '../../spec/container/mount-path.ts'
 
 /** The paths in a node that must not reach its children. */
 export type ProtectedPaths = {

@@ -96,8 +96,6 @@ const DEFAULT_FOLDERS: Readonly<Record<FileKind, string>> = {
 export const resolveInjectedFiles = async (
   references: FileReferences,
   context: FileResolveContext,
-  /** Returns the reason why no file can be written to this path, if there is one. */
-  checkTarget: (path: string) => string | undefined,
 ): Promise<InjectedFile[]> => {
   const files: InjectedFile[] = []
   for (const kind of ['configs', 'secrets'] as const) {
@@ -110,9 +108,9 @@ export const resolveInjectedFiles = async (
       }
       const content = await readContent(declared, { kind, key: source }, context)
       const path = posix.resolve(DEFAULT_FOLDERS[kind], target)
-      const obstacle = checkTarget(path)
-      if (obstacle !== undefined) report(at, `${path}: ${obstacle}`)
-      if (content !== undefined) files.push({ path, content, uid, gid, mode })
+      const inNode = pathInNode(declared.source, { kind, key: source })
+      if (content === undefined) continue
+      files.push({ path, content, ...(inNode !== undefined && { source: inNode }), uid, gid, mode })
     }
   }
   return files
@@ -126,6 +124,16 @@ const sourcePath = (
   { file, name }: Partial<FileSource>,
   { kind, key }: { kind: FileKind; key: string },
 ): string => file ?? posix.join(DEFAULT_FOLDERS[kind], name ?? key)
+
+/** Undefined if the content is inline, in a variable, or part of the image. */
+const pathInNode = (
+  source: Partial<FileSource>,
+  entry: { kind: FileKind; key: string },
+): string | undefined => {
+  if (source.content !== undefined || source.environment !== undefined) return undefined
+  const path = sourcePath(source, entry)
+  return posix.isAbsolute(path) ? path : undefined
+}
 
 const readContent = async (
   { source, at }: RawFileSource,

@@ -73,9 +73,8 @@ export const resolveChild = async (
     files: await resolveInjectedFiles(
       { ...(configs && { configs }), ...(secrets && { secrets }) },
       context,
-      fileTargetCheck(raw),
     ),
-    templates: await resolveTemplates(templates, context, fileTargetCheck(raw)),
+    templates: await resolveTemplates(templates, context, templateTargetCheck(raw)),
     ...(security_opt && { security_opt: await resolveSecurityOptions(security_opt, context) }),
     labels: Object.fromEntries(labels.map((label) => [label.name, label.value ?? ''])),
   }
@@ -98,10 +97,10 @@ const checkedMounts = (volumes: Located<ChildMount>[], tmpfs: RawChild['tmpfs'])
 }
 
 /**
- * Files are copied in before the child starts, so a tmpfs would hide them and a read-only root
+ * Templates are copied in before the child starts, so a tmpfs would hide them and a read-only root
  * rejects them.
  */
-const fileTargetCheck =
+const templateTargetCheck =
   ({ tmpfs = [], volumes = [], read_only = false }: NamedChild['raw']) =>
   (path: string): string | undefined => {
     const isIn = (folder: string) => path === folder || path.startsWith(`${folder}/`)

@@ -64,17 +64,21 @@ describe('configs and secrets', () => {
     assert.match(warnings.join(), /secrets\.old: this file is copied into the image/)
   })
 
-  const invalid: [string, RegExp][] = [
-    ['secrets: [x]', /there is no "x" under "secrets:"/],
-    ['secrets: [key], tmpfs: /run', /\/run\/secrets\/key: the tmpfs mount at \/run would hide/],
-    ['secrets: [key], read_only: true', /read_only; mount a volume at \/run\/secrets/],
-    ['secrets: [{source: key, target: /key}], read_only: true', /a target in a volume/],
-  ]
-  for (const [child, expected] of invalid) {
-    test(`are rejected with ${child}`, async () => {
-      assert.match((await loadProblems(nodeFile(child), input)).join(), expected)
-    })
-  }
+  test('are rejected if they are not declared', async () => {
+    const problems = await loadProblems(nodeFile('secrets: [x]'), input)
+    assert.match(problems.join(), /there is no "x" under "secrets:"/)
+  })
+
+  test('are accepted in a read-only child and below a tmpfs', async () => {
+    const { shown } = await loadFiles('secrets: [key], read_only: true, tmpfs: /run')
+    assert.deepEqual(shown, ['/run/secrets/key 444 K'])
+  })
+
+  test('remember their source only if it is a file of the running node', async () => {
+    const { files } = await loadFiles('secrets: [password, other], configs: [site]')
+    const sources = files.map(({ source }) => source)
+    assert.deepEqual(sources, [undefined, undefined, '/run/secrets/real-name'])
+  })
 
   test('are rejected unless they have exactly one source', async () => {
     for (const source of ['{}', '{content: a, environment: B}']) {

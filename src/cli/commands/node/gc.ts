@@ -3,6 +3,7 @@ import { describeError } from '../../../lib/errors.ts'
 import type { Logger } from '../../../lib/log.ts'
 import { removeChildrenAfterNode } from '../../../runtime/children/auto-remove.ts'
 import { findOrphans, type Orphan, removeOrphans } from '../../../runtime/children/orphans.ts'
+import { removeUnusedFileVolumes } from '../../../runtime/files/file-volume.ts'
 import { type CommandContext, defineCommand, jsonOption, option } from '../../command.ts'
 import {
   type CollectableVolume,
@@ -154,6 +155,8 @@ export const gc = defineCommand<GcCommandOptions>({
       cluster === undefined || item.cluster === cluster
     const containers = await collectContainers(docker, isSelected, dryRun)
     if (!json) for (const container of containers) printContainer(container, dryRun, context)
+    // These hold only copies of configs and secrets, so nobody is asked.
+    if (!dryRun) await removeUnusedFileVolumes(docker, await docker.listVolumes())
 
     const leftovers = (await findLeftovers(docker)).filter(isSelected)
     // Shared volumes do not record their cluster.

@@ -1,0 +1,28 @@
+// Whether a config or secret can simply be copied into a container, or has to be mounted.
+import type { HostConfig } from '../../drivers/docker/container-types.ts'
+import { isWithin } from './mount-path.ts'
+
+/** What the engine mounts into every container when it starts. */
+const ENGINE_MOUNTS = ['/dev', '/etc/hostname', '/etc/hosts', '/etc/resolv.conf']
+
+/** Whether the engine would refuse a copy to `path`, or the container would not see it. */
+export const isCopyUseless = (host: HostConfig, path: string): boolean =>
+  host.ReadonlyRootfs === true ||
+  [
+    ...ENGINE_MOUNTS,
+    ...Object.keys(host.Tmpfs ?? {}),
+    ...(host.Mounts ?? []).flatMap(({ Type, Target }) => (Type === 'tmpfs' ? Target : [])),
+    ...listMounts(host).flatMap(({ target, isReadOnly }) => (isReadOnly ? target : [])),
+  ].some((target) => isWithin(path, target))
+
+/** The entries of `Mounts` and `Binds`. */
+export const listMounts = ({
+  Mounts = [],
+  Binds,
+}: HostConfig): { target: string; isReadOnly: boolean }[] => [
+  ...Mounts.map(({ Target, ReadOnly = false }) => ({ target: Target, isReadOnly: ReadOnly })),
+  ...(Binds ?? []).map((bind) => {
+    const [source = '', target = source, options = ''] = bind.split(':')
+    return { target, isReadOnly: options.split(',').includes('ro') }
+  }),
+]
