@@ -1,0 +1,93 @@
+// Chooses the host of a one-off container (`compose run`). Nothing is claimed or stored: the client
+// creates the container itself, and a volume that it creates appears in that host's record.
+import { hostBoundResources, type ServiceSpec } from '../spec/service/service-spec.ts'
+import { locateData } from './data-locality.ts'
+import { SchedulerError } from './desired-state.ts'
+import { checkConstraints } from './filters.ts'
+import { type ClusterState, hostName, type ServiceVersion } from './state.ts'
+import type { ClusterView } from './view.ts'
+
+export type OneOffRequest = {
+  serviceKey: string
+  spec: ServiceSpec
+  /** The command line mounts a path of this host. */
+  usesLocalPath: boolean
+}
+
+/** The id of the host: this one, if it fits. Throws SchedulerError `conflict` if none does. */
+export const placeOneOff = (view: ClusterView, request: OneOffRequest): string => {
+  const { self, state } = view
+  const service = { spec: request.spec, home: findHome(request, view) }
+  const dataHosts = findDataHosts(request, service, view)
+  const candidates = preferring([service.home, self], dataHosts ?? [...state.hosts.keys()])
+  // A replica stays with its data on a drained host, and so does a one-off container.
+  const filterState = dataHosts ? withoutDrains(state) : state
+  const reject = (hostId: string): string | undefined => {
+    if (view.liveness.get(hostId) !== 'up') return 'is unreachable'
+    if (request.usesLocalPath && hostId !== self) return 'lacks the path that --volume mounts'
+    return checkConstraints(service, hostId, filterState)
+  }
+  const chosen = candidates.find((hostId) => reject(hostId) === undefined)
+  const { home } = service
+  // The record of an unreachable host may be older than a volume that it has created.
+  const mayHaveData =
+    !dataHosts && isStateful(request.spec) && !checkConstraints(service, home, state)
+  if (mayHaveData && view.liveness.get(home) !== 'up')
+    throw refusal(request, `${hostName(state, home)} may have its data, but is unreachable`)
+  if (chosen !== undefined) return chosen
+  const rejections = candidates.map((id) => `${hostName(state, id)} ${reject(id)}`).join(', ')
+  const names = dataHosts?.map((id) => hostName(state, id)).join(', ')
+  throw refusal(
+    request,
+    names ? `its data is on ${names}, but ${rejections}` : `no host fits: ${rejections}`,
+  )
+}
+
+const refusal = ({ serviceKey }: OneOffRequest, reason: string): SchedulerError =>
+  new SchedulerError('conflict', `cannot run ${serviceKey}: ${reason}`)
+
+const isStateful = ({ placement }: ServiceSpec): boolean =>
+  !placement.is_global && (placement.volumes.length > 0 || placement.has_folder)
+
+/** The host to which the spec's paths refer, and on which its new volumes belong. */
+const findHome = ({ serviceKey, spec }: OneOffRequest, { self, state }: ClusterView): string => {
+  const stored = state.services.get(serviceKey)
+  if (!stored || stored.deleting || !state.hosts.has(stored.home)) return self
+  const resources = hostBoundResources(spec)
+  const isBoundAsStored = resources.every((item) => hostBoundResources(stored.spec).includes(item))
+  const dependsOnHome = resources.length > 0 || isStateful(spec)
+  return isBoundAsStored && dependsOnHome ? stored.home : self
+}
+
+/** The hosts that have all of its existing data. Undefined if there is none yet. */
+const findDataHosts = (
+  request: OneOffRequest,
+  service: ServiceVersion,
+  view: ClusterView,
+): string[] | undefined => {
+  const { serviceKey, spec } = request
+  if (!isStateful(spec)) return undefined
+  // It shares the directories of the first replica, but not its anonymous volumes.
+  const key = `${serviceKey}/${spec.placement.has_folder ? 1 : 'one-off'}`
+  const slot = {
+    key,
+    serviceKey,
+    number: 1,
+    service: { ...service, versionVector: {} },
+    claimants: [],
+  }
+  const [first, ...others] = locateData(slot, view)
+  const common = first?.filter((hostId) => others.every((hosts) => hosts.includes(hostId)))
+  if (common?.length !== 0) return common
+  const names = new Set([first ?? [], ...others].flat().map((id) => hostName(view.state, id)))
+  throw refusal(request, `parts of its data are on ${[...names].join(' and ')}`)
+}
+
+const preferring = (preferred: readonly string[], hostIds: readonly string[]): string[] => [
+  ...new Set([...preferred.filter((id) => hostIds.includes(id)), ...hostIds]),
+]
+
+const withoutDrains = (state: ClusterState): ClusterState => ({
+  ...state,
+  hostSpecs: new Map([...state.hostSpecs].map(([id, spec]) => [id, { ...spec, isDrained: false }])),
+})

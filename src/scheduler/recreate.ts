@@ -1,0 +1,33 @@
+// Whether `up` replaces a service's containers. It does when the version changes, and this decides
+// which spec, and so which version, is stored.
+import type { ServiceSpec } from '../spec/service/service-spec.ts'
+import type { ServiceRecord } from './state.ts'
+
+export type UpdateOptions = {
+  /** False: existing containers stay, even if their configuration has changed. */
+  recreate?: boolean | undefined
+  /** False: a version that fails stays, so that its containers can be examined. */
+  rollback?: boolean | undefined
+}
+
+/** The spec to store for a service that `up` has requested. */
+export const resolveSpec = (
+  requested: ServiceSpec,
+  current: ServiceRecord | undefined,
+  { recreate = true }: UpdateOptions,
+): ServiceSpec => {
+  if (!current || current.deleting) return requested
+  const { spec } = current
+  if (!recreate && spec.replicas > 0) return keepContainers(spec, requested)
+  // A forced recreation gave the same configuration a version of its own.
+  const isUnchanged = spec.config_hash === requested.version
+  return isUnchanged
+    ? { ...requested, version: spec.version, config_hash: requested.version }
+    : requested
+}
+
+/** Takes over only what is no part of a container. */
+const keepContainers = (
+  { no_start: _, ...stored }: ServiceSpec,
+  { replicas, needs, restart, no_start }: ServiceSpec,
+): ServiceSpec => ({ ...stored, replicas, needs, restart, ...(no_start && { no_start }) })
