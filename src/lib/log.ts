@@ -57,3 +57,10 @@ const writeToStdout = (line: string): void => {
     // The reader is gone or too slow; the node continues without its log.
   }
 }
+
+export const SILENT_LOG: Logger = {
+  debug: () => {},
+  info: () => {},
+  warn: () => {},
+  error: () => {},
+}

@@ -10,6 +10,7 @@ import {
 } from '../spec/service/service-spec.ts'
 import { putRecord, readVersionVector, serviceCodec } from './codec.ts'
 import { checkDataLoss } from './data-locality.ts'
+import { resolveSpec, type UpdateOptions } from './recreate.ts'
 import {
   type ClusterState,
   hostName,
@@ -33,13 +34,22 @@ export const applyProject = (
   view: ClusterView,
   project: string,
   { services }: ProjectSpec,
+  options: UpdateOptions = {},
 ): void => {
   const edits = Object.entries(services).map(([name, spec]): ServiceEdit => {
     const serviceKey = `${project}/${name}`
-    return [serviceKey, planUpdate(serviceKey, spec, view.self, view)]
+    const resolved = resolveSpec(spec, view.state.services.get(serviceKey), options)
+    const service = planUpdate(serviceKey, resolved, view.self, view)
+    return [serviceKey, options.rollback === false ? withoutRollbackTarget(service) : service]
   })
   assertNoPortConflict(edits, view.state, project)
   writeEdits(table, view.self, edits)
+}
+
+/** `serfnode rollback` can still return to that version. */
+const withoutRollbackTarget = (service: DesiredService): DesiredService => {
+  const { rollbackTarget: spec, rollbackHome: home = service.home, ...rest } = service
+  return { ...rest, ...(spec && { lastStable: { spec, home } }) }
 }
 
 export const scaleServices = (
@@ -179,7 +189,7 @@ const assertNoPortConflict = (
 }
 
 /** The setting that fixes the replica count of a service. */
-const findScalingObstacle = ({ placement, container_name, host }: ServiceSpec) => {
+export const findScalingObstacle = ({ placement, container_name, host }: ServiceSpec) => {
   if (placement.is_global) return 'mode: global'
   if (container_name !== undefined) return 'a container_name'
   return host.PortBindings ? 'a UDP port' : undefined

@@ -47,7 +47,8 @@ export type ServiceView = {
   open_at: readonly { port: number; at: string }[]
   /** The services of the same project that it depends on. */
   needs: readonly string[]
-  replicas: readonly TaskStatus[]
+  /** `version` is that of the replica's newest container. An older node does not send it. */
+  replicas: readonly (TaskStatus & { version?: string })[]
 }
 
 type ServiceStatus = Pick<ServiceView, 'state' | 'trouble'>
@@ -127,7 +128,7 @@ const toServiceView = (
     ready: reports.filter(({ isReady, serves }) => isReady || serves === 'ready').length,
     open_at: context.localPorts.get(project)?.at.get(name) ?? [],
     needs: spec.needs.map(({ service }) => service),
-    replicas: reports.map(({ status }) => status),
+    replicas: reports.map(({ status, version }) => ({ ...status, ...(version && { version }) })),
   }
 }
 

@@ -13,15 +13,18 @@ import {
   scaleServices,
 } from '../../scheduler/desired-state.ts'
 import { updateHostSpec } from '../../scheduler/host-spec.ts'
+import { placeOneOff } from '../../scheduler/place-one-off.ts'
 import { currentNotices, toPlacementView } from '../../scheduler/placement-view.ts'
 import { rebalance } from '../../scheduler/rebalance.ts'
 import type { ServiceView } from '../../scheduler/service-view.ts'
 import { simulate } from '../../scheduler/simulate.ts'
+import { hostName } from '../../scheduler/state.ts'
 import { type ClusterView, isSyncing, localTaskStatuses } from '../../scheduler/view.ts'
 import {
   checkProjectName,
   parseProjectSpec,
   parseReplicaCounts,
+  parseServiceSpec,
 } from '../../spec/service/schema.ts'
 import type { TaskStatus } from '../../spec/task/status.ts'
 import type { Settings } from '../../spec/types.ts'
@@ -121,9 +124,16 @@ export const createNodeServices = (options: NodeServicesOptions) => {
   const api: ProjectsApi = {
     list: () => serviceViews,
     changes: feed.read,
-    up: async (project, services) => {
+    up: async (project, services, update) => {
       const [name, spec] = [checkProjectName(project), parseProjectSpec(services)]
-      await updateState((table, view) => applyProject(table, view, name, spec))
+      await updateState((table, view) => applyProject(table, view, name, spec, update))
+    },
+    place: async (project, { service, spec, uses_local_path: usesLocalPath = false }) => {
+      const serviceKey = `${checkProjectName(project)}/${service}`
+      const request = { serviceKey, spec: parseServiceSpec(service, spec), usesLocalPath }
+      const { view } = await awaitHost(true)
+      const id = placeOneOff(view, request)
+      return { id, name: hostName(view.state, id), is_local: id === view.self }
     },
     scale: (project, replicas) =>
       updateState((table, view) =>

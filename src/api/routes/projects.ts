@@ -1,5 +1,6 @@
 import type { ApiBody } from '../schema/components.ts'
 import {
+  ProjectPlaceBodySchema,
   ProjectRollbackBodySchema,
   ProjectScaleBodySchema,
   ProjectUpBodySchema,
@@ -7,6 +8,7 @@ import {
 import { type ProjectsApi, requireProjects } from '../server/projects-api.ts'
 import {
   JSON_TYPE,
+  json,
   NDJSON_TYPE,
   type Route,
   type RouteRequest,
@@ -86,8 +88,15 @@ export const projectRoutes: readonly Route[] = [
       'Runs services. Sends a line for each change, and a last one when all are ready or have failed.',
     ),
     body: { schema: ProjectUpBodySchema, maxBytes: MAX_BODY_BYTES, payloadFields: ['services'] },
-    handle: (request, { services }) =>
-      runAction(request, (projects, project) => projects.up(project, services)),
+    handle: (request, { services, ...options }) =>
+      runAction(request, (projects, project) => projects.up(project, services, options)),
+  }),
+  routeWithBody({
+    ...describeAction('place', 'Chooses the host for a one-off container of a service.'),
+    produces: { [JSON_TYPE]: 'OneOffHost' },
+    body: { schema: ProjectPlaceBodySchema, maxBytes: MAX_BODY_BYTES, payloadFields: ['spec'] },
+    handle: async (request, body) =>
+      json(await requireProjects(request).place(request.params['project'] ?? '', body)),
   }),
   routeWithBody({
     ...describeAction('scale', 'Changes the number of replicas of services.'),

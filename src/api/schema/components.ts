@@ -49,6 +49,8 @@ export const components = {
   Moments: projects.TimelineSchema,
   Usage: projects.UsageSchema,
   ProjectRollback: requests.ProjectRollbackBodySchema,
+  ProjectPlace: requests.ProjectPlaceBodySchema,
+  OneOffHost: projects.OneOffHostSchema,
   ProjectScale: requests.ProjectScaleBodySchema,
 }
 

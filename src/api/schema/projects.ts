@@ -34,7 +34,18 @@ export const ProjectServiceSchema = v.strictObject({
     }),
   ),
   needs: v.array(describedString('A service that this one depends on.')),
-  replicas: v.array(TaskStatusSchema),
+  replicas: v.array(
+    v.strictObject({
+      ...TaskStatusSchema.entries,
+      version: v.optional(describedString("The version of the replica's newest container.")),
+    }),
+  ),
+})
+
+export const OneOffHostSchema = v.strictObject({
+  id: v.string(),
+  name: v.string(),
+  is_local: described(v.boolean(), 'It is the host of the node that answers.'),
 })
 
 export const ProjectsSchema = v.strictObject({

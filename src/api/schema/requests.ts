@@ -70,6 +70,14 @@ export const ProjectUpBodySchema = v.strictObject({
     v.record(v.string(), v.looseObject({})),
     'The service specs that `serfnode up` derives from a Compose file.',
   ),
+  recreate: v.optional(described(v.boolean(), 'False keeps the containers of changed services.')),
+  rollback: v.optional(described(v.boolean(), 'False keeps a new version even if it fails.')),
+})
+
+export const ProjectPlaceBodySchema = v.strictObject({
+  service: ShortStringSchema,
+  spec: described(v.looseObject({}), 'A service spec, as in `up`.'),
+  uses_local_path: v.optional(described(v.boolean(), 'Only this host has one of its mounts.')),
 })
 
 export const ProjectScaleBodySchema = v.strictObject({

@@ -1,15 +1,19 @@
 import type { Duplex } from 'node:stream'
 import type { TimelineEntry } from '../../history/timeline.ts'
 import type { PlacementView } from '../../scheduler/placement-view.ts'
+import type { UpdateOptions } from '../../scheduler/recreate.ts'
 import type { ServiceView } from '../../scheduler/service-view.ts'
 import type { WhatIf } from '../../scheduler/simulate.ts'
+import type { ApiBody } from '../schema/components.ts'
 import { HttpError } from './http-error.ts'
 
 /** What the API needs from a node that runs services. Methods validate their input and reject with SerfnodeError. */
 export type ProjectsApi = {
   list(): readonly ServiceView[]
   changes(signal: AbortSignal): AsyncIterable<unknown>
-  up(project: string, services: unknown): Promise<void>
+  up(project: string, services: unknown, options: UpdateOptions): Promise<void>
+  /** Chooses the host for a one-off container, and changes nothing. */
+  place(project: string, request: ApiBody<'ProjectPlace'>): Promise<ApiBody<'OneOffHost'>>
   scale(project: string, replicas: unknown): Promise<void>
   /** Without `only`, removes all services of the project. */
   down(project: string, only?: readonly string[]): Promise<void>

@@ -103,6 +103,7 @@ export const isNode = ({ Labels, Command }: Pick<ContainerSummary, 'Labels' | 'C
   Labels[LABEL.image] !== undefined &&
   getTaskId(Labels) === undefined &&
   Labels[LABEL.helper] === undefined &&
+  Labels[LABEL.oneOff] === undefined &&
   !NON_NODE_COMMAND.test(Command)
 
 /** The container's name, without Docker's leading slash. */

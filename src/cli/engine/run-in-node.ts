@@ -11,7 +11,7 @@ import {
   selectRunningNode,
 } from './nodes.ts'
 
-const CLI_PATH = '/usr/local/bin/serfnode'
+export const CLI_PATH = '/usr/local/bin/serfnode'
 const CAPTURE_TIMEOUT_MS = 10_000
 
 /** Removes `--node NAME`, which has been resolved here. Words after `--` are kept. */

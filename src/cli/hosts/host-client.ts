@@ -61,11 +61,12 @@ const errorDetail = (stderr: string): string => {
 
 /** A client for the host's node in container `id`, which answers for all hosts. */
 export const createHostClient = (docker: Docker, id: string, signal: AbortSignal) => {
-  const get = async <Response>(path: string): Promise<Response> => {
-    for await (const line of callHost<Response>(docker, id, { method: 'GET', path, signal }))
-      return line
+  const firstLine = async <Line>(lines: AsyncIterable<Line>): Promise<Line> => {
+    for await (const line of lines) return line
     throw new CliError('failed', errorDetail(''))
   }
+  const get = <Response>(path: string): Promise<Response> =>
+    firstLine(callHost<Response>(docker, id, { method: 'GET', path, signal }))
   const follow = (path: string, body?: object) =>
     callHost(docker, id, { method: 'POST', path, ...(body && { body }), signal })
   return {
@@ -74,6 +75,9 @@ export const createHostClient = (docker: Docker, id: string, signal: AbortSignal
     signal,
     get,
     follow,
+    /** A POST with one JSON response. */
+    ask: <Response>(path: string, body: object): Promise<Response> =>
+      firstLine(callHost<Response>(docker, id, { method: 'POST', path, body, signal })),
     post: async (path: string, body?: object): Promise<void> => {
       for await (const _ of follow(path, body));
     },

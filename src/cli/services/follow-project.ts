@@ -5,24 +5,13 @@ import { childState } from '../output/node-table.ts'
 import { printable } from '../output/printable.ts'
 import type { Progress } from '../output/progress.ts'
 
-/**
- * How far an update or rollback is. The API gives each replica's image but not its version, so
- * replicas can be counted by version only if the image name changes.
- */
-const describeProgress = ({
-  state,
-  image,
-  previous,
-  ready,
-  wanted,
-  replicas,
-  trouble,
-}: ServiceView): string => {
-  if (state !== 'updating' || trouble || !previous || previous.image === image) {
+/** How far an update or rollback is. An older node does not tell the replicas' versions. */
+const describeProgress = (service: ServiceView): string => {
+  const { state, version, ready, wanted, replicas, trouble } = service
+  if (state !== 'updating' || trouble || replicas.every((replica) => !replica.version))
     return `${ready} of ${wanted} replicas ready`
-  }
   const updated = replicas.filter(
-    (replica) => replica.image === image && childState(replica) === 'running',
+    (replica) => replica.version === version && childState(replica) === 'running',
   )
   return `${updated.length} of ${wanted} replicas on the new version`
 }

@@ -2,6 +2,7 @@
 // them, and endpoint/ the ways to reach an engine. It uses Docker's terms and knows nothing about Serfnode.
 
 import { type ArchiveApi, createArchiveApi } from './api/archive.ts'
+import { type AttachApi, createAttachApi } from './api/attach.ts'
 import { type BuildApi, createBuildApi } from './api/build.ts'
 import { type ContainerApi, createContainerApi } from './api/containers.ts'
 import { createEventApi, type EventApi } from './api/events.ts'
@@ -31,6 +32,7 @@ export type { OutputChunk } from './transport/demux.ts'
 /** Every method rejects with DockerError, or with the signal's reason after an abort. */
 export type Docker = SystemApi &
   ContainerApi &
+  AttachApi &
   LogApi &
   StatsApi &
   ExecApi &
@@ -65,6 +67,7 @@ export const connectDocker = ({
   return {
     ...createSystemApi(engine),
     ...createContainerApi(engine),
+    ...createAttachApi(engine),
     ...createLogApi(engine),
     ...createStatsApi(engine),
     ...containerAccess,

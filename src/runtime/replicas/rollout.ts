@@ -200,3 +200,15 @@ export const findInPlaceUpdates = (before: RolloutPlan, after: RolloutPlan): Rep
     if (!previous || intent !== 'run' || updateOrder(spec) === 'start-first') return false
     return previous.intent !== 'run' || previous.spec.version !== spec.version
   })
+
+/** Gives an outdated container the grace period of `up --timeout`, if there is one. */
+export const withReplaceTimeout = (
+  container: ObservedContainer,
+  assignments: HostAssignments,
+): ObservedContainer => {
+  const { project, service } = parseReplicaId(container.taskId)
+  const { version, replace_timeout } = assignments[project]?.services[service]?.spec ?? {}
+  return replace_timeout === undefined || container.specHash === version
+    ? container
+    : { ...container, stopTimeoutS: replace_timeout }
+}

@@ -51,6 +51,7 @@ import {
   planRollout,
   type Replica,
   type RolloutPlan,
+  withReplaceTimeout,
 } from './rollout.ts'
 
 type SuperviseReplicasOptions = {
@@ -166,9 +167,9 @@ const createReplicaSource = (
     )
     return {
       inspects: new Map(inspects.map((inspect) => [inspect.Id, inspect])),
-      containers: containers.filter(({ taskId }) =>
-        Object.hasOwn(assignments, parseReplicaId(taskId).project),
-      ),
+      containers: containers
+        .filter(({ taskId }) => Object.hasOwn(assignments, parseReplicaId(taskId).project))
+        .map((container) => withReplaceTimeout(container, assignments)),
       assignments,
       images: await cache.images(assignments),
       usedAddresses: previous.draining.size > 0 ? await options.usedAddresses() : undefined,

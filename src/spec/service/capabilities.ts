@@ -12,7 +12,12 @@ type Capability = {
 }
 
 /** The names are stored and sent to other hosts. Add an entry for each feature that hosts must understand. */
-const CAPABILITIES: Readonly<Record<string, Capability>> = {}
+const CAPABILITIES: Readonly<Record<string, Capability>> = {
+  'replace-timeout': {
+    feature: 'up --timeout',
+    isNeededBy: (spec) => spec.replace_timeout !== undefined,
+  },
+}
 
 const LABEL_PREFIX = 'io.serfnode.capability.'
 const CONSTRAINT_PREFIX = `engine.labels.${LABEL_PREFIX}`

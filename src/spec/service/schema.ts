@@ -7,6 +7,7 @@ import {
   type ProjectSpec,
   ReplicaCountSchema,
   SERVICE_NAME_PATTERN,
+  type ServiceSpec,
   ServiceSpecSchema,
 } from './service-spec.ts'
 
@@ -34,19 +35,24 @@ export const checkProjectName = (name: string): string => {
   throw new SpecError('name', `project ${quote(name)}: ${expected}`)
 }
 
-/** Keeps fields that only a newer CLI knows. Throws SpecError. */
+const invalid = (detail: string): SpecError => new SpecError('payload', `services: ${detail}`)
+
+/** Throws SpecError. */
 export const parseProjectSpec = (services: unknown): ProjectSpec => {
-  const invalid = (detail: string): SpecError => new SpecError('payload', `services: ${detail}`)
   if (!isJsonObject(services)) throw invalid('expected a map of services')
   const entries = Object.entries(services)
   if (entries.length > MAX_SERVICES) throw invalid(`${MAX_SERVICES} at most, not ${entries.length}`)
-  for (const [name, spec] of entries) {
-    if (!SERVICE_NAME_PATTERN.test(name)) throw invalid(`${quote(name)} is not a valid name`)
-    if (!isJsonObject(spec)) throw invalid(`${name}: expected a map`)
-    const { issues } = v.safeParse(ServiceSpecSchema, spec, { abortEarly: true })
-    if (issues) throw invalid(`${name}: ${String(issues[0].path?.[0].key)} is not valid`)
-  }
+  for (const [name, spec] of entries) parseServiceSpec(name, spec)
   return { services: services as ProjectSpec['services'] }
+}
+
+/** Keeps fields that only a newer CLI knows. Throws SpecError. */
+export const parseServiceSpec = (name: string, spec: unknown): ServiceSpec => {
+  if (!SERVICE_NAME_PATTERN.test(name)) throw invalid(`${quote(name)} is not a valid name`)
+  if (!isJsonObject(spec)) throw invalid(`${name}: expected a map`)
+  const { issues } = v.safeParse(ServiceSpecSchema, spec, { abortEarly: true })
+  if (issues) throw invalid(`${name}: ${String(issues[0].path?.[0].key)} is not valid`)
+  return spec as ServiceSpec
 }
 
 /** Replica counts by service name. Throws SpecError. */

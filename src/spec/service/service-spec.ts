@@ -82,6 +82,10 @@ export const ReplicaCountSchema = v.pipe(IntegerSchema, v.minValue(0), v.maxValu
 export const ServiceSpecSchema = v.object({
   /** Changes if, and only if, the containers must be recreated. */
   version: v.pipe(v.string(), v.regex(/^[0-9a-f]{8,64}$/)),
+  /** After a forced recreation: the version that this configuration would otherwise have. */
+  config_hash: v.optional(v.string()),
+  /** `up --timeout`: the grace period of the containers that this version replaces, in seconds. */
+  replace_timeout: v.optional(v.pipe(IntegerSchema, v.minValue(0))),
   replicas: ReplicaCountSchema,
   image: v.string(),
   /** What `image` resolved to at `serfnode up`. The tag may have moved since. */

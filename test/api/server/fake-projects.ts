@@ -29,6 +29,7 @@ export const createFakeProjects = (
   changes,
   rollback: async (project) => void actions.push(`rollback ${project}`),
   up: async (project) => void actions.push(`up ${project}`),
+  place: async () => ({ id: 'h1', name: 'h1', is_local: true }),
   scale: async (project) => void actions.push(`scale ${project}`),
   down: async (project) => void actions.push(`down ${project}`),
   updateHost: async (host) => void actions.push(`order ${host}`),

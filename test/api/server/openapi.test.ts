@@ -99,6 +99,9 @@ const CASES: Record<
     },
   ],
   post_projects_project_down: [{ path: '/v1/projects/shop/down', type: 'application/x-ndjson' }],
+  post_projects_project_place: [
+    { path: '/v1/projects/shop/place', request: { body: { service: 'web', spec: {} } } },
+  ],
   post_projects_project_rollback: [
     {
       path: '/v1/projects/shop/rollback',

@@ -3,29 +3,28 @@ import { test } from 'node:test'
 import { describeTargets } from '../../../src/cli/commands/app/restart.ts'
 import { describeServiceState, followProject } from '../../../src/cli/services/follow-project.ts'
 
-const updating = (previousImage: string, images: string[]) =>
+const updating = (versions: (string | undefined)[]) =>
   ({
     state: 'updating',
-    image: 'web:2',
-    previous: { image: previousImage },
+    version: 'new',
     wanted: 3,
     ready: 3,
-    replicas: images.map((image, index) => ({
-      image,
+    replicas: versions.map((version, index) => ({
+      version,
       state: index === 1 ? 'starting' : 'running',
     })),
   }) as never
 
-test('an update to another image counts the replicas that run the new version', () => {
+test('an update counts the replicas that run the new version', () => {
   assert.equal(
-    describeServiceState(updating('web:1', ['web:2', 'web:2', 'web:1'])),
+    describeServiceState(updating(['new', 'new', 'old'])),
     'updating, 1 of 3 replicas on the new version',
   )
 })
 
-test('an update that keeps the image name counts the ready replicas', () => {
+test('with an older node, an update counts the ready replicas', () => {
   assert.equal(
-    describeServiceState(updating('web:2', ['web:2', 'web:2', 'web:2'])),
+    describeServiceState(updating([undefined, undefined, undefined])),
     'updating, 3 of 3 replicas ready',
   )
 })

@@ -1,6 +1,6 @@
 import type { Docker } from '../../../drivers/docker/client.ts'
 import { describeError } from '../../../lib/errors.ts'
-import type { Logger } from '../../../lib/log.ts'
+import { SILENT_LOG } from '../../../lib/log.ts'
 import { removeChildrenAfterNode } from '../../../runtime/children/auto-remove.ts'
 import { findOrphans, type Orphan, removeOrphans } from '../../../runtime/children/orphans.ts'
 import { removeUnusedFileVolumes } from '../../../runtime/files/file-volume.ts'
@@ -14,6 +14,7 @@ import {
 import { findOrphanedHelpers, removeOrphanedHelper } from '../../gc/orphaned-helpers.ts'
 import { findLeftoverSharedVolumes } from '../../gc/shared-volumes.ts'
 import { confirm } from '../../input/confirm.ts'
+import { guardOneOff } from '../../services/one-off/lease.ts'
 
 type GcCommandOptions = {
   cluster?: string
@@ -21,6 +22,7 @@ type GcCommandOptions = {
   dryRun?: boolean
   json?: boolean
   after?: string
+  oneOff?: string
 }
 
 /** A container in the output of `gc --json`. */
@@ -39,8 +41,6 @@ type CollectedVolume = Pick<CollectableVolume, 'volume' | 'node' | 'child' | 'ta
   removed: boolean
   error?: string
 }
-
-const SILENT_LOG: Logger = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} }
 
 const toCollectedContainer = ({
   name,
@@ -139,16 +139,22 @@ export const gc = defineCommand<GcCommandOptions>({
     jsonOption(),
     // Used by the helper container that a node started with `--rm` launches when it exits.
     option('--after <life>', 'only the children of this node, once it is gone').hideHelp(),
+    // Used by `compose run --rm`, in the node of the container's host.
+    option('--one-off <slug>', 'only this one-off container, once stdin has closed').hideHelp(),
   ],
   examples: [
     ['serfnode gc --dry-run', 'show what would be removed'],
     ['serfnode gc', 'stop and remove these children, and ask about the volumes that are left'],
   ],
   runsIn: 'anywhere',
-  run: async ({ cluster, volumes = false, dryRun = false, json, after }, context) => {
+  run: async ({ cluster, volumes = false, dryRun = false, json, after, oneOff }, context) => {
     const docker = await context.docker()
     if (after !== undefined) {
       await removeChildrenAfterNode(docker, after, SILENT_LOG, context.signal)
+      return 0
+    }
+    if (oneOff !== undefined) {
+      await guardOneOff(docker, oneOff, context)
       return 0
     }
     const isSelected = (item: { cluster: string }): boolean =>

@@ -8,6 +8,7 @@ import { deferred } from '../../../lib/async.ts'
 import { pause } from '../../../lib/time.ts'
 import { CliError } from '../../cli-error.ts'
 import type { CommandContext } from '../../command.ts'
+import { CLI_PATH } from '../../engine/run-in-node.ts'
 import { findHostNode } from '../../hosts/host-node.ts'
 import { listOneOffs, removeOneOffs } from './one-offs.ts'
 
@@ -53,7 +54,7 @@ const startGuard = async ({ docker, hostName, slug, needsHeartbeats }: LeaseRequ
   const node = await findHostNode(docker)
   if (!node) throw new CliError('no-node', `no node runs services on ${hostName}`)
   const input = new PassThrough()
-  const cmd = ['serfnode', 'gc', '--one-off', slug]
+  const cmd = [CLI_PATH, 'gc', '--one-off', slug]
   const { output } = await docker.execStream(node.Id, { cmd, stdin: input })
   const beat = () => input.writable && input.write(HEARTBEAT)
   const timer = needsHeartbeats ? setInterval(beat, HEARTBEAT_MS) : undefined

@@ -1,3 +1,4 @@
+import { defaultLogConfig } from '../../../agent/node/local-node.ts'
 import type { ApiBody } from '../../../api/schema/components.ts'
 import type { Docker } from '../../../drivers/docker/client.ts'
 import { createWaker } from '../../../lib/async.ts'
@@ -5,10 +6,7 @@ import { SILENT_LOG } from '../../../lib/log.ts'
 import { findImage } from '../../../runtime/images/find-image.ts'
 import { createImageFetcher } from '../../../runtime/images/image-fetcher.ts'
 import { ensureHostNetwork } from '../../../runtime/replicas/host-network.ts'
-import {
-  defaultLogConfig,
-  type ReplicaEnvironment,
-} from '../../../runtime/replicas/replica-container.ts'
+import type { ReplicaEnvironment } from '../../../runtime/replicas/replica-container.ts'
 import type { ServiceSpec } from '../../../spec/service/service-spec.ts'
 import { CliError } from '../../cli-error.ts'
 import { connectHostEngine, isHostReachable } from '../../hosts/engines.ts'
