@@ -1,24 +1,25 @@
 import type { ContainerLogLine } from '../../drivers/docker/log-lines.ts'
 import { printable } from '../output/printable.ts'
-import type { Screen, Style } from '../output/screen.ts'
+import { restyle, type Screen, type Style, warn } from '../output/screen.ts'
 import { truncateMiddle } from '../output/text-width.ts'
 import { renderAgentLine } from './agent-line.ts'
+import { type LogStyle, PREFIX_STYLES, unreadableWarning } from './log-style.ts'
 import { createProgramLineFormatter } from './program-line.ts'
+import type { LogSink } from './read-logs.ts'
 import type { LogSource } from './sources.ts'
 
 export type SourcedLogLine = ContainerLogLine & { source: LogSource }
-
-const PREFIX_STYLES: Style[] = ['cyan', 'yellow', 'green', 'magenta', 'blue']
 
 const sourceName = ({ node, machine = node, child }: LogSource): string =>
   child === undefined ? machine : `${machine}/${child}`
 
 /** Prints log lines, prefixed with their source unless there is only a single container. */
 export const createLogPrinter = (
-  { out }: { out: Screen },
-  { timestamps, json }: { timestamps?: boolean; json?: boolean },
+  screens: { out: Screen; err: Screen },
+  { timestamps, json, color = true, logPrefix = true }: LogStyle & { json?: boolean },
   isSingleSource: boolean,
-) => {
+): LogSink<LogSource> => {
+  const out = color ? screens.out : restyle(screens.out, { colours: false })
   const styles = new Map<string, Style | undefined>()
   const formatters = new Map<string, (line: string) => string>()
   let width = 0
@@ -30,6 +31,9 @@ export const createLogPrinter = (
       width = Math.max(width, Math.min(maxWidth, name.length))
       if (!styles.has(name)) styles.set(name, PREFIX_STYLES[styles.size % PREFIX_STYLES.length])
     },
+    unreadable(source: LogSource): void {
+      warn(screens.err, unreadableWarning(printable(sourceName(source))))
+    },
     print({ source, stream, time, text }: SourcedLogLine): void {
       const { node, child } = source
       if (json) {
@@ -38,9 +42,13 @@ export const createLogPrinter = (
         return
       }
       const name = sourceName(source)
-      const prefix = isSingleSource
-        ? ''
-        : out.paint(styles.get(name), `${truncateMiddle(printable(name), width).padEnd(width)} | `)
+      const prefix =
+        isSingleSource || !logPrefix
+          ? ''
+          : out.paint(
+              styles.get(name),
+              `${truncateMiddle(printable(name), width).padEnd(width)} | `,
+            )
       const stamp = timestamps && time ? `${time} ` : ''
       const format = formatters.get(name) ?? createProgramLineFormatter(out.colours)
       formatters.set(name, format)

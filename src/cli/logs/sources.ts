@@ -12,6 +12,7 @@ import {
   matchReplicas,
   type ReplicaContainer,
 } from '../services/replicas.ts'
+import type { LogEngine } from './follower.ts'
 
 /** A container whose log is read. */
 export type LogSource = {
@@ -78,14 +79,11 @@ const splitTarget = (target: string | undefined): [string | undefined, string | 
     : [target.slice(0, slash), target.slice(slash + 1)]
 }
 
-/** An engine, and a function that finds the containers on it whose logs are requested. */
-export type LogEngine = { docker: Docker; find(): Promise<LogSource[]> }
-
 /** This engine for a node; the engines of all hosts for a service. */
 export const findLogEngines = async (
   target: string | undefined,
   context: CommandContext,
-): Promise<LogEngine[]> => {
+): Promise<LogEngine<LogSource>[]> => {
   const local = await context.docker()
   const forNodes = [{ docker: local, find: () => findSources(local, target) }]
   if (target === undefined) return forNodes

@@ -1,17 +1,17 @@
 import { pause } from '../../lib/time.ts'
 import { CliError } from '../cli-error.ts'
+import type { LogRange } from '../logs/log-range.ts'
 import { mergeOrdered } from '../logs/merge.ts'
 import type { createLogPrinter, SourcedLogLine } from '../logs/printer.ts'
 import type { RemoteNode } from './remote-node.ts'
 
-type RemoteLogsOptions = {
+/** Without `tail`, there are as many lines as the API returns. */
+type RemoteLogsOptions = LogRange & {
   node: string
   /** The node's name in text output. */
   machine: string
   /** Only this child; absent for the node itself and all its children. */
   child?: string | undefined
-  /** Undefined: as many lines as the API returns. */
-  tail?: number | undefined
   follow: boolean
   signal: AbortSignal
 }
@@ -44,11 +44,15 @@ export const printRemoteLogs = async (
     })),
   ]
   for (const { source } of remoteLogs) printer.announce(source)
+  const { since = 0, until = Number.POSITIVE_INFINITY } = options
+  const print = (line: SourcedLogLine): void => {
+    const time = Date.parse(line.time) / 1000
+    if (!(time < since || time > until)) printer.print(line)
+  }
   const limit = Math.min(tail, MAX_LINES)
   if (follow) {
     const printFollowed = async (log: RemoteLog): Promise<void> => {
-      for await (const line of followLines(remote, log, { tail: limit, signal }))
-        printer.print(line)
+      for await (const line of followLines(remote, log, { tail: limit, signal })) print(line)
     }
     await Promise.all(remoteLogs.map(printFollowed))
     return
@@ -64,7 +68,7 @@ export const printRemoteLogs = async (
     return lines
   }
   const logs = (await Promise.all(remoteLogs.map(read))).map(toAsyncIterable)
-  for await (const line of mergeOrdered(logs, (a, b) => a.time < b.time)) printer.print(line)
+  for await (const line of mergeOrdered(logs, (a, b) => a.time < b.time)) print(line)
 }
 
 /** Follows a log across restarts of its child. */

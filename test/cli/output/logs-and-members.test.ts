@@ -80,7 +80,7 @@ describe('log lines', () => {
     const render = (columns?: number): string[] => {
       const lines: string[] = []
       const out = { ...plain, columns, line: (text = '') => lines.push(text) } as never
-      const printer = createLogPrinter({ out }, {}, false)
+      const printer = createLogPrinter({ out, err: out }, {}, false)
       const sources = [
         { containerId: '1', node: 'web-123456' },
         { containerId: '2', node: 'the-database-of-the-shop-08b7fd', child: 'mysql' },

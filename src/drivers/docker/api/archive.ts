@@ -15,7 +15,8 @@ const MAX_TAR_BYTES = MAX_FILE_BYTES + (64 << 10)
 const MAX_LINKS = 8
 // The engine reports Go's file mode bits.
 const GO_SYMLINK = 2 ** 27
-const GO_NOT_A_FILE = [2 ** 31, 2 ** 26, 2 ** 25, 2 ** 24, 2 ** 21, 2 ** 19]
+const GO_DIRECTORY = 2 ** 31
+const GO_NOT_A_FILE = [GO_DIRECTORY, 2 ** 26, 2 ** 25, 2 ** 24, 2 ** 21, 2 ** 19]
 
 export type FileToWrite = {
   /** Relative to the target directory. Missing parent directories are created. */
@@ -28,9 +29,22 @@ export type FileToWrite = {
   gid?: number
 }
 
+export type ContainerPath =
+  | { type: 'file' | 'directory' | 'other' }
+  /** `target` is absolute, and fully resolved inside the container. */
+  | { type: 'symlink'; target: string }
+
 export type ArchiveApi = {
   /** Unpacks a tar, given as bytes or a stream, into the existing directory `path`. The container may be stopped. */
-  putArchive(id: string, path: string, tar: Uint8Array | AsyncIterable<unknown>): Promise<void>
+  putArchive(
+    id: string,
+    path: string,
+    tar: Uint8Array | AsyncIterable<unknown>,
+    /** `copyUIDGID`: what `docker cp --archive` asks for. */
+    options?: { copyUIDGID?: boolean },
+  ): Promise<void>
+  /** What is at `path`, without following a last symlink; undefined if nothing is. */
+  statPath(id: string, path: string): Promise<ContainerPath | undefined>
   /** A tar of the file or directory at `path`. It excludes tmpfs mounts. */
   getArchive(id: string, path: string): Promise<Readable>
   /**
@@ -61,12 +75,12 @@ export const createArchiveApi = ({
       timeoutMs: writeTimeoutMs,
     })
 
-  const putArchive: ArchiveApi['putArchive'] = async (id, path, tar) => {
+  const putArchive: ArchiveApi['putArchive'] = async (id, path, tar, { copyUIDGID } = {}) => {
     await json({
       operation: `write into ${path} of container ${id}`,
       method: 'PUT',
       path: apiPath('containers', id, 'archive'),
-      query: { path, noOverwriteDirNonDir: true },
+      query: { path, noOverwriteDirNonDir: true, copyUIDGID },
       headers: { 'Content-Type': 'application/x-tar' },
       body: tar instanceof Uint8Array ? Buffer.from(tar) : tar,
       timeoutMs: writeTimeoutMs,
@@ -78,8 +92,7 @@ export const createArchiveApi = ({
     const opened = await openArchive(operation, id, path).catch(undefinedIfNoFile)
     if (!opened) return undefined
     const stat = parsePathStat(opened, operation)
-    const isRegularFile =
-      !hasBit(stat.mode, GO_SYMLINK) && !GO_NOT_A_FILE.some((bit) => hasBit(stat.mode, bit))
+    const isRegularFile = toContainerPath(stat).type === 'file'
     if (isRegularFile && stat.size <= MAX_FILE_BYTES) {
       const { data } = await readAll(withIdleTimeout(opened, timeoutMs), operation, MAX_TAR_BYTES)
       return extractFile(data, operation)
@@ -94,6 +107,19 @@ export const createArchiveApi = ({
 
   return {
     putArchive,
+
+    async statPath(id, path) {
+      const operation = `find ${path} in container ${id}`
+      const opened = await open({
+        operation,
+        method: 'HEAD',
+        path: apiPath('containers', id, 'archive'),
+        query: { path },
+        timeoutMs: writeTimeoutMs,
+      }).catch(undefinedIfNoFile)
+      opened?.close()
+      return opened && toContainerPath(parsePathStat(opened, operation))
+    },
 
     async getArchive(id, path) {
       const opened = await openArchive(`read ${path} of container ${id}`, id, path)
@@ -116,6 +142,12 @@ export const createArchiveApi = ({
 }
 
 const hasBit = (mode: number, bit: number): boolean => Math.floor(mode / bit) % 2 === 1
+
+const toContainerPath = ({ mode, linkTarget }: PathStat): ContainerPath => {
+  if (hasBit(mode, GO_SYMLINK)) return { type: 'symlink', target: linkTarget }
+  if (hasBit(mode, GO_DIRECTORY)) return { type: 'directory' }
+  return { type: GO_NOT_A_FILE.some((bit) => hasBit(mode, bit)) ? 'other' : 'file' }
+}
 
 /** A 404 means either no such file or no such container. */
 const undefinedIfNoFile = (error: unknown): undefined => {

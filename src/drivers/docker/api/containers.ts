@@ -13,6 +13,8 @@ import { apiPath, encodeFilters, exactNamePattern } from '../transport/path.ts'
 
 type CreatedContainer = { Id: string; Warnings: string[] }
 
+export type ProcessTable = { Titles: string[]; Processes: string[][] }
+
 export type ContainerApi = {
   /** `labels`: `key` or `key=value`, and all must match. `names`: exact, and any may match. */
   listContainers(query?: {
@@ -37,6 +39,8 @@ export type ContainerApi = {
   /** `force` kills first; `volumes` removes its anonymous volumes too. */
   removeContainer(id: string, options?: { force?: boolean; volumes?: boolean }): Promise<void>
   renameContainer(id: string, name: string): Promise<void>
+  /** The output of `ps` on the engine's host. Rejects with `conflict` if the container is not running. */
+  listProcesses(id: string): Promise<ProcessTable>
 }
 
 const ContainerInspectSchema = engineDocument<ContainerInspect>({
@@ -78,6 +82,11 @@ const ContainerListSchema = engineList(
 const CreatedContainerSchema = engineDocument<CreatedContainer>({
   Id: v.string(),
   Warnings: ListOrEmptySchema,
+})
+
+const ProcessTableSchema = engineObject({
+  Titles: v.array(v.string()),
+  Processes: engineList(v.array(v.string())),
 })
 
 export const createContainerApi = ({ json, writeTimeoutMs }: EngineConnection): ContainerApi => {
@@ -127,6 +136,12 @@ export const createContainerApi = ({ json, writeTimeoutMs }: EngineConnection): 
       postAction(id, 'restart', { t: timeoutS }, stopTimeoutMs(timeoutS)),
     killContainer: (id, signal = 'SIGKILL') => postAction(id, 'kill', { signal }),
     renameContainer: (id, name) => postAction(id, 'rename', { name }),
+
+    async listProcesses(id) {
+      const operation = `list the processes of container ${id}`
+      const response = await json({ operation, path: apiPath('containers', id, 'top') })
+      return parseResponse(operation, ProcessTableSchema, response)
+    },
 
     async removeContainer(id, { force = false, volumes = false } = {}) {
       await json({

@@ -16,15 +16,20 @@ const ExecStateSchema = engineObject({
   ExitCode: v.nullish(v.number(), null),
 })
 
-export type ExecStreamOptions = {
+export type ExecProcess = {
   cmd: string[]
   /** `NAME=value`. */
   env?: string[]
-  user?: string
+  user?: string | undefined
+  workingDir?: string | undefined
+  privileged?: boolean | undefined
+  signal?: AbortSignal
+}
+
+export type ExecStreamOptions = ExecProcess & {
   stdin?: Uint8Array | string | Readable
   /** Without `stdin`: keeps stdin open until we disconnect, so that `cmd` can detect the disconnect. */
   holdsStdin?: boolean
-  signal?: AbortSignal
 }
 
 export type ExecOptions = ExecStreamOptions & {
@@ -57,10 +62,9 @@ export type ExecApi = {
     options: ExecOptions,
   ): Promise<{ exitCode: number; stdout: string; stderr: string }>
   /** Runs `cmd` with a pseudo-terminal and passes raw bytes both ways. */
-  execTerminal(
-    id: string,
-    options: Pick<ExecStreamOptions, 'cmd' | 'env' | 'user' | 'signal'>,
-  ): Promise<ExecTerminal>
+  execTerminal(id: string, options: ExecProcess): Promise<ExecTerminal>
+  /** Starts `cmd` and leaves it running. Its output is discarded. */
+  execDetached(id: string, options: ExecProcess): Promise<void>
   /** Like `exec`, but streams the output and has no deadline. The output ends on abort. */
   execStream(id: string, options: ExecStreamOptions): Promise<ExecStream>
 }
@@ -68,20 +72,29 @@ export type ExecApi = {
 export const createExecApi = (connection: EngineConnection): ExecApi => {
   const { json, timeoutMs } = connection
 
-  const start = async (id: string, options: ExecStreamOptions, isLongLived: boolean) => {
-    const { cmd, env, user, stdin, holdsStdin = false, signal } = options
+  const create = async (id: string, process: ExecProcess, streams: Record<string, boolean>) => {
+    const { cmd, env, user, workingDir, privileged, signal } = process
     const operation = `run ${cmd[0]} in container ${id}`
     const body = {
       Cmd: cmd,
       Env: env,
       User: user,
-      AttachStdin: stdin !== undefined || holdsStdin,
-      AttachStdout: true,
-      AttachStderr: true,
+      WorkingDir: workingDir,
+      Privileged: privileged,
+      ...streams,
     }
     const path = apiPath('containers', id, 'exec')
     const created = await json({ operation, method: 'POST', path, json: body, signal })
-    const { Id } = parseResponse(operation, CreatedSchema, created)
+    return { operation, Id: parseResponse(operation, CreatedSchema, created).Id }
+  }
+
+  const start = async (id: string, options: ExecStreamOptions, isLongLived: boolean) => {
+    const { stdin, holdsStdin = false } = options
+    const { operation, Id } = await create(id, options, {
+      AttachStdin: stdin !== undefined || holdsStdin,
+      AttachStdout: true,
+      AttachStderr: true,
+    })
     const opened = await attach(connection, { operation, execId: Id, isLongLived }, options)
     return { opened, operation, exitCode: () => waitForExitCode(Id, operation) }
   }
@@ -114,13 +127,17 @@ export const createExecApi = (connection: EngineConnection): ExecApi => {
       return { exitCode: await exitCode(), stdout: text(parts.stdout), stderr: text(parts.stderr) }
     },
 
-    async execTerminal(id, { cmd, env, user, signal }) {
-      const operation = `run ${cmd[0]} in container ${id}`
+    async execDetached(id, options) {
+      const { operation, Id } = await create(id, options, {})
+      const path = apiPath('exec', Id, 'start')
+      const call = { operation, path, json: { Detach: true }, signal: options.signal }
+      await json({ ...call, method: 'POST', timeoutMs: connection.writeTimeoutMs })
+    },
+
+    async execTerminal(id, options) {
+      const { signal } = options
       const attachAll = { AttachStdin: true, AttachStdout: true, AttachStderr: true, Tty: true }
-      const body = { Cmd: cmd, Env: env, User: user, ...attachAll }
-      const path = apiPath('containers', id, 'exec')
-      const created = await json({ operation, method: 'POST', path, json: body, signal })
-      const { Id } = parseResponse(operation, CreatedSchema, created)
+      const { operation, Id } = await create(id, options, attachAll)
       const start = { Detach: false, Tty: true }
       const { bytes, socket } = await connection.upgrade({
         operation,

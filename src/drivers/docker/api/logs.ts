@@ -12,6 +12,7 @@ export type ContainerLogsOptions = {
   tail?: number
   /** Unix seconds, fractions allowed. */
   since?: number
+  until?: number
   timestamps?: boolean
   signal?: AbortSignal
 }
@@ -26,7 +27,7 @@ const TtyConfigSchema = engineObject({ Config: engineObject({ Tty: v.boolean() }
 export const createLogApi = ({ json, open, timeoutMs }: EngineConnection): LogApi => {
   const read = async function* (
     id: string,
-    { follow = false, tail, since, timestamps = false, signal }: ContainerLogsOptions,
+    { follow = false, tail, since, until, timestamps = false, signal }: ContainerLogsOptions,
   ): AsyncGenerator<OutputChunk, void, undefined> {
     const operation = `read logs of container ${id}`
     // Without a TTY the output is multiplexed. Only API 1.42 and later declare that in the response.
@@ -38,6 +39,7 @@ export const createLogApi = ({ json, open, timeoutMs }: EngineConnection): LogAp
       follow,
       tail: tail ?? 'all',
       since: since?.toFixed(9),
+      until: until?.toFixed(9),
       timestamps,
     }
     const opened = await open({

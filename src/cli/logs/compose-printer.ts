@@ -1,0 +1,52 @@
+import type { CommandContext } from '../command.ts'
+import { printable } from '../output/printable.ts'
+import { restyle, type Style, warn } from '../output/screen.ts'
+import type { ProjectContainer } from '../services/containers/project-containers.ts'
+import { type LogStyle, PREFIX_STYLES, unreadableWarning } from './log-style.ts'
+import { createProgramLineFormatter } from './program-line.ts'
+import type { LogSink } from './read-logs.ts'
+
+type Source = Pick<ProjectContainer, 'containerId' | 'container' | 'project' | 'service' | 'number'>
+
+/** `web-1`, or the service's `container_name`. */
+const shortName = ({ container, project, service, number }: Source): string =>
+  container.startsWith(`${project}-${service}-${number}`)
+    ? `${service}-${number}`
+    : printable(container)
+
+/** Prints logs as Compose does: `web-1  | text`. Only on a terminal is the text made safe. */
+export const createComposeLogPrinter = (
+  { color = true, logPrefix = true, timestamps = false }: LogStyle,
+  context: Pick<CommandContext, 'out' | 'err'>,
+): LogSink<Source> => {
+  const out = color ? context.out : restyle(context.out, { colours: false })
+  const looks = new Map<string, { style: Style | undefined; format(text: string): string }>()
+  const warned = new Set<string>()
+  let width = 0
+  return {
+    announce(source) {
+      const name = shortName(source)
+      width = Math.max(width, name.length + 1)
+      if (looks.has(name)) return
+      looks.set(name, {
+        style: PREFIX_STYLES[looks.size % PREFIX_STYLES.length],
+        format: out.isTty ? createProgramLineFormatter(out.colours) : (text) => text,
+      })
+    },
+    print({ source, time, text }) {
+      const name = shortName(source)
+      const look = looks.get(name)
+      const prefix = logPrefix ? out.paint(look?.style, `${name.padEnd(width)} | `) : ''
+      out.line(`${prefix}${timestamps && time ? `${time} ` : ''}${look?.format(text) ?? text}`)
+    },
+    unreadable(source) {
+      const name = shortName(source)
+      if (!warned.has(name)) warn(context.err, unreadableWarning(name))
+      warned.add(name)
+    },
+    exited(source, exitCode) {
+      const name = shortName(source)
+      out.line(out.paint(looks.get(name)?.style, `${name} exited with code ${printable(exitCode)}`))
+    },
+  }
+}

@@ -1,0 +1,132 @@
+// Follows the logs of a project on all hosts, also on those that join or come back later.
+
+import { deferred } from '../../lib/async.ts'
+import { describeError } from '../../lib/errors.ts'
+import { pause } from '../../lib/time.ts'
+import type { PlacementView } from '../../scheduler/placement-view.ts'
+import type { CommandContext } from '../command.ts'
+import { findHost } from '../hosts/host-node.ts'
+import { printable } from '../output/printable.ts'
+import { warn } from '../output/screen.ts'
+import {
+  connectClusterEngines,
+  type HostEngine,
+  readEachEngine,
+  toHostEngines,
+} from '../services/containers/cluster-engines.ts'
+import {
+  type ContainerSelection,
+  isSelected,
+  listEngineContainers,
+  type ProjectContainer,
+} from '../services/containers/project-containers.ts'
+import { createLogFollower, type LogEngine, type LogFollower } from './follower.ts'
+import type { LogRange } from './log-range.ts'
+import type { LogSink } from './read-logs.ts'
+
+const RETRY_MS = 2_000
+const FINAL_STATES: readonly string[] = ['done', 'failed', 'stopped']
+
+export type ProjectLogs = {
+  /** Resolves when no selected replica runs or is going to. */
+  idle: Promise<void>
+  /** Prints the remaining lines, unless the context's signal has aborted, and stops. */
+  close(): Promise<void>
+}
+
+const isIdle = ({ replicas }: PlacementView, selection: ContainerSelection): boolean =>
+  replicas
+    .filter((replica) => isSelected(replica, selection))
+    .every(({ status }) => FINAL_STATES.includes(status?.state ?? ''))
+
+const engineKey = ({ isLocal, hostId = '' }: HostEngine): string => (isLocal ? '' : hostId)
+
+/** Resolves once no new line can be missed. With `tail: 0`, only those are printed. */
+export const followProjectLogs = async (
+  selection: ContainerSelection,
+  range: LogRange,
+  sink: LogSink<ProjectContainer>,
+  context: CommandContext,
+): Promise<ProjectLogs> => {
+  const closed = new AbortController()
+  const signal = AbortSignal.any([context.signal, closed.signal])
+  const followers = new Map<string, LogFollower<ProjectContainer>>()
+  const loops: Promise<void>[] = []
+  const idle = deferred()
+  let { engines } = await connectClusterEngines(context)
+
+  const toLogEngine = (engine: HostEngine): LogEngine<ProjectContainer> => ({
+    docker: engine.docker,
+    find: () => listEngineContainers(engine, selection),
+  })
+
+  /** Follows one host for good, whenever it is reachable. */
+  const followHost = async (key: string, onOpen: () => void): Promise<void> => {
+    const follower = createLogFollower(range, sink)
+    followers.set(key, follower)
+    for (let hasWarned = false; !signal.aborted; await pause(RETRY_MS, signal)) {
+      const engine = engines.find((candidate) => engineKey(candidate) === key)
+      if (!engine) continue
+      try {
+        const { ended } = await follower.follow(toLogEngine(engine), signal)
+        hasWarned = false
+        onOpen()
+        await ended
+      } catch (error) {
+        const reason = `the logs of ${engine.host || 'this host'} pause: ${describeError(error)}`
+        if (!hasWarned && !signal.aborted) warn(context.err, printable(reason))
+        hasWarned = true
+        onOpen()
+      }
+    }
+    onOpen()
+  }
+
+  const followNewHosts = async (): Promise<void> => {
+    const keys = engines.map(engineKey).filter((key) => !followers.has(key))
+    await Promise.all(
+      keys.map((key) => new Promise<void>((resolve) => loops.push(followHost(key, resolve)))),
+    )
+  }
+
+  /** Returns when the host's node is gone, as after `down`. */
+  const watchPlacement = async (): Promise<void> => {
+    const node = await findHost({ ...context, signal })
+    if (!node) {
+      const containers = await listEngineContainers(engines[0]!, selection)
+      return containers.some(({ isUp }) => isUp) ? undefined : idle.resolve()
+    }
+    for (let query = {}; !signal.aborted; ) {
+      const placement = await node.hosts(query)
+      engines = toHostEngines({ ...node, signal: context.signal }, placement)
+      await followNewHosts()
+      if (isIdle(placement, selection)) idle.resolve()
+      query = { watch: placement.index }
+    }
+  }
+
+  const keepWatching = async (): Promise<void> => {
+    for (; !signal.aborted; await pause(RETRY_MS, signal)) {
+      await watchPlacement().catch(() => {
+        // The node restarts or is replaced. If logs are affected, `followHost` says so.
+      })
+    }
+  }
+
+  await followNewHosts()
+  const watching = keepWatching()
+  return {
+    idle: idle.promise,
+    close: async () => {
+      closed.abort()
+      await watching
+      await Promise.all(loops)
+      if (context.signal.aborted) return
+      const drain = async (engine: HostEngine): Promise<never[]> => {
+        await followers.get(engineKey(engine))?.drain(toLogEngine(engine), context.signal)
+        return []
+      }
+      await readEachEngine(engines, drain, context)
+    },
+  }
+}

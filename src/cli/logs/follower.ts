@@ -1,0 +1,136 @@
+// Follows the logs of the containers on one engine, including those that start later. It remembers
+// how far it has printed, so each line appears once, across restarts and broken connections.
+
+import type { Docker, DockerEvent } from '../../drivers/docker/client.ts'
+import type { ContainerLogLine } from '../../drivers/docker/log-lines.ts'
+import type { LogRange } from './log-range.ts'
+import { type LoggingContainer, type LogSink, readLog } from './read-logs.ts'
+
+/** An engine, and a function that finds the containers on it whose logs are requested. */
+export type LogEngine<Source> = { docker: Docker; find(): Promise<Source[]> }
+
+export type LogFollower<Source> = {
+  /**
+   * Resolves once no new line can be missed. `ended` resolves after an abort, and rejects if the
+   * engine fails; `follow` may then be called again.
+   */
+  follow(engine: LogEngine<Source>, signal: AbortSignal): Promise<{ ended: Promise<void> }>
+  /** After `follow` has ended: prints the lines that it has not reached. */
+  drain(engine: LogEngine<Source>, signal: AbortSignal): Promise<void>
+}
+
+/** The time of the last printed line of each stream. */
+type Cursor = Partial<Record<ContainerLogLine['stream'], string>>
+
+const isSerfnodeEvent = ({ Actor }: DockerEvent): boolean =>
+  Object.keys(Actor.Attributes).some((label) => label.startsWith('io.serfnode.'))
+
+export const createLogFollower = <Source extends LoggingContainer>(
+  { tail, ...period }: LogRange,
+  sink: LogSink<Source>,
+): LogFollower<Source> => {
+  const cursors = new Map<string, Cursor>()
+  const known = new Map<string, Source>()
+  let hasFollowed = false
+
+  const print = async (
+    docker: Docker,
+    source: Source,
+    options: { tail?: number; follow?: boolean; signal: AbortSignal },
+  ): Promise<void> => {
+    const cursor = cursors.get(source.containerId) ?? {}
+    cursors.set(source.containerId, cursor)
+    const printed = { ...cursor }
+    const [earliest] = Object.values(printed).sort()
+    // `since` is less precise than the times of lines; those already printed are skipped below.
+    const since = earliest ? { since: Math.floor(Date.parse(earliest) / 1000) } : {}
+    for await (const line of readLog(docker, source, { ...period, ...since, ...options }, sink)) {
+      const printedUntil = printed[line.stream] ?? earliest
+      if (printedUntil !== undefined && line.time <= printedUntil) continue
+      if (line.time) cursor[line.stream] = line.time
+      sink.print(line)
+    }
+  }
+
+  /** By the engine's clock, since ours may differ. */
+  const skipExisting = async (docker: Docker, source: Source, signal: AbortSignal) => {
+    for await (const { time } of readLog(docker, source, { tail: 1, signal }, sink))
+      cursors.set(source.containerId, { stdout: time, stderr: time })
+  }
+
+  const announce = (source: Source): void => {
+    known.set(source.containerId, source)
+    sink.announce(source)
+  }
+
+  const follow: LogFollower<Source>['follow'] = async ({ docker, find }, outer) => {
+    const failed = new AbortController()
+    const signal = AbortSignal.any([outer, failed.signal])
+    // A log stream ends when its container stops, so the steps for a container run in turn.
+    const queues = new Map<string, Promise<void>>()
+    const enqueue = ({ containerId }: Source, step: () => Promise<void>): void => {
+      const queue = (queues.get(containerId) ?? Promise.resolve()).then(step)
+      queues.set(
+        containerId,
+        queue.catch((error: unknown) => failed.abort(error)),
+      )
+    }
+
+    const handle = async ({ Action, Actor }: DockerEvent): Promise<void> => {
+      // The target may have been removed by now, and may come back.
+      const source =
+        known.get(Actor.ID) ??
+        (await find().catch((): Source[] => [])).find(({ containerId }) => containerId === Actor.ID)
+      if (!source) return
+      announce(source)
+      if (Action === 'start')
+        return enqueue(source, () => print(docker, source, { follow: true, signal }))
+      const { exitCode, containerExitCode } = Actor.Attributes
+      enqueue(source, async () => sink.exited?.(source, exitCode ?? containerExitCode ?? '?'))
+    }
+
+    const filters = { type: ['container'], event: ['start', 'die'] }
+    const events = docker.events({ filters, signal })
+    try {
+      await events.opened
+      const sources = await find()
+      const isFirst = !hasFollowed
+      if (isFirst && tail === 0)
+        await Promise.all(sources.map((source) => skipExisting(docker, source, signal)))
+      hasFollowed = true
+      for (const source of sources) announce(source)
+      const from = isFirst && tail ? { tail } : {}
+      for (const source of sources)
+        enqueue(source, () => print(docker, source, { ...from, follow: true, signal }))
+    } catch (error) {
+      failed.abort(error)
+      throw error
+    }
+
+    const run = async (): Promise<void> => {
+      try {
+        for await (const event of events) if (isSerfnodeEvent(event)) await handle(event)
+      } catch (error) {
+        failed.abort(error)
+      }
+      await Promise.all(queues.values())
+      if (!outer.aborted) failed.signal.throwIfAborted()
+    }
+    return { ended: run() }
+  }
+
+  return {
+    follow,
+    drain: async ({ docker, find }, signal) => {
+      const sources = await find()
+      const drainOne = (source: Source): Promise<void> => {
+        // `follow` may have ended before the first line of a container that it had found.
+        const isUnread = Object.keys(cursors.get(source.containerId) ?? {}).length === 0
+        const from = tail && isUnread ? { tail } : {}
+        announce(source)
+        return print(docker, source, { ...from, signal })
+      }
+      await Promise.all(sources.map(drainOne))
+    },
+  }
+}

@@ -1,0 +1,84 @@
+// The Docker engines of all hosts, for commands that go on when some of them are unreachable.
+
+import { UNREACHABLE } from '../../../cluster/catalog/display-state.ts'
+import type { Docker } from '../../../drivers/docker/client.ts'
+import { describeError } from '../../../lib/errors.ts'
+import type { PlacementView } from '../../../scheduler/placement-view.ts'
+import type { CommandContext } from '../../command.ts'
+import { connectHostEngine, isHostReachable } from '../../hosts/engines.ts'
+import { createHostClient, type HostClient } from '../../hosts/host-client.ts'
+import { findHost } from '../../hosts/host-node.ts'
+import { hostState } from '../../output/machines.ts'
+import { printable } from '../../output/printable.ts'
+import { warn } from '../../output/screen.ts'
+
+const RESPONSE_TIMEOUT_MS = 30_000
+
+export type HostEngine = {
+  docker: Docker
+  /** The host's name; empty if no node runs here. */
+  host: string
+  hostId?: string
+  isLocal: boolean
+}
+
+export type ClusterEngines = {
+  /** This host's engine, then those of the other reachable hosts. */
+  engines: HostEngine[]
+  /** Both are absent if no node runs services here. */
+  node?: HostClient
+  placement?: PlacementView
+}
+
+export const toHostEngines = (node: HostClient, { self, hosts }: PlacementView): HostEngine[] => [
+  {
+    docker: node.docker,
+    host: hosts.find(({ id }) => id === self)?.name ?? '',
+    hostId: self,
+    isLocal: true,
+  },
+  ...hosts
+    .filter((host) => host.id !== self && isHostReachable(host))
+    .map((host) => ({
+      docker: connectHostEngine(node, host),
+      host: host.name,
+      hostId: host.id,
+      isLocal: false,
+    })),
+]
+
+/** Finds the engines of all hosts, and warns about those that are unreachable. */
+export const connectClusterEngines = async (context: CommandContext): Promise<ClusterEngines> => {
+  const { err, signal } = context
+  const onlyLocal = { engines: [{ docker: await context.docker(), host: '', isLocal: true }] }
+  const node = await findHost(context)
+  if (!node) return onlyLocal
+  const deadline = AbortSignal.any([signal, AbortSignal.timeout(RESPONSE_TIMEOUT_MS)])
+  const client = createHostClient(node.docker, node.id, deadline)
+  try {
+    const placement = await client.hosts()
+    const machines = await client.machines(placement.hosts)
+    for (const host of placement.hosts.filter((host) => hostState(machines, host) === UNREACHABLE))
+      warn(err, `the host ${printable(host.name)} is unreachable, so it is left out`)
+    return { engines: toHostEngines(node, placement), node, placement }
+  } catch (error) {
+    signal.throwIfAborted()
+    warn(err, `other hosts are left out: ${printable(describeError(error))}`)
+    return onlyLocal
+  }
+}
+
+/** Collects what `read` finds on each engine. Another host that fails is left out with a warning. */
+export const readEachEngine = async <Item>(
+  engines: readonly HostEngine[],
+  read: (engine: HostEngine) => Promise<Item[]>,
+  { err, signal }: Pick<CommandContext, 'err' | 'signal'>,
+): Promise<Item[]> => {
+  const readOrWarn = (engine: HostEngine): Promise<Item[]> =>
+    read(engine).catch((error: unknown) => {
+      if (engine.isLocal || signal.aborted) throw error
+      warn(err, printable(`the host ${engine.host} is left out: ${describeError(error)}`))
+      return []
+    })
+  return (await Promise.all(engines.map(readOrWarn))).flat()
+}
