@@ -6,6 +6,7 @@ import {
   type Claimant,
   groupByService,
   isOwnerUp,
+  isStopped,
   isUpToDate,
   type Slot,
   type SlotsByService,
@@ -81,6 +82,7 @@ const findStartBlockers = (
   if (report?.version === service.spec.version && report.hasRun) return []
   // A new version starts only on the host where it is going to stay.
   if (isMovingAway(slot, local)) return ['another host']
+  if (service.spec.no_start) return []
   return unmetDependencies(serviceKey, service, slotsByService, liveness).map(formatDependency)
 }
 
@@ -93,7 +95,9 @@ const isMovingAway = ({ blocked }: Slot, { evictionReason }: Claimant): boolean 
  * host is up. It is 0 if that is another host's replica of a global service.
  */
 const findRolloutTurn = (slots: readonly Slot[], { self, liveness }: ClusterView) => {
-  const outdated = slots.find((slot) => !isUpToDate(slot) && isOwnerUp(slot, liveness))
+  const outdated = slots.find(
+    (slot) => !isUpToDate(slot) && !isStopped(slot) && isOwnerUp(slot, liveness),
+  )
   if (!outdated) return undefined
   return (outdated.globalHost ?? self) === self ? outdated.number : 0
 }

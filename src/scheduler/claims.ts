@@ -2,6 +2,7 @@
 // lists the transitions in the order in which they apply. docs/internals/scheduler.md has a diagram.
 import type { ReplicaReport } from '../runtime/replicas/replica-report.ts'
 import { needsQuorum, updateOrder } from '../spec/service/service-spec.ts'
+import { isFinalState } from '../spec/task/status.ts'
 import { isDown, type LivenessMap, quorumMargin } from './liveness.ts'
 import { type Claimant, isAtRest, type Slot } from './slots.ts'
 import {
@@ -97,11 +98,11 @@ const resumeClaim = (slot: Slot, claim: Claim, context: ClaimContext): Claim => 
 const releaseClaim = (claim: Claim): Claim =>
   claim.phase === 'releasing' ? claim : { ...claim, phase: 'releasing' }
 
-/** Keeps only the report of a finished job, which must not run again. */
+/** Keeps only the report of a replica that has ended or was stopped, which must not run again. */
 const suspendClaim = ({ report, ...claim }: Claim): Claim => ({
   ...claim,
   phase: 'suspended',
-  ...(report?.status.state === 'done' && { report }),
+  ...(isFinalState(report?.status.state) && { report }),
 })
 
 /** Another host owns the slot. An evicted replica keeps serving until its replacement is ready. */

@@ -1,7 +1,7 @@
 // Finishes what a user's edit started: completes a rollout, rolls a failed one back, or reduces a
 // deleted service to a tombstone. No host drives a rollout; any host that sees the outcome writes it.
 import type { ReplicaFailure } from '../runtime/replicas/replica-report.ts'
-import { groupByService, isUpToDate, type Slot } from './slots.ts'
+import { groupByService, isStopped, isUpToDate, type Slot } from './slots.ts'
 import {
   type ClusterState,
   type ServiceRecord,
@@ -24,8 +24,11 @@ export const advanceRollouts = (view: ClusterView): ServiceAmendment[] => {
       const hasReplicas = servicesWithClaims(view).has(serviceKey)
       return hasReplicas ? [] : { serviceKey, record: toTombstone(service), weight: 2 }
     }
-    if (service.converged) return []
     const slots = slotsByService.get(serviceKey) ?? []
+    if (service.spec.no_start && slots.every(isCreated)) {
+      return { serviceKey, record: completeCreation(service), weight: 1 }
+    }
+    if (service.converged) return []
     if (hasConverged(service, slots)) {
       return { serviceKey, record: completeRollout(service), weight: 1 }
     }
@@ -34,6 +37,19 @@ export const advanceRollouts = (view: ClusterView): ServiceAmendment[] => {
     const record = failure && rollBack(service, failure)
     return record ? { serviceKey, record, weight: 2 } : []
   })
+}
+
+/** The replica has a container in the desired version, and its host knows whether to start it. */
+const isCreated = (slot: Slot): boolean => {
+  const report = slot.owner?.claim.report
+  if (report?.version !== slot.service.spec.version || report.status.no_container) return false
+  return report.hasRun || isStopped(slot)
+}
+
+/** From here on each host remembers which replicas are stopped, and any new one starts. */
+const completeCreation = (service: ServiceRecord): ServiceRecord => {
+  const { no_start: _, ...spec } = service.spec
+  return { ...service, spec }
 }
 
 /** A first version that has no replicas has not shown that it works. */

@@ -11,6 +11,7 @@ import { findFailedReplica } from './rollout.ts'
 import {
   groupByService,
   isOwnerUp,
+  isStopped,
   isUpToDate,
   type Slot,
   type SlotsByService,
@@ -172,6 +173,12 @@ const blockedReplica: StatusRule = ({ service, slots }) => {
   return slot?.blocked ? failed(service.spec, slot.blocked) : undefined
 }
 
+/** The hosts clear `no_start` when every replica has its container. */
+const beingCreated: StatusRule = (subject, context) =>
+  subject.service.spec.no_start
+    ? (failedReplica(subject, context) ?? { state: 'starting' })
+    : undefined
+
 const failedDependency: StatusRule = ({ serviceKey, service, unfinished }, context) => {
   if (unfinished.length === 0) return undefined
   const { view, slotsByService, getStatus } = context
@@ -184,13 +191,8 @@ const failedDependency: StatusRule = ({ serviceKey, service, unfinished }, conte
   return undefined
 }
 
-const stoppedManually: StatusRule = ({ service, unfinished }) => {
-  const isStopped = unfinished.some(({ owner }) => {
-    const report = owner?.claim.report
-    return report?.version === service.spec.version && report.status.state === 'stopped'
-  })
-  return isStopped ? { state: 'stopped' } : undefined
-}
+const stoppedManually: StatusRule = ({ unfinished }) =>
+  unfinished.some(isStopped) ? { state: 'stopped' } : undefined
 
 /** Until the rollout is recorded as complete, a failed next update would skip this version. */
 const rollingOut: StatusRule = ({ service }) =>
@@ -223,6 +225,7 @@ const STATUS_RULES = [
   beingDeleted,
   globalWithoutHost,
   blockedReplica,
+  beingCreated,
   failedDependency,
   stoppedManually,
   rollingOut,

@@ -1,5 +1,6 @@
 // Expands each service into one slot per desired replica, and decides which claim owns each slot.
 import { needsQuorum } from '../spec/service/service-spec.ts'
+import { isFinalState } from '../spec/task/status.ts'
 import { checkConstraints } from './filters.ts'
 import { isDown, type LivenessMap, quorumMargin } from './liveness.ts'
 import {
@@ -194,11 +195,16 @@ const mustWaitForFencing = (
 
 /** The replica has finished, failed for good or was stopped manually: no other host starts it. */
 export const isAtRest = ({ report }: Claim, { spec }: ServiceRecord): boolean =>
-  report?.version === spec.version && ['done', 'stopped', 'failed'].includes(report.status.state)
+  report?.version === spec.version && isFinalState(report.status.state)
 
 /** The replica runs the desired version and is ready. */
 export const isUpToDate = ({ owner, service }: Slot): boolean =>
   owner?.claim.report?.version === service.spec.version && owner.claim.report.isReady
+
+/** The replica was stopped in the desired version, or was created in it and not started. */
+export const isStopped = ({ owner, service }: Slot): boolean =>
+  owner?.claim.report?.version === service.spec.version &&
+  owner.claim.report.status.state === 'stopped'
 
 export const isOwnerUp = ({ owner }: Slot, liveness: LivenessMap): boolean =>
   owner !== undefined && liveness.get(owner.host) === 'up'

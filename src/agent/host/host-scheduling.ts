@@ -38,7 +38,12 @@ import type { NodeProxy } from '../network/proxy.ts'
 import { readUsedAddresses } from '../network/proxy-service.ts'
 import type { BootRecord } from '../node/boot.ts'
 import { defaultLogConfig, type LocalEngine } from '../node/local-node.ts'
-import { CLUSTER_STATE_FILE, REPLICA_EXITS_FILE, SERVICES_FILE } from '../node/paths.ts'
+import {
+  CLUSTER_STATE_FILE,
+  REPLICA_EXITS_FILE,
+  REPLICA_OUTCOMES_FILE,
+  SERVICES_FILE,
+} from '../node/paths.ts'
 import { createHostEngines } from './host-engines.ts'
 import {
   observeMembers,
@@ -132,6 +137,7 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
     signal,
     drainMs: settings.drain,
     finalStatesFile: REPLICA_EXITS_FILE,
+    outcomesFile: REPLICA_OUTCOMES_FILE,
     canConnect: canConnectTcp,
     usedAddresses: readUsedAddresses,
     logConfig: () => defaultLogConfig(inspect),
@@ -171,7 +177,7 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
       ...watchers,
     ])
   }
-  return { table, step, run, openEngine: engines.open }
+  return { table, step, run, openEngine: engines.open, requestReplica: replicas.request }
 }
 
 export type HostScheduling = Awaited<ReturnType<typeof openHostScheduling>>

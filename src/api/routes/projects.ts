@@ -1,6 +1,7 @@
 import type { ApiBody } from '../schema/components.ts'
 import {
   ProjectPlaceBodySchema,
+  ProjectReplicasBodySchema,
   ProjectRollbackBodySchema,
   ProjectScaleBodySchema,
   ProjectUpBodySchema,
@@ -109,6 +110,22 @@ export const projectRoutes: readonly Route[] = [
     body: { schema: ProjectRollbackBodySchema, maxBytes: MAX_BODY_BYTES },
     handle: (request, { service, version }) =>
       runAction(request, (projects, project) => projects.rollback(project, service, version)),
+  }),
+  routeWithBody({
+    method: 'POST',
+    path: '/v1/projects/{project}/replicas',
+    right: 'run',
+    summary: 'Keeps replicas of this host stopped, starts them again, or removes stopped ones.',
+    body: { schema: ProjectReplicasBodySchema },
+    statuses: {
+      204: 'The host has saved the change.',
+      404: 'This node runs no services, or there is no such replica.',
+      409: 'A replica is not on this host, or one to remove is not stopped.',
+    },
+    handle: async (request, body) => {
+      await requireProjects(request).controlReplicas(request.params['project'] ?? '', body)
+      return { status: 204 }
+    },
   }),
   {
     ...describeAction('down', 'Stops and removes all containers of a project.'),

@@ -48,6 +48,7 @@ export const components = {
   KvPut: requests.KvPutBodySchema,
   Moments: projects.TimelineSchema,
   Usage: projects.UsageSchema,
+  ProjectReplicas: requests.ProjectReplicasBodySchema,
   ProjectRollback: requests.ProjectRollbackBodySchema,
   ProjectPlace: requests.ProjectPlaceBodySchema,
   OneOffHost: projects.OneOffHostSchema,

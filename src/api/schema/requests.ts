@@ -91,6 +91,15 @@ export const ProjectRollbackBodySchema = v.strictObject({
   ),
 })
 
+export const ProjectReplicasBodySchema = v.strictObject({
+  action: described(
+    v.picklist(['stop', 'start', 'remove']),
+    '`stop` sends no signal: it keeps the replica stopped if it has no running container, or if that exits within a minute.',
+  ),
+  replicas: v.array(v.strictObject({ service: ShortStringSchema, number: CountSchema })),
+  volumes: v.optional(described(v.boolean(), 'With `remove`: their anonymous volumes too.')),
+})
+
 export const HostUpdateBodySchema = v.strictObject({
   drained: v.optional(v.boolean()),
   labels: v.optional(v.record(v.string(), describedString('An empty value removes the label.'))),

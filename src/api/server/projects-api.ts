@@ -18,6 +18,8 @@ export type ProjectsApi = {
   /** Without `only`, removes all services of the project. */
   down(project: string, only?: readonly string[]): Promise<void>
   rollback(project: string, service: string, version?: string): Promise<void>
+  /** Acts on replicas of this host only. */
+  controlReplicas(project: string, request: ApiBody<'ProjectReplicas'>): Promise<void>
   hosts(whatIf: WhatIf): Promise<PlacementView>
   timeline(): readonly TimelineEntry[]
   updateHost(host: string, update: unknown): Promise<void>

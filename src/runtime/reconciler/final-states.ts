@@ -1,8 +1,9 @@
 // Saves the final states that outlast a restart of the node, as `{ [containerId]: { state,
 // finishedAt } }`.
 import { readFileIfExists, saveJson } from '../../lib/files.ts'
+import { type FinalState, isFinalState } from '../../spec/task/status.ts'
 import type { PlannedTask } from './plan-types.ts'
-import type { FinalState, FinalStates } from './restart-policy.ts'
+import type { FinalStates } from './restart-policy.ts'
 import type { Task } from './task.ts'
 
 /** Returns `previous` itself if nothing has changed. */
@@ -27,9 +28,6 @@ const outlastsNodeRestart = (
   state === 'done' ||
   (state === 'failed' && policy === 'no') ||
   (state === 'stopped' && (policy === 'unless-stopped' || persistsManualStop))
-
-const isFinalState = (state: string): state is FinalState =>
-  state === 'done' || state === 'failed' || state === 'stopped'
 
 /** An unreadable file or entry counts as absent, so that its containers start again. */
 export const readFinalStates = async (path: string): Promise<FinalStates> => {

@@ -1,5 +1,6 @@
 // What the reconciler remembers between passes, and how an observation updates it.
 import { isUp, type ObservedContainer } from '../observed-container.ts'
+import type { ExitEvent } from './exit-events.ts'
 import type { LastLines } from './last-lines.ts'
 import type { ManualAction } from './manual-actions.ts'
 import type { ReconcileInput } from './plan-types.ts'
@@ -23,6 +24,8 @@ export type ReconcilerMemory = {
   activeSteps: Map<string, ActiveStep>
   /** By container id. */
   manualActions: Map<string, ManualAction>
+  /** By task id. */
+  exitEvents: Map<string, ExitEvent>
   /** By task id: its container as it was last observed. */
   lastContainers: Map<string, ObservedContainer>
   finalStates: FinalStates
@@ -43,6 +46,7 @@ export const newMemory = (): ReconcilerMemory => ({
   histories: new Map(),
   activeSteps: new Map(),
   manualActions: new Map(),
+  exitEvents: new Map(),
   lastContainers: new Map(),
   finalStates: new Map(),
   lastLines: new Map(),
@@ -85,7 +89,8 @@ export const trackTasks = (
  * afresh.
  */
 const forgetOtherTasks = (memory: ReconcilerMemory, taskIds: ReadonlySet<string>): void => {
-  for (const byTask of [memory.histories, memory.lastContainers, memory.lastLines]) {
+  const { histories, exitEvents, lastContainers, lastLines } = memory
+  for (const byTask of [histories, exitEvents, lastContainers, lastLines]) {
     for (const id of byTask.keys()) if (!taskIds.has(id)) byTask.delete(id)
   }
 }
@@ -129,7 +134,9 @@ const recordContainer = (
   }
   // A container that exits during one of our steps was stopped by that step.
   if (activeStep || container.status !== 'exited') return history
-  const manualAction = context.manualActions.get(container.id)
+  // The exit of a task that was stopped, or that a user starts again, is no failure.
+  const isManual = task.desiredState === 'stopped' || task.desiredState === 'running'
+  const manualAction = isManual ? 'stopped' : context.manualActions.get(container.id)
   const exitedByItself =
     container.finishedAt > context.downtimeEndedAt && manualAction !== 'stopped'
   return exitedByItself && isCompletion(task.restart, container.exitCode)

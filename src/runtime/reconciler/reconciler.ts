@@ -9,6 +9,7 @@ import { backoffMs, monotonicNow } from '../../lib/time.ts'
 import type { RuntimeDocker } from '../docker.ts'
 import type { ObservedContainer } from '../observed-container.ts'
 import { createExecutor, type StepExecutor } from './executor.ts'
+import { recordExitEvent } from './exit-events.ts'
 import { finalStatesToPersist, readFinalStates, saveFinalStates } from './final-states.ts'
 import { readLastLines } from './last-lines.ts'
 import { recordManualAction } from './manual-actions.ts'
@@ -175,6 +176,7 @@ export const createReconciler = (options: ReconcilerOptions) => {
       onOpen: waker.now,
       onEvent: (event) => {
         recordManualAction(memory.manualActions, event, executor.isStopping)
+        recordExitEvent(memory.exitEvents, event, executor.isStopping)
         waker.now()
       },
       log,

@@ -1,11 +1,9 @@
 // Whether an exited container is started again. The wait before a restart is in task-history.ts.
+import type { FinalState } from '../../spec/task/status.ts'
 import type { RestartPolicy } from '../../spec/types.ts'
 import type { ObservedContainer } from '../observed-container.ts'
 import type { ManualAction } from './manual-actions.ts'
 import type { TrackedTask } from './tracked-task.ts'
-
-/** The state of a task that is not started again. */
-export type FinalState = 'done' | 'failed' | 'stopped'
 
 /**
  * Final states by container id. They are saved across restarts of the node, because the engine

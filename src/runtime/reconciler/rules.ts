@@ -1,5 +1,6 @@
 // What happens to one task. Each rule returns a decision, or undefined to pass the task on to the
 // next rule.
+import { isFinalState } from '../../spec/task/status.ts'
 import { isUp, type ObservedContainer } from '../observed-container.ts'
 import {
   type DependencyContext,
@@ -23,9 +24,10 @@ export const MAX_PULL_HOLD_MS = 60_000
 
 export const decide = (context: RuleContext): TaskDecision => {
   const container = primaryContainer(context)
-  if (!container) return awaitActiveStep(context) ?? createContainer(context)
+  if (!container) return awaitActiveStep(context) ?? leaveEnded(context) ?? createContainer(context)
   const decision =
     awaitActiveStep(context) ??
+    leaveEnded(context) ??
     refreshImage(context, container) ??
     replaceOutdated(context, container) ??
     leavePaused(context, container) ??
@@ -33,6 +35,7 @@ export const decide = (context: RuleContext): TaskDecision => {
     restartUnhealthy(context, container) ??
     keepRunning(context, container) ??
     awaitExit(context, container) ??
+    leaveCreated(context, container) ??
     leaveFinished(context, container) ??
     startContainer(context, container)
   return { container, ...decision }
@@ -49,6 +52,9 @@ const awaitActiveStep = ({ activeStep, history, input }: RuleContext): TaskDecis
     ...(holdEndsAt > input.now && { wakeAt: holdEndsAt }),
   }
 }
+
+const leaveEnded = ({ task: { desiredState } }: RuleContext): TaskDecision | undefined =>
+  isFinalState(desiredState) ? { state: desiredState } : undefined
 
 const createContainer = (context: RuleContext): TaskDecision => {
   const { task, history, containers, input } = context
@@ -110,7 +116,11 @@ const keepRunning: ContainerRule = ({ task, history, input }, container) => {
 const awaitExit: ContainerRule = (_, { status }) =>
   status === 'created' || status === 'exited' ? undefined : { state: 'stopping' }
 
+const leaveCreated: ContainerRule = ({ task }, { status }) =>
+  task.desiredState === 'created' && status === 'created' ? { state: 'stopped' } : undefined
+
 const leaveFinished: ContainerRule = (context, container) => {
+  if (context.task.desiredState === 'running') return undefined
   const state = findFinalState(context, container, context.input)
   return state && { state }
 }

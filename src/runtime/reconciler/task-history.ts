@@ -133,6 +133,13 @@ export const recordCompletion = (
   reason: exitReason(container),
 })
 
+/** A start by a user ends the backoff, restores all retries, and does not count as a restart. */
+export const recordManualStart = (history: TaskHistory): TaskHistory => {
+  if (history.run) return history
+  const { restarts, lastExit, image } = history
+  return { ...newHistory(), restarts, image, ...(lastExit !== undefined && { lastExit }) }
+}
+
 /** Records a crash, or a step that the engine refused, and backs off. */
 export const recordFailure = (
   history: TaskHistory,

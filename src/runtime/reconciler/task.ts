@@ -2,6 +2,7 @@
 // service. It holds everything that the reconciler needs, so the reconciler never asks which it is.
 import type { FileToWrite } from '../../drivers/docker/api/archive.ts'
 import type { ContainerCreate, ContainerInspect } from '../../drivers/docker/container-types.ts'
+import type { FinalState } from '../../spec/task/status.ts'
 import type {
   ChildDependency,
   ChildSettings,
@@ -26,6 +27,13 @@ export type Task = {
   desired?: DesiredContainer | undefined
   dependencies: readonly TaskDependency[]
   restart: RestartPolicy
+  /**
+   * Overrides `restart` while the task has no running container.
+   * - A final state: no container is created or started.
+   * - `created`: a new container is created, but not started.
+   * - `running`: its container is started even if it has exited for good.
+   */
+  desiredState?: FinalState | 'created' | 'running' | undefined
   restartUnhealthy: UnhealthyRestarts
   /** It runs in the node's network namespace, which it loses when the node restarts. */
   sharesNodeNetwork: boolean

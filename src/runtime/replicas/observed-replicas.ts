@@ -6,6 +6,8 @@ import type { RolloutPlan } from './rollout.ts'
 
 export type ObservedReplica = {
   status: TaskStatus
+  /** The version that the status describes, if that is not the one of its container. */
+  version?: string
   /** It may get connections, or has completed. */
   isReady: boolean
   /** Its container is about to get the replica's name. */

@@ -12,8 +12,8 @@ export type ReplicaFailure = { version: string; reason: string; lines: readonly 
  */
 export type ReplicaReport = {
   /**
-   * The version of its newest container, which the next three fields describe. Empty if it has
-   * none.
+   * The version of its outcome or else its newest container, which the next three fields describe.
+   * Empty if it has neither.
    */
   version: string
   hasRun: boolean
@@ -38,7 +38,7 @@ export const toReplicaReports = ({
     const { status, container, isReady, awaitsName, hasRun, failure } = observed
     const lines = status.last_lines ?? []
     const report = reports.get(replicaKey(replica)) ?? {
-      version: container?.Config.Labels[LABEL.spec] ?? '',
+      version: observed.version ?? container?.Config.Labels[LABEL.spec] ?? '',
       hasRun,
       // `up` returns when this is true, and by then the name must mean the new container.
       isReady: isReady && !awaitsName,

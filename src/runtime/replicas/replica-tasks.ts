@@ -1,4 +1,5 @@
 // Turns the replicas of a rollout plan into tasks for the reconciler.
+import { DEFAULT_UNHEALTHY_RESTARTS } from '../../spec/container/restart.ts'
 import type { UnhealthyRestarts } from '../../spec/types.ts'
 import type { ImageFetchProgress } from '../images/image-fetcher.ts'
 import type { Task, TaskDependency } from '../reconciler/task.ts'
@@ -11,13 +12,12 @@ export type ReplicaTaskContext = ReplicaEnvironment & {
   assignments: HostAssignments
   /** The images that are being fetched, by image id. */
   fetching: ReadonlyMap<string, ImageFetchProgress>
+  /** By replica id. */
+  desiredStates?: ReadonlyMap<string, Task['desiredState']>
 }
 
-/** A Compose file has no setting for restarting unhealthy containers. */
-const RESTART_UNHEALTHY: UnhealthyRestarts = { after: 60_000, times: 3 }
-
 export const toReplicaTask = (replica: Replica, context: ReplicaTaskContext): Task => {
-  const { id, service, spec, intent } = replica
+  const { id, spec, intent } = replica
   const name = replicaName(replica)
   return {
     id,
@@ -30,11 +30,17 @@ export const toReplicaTask = (replica: Replica, context: ReplicaTaskContext): Ta
     // An old version is restarted regardless of what its successor waits for.
     dependencies: intent === 'run' ? toDependencies(replica, context) : [],
     restart: intent === 'drain' ? { policy: 'no' } : spec.restart,
-    restartUnhealthy:
-      service === PORT_PUBLISHER ? { ...RESTART_UNHEALTHY, times: 0 } : RESTART_UNHEALTHY,
+    desiredState: context.desiredStates?.get(id),
+    restartUnhealthy: toUnhealthyRestarts(replica),
     sharesNodeNetwork: false,
     persistsManualStop: true,
   }
+}
+
+/** What must not be restarted after an exit is not restarted for its health either, by default. */
+const toUnhealthyRestarts = ({ service, spec }: Replica): UnhealthyRestarts => {
+  const isExempt = spec.restart.policy === 'no' || service === PORT_PUBLISHER
+  return spec.restart_unhealthy ?? { ...DEFAULT_UNHEALTHY_RESTARTS, ...(isExempt && { times: 0 }) }
 }
 
 /** The scheduler evaluates `depends_on`, because the other service may run on any host. */

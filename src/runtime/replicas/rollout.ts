@@ -133,7 +133,8 @@ const updateSlot = (state: SlotState, input: RolloutInput): RolloutDecision[] =>
   const successor = containers.find(
     ({ taskId, specHash }) => taskId === id && specHash === spec.version,
   )
-  const isSuccessorReady = successor !== undefined && input.isReady(successor)
+  // A successor that is only to be created will not become ready.
+  const isSuccessorReady = successor !== undefined && (spec.no_start || input.isReady(successor))
   const keepUntilReplaced = (container: ObservedContainer): RolloutDecision =>
     // A container that has begun to drain never returns to service, even if its successor fails.
     isSuccessorReady || input.draining.has(container.id)

@@ -1,16 +1,10 @@
 // Feeds a host's replicas to the reconciler. Each pass turns the scheduler's assignments into a
 // rollout plan, the plan into tasks, and the results into ObservedReplicas for the scheduler and
 // the proxy.
-import type { ContainerInspect, HostConfig } from '../../drivers/docker/container-types.ts'
-import type { Logger } from '../../lib/log.ts'
+import type { ContainerInspect } from '../../drivers/docker/container-types.ts'
 import { monotonicNow } from '../../lib/time.ts'
-import type { RuntimeDocker } from '../docker.ts'
 import type { LocalImageNames } from '../images/find-image.ts'
-import {
-  createImageFetcher,
-  type ImageFetcherOptions,
-  type ImageFetchProgress,
-} from '../images/image-fetcher.ts'
+import { createImageFetcher, type ImageFetchProgress } from '../images/image-fetcher.ts'
 import { LABEL } from '../labels.ts'
 import { type ObservedContainer, toObservedContainer } from '../observed-container.ts'
 import {
@@ -31,11 +25,8 @@ import {
   engineDownUntil,
   inspectReplicas,
 } from './observe-engine.ts'
-import {
-  type ObservedReplica,
-  type ObservedReplicas,
-  toObservedReplica,
-} from './observed-replicas.ts'
+import { type ObservedReplica, toObservedReplica } from './observed-replicas.ts'
+import { createOutcomeKeeper, type OutcomeKeeper } from './outcomes/outcome-keeper.ts'
 import {
   containerAddress,
   createPortProbes,
@@ -53,30 +44,7 @@ import {
   type RolloutPlan,
   withReplaceTimeout,
 } from './rollout.ts'
-
-type SuperviseReplicasOptions = {
-  docker: RuntimeDocker & ImageFetcherOptions['docker']
-  /** The engines of the other live hosts, from which images can be copied. */
-  remoteEngines: ImageFetcherOptions['remoteEngines']
-  /** The container of the host's node. */
-  node: ContainerInspect
-  /** What must run here, given the containers and the data on this host. */
-  assignments(containers: readonly ObservedContainer[], data: readonly string[]): HostAssignments
-  /** The DNS server of the replicas. */
-  dns: string
-  /** The host's address on the replicas' network. */
-  gateway: string
-  logConfig(): HostConfig['LogConfig']
-  drainMs: number
-  /** The addresses to which the proxy has open or very recent connections. */
-  usedAddresses(): Promise<ReadonlySet<string>>
-  /** Where the replicas that have finished are saved for the next start of the node. */
-  finalStatesFile: string
-  canConnect(address: string, timeoutMs: number, signal: AbortSignal): Promise<boolean>
-  onObserved(observed: ObservedReplicas): void
-  log: Logger
-  signal: AbortSignal
-}
+import type { SuperviseReplicasOptions } from './supervise-options.ts'
 
 type HostObservation = {
   /** By container id. */
@@ -112,9 +80,18 @@ export const superviseReplicas = (options: SuperviseReplicasOptions) => {
     signal,
   })
   const cache = createEngineCache(docker)
-  const source = createReplicaSource(options, reconciler, cache)
+  const outcomes = createOutcomeKeeper({
+    docker,
+    file: options.outcomesFile,
+    volumeScope: volumeScopeOf(options.node),
+    reconciler,
+    log,
+    now: Date.now,
+  })
+  const source = createReplicaSource(options, reconciler, cache, outcomes)
   return {
     wake: reconciler.wake,
+    request: outcomes.request,
     /** Call this when a volume was created or removed. */
     onVolumeChange: (): void => {
       cache.invalidateData()
@@ -124,10 +101,14 @@ export const superviseReplicas = (options: SuperviseReplicasOptions) => {
   }
 }
 
+const volumeScopeOf = (node: ContainerInspect): string =>
+  swarmTaskSlot(node.Config.Labels) ?? HOST_VOLUME_SCOPE
+
 const createReplicaSource = (
   options: SuperviseReplicasOptions,
   reconciler: ReconcilerHandle,
   cache: EngineCache,
+  outcomes: OutcomeKeeper,
 ): TaskSource<HostObservation, DesiredReplicas> => {
   const { docker, node, dns, gateway, drainMs, log, signal } = options
   const { memory, wake, onProbeSuccess } = reconciler
@@ -145,10 +126,7 @@ const createReplicaSource = (
   })
   const statusTracker = createStatusTracker(log, monotonicNow)
   const names = createNameKeeper(docker, log)
-  const owner = {
-    containerId: node.Id,
-    volumeScope: swarmTaskSlot(node.Config.Labels) ?? HOST_VOLUME_SCOPE,
-  }
+  const owner = { containerId: node.Id, volumeScope: volumeScopeOf(node) }
   let previous: RolloutPlan = { replicas: [], draining: new Map(), wakeAt: 0 }
   let previousReadyIds = ''
 
@@ -161,6 +139,7 @@ const createReplicaSource = (
   const observe = async (): Promise<HostObservation> => {
     const inspects = await inspectReplicas(docker)
     const containers = inspects.map(toObservedContainer)
+    await outcomes.observe(containers)
     const assignments = options.assignments(
       containers,
       await cache.data(containers.map(({ id }) => id)),
@@ -211,6 +190,7 @@ const createReplicaSource = (
       fetching,
       images,
       takenNames,
+      desiredStates: outcomes.plan(rollout.replicas, containers),
       dns,
       logConfig: options.logConfig(),
     }
@@ -255,7 +235,8 @@ const createReplicaSource = (
         awaitsName: unnamed.some((handover) => handover.containerId === containerId),
         image,
       }
-      observed.set(result.task.id, toObservedReplica(result, details))
+      const current = toObservedReplica(result, details)
+      observed.set(result.task.id, replica ? outcomes.report(replica, result, current) : current)
     }
     const descriptions = [...fetching.values()].map(({ description }) => description)
     options.onObserved({ rollout, fetching: descriptions, replicas: observed })
@@ -277,6 +258,7 @@ const createReplicaSource = (
     desiredTasks,
     report,
     afterStepsStarted: async (desired) => {
+      await outcomes.save()
       const due = planHandovers(desired).filter(
         ({ replicaId }) => !memory.activeSteps.has(replicaId),
       )

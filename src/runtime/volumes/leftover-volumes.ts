@@ -23,6 +23,11 @@ export type LeftoverVolume = OwnedVolume & {
   usedAt: number
 }
 
+type VolumeUser = Pick<
+  ObservedContainer,
+  'id' | 'labels' | 'status' | 'finishedAt' | 'ownedVolumes'
+>
+
 /** Reads the markers among `volumes` whose volume still exists, most recently used first. */
 export const findLeftoverVolumes = (volumes: readonly DockerVolume[]): LeftoverVolume[] => {
   const existing = new Set(volumes.map(({ Name }) => Name))
@@ -52,7 +57,7 @@ export const findLeftoverVolumes = (volumes: readonly DockerVolume[]): LeftoverV
  */
 export const markLeftoverVolumes = async (
   docker: Pick<RuntimeDocker, 'listContainers' | 'createVolume' | 'removeVolume'>,
-  container: ObservedContainer,
+  container: VolumeUser,
   options: { scope?: string | undefined; volumes?: readonly OwnedVolume[] } = {},
 ): Promise<void> => {
   const { scope = childVolumeScope(container.labels), volumes = container.ownedVolumes } = options
@@ -68,7 +73,7 @@ export const markLeftoverVolumes = async (
 }
 
 const toMarker = (
-  container: ObservedContainer,
+  container: VolumeUser,
   { name, target, byImage }: OwnedVolume,
   { scope, now }: { scope: string; now: number },
 ): { name: string; labels: Record<string, string> } => {
@@ -104,7 +109,7 @@ export const lastUsedAt = (
  */
 const findSuccessorVolumes = (
   containers: readonly ContainerSummary[],
-  { id, labels }: ObservedContainer,
+  { id, labels }: VolumeUser,
 ): Set<string | undefined> => {
   const taskId = getTaskId(labels)
   const successors = containers.filter(

@@ -11,8 +11,19 @@ type Capability = {
   isNeededBy(spec: ServiceSpec): boolean
 }
 
+/** The host keeps a replica stopped without its container, and takes requests for replicas. */
+export const OUTCOMES_CAPABILITY = 'outcomes'
+
 /** The names are stored and sent to other hosts. Add an entry for each feature that hosts must understand. */
 const CAPABILITIES: Readonly<Record<string, Capability>> = {
+  [OUTCOMES_CAPABILITY]: {
+    feature: 'create or up --no-start',
+    isNeededBy: (spec) => spec.no_start === true,
+  },
+  'restart-unhealthy': {
+    feature: 'x-serfnode.restart_unhealthy',
+    isNeededBy: (spec) => spec.restart_unhealthy !== undefined,
+  },
   'replace-timeout': {
     feature: 'up --timeout',
     isNeededBy: (spec) => spec.replace_timeout !== undefined,

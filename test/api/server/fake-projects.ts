@@ -32,6 +32,7 @@ export const createFakeProjects = (
   place: async () => ({ id: 'h1', name: 'h1', is_local: true }),
   scale: async (project) => void actions.push(`scale ${project}`),
   down: async (project) => void actions.push(`down ${project}`),
+  controlReplicas: async (project, { action }) => void actions.push(`${action} ${project}`),
   updateHost: async (host) => void actions.push(`order ${host}`),
   rebalance: async () => void actions.push('rebalance'),
   engine: async (host) =>

@@ -102,6 +102,13 @@ const CASES: Record<
   post_projects_project_place: [
     { path: '/v1/projects/shop/place', request: { body: { service: 'web', spec: {} } } },
   ],
+  post_projects_project_replicas: [
+    {
+      path: '/v1/projects/shop/replicas',
+      request: { body: { action: 'stop', replicas: [{ service: 'web', number: 1 }] } },
+      status: 204,
+    },
+  ],
   post_projects_project_rollback: [
     {
       path: '/v1/projects/shop/rollback',

@@ -49,6 +49,7 @@ const ALLOWED: Record<string, string> = {
   // Running an arbitrary container amounts to root on the host.
   'POST /v1/projects/{project}/down': 'run',
   'POST /v1/projects/{project}/place': 'run',
+  'POST /v1/projects/{project}/replicas': 'run',
   'POST /v1/projects/{project}/rollback': 'run',
   'POST /v1/projects/{project}/scale': 'run',
   'POST /v1/projects/{project}/up': 'run',

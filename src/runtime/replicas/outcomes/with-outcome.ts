@@ -1,0 +1,32 @@
+import type { ObservedReplica } from '../observed-replicas.ts'
+import type { Outcome } from './outcome.ts'
+
+/** Lets the outcome describe the replica, whose container may be gone. */
+export const withOutcome = (
+  observed: ObservedReplica,
+  outcome: Outcome | undefined,
+): ObservedReplica => {
+  if (!outcome) return observed
+  const { state, since, reason, exitCode } = outcome
+  const { failure: _, ...rest } = observed
+  const known = { version: outcome.version, hasRun: exitCode !== undefined }
+  // A replica that has run before starts without waiting for its dependencies again.
+  if (outcome.isResuming) return { ...observed, ...known, isReady: false }
+  // Its container is being created anew.
+  if (observed.status.state !== state) return observed
+  const { exit_code: _code, ...status } = observed.status
+  return {
+    ...rest,
+    ...known,
+    isReady: state === 'done',
+    ...(state === 'failed' && { failure: reason }),
+    status: {
+      ...status,
+      since: new Date(since).toISOString(),
+      last_reason: reason,
+      ...(exitCode !== undefined && { exit_code: exitCode }),
+      ...(!observed.container && { no_container: true }),
+      ...(outcome.isRemoved && { removed: true }),
+    },
+  }
+}

@@ -1,0 +1,34 @@
+import type { ContainerInspect, HostConfig } from '../../drivers/docker/container-types.ts'
+import type { Logger } from '../../lib/log.ts'
+import type { RuntimeDocker } from '../docker.ts'
+import type { ImageFetcherOptions } from '../images/image-fetcher.ts'
+import type { ObservedContainer } from '../observed-container.ts'
+import type { HostAssignments } from './assignments.ts'
+import type { ObservedReplicas } from './observed-replicas.ts'
+
+/** What the supervisor of a host's replicas needs from its node. */
+export type SuperviseReplicasOptions = {
+  docker: RuntimeDocker & ImageFetcherOptions['docker']
+  /** The engines of the other live hosts, from which images can be copied. */
+  remoteEngines: ImageFetcherOptions['remoteEngines']
+  /** The container of the host's node. */
+  node: ContainerInspect
+  /** What must run here, given the containers and the data on this host. */
+  assignments(containers: readonly ObservedContainer[], data: readonly string[]): HostAssignments
+  /** The DNS server of the replicas. */
+  dns: string
+  /** The host's address on the replicas' network. */
+  gateway: string
+  logConfig(): HostConfig['LogConfig']
+  drainMs: number
+  /** The addresses to which the proxy has open or very recent connections. */
+  usedAddresses(): Promise<ReadonlySet<string>>
+  /** Where the replicas that have finished are saved for the next start of the node. */
+  finalStatesFile: string
+  /** Where their outcomes are saved, which outlast their containers. */
+  outcomesFile: string
+  canConnect(address: string, timeoutMs: number, signal: AbortSignal): Promise<boolean>
+  onObserved(observed: ObservedReplicas): void
+  log: Logger
+  signal: AbortSignal
+}
