@@ -39,6 +39,10 @@ export type ServicePort = {
 export type ServiceDependency = {
   service: string
   condition: 'service_started' | 'service_healthy' | 'service_completed_successfully'
+  /** The dependent starts even if this service fails. */
+  required?: false
+  /** The dependent is restarted when a command replaces or restarts this service. */
+  restart?: true
 }
 
 const PlacementConstraintSchema = v.object({ key: v.string(), is: v.boolean(), value: v.string() })
@@ -131,6 +135,8 @@ export const ServiceSpecSchema = v.object({
   no_start: v.optional(v.boolean()),
   /** See `updateOrder`. */
   in_place: v.boolean(),
+  /** See `isJob`. */
+  is_job: v.optional(v.boolean()),
 })
 
 export type ServiceSpec = v.InferOutput<typeof ServiceSpecSchema>
@@ -153,6 +159,9 @@ export const DEFAULT_PLACEMENT: PlacementSpec = {
 
 /** `on_cut: majority`: during a partition the service runs only on the side with most hosts. */
 export const needsQuorum = ({ placement }: ServiceSpec): boolean => placement.is_once
+
+/** Other services wait for it to complete, so it runs once for each `serfnode up`. */
+export const isJob = ({ is_job }: Pick<ServiceSpec, 'is_job'>): boolean => is_job === true
 
 /** What the service uses of the host where `serfnode up` ran, such as `path /srv/shop/conf`. */
 export const hostBoundResources = ({ placement }: ServiceSpec): readonly string[] =>
