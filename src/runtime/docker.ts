@@ -20,5 +20,7 @@ export type RuntimeDocker = Pick<
   | 'removeVolume'
   | 'events'
   | 'exec'
+  | 'execStream'
+  | 'inspectExec'
   | 'logs'
 >

@@ -38,6 +38,12 @@ export const LABEL = {
   inherited: 'io.serfnode.inherited',
   /** On a container with mounted configs or secrets: the name of the volume that holds them. */
   files: 'io.serfnode.files',
+  /** On a replica: its lifecycle hooks, as JSON. */
+  hooks: 'io.serfnode.hooks',
+  /** On the container of a `pre_start` hook: the id of the replica's container. */
+  initOf: 'io.serfnode.init-of',
+  /** On such a container: the position of its hook in `pre_start`. */
+  hookIndex: 'io.serfnode.hook-index',
   /** On a founding marker: how far the founding of the role has come. */
   founded: 'io.serfnode.founded',
   role: 'io.serfnode.role',

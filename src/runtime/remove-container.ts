@@ -1,8 +1,10 @@
+import type { ContainerSummary } from '../drivers/docker/container-types.ts'
 import { isDockerError } from '../drivers/docker/errors.ts'
 import { inspectIfExists } from '../drivers/docker/inspect.ts'
 import type { RuntimeDocker } from './docker.ts'
 import { removeFileVolume } from './files/file-volume.ts'
-import { inheritedVolumes, isAnonymousVolume, LABEL } from './labels.ts'
+import { readHookLabel } from './hooks/hook-label.ts'
+import { borrowedVolumes, inheritedVolumes, isAnonymousVolume, LABEL } from './labels.ts'
 import type { ObservedContainer } from './observed-container.ts'
 import { markLeftoverVolumes } from './volumes/leftover-volumes.ts'
 import { childVolumeScope, SHARED_DIR } from './volumes/owned-volumes.ts'
@@ -35,7 +37,8 @@ export const stopAndRemoveContainer = async (
   container: ObservedContainer,
   { volumes = 'keep', scope }: { volumes?: VolumeRemovalPolicy; scope?: string | undefined } = {},
 ): Promise<void> => {
-  const { id, labels, ownedVolumes, borrowedVolumes, stopTimeoutS = DEFAULT_GRACE_S } = container
+  const { id, labels, ownedVolumes, stopTimeoutS = DEFAULT_GRACE_S } = container
+  if (readHookLabel(labels).has_pre_start) await removeInitContainers(docker, id)
   await ignoreNotFound(docker.stopContainer(id, { timeoutS: stopTimeoutS }))
   const inherited = inheritedVolumes(labels)
   const kept =
@@ -46,12 +49,36 @@ export const stopAndRemoveContainer = async (
   await removeFileVolume(docker, labels)
   const shared = findSharedVolume(container)
   const removable = [
-    ...borrowedVolumes.filter((name) => volumes === 'remove' || name === shared),
+    ...container.borrowedVolumes.filter((name) => volumes === 'remove' || name === shared),
     // A replica whose image is built on a node image has a /serfnode volume of its own.
     ...(shared && labels[LABEL.replica] ? [shared] : []),
     ...(volumes === 'remove' ? inherited : []),
   ]
   for (const name of removable) await removeVolumeIfFree(docker, name)
+}
+
+/** The containers of the `pre_start` hooks of the container `id`. */
+export const listInitContainers = (
+  docker: Pick<RemovalDocker, 'listContainers'>,
+  id: string,
+): Promise<ContainerSummary[]> =>
+  docker.listContainers({ all: true, labels: [`${LABEL.initOf}=${id}`] })
+
+/**
+ * Removes them with their own volumes. The engine must not choose those: it would also take the
+ * borrowed ones of a replica whose container is gone.
+ */
+export const removeInitContainers = async (docker: RemovalDocker, id: string): Promise<void> => {
+  for (const { Id, Labels, Mounts } of await listInitContainers(docker, id)) {
+    await ignoreNotFound(docker.stopContainer(Id, { timeoutS: DEFAULT_GRACE_S }))
+    await ignoreNotFound(docker.removeContainer(Id, { force: true }))
+    await removeFileVolume(docker, Labels)
+    const borrowed = borrowedVolumes(Labels)
+    for (const { Name = '' } of Mounts) {
+      if (isAnonymousVolume(Name) && !borrowed.includes(Name))
+        await removeVolumeIfFree(docker, Name)
+    }
+  }
 }
 
 /**
@@ -70,10 +97,10 @@ const markVolumesOfRemovedNode = async (
   child: ObservedContainer,
   scope?: string,
 ): Promise<void> => {
-  const { labels, mounts, borrowedVolumes, ownedVolumes } = child
+  const { labels, mounts, ownedVolumes } = child
   const owned = new Set(ownedVolumes.map(({ name }) => name))
   const volumes = mounts.flatMap(({ Name = '', Destination: target }) =>
-    borrowedVolumes.includes(Name) && !owned.has(Name) && target !== SHARED_DIR
+    child.borrowedVolumes.includes(Name) && !owned.has(Name) && target !== SHARED_DIR
       ? { name: Name, target, byImage: false }
       : [],
   )

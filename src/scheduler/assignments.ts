@@ -1,7 +1,9 @@
 // Turns this host's claims into the assignments that its reconciler runs.
 import type { HostAssignments, ServiceAssignment } from '../runtime/replicas/assignments.ts'
+import { hasSharedInitHooks } from '../spec/service/hooks.ts'
 import { formatDependency, unmetDependencies } from './dependencies.ts'
 import { checkConstraints, DRAINED } from './filters.ts'
+import { findSharedHookRoles } from './pre-start.ts'
 import {
   type Claimant,
   groupByService,
@@ -54,6 +56,7 @@ const toAssignment = (
     numbers,
     waitingFor,
     ...(updateUpTo !== undefined && { updateUpTo }),
+    ...(hasSharedInitHooks(spec.hooks) && { sharedHookRoles: findSharedHookRoles(slots, view) }),
     isStandby: slots.length > 0 && mayFailOverHere(service, view),
   }
 }

@@ -56,6 +56,7 @@ export const startFakeNode = async (
           onState: () => {},
           onImageReady: () => {},
           onStopping: () => {},
+          preStop: async () => {},
           onWarning: (topic, text) => void warnings.set(topic, text),
         },
       )

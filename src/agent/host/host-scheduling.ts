@@ -40,6 +40,7 @@ import type { BootRecord } from '../node/boot.ts'
 import { defaultLogConfig, type LocalEngine } from '../node/local-node.ts'
 import {
   CLUSTER_STATE_FILE,
+  HOOK_JOURNAL_FILE,
   REPLICA_EXITS_FILE,
   REPLICA_OUTCOMES_FILE,
   SERVICES_FILE,
@@ -137,6 +138,7 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
     signal,
     drainMs: settings.drain,
     finalStatesFile: REPLICA_EXITS_FILE,
+    hookJournalFile: HOOK_JOURNAL_FILE,
     outcomesFile: REPLICA_OUTCOMES_FILE,
     canConnect: canConnectTcp,
     usedAddresses: readUsedAddresses,

@@ -23,6 +23,8 @@ export const SERVICES_FILE = `${STATE_DIR}/services.json`
 export const REPLICA_EXITS_FILE = `${STATE_DIR}/service-ends.json`
 /** The state, exit code and volumes of those replicas, which outlast their containers. */
 export const REPLICA_OUTCOMES_FILE = `${STATE_DIR}/service-outcomes.json`
+/** How far the lifecycle hooks of the replicas have come. */
+export const HOOK_JOURNAL_FILE = `${STATE_DIR}/hooks.json`
 export const RPC_AUTH_FILE = `${RUN_DIR}/rpc-auth`
 export const SERF_CONFIG_FILE = `${RUN_DIR}/serf/config.json`
 /** The desired gossip keys. Serf gets a copy each time it starts. */

@@ -47,6 +47,7 @@ export const createExecutor = (options: {
   now: () => number
   random?: (() => number) | undefined
   signal: AbortSignal
+  preStop: StepContext['preStop']
   /** A step has finished or changed its state. */
   onProgress: () => void
 }): StepExecutor => {
@@ -71,6 +72,7 @@ export const createExecutor = (options: {
       isImageReady: getHistory(memory, taskId).image.isReady,
       lastContainer: memory.lastContainers.get(taskId),
       signal,
+      preStop: options.preStop,
       onState: (state) => {
         memory.activeSteps.set(stepKey(step), { state, since: now() })
         onProgress()

@@ -1,5 +1,6 @@
 // What the reconciler remembers between passes, and how an observation updates it.
-import { isUp, type ObservedContainer } from '../observed-container.ts'
+import type { HookRecord } from '../hooks/hook-journal.ts'
+import { isUp, type ObservedContainer, runKey } from '../observed-container.ts'
 import type { ExitEvent } from './exit-events.ts'
 import type { LastLines } from './last-lines.ts'
 import type { ManualAction } from './manual-actions.ts'
@@ -30,6 +31,8 @@ export type ReconcilerMemory = {
   lastContainers: Map<string, ObservedContainer>
   finalStates: FinalStates
   lastLines: LastLines
+  /** By run key. */
+  hookRecords: Map<string, HookRecord>
 }
 
 /** The desired tasks and the observed containers of one pass. */
@@ -50,6 +53,7 @@ export const newMemory = (): ReconcilerMemory => ({
   lastContainers: new Map(),
   finalStates: new Map(),
   lastLines: new Map(),
+  hookRecords: new Map(),
 })
 
 export const getHistory = (memory: ReconcilerMemory, taskId: string): TaskHistory =>
@@ -111,6 +115,7 @@ const trackTask = (
   const container = primaryContainer(tracked)
   if (container) {
     memory.lastContainers.set(task.id, container)
+    tracked.hookRecord = memory.hookRecords.get(runKey(container))
     tracked.history = recordContainer(tracked, container, context)
   }
   memory.histories.set(task.id, tracked.history)

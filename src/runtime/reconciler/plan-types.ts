@@ -30,6 +30,8 @@ export type TaskDecision = {
   container?: ObservedContainer
   step?: ReconcileStep
   waitingFor?: string[]
+  /** Its `pre_start` hooks are to run now. They take too long to be a step. */
+  runsPreStart?: boolean
   nextTry?: number
   /** When the passage of time alone may change this decision. */
   wakeAt?: number

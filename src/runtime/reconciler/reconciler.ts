@@ -7,6 +7,7 @@ import { describeError } from '../../lib/errors.ts'
 import type { Logger } from '../../lib/log.ts'
 import { backoffMs, monotonicNow } from '../../lib/time.ts'
 import type { RuntimeDocker } from '../docker.ts'
+import { createHookRunner } from '../hooks/hook-runner.ts'
 import type { ObservedContainer } from '../observed-container.ts'
 import { createExecutor, type StepExecutor } from './executor.ts'
 import { recordExitEvent } from './exit-events.ts'
@@ -72,6 +73,8 @@ type ReconcilerOptions = {
   resyncMs: number
   /** Where final states are saved for the next start of the node. */
   finalStatesFile?: string | undefined
+  /** Where the progress of hooks is saved for the next agent. */
+  hookJournalFile?: string | undefined
   /** While this is true, no final state is recorded. */
   ignoresFinalStates?: (() => boolean) | undefined
   log: Logger
@@ -88,6 +91,14 @@ export const createReconciler = (options: ReconcilerOptions) => {
   const { docker, log, signal, random, finalStatesFile, now = monotonicNow } = options
   const waker = createWaker()
   const memory = newMemory()
+  const hooks = createHookRunner({
+    docker,
+    records: memory.hookRecords,
+    journalFile: options.hookJournalFile,
+    onProgress: waker.now,
+    log,
+    signal,
+  })
   const executor = createExecutor({
     docker,
     memory,
@@ -95,6 +106,7 @@ export const createReconciler = (options: ReconcilerOptions) => {
     now,
     random,
     signal,
+    preStop: hooks.preStop,
     onProgress: waker.now,
   })
   const onProbeSuccess = (container: ObservedContainer): void => {
@@ -119,6 +131,7 @@ export const createReconciler = (options: ReconcilerOptions) => {
     await readLastLines(docker, input.tasks, memory.lastLines)
     const { tasks, steps, wakeAt } = plan(input)
     probes.sync(tasks)
+    hooks.sync(tasks, desired.containers)
     const hasFinalStatesChanged = await persistFinalStates(tasks)
 
     // Report first: a container must be out of service before a step stops it.
@@ -153,6 +166,7 @@ export const createReconciler = (options: ReconcilerOptions) => {
     source: TaskSource<Observation, Desired>,
   ): Promise<void> => {
     if (finalStatesFile) memory.finalStates = await readFinalStates(finalStatesFile)
+    await hooks.load()
     for (let failures = 0; !signal.aborted; ) {
       let waitMs: number
       try {

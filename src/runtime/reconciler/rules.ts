@@ -1,6 +1,8 @@
 // What happens to one task. Each rule returns a decision, or undefined to pass the task on to the
 // next rule.
+import { AWAITS_PRE_START, RUNS_PRE_START } from '../../spec/service/hooks.ts'
 import { isFinalState } from '../../spec/task/status.ts'
+import { awaitsPostStart, awaitsPreStart } from '../hooks/hook-state.ts'
 import { isUp, type ObservedContainer } from '../observed-container.ts'
 import {
   type DependencyContext,
@@ -33,6 +35,7 @@ export const decide = (context: RuleContext): TaskDecision => {
     leavePaused(context, container) ??
     reattachNetwork(context, container) ??
     restartUnhealthy(context, container) ??
+    awaitPostStart(context, container) ??
     keepRunning(context, container) ??
     awaitExit(context, container) ??
     leaveCreated(context, container) ??
@@ -102,6 +105,12 @@ const restartUnhealthy: ContainerRule = ({ task, history, input }, container) =>
   return { state: 'starting', step: { type: 'restart-unhealthy', task, container } }
 }
 
+/** The hooks run in the background, and their end triggers the next pass. */
+const awaitPostStart: ContainerRule = (context, container) =>
+  awaitsPostStart(container, context.hookRecord)
+    ? { ...keepRunning(context, container), state: 'running', waitingFor: ['post_start'] }
+    : undefined
+
 /** Wakes up when the run has settled, when it has become stable, or when an unhealthy restart is due. */
 const keepRunning: ContainerRule = ({ task, history, input }, container) => {
   if (!isUp(container)) return undefined
@@ -128,7 +137,16 @@ const leaveFinished: ContainerRule = (context, container) => {
 const startContainer = (context: RuleContext, container: ObservedContainer): TaskDecision => {
   const { task, history, input } = context
   const delay = awaitDependencies(context) ?? awaitBackoff(history.notBefore, input.now)
-  return delay ?? { state: 'starting', step: { type: 'start', task, container } }
+  const step = { type: 'start', task, container } as const
+  return delay ?? awaitPreStart(context, container) ?? { state: 'starting', step }
+}
+
+const awaitPreStart: ContainerRule = ({ task, hookRecord }, container) => {
+  if (!awaitsPreStart(task, container, hookRecord)) return undefined
+  if (!task.preStart) return { state: 'waiting', waitingFor: ['its replacement'] }
+  return task.preStart.role === 'wait' && !hookRecord?.pre_start
+    ? { state: 'waiting', waitingFor: [AWAITS_PRE_START] }
+    : { state: 'starting', waitingFor: [RUNS_PRE_START], runsPreStart: true }
 }
 
 const awaitDependencies = (context: RuleContext): TaskDecision | undefined => {

@@ -1,6 +1,5 @@
 // The Docker calls behind each step. Every step is safe to repeat, because the next observation
 // decides what follows.
-
 import { describeError } from '../../lib/errors.ts'
 import type { RuntimeDocker } from '../docker.ts'
 import { updateContainerFiles } from '../files/container-files.ts'
@@ -38,6 +37,8 @@ export type StepContext = {
   onWarning: (topic: 'image' | 'create' | 'volumes' | 'me.json', warning?: string) => void
   /** Called before we stop a container, so that its events are not taken for manual actions. */
   onStopping: (containerId: string) => void
+  /** Runs the container's `pre_stop` hooks. Rejects only on abort. */
+  preStop: (container: ObservedContainer) => Promise<void>
 }
 
 type StepOf<Type> = Extract<ReconcileStep, { type: Type }>
@@ -110,14 +111,16 @@ const restart = async (
 ): Promise<void> => {
   const { id, stopTimeoutS = defaultGraceS } = step.container
   context.onStopping(id)
+  await context.preStop(step.container)
   await prepareStart(step, context)
   await context.docker.restartContainer(id, { timeoutS: stopTimeoutS })
 }
 
-const remove = (container: ObservedContainer, context: StepContext): Promise<void> => {
+const remove = async (container: ObservedContainer, context: StepContext): Promise<void> => {
   context.onState('stopping')
   context.onStopping(container.id)
-  return stopAndRemoveContainer(context.docker, container, { scope: context.owner.volumeScope })
+  await context.preStop(container)
+  await stopAndRemoveContainer(context.docker, container, { scope: context.owner.volumeScope })
 }
 
 /** Writes the task's files. Unlike /me.json, they are required for the start. */

@@ -1,6 +1,7 @@
 // Turns the result of a pass into the TaskStatus that users and other nodes see.
 import type { Logger } from '../../lib/log.ts'
 import { isFinalState, type TaskStatus } from '../../spec/task/status.ts'
+import { findHookFailure } from '../hooks/hook-state.ts'
 import { exitReason, type ObservedContainer } from '../observed-container.ts'
 import { isHealthy } from './health-policy.ts'
 import type { PlannedTask, TaskDecision } from './plan-types.ts'
@@ -42,8 +43,10 @@ export const toTaskStatus = (
   now: number,
   previous?: TaskStatus,
 ): TaskStatus => {
-  const { task, history, decision, warnings, lastLines } = result
-  const reason = findLastReason(result)
+  const { task, history, decision, warnings } = result
+  const hookFailure = findHookFailure(result)
+  const reason = hookFailure?.reason ?? findLastReason(result)
+  const lastLines = hookFailure?.lines ?? result.lastLines
   const health = toHealthStatus(result)
   const exited = findFinalExit(decision)
   return {

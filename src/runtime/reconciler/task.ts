@@ -2,6 +2,7 @@
 // service. It holds everything that the reconciler needs, so the reconciler never asks which it is.
 import type { FileToWrite } from '../../drivers/docker/api/archive.ts'
 import type { ContainerCreate, ContainerInspect } from '../../drivers/docker/container-types.ts'
+import type { InitHook } from '../../spec/service/hooks.ts'
 import type { FinalState } from '../../spec/task/status.ts'
 import type {
   ChildDependency,
@@ -41,9 +42,17 @@ export type Task = {
   persistsManualStop: boolean
   /** Files to copy in before each start, by path from the root. If this rejects, the start fails. */
   renderedFiles?: () => Promise<readonly FileToWrite[]>
+  /** Containers that run to completion before it starts. Its other hooks are in its labels. */
+  preStart?: { hooks: readonly InitHook[]; role: SharedHookRole } | undefined
   /** The content of the container's /me.json. Absent: it gets no such file. */
   meDocument?: (container: ContainerInspect) => object
 }
+
+/**
+ * What a task does about the `pre_start` hooks that run once for several tasks: it runs them, waits
+ * for another task to run them, or skips them because they have run.
+ */
+export type SharedHookRole = 'run' | 'wait' | 'skip'
 
 export type DesiredContainer = {
   name: string

@@ -1,3 +1,4 @@
+import type { HookRecord } from '../hooks/hook-journal.ts'
 import { isUp, type ObservedContainer } from '../observed-container.ts'
 import type { Task } from './task.ts'
 import type { TaskHistory } from './task-history.ts'
@@ -11,6 +12,8 @@ export type TrackedTask = {
   containers: ObservedContainer[]
   history: TaskHistory
   activeStep?: ActiveStep | undefined
+  /** Of the latest run of its primary container. */
+  hookRecord?: HookRecord | undefined
 }
 
 /**

@@ -1,4 +1,5 @@
 import type { ServiceSpec } from '../../spec/service/service-spec.ts'
+import type { SharedHookRole } from '../reconciler/task.ts'
 
 /** What the scheduler has assigned to this host for one service. */
 export type ServiceAssignment = {
@@ -9,6 +10,8 @@ export type ServiceAssignment = {
   updateUpTo?: number
   /** By replica number: what it waits for before it starts. */
   waitingFor?: Readonly<Record<number, readonly string[]>>
+  /** By replica number. Absent unless the service has shared `pre_start` hooks. */
+  sharedHookRoles?: Readonly<Record<number, SharedHookRole>>
   /** The service is being deleted. `later`: other services still need it. */
   deletion?: 'now' | 'later'
   /** It may fail over to this host, so its image must be fetched in advance. */

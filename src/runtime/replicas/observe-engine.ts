@@ -8,7 +8,8 @@ import { findImage, type LocalImageNames } from '../images/find-image.ts'
 import { isAnonymousVolume, LABEL } from '../labels.ts'
 import { parseEngineTime } from '../observed-container.ts'
 import { findLeftoverVolumes } from '../volumes/leftover-volumes.ts'
-import type { HostAssignments, ServiceAssignment } from './assignments.ts'
+import type { HostAssignments } from './assignments.ts'
+import { type RequiredImage, requiredImages } from './required-images.ts'
 import { parseReplicaId, replicaKey } from './rollout.ts'
 
 export type EngineCache = ReturnType<typeof createEngineCache>
@@ -25,10 +26,12 @@ export const inspectReplicas = async (
   return inspects.filter((inspect) => inspect !== undefined)
 }
 
-export const assignmentsNeedingImages = (assignments: HostAssignments): ServiceAssignment[] =>
+/** The images of the services that run here, or may fail over to this host. */
+export const assignedImages = (assignments: HostAssignments): RequiredImage[] =>
   Object.values(assignments)
     .flatMap(({ services }) => Object.values(services))
     .filter(({ numbers, isStandby }) => numbers.length > 0 || isStandby)
+    .flatMap(({ spec }) => requiredImages(spec))
 
 /**
  * Reads volumes and images at most once a second, unless a container is gone or an image is
@@ -60,9 +63,7 @@ export const createEngineCache = (docker: RuntimeDocker) => {
       invalidatedAt = performance.now()
     },
     images: async (assignments: HostAssignments): Promise<LocalImageNames> => {
-      const hasAll = assignmentsNeedingImages(assignments).every(({ spec }) =>
-        images?.value.has(spec.version),
-      )
+      const hasAll = assignedImages(assignments).every(({ key }) => images?.value.has(key))
       if (!images || !hasAll || !isFresh(images)) {
         images = { readAt: performance.now(), value: await findLocalImages(docker, assignments) }
       }
@@ -87,11 +88,11 @@ const findLocalImages = async (
   assignments: HostAssignments,
 ): Promise<LocalImageNames> => {
   const lookups = new Map<string, Promise<string | undefined>>()
-  const entries = assignmentsNeedingImages(assignments).map(async ({ spec }) => {
-    const key = `${spec.image} ${spec.image_id}`
-    lookups.set(key, lookups.get(key) ?? findImage(docker, spec))
-    const name = await lookups.get(key)
-    return name === undefined ? [] : [[spec.version, name] as const]
+  const entries = assignedImages(assignments).map(async ({ key, identity }) => {
+    const image = `${identity.image} ${identity.image_id}`
+    lookups.set(image, lookups.get(image) ?? findImage(docker, identity))
+    const name = await lookups.get(image)
+    return name === undefined ? [] : [[key, name] as const]
   })
   return new Map((await Promise.all(entries)).flat())
 }

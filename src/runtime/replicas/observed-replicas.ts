@@ -1,5 +1,6 @@
 import type { ContainerInspect } from '../../drivers/docker/container-types.ts'
 import type { TaskStatus } from '../../spec/task/status.ts'
+import { awaitsPostStart, findHookFailure } from '../hooks/hook-state.ts'
 import type { ImageFetchProgress } from '../images/image-fetcher.ts'
 import type { PlannedTask } from '../reconciler/plan-types.ts'
 import type { RolloutPlan } from './rollout.ts'
@@ -49,7 +50,7 @@ export const toObservedReplica = (
   const failure = image?.isStuck ? `could not get ${image.description}` : findFailure(result)
   return {
     status: result.status,
-    hasRun: result.history.hasStarted && result.decision.container?.status !== 'created',
+    hasRun: hasRun(result),
     isReady,
     ...(awaitsName && { awaitsName }),
     ...(failure !== undefined && { failure }),
@@ -57,12 +58,16 @@ export const toObservedReplica = (
   }
 }
 
+/** As in Compose, a replica has started only when its `post_start` hooks have succeeded. */
+const hasRun = ({ history, hookRecord, decision: { container } }: PlannedTask): boolean =>
+  history.hasStarted &&
+  container?.status !== 'created' &&
+  !(container && awaitsPostStart(container, hookRecord))
+
 /** Undefined if the replica is running, or may be soon. */
-const findFailure = ({
-  task,
-  history,
-  decision: { state, container },
-}: PlannedTask): string | undefined => {
+const findFailure = (planned: PlannedTask): string | undefined => {
+  const { task, history, decision } = planned
+  const { state, container } = decision
   const { reason, failures, image } = history
   if (image.failures > 0) return image.reason
   if (state === 'failed' || failures >= MAX_FAILURES) return reason
@@ -70,6 +75,8 @@ const findFailure = ({
   if (failures > 0 && PORT_CONFLICT.test(reason ?? '')) return reason
   // The health of a container that is about to be replaced says nothing about its successor.
   if (container?.specHash !== task.desired?.specHash) return undefined
+  const hookFailure = findHookFailure(planned)
+  if (hookFailure) return hookFailure.reason
   if (state !== 'running' || container?.health?.status !== 'unhealthy') return undefined
   const lastLine = container.health.output.split('\n').at(-1)
   return `is unhealthy${lastLine ? `: ${lastLine}` : ''}`

@@ -3,6 +3,7 @@
 import type { ContainerInspect } from '../../drivers/docker/container-types.ts'
 import { joinHostPort } from '../../lib/net.ts'
 import { pause } from '../../lib/time.ts'
+import { awaitsPostStart } from '../hooks/hook-state.ts'
 import { createKeyedJobs } from '../keyed-jobs.ts'
 import { type ObservedContainer, runKey } from '../observed-container.ts'
 import { isHealthy } from '../reconciler/health-policy.ts'
@@ -36,6 +37,7 @@ export const isReady = (
   const finalState = memory.finalStates.get(container.id)
   if (finalState?.finishedAt === container.finishedAt) return finalState.state === 'done'
   if (container.status !== 'running' || !hasSettled(history, now)) return false
+  if (awaitsPostStart(container, memory.hookRecords.get(runKey(container)))) return false
   return container.health ? isHealthy(container, history) : history.run?.hasPassedProbe === true
 }
 

@@ -1,6 +1,7 @@
 import type { ContainerCreate, HostConfig } from '../../drivers/docker/container-types.ts'
 import { updateOrder } from '../../spec/service/service-spec.ts'
 import { toFilesToWrite } from '../files/container-files.ts'
+import { toHookLabel } from '../hooks/hook-label.ts'
 import type { LocalImageNames } from '../images/find-image.ts'
 import { LABEL } from '../labels.ts'
 import type { DesiredContainer } from '../reconciler/task.ts'
@@ -56,6 +57,7 @@ export const replicaContainer = (
         'com.docker.compose.oneoff': 'False',
         [LABEL.replica]: replicaId(replica, spec),
         [LABEL.spec]: spec.version,
+        ...toHookLabel(spec.hooks),
       },
       ...(hasOwnAddress && { NetworkingConfig: networkAliases(project, [service]) }),
     },

@@ -6,6 +6,7 @@ import type { Task, TaskDependency } from '../reconciler/task.ts'
 import type { HostAssignments } from './assignments.ts'
 import { PORT_PUBLISHER } from './published-ports.ts'
 import { type ReplicaEnvironment, replicaContainer, replicaName } from './replica-container.ts'
+import { findImageFetch } from './required-images.ts'
 import type { Replica } from './rollout.ts'
 
 export type ReplicaTaskContext = ReplicaEnvironment & {
@@ -32,9 +33,18 @@ export const toReplicaTask = (replica: Replica, context: ReplicaTaskContext): Ta
     restart: intent === 'drain' ? { policy: 'no' } : spec.restart,
     desiredState: context.desiredStates?.get(id),
     restartUnhealthy: toUnhealthyRestarts(replica),
+    preStart: intent === 'run' ? toPreStart(replica, context) : undefined,
     sharesNodeNetwork: false,
     persistsManualStop: true,
   }
+}
+
+const toPreStart = (
+  { project, service, number, spec }: Replica,
+  { assignments }: ReplicaTaskContext,
+): Task['preStart'] => {
+  const role = assignments[project]?.services[service]?.sharedHookRoles?.[number] ?? 'skip'
+  return spec.hooks?.pre_start && { hooks: spec.hooks.pre_start, role }
 }
 
 /** What must not be restarted after an exit is not restarted for its health either, by default. */
@@ -48,7 +58,7 @@ const toDependencies = (
   { project, service, number, spec }: Replica,
   { assignments, fetching }: ReplicaTaskContext,
 ): TaskDependency[] => {
-  const image = fetching.get(spec.image_id)
+  const image = findImageFetch(spec, fetching)
   const services = assignments[project]?.services[service]?.waitingFor?.[number] ?? []
   return [...(image ? [image.description] : []), ...services].map((description) => ({
     type: 'external',

@@ -27,6 +27,8 @@ export type SuperviseReplicasOptions = {
   finalStatesFile: string
   /** Where their outcomes are saved, which outlast their containers. */
   outcomesFile: string
+  /** Where the progress of their hooks is saved. */
+  hookJournalFile: string
   canConnect(address: string, timeoutMs: number, signal: AbortSignal): Promise<boolean>
   onObserved(observed: ObservedReplicas): void
   log: Logger

@@ -19,7 +19,7 @@ import { swarmTaskSlot } from '../swarm-task.ts'
 import type { HostAssignments } from './assignments.ts'
 import { createNameKeeper, planNameHandovers } from './name-handover.ts'
 import {
-  assignmentsNeedingImages,
+  assignedImages,
   createEngineCache,
   type EngineCache,
   engineDownUntil,
@@ -36,6 +36,7 @@ import {
 } from './readiness.ts'
 import { HOST_VOLUME_SCOPE } from './replica-container.ts'
 import { toReplicaTask } from './replica-tasks.ts'
+import { findImageFetch } from './required-images.ts'
 import {
   findInPlaceUpdates,
   parseReplicaId,
@@ -76,6 +77,7 @@ export const superviseReplicas = (options: SuperviseReplicasOptions) => {
     label: LABEL.replica,
     resyncMs: RESYNC_MS,
     finalStatesFile: options.finalStatesFile,
+    hookJournalFile: options.hookJournalFile,
     log,
     signal,
   })
@@ -156,8 +158,8 @@ const createReplicaSource = (
   }
 
   const fetchMissingImages = ({ assignments, images }: HostObservation) => {
-    const specs = assignmentsNeedingImages(assignments).map(({ spec }) => spec)
-    return fetcher.sync(specs.filter(({ version }) => !images.has(version)))
+    const missing = assignedImages(assignments).filter(({ key }) => !images.has(key))
+    return fetcher.sync(missing.map(({ identity }) => identity))
   }
 
   const advanceRollout = ({
@@ -228,7 +230,7 @@ const createReplicaSource = (
     for (const result of statusTracker.update(tasks)) {
       const containerId = result.decision.container?.id ?? ''
       const replica = replicas.get(result.task.id)
-      const image = replica && fetching.get(replica.spec.image_id)
+      const image = replica && findImageFetch(replica.spec, fetching)
       const details = {
         container: inspects.get(containerId),
         isReady: readyIds.includes(containerId),

@@ -3,6 +3,7 @@
 //
 // A capability is stored as an engine label of the host, and a need as a placement constraint on
 // that label. Every release evaluates those, so even an old host that joins later stays away.
+import { isCopyUseless } from '../container/file-targets.ts'
 import type { PlacementConstraint, ServiceSpec } from './service-spec.ts'
 
 type Capability = {
@@ -19,6 +20,14 @@ const CAPABILITIES: Readonly<Record<string, Capability>> = {
   [OUTCOMES_CAPABILITY]: {
     feature: 'create or up --no-start',
     isNeededBy: (spec) => spec.no_start === true,
+  },
+  hooks: {
+    feature: 'pre_start, post_start or pre_stop',
+    isNeededBy: (spec) => spec.hooks !== undefined,
+  },
+  'file-mounts': {
+    feature: 'a config or secret with read_only, or below a tmpfs or read-only mount',
+    isNeededBy: ({ host, files }) => files.some(({ path }) => isCopyUseless(host, path)),
   },
   'restart-unhealthy': {
     feature: 'x-serfnode.restart_unhealthy',

@@ -12,13 +12,14 @@ import {
   StringListSchema,
 } from '../../lib/json-schemas.ts'
 import type { RestartPolicy, UnhealthyRestarts } from '../types.ts'
+import { ServiceHooksSchema } from './hooks.ts'
 
 /** More than one host can run, and few enough to report in one response. */
 export const MAX_REPLICAS = 1_000
 
 export const SERVICE_NAME_PATTERN = /^[a-zA-Z0-9][a-zA-Z0-9._-]{0,62}$/
 
-/** A file that is copied into a replica before each start. */
+/** A config or secret, which a replica gets before each start. */
 export type ReplicaFile = {
   path: string
   /** In base64. */
@@ -106,6 +107,7 @@ export const ServiceSpecSchema = v.object({
   files: readonlyArray(
     partlyChecked<ReplicaFile>(v.object({ path: v.string(), content: v.string() })),
   ),
+  hooks: v.optional(ServiceHooksSchema),
   /** TCP ports on which the service listens, according to the Compose file. */
   listens: readonlyArray(IntegerSchema),
   /** TCP ports that the image exposes. Another command of the same image may listen on none. */

@@ -31,6 +31,7 @@ describe('the image of a child whose create fails', () => {
       log: recordingLogger(),
       now: () => 0,
       signal: new AbortController().signal,
+      preStop: async () => {},
       onProgress: () => {},
     })
     const { task } = child('app')

@@ -30,6 +30,8 @@ export type ExecStreamOptions = ExecProcess & {
   stdin?: Uint8Array | string | Readable
   /** Without `stdin`: keeps stdin open until we disconnect, so that `cmd` can detect the disconnect. */
   holdsStdin?: boolean
+  /** Is awaited before the process starts. */
+  onCreated?: (execId: string) => Promise<void>
 }
 
 export type ExecOptions = ExecStreamOptions & {
@@ -67,6 +69,8 @@ export type ExecApi = {
   execDetached(id: string, options: ExecProcess): Promise<void>
   /** Like `exec`, but streams the output and has no deadline. The output ends on abort. */
   execStream(id: string, options: ExecStreamOptions): Promise<ExecStream>
+  /** `ExitCode` is null until the process has exited. */
+  inspectExec(execId: string): Promise<{ Running: boolean; ExitCode: number | null }>
 }
 
 export const createExecApi = (connection: EngineConnection): ExecApi => {
@@ -95,15 +99,20 @@ export const createExecApi = (connection: EngineConnection): ExecApi => {
       AttachStdout: true,
       AttachStderr: true,
     })
+    await options.onCreated?.(Id)
     const opened = await attach(connection, { operation, execId: Id, isLongLived }, options)
     return { opened, operation, exitCode: () => waitForExitCode(Id, operation) }
+  }
+
+  const inspect = async (execId: string, operation: string) => {
+    const response = await json({ operation, path: apiPath('exec', execId, 'json') })
+    return parseResponse(operation, ExecStateSchema, response)
   }
 
   const waitForExitCode = async (execId: string, operation: string): Promise<number> => {
     // The output may end just before the engine records the exit of the process.
     for (const deadline = performance.now() + timeoutMs; ; await pause(20)) {
-      const response = await json({ operation, path: apiPath('exec', execId, 'json') })
-      const state = parseResponse(operation, ExecStateSchema, response)
+      const state = await inspect(execId, operation)
       if (!state.Running && state.ExitCode !== null) return state.ExitCode
       if (performance.now() > deadline) {
         throw new DockerError('timeout', `${operation}: its output ended but it is still running`)
@@ -158,6 +167,8 @@ export const createExecApi = (connection: EngineConnection): ExecApi => {
         },
       }
     },
+
+    inspectExec: (execId) => inspect(execId, `inspect exec ${execId}`),
 
     async execStream(id, options) {
       const { opened, operation, exitCode } = await start(id, options, true)

@@ -1,0 +1,53 @@
+// The lifecycle hooks of a service, as hosts share them. The field names are fixed.
+import * as v from 'valibot'
+import { readonlyArray, StringListSchema } from '../../lib/json-schemas.ts'
+
+const hookEntries = {
+  user: v.optional(v.string()),
+  privileged: v.optional(v.boolean()),
+  working_dir: v.optional(v.string()),
+  /** As `NAME=value`, in addition to those of the service. */
+  environment: v.optional(StringListSchema),
+}
+
+export const ExecHookSchema = v.object({ ...hookEntries, command: StringListSchema })
+
+/** A command that runs inside a replica: an entry of `post_start` or `pre_stop`. */
+export type ExecHook = v.InferOutput<typeof ExecHookSchema>
+
+const InitHookSchema = v.object({
+  ...hookEntries,
+  /** Absent: the image's command. */
+  command: v.optional(StringListSchema),
+  /** Absent: the service's image. The fields mean what they mean in a service's spec. */
+  image: v.optional(
+    v.object({
+      image: v.string(),
+      image_id: v.string(),
+      image_mark: v.string(),
+      image_digest: v.optional(v.string()),
+    }),
+  ),
+  /** Otherwise the hook is shared: it runs once, before the first replica starts. */
+  per_replica: v.optional(v.boolean()),
+})
+
+/** A container that runs to completion before a replica starts: an entry of `pre_start`. */
+export type InitHook = v.InferOutput<typeof InitHookSchema>
+
+export const ServiceHooksSchema = v.object({
+  pre_start: v.optional(readonlyArray(InitHookSchema)),
+  post_start: v.optional(readonlyArray(ExecHookSchema)),
+  pre_stop: v.optional(readonlyArray(ExecHookSchema)),
+})
+
+export type ServiceHooks = v.InferOutput<typeof ServiceHooksSchema>
+
+export type HookKind = keyof ServiceHooks
+
+export const hasSharedInitHooks = (hooks: ServiceHooks | undefined): boolean =>
+  hooks?.pre_start?.some(({ per_replica }) => !per_replica) ?? false
+
+/** Entries of `waiting_for` in a replica's status, on which the other hosts rely. */
+export const RUNS_PRE_START = 'pre_start'
+export const AWAITS_PRE_START = 'pre_start of another replica'
