@@ -1,9 +1,8 @@
-import type { ComposeProject } from '../../spec/compose/project.ts'
+import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import type { CommandContext } from '../command.ts'
 import { confirm } from '../input/confirm.ts'
-import { type ProjectOptions, requireProject } from './project-options.ts'
 
-type OrphanRemoverOptions = ProjectOptions & {
+type OrphanRemoverOptions = {
   removeOrphans: boolean | undefined
   remove(names: string[]): Promise<unknown>
 }
@@ -13,11 +12,11 @@ type OrphanRemoverOptions = ProjectOptions & {
  * service.
  */
 export const createOrphanRemover = (
-  project: ComposeProject,
+  project: LoadedProject,
   options: OrphanRemoverOptions,
   context: CommandContext,
 ) => {
-  const known = new Set(Object.keys(project.services))
+  const known = new Set([...Object.keys(project.services), ...project.source.disabledServices])
   return async (running: readonly { project: string; name: string }[]): Promise<void> => {
     const unknown = new Set(
       running
@@ -26,9 +25,7 @@ export const createOrphanRemover = (
     )
     if (unknown.size === 0) return
     for (const name of unknown) known.add(name)
-    const { services } = await requireProject({ ...options, profile: ['*'] }, context, 'up')
-    const orphans = [...unknown].filter((name) => !Object.hasOwn(services, name))
-    if (orphans.length === 0) return
+    const orphans = [...unknown]
     const names = orphans.join(', ')
     if (
       options.removeOrphans ||

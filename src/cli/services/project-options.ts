@@ -1,15 +1,18 @@
-import { homedir } from 'node:os'
-import { openProject } from '../../spec/compose/open-project.ts'
-import type { ComposeProject } from '../../spec/compose/project.ts'
-import { createDiagnostics } from '../../spec/yaml/config-error.ts'
-import { readTextFile } from '../../spec/yaml/read-file.ts'
+import { findNameSetting } from '../../spec/compose/load/load-sources.ts'
+import {
+  type LoadedProject,
+  openProject,
+  type ProjectSelection,
+} from '../../spec/compose/load/open-project.ts'
 import { CliError } from '../cli-error.ts'
-import { type CommandContext, listOption, option } from '../command.ts'
-import { warn } from '../output/screen.ts'
+import { listOption, option } from '../command.ts'
+import { type ProjectContext, withProjectFiles } from './project-files.ts'
+import { assertServicesExist } from './select-services.ts'
 
 export type ProjectOptions = {
   file?: string[]
   projectName?: string
+  projectDirectory?: string
   envFile?: string[]
   profile?: string[]
 }
@@ -18,44 +21,36 @@ export type ProjectOptions = {
 export const projectOptions = () => [
   listOption(
     '-f, --file <file>',
-    'a Compose file; later files override earlier ones (may be repeated)',
+    'a Compose file, or - for stdin; later files override earlier ones (may be repeated)',
   ),
   option('-p, --project-name <name>', "the project's name; default: the name of its folder"),
+  option(
+    '--project-directory <folder>',
+    'the folder of .env and of relative paths; default: that of the first file',
+  ),
   listOption('--env-file <file>', 'variables for the file, in place of .env (may be repeated)'),
   listOption('--profile <name>', 'also the services of this profile (may be repeated)'),
 ]
 
-const readIfExists = async (path: string): Promise<string | undefined> => {
-  try {
-    return await readTextFile(path)
-  } catch (error) {
-    const { code } = error as NodeJS.ErrnoException
-    if (code === 'ENOENT' || code === 'ENOTDIR') return undefined
-    throw new CliError('failed', `read ${path}: ${code}`)
-  }
-}
+/** The command-line options under the loader's names. */
+export const toLoadOptions = (options: ProjectOptions) => ({
+  files: options.file,
+  name: options.projectName,
+  projectDirectory: options.projectDirectory,
+  envFiles: options.envFile,
+  profiles: options.profile,
+})
 
 /** Reads the selected project; undefined if there is no file. Throws errors and prints warnings. */
 export const findProject = async (
-  { file, projectName, envFile, profile }: ProjectOptions,
-  { cwd, env, err }: Pick<CommandContext, 'cwd' | 'env' | 'err'>,
-): Promise<ComposeProject | undefined> => {
-  const diagnostics = createDiagnostics()
-  const project = await openProject({
-    folder: cwd,
-    files: file,
-    name: projectName,
-    envFiles: envFile,
-    profiles: profile,
-    env,
-    home: env['HOME'] ?? homedir(),
-    readFile: readIfExists,
-    diagnostics,
-  })
-  for (const warning of diagnostics.warnings()) {
-    warn(err, warning)
-  }
-  diagnostics.throwIfAny()
+  options: ProjectOptions,
+  context: ProjectContext,
+  selection: ProjectSelection = {},
+): Promise<LoadedProject | undefined> => {
+  const project = await withProjectFiles(context, (files) =>
+    openProject({ ...files, ...toLoadOptions(options), ...selection }),
+  )
+  if (project) assertServicesExist(project, selection.services ?? [])
   return project
 }
 
@@ -64,12 +59,36 @@ export const findProject = async (
  */
 export const requireProject = async (
   options: ProjectOptions,
-  context: Pick<CommandContext, 'cwd' | 'env' | 'err'>,
+  context: ProjectContext,
   command: string,
-): Promise<ComposeProject> => {
-  const project = await findProject(options, context)
+  selection: ProjectSelection = {},
+): Promise<LoadedProject> => {
+  const project = await findProject(options, context, selection)
   if (project) return project
-  throw new CliError('usage', 'no compose.yaml here or in a folder above', {
-    hint: `name the file: serfnode ${command} -f FILE`,
-  })
+  throw noFileError(command)
 }
+
+/**
+ * The project of a command that acts on existing containers, for which its name is enough: `-p`
+ * without `-f` reads no file, and COMPOSE_PROJECT_NAME does not need one.
+ */
+export const resolveProject = async (
+  options: ProjectOptions,
+  context: ProjectContext,
+  command: string,
+  selection: ProjectSelection = {},
+): Promise<{ name: string; project?: LoadedProject }> => {
+  if (options.projectName && options.file === undefined) return { name: options.projectName }
+  const project = await findProject(options, context, { skipsEnvFiles: true, ...selection })
+  if (project) return { name: project.name, project }
+  const name = await withProjectFiles(context, (files) =>
+    findNameSetting({ ...files, ...toLoadOptions(options) }),
+  )
+  if (name) return { name }
+  throw noFileError(command, ', or the project: -p NAME')
+}
+
+export const noFileError = (command: string, alternative = ''): CliError =>
+  new CliError('usage', 'no compose.yaml here or in a folder above', {
+    hint: `name the file: serfnode ${command} -f FILE${alternative}`,
+  })

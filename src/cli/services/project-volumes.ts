@@ -8,6 +8,7 @@ import { asEntries, asString, getPath } from '../../spec/compose/compose-value.t
 import type { ComposeProject } from '../../spec/compose/project.ts'
 import type { CommandContext } from '../command.ts'
 import { printable } from '../output/printable.ts'
+import type { ProjectContext } from './project-files.ts'
 import { findProject, type ProjectOptions, requireProject } from './project-options.ts'
 
 type VolumeScope = {
@@ -23,7 +24,7 @@ type VolumeDeletion = { name: string; marker?: string }
 
 export const readVolumeScope = async (
   options: ProjectOptions,
-  context: Pick<CommandContext, 'cwd' | 'env' | 'err'>,
+  context: ProjectContext,
 ): Promise<VolumeScope> => {
   const { projectName: project } = options
   const hasFile = options.file !== undefined || Boolean(context.env['COMPOSE_FILE'])

@@ -6,7 +6,7 @@ export type EnvLine = { name: string; value: string | undefined; line: number }
 
 type EnvFileOptions = Record<'report' | 'warn', (problem: ConfigProblem) => void> & {
   /** Interpolates values that are not in single quotes. If absent, values stay as written. */
-  replace?(value: string, before: readonly EnvLine[]): string
+  replace?(value: string, before: readonly EnvLine[], line: number): string
 }
 
 /**
@@ -27,9 +27,9 @@ export const parseEnvFile = (
     if (statement.warning !== undefined && !replace)
       warn({ file, line, message: statement.warning })
     if (statement.variable !== undefined) {
-      const { value, isLiteral, ...rest } = statement.variable
-      const isReplaced = replace && value !== undefined && !isLiteral
-      variables.push({ ...rest, value: isReplaced ? replace(value, variables) : value, line })
+      const { name, value, template } = statement.variable
+      const isReplaced = replace && template !== undefined
+      variables.push({ name, value: isReplaced ? replace(template, variables, line) : value, line })
     }
     continuation = statement.continuation
     line += content.slice(offset, statement.end).split('\n').length
@@ -42,8 +42,8 @@ export const parseEnvFile = (
 type Statement = {
   end: number
   continuation?: Continuation
-  /** `isLiteral` means that the value is in single quotes. */
-  variable?: Omit<EnvLine, 'line'> & { isLiteral?: boolean }
+  /** `template` is the value as it is interpolated; one in single quotes has none. */
+  variable?: Omit<EnvLine, 'line'> & { template?: string }
   problem?: string
   warning?: string | undefined
 }
@@ -85,7 +85,7 @@ const readStatement = (text: string, start: number, continuation: Continuation):
   return {
     end,
     continuation: continuationAfter(value),
-    variable: { name, value },
+    variable: { name, value, template: value },
     warning: isComment ? COMMENT : suggestSingleQuotes(interpolationWarning(value)),
   }
 }
@@ -101,14 +101,13 @@ const readQuoted = (text: string, start: number, name: string): Statement => {
       : suggestSingleQuotes(interpolationWarning(raw.replace(/\\./gs, '')))
     return {
       end: endOfLine(text, quoted.end),
-      variable: { name, value: quoted.value, isLiteral },
+      variable: { name, value: quoted.value, ...(!isLiteral && { template: toTemplate(raw) }) },
       warning,
     }
   }
   // A Windows path may end in a backslash that is not meant to escape the closing quote.
   const [, literal] = /^'([^']*)'\s*(?:#|$)/.exec(text.slice(start, firstLineEnd)) ?? []
-  if (literal !== undefined)
-    return { end: firstLineEnd, variable: { name, value: literal, isLiteral: true } }
+  if (literal !== undefined) return { end: firstLineEnd, variable: { name, value: literal } }
   if (quoted === undefined)
     return { end: firstLineEnd, continuation: 'refused', problem: NOT_CLOSED }
   const lines = text.slice(start, quoted.end).split('\n').length - 1
@@ -157,6 +156,12 @@ const unescapeDoubleQuoted = (inner: string): string =>
     octal === undefined || octal === '000'
       ? (ESCAPES[sequence[1]!] ?? sequence)
       : String.fromCharCode(Number.parseInt(octal, 8)),
+  )
+
+/** An escaped dollar sign starts no variable, so it becomes `$$`. */
+const toTemplate = (inner: string): string =>
+  unescapeDoubleQuoted(
+    inner.replace(ESCAPE_SEQUENCE, (sequence) => (sequence === '\\$' ? '$$' : sequence)),
   )
 
 const ESCAPES: Record<string, string> = {

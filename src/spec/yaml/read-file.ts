@@ -59,7 +59,7 @@ export const tryReadBytes = async (
 }
 
 /** A reader that does not use the disk, such as one for an image, can supply its own `reason`. */
-const describeReadError = (error: unknown): string => {
+export const describeReadError = (error: unknown): string => {
   const { code = 'unknown reason', reason } = error as NodeJS.ErrnoException & { reason?: string }
   return reason ?? REASONS.get(code) ?? code
 }

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { Readable } from 'node:stream'
 import { describe, type TestContext, test } from 'node:test'
 import { readVolumeScope, selectVolumes } from '../../../src/cli/services/project-volumes.ts'
 import type { DockerVolume } from '../../../src/drivers/docker/client.ts'
@@ -43,7 +44,12 @@ const deleted = async (t: TestContext, file: string | undefined, options: object
   const cwd = await mkdtemp(join(tmpdir(), 'sntest-down-'))
   t.after(() => rm(cwd, { recursive: true }))
   if (file !== undefined) await writeFile(join(cwd, 'compose.yaml'), file)
-  const scope = await readVolumeScope(options, { cwd, env: {}, err: undefined as never })
+  const scope = await readVolumeScope(options, {
+    cwd,
+    env: {},
+    err: undefined as never,
+    stdin: Readable.from([]),
+  })
   return selectVolumes(VOLUMES, scope).map(({ name }) => name)
 }
 

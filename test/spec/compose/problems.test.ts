@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { openProject } from '../../../src/spec/compose/open-project.ts'
+import { openProject } from '../../../src/spec/compose/load/open-project.ts'
 import {
   ConfigError,
   createDiagnostics,
@@ -10,14 +10,14 @@ import {
 /** The problems of a project with these files, or else its warnings, one per line. */
 const loadMessages = async (files: Record<string, string>): Promise<string[]> => {
   const diagnostics = createDiagnostics()
-  await openProject({
-    folder: '/app',
-    env: {},
-    home: '/root',
-    diagnostics,
-    readFile: async (path) => files[path.replace('/app/', '')],
-  })
   try {
+    await openProject({
+      folder: '/app',
+      env: {},
+      home: '/root',
+      diagnostics,
+      readFile: async (path) => files[path.replace('/app/', '')],
+    })
     diagnostics.throwIfAny()
   } catch (error) {
     assert.ok(error instanceof ConfigError)
@@ -101,8 +101,8 @@ describe('a mistake in a Compose file', () => {
       'base.yaml': `services:\n  b:\n    image: ${braced('')}\n`,
     }
     assert.deepEqual(await loadMessages(files), [
+      'compose.yaml:2:11: include: no such file: /app/more.yaml',
       'base.yaml:3:12: services.b.image: found ${ that does not start a valid variable; for the literal text write $${',
-      'more.yaml: no such file',
     ])
   })
 

@@ -4,7 +4,7 @@ import { readFile } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { describe, test } from 'node:test'
 import { type ComposeValue, mapStrings } from '../../../src/spec/compose/compose-value.ts'
-import { openProject } from '../../../src/spec/compose/open-project.ts'
+import { openProject } from '../../../src/spec/compose/load/open-project.ts'
 import { createDiagnostics } from '../../../src/spec/yaml/config-error.ts'
 
 const CASES = resolve(import.meta.dirname, 'cases')
@@ -24,7 +24,9 @@ const read = async (folder: string) => {
     diagnostics,
   })
   diagnostics.throwIfAny()
-  return project ?? null
+  assert.ok(project)
+  const { source: _, ...model } = project
+  return model
 }
 
 describe('a Compose file', () => {

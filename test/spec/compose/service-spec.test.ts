@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { openProject } from '../../../src/spec/compose/open-project.ts'
+import { openProject } from '../../../src/spec/compose/load/open-project.ts'
 import type { ComposeProject } from '../../../src/spec/compose/project.ts'
 import { type ServiceImageInfo, toServiceSpec } from '../../../src/spec/compose/service-spec.ts'
 import { findUnsupported } from '../../../src/spec/compose/unsupported.ts'

@@ -21,7 +21,7 @@ export const config = defineCommand<ConfigCommandOptions>({
   ],
   runsIn: 'anywhere',
   run: async ({ json, ...options }, context) => {
-    const project = await requireProject(options, context, 'config')
+    const { source: _, ...project } = await requireProject(options, context, 'config')
     // Escape `$`, so that the output is a valid Compose file again.
     const escaped = mapStrings(project, (text) => text.replaceAll('$', '$$$$'))
     if (json) context.out.line(JSON.stringify(escaped, null, 2))

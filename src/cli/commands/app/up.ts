@@ -26,7 +26,7 @@ export const up = defineCommand<UpCommandOptions>({
   runsIn: 'anywhere',
   run: async ({ json, ...options }, context) => {
     const { out } = context
-    const project = await requireProject(options, context, 'up')
+    const project = await requireProject(options, context, 'up', { services: options.services })
     const requested = await upProject(project, options, context)
     if (json) out.line(JSON.stringify(requested, null, 2))
     else {

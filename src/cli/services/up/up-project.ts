@@ -1,5 +1,5 @@
 import type { ServiceView } from '../../../scheduler/service-view.ts'
-import type { ComposeProject } from '../../../spec/compose/project.ts'
+import type { LoadedProject } from '../../../spec/compose/load/open-project.ts'
 import type { CommandContext } from '../../command.ts'
 import { checkCapabilities } from '../../hosts/check-capabilities.ts'
 import { createHostClient } from '../../hosts/host-client.ts'
@@ -11,9 +11,9 @@ import { findServiceFailure } from '../outcome.ts'
 import type { ProjectImageOptions } from '../project-images.ts'
 import type { ProjectOptions } from '../project-options.ts'
 import { listReplicas } from '../replicas.ts'
+import { selectServices } from '../select-services.ts'
 import { applySpecs } from './apply-specs.ts'
 import { checkEngine, checkProject } from './checks.ts'
-import { selectServices } from './select-services.ts'
 import { buildServiceSpecs } from './service-specs.ts'
 
 export type UpOptions = ProjectOptions &
@@ -21,7 +21,7 @@ export type UpOptions = ProjectOptions &
 
 /** Brings the selected services to the state that the file describes, and returns them. */
 export const upProject = async (
-  project: ComposeProject,
+  project: LoadedProject,
   options: UpOptions,
   context: CommandContext,
 ): Promise<ServiceView[]> => {
@@ -44,11 +44,7 @@ export const upProject = async (
       progress,
       context,
     )
-  const removeOrphansAmong = createOrphanRemover(
-    project,
-    { ...options, removeOrphans, remove },
-    context,
-  )
+  const removeOrphansAmong = createOrphanRemover(project, { removeOrphans, remove }, context)
   // Orphans go first: a renamed service needs the ports and volumes of its old name. Querying all
   // hosts is slow, so without --remove-orphans only this engine is checked here.
   await removeOrphansAmong(

@@ -1,0 +1,48 @@
+import { resolve } from 'node:path'
+import type { Diagnostics } from '../../yaml/config-error.ts'
+import type { FileReader } from './file-reader.ts'
+import type { Variables } from './project-variables.ts'
+import { type SourceNode, textOf } from './source-node.ts'
+
+/** What is needed to load the files of one project: the main one, or an included one. */
+export type LoadContext = {
+  /** The project directory, against which relative paths are resolved. */
+  directory: string
+  variables: Variables
+  /** Leaves variables as they are written, except where they say what to load. */
+  isRaw: boolean
+  home: string
+  read: FileReader
+  diagnostics: Diagnostics
+}
+
+const REMOTE = /^(?:[a-z][\w+.-]*:\/\/|git@)/
+
+export const isRemoteFile = (path: string): boolean => REMOTE.test(path)
+
+export const REMOTE_FILE =
+  'files in Git repositories and registries are not supported; download it and give its path'
+
+export const resolveFile = (path: string, directory: string, home: string): string =>
+  resolve(
+    directory,
+    path.replace(/^~(?=\/|$)/, () => home),
+  )
+
+/**
+ * The path of the file that `reference` names. Undefined after reporting, at the reference, why it
+ * cannot be read.
+ */
+export const findReferencedFile = async (
+  reference: SourceNode,
+  label: string,
+  { directory, home, read, diagnostics }: LoadContext,
+): Promise<string | undefined> => {
+  const report = (message: string): undefined =>
+    void diagnostics.problem({ ...reference.at, message: `${label}: ${message}` })
+  if (textOf(reference) === '') return report('expected the path of a file')
+  if (isRemoteFile(textOf(reference))) return report(REMOTE_FILE)
+  const file = resolveFile(textOf(reference), directory, home)
+  const result = await read(file)
+  return result.type === 'text' ? file : report(`${result.problem}: ${file}`)
+}

@@ -1,0 +1,51 @@
+import type { KeyPath } from '../compose-value.ts'
+import { interpolate } from '../interpolate.ts'
+import type { LoadContext } from './load-context.ts'
+import { type ComposeDocument, parseDocuments } from './parse-documents.ts'
+import { lookUpIn } from './project-variables.ts'
+import { isMapNode, mapChildren, type SourceNode, withValue } from './source-node.ts'
+
+/**
+ * Reads the documents of a file (usually one) and interpolates variables. Empty documents are left
+ * out, and after a reported problem there are none.
+ */
+export const loadFile = async (file: string, context: LoadContext): Promise<ComposeDocument[]> => {
+  const { read, diagnostics } = context
+  const result = await read(file)
+  if (result.type !== 'text') {
+    diagnostics.problem({ file, message: result.problem })
+    return []
+  }
+  const parsed = parseDocuments(file, result.text, diagnostics) ?? []
+  const documents = parsed.filter(({ root }) => root.value !== null)
+  const malformed = documents.find(({ root }) => !isMapNode(root))
+  if (malformed) {
+    diagnostics.problem({ ...malformed.root.at, message: 'expected a map with services' })
+    return []
+  }
+  const interpolateNode = createInterpolator(context)
+  return documents.map((document) => ({ ...document, root: interpolateNode(document.root, []) }))
+}
+
+/** Warns once about each variable that is not set. */
+const createInterpolator = ({ variables, isRaw, diagnostics }: LoadContext) => {
+  const unset = new Set<string>()
+  const interpolateNode = (node: SourceNode, path: KeyPath): SourceNode => {
+    if (typeof node.value !== 'string')
+      return mapChildren(node, (child, key) => interpolateNode(child, [...path, key]))
+    if (isRaw && !namesWhatToLoad(path)) return node
+    const onUnset = (name: string): void => {
+      if (unset.has(name)) return
+      unset.add(name)
+      diagnostics.warning({ ...node.at, message: `${name} is not set; using an empty string` })
+    }
+    const result = interpolate(node.value, { lookup: lookUpIn(variables), onUnset })
+    if ('text' in result) return withValue(node, result.text)
+    diagnostics.problem({ ...node.at, message: `${path.join('.')}: ${result.problem}` })
+    return node
+  }
+  return interpolateNode
+}
+
+const namesWhatToLoad = ([section, , key]: KeyPath): boolean =>
+  section === 'include' || (section === 'services' && key === 'extends')

@@ -1,0 +1,44 @@
+import { applyExtends } from './extends.ts'
+import { adoptIncluded, findIncludes, importResources } from './include.ts'
+import type { LoadContext } from './load-context.ts'
+import { loadFile } from './load-file.ts'
+import { mergeNodes } from './merge.ts'
+import type { ComposeDocument } from './parse-documents.ts'
+import { type SourceNode, withoutPath } from './source-node.ts'
+import { keepLastDuplicates } from './unique-items.ts'
+
+/**
+ * Merges the files in order, with variables, `include` and `extends` resolved.
+ * `including` are the files through which these are included.
+ */
+export const loadFiles = async (
+  files: readonly string[],
+  context: LoadContext,
+  including: readonly string[] = [],
+): Promise<SourceNode> => {
+  let merged: SourceNode = { at: { file: files[0] ?? '' }, value: new Map() }
+  for (const file of files) {
+    for (const document of await loadFile(file, context)) {
+      // Includes come first, so that a service can extend an included one.
+      const root = await applyIncludes(document, context, [...including, file])
+      const extended = await applyExtends({ ...document, root }, context)
+      merged = mergeNodes(document.resetPaths.reduce(withoutPath, merged), extended, [])
+    }
+  }
+  return keepLastDuplicates(merged)
+}
+
+/** Loads each entry of `include` as a project of its own, and adds what it defines. */
+const applyIncludes = async (
+  document: ComposeDocument,
+  context: LoadContext,
+  including: readonly string[],
+): Promise<SourceNode> => {
+  let root = withoutPath(document.root, ['include'])
+  for (const included of await findIncludes(document.root, context, including)) {
+    const project = await loadFiles(included.files, included.context, including)
+    const adopted = adoptIncluded(project, included.context)
+    root = importResources(document.resetPaths.reduce(withoutPath, adopted), root)
+  }
+  return root
+}

@@ -1,0 +1,135 @@
+import type { KeyPath } from '../compose-value.ts'
+import {
+  childOf,
+  entriesOf,
+  isListNode,
+  isMapNode,
+  itemsOf,
+  type SourceNode,
+  textOf,
+  withEntries,
+  withValue,
+} from './source-node.ts'
+
+type Merge = (base: SourceNode, override: SourceNode, path: KeyPath) => SourceNode
+
+/**
+ * Merges `override` onto `base` by Compose's rules: maps are merged, lists are appended, and any
+ * other value is replaced. `MERGE_RULES` has the exceptions.
+ */
+export const mergeNodes: Merge = (base, override, path) => {
+  const rule = MERGE_RULES.get(toPattern(path))
+  if (rule === replace || base.value === null) return override
+  if (override.value === null) return base
+  return (rule ?? mergeByType)(base, override, path)
+}
+
+const mergeByType: Merge = (base, override, path) => {
+  if (isListNode(base) && isListNode(override))
+    return withValue(override, [...itemsOf(base), ...itemsOf(override)])
+  if (!isMapNode(base) || !isMapNode(override)) return override
+  const merged = entriesOf(override).map(([key, child]) => {
+    const existing = childOf(base, key)
+    return [key, existing ? mergeNodes(existing, child, [...path, key]) : child] as const
+  })
+  return withEntries(override, [...entriesOf(base), ...merged])
+}
+
+/** The path with `*` in place of user-chosen names, as a key of `MERGE_RULES`. */
+const toPattern = (path: KeyPath): string =>
+  path.map((part, index) => (index === 1 || path[index - 1] === 'ulimits' ? '*' : part)).join('.')
+
+const replace: Merge = (_, override) => override
+
+/** Merges two spellings of a value after converting both to the same one. */
+const mergeAs =
+  (convert: (node: SourceNode) => SourceNode): Merge =>
+  (base, override, path) =>
+    mergeByType(convert(base), convert(override), path)
+
+/** Converts a single value to a list of one, and a map to a list of `key=value`. */
+const toList = (node: SourceNode): SourceNode =>
+  withValue(node, isMapNode(node) ? entriesOf(node).flatMap(toAssignments) : itemsOf(node))
+
+/** A nested map is left as it is, for validation to report. */
+const toAssignments = ([key, node]: readonly [string, SourceNode]): SourceNode[] =>
+  node.value === null
+    ? [withValue(node, key)]
+    : itemsOf(node).map((item) =>
+        typeof item.value === 'object' ? item : withValue(item, `${key}=${textOf(item)}`),
+      )
+
+/** Converts a list of names to the equivalent map. */
+const namesToMap =
+  (defaults?: Record<string, string | boolean>) =>
+  (node: SourceNode): SourceNode => {
+    if (!isListNode(node)) return node
+    const toEntry = (item: SourceNode): SourceNode =>
+      defaults
+        ? withEntries(
+            item,
+            Object.entries(defaults).map(([key, value]) => [key, withValue(item, value)]),
+          )
+        : withValue(item, null)
+    return withEntries(
+      node,
+      itemsOf(node).map((item) => [textOf(item), toEntry(item)]),
+    )
+  }
+
+const toBuildMap = (node: SourceNode): SourceNode =>
+  typeof node.value === 'string' ? withEntries(node, [['context', node]]) : node
+
+/** The options of one logging driver mean nothing to another. */
+const mergeLogging: Merge = (base, override, path) => {
+  const drivers = new Set([base, override].map((node) => textOf(childOf(node, 'driver'))))
+  return drivers.size === 1 || drivers.has('') ? mergeByType(base, override, path) : override
+}
+
+/** The override's address pools replace the base's, and inherit from one with the same subnet. */
+const mergeAddressPools: Merge = (base, override, path) => {
+  const subnetOf = (pool: SourceNode) => textOf(childOf(pool, 'subnet'))
+  const pools = itemsOf(override).map((pool) => {
+    const existing = itemsOf(base).find((other) => subnetOf(other) === subnetOf(pool))
+    return existing ? mergeByType(existing, pool, path) : pool
+  })
+  return withValue(override, pools)
+}
+
+/** Keys that take a list, or instead a map or a single value. */
+const LIST_LIKE_KEYS = [
+  'annotations',
+  'build.additional_contexts',
+  'build.args',
+  'build.extra_hosts',
+  'build.labels',
+  'build.ssh',
+  'deploy.labels',
+  'dns',
+  'dns_opt',
+  'dns_search',
+  'env_file',
+  'environment',
+  'extra_hosts',
+  'label_file',
+  'labels',
+  'sysctls',
+  'tmpfs',
+]
+
+const MERGE_RULES = new Map<string, Merge>([
+  ...LIST_LIKE_KEYS.map((key) => [`services.*.${key}`, mergeAs(toList)] as const),
+  ...['configs', 'networks', 'secrets', 'volumes'].map(
+    (kind) => [`${kind}.*.labels`, mergeAs(toList)] as const,
+  ),
+  ['networks.*.ipam.config', mergeAddressPools],
+  ['services.*.build', mergeAs(toBuildMap)],
+  ['services.*.command', replace],
+  ['services.*.depends_on', mergeAs(namesToMap({ condition: 'service_started', required: true }))],
+  ['services.*.entrypoint', replace],
+  ['services.*.healthcheck.test', replace],
+  ['services.*.logging', mergeLogging],
+  ['services.*.models', mergeAs(namesToMap())],
+  ['services.*.networks', mergeAs(namesToMap())],
+  ['services.*.ulimits.*', replace],
+])

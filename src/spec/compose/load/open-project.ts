@@ -1,0 +1,119 @@
+// Reads a Compose project into the canonical form that `docker compose config` prints: finds, loads
+// and merges the files, parses the result, applies profiles, and reads env files and label files.
+
+import { asMapping, type KeyPath } from '../compose-value.ts'
+import type { ComposeProject, ComposeService } from '../model.ts'
+import { assembleProject, type ParseContext, parseServices } from '../parse-project.ts'
+import { collectIncludedVariables } from './include.ts'
+import { resolveFile } from './load-context.ts'
+import { loadSources, type ProjectSources, type SourceOptions } from './load-sources.ts'
+import { type ProjectLocation, splitList } from './locate-project.ts'
+import { enableServices, pickServices, withDependencies } from './profiles.ts'
+import { lookUpIn, type Variables } from './project-variables.ts'
+import {
+  withEnvFilesRead,
+  withInheritedVariables,
+  withLabelFilesRead,
+} from './service-environment.ts'
+import { locate, type SourceLocation, toComposeValue } from './source-node.ts'
+
+/** Which part of a project a command needs. */
+export type ProjectSelection = {
+  /** The services named on the command line. They are enabled, whatever their profiles. */
+  services?: readonly string[] | undefined
+  /** Leaves out the services that are neither named nor a dependency. */
+  dropsOthers?: boolean
+  /** Leaves `env_file` unread, for a command that creates no container. */
+  skipsEnvFiles?: boolean
+}
+
+type OpenProjectOptions = SourceOptions &
+  ProjectSelection & {
+    /** The values of `--profile`, which replace COMPOSE_PROFILES. */
+    profiles?: readonly string[] | undefined
+  }
+
+export type ProjectSource = ProjectLocation & {
+  /** The services that the files define and the project leaves out. They are no orphans. */
+  disabledServices: readonly string[]
+  /** The profiles of all services, active or not. */
+  profiles: readonly string[]
+  /** See `variablesFor`. */
+  includedVariables: Readonly<Record<string, Variables>>
+  /** Where a value, or its key, was written. */
+  locate(path: KeyPath, part?: 'key' | 'value'): SourceLocation
+}
+
+export type LoadedProject = ComposeProject & { source: ProjectSource }
+
+/**
+ * Finds and reads the project as `docker compose` would, and reports problems to `diagnostics`.
+ * Undefined if there is no Compose file here or above.
+ * @throws ConfigError if the files cannot be loaded.
+ */
+export const openProject = async (
+  options: OpenProjectOptions,
+): Promise<LoadedProject | undefined> => {
+  const sources = await loadSources(options)
+  if (sources === undefined) return undefined
+  const { name, root, context: _, ...location } = sources
+  // Validating what is left of a broken file would only add misleading problems.
+  options.diagnostics.throwIfAny()
+  const tree = asMapping(toComposeValue(root))
+  const context = createParseContext(sources)
+  const all = parseServices(tree, context)
+  const profiles = options.profiles ?? splitList(sources.variables['COMPOSE_PROFILES'], ',')
+  const active = enableServices(all, profiles, options.services ?? [])
+  const enabled = await resolveServices(active, options, sources)
+  const source: ProjectSource = {
+    ...location,
+    disabledServices: Object.keys(all).filter((service) => !Object.hasOwn(enabled, service)),
+    profiles: [...new Set(Object.values(all).flatMap((service) => service.profiles ?? []))],
+    includedVariables: collectIncludedVariables(root),
+    locate: (path, part) => locate(root, path, part),
+  }
+  return { ...assembleProject(tree, { name, enabled, all }, context), source }
+}
+
+/** The variables from which a secret or config, such as `secrets.db`, takes its `environment`. */
+export const variablesFor = ({ source }: LoadedProject, label: string): Variables => ({
+  ...source.includedVariables[label],
+  ...source.variables,
+})
+
+const createParseContext = ({ root, context }: ProjectSources): ParseContext => ({
+  // An absolute path is kept exactly as written.
+  resolve: (path) =>
+    /^(?:\/|[a-z]:)/i.test(path) ? path : resolveFile(path, context.directory, context.home),
+  lookup: lookUpIn(context.variables),
+  report: (path, message) =>
+    void context.diagnostics.problem({
+      ...locate(root, path),
+      message: `${path.join('.')}: ${message}`,
+    }),
+})
+
+/** Reads the files of the selected services only: those of the others need not exist. */
+const resolveServices = async (
+  services: ComposeProject['services'],
+  { services: named = [], dropsOthers, skipsEnvFiles }: ProjectSelection,
+  sources: ProjectSources,
+): Promise<ComposeProject['services']> => {
+  const selected = named.length > 0 ? withDependencies(services, named) : Object.keys(services)
+  const kept = dropsOthers && named.length > 0 ? pickServices(services, selected) : services
+  const { report } = createParseContext(sources)
+  const resolve = async (name: string, parsed: ComposeService): Promise<ComposeService> => {
+    const service = withInheritedVariables(parsed, sources.context)
+    if (!selected.includes(name)) return service
+    const context = {
+      ...sources.context,
+      report: (path: KeyPath, message: string) => report(['services', name, ...path], message),
+    }
+    const labelled = await withLabelFilesRead(service, context)
+    return skipsEnvFiles ? labelled : withEnvFilesRead(labelled, context)
+  }
+  const resolved: [string, ComposeService][] = []
+  for (const [name, service] of Object.entries(kept))
+    resolved.push([name, await resolve(name, service)])
+  return Object.fromEntries(resolved)
+}

@@ -1,0 +1,95 @@
+import { isMap, isScalar, isSeq, Scalar } from 'yaml'
+import type { Diagnostics } from '../../yaml/config-error.ts'
+import { parseYamlDocuments } from '../../yaml/parse-yaml.ts'
+import { isNull, listItems, mapEntries, type YamlValue } from '../../yaml/yaml-value.ts'
+import type { KeyPath } from '../compose-value.ts'
+import type { SourceLocation, SourceNode } from './source-node.ts'
+
+export type ComposeDocument = {
+  root: SourceNode
+  /** Paths tagged `!reset` or `!override`, whose earlier values are discarded. */
+  resetPaths: readonly KeyPath[]
+}
+
+const RESET = '!reset'
+const OVERRIDE = '!override'
+
+/** Parses the documents of a Compose file. Returns undefined after reporting a problem. */
+export const parseDocuments = (
+  file: string,
+  text: string,
+  diagnostics: Pick<Diagnostics, 'problem' | 'warning'>,
+): ComposeDocument[] | undefined =>
+  parseYamlDocuments({
+    file,
+    text,
+    tags: [RESET, OVERRIDE],
+    report: diagnostics.problem,
+    warn: diagnostics.warning,
+  })?.map((root) => toDocument(root, file))
+
+const toDocument = (root: YamlValue, file: string): ComposeDocument => {
+  const resetPaths: KeyPath[] = []
+
+  const convert = (yaml: YamlValue, path: KeyPath, ancestors: unknown[]): SourceNode[] => {
+    const { node, source } = yaml
+    const at = locationOf(yaml)
+    const { tag } = (node ?? {}) as { tag?: string }
+    if (tag === RESET || tag === OVERRIDE) resetPaths.push(path)
+    if (tag === RESET) return []
+    if (ancestors.includes(node)) {
+      source.report({ ...at, message: 'an alias refers to the value that contains it' })
+      return []
+    }
+    const convertChild = (child: YamlValue, key: string | number) =>
+      convert(child, [...path, `${key}`], [...ancestors, node])
+    if (isSeq(node)) return [{ at, value: (listItems(yaml) ?? []).flatMap(convertChild) }]
+    if (isMap(node)) {
+      const entries = (mapEntries(yaml) ?? []).flatMap((entry) =>
+        convertChild(entry.value, entry.key).map(
+          (child) => [entry.key, { ...child, keyAt: locationOf(entry.at) }] as const,
+        ),
+      )
+      return [{ at, value: new Map(entries) }]
+    }
+    if (isNull(yaml) || !isScalar(node)) return [{ at, value: null }]
+    const value = scalarValue(node)
+    if (typeof value === 'number' && `${value}` !== node.source && isUsedAsText(path))
+      source.warn({ ...at, message: `${path.join('.')}: ${CHANGED_NUMBER}` })
+    return [{ at, value }]
+  }
+  return { root: convert(root, [], [])[0] ?? { at: { file }, value: null }, resetPaths }
+}
+
+const locationOf = ({ node, near, source }: YamlValue): SourceLocation => {
+  const { range } = (node ?? near ?? {}) as { range?: readonly [number, number, number] }
+  return { file: source.file, ...(range && source.positionAt(range[0])) }
+}
+
+const CHANGED_NUMBER =
+  'YAML reads this as a number, which changes how it is spelled; put it in quotes to keep it'
+
+const isUsedAsText = (path: KeyPath): boolean =>
+  path[0] === 'services' &&
+  path.length > 3 &&
+  ['environment', 'labels', 'annotations', 'args'].includes(path.at(-2) ?? '')
+
+const INTEGER = /^([-+]?)(0x[\da-f]+|0b[01]+|0o?[0-7]+|\d+)$/i
+const DECIMAL = /^[-+]?(?:\.\d+|\d+\.?\d*)(?:e[-+]?\d+)?$/i
+
+/**
+ * Reads numbers as Compose's YAML library does: `0440` is octal, and underscores in `1_000` are
+ * ignored. A number that JavaScript cannot hold becomes a string, so that it keeps its digits.
+ */
+const scalarValue = ({ value, source = '', type, tag }: Scalar): string | number | boolean => {
+  if (type === Scalar.PLAIN && tag === undefined && /^[-+.\d]/.test(source)) {
+    const digits = source.replaceAll('_', '')
+    const [, sign, magnitude] = INTEGER.exec(digits) ?? []
+    if (magnitude !== undefined) {
+      const integer = BigInt(magnitude.replace(/^0(?=[0-7]+$)/, '0o')) * (sign === '-' ? -1n : 1n)
+      return Number.isSafeInteger(Number(integer)) ? Number(integer) : `${integer}`
+    }
+    return DECIMAL.test(digits) && Number.isFinite(Number(digits)) ? Number(digits) : source
+  }
+  return typeof value === 'number' || typeof value === 'boolean' ? value : String(value)
+}

@@ -1,0 +1,48 @@
+import { join } from 'node:path'
+import type { Diagnostics } from '../../yaml/config-error.ts'
+import type { VariableLookup } from '../interpolate.ts'
+import { parseDotEnv } from './env-files.ts'
+import type { FileReader } from './file-reader.ts'
+
+/** The variables of a project: those of the shell, and below them those of its env files. */
+export type Variables = Readonly<Record<string, string>>
+
+type EnvFileContext = { read: FileReader; diagnostics: Diagnostics }
+
+export const lookUpIn =
+  (variables: Variables): VariableLookup =>
+  (name) =>
+    Object.hasOwn(variables, name) ? variables[name] : undefined
+
+/** Whether a setting such as `COMPOSE_REMOVE_ORPHANS` is switched on. */
+export const isSettingOn = (variables: Variables, name: string): boolean =>
+  /^(?:1|t|true|y)$/i.test(variables[name]?.trim() ?? '')
+
+/** Adds the variables of env files. A later file overrides an earlier one, but not `variables`. */
+export const withEnvFiles = async (
+  variables: Variables,
+  files: readonly string[],
+  { read, diagnostics }: EnvFileContext,
+): Promise<Variables> => {
+  const added = new Map<string, string>()
+  const options = { lookup: lookUpIn(variables), diagnostics }
+  for (const file of files) {
+    const result = await read(file)
+    if (result.type !== 'text') diagnostics.problem({ file, message: result.problem })
+    else for (const entry of parseDotEnv(file, result.text, options, added)) added.set(...entry)
+  }
+  return { ...Object.fromEntries(added), ...variables }
+}
+
+/** Adds the variables of the `.env` in `directory`. A folder of that name is often Python's. */
+export const withDotEnv = async (
+  variables: Variables,
+  directory: string,
+  context: EnvFileContext,
+): Promise<Variables> => {
+  const file = join(directory, '.env')
+  const { type } = await context.read(file)
+  return type === 'absent' || type === 'folder'
+    ? variables
+    : withEnvFiles(variables, [file], context)
+}

@@ -1,0 +1,72 @@
+import type { KeyPath } from '../compose-value.ts'
+import type { VariableLookup } from '../interpolate.ts'
+import type { ComposeEnvFile, ComposeService } from '../model.ts'
+import { parseDotEnv, parseRawEnv } from './env-files.ts'
+import type { LoadContext } from './load-context.ts'
+import { lookUpIn } from './project-variables.ts'
+
+type ServiceContext = LoadContext & {
+  /** Reports a problem at a path within the service. */
+  report(path: KeyPath, message: string): undefined
+}
+
+/** Gives each name in `environment` that has no value the value of the project's variable. */
+export const withInheritedVariables = (
+  service: ComposeService,
+  { variables }: LoadContext,
+): ComposeService => {
+  if (service.environment === undefined) return service
+  const lookup = lookUpIn(variables)
+  const entries = Object.entries(service.environment).map(
+    ([name, value]) => [name, value ?? lookup(name) ?? null] as const,
+  )
+  return { ...service, environment: Object.fromEntries(entries) }
+}
+
+/**
+ * Reads `env_file` into `environment`, which wins. A file can use the variables of the project, of
+ * `environment` and of earlier files, in this order.
+ */
+export const withEnvFilesRead = async (
+  { env_file: files = [], ...service }: ComposeService,
+  context: ServiceContext,
+): Promise<ComposeService> => {
+  const own = new Map(Object.entries(service.environment ?? {}))
+  const lookup: VariableLookup = (name) =>
+    lookUpIn(context.variables)(name) ?? own.get(name) ?? undefined
+  const inherited = await readFiles(files, 'env_file', lookup, context)
+  if (inherited.size === 0) return service
+  return { ...service, environment: Object.fromEntries([...inherited, ...own]) }
+}
+
+/** Reads `label_file` into `labels`, which wins. A file can use earlier labels, but no variables. */
+export const withLabelFilesRead = async (
+  { label_file: paths = [], ...service }: ComposeService,
+  context: ServiceContext,
+): Promise<ComposeService> => {
+  const files = paths.map((path) => ({ path, required: true }))
+  const inherited = await readFiles(files, 'label_file', () => undefined, context)
+  if (inherited.size === 0) return service
+  return { ...service, labels: { ...Object.fromEntries(inherited), ...service.labels } }
+}
+
+const readFiles = async (
+  files: readonly ComposeEnvFile[],
+  key: string,
+  lookup: VariableLookup,
+  { read, report, diagnostics }: ServiceContext,
+): Promise<Map<string, string>> => {
+  const values = new Map<string, string>()
+  for (const [index, { path, required, format }] of files.entries()) {
+    const result = await read(path)
+    if (result.type === 'absent' && required === false) continue
+    if (result.type !== 'text') {
+      report([key, `${index}`], `${result.problem}: ${path}`)
+      continue
+    }
+    const parse = format === 'raw' ? parseRawEnv : parseDotEnv
+    for (const entry of parse(path, result.text, { lookup, diagnostics }, values))
+      values.set(...entry)
+  }
+  return values
+}
