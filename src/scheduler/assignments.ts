@@ -7,6 +7,7 @@ import { findSharedHookRoles } from './pre-start.ts'
 import {
   type Claimant,
   groupByService,
+  isAtRest,
   isOwnerUp,
   isStopped,
   isUpToDate,
@@ -82,7 +83,9 @@ const findStartBlockers = (
   if (local?.claim.phase === 'suspended') return ['the state of the other hosts']
   if (local?.claim.phase !== 'active') return undefined
   const { report } = local.claim
-  if (report?.version === service.spec.version && report.hasRun) return []
+  const hasRun = report?.version === service.spec.version && report.hasRun
+  // The dependencies of a replica at rest apply again, in case a user starts it after them.
+  if (hasRun && !isAtRest(local.claim, service)) return []
   // A new version starts only on the host where it is going to stay.
   if (isMovingAway(slot, local)) return ['another host']
   if (service.spec.no_start) return []

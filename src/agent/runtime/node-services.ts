@@ -143,12 +143,13 @@ export const createNodeServices = (options: NodeServicesOptions) => {
       updateState((table, view) => deleteServices(table, view, project, only)),
     rollback: (project, service, version) =>
       updateState((table, view) => rollbackService(table, view, `${project}/${service}`, version)),
-    controlReplicas: async (project, { action, replicas, volumes }) => {
+    controlReplicas: async (project, { replicas, after_dependencies, ...rest }) => {
+      const request = { ...rest, awaitsDependencies: after_dependencies }
       const keys = replicas.map(({ service, number }) => `${project}/${service}/${number}`)
       const { host, view } = await awaitHost()
       const unknown = keys.find((key) => !view.slots.some((slot) => slot.key === key))
       if (unknown) throw new SchedulerError('not-found', `there is no replica ${unknown}`)
-      await Promise.all(keys.map((key) => host.requestReplica({ action, key, volumes })))
+      await Promise.all(keys.map((key) => host.requestReplica({ ...request, key })))
       // The client reads the new state next.
       host.step()
     },

@@ -97,6 +97,9 @@ export const ProjectReplicasBodySchema = v.strictObject({
     '`stop` sends no signal: it keeps the replica stopped if it has no running container, or if that exits within a minute.',
   ),
   replicas: v.array(v.strictObject({ service: ShortStringSchema, number: CountSchema })),
+  after_dependencies: v.optional(
+    described(v.boolean(), 'With `start`: `depends_on` applies even to a replica that has run.'),
+  ),
   volumes: v.optional(described(v.boolean(), 'With `remove`: their anonymous volumes too.')),
 })
 

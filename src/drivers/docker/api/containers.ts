@@ -36,6 +36,9 @@ export type ContainerApi = {
   restartContainer(id: string, options: { timeoutS: number }): Promise<void>
   /** Rejects with `conflict` if the container is not running. */
   killContainer(id: string, signal?: string): Promise<void>
+  /** Both reject with `conflict` if the container is not in the other state. */
+  pauseContainer(id: string): Promise<void>
+  unpauseContainer(id: string): Promise<void>
   /** `force` kills first; `volumes` removes its anonymous volumes too. */
   removeContainer(id: string, options?: { force?: boolean; volumes?: boolean }): Promise<void>
   renameContainer(id: string, name: string): Promise<void>
@@ -135,6 +138,8 @@ export const createContainerApi = ({ json, writeTimeoutMs }: EngineConnection): 
     restartContainer: (id, { timeoutS }) =>
       postAction(id, 'restart', { t: timeoutS }, stopTimeoutMs(timeoutS)),
     killContainer: (id, signal = 'SIGKILL') => postAction(id, 'kill', { signal }),
+    pauseContainer: (id) => postAction(id, 'pause'),
+    unpauseContainer: (id) => postAction(id, 'unpause'),
     renameContainer: (id, name) => postAction(id, 'rename', { name }),
 
     async listProcesses(id) {

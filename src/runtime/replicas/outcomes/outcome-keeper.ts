@@ -71,10 +71,13 @@ export const createOutcomeKeeper = (options: OutcomeKeeperOptions) => {
     set(key, outcome)
   }
 
-  const resume = (key: string, replicas: readonly Replica[]): void => {
+  const resume = (
+    { key, awaitsDependencies }: ReplicaRequest,
+    replicas: readonly Replica[],
+  ): void => {
     const outcome = outcomes.get(key)
     stopRequests.delete(key)
-    if (outcome) set(key, { ...outcome, isResuming: true, isRemoved: false })
+    if (outcome) set(key, { ...outcome, isResuming: true, isRemoved: false, awaitsDependencies })
     for (const { id } of replicas.filter((replica) => replicaKey(replica) === key)) {
       updateHistory(memory, id, recordManualStart)
     }
@@ -134,7 +137,7 @@ export const createOutcomeKeeper = (options: OutcomeKeeperOptions) => {
       for (const request of queue.take((key) => isIdle(key, replicas))) {
         const { action, key, resolve, reject } = request
         if (action === 'stop') stopRequests.set(key, now())
-        if (action === 'start') resume(key, current)
+        if (action === 'start') resume(request, current)
         const finish = action === 'remove' ? remove(request, containers) : undefined
         completions.push((saved) => void saved.then(finish).then(resolve, reject))
       }

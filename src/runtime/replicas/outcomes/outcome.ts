@@ -28,6 +28,8 @@ export const OutcomeSchema = v.object({
   isRemoved: v.optional(v.boolean()),
   /** A user has asked for a start, which has not happened yet. */
   isResuming: v.optional(v.boolean()),
+  /** That start waits for `depends_on`, like a first one. */
+  awaitsDependencies: v.optional(v.boolean()),
 })
 
 export type Outcome = v.InferOutput<typeof OutcomeSchema>

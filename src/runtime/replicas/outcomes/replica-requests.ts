@@ -14,6 +14,8 @@ export type ReplicaRequest = {
   action: ReplicaAction
   /** `shop/web/2`. */
   key: string
+  /** For `start`: `depends_on` applies even if the replica has run before. */
+  awaitsDependencies?: boolean | undefined
   /** For `remove`: the anonymous volumes too. */
   volumes?: boolean | undefined
 }

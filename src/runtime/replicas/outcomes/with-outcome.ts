@@ -10,8 +10,11 @@ export const withOutcome = (
   const { state, since, reason, exitCode } = outcome
   const { failure: _, ...rest } = observed
   const known = { version: outcome.version, hasRun: exitCode !== undefined }
-  // A replica that has run before starts without waiting for its dependencies again.
-  if (outcome.isResuming) return { ...observed, ...known, isReady: false }
+  if (outcome.isResuming) {
+    // The scheduler applies `depends_on` to a replica that has not run.
+    const hasRun = known.hasRun && !outcome.awaitsDependencies
+    return { ...observed, ...known, hasRun, isReady: false }
+  }
   // Its container is being created anew.
   if (observed.status.state !== state) return observed
   const { exit_code: _code, ...status } = observed.status
