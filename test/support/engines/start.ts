@@ -1,6 +1,6 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { baseImageName } from '../../../scripts/setup/base.ts'
 import { docker, TEST_LABEL, TEST_PREFIX, tryDocker } from '../docker.ts'
 import { eventually } from '../eventually.ts'
@@ -55,13 +55,12 @@ export const startOtherEngine = async (name: EngineName): Promise<OtherEngine> =
   const folder = mkdtempSync(join(tmpdir(), `${TEST_PREFIX}engine-`))
   const socket = join(folder, 'docker.sock')
   const host = `unix://${socket}`
-  const container = `${TEST_PREFIX}engine-${name}`
+  const container = basename(folder)
   const close = async (): Promise<void> => {
     await tryDocker(['rm', '-fv', container])
     rmSync(folder, { recursive: true, force: true })
   }
   try {
-    await tryDocker(['rm', '-fv', container])
     await docker(
       'run',
       '-d',

@@ -1,0 +1,81 @@
+// Compares two snapshots, except for the differences that docs/migrate/from-compose.md explains.
+import { isDeepStrictEqual } from 'node:util'
+import type { ComposeService } from '../../../src/spec/compose/model.ts'
+import type { Fields, Snapshot } from './snapshot.ts'
+
+export type Difference = { object: string; field: string; compose: unknown; serfnode: unknown }
+
+type KnownDifference = {
+  /** How the page names it. */
+  name: string
+  /** `service` is the container's service as Compose reads it. */
+  covers(difference: Difference, service: ComposeService): boolean
+}
+
+const fieldMatches =
+  (pattern: RegExp): KnownDifference['covers'] =>
+  ({ field }) =>
+    pattern.test(field)
+
+const isFileTarget = (field: string, { secrets = [], configs = [] }: ComposeService): boolean => {
+  const absolute = (folder: string, path: string) => (path.startsWith('/') ? path : folder + path)
+  return [
+    ...secrets.map(({ source, target }) => absolute('/run/secrets/', target ?? source)),
+    ...configs.map(({ source, target }) => absolute('/', target ?? source)),
+  ].some((target) => field.startsWith(`Mounts.${target}.`))
+}
+
+export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
+  {
+    name: 'Labels',
+    covers: fieldMatches(
+      /^(Config\.)?Labels\.(io\.serfnode\.|com\.docker\.compose\.(config-hash|depends_on|image|version|project\.))/,
+    ),
+  },
+  { name: 'RestartPolicy', covers: fieldMatches(/^HostConfig\.RestartPolicy\./) },
+  {
+    name: 'LogConfig',
+    covers: ({ field }, { logging }) =>
+      !logging && /^HostConfig\.LogConfig\.Config\.max-/.test(field),
+  },
+  { name: 'AttachStdout', covers: fieldMatches(/^Config\.AttachStd(out|err)$/) },
+  { name: 'Mounts', covers: ({ field }, service) => isFileTarget(field, service) },
+  {
+    name: 'NetworkMode',
+    covers: ({ field, compose }) =>
+      /^HostConfig\.(Links|DnsSearch|DnsOptions|Dns)$/.test(field) ||
+      (field === 'HostConfig.NetworkMode' && compose !== 'host' && compose !== 'none'),
+  },
+  {
+    name: 'PortBindings',
+    covers: ({ field }, { ports = [] }) =>
+      field.startsWith('HostConfig.PortBindings.') ||
+      ports.some(({ target, protocol }) => field === `Config.ExposedPorts.${target}/${protocol}`),
+  },
+]
+
+export const findDifferences = (
+  snapshots: { compose: Snapshot; serfnode: Snapshot },
+  services: Readonly<Record<string, ComposeService>>,
+): Difference[] =>
+  allKeys(snapshots.compose, snapshots.serfnode).flatMap((object) => {
+    const [compose, serfnode] = [snapshots.compose.get(object), snapshots.serfnode.get(object)]
+    if (!compose || !serfnode) {
+      return { object, field: 'exists', compose: Boolean(compose), serfnode: Boolean(serfnode) }
+    }
+    const service = services[String(compose.get('Config.Labels.com.docker.compose.service'))] ?? {}
+    return compareFields(object, compose, serfnode).filter(
+      (difference) => !KNOWN_DIFFERENCES.some(({ covers }) => covers(difference, service)),
+    )
+  })
+
+const compareFields = (object: string, compose: Fields, serfnode: Fields): Difference[] =>
+  allKeys(compose, serfnode)
+    .map((field) => ({ object, field, compose: compose.get(field), serfnode: serfnode.get(field) }))
+    .filter((difference) => !isDeepStrictEqual(difference.compose, difference.serfnode))
+
+const allKeys = (...maps: ReadonlyMap<string, unknown>[]): string[] =>
+  [...new Set(maps.flatMap((map) => [...map.keys()]))].sort()
+
+export const formatDifference = ({ object, field, compose, serfnode }: Difference): string =>
+  `${object}: ${field}: Compose ${JSON.stringify(compose)}, Serfnode ${JSON.stringify(serfnode)}`
