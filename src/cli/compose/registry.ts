@@ -4,7 +4,15 @@ import type { CommandLoader } from '../command.ts'
 
 /** In alphabetical order, which is the order of the help. */
 export const COMPOSE_COMMANDS: Readonly<Record<string, CommandLoader>> = {
+  cp: async () => (await import('../commands/compose/cp.ts')).composeCp,
+  exec: async () => (await import('../commands/compose/exec.ts')).composeExec,
+  logs: async () => (await import('../commands/compose/logs.ts')).composeLogs,
+  ls: async () => (await import('../commands/compose/ls.ts')).composeLs,
+  port: async () => (await import('../commands/compose/port.ts')).composePort,
+  ps: async () => (await import('../commands/compose/ps.ts')).composePs,
+  top: async () => (await import('../commands/compose/top.ts')).composeTop,
   version: async () => (await import('../commands/compose/version.ts')).composeVersion,
+  volumes: async () => (await import('../commands/compose/volumes.ts')).composeVolumes,
 }
 
 const withDocker = (command: string): string =>

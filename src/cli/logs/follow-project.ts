@@ -4,6 +4,7 @@ import { deferred } from '../../lib/async.ts'
 import { describeError } from '../../lib/errors.ts'
 import { pause } from '../../lib/time.ts'
 import type { PlacementView } from '../../scheduler/placement-view.ts'
+import { isFinalState } from '../../spec/task/status.ts'
 import type { CommandContext } from '../command.ts'
 import { findHost } from '../hosts/host-node.ts'
 import { printable } from '../output/printable.ts'
@@ -25,7 +26,6 @@ import type { LogRange } from './log-range.ts'
 import type { LogSink } from './read-logs.ts'
 
 const RETRY_MS = 2_000
-const FINAL_STATES: readonly string[] = ['done', 'failed', 'stopped']
 
 export type ProjectLogs = {
   /** Resolves when no selected replica runs or is going to. */
@@ -37,7 +37,7 @@ export type ProjectLogs = {
 const isIdle = ({ replicas }: PlacementView, selection: ContainerSelection): boolean =>
   replicas
     .filter((replica) => isSelected(replica, selection))
-    .every(({ status }) => FINAL_STATES.includes(status?.state ?? ''))
+    .every(({ status }) => isFinalState(status?.state))
 
 const engineKey = ({ isLocal, hostId = '' }: HostEngine): string => (isLocal ? '' : hostId)
 

@@ -8,6 +8,7 @@ import {
   jsonOption,
   option,
 } from '../../command.ts'
+import { refusingOptions } from '../../compose/unsupported.ts'
 import { type EngineNodeView, listNodeViews, withHostNames } from '../../engine/node-views.ts'
 import { findNodes, HOST_ROLE, isOnEngine, resolveNode } from '../../engine/nodes.ts'
 import { runInNode } from '../../engine/run-in-node.ts'
@@ -125,7 +126,14 @@ export const ps = defineCommand<PsCommandOptions>({
     anyNodeOption(),
     option('--cluster', 'list the whole cluster, on all hosts'),
     option('--services', 'list only the hosts and the replicas of Compose files'),
+    option('-a, --all', 'changes nothing: what is stopped is always listed'),
     jsonOption(),
+    ...refusingOptions({
+      '-q, --quiet': 'for the ids of containers use: serfnode compose ps -q',
+      '--format <format>': 'use --json, or: serfnode compose ps --format',
+      '--status <state>': 'use: serfnode compose ps --status',
+      '--filter <filter>': 'use: serfnode compose ps --filter',
+    }),
   ],
   examples: [
     ['serfnode ps', 'all nodes and children, and why some do not run'],

@@ -30,6 +30,10 @@ export type ClusterEngines = {
   placement?: PlacementView
 }
 
+/** Whether tables need a column for the host. */
+export const hasSeveralHosts = ({ placement }: ClusterEngines): boolean =>
+  (placement?.hosts.length ?? 0) > 1
+
 export const toHostEngines = (node: HostClient, { self, hosts }: PlacementView): HostEngine[] => [
   {
     docker: node.docker,

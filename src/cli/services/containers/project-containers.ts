@@ -24,7 +24,7 @@ export type ContainerSelection = {
   withOneOffs?: boolean | undefined
 }
 
-const PROJECT_LABEL = 'com.docker.compose.project'
+export const PROJECT_LABEL = 'com.docker.compose.project'
 
 /** Undefined for a container that is not Serfnode's, such as one that Compose itself created. */
 const toProjectContainer = (

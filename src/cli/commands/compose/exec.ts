@@ -1,0 +1,34 @@
+import { argument } from '../../command.ts'
+import { defineComposeCommand } from '../../compose/define-command.ts'
+import { connectClusterEngines } from '../../services/containers/cluster-engines.ts'
+import {
+  type ExecFlags,
+  execInContainer,
+  execOptions,
+} from '../../services/containers/exec-command.ts'
+import { requireRunningContainer } from '../../services/containers/project-containers.ts'
+import { resolveProject } from '../../services/project-options.ts'
+
+export const composeExec = defineComposeCommand<ExecFlags & { service: string }>({
+  summary: 'run a command in a running container',
+  description:
+    "Uses the running replica with the lowest number, on any host, and exits with the command's code.",
+  arguments: [
+    argument('<service>', 'the service'),
+    argument('<command...>', 'the command with its arguments'),
+  ],
+  options: execOptions(),
+  examples: [
+    ['serfnode compose exec web sh', 'a shell in the container'],
+    ['serfnode compose exec -T db psql -U postgres < dump.sql', 'feed a file to a command'],
+  ],
+  passThrough: true,
+  run: async (options, context) => {
+    const { service, index } = options
+    const { name, project } = await resolveProject(options, context, 'compose')
+    const cluster = await connectClusterEngines(context)
+    const selection = { project: name, service, index, withOneOffs: true }
+    const container = await requireRunningContainer(cluster, selection, context)
+    return execInContainer(container, options, project?.source.variables ?? context.env, context)
+  },
+})

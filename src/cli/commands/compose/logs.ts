@@ -1,0 +1,65 @@
+import { untilAborted } from '../../../lib/time.ts'
+import type { ComposeProject } from '../../../spec/compose/model.ts'
+import { CliError } from '../../cli-error.ts'
+import { argument, option } from '../../command.ts'
+import { defineComposeCommand } from '../../compose/define-command.ts'
+import { createComposeLogPrinter } from '../../logs/compose-printer.ts'
+import { followProjectLogs } from '../../logs/follow-project.ts'
+import { type LogRangeOptions, logRangeOptions, toLogRange } from '../../logs/log-range.ts'
+import { type LogStyle, logStyleOptions } from '../../logs/log-style.ts'
+import { printLogs } from '../../logs/read-logs.ts'
+import { connectClusterEngines } from '../../services/containers/cluster-engines.ts'
+import { indexOption } from '../../services/containers/exec-command.ts'
+import {
+  listProjectContainers,
+  noContainerError,
+} from '../../services/containers/project-containers.ts'
+import { resolveProject } from '../../services/project-options.ts'
+
+type LogsOptions = LogRangeOptions &
+  LogStyle & { services: string[]; follow?: boolean; index?: number }
+
+/** Those without `attach: false`; all if that leaves none. */
+const defaultServices = ({ services }: ComposeProject): string[] => {
+  const names = Object.keys(services)
+  const attached = names.filter((name) => services[name]?.attach !== false)
+  return attached.length > 0 ? attached : names
+}
+
+export const composeLogs = defineComposeCommand<LogsOptions>({
+  summary: 'print the logs of services',
+  arguments: [argument('[services...]', 'default: all, except those with `attach: false`')],
+  options: [
+    option('-f, --follow', 'keep printing new lines, until all of the containers have ended'),
+    indexOption(),
+    ...logRangeOptions(),
+    ...logStyleOptions(),
+  ],
+  examples: [
+    ['serfnode compose logs -f web', 'follow all replicas of web, on all hosts'],
+    ['serfnode compose logs --since 10m --index 2 web', 'the last ten minutes of one replica'],
+  ],
+  run: async (options, context) => {
+    const { services: named, index } = options
+    const { signal } = context
+    if (index !== undefined && named.length !== 1)
+      throw new CliError('usage', '--index needs exactly one service')
+    const { name, project } = await resolveProject(options, context, 'compose', { services: named })
+    const services = named.length === 0 && project ? defaultServices(project) : named
+    const selection = { project: name, services, index }
+    const printer = createComposeLogPrinter(options, context)
+    if (options.follow) {
+      const logs = await followProjectLogs(selection, toLogRange(options), printer, context)
+      await Promise.race([logs.idle, untilAborted(signal)])
+      await logs.close()
+    } else {
+      const cluster = await connectClusterEngines(context)
+      const containers = await listProjectContainers(cluster, selection, context)
+      if (index !== undefined && containers.length === 0)
+        throw noContainerError(named[0]!, { index })
+      const logs = containers.map((source) => ({ docker: source.docker, source }))
+      await printLogs(logs, toLogRange(options), printer, signal)
+    }
+    return signal.aborted ? 130 : 0
+  },
+})

@@ -1,0 +1,60 @@
+import { InvalidArgumentError } from 'commander'
+import { CliError } from '../../cli-error.ts'
+import { argument, option } from '../../command.ts'
+import { defineComposeCommand } from '../../compose/define-command.ts'
+import { printable } from '../../output/printable.ts'
+import { warn } from '../../output/screen.ts'
+import { connectClusterEngines } from '../../services/containers/cluster-engines.ts'
+import { indexOption } from '../../services/containers/exec-command.ts'
+import { requireRunningContainer } from '../../services/containers/project-containers.ts'
+import {
+  formatPublishers,
+  listPublishers,
+  type Publisher,
+  proxiedPublishers,
+  publisherAddress,
+} from '../../services/containers/publishers.ts'
+import { resolveProject } from '../../services/project-options.ts'
+
+type PortOptions = { service: string; port: number; index?: number; protocol: string }
+
+const parsePort = (text: string): number => {
+  if (/^\d{1,5}$/.test(text) && Number(text) <= 65_535) return Number(text)
+  throw new InvalidArgumentError('expected the number of a port.')
+}
+
+export const composePort = defineComposeCommand<PortOptions>({
+  summary: 'print the published address of a port',
+  description:
+    'A TCP port is published on every host and leads to all replicas, so the address is the one on this host. A warning tells if a port is open only on another host.',
+  arguments: [
+    argument('<service>', 'the service'),
+    argument('<port>', 'the port in the container').argParser(parsePort),
+  ],
+  options: [indexOption(), option('--protocol <protocol>', 'tcp or udp').default('tcp')],
+  examples: [['curl $(serfnode compose port web 80)', 'find a port that Docker has chosen']],
+  run: async ({ service, port, index, protocol, ...options }, context) => {
+    const { name } = await resolveProject(options, context, 'compose')
+    const cluster = await connectClusterEngines(context)
+    const selection = { project: name, service, index, withOneOffs: true }
+    const container = await requireRunningContainer(cluster, selection, context)
+    const views = (await cluster.node?.services()) ?? []
+    const published = listPublishers(container, views).filter(({ URL }) => URL !== '')
+    const isWanted = ({ TargetPort, Protocol }: Publisher): boolean =>
+      TargetPort === port && Protocol === protocol.toLowerCase()
+    const publisher = published.find(isWanted)
+    if (!publisher) {
+      throw new CliError(
+        'not-found',
+        `${container.container} does not publish ${port}/${protocol}`,
+        {
+          hint: `it publishes: ${formatPublishers(published) || 'nothing'}`,
+        },
+      )
+    }
+    if (!container.isLocal && !proxiedPublishers(container, views).some(isWanted))
+      warn(context.err, `this port is open only on the host ${printable(container.host)}`)
+    context.out.line(`${publisherAddress(publisher)}:${publisher.PublishedPort}`)
+    return 0
+  },
+})

@@ -1,0 +1,145 @@
+// What `compose ps` and `ls` list: the containers, and the replicas that have none which can be
+// seen, each with its state in Docker's words.
+
+import type { PlacementView, ReplicaView } from '../../../scheduler/placement-view.ts'
+import { isFinalState, type TaskStatus } from '../../../spec/task/status.ts'
+import { isHostReachable } from '../../hosts/engines.ts'
+import { replicaReason, replicaState } from '../../output/replica-table.ts'
+import { type ContainerSelection, isSelected, type ProjectContainer } from './project-containers.ts'
+
+/** Docker's states, and `unknown` for a replica on a host that cannot be asked. */
+export const CONTAINER_STATES = [
+  'created',
+  'running',
+  'paused',
+  'restarting',
+  'removing',
+  'exited',
+  'dead',
+  'unknown',
+] as const
+
+type StateFacts = {
+  state: (typeof CONTAINER_STATES)[number]
+  /** For people: `Up 2 minutes`. */
+  status: string
+  exitCode: number
+}
+
+export type ListedContainer = StateFacts & {
+  project: string
+  service: string
+  name: string
+  image: string
+  host: string
+  health: string
+  /** Absent for a replica without one. */
+  container?: ProjectContainer
+}
+
+/** Whether it is listed without `--all`. */
+export const isActive = ({ state, container }: ListedContainer): boolean =>
+  ['running', 'paused', 'restarting', 'unknown'].includes(state) && !container?.isOneOff
+
+const UNITS: readonly [name: string, seconds: number, from: number][] = [
+  ['years', 365 * 86_400, 2],
+  ['months', 30 * 86_400, 2],
+  ['weeks', 7 * 86_400, 2],
+  ['days', 86_400, 2],
+  ['hours', 3_600, 1.5],
+  ['minutes', 60, 2],
+]
+
+/** As `docker ps` gives an age: `5 minutes ago`. */
+export const formatAgo = (ms: number): string => {
+  const seconds = Math.floor(ms / 1000)
+  if (seconds < 1) return 'Less than a second ago'
+  if (seconds < 60) return seconds === 1 ? '1 second ago' : `${seconds} seconds ago`
+  if (seconds < 120) return 'About a minute ago'
+  if (seconds >= 3_600 && seconds < 5_400) return 'About an hour ago'
+  const [name, length] = UNITS.find(([, length, from]) => seconds >= length * from)!
+  return `${Math.max(2, Math.floor(seconds / length))} ${name} ago`
+}
+
+/** The engine calls a container that Serfnode is going to restart `exited`. */
+const containerState = ({ summary }: ProjectContainer, task?: TaskStatus): StateFacts => {
+  const { State: state, Status: status } = summary
+  if (state === 'exited' && task?.state === 'backoff')
+    return { state: 'restarting', status: status.replace(/^Exited/, 'Restarting'), exitCode: 0 }
+  return { state, status, exitCode: Number(/^Exited \((-?\d+)\)/.exec(status)?.[1] ?? 0) }
+}
+
+const containerHealth = ({ isUp, summary }: ProjectContainer, task?: TaskStatus): string => {
+  const listed = /\((?:health: )?(healthy|unhealthy|starting)\)/.exec(summary.Status)?.[1]
+  // Podman's list does not have it.
+  return isUp ? (listed ?? task?.health?.status ?? '') : ''
+}
+
+const missingContainerState = (
+  replica: ReplicaView,
+  isReachable: boolean,
+  nowMs: number,
+): StateFacts => {
+  const { status: task } = replica
+  const withReason = (word: string): string =>
+    [word, replicaReason(replica)].filter(Boolean).join(': ')
+  if (task && isFinalState(task.state) && task.exit_code !== undefined) {
+    const status = `Exited (${task.exit_code}) ${formatAgo(nowMs - Date.parse(task.since))}`
+    return { state: 'exited', status, exitCode: task.exit_code }
+  }
+  if (!isReachable || task?.state === 'running' || task?.state === 'paused') {
+    const status = `Unknown: ${replica.stuck ?? 'its host does not answer'}`
+    return { state: 'unknown', status, exitCode: 0 }
+  }
+  if (task?.state === 'stopped') return { state: 'created', status: 'Created', exitCode: 0 }
+  const word = replicaState(replica)
+  const status = withReason(`${word.charAt(0).toUpperCase()}${word.slice(1)}`)
+  if (task?.state === 'failed') return { state: 'dead', status, exitCode: 1 }
+  return { state: task?.state === 'done' ? 'exited' : 'created', status, exitCode: 0 }
+}
+
+const belongsTo = (container: ProjectContainer, replica: ReplicaView): boolean =>
+  container.project === replica.project &&
+  container.service === replica.service &&
+  container.number === replica.number
+
+/** Sorted by name. `containers` are those of `selection`. */
+export const listContainerStates = (
+  containers: readonly ProjectContainer[],
+  { replicas, hosts }: Pick<PlacementView, 'replicas' | 'hosts'> = { replicas: [], hosts: [] },
+  selection: ContainerSelection,
+  nowMs: number,
+): ListedContainer[] => {
+  const existing = containers.map((container): ListedContainer => {
+    const { project, service, host, summary } = container
+    const { status } = replicas.find((replica) => belongsTo(container, replica)) ?? {}
+    const task = status?.container === container.container ? status : undefined
+    return {
+      project,
+      service,
+      host,
+      container,
+      name: container.container,
+      image: task?.image ?? summary.Image,
+      health: containerHealth(container, task),
+      ...containerState(container, task),
+    }
+  })
+  const missing = replicas
+    .filter((replica) => isSelected(replica, selection) && !replica.status?.removed)
+    .filter((replica) => !containers.some((container) => belongsTo(container, replica)))
+    .map((replica): ListedContainer => {
+      const { project, service, number, status } = replica
+      const host = hosts.find(({ id }) => id === replica.host)
+      return {
+        project,
+        service,
+        host: host?.name ?? '',
+        name: status?.container || `${project}-${service}-${number}`,
+        image: status?.image ?? '',
+        health: '',
+        ...missingContainerState(replica, !host || isHostReachable(host), nowMs),
+      }
+    })
+  return [...existing, ...missing].sort((a, b) => (a.name < b.name ? -1 : 1))
+}

@@ -1,0 +1,78 @@
+// The ports of a container as Compose reports them, including those that the proxy holds for it.
+
+import type { ServiceView } from '../../../scheduler/service-view.ts'
+import type { ProjectContainer } from './project-containers.ts'
+
+/** A port that is only exposed has no URL, and the published port 0. */
+export type Publisher = { URL: string; TargetPort: number; PublishedPort: number; Protocol: string }
+
+type ProxiedService = Pick<ServiceView, 'project' | 'name' | 'open_at'>
+type PortOwner = Pick<ProjectContainer, 'project' | 'service' | 'isUp' | 'isOneOff'> & {
+  summary: Pick<ProjectContainer['summary'], 'Ports'>
+}
+
+/** The ports at which this host forwards to the container's service. */
+export const proxiedPublishers = (
+  { project, service, isUp, isOneOff }: PortOwner,
+  services: readonly ProxiedService[],
+): Publisher[] => {
+  const view = services.find((other) => other.project === project && other.name === service)
+  return (view && isUp && !isOneOff ? view.open_at : []).map(({ port, at }) => {
+    const colon = at.lastIndexOf(':')
+    return {
+      URL: colon < 0 ? '0.0.0.0' : at.slice(0, colon),
+      TargetPort: port,
+      PublishedPort: Number(at.slice(colon + 1)),
+      Protocol: 'tcp',
+    }
+  })
+}
+
+/** The proxy's ports and the container's own, by container port. */
+export const listPublishers = (
+  container: PortOwner,
+  services: readonly ProxiedService[],
+): Publisher[] => {
+  const proxied = proxiedPublishers(container, services)
+  const own = container.summary.Ports.map(({ IP = '', PrivatePort, PublicPort = 0, Type }) => ({
+    URL: IP,
+    TargetPort: PrivatePort,
+    PublishedPort: PublicPort,
+    Protocol: Type,
+  }))
+  const isProxied = ({ TargetPort, Protocol, PublishedPort }: Publisher): boolean =>
+    PublishedPort === 0 && Protocol === 'tcp' && proxied.some((p) => p.TargetPort === TargetPort)
+  return [...proxied, ...own.filter((publisher) => !isProxied(publisher))].sort(
+    (a, b) => a.TargetPort - b.TargetPort || Number(isIpv6(a)) - Number(isIpv6(b)),
+  )
+}
+
+const isIpv6 = ({ URL }: Publisher): boolean => URL.includes(':')
+
+/** `0.0.0.0`, or `[::]`. */
+export const publisherAddress = (publisher: Publisher): string =>
+  isIpv6(publisher) ? `[${publisher.URL}]` : publisher.URL
+
+const continues = (last: Publisher, next: Publisher): boolean =>
+  next.URL === last.URL &&
+  next.Protocol === last.Protocol &&
+  next.TargetPort === last.TargetPort + 1 &&
+  [last, next].every((port) => port.PublishedPort === (port.URL ? port.TargetPort : 0))
+
+/** `90/tcp, 0.0.0.0:8080->80/tcp, 0.0.0.0:9000-9002->9000-9002/tcp`. */
+export const formatPublishers = (publishers: readonly Publisher[]): string => {
+  const ranges: { first: Publisher; last: Publisher }[] = []
+  for (const publisher of publishers) {
+    const range = ranges.find(({ last }) => continues(last, publisher))
+    if (range) range.last = publisher
+    else ranges.push({ first: publisher, last: publisher })
+  }
+  return ranges
+    .map(({ first, last }) => {
+      const span = (key: 'TargetPort' | 'PublishedPort'): string =>
+        first === last ? `${first[key]}` : `${first[key]}-${last[key]}`
+      const outside = first.URL ? `${publisherAddress(first)}:${span('PublishedPort')}->` : ''
+      return `${outside}${span('TargetPort')}/${first.Protocol}`
+    })
+    .join(', ')
+}
