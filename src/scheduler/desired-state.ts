@@ -11,6 +11,7 @@ import {
 import { putRecord, readVersionVector, serviceCodec } from './codec.ts'
 import { checkDataLoss } from './data-locality.ts'
 import { resolveSpec, type UpdateOptions } from './recreate.ts'
+import { type FileContent, type RefreshedFiles, refreshFiles } from './refresh-files.ts'
 import {
   type ClusterState,
   hostName,
@@ -63,6 +64,20 @@ export const scaleServices = (
     return [serviceKey, withReplicaCount(serviceKey, count, state)]
   })
   writeEdits(table, self, edits)
+}
+
+export const refreshServiceFiles = (
+  table: Table,
+  { self, state }: ClusterView,
+  serviceKey: string,
+  contents: readonly FileContent[],
+): RefreshedFiles => {
+  const service = requireService(serviceKey, state)
+  const { spec, refreshed } = refreshFiles(service.spec, contents)
+  if (refreshed.files.some(({ is_changed }) => is_changed)) {
+    writeEdits(table, self, [[serviceKey, { ...service, spec }]])
+  }
+  return refreshed
 }
 
 /** Updates a service to its previous version, keeping the current replica count. */

@@ -1,5 +1,7 @@
 // Whether `up` replaces a service's containers. It does when the version changes, and this decides
 // which spec, and so which version, is stored.
+import { isDeepStrictEqual } from 'node:util'
+import { stableHash } from '../lib/hash.ts'
 import type { ServiceSpec } from '../spec/service/service-spec.ts'
 import type { ServiceRecord } from './state.ts'
 
@@ -19,6 +21,12 @@ export const resolveSpec = (
   if (!current || current.deleting) return requested
   const { spec } = current
   if (!recreate && spec.replicas > 0) return keepContainers(spec, requested)
+  // `restart` has given the containers other files than those from which the version was derived.
+  const isSameConfig = [spec.version, spec.config_hash].includes(requested.version)
+  if (isSameConfig && !isDeepStrictEqual(spec.files, requested.files)) {
+    const version = stableHash([spec.version, spec.files])
+    return { ...requested, version, config_hash: requested.version }
+  }
   // A forced recreation gave the same configuration a version of its own.
   const isUnchanged = spec.config_hash === requested.version
   return isUnchanged

@@ -8,6 +8,7 @@ import { HostStoreError } from '../../runtime/replicas/host-store.ts'
 import {
   applyProject,
   deleteServices,
+  refreshServiceFiles,
   rollbackService,
   SchedulerError,
   scaleServices,
@@ -114,11 +115,14 @@ export const createNodeServices = (options: NodeServicesOptions) => {
     throw new HostStoreError('unavailable', reason, { retryable: true })
   }
 
-  const updateState = async (write: (table: Table, view: ClusterView) => void): Promise<void> => {
+  const updateState = async <Result>(
+    write: (table: Table, view: ClusterView) => Result,
+  ): Promise<Result> => {
     const { host, view } = await awaitHost(true)
-    write(host.table, view)
+    const result = write(host.table, view)
     host.step()
     await host.table.save()
+    return result
   }
 
   const api: ProjectsApi = {
@@ -141,6 +145,10 @@ export const createNodeServices = (options: NodeServicesOptions) => {
       ),
     down: (project, only) =>
       updateState((table, view) => deleteServices(table, view, project, only)),
+    refreshFiles: (project, { service, files }) =>
+      updateState((table, view) =>
+        refreshServiceFiles(table, view, `${project}/${service}`, files),
+      ),
     rollback: (project, service, version) =>
       updateState((table, view) => rollbackService(table, view, `${project}/${service}`, version)),
     controlReplicas: async (project, { replicas, after_dependencies, ...rest }) => {

@@ -1,5 +1,6 @@
 import type { ApiBody } from '../schema/components.ts'
 import {
+  ProjectFilesBodySchema,
   ProjectPlaceBodySchema,
   ProjectReplicasBodySchema,
   ProjectRollbackBodySchema,
@@ -126,6 +127,17 @@ export const projectRoutes: readonly Route[] = [
       await requireProjects(request).controlReplicas(request.params['project'] ?? '', body)
       return { status: 204 }
     },
+  }),
+  routeWithBody({
+    method: 'POST',
+    path: '/v1/projects/{project}/files',
+    right: 'run',
+    summary: 'Replaces the content of configs and secrets, for the next start of each replica.',
+    body: { schema: ProjectFilesBodySchema, maxBytes: MAX_BODY_BYTES },
+    produces: { [JSON_TYPE]: 'ServiceFiles' },
+    statuses: { 404: 'This node runs no services, or there is no such service.' },
+    handle: async (request, body) =>
+      json(await requireProjects(request).refreshFiles(request.params['project'] ?? '', body)),
   }),
   {
     ...describeAction('down', 'Stops and removes all containers of a project.'),

@@ -49,6 +49,8 @@ export const components = {
   Moments: projects.TimelineSchema,
   Usage: projects.UsageSchema,
   ProjectReplicas: requests.ProjectReplicasBodySchema,
+  ProjectFiles: requests.ProjectFilesBodySchema,
+  ServiceFiles: projects.ServiceFilesSchema,
   ProjectRollback: requests.ProjectRollbackBodySchema,
   ProjectPlace: requests.ProjectPlaceBodySchema,
   OneOffHost: projects.OneOffHostSchema,

@@ -98,6 +98,22 @@ export const HostsSchema = v.strictObject({
   notices: v.array(v.strictObject({ text: v.string(), time: TimestampSchema })),
 })
 
+export const ServiceFilesSchema = v.strictObject({
+  version: describedString('The version of the service, which stays the same.'),
+  files: described(
+    v.array(
+      v.strictObject({
+        path: v.string(),
+        uid: CountSchema,
+        gid: CountSchema,
+        mode: CountSchema,
+        is_changed: v.boolean(),
+      }),
+    ),
+    'Those of the given files that the service has.',
+  ),
+})
+
 export const KvSchema = v.strictObject({
   index: IndexSchema,
   items: v.array(

@@ -84,6 +84,11 @@ export const ProjectScaleBodySchema = v.strictObject({
   replicas: v.record(v.string(), CountSchema),
 })
 
+export const ProjectFilesBodySchema = v.strictObject({
+  service: ShortStringSchema,
+  files: v.array(v.strictObject({ path: v.string(), content: describedString('In base64.') })),
+})
+
 export const ProjectRollbackBodySchema = v.strictObject({
   service: ShortStringSchema,
   version: v.optional(

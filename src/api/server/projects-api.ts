@@ -17,6 +17,7 @@ export type ProjectsApi = {
   scale(project: string, replicas: unknown): Promise<void>
   /** Without `only`, removes all services of the project. */
   down(project: string, only?: readonly string[]): Promise<void>
+  refreshFiles(project: string, request: ApiBody<'ProjectFiles'>): Promise<ApiBody<'ServiceFiles'>>
   rollback(project: string, service: string, version?: string): Promise<void>
   /** Acts on replicas of this host only. */
   controlReplicas(project: string, request: ApiBody<'ProjectReplicas'>): Promise<void>

@@ -22,9 +22,8 @@ export const toHookLabel = (hooks: ServiceHooks | undefined): Record<string, str
   return { [LABEL.hooks]: JSON.stringify(value) }
 }
 
-/** An image can set the label too, so only that of a replica counts. */
 export const readHookLabel = (labels: Readonly<Record<string, string>>): ContainerHooks => {
-  const text = labels[LABEL.replica] && labels[LABEL.hooks]
+  const text = labels[LABEL.hooks]
   if (!text) return NO_HOOKS
   try {
     return v.parse(ContainerHooksSchema, JSON.parse(text))

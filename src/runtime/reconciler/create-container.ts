@@ -72,7 +72,12 @@ const createWithVolumes = async (
   const image = await docker.inspectImage(task.image)
   const imageVolumes = Object.keys(image?.Config.Volumes ?? {})
   const { body, warnings } = inheritVolumes(desired.body, candidates, imageVolumes)
-  const Labels = { ...body.Labels, ...(image && { [LABEL.madeOf]: image.Id }) }
+  const Labels = {
+    // Otherwise an image could bring hooks of its own, even privileged ones.
+    ...(image?.Config.Labels?.[LABEL.hooks] !== undefined && { [LABEL.hooks]: '' }),
+    ...body.Labels,
+    ...(image && { [LABEL.madeOf]: image.Id }),
+  }
   const files = (await desired.files?.()) ?? []
   const created = await createContainerWithFiles(docker, desired.name, { ...body, Labels }, files)
   await connectNetworks(docker, created.Id, desired)

@@ -28,6 +28,10 @@ export const createFakeProjects = (
   },
   changes,
   rollback: async (project) => void actions.push(`rollback ${project}`),
+  refreshFiles: async () => ({
+    version: spec().version,
+    files: [{ path: '/run/secrets/key', uid: 0, gid: 0, mode: 0o444, is_changed: true }],
+  }),
   up: async (project) => void actions.push(`up ${project}`),
   place: async () => ({ id: 'h1', name: 'h1', is_local: true }),
   scale: async (project) => void actions.push(`scale ${project}`),

@@ -109,6 +109,12 @@ const CASES: Record<
       status: 204,
     },
   ],
+  post_projects_project_files: [
+    {
+      path: '/v1/projects/shop/files',
+      request: { body: { service: 'web', files: [{ path: '/run/secrets/key', content: 'aw==' }] } },
+    },
+  ],
   post_projects_project_rollback: [
     {
       path: '/v1/projects/shop/rollback',

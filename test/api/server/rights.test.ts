@@ -48,6 +48,7 @@ const ALLOWED: Record<string, string> = {
   'POST /v1/rebalance': 'run',
   // Running an arbitrary container amounts to root on the host.
   'POST /v1/projects/{project}/down': 'run',
+  'POST /v1/projects/{project}/files': 'run',
   'POST /v1/projects/{project}/place': 'run',
   'POST /v1/projects/{project}/replicas': 'run',
   'POST /v1/projects/{project}/rollback': 'run',

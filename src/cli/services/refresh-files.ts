@@ -1,0 +1,87 @@
+// Compose mounts the `file` of a config or secret, so a container sees a change at its next start.
+// Here the content has to travel: to the cluster's state, and to the containers that exist.
+import type { ApiBody } from '../../api/schema/components.ts'
+import { describeError } from '../../lib/errors.ts'
+import { toFilesToWrite, updateContainerFiles } from '../../runtime/files/container-files.ts'
+import { LABEL } from '../../runtime/labels.ts'
+import type { ComposeProject } from '../../spec/compose/model.ts'
+import type { ReplicaFile } from '../../spec/service/service-spec.ts'
+import type { CommandContext } from '../command.ts'
+import type { HostClient } from '../hosts/host-client.ts'
+import { printable } from '../output/printable.ts'
+import { warn } from '../output/screen.ts'
+import type { ReplicaContainer } from './replicas.ts'
+import { checkTotalFileSize, readFilesFromDisk } from './service-files.ts'
+
+type Target = Pick<ReplicaContainer, 'docker' | 'project' | 'service'> & {
+  containerId?: string | undefined
+}
+
+/** Call it before `targets` are started or restarted. Those of other projects are left alone. */
+export const refreshServiceFiles = async (
+  host: HostClient,
+  project: ComposeProject | undefined,
+  targets: readonly Target[],
+  { err }: Pick<CommandContext, 'err'>,
+): Promise<void> => {
+  if (!project) return
+  const own = targets.filter((target) => target.project === project.name)
+  for (const service of new Set(own.map((target) => target.service))) {
+    const onDisk = await readFilesFromDisk(project, service).catch((error: unknown) => {
+      warn(err, printable(`${service} keeps its configs and secrets: ${describeError(error)}`))
+      return []
+    })
+    if (onDisk.length === 0) continue
+    const stored = await storeFiles(host, `${project.name}/${service}`, onDisk, err)
+    const containers = own.filter((target) => target.service === service)
+    if (stored) await Promise.all(containers.map((target) => writeFiles(target, stored)))
+  }
+}
+
+type StoredFiles = { version: string; files: readonly ReplicaFile[] }
+
+/** Resolves to those of the files that the deployed version has. */
+const storeFiles = async (
+  host: HostClient,
+  serviceKey: string,
+  onDisk: readonly ReplicaFile[],
+  err: CommandContext['err'],
+): Promise<StoredFiles | undefined> => {
+  const [project, service] = serviceKey.split('/')
+  const { self, hosts } = await host.hosts()
+  if (!hosts.find(({ id }) => id === self)?.capabilities) {
+    warn(
+      err,
+      `${service} keeps its configs and secrets: this host's Serfnode is too old to change them; apply changes with: serfnode up`,
+    )
+    return undefined
+  }
+  checkTotalFileSize([{ files: onDisk }])
+  const contents = new Map(onDisk.map(({ path, content }) => [path, content]))
+  const body = { service, files: onDisk.map(({ path, content }) => ({ path, content })) }
+  const { version, files } = await host.ask<ApiBody<'ServiceFiles'>>(
+    `/v1/projects/${project}/files`,
+    body,
+  )
+  for (const path of contents.keys()) {
+    const file = files.find((each) => each.path === path)
+    if (!file)
+      warn(err, printable(`${service} does not have ${path} yet; add it with: serfnode up`))
+    else if (file.is_changed) err.line(printable(`${service}: ${path} has changed`))
+  }
+  return {
+    version,
+    files: files.map((file) => ({ ...file, content: contents.get(file.path) ?? '' })),
+  }
+}
+
+/** A container of another version keeps its own files. */
+const writeFiles = async (
+  { docker, containerId }: Target,
+  { version, files }: StoredFiles,
+): Promise<void> => {
+  if (containerId === undefined) return
+  const { Config } = await docker.inspectContainer(containerId)
+  if (Config.Labels[LABEL.spec] !== version) return
+  await updateContainerFiles(docker, containerId, toFilesToWrite(files))
+}
