@@ -4,8 +4,9 @@ import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { DIST } from '../../../scripts/setup/paths.ts'
+import type { HostView } from '../../../src/scheduler/placement-view.ts'
 import { untilEqual, untilMatch } from '../../support/eventually.ts'
-import { BASE, IMAGE } from '../../support/images.ts'
+import { BASE, IMAGE, SOCKET } from '../../support/images.ts'
 import type { LabHost } from '../../support/lab/host.ts'
 import { type Lab, openLab } from '../../support/lab/lab.ts'
 import { noLab } from '../../support/lab/requirements.ts'
@@ -31,6 +32,9 @@ const composeFile = (text: string): string =>
     volumes: { rows: {} },
   })
 
+const idle = { image: BASE, command: 'sleep 1d', stop_signal: 'SIGKILL' }
+const withHook = { ...idle, post_start: [{ command: 'touch /hooked' }] }
+
 const command =
   (cli: string, host: LabHost) =>
   (...argv: string[]): Promise<string> =>
@@ -53,6 +57,8 @@ describe(`a project on two hosts of release ${RELEASES.hosts}`, { skip: noLab() 
   let lab: Lab
   let h1: LabHost
   let h2: LabHost
+  /** The third host of the lab joins only at the end. */
+  let hosts: LabHost[]
   let newImageId: string
 
   const up = async (cli: string, text: string): Promise<void> => {
@@ -60,15 +66,20 @@ describe(`a project on two hosts of release ${RELEASES.hosts}`, { skip: noLab() 
     await command(cli, h1)('up', '-f', SHOP_FILE)
   }
 
+  const upOtherProject = async (services: object): Promise<string> => {
+    await h1.write('/srv/other/compose.yaml', JSON.stringify({ services }))
+    return command(NEW_CLI, h1)('up', '-f', '/srv/other/compose.yaml')
+  }
+
   /** Both hosts serve this version of web from both replicas, and reach db by its name. */
   const untilServing = async (text: string): Promise<void> => {
-    for (const host of lab.hosts) await untilSettled(host, 2)
+    for (const host of hosts) await untilSettled(host, 2)
     const versions = `docker ps -q -f name=shop-web | xargs -r -I@ docker exec @ printenv TEXT`
     await untilEqual(
-      () => Promise.all(lab.hosts.map((host) => host.exec(['sh', '-c', versions]))),
+      () => Promise.all(hosts.map((host) => host.exec(['sh', '-c', versions]))),
       [text, text],
     )
-    for (const host of lab.hosts) {
+    for (const host of hosts) {
       await untilMatch(() => fetchShop(host), new RegExp(`^${text} `))
       await untilMatch(() => fetchShop(host, '/db'), /^data /)
     }
@@ -76,8 +87,9 @@ describe(`a project on two hosts of release ${RELEASES.hosts}`, { skip: noLab() 
 
   before(async () => {
     release = await buildRelease(RELEASES.hosts, OLD_IMAGE)
-    lab = await openLab({ hosts: 2, images: [IMAGE, OLD_IMAGE, BASE] })
+    lab = await openLab({ hosts: 3, images: [IMAGE, OLD_IMAGE, BASE] })
     ;[h1, h2] = [lab.host('h1'), lab.host('h2')]
+    hosts = [h1, h2]
     newImageId = await h1.docker('inspect', '-f', '{{.Id}}', IMAGE)
     for (const host of lab.hosts) {
       await host.docker('tag', IMAGE, NEW_IMAGE)
@@ -96,7 +108,7 @@ describe(`a project on two hosts of release ${RELEASES.hosts}`, { skip: noLab() 
     await old('kv', 'put', 'shop/banner', 'Sale')
     await old('label', 'h2', 'disk=ssd')
     await h2.docker('exec', 'shop-db-1', 'sh', '-c', 'echo row >/rows/table')
-    for (const host of lab.hosts) assert.notEqual(await nodeImage(host), newImageId)
+    for (const host of hosts) assert.notEqual(await nodeImage(host), newImageId)
   })
   after(async () => {
     await lab?.close()
@@ -104,13 +116,13 @@ describe(`a project on two hosts of release ${RELEASES.hosts}`, { skip: noLab() 
   })
 
   test('keeps its containers running when the first host is upgraded', async () => {
-    const replicas = await replicasOn(lab.hosts)
+    const replicas = await replicasOn(hosts)
     await h1.docker('tag', NEW_IMAGE, 'serfnode')
     await up(NEW_CLI, 'two')
     assert.equal(await nodeImage(h1), newImageId)
     assert.notEqual(await nodeImage(h2), newImageId)
     await untilServing('two')
-    assert.deepEqual(await replicasOn(lab.hosts), replicas)
+    assert.deepEqual(await replicasOn(hosts), replicas)
   })
 
   test('shares values between the old host and the new one', async () => {
@@ -125,7 +137,8 @@ describe(`a project on two hosts of release ${RELEASES.hosts}`, { skip: noLab() 
   test('is reported alike by the old host and the new one, to either command', async () => {
     const placement = async (cli: string, host: LabHost) => {
       const { hosts, replicas } = JSON.parse(await command(cli, host)('ps', '--services', '--json'))
-      return { hosts, replicas }
+      // Only a new node reports capabilities.
+      return { hosts: hosts.map(({ capabilities: _, ...rest }: HostView) => rest), replicas }
     }
     for (const cli of [release.cli, NEW_CLI]) {
       await untilEqual(async () => {
@@ -133,6 +146,35 @@ describe(`a project on two hosts of release ${RELEASES.hosts}`, { skip: noLab() 
         return (await placement(cli, h1)).hosts.map(({ labels }: { labels: object }) => labels)
       }, [{}, { disk: 'ssd' }])
     }
+  })
+
+  test('refuses what the old host would run wrongly, and names the command that updates it', async () => {
+    const afterJob = {
+      ...idle,
+      depends_on: { migrate: { condition: 'service_completed_successfully' } },
+    }
+    for (const services of [
+      { app: withHook },
+      { app: afterJob, migrate: { image: BASE, command: 'true' } },
+    ]) {
+      await assert.rejects(upOtherProject(services), ({ message }) => {
+        assert.match(message, /the Serfnode on h2 is too old/)
+        assert.ok(message.includes(`serfnode host add ${h2.address}`), message)
+        return true
+      })
+    }
+    for (const host of hosts) assert.equal(await host.docker('ps', '-aq', '-f', 'name=other-'), '')
+  })
+
+  test('lets the compose commands act on a replica of the old host', async () => {
+    const compose = (...argv: string[]) => command(NEW_CLI, h1)('compose', '-f', SHOP_FILE, ...argv)
+    const isRunning = () => h2.docker('inspect', '-f', '{{.State.Running}}', 'shop-db-1')
+    assert.equal(await compose('exec', 'db', 'cat', '/rows/table'), 'row')
+    await compose('stop', '-t', '0', 'db')
+    assert.equal(await isRunning(), 'false')
+    await compose('start', 'db')
+    assert.equal(await isRunning(), 'true')
+    await untilServing('two')
   })
 
   test('is rolled back from the new host, and forward again from the old one', async () => {
@@ -143,12 +185,12 @@ describe(`a project on two hosts of release ${RELEASES.hosts}`, { skip: noLab() 
   })
 
   test('keeps its containers and values when the second host is upgraded', async () => {
-    const replicas = await replicasOn(lab.hosts)
-    await command(NEW_CLI, h1)('deploy', '--ip', h2.address)
+    const replicas = await replicasOn(hosts)
+    await command(NEW_CLI, h1)('host', 'add', h2.address)
     assert.equal(await nodeImage(h2), newImageId)
     await untilServing('two')
     // A host whose node is away for long gets temporary stand-ins, which go again.
-    await untilEqual(() => replicasOn(lab.hosts), replicas)
+    await untilEqual(() => replicasOn(hosts), replicas)
     assert.equal(await command(NEW_CLI, h2)('kv', 'get', 'shop/banner'), 'Sale')
   })
 
@@ -160,5 +202,18 @@ describe(`a project on two hosts of release ${RELEASES.hosts}`, { skip: noLab() 
   test('gives a recreated container the volume that the old release created', async () => {
     await h2.docker('rm', '-f', 'shop-db-1')
     await untilEqual(() => h2.docker('exec', 'shop-db-1', 'cat', '/rows/table'), 'row')
+  })
+
+  test('keeps a new kind of service off an old host that joins later', async () => {
+    const deploy = { mode: 'global' }
+    await upOtherProject({ hooked: { ...withHook, deploy }, plain: { ...idle, deploy } })
+    const h3 = lab.host('h3')
+    const settings = ['-e', 'SERFNODE_HOST=1', '-e', `PEER=${await command(NEW_CLI, h1)('token')}`]
+    await h3.docker('run', '-d', '--name', 'serfnode-host', ...SOCKET, ...settings, OLD_IMAGE)
+    const services = ['--format', '{{.Label "com.docker.compose.service"}}', '-f', 'name=other-']
+    await untilEqual(() => h3.docker('ps', ...services), 'plain')
+    await untilSettled(h1, 3)
+    assert.equal(await h3.docker('ps', '-a', ...services), 'plain')
+    assert.match(await command(NEW_CLI, h1)('explain', 'other/hooked'), /h3.* too old/)
   })
 })

@@ -35,7 +35,7 @@ services:
     tmpfs: /run
 
   borrower: { <<: *base, volumes_from: ['short-syntax:ro'] }
-  second-borrower: { <<: *base, volumes_from: [long-syntax] }
+  second-borrower: { <<: *base, volumes_from: [borrower] }
 
   with-files:
     <<: *base
