@@ -1,9 +1,16 @@
 import { requiresLogin } from '../../drivers/docker/diagnose.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
 import { CliError } from '../cli-error.ts'
+import { redactUrls } from './build-output.ts'
 import { findBuildkitFeatures, findSyntaxDirective } from './needs-buildkit.ts'
 
-type FailedBuild = { tag: string; dockerfile: string; step: string | undefined }
+type FailedBuild = {
+  tag: string
+  dockerfile: string
+  step: string | undefined
+  /** Whether the command has `--from`. */
+  mayChooseBase?: boolean
+}
 
 const SYNTAX_DIRECTIVE = '# syntax=docker/dockerfile:1'
 
@@ -27,7 +34,13 @@ const unsupportedFeatureHint = (message: string, dockerfile: string): string | u
   return `${location}: is newer than this engine's BuildKit. Put this line first in the Dockerfile, so that the engine pulls a newer Dockerfile frontend:\n${SYNTAX_DIRECTIVE}`
 }
 
-const findHint = (message: string, { dockerfile, step }: FailedBuild): string | undefined => {
+const findHint = (
+  message: string,
+  { dockerfile, step, mayChooseBase = true }: FailedBuild,
+): string | undefined => {
+  const [, entitlement] = /granting entitlement (\S+) is not allowed/.exec(message) ?? []
+  if (entitlement)
+    return `allow it in the engine's daemon.json: {"builder": {"entitlements": {"${entitlement.replace('.', '-')}": true}}}`
   const syntax = findSyntaxDirective(dockerfile)
   if (syntax && step === undefined && message.includes('docker/dockerfile')) {
     return `Dockerfile:${syntax.line}: the engine cannot pull ${syntax.value}. Without this line, the engine uses its built-in Dockerfile frontend`
@@ -38,8 +51,9 @@ const findHint = (message: string, { dockerfile, step }: FailedBuild): string | 
   const isImageMissing = /no such host|connection refused|not found|denied|does not exist/i.test(
     message,
   )
-  if (isImageMissing && (step === undefined || / : FROM /i.test(step))) {
-    return 'its base image is not on this engine: build or load it, or choose another with --from'
+  if (isImageMissing && dockerfile !== '' && (step === undefined || / : FROM /i.test(step))) {
+    const choice = mayChooseBase ? ', or choose another with --from' : ''
+    return `its base image is not on this engine: build or load it${choice}`
   }
   return unsupportedFeatureHint(message, dockerfile)
 }
@@ -51,7 +65,7 @@ export const explainBuildFailure = (cause: unknown, failed: FailedBuild): unknow
   const message = String(cause.facts['message'] ?? cause.message)
   const stepSuffix = step === undefined ? '' : ` at ${step}`
   const hint = findHint(message, { ...failed, step })
-  return new CliError('failed', `build ${failed.tag}${stepSuffix}: ${message}`, {
+  return new CliError('failed', redactUrls(`build ${failed.tag}${stepSuffix}: ${message}`), {
     ...(hint && { hint }),
   })
 }

@@ -3,6 +3,9 @@ import { printableLines } from '../output/printable.ts'
 import { createProgress } from '../output/progress.ts'
 import type { Screen } from '../output/screen.ts'
 
+/** Hides the login in a URL, such as the token of a Git context. */
+export const redactUrls = (text: string): string => text.replace(/(https?:\/\/)[^/\s]+@/g, '$1...@')
+
 /** Prints the progress of a build: its steps with their output, and pulls on a single line. */
 export const createBuildOutput = (screen: Screen) => {
   const progress = createProgress(screen)
@@ -13,10 +16,10 @@ export const createBuildOutput = (screen: Screen) => {
       if (status !== undefined && status !== '') {
         // Without a terminal, the progress bars of a pull would become thousands of lines.
         const isHiddenBar = id !== undefined && !screen.isTty
-        if (!isHiddenBar) progress.update([id, status].filter(Boolean).join(': '))
+        if (!isHiddenBar) progress.update(redactUrls([id, status].filter(Boolean).join(': ')))
         return
       }
-      const text = printableLines((stream ?? '').replaceAll('\r', ''))
+      const text = printableLines(redactUrls(stream ?? '').replaceAll('\r', ''))
       if (text.trim() === '' && !started) return
       started = true
       progress.done()

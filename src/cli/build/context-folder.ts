@@ -83,9 +83,31 @@ export const shareFolder = (dir: string, rules: string): SharedFolder =>
     yield* listContext(root, { rules, only: literal.includes(false) ? [] : paths })
   }
 
-/** A folder that holds one file with this text. */
-export const shareText = (path: string, text: string): SharedFolder => {
-  const content = Buffer.from(text)
-  const file = { path, mode: 0o644, mtime: new Date(), size: content.length }
-  return () => [{ ...file, type: 'file', read: () => [content] }]
+/**
+ * A folder that holds only a Dockerfile. The empty ignore file beside it keeps BuildKit from applying
+ * the context's .dockerignore, which `shareFolder` has applied or replaced.
+ */
+export const shareDockerfile = (path: string, text: string): SharedFolder => {
+  const mtime = new Date()
+  const file = (path: string, content: Buffer): FolderEntry => ({
+    type: 'file',
+    path,
+    mode: 0o644,
+    mtime,
+    size: content.length,
+    read: () => [content],
+  })
+  const parents = [...path.matchAll(/\//g)].map(
+    ({ index }): FolderEntry => ({
+      type: 'directory',
+      path: path.slice(0, index),
+      mode: 0o755,
+      mtime,
+    }),
+  )
+  return () => [
+    ...parents,
+    file(path, Buffer.from(text)),
+    file(`${path}${IGNORE_FILE}`, Buffer.from('# nothing\n')),
+  ]
 }

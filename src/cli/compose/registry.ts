@@ -4,12 +4,16 @@ import type { CommandLoader } from '../command.ts'
 
 /** In alphabetical order, which is the order of the help. */
 export const COMPOSE_COMMANDS: Readonly<Record<string, CommandLoader>> = {
+  build: async () => (await import('../commands/compose/build.ts')).composeBuild,
   cp: async () => (await import('../commands/compose/cp.ts')).composeCp,
   exec: async () => (await import('../commands/compose/exec.ts')).composeExec,
+  images: async () => (await import('../commands/compose/images.ts')).composeImages,
   logs: async () => (await import('../commands/compose/logs.ts')).composeLogs,
   ls: async () => (await import('../commands/compose/ls.ts')).composeLs,
   port: async () => (await import('../commands/compose/port.ts')).composePort,
   ps: async () => (await import('../commands/compose/ps.ts')).composePs,
+  pull: async () => (await import('../commands/compose/pull.ts')).composePull,
+  push: async () => (await import('../commands/compose/push.ts')).composePush,
   top: async () => (await import('../commands/compose/top.ts')).composeTop,
   version: async () => (await import('../commands/compose/version.ts')).composeVersion,
   volumes: async () => (await import('../commands/compose/volumes.ts')).composeVolumes,
@@ -27,7 +31,6 @@ export const UNSUPPORTED_COMMANDS: Readonly<Record<string, string>> = {
   export: withDocker('export CONTAINER'),
   pause: 'use: serfnode compose stop',
   publish: 'it only uploads files, so use: docker compose publish',
-  push: 'up copies the images that it builds to the hosts; for a registry use: docker push IMAGE',
   stats: withDocker('stats CONTAINER'),
   unpause: 'use: serfnode compose start',
   watch: 'bind-mount the sources, or after each change use: serfnode compose up -d --build',

@@ -1,5 +1,6 @@
 import type { Duplex } from 'node:stream'
 import { connectDocker, type Docker } from '../../drivers/docker/client.ts'
+import type { CredentialStore } from '../../drivers/docker/credentials.ts'
 import { createAsyncHttpAgent } from '../../drivers/docker/endpoint/agent.ts'
 import { execSocket } from '../../drivers/docker/exec-socket.ts'
 import type { HostView } from '../../scheduler/placement-view.ts'
@@ -12,6 +13,8 @@ export const isHostReachable = ({ state }: HostView): boolean =>
   state !== 'gone' && state !== 'missing'
 
 type LocalHostNode = Pick<HostClient, 'docker' | 'id' | 'signal'>
+/** `logins` lets the engine pull with the user's credentials. */
+export type HostEngineOptions = { logins?: CredentialStore }
 type TargetHost = Pick<HostView, 'id' | 'name'>
 
 const dial = async ({ docker, id, signal }: LocalHostNode, target: TargetHost): Promise<Duplex> => {
@@ -36,11 +39,16 @@ const dial = async ({ docker, id, signal }: LocalHostNode, target: TargetHost): 
  * Connects to another host's Docker engine through this host's node. Each connection is an exec in
  * that node.
  */
-export const connectHostEngine = (host: LocalHostNode, target: TargetHost): Docker => {
+export const connectHostEngine = (
+  host: LocalHostNode,
+  target: TargetHost,
+  { logins }: HostEngineOptions = {},
+): Docker => {
   const agent = createAsyncHttpAgent(() => dial(host, target), { keepAlive: true })
   return connectDocker({
     endpoint: { at: target.name, target: { agent } },
     timeoutMs: REMOTE_TIMEOUT_MS,
+    ...(logins && { logins }),
   })
 }
 

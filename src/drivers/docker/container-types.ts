@@ -228,6 +228,8 @@ export type ContainerSummary = {
 
 /** The body of a create request. */
 export type ContainerCreate = ContainerConfig & {
+  /** Which platform of the image to run, such as `linux/arm64`. It is sent as a query parameter. */
+  Platform?: string
   HostConfig?: HostConfig
   NetworkingConfig?: { EndpointsConfig: Record<string, EndpointSettings> }
 }

@@ -38,12 +38,11 @@ export const createContainerWithFiles = async (
   name: string,
   body: ContainerCreate,
   files: readonly FileToWrite[],
-  options: { platform?: string } = {},
 ): ReturnType<FilesDocker['createContainer']> => {
-  if (files.length === 0) return docker.createContainer(name, body, options)
+  if (files.length === 0) return docker.createContainer(name, body)
   const { copied, mounted } = planFiles(files, body, await findImplicitMounts(docker, body))
   const create = async (complete: ContainerCreate) => {
-    const created = await docker.createContainer(name, complete, options)
+    const created = await docker.createContainer(name, complete)
     await copyFiles(docker, created.Id, copied).catch(async (error: unknown) => {
       await docker.removeContainer(created.Id, { force: true, volumes: true })
       throw error

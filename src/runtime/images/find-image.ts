@@ -2,7 +2,10 @@ import type { Docker } from '../../drivers/docker/client.ts'
 import { imageFingerprint } from '../../drivers/docker/image-fingerprint.ts'
 import type { ServiceSpec } from '../../spec/service/service-spec.ts'
 
-export type ImageIdentity = Pick<ServiceSpec, 'image' | 'image_id' | 'image_mark' | 'image_digest'>
+export type ImageIdentity = Pick<
+  ServiceSpec,
+  'image' | 'image_id' | 'image_mark' | 'image_digest' | 'image_platform'
+>
 
 /**
  * By service version: the reference under which this engine has its image. Absent if it is missing.

@@ -40,10 +40,15 @@ export const createImageFetcher = (options: ImageFetcherOptions) => {
   /**
    * Pulls only by digest: a registry may hold another image under the name of a locally built one.
    */
-  const pull = async ({ image, image_digest }: ImageIdentity, signal: AbortSignal) => {
+  const pull = async (identity: ImageIdentity, signal: AbortSignal) => {
+    const { image, image_digest, image_platform: platform } = identity
     if (image_digest === undefined) return
     await docker
-      .pullImage(image_digest, { signal, idleTimeoutMs: REGISTRY_IDLE_MS })
+      .pullImage(image_digest, {
+        signal,
+        idleTimeoutMs: REGISTRY_IDLE_MS,
+        ...(platform && { platform }),
+      })
       .catch(async (error) => {
         // The pull is aborted as soon as the engine has the image, which may be before its stream
         // ends.

@@ -96,6 +96,7 @@ export const serviceContainerBody = (
   return {
     ...container,
     Image: images.get(spec.version) ?? spec.image,
+    ...(spec.image_platform !== undefined && { Platform: spec.image_platform }),
     Labels: {
       ...container.Labels,
       // Editors and other tools group containers by these labels.

@@ -38,6 +38,8 @@ export type ServiceImageInfo = {
   /** Absent if the image does not come from a registry. */
   digest?: string
   arch: string
+  /** The platform that the user chose. Its `arch` differs only if the name holds several platforms. */
+  platform?: { name: string; arch: string }
   /** The paths that the image declares as volumes. */
   volumes: readonly string[]
   /** The ports that the image exposes, such as `80/tcp`. */
@@ -91,18 +93,20 @@ export const toServiceSpec = (
     ...Object.keys(host.Tmpfs ?? {}),
     ...asList(service['volumes']).map((mount) => asString(getPath(mount, 'target'))),
   ]
+  const { arch } = image.platform ?? image
   const imageHasData = image.volumes.some((path) => !ignoredVolumes.includes(path))
   return {
     ...body,
     image_id: image.id,
     image_mark: image.mark,
     ...(image.digest !== undefined && { image_digest: image.digest }),
-    version: stableHash([body, image.mark]),
+    ...(image.platform && { image_platform: image.platform.name }),
+    version: stableHash([body, image.mark, ...(arch === image.arch ? [] : [arch])]),
     placement: toPlacement(project, name, {
       volumes: (mounts.Mounts ?? []).flatMap(
         ({ Type, Source }) => (Type === 'volume' && Source) || [],
       ),
-      arch: image.digest === undefined ? image.arch : undefined,
+      arch: image.digest === undefined || image.platform ? arch : undefined,
       networks: networks.map((network) => network.name),
       imageHasData,
       hasUdp,

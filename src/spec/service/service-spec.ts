@@ -99,6 +99,8 @@ export const ServiceSpecSchema = v.object({
   image_mark: v.string(),
   /** `name@sha256:...`, if a registry has the image. */
   image_digest: v.optional(v.string()),
+  /** Such as `linux/arm64`, if the user chose one. `placement.arch` then names its architecture. */
+  image_platform: v.optional(v.string()),
   placement: PlacementSpecSchema,
   container: partlyChecked<ContainerConfig>(nonArrayObject({})),
   host: partlyChecked<HostConfig>(nonArrayObject({})),

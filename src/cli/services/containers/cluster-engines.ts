@@ -5,7 +5,7 @@ import type { Docker } from '../../../drivers/docker/client.ts'
 import { describeError } from '../../../lib/errors.ts'
 import type { PlacementView } from '../../../scheduler/placement-view.ts'
 import type { CommandContext } from '../../command.ts'
-import { connectHostEngine, isHostReachable } from '../../hosts/engines.ts'
+import { connectHostEngine, type HostEngineOptions, isHostReachable } from '../../hosts/engines.ts'
 import { createHostClient, type HostClient } from '../../hosts/host-client.ts'
 import { findHost } from '../../hosts/host-node.ts'
 import { hostState } from '../../output/machines.ts'
@@ -34,7 +34,11 @@ export type ClusterEngines = {
 export const hasSeveralHosts = ({ placement }: ClusterEngines): boolean =>
   (placement?.hosts.length ?? 0) > 1
 
-export const toHostEngines = (node: HostClient, { self, hosts }: PlacementView): HostEngine[] => [
+export const toHostEngines = (
+  node: HostClient,
+  { self, hosts }: PlacementView,
+  options: HostEngineOptions = {},
+): HostEngine[] => [
   {
     docker: node.docker,
     host: hosts.find(({ id }) => id === self)?.name ?? '',
@@ -44,7 +48,7 @@ export const toHostEngines = (node: HostClient, { self, hosts }: PlacementView):
   ...hosts
     .filter((host) => host.id !== self && isHostReachable(host))
     .map((host) => ({
-      docker: connectHostEngine(node, host),
+      docker: connectHostEngine(node, host, options),
       host: host.name,
       hostId: host.id,
       isLocal: false,
@@ -52,7 +56,10 @@ export const toHostEngines = (node: HostClient, { self, hosts }: PlacementView):
 ]
 
 /** Finds the engines of all hosts, and warns about those that are unreachable. */
-export const connectClusterEngines = async (context: CommandContext): Promise<ClusterEngines> => {
+export const connectClusterEngines = async (
+  context: CommandContext,
+  options: HostEngineOptions = {},
+): Promise<ClusterEngines> => {
   const { err, signal } = context
   const onlyLocal = { engines: [{ docker: await context.docker(), host: '', isLocal: true }] }
   const node = await findHost(context)
@@ -64,7 +71,7 @@ export const connectClusterEngines = async (context: CommandContext): Promise<Cl
     const machines = await client.machines(placement.hosts)
     for (const host of placement.hosts.filter((host) => hostState(machines, host) === UNREACHABLE))
       warn(err, `the host ${printable(host.name)} is unreachable, so it is left out`)
-    return { engines: toHostEngines(node, placement), node, placement }
+    return { engines: toHostEngines(node, placement, options), node, placement }
   } catch (error) {
     signal.throwIfAborted()
     warn(err, `other hosts are left out: ${printable(describeError(error))}`)

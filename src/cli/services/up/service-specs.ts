@@ -1,20 +1,22 @@
 import type { Docker } from '../../../drivers/docker/client.ts'
-import type { ComposeProject } from '../../../spec/compose/project.ts'
+import type { LoadedProject } from '../../../spec/compose/load/open-project.ts'
 import { toServiceSpec } from '../../../spec/compose/service-spec.ts'
 import { withCapabilityConstraints } from '../../../spec/service/capabilities.ts'
 import type { ServiceSpec } from '../../../spec/service/service-spec.ts'
 import type { CommandContext } from '../../command.ts'
 import type { Progress } from '../../output/progress.ts'
+import { applyClientConfig } from '../images/client-config.ts'
 import { type ProjectImageOptions, prepareProjectImages } from '../project-images.ts'
 import { readServiceFiles } from '../service-files.ts'
 
 /** Builds or pulls the images of the named services, and returns what the cluster is to store. */
 export const buildServiceSpecs = async (
-  project: ComposeProject,
+  loaded: LoadedProject,
   names: readonly string[],
   options: ProjectImageOptions,
   deps: { docker: Docker; progress: Progress; context: CommandContext },
 ): Promise<Record<string, ServiceSpec>> => {
+  const project = await applyClientConfig(loaded, deps.context)
   const images = await prepareProjectImages(project, names, options, deps)
   const specs = await Promise.all(
     names.map(async (name) => {

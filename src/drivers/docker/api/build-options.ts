@@ -10,7 +10,6 @@ export type AdvancedBuildOptions = {
   noCacheStages?: readonly string[]
   /** Such as `security.insecure`. */
   entitlements?: readonly string[]
-  cacheImports?: readonly BuildCache[]
   cacheExports?: readonly BuildCache[]
   /** The parameters of `provenance` and `sbom`. */
   attestations?: Readonly<Record<string, string>>

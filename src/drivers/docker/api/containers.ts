@@ -24,11 +24,7 @@ export type ContainerApi = {
   }): Promise<ContainerSummary[]>
   inspectContainer(id: string): Promise<ContainerInspect>
   /** Rejects with `conflict` if the name is taken, and with `not-found` if the image is missing. */
-  createContainer(
-    name: string,
-    body: ContainerCreate,
-    options?: { platform?: string },
-  ): Promise<CreatedContainer>
+  createContainer(name: string, body: ContainerCreate): Promise<CreatedContainer>
   /** Succeeds if the container is already running. */
   startContainer(id: string): Promise<void>
   /** Sends SIGKILL after `timeoutS` seconds. Succeeds if the container is already stopped. */
@@ -117,7 +113,7 @@ export const createContainerApi = ({ json, writeTimeoutMs }: EngineConnection): 
       return parseResponse(operation, ContainerInspectSchema, response)
     },
 
-    async createContainer(name, body, { platform } = {}) {
+    async createContainer(name, { Platform: platform, ...body }) {
       const operation = `create container ${name}`
       const query = { name, platform }
       const path = '/containers/create'

@@ -39,10 +39,8 @@ const STATUS_GRACE_MS = 2_000
 const withPrefix = (prefix: string, map: Readonly<Record<string, string>> = {}) =>
   Object.fromEntries(Object.entries(map).map(([key, value]) => [`${prefix}${key}`, value]))
 
-const cacheImports = ({ cacheFrom = [], advanced }: ImageBuildOptions): BuildCache[] => [
-  ...cacheFrom.map((ref) => ({ type: 'registry', attributes: { ref } })),
-  ...(advanced?.cacheImports ?? []),
-]
+const cacheImports = ({ cacheFrom = [] }: ImageBuildOptions): BuildCache[] =>
+  cacheFrom.map((ref) => ({ type: 'registry', attributes: { ref } }))
 
 /** The options of the Dockerfile frontend. */
 const frontendAttributes = (

@@ -36,6 +36,8 @@ type OpenProjectOptions = SourceOptions &
 export type ProjectSource = ProjectLocation & {
   /** The services that the files define and the project leaves out. They are no orphans. */
   disabledServices: readonly string[]
+  /** Their definitions, with env files unread. A build may use one of them as a context. */
+  inactiveServices: ComposeProject['services']
   /** The profiles of all services, active or not. */
   profiles: readonly string[]
   /** See `variablesFor`. */
@@ -65,9 +67,11 @@ export const openProject = async (
   const profiles = options.profiles ?? splitList(sources.variables['COMPOSE_PROFILES'], ',')
   const active = enableServices(all, profiles, options.services ?? [])
   const enabled = await resolveServices(active, options, sources)
+  const disabledServices = Object.keys(all).filter((service) => !Object.hasOwn(enabled, service))
   const source: ProjectSource = {
     ...location,
-    disabledServices: Object.keys(all).filter((service) => !Object.hasOwn(enabled, service)),
+    disabledServices,
+    inactiveServices: pickServices(all, disabledServices),
     profiles: [...new Set(Object.values(all).flatMap((service) => service.profiles ?? []))],
     includedVariables: collectIncludedVariables(root),
     locate: (path, part) => locate(root, path, part),

@@ -1,0 +1,60 @@
+import { argument, option } from '../../command.ts'
+import { defineComposeCommand } from '../../compose/define-command.ts'
+import { alignColumns } from '../../compose/format/format-records.ts'
+import { formatAgo } from '../../services/containers/container-states.ts'
+import { type ContainerImage, listContainerImages } from '../../services/images/list-images.ts'
+import { resolveProject } from '../../services/project-options.ts'
+
+type ImagesOptions = { services: string[]; format?: 'table' | 'json'; quiet?: boolean }
+
+const TITLES = ['CONTAINER', 'REPOSITORY', 'TAG', 'PLATFORM', 'IMAGE ID', 'SIZE', 'CREATED']
+
+const bareId = ({ ID }: ContainerImage): string => ID.replace(/^\w+:/, '')
+
+const SIZE_UNITS = ['B', 'kB', 'MB', 'GB', 'TB']
+
+/** As `docker images` gives it: `78.1MB`. */
+const formatSize = (bytes: number): string => {
+  const power = Math.max(
+    0,
+    SIZE_UNITS.findLastIndex((_, power) => bytes >= 1000 ** power),
+  )
+  return `${Number((bytes / 1000 ** power).toPrecision(3))}${SIZE_UNITS[power]}`
+}
+
+const toRow = (image: ContainerImage): string[] => [
+  image.ContainerName,
+  image.Repository || '<none>',
+  image.Tag || '<none>',
+  image.Platform,
+  bareId(image).slice(0, 12),
+  formatSize(image.Size),
+  image.Created ? formatAgo(Date.now() - Date.parse(image.Created)) : 'N/A',
+]
+
+/** HOST is a last column, which a single host does not need. */
+const renderImages = (images: readonly ContainerImage[]): string => {
+  const showsHost = new Set(images.map(({ Host }) => Host)).size > 1
+  const rows = [[...TITLES, 'HOST'], ...images.map((image) => [...toRow(image), image.Host])]
+  const cells = rows.map((row) => (showsHost ? row : row.slice(0, -1)))
+  return alignColumns(cells, { minWidth: 20, gap: 3 })
+}
+
+export const composeImages = defineComposeCommand<ImagesOptions>({
+  summary: "list the images of the project's containers on all hosts",
+  arguments: [argument('[services...]', 'only these services')],
+  options: [
+    option('--format <format>', 'the format of the output').choices(['table', 'json']),
+    option('-q, --quiet', 'print only the ids'),
+  ],
+  examples: [['serfnode compose images', 'which image each container was created from']],
+  run: async ({ services, format, quiet, ...options }, context) => {
+    const { out } = context
+    const { name } = await resolveProject(options, context, 'compose images', { services })
+    const images = await listContainerImages({ project: name, services }, context)
+    if (quiet) for (const id of new Set(images.map(bareId))) out.line(id)
+    else if (format === 'json') out.line(JSON.stringify(images))
+    else out.write(renderImages(images))
+    return 0
+  },
+})
