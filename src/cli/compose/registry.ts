@@ -5,6 +5,7 @@ import type { CommandLoader } from '../command.ts'
 /** In alphabetical order, which is the order of the help. */
 export const COMPOSE_COMMANDS: Readonly<Record<string, CommandLoader>> = {
   build: async () => (await import('../commands/compose/build.ts')).composeBuild,
+  config: async () => (await import('../commands/compose/config.ts')).composeConfig,
   cp: async () => (await import('../commands/compose/cp.ts')).composeCp,
   exec: async () => (await import('../commands/compose/exec.ts')).composeExec,
   images: async () => (await import('../commands/compose/images.ts')).composeImages,

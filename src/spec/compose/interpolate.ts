@@ -58,7 +58,8 @@ const nameAt = (text: string, offset: number): string | undefined => {
   return NAME.exec(text)?.[0]
 }
 
-const closingBrace = (text: string, from: number): number | undefined => {
+/** The offset of the brace that closes the one before `from`. */
+export const closingBrace = (text: string, from: number): number | undefined => {
   let depth = 1
   for (let offset = from; offset < text.length; offset++) {
     if (text[offset] === '{') depth++

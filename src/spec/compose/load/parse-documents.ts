@@ -77,6 +77,10 @@ const isUsedAsText = (path: KeyPath): boolean =>
 const INTEGER = /^([-+]?)(0x[\da-f]+|0b[01]+|0o?[0-7]+|\d+)$/i
 const DECIMAL = /^[-+]?(?:\.\d+|\d+\.?\d*)(?:e[-+]?\d+)?$/i
 
+/** Whether Compose reads this text as a number unless it is quoted. */
+export const looksLikeNumber = (text: string): boolean =>
+  !text.startsWith('_') && [INTEGER, DECIMAL].some((form) => form.test(text.replaceAll('_', '')))
+
 /**
  * Reads numbers as Compose's YAML library does: `0440` is octal, and underscores in `1_000` are
  * ignored. A number that JavaScript cannot hold becomes a string, so that it keeps its digits.
