@@ -1,95 +1,107 @@
-import { createHash } from 'node:crypto'
+import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { gzipSync } from 'node:zlib'
-import { pack } from 'tar-stream'
+import { createImageBlobs, type RegistryImage, sha256Digest } from './registry-image.ts'
 
 const LOGIN = { username: 'ann', password: 'pass word' }
-const MANIFEST = 'application/vnd.docker.distribution.manifest.v2+json'
-const sha256Digest = (data: Buffer): string =>
-  `sha256:${createHash('sha256').update(data).digest('hex')}`
+const BASIC = `Basic ${Buffer.from(`${LOGIN.username}:${LOGIN.password}`).toString('base64')}`
 
-/** A layer with the file /from, which contains `text`. */
-const createLayer = async (text: string): Promise<Buffer> => {
-  const tar = pack()
-  tar.entry({ name: 'from' }, text)
-  tar.finalize()
-  const chunks: Buffer[] = []
-  for await (const chunk of tar) chunks.push(chunk as Buffer)
-  return Buffer.concat(chunks)
-}
+type Answer = [status: number, headers?: Record<string, string | number>, body?: Buffer | string]
 
 /**
- * A registry for this machine's engine, with the images `public` and `private`. It issues tokens like
- * Docker Hub, for `private` only with `login`.
+ * A registry for this machine's engine, which begins with the images `public` and `private`. It issues
+ * tokens like Docker Hub: for a name that does not begin with `public`, only with `login`.
+ * With `socketPath` it listens there, for a relay in another network namespace.
  */
-export const openRegistry = async () => {
-  const tar = await createLayer('the registry')
-  const layer = gzipSync(tar)
-  const config = Buffer.from(
-    JSON.stringify({
-      architecture: process.arch === 'x64' ? 'amd64' : process.arch,
-      os: 'linux',
-      config: {},
-      rootfs: { type: 'layers', diff_ids: [sha256Digest(tar)] },
-    }),
-  )
-  const descriptor = (data: Buffer, mediaType: string) => ({
-    mediaType: `application/vnd.docker.${mediaType}`,
-    size: data.length,
-    digest: sha256Digest(data),
-  })
-  const manifest = Buffer.from(
-    JSON.stringify({
-      schemaVersion: 2,
-      mediaType: MANIFEST,
-      config: descriptor(config, 'container.image.v1+json'),
-      layers: [descriptor(layer, 'image.rootfs.diff.tar.gzip')],
-    }),
-  )
-  const blobs = new Map([manifest, config, layer].map((data) => [sha256Digest(data), data]))
-  const basic = `Basic ${Buffer.from(`${LOGIN.username}:${LOGIN.password}`).toString('base64')}`
+export const openRegistry = async ({ socketPath }: { socketPath?: string } = {}) => {
+  const blobs = new Map<string, Buffer>()
+  const manifests = new Map<string, Buffer>()
+  const uploads = new Map<string, Buffer[]>()
+  const store = (data: Buffer): string => {
+    blobs.set(sha256Digest(data), data)
+    return sha256Digest(data)
+  }
+  const publish = async (name: string, image: RegistryImage): Promise<void> => {
+    const parts = await createImageBlobs(image)
+    parts.forEach(store)
+    manifests.set(`${name}:latest`, parts.at(-1)!)
+  }
+  for (const name of ['public', 'private']) await publish(name, { text: 'the registry' })
 
-  const handle = (request: IncomingMessage, response: ServerResponse): void => {
+  const read = (name: string, kind: string, reference: string): Answer => {
+    const data = manifests.get(`${name}:${reference}`) ?? blobs.get(reference)
+    if (!data) return [404, {}, '{}']
+    const type =
+      kind === 'manifests' ? JSON.parse(String(data)).mediaType : 'application/octet-stream'
+    const headers = { 'Content-Type': type, 'Content-Length': data.length }
+    return [200, { ...headers, 'Docker-Content-Digest': sha256Digest(data) }, data]
+  }
+
+  const write = (
+    method: string,
+    name: string,
+    kind: string,
+    reference: string,
+    body: Buffer,
+  ): Answer => {
+    if (kind === 'manifests') {
+      manifests.set(`${name}:${reference}`, body)
+      return [201, { 'Docker-Content-Digest': store(body) }]
+    }
+    const id = reference.replace('uploads/', '') || randomUUID()
+    uploads.set(id, [...(uploads.get(id) ?? []), body])
+    const data = Buffer.concat(uploads.get(id) ?? [])
+    if (method === 'PUT') return [201, { 'Docker-Content-Digest': store(data) }]
+    const range = `0-${Math.max(0, data.length - 1)}`
+    return [
+      202,
+      { Location: `/v2/${name}/blobs/uploads/${id}`, 'Docker-Upload-UUID': id, Range: range },
+    ]
+  }
+
+  const answer = async (request: IncomingMessage): Promise<Answer> => {
     const { pathname, searchParams } = new URL(request.url ?? '', 'http://registry')
-    const { authorization, host } = request.headers
-    const respond = (
-      status: number,
-      headers: Record<string, string | number>,
-      body: Buffer | string,
-    ) => response.writeHead(status, headers).end(request.method === 'HEAD' ? undefined : body)
+    const {
+      method = 'GET',
+      headers: { authorization, host },
+    } = request
     if (pathname === '/token') {
       const [, name = ''] = /^repository:(\w+):/.exec(searchParams.get('scope') ?? '') ?? []
-      const mayPull = name === 'public' || authorization === basic
-      respond(mayPull ? 200 : 401, {}, JSON.stringify({ token: `for-${name}` }))
-      return
+      const isAllowed = name.startsWith('public') || authorization === BASIC
+      return [isAllowed ? 200 : 401, {}, JSON.stringify({ token: `for-${name}` })]
     }
-    const [, name = '', , reference = ''] = /^\/v2\/(\w+)\/(\w+)\/(.+)$/.exec(pathname) ?? []
+    const [, name = '', kind = '', reference = ''] =
+      /^\/v2\/(\w+)\/(\w+)\/(.+)$/.exec(pathname) ?? []
     if (authorization !== `Bearer for-${name}`) {
       const scope = name === '' ? '' : `,scope="repository:${name}:pull"`
       const realm = `Bearer realm="http://${host}/token",service="registry"${scope}`
-      respond(401, { 'WWW-Authenticate': realm }, '{}')
-      return
+      return [401, { 'WWW-Authenticate': realm }, '{}']
     }
-    const data = reference === 'latest' ? manifest : blobs.get(reference)
-    if (!data) {
-      respond(404, {}, '{}')
-      return
-    }
-    const type = data === manifest ? MANIFEST : 'application/octet-stream'
-    const headers = { 'Content-Type': type, 'Content-Length': data.length }
-    respond(200, { ...headers, 'Docker-Content-Digest': sha256Digest(data) }, data)
+    if (method === 'GET' || method === 'HEAD') return read(name, kind, reference)
+    return write(method, name, kind, reference, Buffer.concat(await request.toArray()))
   }
 
-  const server = createServer(handle).listen(0, '127.0.0.1')
+  const handle = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
+    const [status, headers, body] = await answer(request)
+    response.writeHead(status, headers).end(request.method === 'HEAD' ? undefined : body)
+  }
+
+  const server = createServer(handle).listen(socketPath ?? { port: 0, host: '127.0.0.1' })
   await once(server, 'listening')
   return {
-    at: `127.0.0.1:${(server.address() as AddressInfo).port}`,
+    at: socketPath ?? `127.0.0.1:${(server.address() as AddressInfo).port}`,
     login: LOGIN,
+    /** Creates or replaces the image `name:latest`. */
+    publish,
+    remove: (name: string): void => void manifests.delete(`${name}:latest`),
+    /** Every `name:tag` that it has. */
+    tags: (): string[] => [...manifests.keys()],
     close: (): void => {
       server.closeAllConnections()
       server.close()
     },
   }
 }
+
+export type TestRegistry = Awaited<ReturnType<typeof openRegistry>>
