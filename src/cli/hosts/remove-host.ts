@@ -17,23 +17,30 @@ import { removeNetwork } from './remove-network.ts'
 
 /** Whether removing the node would lose nothing: no service, no other host, no stored value. */
 export const isHostIdle = async (host: HostClient): Promise<boolean> => {
-  const [services, { hosts }, { items }, containers] = await Promise.all([
+  const [services, { hosts }, { items }, containers, oneOffs] = await Promise.all([
     host.services(),
     host.hosts(),
     host.get<{ items: unknown[] }>('/v1/kv'),
     host.docker.listContainers({ all: true, labels: [LABEL.replica] }),
+    host.docker.listContainers({ labels: [LABEL.oneOff] }),
   ])
-  return hosts.length === 1 && services.length + items.length + containers.length === 0
+  return hosts.length === 1 && [services, items, containers, oneOffs].flat().length === 0
 }
 
 /**
- * Removes the containers of one project, or of all projects, from an engine. Their volumes stay.
+ * Removes replicas from an engine: all, those of a project, or those of some of its services. Their
+ * volumes stay.
  */
-export const removeReplicas = async (docker: Docker, project?: string): Promise<void> => {
+export const removeReplicas = async (
+  docker: Docker,
+  project?: string,
+  services?: readonly string[],
+): Promise<void> => {
   const containers = (await inspectReplicas(docker)).map(toObservedContainer)
-  const selected = containers.filter(
-    ({ taskId }) => project === undefined || parseReplicaId(taskId).project === project,
-  )
+  const selected = containers.filter(({ taskId }) => {
+    const slot = parseReplicaId(taskId)
+    return slot.project === (project ?? slot.project) && (services?.includes(slot.service) ?? true)
+  })
   await Promise.all(
     selected.map((container) =>
       stopAndRemoveContainer(docker, container, { scope: HOST_VOLUME_SCOPE }),

@@ -4,14 +4,13 @@
 import type { Docker, DockerVolume } from '../../drivers/docker/client.ts'
 import { findLeftoverVolumes } from '../../runtime/volumes/leftover-volumes.ts'
 import { removeVolumeIfFree } from '../../runtime/volumes/remove-volume.ts'
-import { asEntries, asString, getPath } from '../../spec/compose/compose-value.ts'
 import type { ComposeProject } from '../../spec/compose/project.ts'
 import type { CommandContext } from '../command.ts'
 import { printable } from '../output/printable.ts'
 import type { ProjectContext } from './project-files.ts'
-import { findProject, type ProjectOptions, requireProject } from './project-options.ts'
+import { findProject, type ProjectOptions } from './project-options.ts'
 
-type VolumeScope = {
+export type VolumeScope = {
   project: string
   /** Never deleted, even if the project once created them. */
   external: readonly string[]
@@ -22,28 +21,35 @@ type VolumeScope = {
 /** `marker` is the empty volume that records the owner of an anonymous one. */
 type VolumeDeletion = { name: string; marker?: string }
 
-export const readVolumeScope = async (
+/** For a project that is given by its name alone. */
+export const namedVolumeScope = async (
+  project: string,
   options: ProjectOptions,
   context: ProjectContext,
 ): Promise<VolumeScope> => {
-  const { projectName: project } = options
-  const hasFile = options.file !== undefined || Boolean(context.env['COMPOSE_FILE'])
-  if (project === undefined || hasFile)
-    return toVolumeScope(await requireProject(options, context, 'down'))
   // A file in this folder may be another project's, or broken: it can only protect volumes.
   const nearby = await findProject(options, context).catch(() => undefined)
   return { project, external: nearby ? toVolumeScope(nearby).external : [] }
 }
 
-const toVolumeScope = (project: ComposeProject): VolumeScope => {
-  const volumes = asEntries(project['volumes']).map(([key, volume]) => ({
-    name: asString(getPath(volume, 'name')) || key,
-    isExternal: getPath(volume, 'external') !== undefined,
-  }))
+/** With `services`, only the volumes that those mount. */
+export const toVolumeScope = (
+  project: ComposeProject,
+  services?: readonly string[],
+): VolumeScope => {
+  const volumes = Object.entries(project.volumes ?? {})
+  const mounted = services
+    ?.flatMap((name) => project.services[name]?.volumes ?? [])
+    .flatMap(({ type, source }) => (type === 'volume' && source) || [])
   return {
     project: project.name,
-    external: volumes.filter(({ isExternal }) => isExternal).map(({ name }) => name),
-    declared: { volumes: volumes.map(({ name }) => name), services: Object.keys(project.services) },
+    external: volumes.filter(([, { external }]) => external).map(([, { name }]) => name),
+    declared: {
+      volumes: volumes
+        .filter(([key]) => mounted?.includes(key) ?? true)
+        .map(([, { name }]) => name),
+      services: services ?? Object.keys(project.services),
+    },
   }
 }
 

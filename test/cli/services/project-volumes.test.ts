@@ -4,7 +4,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { describe, type TestContext, test } from 'node:test'
-import { readVolumeScope, selectVolumes } from '../../../src/cli/services/project-volumes.ts'
+import { resolveDownProject, toDownTarget } from '../../../src/cli/services/down/down-target.ts'
+import { selectVolumes } from '../../../src/cli/services/project-volumes.ts'
 import type { DockerVolume } from '../../../src/drivers/docker/client.ts'
 
 const volume = (Name: string, Labels: Record<string, string> = {}) =>
@@ -44,13 +45,10 @@ const deleted = async (t: TestContext, file: string | undefined, options: object
   const cwd = await mkdtemp(join(tmpdir(), 'sntest-down-'))
   t.after(() => rm(cwd, { recursive: true }))
   if (file !== undefined) await writeFile(join(cwd, 'compose.yaml'), file)
-  const scope = await readVolumeScope(options, {
-    cwd,
-    env: {},
-    err: undefined as never,
-    stdin: Readable.from([]),
-  })
-  return selectVolumes(VOLUMES, scope).map(({ name }) => name)
+  const context = { cwd, env: {}, stdin: Readable.from([]) } as never
+  const flags = { services: [], volumes: true, ...options }
+  const target = await toDownTarget(await resolveDownProject(flags, context), flags, 'all', context)
+  return selectVolumes(VOLUMES, target.volumes!).map(({ name }) => name)
 }
 
 describe('down --volumes', () => {
@@ -71,6 +69,17 @@ describe('down --volumes', () => {
       'aaa',
       'bbb',
     ])
+  })
+
+  test('with services, deletes only what those mount', async (t) => {
+    const file = FILE.replace('services:', 'services:\n  web: { image: web }')
+    assert.deepEqual(await deleted(t, file, { services: ['web'] }), [])
+    assert.deepEqual(await deleted(t, file, { services: ['db'] }), ['shop_rows', 'aaa'])
+  })
+
+  test('refuses to guess the volumes of a service without the file', async (t) => {
+    const options = { projectName: 'shop', services: ['db'] }
+    await assert.rejects(deleted(t, undefined, options), /only the Compose file tells/)
   })
 
   test('keeps what the file in the folder marks as external, even then', async (t) => {

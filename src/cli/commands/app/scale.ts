@@ -1,4 +1,3 @@
-import { CliError } from '../../cli-error.ts'
 import { argument, defineCommand } from '../../command.ts'
 import { requireHost } from '../../hosts/host-node.ts'
 import { createProgress } from '../../output/progress.ts'
@@ -6,14 +5,9 @@ import { describeServiceState, followProject } from '../../services/follow-proje
 import { findServiceFailure } from '../../services/outcome.ts'
 import { type ProjectOptions, projectOptions } from '../../services/project-options.ts'
 import { createServiceResolver } from '../../services/replicas.ts'
+import { parseScale } from '../../services/up/options.ts'
 
 type ScaleCommandOptions = ProjectOptions & { services: string[] }
-
-const parseScale = (text: string): [service: string, count: number] => {
-  const [, service, count] = /^([^=]+)=(\d{1,4})$/.exec(text) ?? []
-  if (service !== undefined) return [service, Number(count)]
-  throw new CliError('usage', `${text}: expected SERVICE=NUMBER, such as web=3`)
-}
 
 export const scale = defineCommand<ScaleCommandOptions>({
   summary: 'set the number of replicas of services',

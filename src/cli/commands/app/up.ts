@@ -2,9 +2,10 @@ import { argument, defineCommand, jsonOption, option } from '../../command.ts'
 import { resolveEngineAddress } from '../../engine/connect.ts'
 import { publishedAddresses } from '../../services/outcome.ts'
 import { projectOptions, requireProject } from '../../services/project-options.ts'
-import { type UpOptions, upProject } from '../../services/up/up-project.ts'
+import { type UpOptions, upOptions } from '../../services/up/options.ts'
+import { upProject } from '../../services/up/up-project.ts'
 
-type UpCommandOptions = UpOptions & { detach?: boolean; json?: boolean }
+type UpCommandOptions = UpOptions & { yes?: boolean; json?: boolean }
 
 export const up = defineCommand<UpCommandOptions>({
   summary: 'deploy or update the services of a Compose file',
@@ -13,9 +14,8 @@ export const up = defineCommand<UpCommandOptions>({
   arguments: [argument('[services...]', 'only these services and their dependencies')],
   options: [
     ...projectOptions(),
-    option('--build', 'rebuild the images'),
-    option('--pull <policy>', 'when to pull images').choices(['always', 'missing', 'never']),
-    option('--remove-orphans', 'remove services that are no longer in the file, without asking'),
+    ...upOptions(),
+    option('-y, --yes', 'remove services that are no longer in the file, without asking'),
     option('-d, --detach', 'has no effect: services always run in the background'),
     jsonOption(),
   ],
@@ -24,11 +24,16 @@ export const up = defineCommand<UpCommandOptions>({
     ['serfnode up --build web', 'rebuild web and update it'],
   ],
   runsIn: 'anywhere',
-  run: async ({ json, ...options }, context) => {
+  run: async ({ json, yes, ...options }, context) => {
     const { out } = context
     const project = await requireProject(options, context, 'up', { services: options.services })
-    const requested = await upProject(project, options, context)
+    const requested = await upProject(
+      project,
+      { ...options, asksAboutOrphans: true, ...(yes && { removeOrphans: true }) },
+      context,
+    )
     if (json) out.line(JSON.stringify(requested, null, 2))
+    else if (options.start === false) out.line(`${project.name} is created`)
     else {
       const address = await resolveEngineAddress(context)
       const machine = 'host' in address ? address.host : 'localhost'

@@ -1,23 +1,59 @@
+import type { UpdateOptions } from '../../../scheduler/recreate.ts'
 import type { ServiceView } from '../../../scheduler/service-view.ts'
-import type { ServiceSpec } from '../../../spec/service/service-spec.ts'
-import type { CommandContext } from '../../command.ts'
-import type { HostClient } from '../../hosts/host-client.ts'
-import type { Progress } from '../../output/progress.ts'
+import { CliError } from '../../cli-error.ts'
+import { createHostClient } from '../../hosts/host-client.ts'
+import type { ServiceDeps } from '../down/remove-services.ts'
 import { followProject } from '../follow-project.ts'
 import { selectReplicas } from '../replicas.ts'
 import { startReplicas } from '../stop-start.ts'
+import type { Specs } from './adjust-specs.ts'
+import { parseScale, type UpOptions } from './options.ts'
 
-export type ApplyDeps = { host: HostClient; progress: Progress; context: CommandContext }
+export type ApplyOptions = Pick<UpOptions, 'start' | 'scale' | 'waitTimeout'> & UpdateOptions
 
 /** Stores the specs, waits until the project has settled, and returns all its services. */
 export const applySpecs = async (
   project: string,
-  specs: Readonly<Record<string, ServiceSpec>>,
-  { host, progress, context }: ApplyDeps,
+  specs: Specs,
+  options: ApplyOptions,
+  deps: ServiceDeps,
 ): Promise<readonly ServiceView[]> => {
-  const send = (services: object) =>
-    followProject(host.follow(`/v1/projects/${project}/up`, { services }), progress, context)
-  const services = await send(specs)
+  const { waitTimeout = 0 } = options
+  const expired = new AbortController()
+  const timer = waitTimeout > 0 ? setTimeout(() => expired.abort(), waitTimeout * 1000) : undefined
+  const signal = AbortSignal.any([deps.context.signal, expired.signal])
+  const host = createHostClient(deps.host.docker, deps.host.id, signal)
+  const context = { ...deps.context, signal }
+  try {
+    return await storeAndStart(project, specs, options, { ...deps, host, context })
+  } catch (error) {
+    deps.progress.done()
+    if (!expired.signal.aborted) throw error
+    throw new CliError('failed', `${project} is not ready after ${waitTimeout} s`, {
+      hint: 'it goes on starting; see what it waits for with: serfnode ps',
+    })
+  } finally {
+    clearTimeout(timer)
+  }
+}
+
+const storeAndStart = async (
+  project: string,
+  specs: Specs,
+  options: ApplyOptions,
+  { host, progress, context }: ServiceDeps,
+): Promise<readonly ServiceView[]> => {
+  const send = (action: string, body: object) =>
+    followProject(host.follow(`/v1/projects/${project}/${action}`, body), progress, context)
+  // An older node refuses fields that it does not know, so the defaults are left out.
+  let services = await send('up', {
+    services: specs,
+    ...(options.recreate === false && { recreate: false }),
+    ...(options.rollback === false && { rollback: false }),
+  })
+  const replicas = findOverriddenCounts(services, specs, options)
+  if (Object.keys(replicas).length > 0) services = await send('scale', { replicas })
+  if (options.start === false) return services
   const stopped = services.filter(
     ({ name, replicas }) =>
       Object.hasOwn(specs, name) && replicas.some(({ state }) => state === 'stopped'),
@@ -25,5 +61,19 @@ export const applySpecs = async (
   if (stopped.length === 0) return services
   const keys = stopped.map(({ name }) => `${project}/${name}`)
   await startReplicas(host, await selectReplicas(keys, {}, context))
-  return send({})
+  return send('up', { services: {} })
 }
+
+/** An earlier `serfnode scale` outlasts an `up` with the file's number, but not `--scale`. */
+const findOverriddenCounts = (
+  services: readonly ServiceView[],
+  specs: Specs,
+  { scale = [] }: ApplyOptions,
+): Record<string, number> =>
+  Object.fromEntries(
+    [...new Map(scale.map(parseScale))].filter(
+      ([name, count]) =>
+        Object.hasOwn(specs, name) &&
+        services.some((service) => service.name === name && service.wanted !== count),
+    ),
+  )

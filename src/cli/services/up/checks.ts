@@ -1,8 +1,26 @@
 import type { Docker } from '../../../drivers/docker/client.ts'
+import { LABEL } from '../../../runtime/labels.ts'
 import { asEntries, asString, isMapping } from '../../../spec/compose/compose-value.ts'
 import type { ComposeProject } from '../../../spec/compose/project.ts'
 import { findUnsupported } from '../../../spec/compose/unsupported.ts'
 import { CliError } from '../../cli-error.ts'
+import { assertServicesExist } from '../select-services.ts'
+import { parseScale, refuseCombination, type UpOptions } from './options.ts'
+
+const OWN_LABELS = [LABEL.replica, LABEL.oneOff, LABEL.helper]
+
+export const checkFlags = (project: ComposeProject, options: UpOptions): void => {
+  refuseCombination(
+    { '--no-recreate': options.recreate === false },
+    {
+      '--force-recreate': options.forceRecreate,
+      '--always-recreate-deps': options.alwaysRecreateDeps,
+      '--renew-anon-volumes': options.renewAnonVolumes,
+    },
+  )
+  const scaled = (options.scale ?? []).map((text) => parseScale(text)[0])
+  assertServicesExist(project, scaled)
+}
 
 /** Refuses a project that uses what cannot be run. */
 export const checkProject = (project: ComposeProject): void => {
@@ -19,7 +37,7 @@ export const checkProject = (project: ComposeProject): void => {
 export const checkEngine = async (docker: Docker, project: ComposeProject): Promise<void> => {
   const labels = [`com.docker.compose.project=${project.name}`]
   const foreign = (await docker.listContainers({ labels })).filter(
-    ({ Labels }) => Labels['io.serfnode.replica'] === undefined,
+    ({ Labels }) => !OWN_LABELS.some((label) => label in Labels),
   )
   if (foreign.length > 0) {
     throw new CliError('conflict', `project ${project.name} is run by Docker Compose`, {

@@ -1,7 +1,6 @@
 import type { Docker } from '../../../drivers/docker/client.ts'
 import type { LoadedProject } from '../../../spec/compose/load/open-project.ts'
 import { toServiceSpec } from '../../../spec/compose/service-spec.ts'
-import { withCapabilityConstraints } from '../../../spec/service/capabilities.ts'
 import type { ServiceSpec } from '../../../spec/service/service-spec.ts'
 import type { CommandContext } from '../../command.ts'
 import type { Progress } from '../../output/progress.ts'
@@ -9,7 +8,7 @@ import { applyClientConfig } from '../images/client-config.ts'
 import { type ProjectImageOptions, prepareProjectImages } from '../project-images.ts'
 import { readServiceFiles } from '../service-files.ts'
 
-/** Builds or pulls the images of the named services, and returns what the cluster is to store. */
+/** Builds or pulls the images of the named services, and converts them to specs. */
 export const buildServiceSpecs = async (
   loaded: LoadedProject,
   names: readonly string[],
@@ -23,10 +22,7 @@ export const buildServiceSpecs = async (
       const files = await readServiceFiles(project, name, deps.context.env)
       const image = images.get(name)
       if (!image) throw new Error(`no image for ${name}`)
-      return [
-        name,
-        withCapabilityConstraints(toServiceSpec(project, name, { image, files })),
-      ] as const
+      return [name, toServiceSpec(project, name, { image, files })] as const
     }),
   )
   return Object.fromEntries(specs)

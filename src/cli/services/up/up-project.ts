@@ -1,23 +1,34 @@
+// What `up`, `create`, `compose scale` and the dependencies of `run` share: `prepareUp` builds what
+// the cluster is to store, and `applyUp` stores it and waits.
+import { randomUUID } from 'node:crypto'
 import type { ServiceView } from '../../../scheduler/service-view.ts'
 import type { LoadedProject } from '../../../spec/compose/load/open-project.ts'
+import { withCapabilityConstraints } from '../../../spec/service/capabilities.ts'
+import type { CliError } from '../../cli-error.ts'
 import type { CommandContext } from '../../command.ts'
 import { checkCapabilities } from '../../hosts/check-capabilities.ts'
-import { createHostClient } from '../../hosts/host-client.ts'
+import { createHostClient, type HostClient } from '../../hosts/host-client.ts'
 import { ensureHostNode } from '../../hosts/host-node.ts'
 import { createProgress } from '../../output/progress.ts'
-import { followProject } from '../follow-project.ts'
 import { createOrphanRemover } from '../orphans.ts'
 import { findServiceFailure } from '../outcome.ts'
-import type { ProjectImageOptions } from '../project-images.ts'
-import type { ProjectOptions } from '../project-options.ts'
-import { listReplicas } from '../replicas.ts'
 import { selectServices } from '../select-services.ts'
-import { applySpecs } from './apply-specs.ts'
-import { checkEngine, checkProject } from './checks.ts'
+import { adjustSpec, isForced, type Specs, withoutIdleDependencies } from './adjust-specs.ts'
+import { type ApplyOptions, applySpecs } from './apply-specs.ts'
+import { checkEngine, checkFlags, checkProject } from './checks.ts'
+import type { UpOptions } from './options.ts'
+import { disownAnonymousVolumes } from './renew-volumes.ts'
 import { buildServiceSpecs } from './service-specs.ts'
 
-export type UpOptions = ProjectOptions &
-  ProjectImageOptions & { services: string[]; removeOrphans?: boolean }
+export type PreparedUp = {
+  project: LoadedProject
+  host: HostClient
+  specs: Specs
+  orphans: ReturnType<typeof createOrphanRemover>
+}
+
+/** The requested services as they ended up, and the error if one of them did not get ready. */
+export type UpResult = { services: ServiceView[]; failure: CliError | undefined }
 
 /** Brings the selected services to the state that the file describes, and returns them. */
 export const upProject = async (
@@ -25,39 +36,79 @@ export const upProject = async (
   options: UpOptions,
   context: CommandContext,
 ): Promise<ServiceView[]> => {
+  const prepared = await prepareUp(project, selectUpServices(project, options), options, context)
+  const { services, failure } = await applyUp(prepared, options, context)
+  if (failure) throw failure
+  return services
+}
+
+export const selectUpServices = (project: LoadedProject, { services, deps }: UpOptions): string[] =>
+  selectServices(project, services, { withDependencies: deps !== false })
+
+/** Starts the host's node, gets the images, and removes what is in the way of the new containers. */
+export const prepareUp = async (
+  project: LoadedProject,
+  selected: readonly string[],
+  options: UpOptions,
+  context: CommandContext,
+): Promise<PreparedUp> => {
   checkProject(project)
+  checkFlags(project, options)
   const docker = await context.docker()
   await checkEngine(docker, project)
   const progress = createProgress(context.err)
-  const selected = selectServices(project, options.services)
-  const [node, specs, localReplicas] = await Promise.all([
+  const [node, built] = await Promise.all([
     ensureHostNode(docker, context, progress),
     buildServiceSpecs(project, selected, options, { docker, progress, context }),
-    listReplicas(docker),
   ])
   const host = createHostClient(docker, node.Id, context.signal)
+  const specs = await applyFlags(project.name, built, options, host)
   await checkCapabilities(host, project.name, specs)
-  const { removeOrphans } = options
-  const remove = (names: string[]) =>
-    followProject(
-      host.follow(`/v1/projects/${project.name}/down?only=${names.join()}`),
-      progress,
-      context,
-    )
-  const removeOrphansAmong = createOrphanRemover(project, { removeOrphans, remove }, context)
-  // Orphans go first: a renamed service needs the ports and volumes of its old name. Querying all
-  // hosts is slow, so without --remove-orphans only this engine is checked here.
-  await removeOrphansAmong(
-    removeOrphans
-      ? await host.services()
-      : localReplicas.map((replica) => ({ ...replica, name: replica.service })),
+  const deps = { host, progress, context }
+  const orphans = createOrphanRemover(project, options, deps)
+  // Orphans go first: a renamed service needs the ports and volumes of its old name.
+  await orphans.removeKnown()
+  if (options.renewAnonVolumes) {
+    const renewed = selected.filter((name) => isForced(name, options))
+    await disownAnonymousVolumes(project.name, renewed, deps)
+  }
+  progress.done()
+  return { project, host, specs, orphans }
+}
+
+const applyFlags = async (
+  project: string,
+  built: Specs,
+  options: UpOptions,
+  host: HostClient,
+): Promise<Specs> => {
+  const nonce = randomUUID()
+  const specs = Object.fromEntries(
+    Object.entries(built).map(([name, spec]) => [
+      name,
+      withCapabilityConstraints(adjustSpec(name, spec, options, nonce)),
+    ]),
   )
-  const services = await applySpecs(project.name, specs, { host, progress, context })
-  await removeOrphansAmong(services)
+  if (options.deps !== false || Object.keys(specs).length === 0) return specs
+  const ready = (await host.services())
+    .filter((service) => service.project === project && service.state === 'ready')
+    .map(({ name }) => name)
+  return withoutIdleDependencies(specs, ready)
+}
+
+export const applyUp = async (
+  { project, host, specs, orphans }: PreparedUp,
+  options: ApplyOptions,
+  context: CommandContext,
+): Promise<UpResult> => {
+  const progress = createProgress(context.err)
+  const services = await applySpecs(project.name, specs, options, { host, progress, context })
+  await orphans.removeAmong(services)
   const requestedVersions = new Map(
     Object.entries(specs).map(([name, { version }]) => [name, version]),
   )
-  const failure = findServiceFailure(services, requestedVersions)
-  if (failure) throw failure
-  return services.filter(({ name }) => requestedVersions.has(name))
+  return {
+    services: services.filter(({ name }) => requestedVersions.has(name)),
+    failure: findServiceFailure(services, requestedVersions),
+  }
 }

@@ -1,0 +1,20 @@
+import { argument, option } from '../../command.ts'
+import { defineComposeCommand } from '../../compose/define-command.ts'
+import { requireProject } from '../../services/project-options.ts'
+import { createOptions, type UpOptions } from '../../services/up/options.ts'
+import { upProject } from '../../services/up/up-project.ts'
+
+export const composeCreate = defineComposeCommand<UpOptions>({
+  summary: 'create the containers of services without starting them',
+  description: 'Containers that are running and have not changed keep running.',
+  arguments: [argument('[services...]', 'only these services and their dependencies')],
+  options: [...createOptions(), option('-y, --yes', 'has no effect: nothing is asked')],
+  examples: [['serfnode compose create', 'start them later with: serfnode compose start']],
+  run: async (options, context) => {
+    const project = await requireProject(options, context, 'compose create', {
+      services: options.services,
+    })
+    await upProject(project, { ...options, start: false }, context)
+    return 0
+  },
+})

@@ -1,0 +1,26 @@
+import { argument } from '../../command.ts'
+import { defineComposeCommand } from '../../compose/define-command.ts'
+import { type DownFlags, downOptions, downProject } from '../../services/down/down-project.ts'
+import { toDownTarget } from '../../services/down/down-target.ts'
+import { withOrphanSetting } from '../../services/orphans.ts'
+import { resolveProject } from '../../services/project-options.ts'
+
+export const composeDown = defineComposeCommand<DownFlags>({
+  summary: 'stop and remove the containers of services',
+  description:
+    'Removes them from all hosts, dependents before their dependencies. Services of a profile that is not enabled stay.',
+  arguments: [argument('[services...]', 'only these services')],
+  options: downOptions(),
+  examples: [
+    ['serfnode compose down', 'the data stays for the next up'],
+    ['serfnode compose down -v --remove-orphans', 'leave nothing but the images'],
+  ],
+  run: async (flags, context) => {
+    const resolved = await resolveProject(flags, context, 'compose down', {
+      services: flags.services,
+    })
+    const options = withOrphanSetting(flags, resolved.project)
+    await downProject(await toDownTarget(resolved, options, 'enabled', context), options, context)
+    return 0
+  },
+})

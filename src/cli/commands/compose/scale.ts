@@ -1,0 +1,22 @@
+import { argument, option } from '../../command.ts'
+import { defineComposeCommand } from '../../compose/define-command.ts'
+import { requireProject } from '../../services/project-options.ts'
+import { parseScale } from '../../services/up/options.ts'
+import { upProject } from '../../services/up/up-project.ts'
+
+export const composeScale = defineComposeCommand<{ counts: string[]; deps?: boolean }>({
+  summary: 'run services with a number of replicas',
+  description:
+    'The same as up -d --scale for these services, so the next up returns to the number in the file.',
+  arguments: [argument('<counts...>', 'SERVICE=NUMBER')],
+  options: [option('--no-deps', 'do not start the dependencies')],
+  examples: [['serfnode compose scale web=3', 'three containers for web']],
+  run: async ({ counts, ...flags }, context) => {
+    const options = { ...flags, services: counts.map((text) => parseScale(text)[0]), scale: counts }
+    const project = await requireProject(options, context, 'compose scale', {
+      services: options.services,
+    })
+    await upProject(project, options, context)
+    return 0
+  },
+})

@@ -1,0 +1,74 @@
+import type { Option } from 'commander'
+import { argument, listOption, option } from '../../command.ts'
+import { defineComposeCommand } from '../../compose/define-command.ts'
+import { withOrphanSetting } from '../../services/orphans.ts'
+import { requireProject } from '../../services/project-options.ts'
+import { type AttachedUpOptions, upAttached } from '../../services/up/attach.ts'
+import { refuseCombination, upOptions } from '../../services/up/options.ts'
+import { upProject } from '../../services/up/up-project.ts'
+
+type UpCommandOptions = AttachedUpOptions & { detach?: boolean; wait?: boolean }
+
+/** Commander would take `--no-attach` for the negation of `--attach`. */
+const noAttachOption = (): Option =>
+  Object.assign(listOption('--no-attach <service>', 'do not print its logs (may be repeated)'), {
+    negate: false,
+  })
+
+const checkAttachFlags = (options: UpCommandOptions): void => {
+  const onExit = { '--abort-on-container-exit': options.abortOnContainerExit }
+  const onFailure = { '--abort-on-container-failure': options.abortOnContainerFailure }
+  const attach = { '--attach': options.attach }
+  const dependencies = { '--attach-dependencies': options.attachDependencies }
+  refuseCombination(onExit, onFailure)
+  refuseCombination(attach, dependencies)
+  refuseCombination(
+    { '--detach': options.detach, '--wait': options.wait },
+    {
+      ...onExit,
+      ...onFailure,
+      ...attach,
+      ...dependencies,
+      '--exit-code-from': options.exitCodeFrom,
+    },
+  )
+}
+
+export const composeUp = defineComposeCommand<UpCommandOptions>({
+  summary: 'create and start the services, and print their logs',
+  description:
+    'Ends when all have exited, and Ctrl-C stops them. With --detach it returns once they are ready, and rolls back an update that fails. See docs/guides/up-and-run.md.',
+  arguments: [argument('[services...]', 'only these services and their dependencies')],
+  options: [
+    option('-d, --detach', 'leave the services running in the background'),
+    ...upOptions(),
+    option('--abort-on-container-exit', 'stop all services when a container exits'),
+    option('--abort-on-container-failure', 'stop all services when a container fails'),
+    option('--exit-code-from <service>', "abort on any exit, and return this service's code"),
+    listOption('--attach <service>', 'print only its logs (may be repeated)'),
+    noAttachOption(),
+    option('--attach-dependencies', 'also print the logs of the dependencies'),
+    option('--timestamps', 'print the time before each line'),
+    option('--no-color', 'print no colours'),
+    option('--no-log-prefix', 'do not print the source before each line'),
+    option('-y, --yes', 'has no effect: nothing is asked'),
+  ],
+  unsupported: {
+    '-w, --watch':
+      'bind-mount the sources, or after each change use: serfnode compose up -d --build',
+    '--menu': 'leave it out; Ctrl-C stops the services',
+  },
+  examples: [
+    ['serfnode compose up -d', 'start or update the project in this folder'],
+    ['serfnode compose up --exit-code-from test', 'run a test suite, and stop what it needed'],
+  ],
+  run: async (flags, context) => {
+    checkAttachFlags(flags)
+    const project = await requireProject(flags, context, 'compose up', { services: flags.services })
+    const options = withOrphanSetting(flags, project)
+    if (!options.detach && !options.wait && options.start !== false)
+      return upAttached(project, options, context)
+    await upProject(project, options, context)
+    return 0
+  },
+})

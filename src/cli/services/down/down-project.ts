@@ -1,0 +1,130 @@
+// What `down` and `compose down` share.
+import type { Option } from 'commander'
+import type { Docker } from '../../../drivers/docker/client.ts'
+import type { ComposeProject } from '../../../spec/compose/model.ts'
+import { type CommandContext, option } from '../../command.ts'
+import { connectOtherEngines, isHostReachable } from '../../hosts/engines.ts'
+import { createHostClient, type HostClient } from '../../hosts/host-client.ts'
+import { findHostNode, HOST_NODE, STARTED_BY_UP_LABEL } from '../../hosts/host-node.ts'
+import { isHostIdle, removeHost, removeReplicas } from '../../hosts/remove-host.ts'
+import { printable } from '../../output/printable.ts'
+import { createProgress } from '../../output/progress.ts'
+import { listOneOffs, removeOneOffs } from '../one-off/one-offs.ts'
+import { removeProjectVolumes, type VolumeScope } from '../project-volumes.ts'
+import { listReplicas } from '../replicas.ts'
+import { secondsOption } from '../up/options.ts'
+import { type ImageRemoval, removeImages, selectImages } from './remove-images.ts'
+import { removeServices } from './remove-services.ts'
+import { stopProjectServices } from './stop-services.ts'
+
+export type DownFlags = {
+  services: string[]
+  volumes?: boolean
+  rmi?: ImageRemoval
+  timeout?: number
+  removeOrphans?: boolean
+}
+
+export const downOptions = (): Option[] => [
+  option(
+    '-v, --volumes',
+    'also delete the volumes that the file names, except external ones, and anonymous volumes',
+  ),
+  option('--rmi <type>', 'also delete images: those without a name in the file, or all').choices([
+    'local',
+    'all',
+  ]),
+  secondsOption('-t, --timeout <seconds>', 'how long a container may take to stop'),
+  option('--remove-orphans', 'also remove one-off containers, and services not in the file'),
+]
+
+export type DownTarget = {
+  name: string
+  /** Absent when the project is given by its name alone. */
+  project?: ComposeProject | undefined
+  /** Which of the project's existing services to remove. Absent: all. */
+  select?: ((existing: readonly string[]) => string[]) | undefined
+  /** Absent: no volume is deleted. */
+  volumes?: VolumeScope | undefined
+}
+
+export const downProject = async (
+  target: DownTarget,
+  flags: DownFlags,
+  context: CommandContext,
+): Promise<void> => {
+  const { name, select } = target
+  const docker = await context.docker()
+  const node = await findHostNode(docker)
+  // A stopped node would bring the services back at its next start.
+  if (node && !node.State.Running) await docker.startContainer(node.Id)
+  const host = node && createHostClient(docker, node.Id, context.signal)
+  const names = select?.(await listExistingServices(docker, host, name))
+  if (host) {
+    if (flags.timeout !== undefined && names?.length !== 0)
+      await stopProjectServices(name, names ?? [], flags.timeout, context)
+    await removeServices(name, names, { host, progress: createProgress(context.err), context })
+    await reportUnreachableHosts(host, flags, context)
+  }
+  // Remove containers that no node knows about any more.
+  await removeReplicas(docker, name, names)
+  if (flags.removeOrphans || flags.volumes || flags.rmi) {
+    for (const engine of [docker, ...(await connectOtherEngines(host))])
+      await cleanEngine(engine, target, flags, context)
+  }
+  if (host && node.Config.Labels[STARTED_BY_UP_LABEL] && (await isHostIdle(host))) {
+    await removeHost(docker, node, context)
+    context.err.line(`removed ${HOST_NODE} and its own volumes, since nothing else uses this host`)
+  }
+}
+
+const listExistingServices = async (
+  docker: Docker,
+  host: HostClient | undefined,
+  project: string,
+): Promise<string[]> => {
+  // This waits for a node that has just started, which would list no services yet.
+  await host?.hosts()
+  const stored = (await host?.services()) ?? []
+  const local = (await listReplicas(docker)).map((replica) => ({
+    ...replica,
+    name: replica.service,
+  }))
+  const existing = [...stored, ...local].filter((service) => service.project === project)
+  return [...new Set(existing.map(({ name }) => name))]
+}
+
+/** Removes the one-off containers, volumes and images that the flags ask for from one engine. */
+const cleanEngine = async (
+  docker: Docker,
+  { name, project, volumes }: DownTarget,
+  { services, removeOrphans, rmi, timeout }: DownFlags,
+  context: CommandContext,
+): Promise<void> => {
+  if (removeOrphans) {
+    const oneOffs = (await listOneOffs(docker, { project: name })).filter(
+      ({ State, Labels }) =>
+        services.length === 0 ||
+        State !== 'running' ||
+        services.includes(Labels['com.docker.compose.service'] ?? ''),
+    )
+    await removeOneOffs(docker, oneOffs, { volumes: volumes !== undefined, timeoutS: timeout })
+  }
+  if (volumes) await removeProjectVolumes(docker, volumes, context)
+  if (!project || !rmi) return
+  const owners = services.length > 0 ? services : Object.keys(project.services)
+  await removeImages(docker, selectImages(project, owners, rmi), context)
+}
+
+const reportUnreachableHosts = async (
+  host: HostClient,
+  { volumes }: DownFlags,
+  { err }: CommandContext,
+): Promise<void> => {
+  const { hosts } = await host.hosts()
+  const hint = volumes ? '; run this command again then to delete its volumes' : ''
+  for (const { name } of hosts.filter((other) => !isHostReachable(other)))
+    err.line(
+      printable(`${name} is unreachable and will remove its containers when it is back${hint}`),
+    )
+}

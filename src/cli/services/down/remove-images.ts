@@ -1,0 +1,39 @@
+import type { Docker } from '../../../drivers/docker/client.ts'
+import { isDockerError } from '../../../drivers/docker/errors.ts'
+import type { ComposeProject } from '../../../spec/compose/model.ts'
+import type { CommandContext } from '../../command.ts'
+import { printable } from '../../output/printable.ts'
+
+/** `local`: the images that the project builds under their default name. `all`: every service's. */
+export type ImageRemoval = 'local' | 'all'
+
+export const selectImages = (
+  project: ComposeProject,
+  services: readonly string[],
+  removal: ImageRemoval,
+): string[] => {
+  const names = services.flatMap((name) => {
+    const service = project.services[name]
+    if (service?.image === undefined) return service ? `${project.name}-${name}` : []
+    return removal === 'all' ? service.image : []
+  })
+  return [...new Set(names)]
+}
+
+/** Removes these images from one engine, and prints a line for each. */
+export const removeImages = async (
+  docker: Pick<Docker, 'inspectImage' | 'removeImage'>,
+  names: readonly string[],
+  { err }: Pick<CommandContext, 'err'>,
+): Promise<void> => {
+  for (const name of names) {
+    if (!(await docker.inspectImage(name))) continue
+    try {
+      await docker.removeImage(name)
+      err.line(printable(`deleted image ${name}`))
+    } catch (error) {
+      if (!isDockerError(error, 'conflict')) throw error
+      err.line(printable(`kept image ${name}: a container uses it`))
+    }
+  }
+}

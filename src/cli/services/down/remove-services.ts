@@ -1,0 +1,29 @@
+import { CliError } from '../../cli-error.ts'
+import type { CommandContext } from '../../command.ts'
+import type { HostClient } from '../../hosts/host-client.ts'
+import type { Progress } from '../../output/progress.ts'
+import { followProject } from '../follow-project.ts'
+
+export type ServiceDeps = { host: HostClient; progress: Progress; context: CommandContext }
+
+/** Removes the services `names`, or all of the project, from all hosts, and waits for that only. */
+export const removeServices = async (
+  project: string,
+  names: readonly string[] | undefined,
+  { host, progress, context }: ServiceDeps,
+): Promise<void> => {
+  if (names?.length === 0) return
+  const path = `/v1/projects/${encodeURIComponent(project)}/down${names ? `?only=${names.join()}` : ''}`
+  const selectedStates = async function* () {
+    for await (const state of host.follow(path)) {
+      const services = state.services.filter(({ name }) => names?.includes(name) ?? true)
+      yield { ...state, services }
+      // Other services of the project may never settle.
+      if (names && services.length === 0) return
+    }
+  }
+  const [remaining] = await followProject(selectedStates(), progress, context)
+  if (!remaining) return
+  const reason = remaining.trouble?.reason ?? 'it was started again'
+  throw new CliError('failed', `${remaining.name} has not stopped: ${reason}`)
+}
