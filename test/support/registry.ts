@@ -2,17 +2,39 @@ import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
+import { BASE } from './images.ts'
 import { createImageBlobs, type RegistryImage, sha256Digest } from './registry-image.ts'
 
 const LOGIN = { username: 'ann', password: 'pass word' }
 const BASIC = `Basic ${Buffer.from(`${LOGIN.username}:${LOGIN.password}`).toString('base64')}`
+
+const RELAY_ADDRESS = '127.0.0.1:5000'
+const RELAY = `
+use IO::Socket;
+$SIG{CHLD} = 'IGNORE';
+my $server = IO::Socket::INET->new(LocalAddr => '${RELAY_ADDRESS}', Listen => 64) or die $!;
+while (1) {
+  my $client = $server->accept or next;
+  next if fork;
+  my $registry = IO::Socket::UNIX->new(Peer => '/registry.sock') or exit;
+  my ($from, $to) = fork ? ($client, $registry) : ($registry, $client);
+  while (sysread $from, my $data, 65536) { print $to $data }
+  shutdown $to, 2;
+  exit;
+}`
+
+/** The arguments of `docker` that let an engine in another network namespace reach a registry's socket. */
+export const relayArgs = (socketPath: string): string[] => [
+  ...['run', '-d', '--name', 'registry-relay', '--network', 'host'],
+  ...['-v', `${socketPath}:/registry.sock`, BASE, 'perl', '-e', RELAY],
+]
 
 type Answer = [status: number, headers?: Record<string, string | number>, body?: Buffer | string]
 
 /**
  * A registry for this machine's engine, which begins with the images `public` and `private`. It issues
  * tokens like Docker Hub: for a name that does not begin with `public`, only with `login`.
- * With `socketPath` it listens there, for a relay in another network namespace.
+ * With `socketPath` it listens there, for `relayArgs`.
  */
 export const openRegistry = async ({ socketPath }: { socketPath?: string } = {}) => {
   const blobs = new Map<string, Buffer>()
@@ -90,7 +112,7 @@ export const openRegistry = async ({ socketPath }: { socketPath?: string } = {})
   const server = createServer(handle).listen(socketPath ?? { port: 0, host: '127.0.0.1' })
   await once(server, 'listening')
   return {
-    at: socketPath ?? `127.0.0.1:${(server.address() as AddressInfo).port}`,
+    at: socketPath ? RELAY_ADDRESS : `127.0.0.1:${(server.address() as AddressInfo).port}`,
     login: LOGIN,
     /** Creates or replaces the image `name:latest`. */
     publish,

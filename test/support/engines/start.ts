@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import { baseImageName } from '../../../scripts/setup/base.ts'
@@ -49,8 +49,17 @@ const buildEngine = async (name: EngineName): Promise<string> => {
   return image
 }
 
+type OtherEngineOptions = {
+  images?: readonly string[]
+  /** Docker's daemon.json. */
+  daemonConfig?: object
+}
+
 /** Starts the engine in a container and loads the images that tests need. */
-export const startOtherEngine = async (name: EngineName): Promise<OtherEngine> => {
+export const startOtherEngine = async (
+  name: EngineName,
+  { images = [IMAGE, BASE], daemonConfig = {} }: OtherEngineOptions = {},
+): Promise<OtherEngine> => {
   const image = await buildEngine(name)
   const folder = mkdtempSync(join(tmpdir(), `${TEST_PREFIX}engine-`))
   const socket = join(folder, 'docker.sock')
@@ -61,6 +70,8 @@ export const startOtherEngine = async (name: EngineName): Promise<OtherEngine> =
     rmSync(folder, { recursive: true, force: true })
   }
   try {
+    const config = join(folder, 'daemon.json')
+    writeFileSync(config, JSON.stringify(daemonConfig))
     await docker(
       'run',
       '-d',
@@ -76,6 +87,8 @@ export const startOtherEngine = async (name: EngineName): Promise<OtherEngine> =
       '/var/lib/containers',
       '-v',
       `${folder}:${folder}`,
+      '-v',
+      `${config}:/etc/docker/daemon.json:ro`,
       image,
       'sh',
       '-c',
@@ -89,10 +102,10 @@ export const startOtherEngine = async (name: EngineName): Promise<OtherEngine> =
       const { stdout, stderr } = await tryDocker(['logs', '--tail', '20', container])
       throw new Error(`start the engine ${name}:\n${stdout}${stderr}`, { cause })
     })
-    const images = join(folder, 'images.tar')
-    await docker('save', '-o', images, IMAGE, BASE)
-    await docker('-H', host, 'load', '-i', images)
-    rmSync(images)
+    const archive = join(folder, 'images.tar')
+    await docker('save', '-o', archive, ...images)
+    await docker('-H', host, 'load', '-i', archive)
+    rmSync(archive)
     return { host, version, folder, close }
   } catch (error) {
     await close()
