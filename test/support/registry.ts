@@ -117,6 +117,7 @@ export const openRegistry = async ({ socketPath }: { socketPath?: string } = {})
     /** Creates or replaces the image `name:latest`. */
     publish,
     remove: (name: string): void => void manifests.delete(`${name}:latest`),
+    manifest: (name: string) => JSON.parse(String(manifests.get(`${name}:latest`))),
     /** Every `name:tag` that it has. */
     tags: (): string[] => [...manifests.keys()],
     close: (): void => {
