@@ -88,7 +88,7 @@ export const currentProjectName = async (
 }
 
 /** Like `matchReplicas`, but throws CliError `not-found` if nothing matches. */
-const requireMatch = <Item extends ReplicaIdentity>(
+export const requireMatch = <Item extends ReplicaIdentity>(
   items: readonly Item[],
   target: string,
   currentProject: string | undefined,
@@ -163,17 +163,4 @@ export const selectReplicas = async (
   throw new CliError('not-found', `no service of ${currentProject ?? 'this folder'} is running`, {
     hint: 'start some with: serfnode up',
   })
-}
-
-/** The containers for each name that is a service; other names are omitted. */
-export const findReplicasByName = async (
-  names: readonly string[],
-  context: CommandContext,
-): Promise<Map<string, ReplicaContainer[]>> => {
-  const containers = names.length > 0 ? await listAllReplicas(context) : []
-  const currentProject = containers.length > 0 ? await currentProjectName({}, context) : undefined
-  const matches = names.map(
-    (name) => [name, matchReplicas(containers, name, currentProject)] as const,
-  )
-  return new Map(matches.filter(([, replicas]) => replicas.length > 0))
 }

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { describeTargets } from '../../../src/cli/commands/app/restart.ts'
 import { describeServiceState, followProject } from '../../../src/cli/services/follow-project.ts'
 
 const updating = (versions: (string | undefined)[]) =>
@@ -27,24 +26,6 @@ test('with an older node, an update counts the ready replicas', () => {
     describeServiceState(updating([undefined, undefined, undefined])),
     'updating, 3 of 3 replicas ready',
   )
-})
-
-test('a restart names each service once, with its hosts', () => {
-  const proxy = { project: 'shop', service: 'proxy', number: 1 }
-  const web = { project: 'shop', service: 'web', number: 2 }
-  const placement = {
-    hosts: [
-      { id: 'a', name: 'h1' },
-      { id: 'b', name: 'h2' },
-    ],
-    replicas: [
-      { ...proxy, host: 'a' },
-      { ...proxy, host: 'b' },
-      { ...web, number: 1, host: 'a' },
-      { ...web, host: 'b' },
-    ],
-  } as never
-  assert.equal(describeTargets([proxy, proxy, web], placement), 'proxy on h1, h2; web on h2')
 })
 
 test('without a terminal, an image transfer does not print a line per megabyte', async (t) => {

@@ -1,54 +1,47 @@
-import type { PlacementView } from '../../../scheduler/placement-view.ts'
-
 import { argument, defineCommand } from '../../command.ts'
 import { requireHost } from '../../hosts/host-node.ts'
 import { printable } from '../../output/printable.ts'
 import { createProgress } from '../../output/progress.ts'
-import { replicaHostName } from '../../output/replica-table.ts'
+import { noDepsOption, stopTimeoutOption } from '../../services/lifecycle/options.ts'
+import { assertNoProblems } from '../../services/lifecycle/replica-control.ts'
+import { describeTargets } from '../../services/lifecycle/replica-target.ts'
+import { restartReplicas } from '../../services/lifecycle/restart-replicas.ts'
+import { selectNamedTargets, withDependents } from '../../services/lifecycle/select-targets.ts'
+import { findRestartLinks, selectStartable } from '../../services/lifecycle/start-selection.ts'
 import { type ProjectOptions, projectOptions } from '../../services/project-options.ts'
-import { type ReplicaContainer, selectReplicas } from '../../services/replicas.ts'
-import { restartReplicas } from '../../services/stop-start.ts'
 
-type RestartCommandOptions = ProjectOptions & { services: string[] }
-
-/** `proxy on h1, h2; web on h1`. Container names repeat across hosts, so they would not help. */
-export const describeTargets = (
-  targets: readonly Pick<ReplicaContainer, 'project' | 'service' | 'number'>[],
-  placement: PlacementView,
-): string => {
-  const hostsByService = new Map<string, Set<string>>()
-  for (const { project, service, number } of targets) {
-    const hosts = hostsByService.get(service) ?? new Set()
-    hostsByService.set(service, hosts)
-    for (const replica of placement.replicas) {
-      const isTarget =
-        replica.project === project && replica.service === service && replica.number === number
-      if (isTarget && replica.host) hosts.add(replicaHostName(placement, replica))
-    }
-  }
-  return [...hostsByService]
-    .map(([service, hosts]) =>
-      hosts.size > 0 ? `${service} on ${[...hosts].sort().join(', ')}` : service,
-    )
-    .join('; ')
+type RestartCommandOptions = ProjectOptions & {
+  services: string[]
+  deps: boolean
+  timeout?: number
 }
 
 export const restart = defineCommand<RestartCommandOptions>({
   summary: 'restart the containers of services',
   description:
-    'Restarts one replica at a time and waits until it is ready. Changes to the Compose file are not applied; use serfnode up for that.',
+    'Restarts one replica at a time and waits until it is ready, and then the services that depend on these with restart: true. A job is restarted only if it is named. Changes to the Compose file are not applied; use serfnode up for that.',
   arguments: [argument('[services...]', 'services or container names; default: the whole project')],
-  options: projectOptions(),
+  options: [...projectOptions(), noDepsOption(), stopTimeoutOption()],
   examples: [['serfnode restart web', 'all replicas of web']],
   runsIn: 'anywhere',
-  run: async ({ services, ...options }, context) => {
-    const host = await requireHost(context)
+  run: async ({ services, deps, timeout, ...options }, context) => {
+    await requireHost(context)
+    const selection = await selectNamedTargets(services, options, context)
+    const restartLinks = await findRestartLinks(selection)
+    const affected = deps ? withDependents(selection, restartLinks) : selection.targets
+    const targets = selectStartable(selection, affected)
     const progress = createProgress(context.err)
-    const replicas = await selectReplicas(services, options, context)
-    progress.update(printable(`restarting ${describeTargets(replicas, await host.hosts())}`))
-    await restartReplicas(host, replicas)
+    progress.update(printable(`restarting ${describeTargets(targets)}`))
+    const restarted: string[] = []
+    const problems = await restartReplicas(selection.control, targets, {
+      timeoutS: timeout,
+      restartLinks,
+      isRolling: true,
+      onDone: ({ container }) => restarted.push(container),
+    })
     progress.done()
-    for (const { container } of replicas) context.out.line(container)
+    for (const container of restarted) context.out.line(container)
+    assertNoProblems(problems)
     return 0
   },
 })

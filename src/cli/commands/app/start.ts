@@ -1,22 +1,34 @@
 import { argument, defineCommand } from '../../command.ts'
 import { requireHost } from '../../hosts/host-node.ts'
+import { toDeadline, type WaitOptions, waitOptions } from '../../services/lifecycle/options.ts'
+import { assertNoProblems } from '../../services/lifecycle/replica-control.ts'
+import { selectNamedTargets } from '../../services/lifecycle/select-targets.ts'
+import { awaitReady, startReplicas } from '../../services/lifecycle/start-replicas.ts'
+import { selectStartable } from '../../services/lifecycle/start-selection.ts'
 import { type ProjectOptions, projectOptions } from '../../services/project-options.ts'
-import { selectReplicas } from '../../services/replicas.ts'
-import { startReplicas } from '../../services/stop-start.ts'
 
-type StartCommandOptions = ProjectOptions & { services: string[] }
+type StartCommandOptions = ProjectOptions & WaitOptions & { services: string[] }
 
 export const start = defineCommand<StartCommandOptions>({
   summary: 'start stopped services',
+  description:
+    'Starts only the named services, dependencies first. A container that was pruned is created again, with its anonymous volumes. A job that has run is started only if it is named.',
   arguments: [argument('[services...]', 'services or container names; default: the whole project')],
-  options: projectOptions(),
+  options: [...projectOptions(), ...waitOptions()],
   examples: [['serfnode start web', 'after serfnode stop web']],
   runsIn: 'anywhere',
-  run: async ({ services, ...options }, context) => {
-    const host = await requireHost(context)
-    const replicas = await selectReplicas(services, options, context)
-    await startReplicas(host, replicas)
-    for (const { container } of replicas) context.out.line(container)
+  run: async ({ services, wait, ...options }, context) => {
+    await requireHost(context)
+    const selection = await selectNamedTargets(services, options, context)
+    const { control } = selection
+    const targets = selectStartable(selection, selection.targets)
+    const deadline = toDeadline(options)
+    const problems = await startReplicas(control, targets, {
+      deadline,
+      onDone: ({ container }) => context.out.line(container),
+    })
+    assertNoProblems(problems)
+    if (wait) assertNoProblems(await awaitReady(control, targets, deadline))
     return 0
   },
 })

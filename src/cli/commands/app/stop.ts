@@ -4,10 +4,13 @@ import { findNodes, isOnEngine, resolveNode } from '../../engine/nodes.ts'
 import { nodeStopTimeoutS } from '../../engine/stop-timeout.ts'
 import { parseDurationOption } from '../../input/duration.ts'
 import { createProgress } from '../../output/progress.ts'
-import { findReplicasByName } from '../../services/replicas.ts'
-import { stopReplicas } from '../../services/stop-start.ts'
+import { stopTimeoutOption } from '../../services/lifecycle/options.ts'
+import { assertNoProblems } from '../../services/lifecycle/replica-control.ts'
+import { openTargetFinder } from '../../services/lifecycle/select-targets.ts'
+import { stopReplicas } from '../../services/lifecycle/stop-replicas.ts'
+import { type ProjectOptions, projectOptions } from '../../services/project-options.ts'
 
-type StopCommandOptions = { nodes: string[]; time?: number }
+type StopCommandOptions = ProjectOptions & { nodes: string[]; time?: number; timeout?: number }
 
 export const stop = defineCommand<StopCommandOptions>({
   summary: 'stop services, or nodes with their children, without removing them',
@@ -15,9 +18,12 @@ export const stop = defineCommand<StopCommandOptions>({
     'A node stops its children in reverse order, leaves the cluster and exits. To start the same containers again: docker start NODE. A service of a Compose file stays stopped until: serfnode start SERVICE',
   arguments: [argument('<nodes...>', 'container name, id or node name; or a service')],
   options: [
-    option('--time <time>', 'how long to wait before a node is killed, such as 30 or 2m').argParser(
-      parseDurationOption,
-    ),
+    option(
+      '--time <time>',
+      'how long to wait before a node or container is killed, such as 30 or 2m',
+    ).argParser(parseDurationOption),
+    stopTimeoutOption().conflicts('time'),
+    ...projectOptions(),
   ],
   examples: [
     ['serfnode stop web', 'stop one node'],
@@ -25,32 +31,39 @@ export const stop = defineCommand<StopCommandOptions>({
     ['serfnode stop web1 web2 --time 1m', 'stop two nodes at once, with up to a minute for each'],
   ],
   runsIn: 'anywhere',
-  run: async ({ nodes: names, time }, context) => {
+  run: async ({ nodes: names, time, timeout, ...options }, context) => {
     const docker = await context.docker()
     const nodes = await findNodes(docker, names)
     const services = names.filter((name) => !isOnEngine(nodes, name))
-    const replicas = await findReplicasByName(services, context)
-    const nodeNames = names.filter((name) => !replicas.has(name))
+    const finder = services.length > 0 ? await openTargetFinder(options, context) : undefined
+    const findReplicas = (name: string) => (services.includes(name) && finder?.match(name)) || []
+    const replicas = [...new Set(names.flatMap(findReplicas))]
+    const nodeNames = names.filter((name) => findReplicas(name).length === 0)
+    const timeoutS = time === undefined ? timeout : Math.ceil(time / 1000)
     const selectedNodes = [
       ...new Set(nodeNames.map((name) => resolveNode(nodes, name, { byHostName: false }))),
     ]
     const progress = createProgress(context.err)
-    const containers = [...selectedNodes, ...[...replicas.values()].flat()]
+    const containers = [...selectedNodes, ...replicas]
     progress.update(`stopping ${containers.map(({ container }) => container).join(', ')}`)
-    await stopReplicas([...replicas.values()].flat())
-    for (const { container } of [...replicas.values()].flat()) context.out.line(container)
+    const onDone = ({ container }: { container: string }): void => {
+      progress.done()
+      context.out.line(container)
+    }
+    const problems = finder
+      ? await stopReplicas(finder.control, replicas, { timeoutS, onDone })
+      : []
     const results = await Promise.allSettled(
       selectedNodes.map(async (node) => {
-        const timeoutS =
-          time === undefined ? await nodeStopTimeoutS(docker, node) : Math.ceil(time / 1000)
-        await stopNodeContainer(docker, node.containerId, timeoutS)
-        progress.done()
-        context.out.line(node.container)
+        const graceS = timeoutS ?? (await nodeStopTimeoutS(docker, node))
+        await stopNodeContainer(docker, node.containerId, graceS)
+        onDone(node)
       }),
     )
     progress.done()
     const failed = results.find((result) => result.status === 'rejected')
     if (failed) throw failed.reason
+    assertNoProblems(problems)
     return 0
   },
 })

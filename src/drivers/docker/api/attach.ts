@@ -26,7 +26,7 @@ export type AttachApi = {
   /** Resolves once the engine is watching. `exitCode` resolves when `condition` is met. */
   watchExit(
     id: string,
-    options: { condition: 'next-exit' | 'removed'; signal: AbortSignal },
+    options: { condition: 'not-running' | 'next-exit' | 'removed'; signal: AbortSignal },
   ): Promise<{ exitCode(): Promise<number> }>
 }
 

@@ -1,0 +1,39 @@
+import { argument } from '../../command.ts'
+import { defineComposeCommand } from '../../compose/define-command.ts'
+import { requireHost } from '../../hosts/host-node.ts'
+import { noDepsOption, stopTimeoutOption } from '../../services/lifecycle/options.ts'
+import { assertNoProblems } from '../../services/lifecycle/replica-control.ts'
+import { reportAs } from '../../services/lifecycle/report-container.ts'
+import { restartReplicas } from '../../services/lifecycle/restart-replicas.ts'
+import { selectComposeTargets, withDependents } from '../../services/lifecycle/select-targets.ts'
+import { findRestartLinks, selectStartable } from '../../services/lifecycle/start-selection.ts'
+
+type RestartCommandOptions = { services: string[]; deps: boolean; timeout?: number }
+
+export const composeRestart = defineComposeCommand<RestartCommandOptions>({
+  summary: 'restart the containers of services',
+  description:
+    'Restarts all replicas of a service at once; serfnode restart takes one at a time. Changes to the Compose file are not applied; use up for that.',
+  arguments: [argument('[services...]', 'default: all, except jobs')],
+  options: [noDepsOption(), stopTimeoutOption()],
+  examples: [['serfnode compose restart db', 'db, then what depends on it with restart: true']],
+  run: async ({ services, deps, timeout, ...options }, context) => {
+    const selection = await selectComposeTargets('restart', { services }, options, context)
+    if (selection.targets.length === 0) return 0
+    if (!selection.control.node) await requireHost(context)
+    const restartLinks = await findRestartLinks(selection, selection.project)
+    const affected = deps ? withDependents(selection, restartLinks) : selection.targets
+    const problems = await restartReplicas(
+      selection.control,
+      selectStartable(selection, affected),
+      {
+        timeoutS: timeout,
+        restartLinks,
+        isRolling: false,
+        onDone: reportAs('Started', context),
+      },
+    )
+    assertNoProblems(problems)
+    return 0
+  },
+})

@@ -1,0 +1,40 @@
+import { CliError } from '../../cli-error.ts'
+import { argument } from '../../command.ts'
+import { defineComposeCommand } from '../../compose/define-command.ts'
+import { requireHost } from '../../hosts/host-node.ts'
+import { toDeadline, type WaitOptions, waitOptions } from '../../services/lifecycle/options.ts'
+import { assertNoProblems } from '../../services/lifecycle/replica-control.ts'
+import { isRunning } from '../../services/lifecycle/replica-target.ts'
+import { reportAs } from '../../services/lifecycle/report-container.ts'
+import { selectComposeTargets, withDependencies } from '../../services/lifecycle/select-targets.ts'
+import { awaitReady, startReplicas } from '../../services/lifecycle/start-replicas.ts'
+import { selectStartable } from '../../services/lifecycle/start-selection.ts'
+
+export const composeStart = defineComposeCommand<WaitOptions & { services: string[] }>({
+  summary: 'start services that are stopped, created or finished',
+  description:
+    'Also starts their dependencies, and each service when its depends_on is met. A container that was pruned is created again, with its anonymous volumes. A job that has run is started only if it is named.',
+  arguments: [argument('[services...]', 'default: all')],
+  options: waitOptions(),
+  examples: [['serfnode compose start --wait', 'the whole project, until it is ready']],
+  run: async ({ services, wait, ...options }, context) => {
+    const selection = await selectComposeTargets('start', { services }, options, context)
+    const { control, name } = selection
+    if (selection.targets.length === 0) {
+      throw new CliError('not-found', `${services.join(', ') || name} has no container to start`, {
+        hint: 'create them with: serfnode compose up -d',
+      })
+    }
+    if (!control.node) await requireHost(context)
+    const needed = withDependencies(selection, await control.services())
+    const targets = selectStartable(selection, needed)
+    const idle = targets.filter((target) => !isRunning(target))
+    const deadline = toDeadline(options)
+    const onDone = reportAs('Started', context)
+    assertNoProblems(
+      await startReplicas(control, idle, { afterDependencies: true, deadline, onDone }),
+    )
+    if (wait) assertNoProblems(await awaitReady(control, targets, deadline))
+    return 0
+  },
+})

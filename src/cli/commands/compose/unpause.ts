@@ -1,0 +1,24 @@
+import { argument } from '../../command.ts'
+import { defineComposeCommand } from '../../compose/define-command.ts'
+import { setPaused } from '../../services/lifecycle/pause-replicas.ts'
+import { assertNoProblems } from '../../services/lifecycle/replica-control.ts'
+import { reportAs } from '../../services/lifecycle/report-container.ts'
+import { selectComposeTargets } from '../../services/lifecycle/select-targets.ts'
+
+export const composeUnpause = defineComposeCommand<{ services: string[] }>({
+  summary: 'let paused services go on',
+  arguments: [argument('[services...]', 'default: all')],
+  options: [],
+  examples: [['serfnode compose unpause db', 'after pause']],
+  run: async ({ services, ...options }, context) => {
+    const { control, targets } = await selectComposeTargets(
+      'unpause',
+      { services },
+      options,
+      context,
+    )
+    const onDone = reportAs('Unpaused', context)
+    assertNoProblems(await setPaused(control, targets, { isPaused: false, onDone }))
+    return 0
+  },
+})

@@ -1,0 +1,40 @@
+import { CliError } from '../../cli-error.ts'
+import { argument, option } from '../../command.ts'
+import { defineComposeCommand } from '../../compose/define-command.ts'
+import { printable } from '../../output/printable.ts'
+import { downProject } from '../../services/down/down-project.ts'
+import { awaitExits } from '../../services/lifecycle/await-exits.ts'
+import { selectComposeTargets } from '../../services/lifecycle/select-targets.ts'
+
+export const composeWait = defineComposeCommand<{ services: string[]; downProject?: boolean }>({
+  summary: 'wait until the containers of services exit',
+  description:
+    'Exits with the code of the last one. A replica that has already ended counts too, even if its container is gone.',
+  arguments: [argument('[services...]', 'default: all')],
+  options: [option('--down-project', 'then remove the project, like down')],
+  examples: [['serfnode compose wait tests', 'exit with the result of tests']],
+  run: async ({ services, downProject: isDownWanted, ...options }, context) => {
+    const { control, targets, name } = await selectComposeTargets(
+      'wait',
+      { services },
+      options,
+      context,
+    )
+    let lastCode: number | undefined
+    await awaitExits(control, targets, ({ container, exitCode }) => {
+      context.out.line(printable(`container "${container}" exited with status code ${exitCode}`))
+      lastCode = exitCode
+    })
+    if (lastCode === undefined) {
+      throw new CliError(
+        'not-found',
+        `no container of ${services.join(', ') || name} runs or has run`,
+        {
+          hint: 'see their states with: serfnode compose ps -a',
+        },
+      )
+    }
+    if (isDownWanted) await downProject({ projectName: name, services: [] }, context)
+    return lastCode
+  },
+})

@@ -1,0 +1,51 @@
+// The order that `depends_on` gives to the replicas of a command. Pure.
+
+type ServiceName = { project: string; service: string }
+
+/** `needs` names services of the same project. */
+export type ServiceLinks = { project: string; name: string; needs: readonly string[] }
+
+const keyOf = ({ project, service }: ServiceName): string => `${project}/${service}`
+
+/** Everything that a service depends on, directly or not. Services of two files may form a cycle. */
+export const findDependencies = (
+  { project, service }: ServiceName,
+  graph: readonly ServiceLinks[],
+): Set<string> => {
+  const found = new Set([service])
+  for (const current of found) {
+    const links = graph.find((each) => each.project === project && each.name === current)
+    for (const dependency of links?.needs ?? []) found.add(dependency)
+  }
+  found.delete(service)
+  return found
+}
+
+export const dependsOn = (
+  dependent: ServiceName,
+  dependency: ServiceName,
+  graph: readonly ServiceLinks[],
+): boolean =>
+  dependent.project === dependency.project &&
+  findDependencies(dependent, graph).has(dependency.service)
+
+/** Groups the items so that each depends only on items of earlier groups. */
+export const inStartOrder = <Item extends ServiceName>(
+  items: readonly Item[],
+  graph: readonly ServiceLinks[],
+): Item[][] => {
+  if (items.length === 0) return []
+  const services = [...new Map(items.map((item) => [keyOf(item), item])).values()]
+  const blocked = new Set(
+    services.filter((each) => services.some((other) => dependsOn(each, other, graph))).map(keyOf),
+  )
+  const first = items.filter((item) => !blocked.has(keyOf(item)))
+  if (first.length === 0) return [[...items]]
+  return [
+    first,
+    ...inStartOrder(
+      items.filter((item) => blocked.has(keyOf(item))),
+      graph,
+    ),
+  ]
+}
