@@ -11,7 +11,7 @@ import { isJobThatHasRun } from './start-replicas.ts'
  * CliError if a removed replica is named.
  */
 export const selectStartable = (
-  { isNamed }: TargetSelection,
+  { isNamed }: Pick<TargetSelection, 'isNamed'>,
   targets: readonly ReplicaTarget[],
 ): ReplicaTarget[] => {
   const removed = targets.filter(({ view }) => view?.status?.removed)
