@@ -75,7 +75,10 @@ describe('stopped and finished replicas on two hosts', { skip: noLab() }, () => 
   test('create starts nothing, and start follows depends_on', async () => {
     await define(SERVICES)
     await compose('create')
-    assert.deepEqual([await containers(h1, 'api'), await containers(h2, 'cache')], ['created', 'created'])
+    assert.deepEqual(
+      [await containers(h1, 'api'), await containers(h2, 'cache')],
+      ['created', 'created'],
+    )
     await compose('start', 'api', 'cache', 'web')
     await untilJournal('+db ready +api')
   })
@@ -112,8 +115,18 @@ describe('stopped and finished replicas on two hosts', { skip: noLab() }, () => 
     await eventually(async () => {
       const { replicas } = await placement()
       assert.deepEqual(
-        replicas.map(({ service, status }) => `${service} ${status?.state} ${status?.exit_code} ${status?.no_container}`),
-        ['api stopped 0', 'cache stopped 137', 'db stopped 0', 'once done 0', 'web stopped 137', 'web stopped 137'].map((line) => `${line} true`),
+        replicas.map(
+          ({ service, status }) =>
+            `${service} ${status?.state} ${status?.exit_code} ${status?.no_container}`,
+        ),
+        [
+          'api stopped 0',
+          'cache stopped 137',
+          'db stopped 0',
+          'once done 0',
+          'web stopped 137',
+          'web stopped 137',
+        ].map((line) => `${line} true`),
       )
     })
     assert.equal((await statusOf('once'))?.since, since)
@@ -121,7 +134,9 @@ describe('stopped and finished replicas on two hosts', { skip: noLab() }, () => 
 
   test('they are not started elsewhere when their host is lost, nor when it is back', async () => {
     await lab.kill('h2')
-    await eventually(async () => assert.ok((await placement()).hosts.some(({ state }) => state === 'gone')))
+    await eventually(async () =>
+      assert.ok((await placement()).hosts.some(({ state }) => state === 'gone')),
+    )
     const { code, stderr } = await tryCompose('start', 'cache')
     assert.equal(code, 1)
     assert.match(stderr, /shop\/cache\.1 .*h2/)
@@ -129,8 +144,14 @@ describe('stopped and finished replicas on two hosts', { skip: noLab() }, () => 
     await h1.docker('restart', 'serfnode-host')
     await eventually(async () => {
       const { hosts, replicas } = await placement()
-      assert.deepEqual(hosts.map(({ state }) => state), ['up', 'up'])
-      assert.deepEqual(replicas.filter(({ status, moving }) => moving || !status?.no_container), [])
+      assert.deepEqual(
+        hosts.map(({ state }) => state),
+        ['up', 'up'],
+      )
+      assert.deepEqual(
+        replicas.filter(({ status, moving }) => moving || !status?.no_container),
+        [],
+      )
     })
     for (const host of [h1, h2]) assert.equal(await containers(host, '[a-z]*'), '')
     assert.equal(await takeJournal(), '')
@@ -158,7 +179,12 @@ describe('stopped and finished replicas on two hosts', { skip: noLab() }, () => 
   })
 
   test('stop works on a replica that keeps crashing, and on one that waits for it', async () => {
-    const crashing = { image: BASE, command: 'false', restart: 'always', healthcheck: check('false') }
+    const crashing = {
+      image: BASE,
+      command: 'false',
+      restart: 'always',
+      healthcheck: check('false'),
+    }
     const waiting = { ...idle, depends_on: { crashing: { condition: 'service_healthy' } } }
     await define({ ...SERVICES, crashing, waiting })
     assert.equal((await tryCompose('up', '-d', 'waiting')).code, 1)
@@ -181,7 +207,9 @@ describe('stopped and finished replicas on two hosts', { skip: noLab() }, () => 
 
   test('stop says so if the host of a running replica is away', async () => {
     await lab.kill('h2')
-    await eventually(async () => assert.ok((await placement()).hosts.some(({ state }) => state === 'gone')))
+    await eventually(async () =>
+      assert.ok((await placement()).hosts.some(({ state }) => state === 'gone')),
+    )
     const { code, stderr } = await tryCompose('stop', 'cache', 'sick')
     assert.equal(code, 1)
     assert.match(stderr, /shop\/cache\.1 .*h2/)
@@ -189,7 +217,9 @@ describe('stopped and finished replicas on two hosts', { skip: noLab() }, () => 
   })
 
   test('wait returns the exit code, also after a prune, and can remove the project', async () => {
-    const tests = recording('tests', 'until test -e /journal/go; do sleep 0.1; done; exit 7', { restart: 'no' })
+    const tests = recording('tests', 'until test -e /journal/go; do sleep 0.1; done; exit 7', {
+      restart: 'no',
+    })
     await define({ ...SERVICES, tests })
     await compose('up', '-d', 'tests')
     const waited = tryCompose('wait', 'tests')
@@ -198,7 +228,10 @@ describe('stopped and finished replicas on two hosts', { skip: noLab() }, () => 
     await h1.docker('container', 'prune', '-f')
     await eventually(async () => assert.ok((await statusOf('tests'))?.no_container))
     const { code, stdout } = await tryCompose('wait', '--down-project', 'tests')
-    assert.deepEqual([code, stdout.trim()], [7, 'container "shop-tests-1" exited with status code 7'])
+    assert.deepEqual(
+      [code, stdout.trim()],
+      [7, 'container "shop-tests-1" exited with status code 7'],
+    )
     assert.equal(await containers(h1, '[a-z]*'), '')
   })
 })

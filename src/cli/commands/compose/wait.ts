@@ -34,7 +34,7 @@ export const composeWait = defineComposeCommand<{ services: string[]; downProjec
         },
       )
     }
-    if (isDownWanted) await downProject({ projectName: name, services: [] }, context)
+    if (isDownWanted) await downProject({ name }, { services: [], removeOrphans: true }, context)
     return lastCode
   },
 })

@@ -1,17 +1,22 @@
-import { isDockerError } from '../../../drivers/docker/errors.ts'
-import { DEFAULT_GRACE_S } from '../../../runtime/remove-container.ts'
+// Stopping on the way out of another command, which goes on without hosts that are unreachable.
 import type { CommandContext } from '../../command.ts'
 import { connectClusterEngines } from '../containers/cluster-engines.ts'
-import { listProjectContainers } from '../containers/project-containers.ts'
+import { assertNoProblems, createReplicaControl } from '../lifecycle/replica-control.ts'
+import { isAtRest, isRunning, takesRequests } from '../lifecycle/replica-target.ts'
+import { killReplicas, stopReplicas } from '../lifecycle/stop-replicas.ts'
 
-const listRunning = async (
+const findStoppable = async (
   project: string,
   services: readonly string[],
   context: CommandContext,
 ) => {
-  const cluster = await connectClusterEngines(context)
-  const containers = await listProjectContainers(cluster, { project, services }, context)
-  return containers.filter(({ isUp }) => isUp)
+  const control = createReplicaControl(await connectClusterEngines(context), context)
+  const targets = (await control.targets({ project })).filter(
+    (target) =>
+      (services.length === 0 || services.includes(target.service)) &&
+      (isRunning(target) || (takesRequests(target) && !isAtRest(target))),
+  )
+  return { control, targets }
 }
 
 /** Stops these services, or all of the project, on all hosts. */
@@ -21,10 +26,8 @@ export const stopProjectServices = async (
   timeoutS: number | undefined,
   context: CommandContext,
 ): Promise<void> => {
-  const stops = (await listRunning(project, services, context)).map(({ docker, containerId }) =>
-    docker.stopContainer(containerId, { timeoutS: timeoutS ?? DEFAULT_GRACE_S }),
-  )
-  await Promise.all(stops)
+  const { control, targets } = await findStoppable(project, services, context)
+  assertNoProblems(await stopReplicas(control, targets, { timeoutS }))
 }
 
 export const killProjectServices = async (
@@ -32,10 +35,6 @@ export const killProjectServices = async (
   services: readonly string[],
   context: CommandContext,
 ): Promise<void> => {
-  const kills = (await listRunning(project, services, context)).map(({ docker, containerId }) =>
-    docker.killContainer(containerId).catch((error: unknown) => {
-      if (!isDockerError(error, 'conflict')) throw error
-    }),
-  )
-  await Promise.all(kills)
+  const { control, targets } = await findStoppable(project, services, context)
+  assertNoProblems(await killReplicas(control, targets, { signal: 'SIGKILL' }))
 }

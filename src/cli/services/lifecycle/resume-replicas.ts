@@ -20,7 +20,7 @@ export const needsResume = (
   spec: ServiceSpec | undefined,
   before: readonly TaskStatus[],
 ): boolean => {
-  if (!spec || spec.no_start || isJob(spec)) return false
+  if (!spec || isJob(spec)) return false
   const isUnchanged = before.some((old) => old.name === name && old.since === since)
   return state === 'stopped' || ((isFinalState(state) || state === 'backoff') && isUnchanged)
 }

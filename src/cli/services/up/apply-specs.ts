@@ -4,8 +4,7 @@ import { CliError } from '../../cli-error.ts'
 import { createHostClient } from '../../hosts/host-client.ts'
 import type { ServiceDeps } from '../down/remove-services.ts'
 import { followProject } from '../follow-project.ts'
-import { selectReplicas } from '../replicas.ts'
-import { startReplicas } from '../stop-start.ts'
+import { prepareResume } from '../lifecycle/resume-replicas.ts'
 import type { Specs } from './adjust-specs.ts'
 import { parseScale, type UpOptions } from './options.ts'
 
@@ -45,6 +44,10 @@ const storeAndStart = async (
 ): Promise<readonly ServiceView[]> => {
   const send = (action: string, body: object) =>
     followProject(host.follow(`/v1/projects/${project}/${action}`, body), progress, context)
+  const resume =
+    options.start === false
+      ? undefined
+      : await prepareResume(project, specs, { host, progress, context })
   // An older node refuses fields that it does not know, so the defaults are left out.
   let services = await send('up', {
     services: specs,
@@ -53,15 +56,7 @@ const storeAndStart = async (
   })
   const replicas = findOverriddenCounts(services, specs, options)
   if (Object.keys(replicas).length > 0) services = await send('scale', { replicas })
-  if (options.start === false) return services
-  const stopped = services.filter(
-    ({ name, replicas }) =>
-      Object.hasOwn(specs, name) && replicas.some(({ state }) => state === 'stopped'),
-  )
-  if (stopped.length === 0) return services
-  const keys = stopped.map(({ name }) => `${project}/${name}`)
-  await startReplicas(host, await selectReplicas(keys, {}, context))
-  return send('up', { services: {} })
+  return (await resume?.(services)) ? send('up', { services: {} }) : services
 }
 
 /** An earlier `serfnode scale` outlasts an `up` with the file's number, but not `--scale`. */

@@ -1,8 +1,9 @@
 // The flags that `up`, `create` and `scale` share, at the top level and in `serfnode compose`.
-import { InvalidArgumentError, type Option } from 'commander'
+import type { Option } from 'commander'
 import { MAX_REPLICAS } from '../../../spec/service/service-spec.ts'
 import { CliError } from '../../cli-error.ts'
 import { listOption, option } from '../../command.ts'
+import { secondsOption } from '../../input/duration.ts'
 import type { ProjectImageOptions } from '../project-images.ts'
 import type { ProjectOptions } from '../project-options.ts'
 
@@ -25,14 +26,6 @@ export type UpOptions = ProjectOptions &
     /** Whether to offer the removal of orphans on a terminal. */
     asksAboutOrphans?: boolean
   }
-
-const parseSeconds = (text: string): number => {
-  if (/^\d{1,6}$/.test(text)) return Number(text)
-  throw new InvalidArgumentError('expected a number of seconds.')
-}
-
-export const secondsOption = (flags: string, description: string): Option =>
-  option(flags, description).argParser(parseSeconds)
 
 export const parseScale = (text: string): [service: string, count: number] => {
   const [, service, count] = /^([^=]+)=(\d+)$/.exec(text) ?? []

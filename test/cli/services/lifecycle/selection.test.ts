@@ -25,12 +25,19 @@ const replica = (service: string, rest: object = {}) => ({
 
 /** Only the host `a` is reachable. */
 const targetsOf = (replicas: object[], containers: object[] = []): ReplicaTarget[] =>
-  toReplicaTargets({ hosts: HOSTS, replicas } as never, [{ hostId: 'a' }] as never, containers as never)
+  toReplicaTargets(
+    { hosts: HOSTS, replicas } as never,
+    [{ hostId: 'a' }] as never,
+    containers as never,
+  )
 
 describe('the targets of a command', () => {
   test('include replicas without a container, and containers that belong to no replica', () => {
     const leaving = replica('web', { hostId: 'a', container: 'old' })
-    const targets = targetsOf([replica('db', { host: 'a' }), replica('web', { host: 'b' })], [leaving])
+    const targets = targetsOf(
+      [replica('db', { host: 'a' }), replica('web', { host: 'b' })],
+      [leaving],
+    )
     assert.deepEqual(
       targets.map(({ container, containers, engine }) => [container, containers.length, !!engine]),
       [
@@ -59,7 +66,10 @@ describe('the start order', () => {
     ).map((group) => group.map(({ service }) => service))
 
   test('follows dependencies through services that are not selected', () => {
-    assert.deepEqual(order(['web', 'db', 'docs'], { web: ['api'], api: ['db'] }), [['db', 'docs'], ['web']])
+    assert.deepEqual(order(['web', 'db', 'docs'], { web: ['api'], api: ['db'] }), [
+      ['db', 'docs'],
+      ['web'],
+    ])
   })
 
   test('takes the services of a cycle together', () => {
@@ -75,7 +85,9 @@ describe('start', () => {
     replica('seed', { status: { state: 'stopped' }, run: { state: 'pending' } }),
   ])
   const startable = (named?: string): string[] =>
-    selectStartable({ isNamed: ({ service }) => service === named }, all).map(({ service }) => service)
+    selectStartable({ isNamed: ({ service }) => service === named }, all).map(
+      ({ service }) => service,
+    )
 
   test('leaves out what was removed, and a job that has run unless it is named', () => {
     assert.deepEqual(startable(), ['web', 'seed'])
@@ -88,7 +100,8 @@ describe('start', () => {
 })
 
 describe('up', () => {
-  const status = (state: string, since = 'before') => ({ name: 'shop-web-1', state, since }) as TaskStatus
+  const status = (state: string, since = 'before') =>
+    ({ name: 'shop-web-1', state, since }) as TaskStatus
   const before = [status('done')]
 
   test('starts what had ended before it, but not what has ended during it', () => {
@@ -98,9 +111,9 @@ describe('up', () => {
     }
   })
 
-  test('starts no job, no service that was not selected, and none with --no-start', () => {
+  test('starts no job, and no service that was not selected', () => {
     assert.equal(needsResume(status('stopped'), spec(), []), true)
-    for (const other of [spec({ is_job: true }), undefined, spec({ no_start: true })]) {
+    for (const other of [spec({ is_job: true }), undefined]) {
       assert.equal(needsResume(status('stopped'), other, before), false)
     }
   })

@@ -75,7 +75,10 @@ describe('the outcome of a replica', () => {
 
   test('is not taken from a container of another version', () => {
     const outdated = { ...EXITED, specHash: 'bbbbbbbb' }
-    assert.equal(recordFinalState(undefined, replica(), { state: 'done', container: outdated }, NOW), undefined)
+    assert.equal(
+      recordFinalState(undefined, replica(), { state: 'done', container: outdated }, NOW),
+      undefined,
+    )
   })
 })
 
