@@ -1,0 +1,95 @@
+import assert from 'node:assert/strict'
+import { describe, test } from 'node:test'
+import { applyGlobalOptions } from '../../../src/cli/compose/global-options.ts'
+import { translateComposeLine } from '../../../src/cli/compose/translate-line.ts'
+import { createProgress } from '../../../src/cli/output/progress.ts'
+import { createScreen } from '../../../src/cli/output/screen.ts'
+import { serfnode } from '../harness.ts'
+
+const translate = async (line: string): Promise<string> =>
+  (await translateComposeLine(line.split(' '))).join(' ')
+
+describe('a command line of Compose', () => {
+  const cases = {
+    'has global options before the command, whose letters may mean something else after it': [
+      '-f a.yml -fb.yml -p=shop logs -f web',
+      'compose logs --file=a.yml --file=b.yml --project-name=shop --follow web',
+    ],
+    'may name the engine after compose, as an alias needs it': [
+      '-p ps -H ssh://h2 ps',
+      '--host=ssh://h2 compose ps --project-name=ps',
+    ],
+    'may give a value to a flag': [
+      'ps --orphans=false --all=false web -q=true',
+      'compose ps --no-orphans web --quiet',
+    ],
+    'may join short options': ['logs -ftn 5', 'compose logs --follow --timestamps --tail=5'],
+    'leaves the command of exec as it is': [
+      'exec -T=false -e A=-f web ls -f --all=false',
+      'compose exec --tty --env=A=-f web ls -f --all=false',
+    ],
+  }
+  for (const [title, [line = '', expected]] of Object.entries(cases))
+    test(title, async () => assert.equal(await translate(line), expected))
+})
+
+describe('serfnode compose', () => {
+  const refusals = {
+    '--dry-run ps': /--dry-run is not supported\n.*compose config/,
+    'ps --dry-run': /--dry-run is not supported/,
+    '--progress json ps': /--progress plain/,
+    'watch web': /compose watch is not supported\n.*up -d --build/,
+    'ps --bogus': /unknown option '--bogus'/,
+    '--bogus ps': /unknown option '--bogus'/,
+    'ps --status up': /expected one of created, running/,
+    'ps --all=maybe': /expected true or false/,
+    'logs --index 2': /--index needs exactly one service/,
+    'cp a:/x b:/y': /one side must be SERVICE:PATH/,
+    '-f /nowhere/compose.yaml ps': /nowhere\/compose.yaml/,
+    '-f': /a value must follow/,
+    lgos: /Did you mean logs\?/,
+  }
+  for (const [line, expected] of Object.entries(refusals)) {
+    test(`refuses ${line} with the exit code 1, before it connects`, async () => {
+      const docker = () => assert.fail('it has connected')
+      const { code, stdout, stderr } = await serfnode(['compose', ...line.split(' ')], { docker })
+      assert.deepEqual([code, stdout], [1, ''])
+      assert.match(stderr, expected)
+    })
+  }
+
+  test('without a command prints its help and succeeds', async () => {
+    const { code, stdout } = await serfnode(['compose'])
+    assert.equal(code, 0)
+    assert.match(stdout, /--project-name.*^ {2}ps /ms)
+    assert.equal((await serfnode(['help', 'compose'])).stdout, stdout)
+  })
+
+  test('prints a version in the forms that scripts parse', async () => {
+    const print = async (...words: string[]) => (await serfnode(['compose', ...words])).stdout
+    const short = (await print('version', '--short')).trim()
+    assert.match(short, /^\d+\.\d+\.\d+$/)
+    assert.equal((await print('--version')).split(' ')[3], `v${short}`)
+    assert.equal(JSON.parse(await print('version', '-f', 'json')).version, `v${short}`)
+  })
+})
+
+describe('--ansi and --progress', () => {
+  const showProgress = (options: object, env: NodeJS.ProcessEnv = {}): string => {
+    let text = ''
+    const write = (part: string): void => {
+      text += part
+    }
+    const err = createScreen({ isTTY: true, write } as never, {})
+    const context = applyGlobalOptions(options, { env, err, out: err } as never)
+    createProgress(context.err).update('pulling')
+    return text
+  }
+
+  test('change how a terminal shows progress', () => {
+    assert.equal(showProgress({}), '\x1b[2mpulling\x1b[0m')
+    assert.equal(showProgress({ ansi: 'never' }), 'pulling\n')
+    assert.equal(showProgress({ progress: 'plain' }), 'pulling\n')
+    assert.equal(showProgress({}, { COMPOSE_PROGRESS: 'quiet' }), '')
+  })
+})
