@@ -51,6 +51,8 @@ export const followProjectLogs = async (
   const closed = new AbortController()
   const signal = AbortSignal.any([context.signal, closed.signal])
   const followers = new Map<string, LogFollower<ProjectContainer>>()
+  /** By host. A connection to a host that has lost power would stay open and silent. */
+  const connections = new Map<string, AbortController>()
   const loops: Promise<void>[] = []
   const idle = deferred()
   let { engines } = await connectClusterEngines(context)
@@ -67,11 +69,15 @@ export const followProjectLogs = async (
     for (let hasWarned = false; !signal.aborted; await pause(RETRY_MS, signal)) {
       const engine = engines.find((candidate) => engineKey(candidate) === key)
       if (!engine) continue
+      const connection = new AbortController()
+      connections.set(key, connection)
       try {
-        const { ended } = await follower.follow(toLogEngine(engine), signal)
+        const until = AbortSignal.any([signal, connection.signal])
+        const { ended } = await follower.follow(toLogEngine(engine), until)
         hasWarned = false
         onOpen()
         await ended
+        connection.signal.throwIfAborted()
       } catch (error) {
         const reason = `the logs of ${engine.host || 'this host'} pause: ${describeError(error)}`
         if (!hasWarned && !signal.aborted) warn(context.err, printable(reason))
@@ -99,6 +105,9 @@ export const followProjectLogs = async (
     for (let query = {}; !signal.aborted; ) {
       const placement = await node.hosts(query)
       engines = toHostEngines({ ...node, signal: context.signal }, placement)
+      for (const [key, connection] of connections) {
+        if (!engines.map(engineKey).includes(key)) connection.abort(new Error('it is unreachable'))
+      }
       await followNewHosts()
       if (isIdle(placement, selection)) idle.resolve()
       query = { watch: placement.index }

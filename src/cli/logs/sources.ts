@@ -3,8 +3,7 @@ import { LABEL } from '../../runtime/labels.ts'
 import { CliError } from '../cli-error.ts'
 import type { CommandContext } from '../command.ts'
 import { findNodes, isOnEngine, resolveNode } from '../engine/nodes.ts'
-import { connectOtherEngines } from '../hosts/engines.ts'
-import { findHost } from '../hosts/host-node.ts'
+import { connectClusterEngines, readEachEngine } from '../services/containers/cluster-engines.ts'
 import {
   assertNotWaiting,
   currentProjectName,
@@ -89,13 +88,17 @@ export const findLogEngines = async (
   if (target === undefined) return forNodes
   const [node = ''] = splitTarget(target)
   if (isOnEngine(await findNodes(local, [node]), node)) return forNodes
-  const engines = [local, ...(await connectOtherEngines(await findHost(context)))]
-  const replicas = (await Promise.all(engines.map(listReplicas))).flat()
+  const { engines } = await connectClusterEngines(context)
+  const list = async ({ docker }: { docker: Docker }) => [
+    { docker, replicas: await listReplicas(docker) },
+  ]
+  const answers = await readEachEngine(engines, list, context)
+  const replicas = answers.flatMap((answer) => answer.replicas)
   const project = await currentProjectName({}, context)
   const [replica] = matchReplicas(replicas, target, project)
   if (replica) {
     const find = (docker: Docker) => findServiceSources(docker, target, replica.project)
-    return engines.map((docker) => ({ docker, find: () => find(docker) }))
+    return answers.map(({ docker }) => ({ docker, find: () => find(docker) }))
   }
   await assertNotWaiting(target, project, context)
   return forNodes

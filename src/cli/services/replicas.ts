@@ -5,10 +5,10 @@ import { parseReplicaId } from '../../runtime/replicas/rollout.ts'
 import { CliError } from '../cli-error.ts'
 import type { CommandContext } from '../command.ts'
 import { primaryContainerName } from '../engine/nodes.ts'
-import { connectOtherEngines } from '../hosts/engines.ts'
 import type { HostClient } from '../hosts/host-client.ts'
 import { findHost } from '../hosts/host-node.ts'
 import { replicaName, replicaReason } from '../output/replica-table.ts'
+import { connectClusterEngines, readEachEngine } from './containers/cluster-engines.ts'
 import { findProject, type ProjectOptions } from './project-options.ts'
 
 /** A container of a service. */
@@ -36,12 +36,6 @@ export const listReplicas = async (docker: Docker): Promise<ReplicaContainer[]> 
     }))
     .filter(({ service }) => service !== PORT_PUBLISHER)
     .sort((a, b) => (a.container < b.container ? -1 : 1))
-}
-
-/** The service containers on all reachable hosts, this one first. */
-const listAllReplicas = async (context: CommandContext): Promise<ReplicaContainer[]> => {
-  const engines = [await context.docker(), ...(await connectOtherEngines(await findHost(context)))]
-  return (await Promise.all(engines.map(listReplicas))).flat()
 }
 
 type ReplicaIdentity = { project: string; service: string; number?: number; container?: string }
@@ -138,29 +132,19 @@ export const createServiceResolver = async (
   return (target: string) => requireMatch(known, target, currentProject)
 }
 
-/**
- * The containers of these services on all hosts; without names, those of the project in this
- * folder.
- */
+/** The containers on all reachable hosts that `target` names, like `requireMatch`. */
 export const selectReplicas = async (
-  names: readonly string[],
+  target: string,
   options: ProjectOptions,
   context: CommandContext,
 ): Promise<ReplicaContainer[]> => {
-  const [replicas, currentProject] = await Promise.all([
-    listAllReplicas(context),
+  const [{ engines }, currentProject] = await Promise.all([
+    connectClusterEngines(context),
     currentProjectName(options, context),
   ])
-  const projectReplicas = replicas.filter(({ project }) => project === currentProject)
-  const candidates = options.projectName ? projectReplicas : replicas
-  for (const name of names) {
-    if (matchReplicas(candidates, name, currentProject).length === 0)
-      await assertNotWaiting(name, currentProject, context)
-  }
-  if (names.length > 0)
-    return names.flatMap((name) => requireMatch(candidates, name, currentProject))
-  if (projectReplicas.length > 0) return projectReplicas
-  throw new CliError('not-found', `no service of ${currentProject ?? 'this folder'} is running`, {
-    hint: 'start some with: serfnode up',
-  })
+  const replicas = await readEachEngine(engines, ({ docker }) => listReplicas(docker), context)
+  const candidates = replicas.filter(({ project }) => project === (options.projectName ?? project))
+  if (matchReplicas(candidates, target, currentProject).length === 0)
+    await assertNotWaiting(target, currentProject, context)
+  return requireMatch(candidates, target, currentProject)
 }

@@ -40,6 +40,13 @@ describe('bash completion', () => {
     }
   })
 
+  test('offers the commands of compose, also after its options', async () => {
+    assert.deepEqual(await offered('serfnode', 'compose', '-p', 'shop', 'lo'), ['logs'])
+    assert.deepEqual(await offered('serfnode', 'compose', '-p', 'shop', 'logs', '--si'), [
+      '--since',
+    ])
+  })
+
   test('offers subcommands, and then their options', async () => {
     const subcommands = ['ls', 'add', 'rm', 'drain', 'undrain', 'label']
     assert.deepEqual(await offered('serfnode', 'host', ''), subcommands)

@@ -57,6 +57,8 @@ describe('the tab key in zsh', () => {
     completes({
       'serfnode host und': 'serfnode host undrain',
       'serfnode host rm h2 --y': 'serfnode host rm h2 --yes',
+      'serfnode compose -p shop lo': 'serfnode compose -p shop logs',
+      'serfnode compose -p shop logs --fol': 'serfnode compose -p shop logs --follow',
       'serfnode context ': 'serfnode context ls',
       'serfnode help env': 'serfnode help environment',
     }))

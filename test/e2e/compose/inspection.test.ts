@@ -72,6 +72,17 @@ describe('serfnode compose on two hosts', { skip: noLab() }, () => {
   const inFar = (script: string): Promise<string> =>
     h2.docker('exec', 'shop-far-1', 'sh', '-c', script)
 
+  const follow = async (...args: string[]) => {
+    const child = await spawnCommand(h1, [...COMPOSE, 'logs', '-f', ...args], {})
+    let output = ''
+    const append = (text: Buffer): void => {
+      output += text
+    }
+    child.stdout.on('data', append)
+    child.stderr.on('data', append)
+    return { output: () => output, closed: once(child, 'close') }
+  }
+
   before(async () => {
     lab = await openLab({ hosts: 2, images: [IMAGE, BASE] })
     ;[h1, h2] = [lab.host('h1'), lab.host('h2')]
@@ -155,30 +166,20 @@ describe('serfnode compose on two hosts', { skip: noLab() }, () => {
   })
 
   test('logs -f picks up a container that starts later, and no old line', async () => {
-    const follower = await spawnCommand(h1, [...COMPOSE, 'logs', '-f', '-n', '0', 'far', 'web'], {})
-    let output = ''
-    follower.stdout.on('data', (text) => {
-      output += text
-    })
-    const sayPing = async (): Promise<string> =>
-      inFar('echo ping > /proc/1/fd/1').then(() => output)
+    const { output } = await follow('-n', '0', 'far', 'web')
+    const sayPing = async (): Promise<string> => inFar('echo ping > /proc/1/fd/1').then(output)
     await untilMatch(sayPing, /far-1 +\| ping/)
     await run(h1, 'scale', 'shop/web=3')
-    await untilMatch(() => output, /web-3 +\| serving shop/)
-    assert.doesNotMatch(output, /three|web-[12]/)
+    await untilMatch(output, /web-3 +\| serving shop/)
+    assert.doesNotMatch(output(), /three|web-[12]/)
   })
 
   test('logs -f ends with the last container, which ps -a then lists with its exit code', async () => {
-    const follower = await spawnCommand(h1, [...COMPOSE, 'logs', '-f', 'task'], {})
-    const closed = once(follower, 'close')
-    let output = ''
-    follower.stdout.on('data', (text) => {
-      output += text
-    })
-    await untilMatch(() => output, /waiting/)
+    const { output, closed } = await follow('task')
+    await untilMatch(output, /waiting/)
     await h2.docker('exec', 'shop-task-1', 'touch', '/go')
     assert.deepEqual(await closed, [0, null])
-    assert.equal(output, 'task-1  | waiting\ntask-1  | bye\ntask-1 exited with code 3\n')
+    assert.equal(output(), 'task-1  | waiting\ntask-1  | bye\ntask-1 exited with code 3\n')
     assert.equal(await compose('ps', '--services'), 'far\nweb')
     const exited = () => compose('ps', '--status', 'exited', '--format', '{{.Name}} {{.ExitCode}}')
     assert.equal(await exited(), 'shop-task-1 3')
@@ -217,7 +218,9 @@ describe('serfnode compose on two hosts', { skip: noLab() }, () => {
     assert.equal(await h2.docker('exec', 'shop-web-2', 'md5sum', '/tmp/blob'), sum)
   })
 
-  test('ps names a host that is off, and does not claim to know its containers', async () => {
+  test('ps and logs -f name a host that is off, and logs -f resumes when it is back', async () => {
+    const follower = await follow('far')
+    await untilMatch(follower.output, /three/)
     await lab.kill('h2')
     const { code, stdout, stderr } = await tryCompose(
       'ps',
@@ -227,5 +230,9 @@ describe('serfnode compose on two hosts', { skip: noLab() }, () => {
     )
     assert.deepEqual([code, stdout], [0, 'unknown h2\n'])
     assert.match(stderr, /the host h2 is .*left out/)
+    await untilMatch(follower.output, /the logs of h2 pause/)
+    await lab.boot('h2')
+    await untilMatch(follower.output, /three.*pause.*three/s)
+    assert.equal(follower.output().match(/\| one/g)?.length, 2)
   })
 })

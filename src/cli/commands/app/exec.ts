@@ -27,7 +27,7 @@ export const exec = defineCommand<ExecCommandOptions>({
   passThrough: true,
   run: async (options, context) => {
     const { service, index } = options
-    const replicas = await selectReplicas([service], options, context)
+    const replicas = await selectReplicas(service, options, context)
     const replica = replicas.find(({ isUp, number }) => isUp && number === (index ?? number))
     if (!replica) {
       const name = index === undefined ? service : `${service}.${index}`

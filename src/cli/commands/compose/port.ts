@@ -4,7 +4,10 @@ import { argument, option } from '../../command.ts'
 import { defineComposeCommand } from '../../compose/define-command.ts'
 import { printable } from '../../output/printable.ts'
 import { warn } from '../../output/screen.ts'
-import { connectClusterEngines } from '../../services/containers/cluster-engines.ts'
+import {
+  connectClusterEngines,
+  listServiceViews,
+} from '../../services/containers/cluster-engines.ts'
 import { indexOption } from '../../services/containers/exec-command.ts'
 import { requireRunningContainer } from '../../services/containers/project-containers.ts'
 import {
@@ -38,7 +41,7 @@ export const composePort = defineComposeCommand<PortOptions>({
     const cluster = await connectClusterEngines(context)
     const selection = { project: name, service, index, withOneOffs: true }
     const container = await requireRunningContainer(cluster, selection, context)
-    const views = (await cluster.node?.services()) ?? []
+    const views = await listServiceViews(cluster)
     const published = listPublishers(container, views).filter(({ URL }) => URL !== '')
     const isWanted = ({ TargetPort, Protocol }: Publisher): boolean =>
       TargetPort === port && Protocol === protocol.toLowerCase()

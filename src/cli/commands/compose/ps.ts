@@ -5,6 +5,7 @@ import { formatOption, formatRecords } from '../../compose/format/format-records
 import {
   connectClusterEngines,
   hasSeveralHosts,
+  listServiceViews,
 } from '../../services/containers/cluster-engines.ts'
 import {
   CONTAINER_STATES,
@@ -83,7 +84,7 @@ export const composePs = defineComposeCommand<PsOptions>({
     } else if (options.services) {
       for (const service of new Set(listed.map((item) => item.service))) out.line(service)
     } else {
-      const views = (await cluster.node?.services()) ?? []
+      const views = await listServiceViews(cluster)
       const records = listed.map((item) =>
         toPsRecord(item, item.container ? listPublishers(item.container, views) : [], {
           trunc,

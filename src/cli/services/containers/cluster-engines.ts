@@ -4,6 +4,7 @@ import { UNREACHABLE } from '../../../cluster/catalog/display-state.ts'
 import type { Docker } from '../../../drivers/docker/client.ts'
 import { describeError } from '../../../lib/errors.ts'
 import type { PlacementView } from '../../../scheduler/placement-view.ts'
+import type { ServiceView } from '../../../scheduler/service-view.ts'
 import type { CommandContext } from '../../command.ts'
 import { connectHostEngine, type HostEngineOptions, isHostReachable } from '../../hosts/engines.ts'
 import { createHostClient, type HostClient } from '../../hosts/host-client.ts'
@@ -55,6 +56,14 @@ export const toHostEngines = (
     })),
 ]
 
+const withDeadline = ({ docker, id, signal }: HostClient): HostClient =>
+  createHostClient(docker, id, AbortSignal.any([signal, AbortSignal.timeout(RESPONSE_TIMEOUT_MS)]))
+
+/** The services of all projects, with the ports that this host publishes for them. */
+export const listServiceViews = async ({
+  node,
+}: ClusterEngines): Promise<readonly ServiceView[]> => (node ? withDeadline(node).services() : [])
+
 /** Finds the engines of all hosts, and warns about those that are unreachable. */
 export const connectClusterEngines = async (
   context: CommandContext,
@@ -64,8 +73,7 @@ export const connectClusterEngines = async (
   const onlyLocal = { engines: [{ docker: await context.docker(), host: '', isLocal: true }] }
   const node = await findHost(context)
   if (!node) return onlyLocal
-  const deadline = AbortSignal.any([signal, AbortSignal.timeout(RESPONSE_TIMEOUT_MS)])
-  const client = createHostClient(node.docker, node.id, deadline)
+  const client = withDeadline(node)
   try {
     const placement = await client.hosts()
     const machines = await client.machines(placement.hosts)
