@@ -1,6 +1,8 @@
 // The configuration of a node after parsing and validation, as the rest of the program sees it.
 // Field names are the keys of serfnode.yml.
 
+import type { ComposeService } from './compose/model.ts'
+
 /** A mount of a child. Anonymous volumes and tmpfs mounts have no `source`. */
 export type ChildMount = {
   type: 'bind' | 'volume' | 'tmpfs'
@@ -80,7 +82,7 @@ export type TemplateSettings = {
 }
 
 /** A child as declared in serfnode.yml, validated and with defaults applied. */
-export type ChildSettings = HostConfigSettings & {
+export type ChildSettings = SharedOptions & {
   name: string
   image: string
   pull: 'always' | 'missing' | 'never'
@@ -122,6 +124,15 @@ export type ChildSettings = HostConfigSettings & {
   /** Bytes. */
   mem_limit?: number
   cpus?: number
+  /** Bytes. */
+  shm_size?: number
+  group_add?: string[]
+  /** In Docker's syntax: `label=disable`, or `seccomp=` followed by the whole profile. */
+  security_opt?: string[]
+  /** These apply to all children of the node, because they share its hosts file. */
+  extra_hosts?: ExtraHost[]
+  /** Upstream servers of the node's DNS, for names outside the cluster. */
+  dns?: string[]
 }
 
 /** A handler as declared in serfnode.yml. */
@@ -206,40 +217,34 @@ export type Settings = {
   handlers: HandlerSettings[]
 }
 
-/** A child's options that map to Docker's HostConfig. Absent fields keep the engine's defaults. */
-export type HostConfigSettings = {
-  /** Bytes. */
-  shm_size?: number
-  ulimits?: Ulimit[]
-  sysctls?: Record<string, string>
-  devices?: Device[]
-  gpus?: Gpu[]
-  group_add?: string[]
-  /** In Docker's syntax: `label=disable`, or `seccomp=` followed by the whole profile. */
-  security_opt?: string[]
-  logging?: Logging
-  /** These apply to all children of the node, because they share its hosts file. */
-  extra_hosts?: ExtraHost[]
-  /** Upstream servers of the node's DNS, for names outside the cluster. */
-  dns?: string[]
-}
-
-/** -1 means unlimited. */
-export type Ulimit = { name: string; soft: number; hard: number }
-
-/** `source` may also be a CDI device, `vendor.com/class=name`, which has no `target`. */
-export type Device = { source: string; target?: string; permissions?: string }
-
-export type Gpu = {
-  driver?: string
-  /** -1 means all. */
-  count?: number
-  device_ids?: string[]
-  capabilities?: string[]
-  options?: Record<string, string>
-}
-
-export type Logging = { driver?: string; options?: Record<string, string> }
+/** The options of a child that have the same form as those of a Compose service. */
+export type SharedOptions = Pick<
+  ComposeService,
+  | 'annotations'
+  | 'blkio_config'
+  | 'cgroup'
+  | 'cgroup_parent'
+  | 'cpu_period'
+  | 'cpu_quota'
+  | 'cpu_rt_period'
+  | 'cpu_rt_runtime'
+  | 'cpu_shares'
+  | 'cpuset'
+  | 'device_cgroup_rules'
+  | 'devices'
+  | 'gpus'
+  | 'logging'
+  | 'mem_reservation'
+  | 'mem_swappiness'
+  | 'memswap_limit'
+  | 'oom_kill_disable'
+  | 'oom_score_adj'
+  | 'pids_limit'
+  | 'runtime'
+  | 'storage_opt'
+  | 'sysctls'
+  | 'ulimits'
+>
 
 /** `ip` is an IP address, or `host-gateway` for the address of the host. */
 export type ExtraHost = { name: string; ip: string }

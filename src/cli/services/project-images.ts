@@ -135,6 +135,7 @@ const toImageInfo = (
     platform: { name: platform, arch: parsePlatform(platform).arch || image.Architecture },
   }),
   ...(!isBuildable && image.RepoDigests[0] !== undefined && { digest: image.RepoDigests[0] }),
+  variables: (image.Config.Env ?? []).map((variable) => variable.replace(/=.*/s, '')),
   volumes: Object.keys(image.Config.Volumes),
   ports: Object.keys(image.Config.ExposedPorts),
 })

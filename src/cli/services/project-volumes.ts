@@ -4,7 +4,7 @@
 import type { Docker, DockerVolume } from '../../drivers/docker/client.ts'
 import { findLeftoverVolumes } from '../../runtime/volumes/leftover-volumes.ts'
 import { removeVolumeIfFree } from '../../runtime/volumes/remove-volume.ts'
-import type { ComposeProject } from '../../spec/compose/project.ts'
+import type { ComposeProject } from '../../spec/compose/model.ts'
 import type { CommandContext } from '../command.ts'
 import { printable } from '../output/printable.ts'
 import type { ProjectContext } from './project-files.ts'

@@ -82,11 +82,17 @@ export type ContainerConfig = {
 }
 
 export type MountSpec = {
-  Type: 'bind' | 'volume' | 'tmpfs'
+  Type: 'bind' | 'volume' | 'tmpfs' | 'image'
   Source?: string
   Target: string
   ReadOnly?: boolean
-  BindOptions?: { Propagation?: string }
+  BindOptions?: {
+    Propagation?: string
+    CreateMountpoint?: boolean
+    NonRecursive?: boolean
+    ReadOnlyNonRecursive?: boolean
+    ReadOnlyForceRecursive?: boolean
+  }
   VolumeOptions?: {
     NoCopy?: boolean
     Labels?: Record<string, string>
@@ -94,6 +100,9 @@ export type MountSpec = {
     DriverConfig?: { Name: string; Options?: Record<string, string> }
   }
   TmpfsOptions?: { SizeBytes?: number; Mode?: number }
+  ImageOptions?: { Subpath?: string }
+  /** The SELinux label of a named volume. The engine has no such field; see `prepareMounts`. */
+  Relabel?: 'z' | 'Z'
 }
 
 export type HostConfig = PassThroughHostConfig & {
@@ -136,10 +145,17 @@ export type HostConfig = PassThroughHostConfig & {
     | null
 }
 
+type ThrottleDevice = { Path: string; Rate: number }
+
 /** Host settings that we only pass through from the user's configuration. */
 type PassThroughHostConfig = {
   Annotations?: Record<string, string>
   BlkioWeight?: number
+  BlkioWeightDevice?: { Path: string; Weight: number }[]
+  BlkioDeviceReadBps?: ThrottleDevice[]
+  BlkioDeviceReadIOps?: ThrottleDevice[]
+  BlkioDeviceWriteBps?: ThrottleDevice[]
+  BlkioDeviceWriteIOps?: ThrottleDevice[]
   CgroupParent?: string
   CgroupnsMode?: string
   CpuCount?: number
@@ -156,12 +172,14 @@ type PassThroughHostConfig = {
   DnsSearch?: string[]
   IpcMode?: string
   Isolation?: string
+  MaskedPaths?: string[]
   MemoryReservation?: number
   MemorySwap?: number
   MemorySwappiness?: number
   OomKillDisable?: boolean
   OomScoreAdj?: number
   PidsLimit?: number
+  ReadonlyPaths?: string[]
   Runtime?: string
   StorageOpt?: Record<string, string>
   UTSMode?: string

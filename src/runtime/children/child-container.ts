@@ -8,7 +8,7 @@ import type { DesiredContainer } from '../reconciler/task.ts'
 import { SWARM_TASK_LABEL } from '../swarm-task.ts'
 import { readChildFiles } from './child-files.ts'
 import { childMounts } from './child-mounts.ts'
-import { toHealthcheck, toHostConfig } from './host-config.ts'
+import { childEngineConfig } from './engine-config.ts'
 import type { ParentNode } from './parent-node.ts'
 
 /**
@@ -23,28 +23,23 @@ export const childContainer = (
   const { mounts, binds, borrowed, warnings } = childMounts(child, node, volumeSources)
   const { identity } = node
   const interpolate = (text: string): string => replaceVariables(text, identity ?? {})
-  const Healthcheck = toHealthcheck(child.healthcheck)
+  const { config, host } = childEngineConfig(
+    {
+      ...child,
+      command: child.command?.map(interpolate),
+      entrypoint: child.entrypoint?.map(interpolate),
+    },
+    node,
+  )
   const environment = Object.entries(child.environment).map(([name, text]) => [
     name,
     interpolate(text),
   ])
   const body: ContainerCreate = {
     Image: child.image,
-    ...(child.command && { Cmd: child.command.map(interpolate) }),
-    ...(child.entrypoint && { Entrypoint: child.entrypoint.map(interpolate) }),
+    ...config,
     Env: toEnvList(environment),
-    ...(child.working_dir && { WorkingDir: child.working_dir }),
-    ...(child.user && { User: child.user }),
-    ...(child.stop_signal && { StopSignal: child.stop_signal }),
-    ...(child.stop_grace_period !== undefined && {
-      StopTimeout: toSeconds(child.stop_grace_period),
-    }),
-    ...(Healthcheck && { Healthcheck }),
-    HostConfig: {
-      ...toHostConfig(child, node),
-      Binds: binds,
-      Mounts: mounts,
-    },
+    HostConfig: { ...host, Binds: binds, Mounts: mounts },
   }
   // The hash leaves out the identity variables: a changed address recreates the container only if
   // the settings refer to it.
@@ -78,5 +73,3 @@ const toEnvList = (pairs: readonly (readonly string[])[]): string[] =>
   [...new Map(pairs.map(([name = '', value = '']) => [name, value]))]
     .map(([name, value]) => `${name}=${value}`)
     .sort()
-
-const toSeconds = (ms: number): number => Math.ceil(ms / 1000)

@@ -1,9 +1,9 @@
 import type { ContainerInspect } from '../../drivers/docker/container-types.ts'
-import type { HostConfigSettings } from '../../spec/types.ts'
+import type { ChildSettings } from '../../spec/types.ts'
 
 /** The `extra_hosts` of all children, with `host-gateway` replaced by the host's address. */
 export const extraHosts = (
-  children: readonly Pick<HostConfigSettings, 'extra_hosts'>[],
+  children: readonly Pick<ChildSettings, 'extra_hosts'>[],
   node: Pick<ContainerInspect, 'NetworkSettings'> | undefined,
 ): { name: string; ip: string }[] => {
   const networks = Object.values(node?.NetworkSettings.Networks ?? {})

@@ -1,46 +1,159 @@
-// Checks what no single value shows: references between services, and keys that contradict.
+// Checks what no single value shows: references to services and resources, and keys that contradict
+// each other. Compose refuses the same.
 
-import { asString, getPath } from './compose-value.ts'
-import type { ComposeProject } from './model.ts'
-import type { NormalizeContext } from './normalizers.ts'
+import type { KeyPath } from './compose-value.ts'
+import type { ComposeProject, ComposeService } from './model.ts'
+import type { Finding } from './parse/context.ts'
 
 type Services = ComposeProject['services']
 
-/** `enabled` is the part of `all` that the active profiles select. */
-export const checkServices = (
-  enabled: Services,
-  all: Services,
-  { report }: NormalizeContext,
-): void => {
+/** A harmless one deserves only a warning. */
+type Inconsistency = Finding & { isHarmless?: boolean }
+
+/** The paths of its findings are relative to the service. */
+type Rule = (
+  service: ComposeService,
+  context: { name: string; project: ComposeProject; all: Services },
+) => Inconsistency[]
+
+/** `project` has the enabled services and all declared resources; `all` has every service. */
+export const findInconsistencies = (project: ComposeProject, all: Services): Inconsistency[] => {
   const cycle = findCycle(all)
-  if (cycle) report(['services', cycle[0] ?? ''], `dependency cycle: ${cycle.join(' -> ')}`)
-  for (const [name, service] of Object.entries(enabled)) {
-    const path = ['services', name]
-    if (service.image === undefined && service.build === undefined) {
-      report(path, 'expected image or build')
-    }
-    for (const [key, deployKey] of DUPLICATE_LIMITS) {
-      const [direct, nested] = [service[key], getPath(service, `deploy.resources.${deployKey}`)]
-      if (direct !== undefined && nested !== undefined && asString(direct) !== asString(nested))
-        report([...path, key], `differs from deploy.resources.${deployKey}; keep one`)
-    }
-    for (const [dependency, { required }] of Object.entries(service.depends_on ?? {})) {
-      if (Object.hasOwn(enabled, dependency) || !required) continue
-      const reason = Object.hasOwn(all, dependency)
-        ? 'is in a profile that is not enabled'
-        : 'is not a service of this project'
-      report([...path, 'depends_on'], `${dependency} ${reason}`)
-    }
-  }
+  const findings = Object.entries(project.services).flatMap(([name, service]) =>
+    RULES.flatMap((rule) => rule(service, { name, project, all })).map((finding) => ({
+      ...finding,
+      path: ['services', name, ...finding.path],
+    })),
+  )
+  if (!cycle) return findings
+  const message = `dependency cycle: ${cycle.join(' -> ')}`
+  return [{ path: ['services', cycle[0] ?? ''], message }, ...findings]
 }
 
-/** Limits that can also be set under `deploy.resources`. */
-const DUPLICATE_LIMITS = [
-  ['mem_limit', 'limits.memory'],
-  ['mem_reservation', 'reservations.memory'],
-  ['cpus', 'limits.cpus'],
-  ['pids_limit', 'limits.pids'],
-] as const
+export type ResourceKind = 'networks' | 'volumes' | 'configs' | 'secrets' | 'models'
+
+type Reference = { kind: ResourceKind; key: string; path: KeyPath }
+
+/** The top-level resources that a service uses. */
+export const listReferences = (service: ComposeService): Reference[] => {
+  const { networks = {}, volumes = [], configs = [], secrets = [], models = {}, build } = service
+  const to = (kind: ResourceKind, keys: readonly string[], path: KeyPath = [kind]): Reference[] =>
+    keys.map((key) => ({ kind, key, path }))
+  const sources = (entries: readonly { source?: string }[]): string[] =>
+    entries.flatMap(({ source }) => source ?? [])
+  return [
+    ...to('networks', Object.keys(networks)),
+    ...to('volumes', sources(volumes.filter(({ type }) => type === 'volume'))),
+    ...to('configs', sources(configs)),
+    ...to('secrets', sources(secrets)),
+    ...to('secrets', sources(build?.secrets ?? []), ['build', 'secrets']),
+    ...to('models', Object.keys(models)),
+  ]
+}
+
+const findIf = (isWrong: unknown, path: KeyPath, message: string): Finding[] =>
+  isWrong ? [{ path, message }] : []
+
+const hasImage: Rule = ({ image, build, provider }) =>
+  findIf(!image && !build && !provider, [], 'expected image or build')
+
+const resourcesExist: Rule = (service, { project }) =>
+  listReferences(service).flatMap(({ kind, key, path }) =>
+    findIf(
+      !Object.hasOwn(project[kind] ?? {}, key),
+      path,
+      `${key} is not defined in the top-level ${kind}`,
+    ),
+  )
+
+const dependenciesExist: Rule = ({ depends_on = {} }, { project, all }) =>
+  Object.entries(depends_on).flatMap(([other, { required }]): Inconsistency[] => {
+    const path = ['depends_on']
+    if (!Object.hasOwn(all, other))
+      return [{ path, message: `${other} is not a service of this project`, isHarmless: !required }]
+    const isMissing = required && !Object.hasOwn(project.services, other)
+    return findIf(isMissing, path, `${other} is in a profile that is not enabled`)
+  })
+
+const agreesWithDeploy: Rule = (service) => {
+  const { replicas, resources: { limits, reservations } = {} } = service.deploy ?? {}
+  const pairs = [
+    ['scale', 'replicas', replicas],
+    ['mem_limit', 'resources.limits.memory', limits?.memory],
+    ['mem_reservation', 'resources.reservations.memory', reservations?.memory],
+    ['cpus', 'resources.limits.cpus', limits?.cpus],
+    ['pids_limit', 'resources.limits.pids', limits?.pids],
+  ] as const
+  return pairs.flatMap(([key, deployKey, value]) => {
+    const differs = service[key] !== undefined && value !== undefined && service[key] !== value
+    return findIf(differs, [key], `differs from deploy.${deployKey}; keep one`)
+  })
+}
+
+const hasOneNetworkSetting: Rule = ({ network_mode, networks }) =>
+  findIf(network_mode && networks, ['network_mode'], 'cannot be combined with networks; keep one')
+
+const containerNameIsUnique: Rule = ({ container_name }, { name, project }) => {
+  const [first] =
+    Object.entries(project.services).find(([, other]) => other.container_name === container_name) ??
+    []
+  const message = `${container_name} is already the name of the container of ${first}`
+  return findIf(container_name && first !== name, ['container_name'], message)
+}
+
+const mountTargetsDiffer: Rule = ({ tmpfs = [], volumes = [] }) =>
+  tmpfs.flatMap((entry, index) => {
+    const [path] = entry.split(':')
+    const isTaken = volumes.some(({ target }) => target === path)
+    return findIf(isTaken, ['tmpfs', `${index}`], `volumes also has a mount at ${path}; keep one`)
+  })
+
+const devicesAreChosenOneWay: Rule = ({ gpus = [], deploy }) => {
+  const lists = [
+    ['gpus', gpus],
+    ['deploy.resources.reservations.devices', deploy?.resources?.reservations?.devices ?? []],
+  ] as const
+  return lists.flatMap(([key, requests]) =>
+    requests.flatMap(({ count, device_ids }, index) =>
+      findIf(
+        count !== undefined && device_ids?.length,
+        [...key.split('.'), `${index}`],
+        'has count and device_ids; keep one',
+      ),
+    ),
+  )
+}
+
+const buildsItsPlatform: Rule = ({ platform, build }) =>
+  findIf(
+    platform && build?.platforms && !build.platforms.includes(platform),
+    ['build', 'platforms'],
+    `must include ${platform}, the platform of the service`,
+  )
+
+const buildContextsExist: Rule = ({ build }, { all }) =>
+  Object.values(build?.additional_contexts ?? {}).flatMap((context) => {
+    const [, other] = /^service:(.*)$/.exec(context) ?? []
+    const message = `${other} is not a service with build`
+    return findIf(
+      other !== undefined && !all[other]?.build,
+      ['build', 'additional_contexts'],
+      message,
+    )
+  })
+
+const RULES: readonly Rule[] = [
+  hasImage,
+  resourcesExist,
+  dependenciesExist,
+  agreesWithDeploy,
+  hasOneNetworkSetting,
+  containerNameIsUnique,
+  mountTargetsDiffer,
+  devicesAreChosenOneWay,
+  buildsItsPlatform,
+  buildContextsExist,
+]
 
 /** Finds a cycle in `depends_on`. The first name is repeated at the end. */
 const findCycle = (services: Services): string[] | undefined => {

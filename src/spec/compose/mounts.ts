@@ -1,85 +1,115 @@
-import {
-  asEntries,
-  asString,
-  type ComposeMapping,
-  type ComposeValue,
-  isMapping,
-} from './compose-value.ts'
-import { parseBytes } from './units.ts'
+// Converts a service's `volumes` and `volumes_from` to the engine's mounts.
 
-const PROPAGATION = /^r?(?:private|shared|slave)$/
-const CONSISTENCY = new Set(['consistent', 'cached', 'delegated'])
+import type { HostConfig, MountSpec } from '../../drivers/docker/container-types.ts'
+import type { ComposeMount, ComposeProject, ComposeService } from './model.ts'
 
-/** Whether the source of a short mount is a host path rather than a volume name. */
-export const isHostPath = (source: string): boolean => /^(?:[./~]|[a-z]:[\\/])/i.test(source)
+export const toMounts = (
+  project: ComposeProject,
+  { volumes = [], volumes_from }: ComposeService,
+): Pick<HostConfig, 'Binds' | 'Mounts' | 'VolumesFrom'> => ({
+  Binds: volumes.filter(usesBindSyntax).map(formatBind),
+  Mounts: volumes
+    .filter((mount) => !usesBindSyntax(mount))
+    .map((mount) => toMountSpec(project, mount)),
+  ...(volumes_from && {
+    VolumesFrom: volumes_from.map((source) => toVolumeSource(project, source)),
+  }),
+})
+
+/** The name under which the engine knows the top-level volume `key`. */
+export const volumeName = (project: ComposeProject, key: string): string =>
+  project.volumes?.[key]?.name ?? key
 
 /**
- * Converts a mount such as `./html:/html:ro` to the long syntax. `resolve` makes a host path
- * absolute.
+ * Only `Binds` can relabel a path, and create a missing one on every engine. They have no other
+ * options, and cannot express a path with a colon.
  */
-export const normalizeMount = (
-  mount: ComposeValue,
-  resolve: (path: string) => string,
-): ComposeMapping => {
-  if (isMapping(mount)) return normalizeLongMount(mount, resolve)
-  const parts = splitMount(asString(mount))
-  if (parts.length === 1)
-    return { type: 'volume', target: trimTrailingSlash(parts[0] ?? ''), volume: {} }
-  const [source = '', target = '', options = ''] = parts
-  const isBind = isHostPath(source)
-  const flags = options.split(',').filter(Boolean)
-  const propagation = flags.find((flag) => PROPAGATION.test(flag))
-  const selinux = flags.find((flag) => /^z$/i.test(flag))
-  const consistency = flags.find((flag) => CONSISTENCY.has(flag))
-  return {
-    type: isBind ? 'bind' : 'volume',
-    source: isBind ? resolve(source) : source,
-    target: trimTrailingSlash(target),
-    ...(flags.includes('ro') && { read_only: true }),
-    ...(consistency && { consistency }),
-    ...(isBind
-      ? {
-          bind: {
-            ...(selinux && { selinux }),
-            ...(propagation && { propagation }),
-            create_host_path: true,
-          },
-        }
-      : { volume: flags.includes('nocopy') ? { nocopy: true } : {} }),
+const usesBindSyntax = ({ type, source, target, bind = {} }: ComposeMount): boolean =>
+  type === 'bind' &&
+  bind.create_host_path !== false &&
+  bind.recursive === undefined &&
+  !`${source}${target}`.includes(':')
+
+const formatBind = ({ source, target, read_only, bind = {} }: ComposeMount): string => {
+  const options = [read_only && 'ro', bind.selinux, bind.propagation].filter(Boolean).join(',')
+  return [source, target, options].filter(Boolean).join(':')
+}
+
+const toMountSpec = (project: ComposeProject, mount: ComposeMount): MountSpec => {
+  const { type, source, target, read_only, tmpfs = {}, image = {} } = mount
+  const common = { Target: target, ...(read_only && { ReadOnly: true }) }
+  switch (type) {
+    case 'bind':
+      return {
+        Type: type,
+        ...common,
+        Source: source,
+        ...nonEmpty('BindOptions', toBindOptions(mount)),
+      }
+    case 'volume':
+      return { Type: type, ...common, ...toVolumeFields(project, mount) }
+    case 'tmpfs': {
+      const TmpfsOptions = {
+        ...(tmpfs.size !== undefined && { SizeBytes: Number(tmpfs.size) }),
+        ...(tmpfs.mode !== undefined && { Mode: tmpfs.mode }),
+      }
+      return { Type: type, ...common, TmpfsOptions }
+    }
+    case 'image':
+      return {
+        Type: type,
+        ...common,
+        Source: source,
+        ...(image.subpath && { ImageOptions: { Subpath: image.subpath } }),
+      }
+    default:
+      throw new Error(`a mount of type ${type} is not supported`)
   }
 }
 
-/**
- * Splits at colons, except after a Windows drive letter as in `c:/data`, which Compose keeps too.
- */
-const splitMount = (text: string): string[] => {
-  const [drive = ''] = /^[a-z]:(?=[\\/])/i.exec(text) ?? []
-  const [first = '', ...rest] = text.slice(drive.length).split(':')
-  return [drive + first, ...rest]
-}
+const nonEmpty = <K extends keyof MountSpec>(
+  key: K,
+  options: MountSpec[K] & object,
+): Partial<MountSpec> => (Object.keys(options).length > 0 ? { [key]: options } : {})
 
-const trimTrailingSlash = (path: string): string =>
-  path.length > 1 ? path.replace(/\/+$/, '') : path
+const toBindOptions = ({ bind = {} }: ComposeMount): NonNullable<MountSpec['BindOptions']> => ({
+  ...(bind.propagation && { Propagation: bind.propagation }),
+  ...(bind.create_host_path !== false && { CreateMountpoint: true }),
+  ...(bind.recursive === 'disabled' && { NonRecursive: true }),
+  ...(bind.recursive === 'writable' && { ReadOnlyNonRecursive: true }),
+  ...(bind.recursive === 'readonly' && { ReadOnlyForceRecursive: true }),
+})
 
-const normalizeLongMount = (
-  mount: ComposeMapping,
-  resolve: (path: string) => string,
-): ComposeMapping => {
-  const { type, source, tmpfs, target, bind, ...rest } = mount
-  const size = isMapping(tmpfs) ? tmpfs['size'] : undefined
+/** A named volume carries what the engine needs to create it, on whichever host it is mounted. */
+const toVolumeFields = (project: ComposeProject, mount: ComposeMount): Partial<MountSpec> => {
+  const { source: key, bind: { selinux } = {}, volume: { nocopy, subpath, labels } = {} } = mount
+  const options = { ...(nocopy && { NoCopy: true }), ...(subpath && { Subpath: subpath }) }
+  if (key === undefined)
+    return nonEmpty('VolumeOptions', { ...options, ...(labels && { Labels: labels }) })
+  const { external, driver, driver_opts, labels: declaredLabels } = project.volumes?.[key] ?? {}
+  const Labels = {
+    ...labels,
+    ...declaredLabels,
+    'com.docker.compose.project': project.name,
+    'com.docker.compose.volume': key,
+  }
+  const DriverConfig = { Name: driver ?? 'local', Options: driver_opts ?? {} }
+  // The engine itself labels a volume of the local driver as shared.
+  const isDefaultLabel = selinux === 'z' && DriverConfig.Name === 'local'
   return {
-    type: type ?? null,
-    ...(source !== undefined && {
-      source: type === 'bind' ? resolve(asString(source)) : source,
-    }),
-    target: trimTrailingSlash(asString(target)),
-    ...withoutFalse(rest),
-    ...(bind !== undefined && { bind: withoutFalse(bind) }),
-    ...(isMapping(tmpfs) && {
-      tmpfs: { ...tmpfs, ...(size !== undefined && { size: `${parseBytes(asString(size))}` }) },
-    }),
+    Source: volumeName(project, key),
+    VolumeOptions: {
+      ...options,
+      ...(!external && { Labels, ...((driver || driver_opts) && { DriverConfig }) }),
+    },
+    ...(selinux && !isDefaultLabel && !subpath && { Relabel: selinux }),
   }
 }
 
-const withoutFalse = (mount: ComposeValue): ComposeMapping =>
-  Object.fromEntries(asEntries(mount).filter(([, value]) => value !== false))
+/** `db:ro` becomes the name of the first container of `db`, followed by `:ro`. */
+const toVolumeSource = (project: ComposeProject, reference: string): string => {
+  if (reference.startsWith('container:')) return reference.slice('container:'.length)
+  const [service = '', ...mode] = reference.split(':')
+  const container = project.services[service]?.container_name ?? `${project.name}-${service}-1`
+  return [container, ...mode].join(':')
+}

@@ -1,29 +1,26 @@
 // Turns the merged content of a project's files into the typed model, and reports what is wrong.
 
-import { checkServices } from './check-project.ts'
-import { asEntries, asList, asString, type ComposeMapping, isMapping } from './compose-value.ts'
-import { DEFAULT_DEPENDENCY } from './merge.ts'
+import { text } from '../keys/value-parsers.ts'
+import { recordOf } from '../yaml/combinators.ts'
+import { isNull, report } from '../yaml/yaml-value.ts'
+import { findInconsistencies, listReferences, type ResourceKind } from './check-project.ts'
+import type { ComposeMapping } from './compose-value.ts'
 import type { ComposeProject, ComposeService } from './model.ts'
-import { SERVICE_NORMALIZERS } from './normalize-service.ts'
-import { type NormalizeContext, normalizeFields, unknownKeyMessage } from './normalizers.ts'
-import { collectResources } from './resources.ts'
-
-export type ParseContext = NormalizeContext
+import { locateFinding, type ParseContext, toYamlValue } from './parse/context.ts'
+import { extension } from './parse/lifecycle.ts'
+import { keyName, resourceParsers } from './parse/resources.ts'
+import { serviceParser } from './parse/service.ts'
+import { struct } from './parse/values.ts'
 
 /** Parses every service, whatever its profiles. `env_file` and `label_file` are not read. */
 export const parseServices = (
   tree: ComposeMapping,
   context: ParseContext,
-): Record<string, ComposeService> =>
-  Object.fromEntries(
-    asEntries(tree['services']).flatMap(([name, raw]) => {
-      const path = ['services', name]
-      if (!isMapping(raw))
-        return context.report(path, 'expected a map with an image, or with build') ?? []
-      const service = addImpliedKeys(normalizeFields(raw, SERVICE_NORMALIZERS, path, context))
-      return [[name, service as ComposeService]]
-    }),
-  )
+): Record<string, ComposeService> => {
+  const value = toYamlValue(tree['services'] ?? null, ['services'], context)
+  const parser = recordOf('a map of services', serviceParser(context), keyName)
+  return (isNull(value) ? undefined : parser.read(value)) ?? {}
+}
 
 type ProjectParts = {
   name: string
@@ -38,54 +35,59 @@ export const assembleProject = (
   { name, enabled, all }: ProjectParts,
   context: ParseContext,
 ): ComposeProject => {
-  for (const key of Object.keys(tree)) {
-    if (!TOP_LEVEL_KEYS.has(key) && !key.startsWith('x-'))
-      context.report([key], unknownKeyMessage(key, [...TOP_LEVEL_KEYS]))
+  const { 'x-serfnode': settings, ...declared } = parseSections(tree, name, context)
+  const networks = { default: { name: `${name}_default`, ipam: {} }, ...declared.networks }
+  const project = { ...declared, networks, name, services: enabled }
+  // A value that was refused is missing from the model, which would look like further mistakes.
+  if (!context.diagnostics.hasProblems()) {
+    for (const { isHarmless, ...finding } of findInconsistencies(project, all))
+      context.diagnostics[isHarmless ? 'warning' : 'problem'](
+        locateFinding(finding, context.locate),
+      )
   }
-  checkServices(enabled, all, context)
   return {
-    ...Object.fromEntries(asEntries(tree).filter(([key]) => key.startsWith('x-'))),
+    ...Object.fromEntries(Object.entries(tree).filter(([key]) => key.startsWith('x-'))),
+    ...(settings && { 'x-serfnode': settings }),
     name,
     services: enabled,
-    ...collectResources(tree, Object.entries(enabled), name, context),
+    ...usedResources(project),
   }
 }
 
-const TOP_LEVEL_KEYS = new Set([
-  'version',
-  'name',
-  'include',
-  'services',
+type Sections = Omit<ComposeProject, 'name' | 'services'>
+
+const parseSections = (tree: ComposeMapping, name: string, context: ParseContext): Sections => {
+  const root = toYamlValue(tree, [], context)
+  if (Object.keys(tree).length === 0) report(root, 'the file is empty, expected services')
+  const readElsewhere = { ...text, read: () => undefined }
+  const parser = struct<Sections & Record<'services' | 'name' | 'include' | 'version', string>>({
+    services: readElsewhere,
+    name: readElsewhere,
+    include: readElsewhere,
+    version: readElsewhere,
+    ...resourceParsers(name, context),
+    'x-serfnode': extension,
+  })
+  return parser.read(root) ?? {}
+}
+
+const RESOURCE_KINDS: readonly ResourceKind[] = [
   'networks',
   'volumes',
   'configs',
   'secrets',
-])
+  'models',
+]
 
-/** Adds what other keys imply: dependencies on linked services, and the default network. */
-const addImpliedKeys = (service: ComposeMapping): ComposeMapping => {
-  const { networks, network_mode, command = null, entrypoint = null, depends_on = {} } = service
-  const linked = [
-    ...asList(service['links']).map((link) => asString(link).split(':')[0] ?? ''),
-    ...[network_mode, service['ipc'], service['pid']].flatMap(
-      (mode) => /^service:(.+)$/.exec(asString(mode))?.[1] ?? [],
-    ),
-  ]
-  const volumeSources = asList(service['volumes_from']).map(
-    (source) => asString(source).split(':')[0] ?? '',
+/** As in Compose, a resource that no enabled service uses is left out. */
+const usedResources = (project: ComposeProject): Sections => {
+  const references = Object.values(project.services).flatMap(listReferences)
+  return Object.fromEntries(
+    RESOURCE_KINDS.flatMap((kind) => {
+      const used = Object.entries(project[kind] ?? {}).filter(([key]) =>
+        references.some((reference) => reference.kind === kind && reference.key === key),
+      )
+      return used.length > 0 ? [[kind, Object.fromEntries(used)]] : []
+    }),
   )
-  const implied = Object.fromEntries([
-    ...volumeSources
-      .filter((name) => name !== 'container')
-      .map((name) => [name, DEFAULT_DEPENDENCY] as const),
-    ...linked.map((name) => [name, { ...DEFAULT_DEPENDENCY, restart: true }] as const),
-  ])
-  const dependencies = { ...implied, ...(isMapping(depends_on) ? depends_on : {}) }
-  return {
-    ...service,
-    command,
-    entrypoint,
-    ...(asEntries(dependencies).length > 0 && { depends_on: dependencies }),
-    ...(network_mode === undefined && networks === undefined && { networks: { default: null } }),
-  }
 }

@@ -1,14 +1,6 @@
 import type { PlacementConstraint, PlacementSpec } from '../service/service-spec.ts'
-import {
-  asEntries,
-  asList,
-  asNumber,
-  asString,
-  type ComposeValue,
-  getPath,
-  isMapping,
-} from './compose-value.ts'
-import type { ComposeProject } from './project.ts'
+import type { ComposeProject, ComposeService } from './model.ts'
+import { volumeName } from './mounts.ts'
 
 const CONSTRAINT =
   /^\s*(node\.(?:id|hostname|role|platform\.(?:os|arch))|(?:node|engine)\.labels\.[^\s=!]+)\s*(==|!=)\s*(\S.*?)\s*$/
@@ -22,10 +14,8 @@ export const parseConstraint = (text: string): PlacementConstraint | undefined =
 /** What a service does during a partition (`on_cut`). Its own setting overrides the project's. */
 export const partitionPolicy = (
   project: ComposeProject,
-  service: ComposeValue | undefined,
-): string =>
-  asString(getPath(service, 'x-serfnode.on_cut') ?? getPath(project['x-serfnode'], 'on_cut')) ||
-  'both'
+  service: ComposeService,
+): 'both' | 'majority' => service['x-serfnode']?.on_cut ?? project['x-serfnode']?.on_cut ?? 'both'
 
 /**
  * Host paths that exist on every host and hold no data, so mounting them does not pin a service.
@@ -33,8 +23,6 @@ export const partitionPolicy = (
 const UNIVERSAL_PATHS = /^\/(etc\/(localtime|timezone)$|usr\/share\/zoneinfo)/
 
 type PlacementInputs = {
-  /** The Docker names of the service's named volumes. */
-  volumes: readonly string[]
   /** Whether the image declares a volume that the service does not mount over. */
   imageHasData: boolean
   /**
@@ -51,43 +39,42 @@ export const toPlacement = (
   name: string,
   inputs: PlacementInputs,
 ): PlacementSpec => {
-  const service = project.services[name]
-  const items = (key: string) => asList(getPath(service, key))
-  const deployNumber = (key: string): number => asNumber(getPath(service, `deploy.${key}`) ?? 0)
-  const mounts = items('volumes').filter(isMapping)
+  const service = project.services[name] ?? {}
+  const { volumes: mounts = [], deploy: { mode, placement, resources } = {} } = service
+  const sourcesOf = (type: string): string[] =>
+    mounts.flatMap((mount) => (mount.type === type && mount.source) || [])
   const binds = mounts.filter(
-    ({ type, source }) => type === 'bind' && !UNIVERSAL_PATHS.test(asString(source)),
+    ({ type, source = '' }) => type === 'bind' && !UNIVERSAL_PATHS.test(source),
   )
-  const sharesVolumes = asEntries(project.services).some(([otherName, otherService]) =>
-    asList(getPath(otherService, 'volumes_from')).some((reference) =>
-      [otherName, asString(reference).split(':')[0]].includes(name),
-    ),
+  const sharesVolumes = Object.entries(project.services).some(([other, { volumes_from = [] }]) =>
+    volumes_from.some((reference) => [other, reference.split(':')[0]].includes(name)),
   )
-  const hasDevices = ['devices', 'gpus', 'deploy.resources.reservations.devices'].some(
-    (key) => getPath(service, key) !== undefined,
-  )
-  const has_folder = binds.some(({ read_only }) => read_only !== true)
-  const maxPerHost = deployNumber('placement.max_replicas_per_node')
+  const { devices, memory = 0, cpus = 0 } = resources?.reservations ?? {}
+  const has_folder = binds.some(({ read_only }) => !read_only)
+  const maxPerHost = placement?.max_replicas_per_node ?? 0
   return {
-    is_global: asString(getPath(service, 'deploy.mode')) === 'global',
+    is_global: mode === 'global',
     is_once: partitionPolicy(project, service) === 'majority',
-    constraints: items('deploy.placement.constraints').flatMap(
-      (constraint) => parseConstraint(asString(constraint)) ?? [],
-    ),
+    constraints: placement?.constraints?.flatMap((text) => parseConstraint(text) ?? []) ?? [],
     ...(maxPerHost > 0 && { most_per_host: maxPerHost }),
-    memory: deployNumber('resources.reservations.memory'),
-    cpus: deployNumber('resources.reservations.cpus'),
+    memory: Number(memory),
+    cpus,
     ...(inputs.arch !== undefined && { arch: inputs.arch }),
-    volumes: inputs.volumes,
+    volumes: sourcesOf('volume').map((key) => volumeName(project, key)),
     has_data: inputs.imageHasData || mounts.some(({ type }) => type === 'volume') || has_folder,
     has_folder,
     of_home: [
-      ...binds.map(({ source }) => `path ${asString(source)}`),
+      ...binds.map(({ source }) => `path ${source}`),
       ...inputs.networks.map((network) => `network ${network}`),
-      ...(asString(getPath(service, 'network_mode')) === 'host' ? ['network'] : []),
-      ...(hasDevices ? ['device'] : []),
+      ...(service.network_mode === 'host' ? ['network'] : []),
+      ...(service.devices || service.gpus || devices || limitsDisks(service) ? ['device'] : []),
       ...(inputs.hasUdp ? ['UDP port'] : []),
       ...(sharesVolumes ? ['shared volume'] : []),
+      ...(sourcesOf('image').length > 0 ? ['mounted image'] : []),
     ],
   }
 }
+
+/** Every key of `blkio_config` but `weight` names a disk. */
+const limitsDisks = ({ blkio_config = {} }: ComposeService): boolean =>
+  Object.keys(blkio_config).some((key) => key !== 'weight')

@@ -1,9 +1,12 @@
 import type { RestartPolicy } from '../types.ts'
-import { asString, type ComposeMapping, isMapping } from './compose-value.ts'
+import type { ComposeService } from './model.ts'
 
-const CONDITIONS: Record<string, RestartPolicy['policy']> = {
+const POLICIES: Readonly<Record<string, RestartPolicy['policy']>> = {
+  no: 'no',
   none: 'no',
   'on-failure': 'on-failure',
+  'unless-stopped': 'unless-stopped',
+  always: 'always',
   any: 'always',
 }
 
@@ -11,17 +14,15 @@ const CONDITIONS: Record<string, RestartPolicy['policy']> = {
  * Converts `deploy.restart_policy` or `restart`. With neither, a service is restarted only when it
  * fails.
  */
-export const toRestartPolicy = ({ restart, deploy }: ComposeMapping): RestartPolicy => {
-  const deployPolicy = isMapping(deploy) ? deploy['restart_policy'] : undefined
-  if (isMapping(deployPolicy)) {
-    const policy = CONDITIONS[asString(deployPolicy['condition'])] ?? 'always'
-    const times = Number(asString(deployPolicy['max_attempts']))
-    return { policy, ...(times > 0 && policy === 'on-failure' && { times }) }
-  }
-  const [policy = '', times = ''] = asString(restart).split(':')
-  if (policy === '' || restart === undefined) return { policy: 'on-failure' }
-  return {
-    policy: (policy === 'false' ? 'no' : policy) as RestartPolicy['policy'],
-    ...(Number(times) > 0 && { times: Number(times) }),
-  }
+export const toRestartPolicy = ({
+  restart = 'on-failure',
+  deploy,
+}: ComposeService): RestartPolicy => {
+  const { condition = 'any', max_attempts } = deploy?.restart_policy ?? {}
+  const [word = '', attempts] = deploy?.restart_policy
+    ? [condition, max_attempts]
+    : restart.split(':')
+  const policy = POLICIES[word] ?? 'on-failure'
+  const times = Number(attempts)
+  return { policy, ...(times > 0 && policy === 'on-failure' && { times }) }
 }

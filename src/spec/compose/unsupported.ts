@@ -1,65 +1,77 @@
-import {
-  asEntries,
-  asList,
-  asString,
-  type ComposeValue,
-  getPath,
-  isMapping,
-} from './compose-value.ts'
-import { parseConstraint, partitionPolicy } from './placement.ts'
-import type { ComposeProject } from './project.ts'
-import { SERVICE_KEYS } from './service-keys.ts'
+// Finds what Compose may accept but Serfnode cannot run. Only `config` and the commands that create
+// containers refuse it, so that such a project can still be inspected and removed.
 
-/** Lists everything in a project that Serfnode cannot run, each with what to do instead. */
-export const findUnsupported = (project: ComposeProject): string[] => [
-  ...asEntries(project.services).flatMap(([name, service]) =>
-    findUnsupportedInService(project, name, service),
+import { supportRows } from '../keys/table.ts'
+import { MAX_REPLICAS, SERVICE_NAME_PATTERN } from '../service/service-spec.ts'
+import { getPath } from './compose-value.ts'
+import type { ComposeProject, ComposeService } from './model.ts'
+import type { Finding } from './parse/context.ts'
+import { parseConstraint } from './placement.ts'
+import { findAliases, replicaCount } from './service-spec.ts'
+
+/** Each finding says what to do instead. */
+export const findUnsupported = (project: ComposeProject): Finding[] => [
+  ...Object.entries(project.services).flatMap(([name, service]) =>
+    [
+      ...findRejectedKeys(service),
+      ...findInvalidNames([name, ...findAliases(project, name)]),
+      ...findReplicaConflicts(service),
+      ...findInvalidConstraints(service),
+    ].map(({ path, message }) => ({ path: ['services', name, ...path], message })),
   ),
-  ...(['configs', 'secrets'] as const).flatMap((kind) =>
-    asEntries(project[kind]).flatMap(([name, resource]) =>
-      isMapping(resource) && resource['external'] !== undefined
-        ? `${kind}.${name}: external is not supported; use file, environment or content`
-        : [],
-    ),
-  ),
+  ...findSwarmFiles(project),
 ]
 
-const findUnsupportedInService = (
-  project: ComposeProject,
-  name: string,
-  service: ComposeValue,
-): string[] => {
-  if (!isMapping(service)) return []
-  const pathTo = (key: string) => `services.${name}.${key}`
-  const problems = SERVICE_KEYS.flatMap(({ key, support, note, rejects }) => {
-    const value = getPath(service, key)
-    if (support !== 'rejected' || value === undefined || rejects?.(value) === false) return []
-    return `${pathTo(key)}: ${rejects ? `${asString(value)} is ` : ''}not supported; ${note}`
+const findRejectedKeys = (service: ComposeService): Finding[] =>
+  supportRows().flatMap(({ key, path, support: { level, note, findRejected } }) => {
+    if (level !== 'rejected' || service[key] === undefined) return []
+    const value = findRejected?.(service[key])
+    if ((findRejected ? value : getPath(service, path)) === undefined) return []
+    return {
+      path: path.split('.'),
+      message: `${value ? `${value} is ` : ''}not supported; ${note}`,
+    }
   })
-  const count = Number(asString(getPath(service, 'deploy.replicas') ?? service['scale'] ?? 1))
-  const hasFixedName = service['container_name'] !== undefined
-  const publishesUdp = asList(service['ports']).some(
-    (port) => isMapping(port) && port['protocol'] !== 'tcp' && port['published'] !== undefined,
+
+const findInvalidNames = (names: readonly string[]): Finding[] =>
+  names
+    .filter((name) => !SERVICE_NAME_PATTERN.test(name))
+    .map((name) => ({
+      path: [],
+      message: `"${name}" cannot name a service; use up to 63 letters, digits, "_", "." and "-", beginning with a letter or digit`,
+    }))
+
+const findReplicaConflicts = (service: ComposeService): Finding[] => {
+  const count = replicaCount(service)
+  if (count <= 1) return []
+  const publishesUdp = service.ports?.some(
+    ({ protocol, published }) => protocol !== 'tcp' && published,
   )
-  if (count > 1 && hasFixedName)
-    problems.push(`${pathTo('container_name')}: needs exactly one replica, not ${count}`)
-  if (count > 1 && publishesUdp)
-    problems.push(
-      `${pathTo('ports')}: a published UDP port needs exactly one replica, not ${count}`,
-    )
-  for (const text of asList(getPath(service, 'deploy.placement.constraints')).map(asString)) {
-    if (parseConstraint(text)) continue
-    const examples = 'node.labels.disk == ssd, or node.hostname != h1'
-    problems.push(
-      `${pathTo('deploy.placement.constraints')}: "${text}" is not a constraint such as ${examples}`,
-    )
-  }
-  const policy = partitionPolicy(project, service)
-  if (policy !== 'both' && policy !== 'majority')
-    problems.push(`x-serfnode.on_cut of ${name}: expected both or majority, not ${policy}`)
-  const extensionEntries = [project['x-serfnode'], service['x-serfnode']].flatMap(asEntries)
-  for (const [key] of extensionEntries)
-    if (key !== 'on_cut' && key !== 'restart_unhealthy')
-      problems.push(`x-serfnode.${key}: unknown key`)
-  return problems
+  const needsOne = `needs exactly one replica, not ${count}`
+  return [
+    ...(count > MAX_REPLICAS ? [{ path: [], message: `${MAX_REPLICAS} replicas at most` }] : []),
+    ...(service.container_name ? [{ path: ['container_name'], message: needsOne }] : []),
+    ...(publishesUdp ? [{ path: ['ports'], message: `a published UDP port ${needsOne}` }] : []),
+  ]
 }
+
+const findInvalidConstraints = ({ deploy }: ComposeService): Finding[] =>
+  (deploy?.placement?.constraints ?? [])
+    .filter((text) => !parseConstraint(text))
+    .map((text) => ({
+      path: ['deploy', 'placement', 'constraints'],
+      message: `"${text}" is not a constraint such as node.labels.disk == ssd, or node.hostname != h1`,
+    }))
+
+/** Configs and secrets that only Swarm can supply. */
+const findSwarmFiles = (project: ComposeProject): Finding[] =>
+  (['configs', 'secrets'] as const).flatMap((kind) =>
+    Object.entries(project[kind] ?? {}).flatMap(([name, file]) =>
+      ['external', 'driver', 'template_driver']
+        .filter((key) => key in file)
+        .map((key) => ({
+          path: [kind, name, key],
+          message: `not supported; use file${kind === 'configs' ? ', content' : ''} or environment`,
+        })),
+    ),
+  )

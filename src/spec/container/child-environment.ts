@@ -3,11 +3,11 @@ import { stripQuotes } from '../../lib/strings.ts'
 import { tryReadText } from '../yaml/read-file.ts'
 import type { Located } from '../yaml/value-parser.ts'
 import { report, warn, type YamlValue } from '../yaml/yaml-value.ts'
-import type { RawChild } from './child-keys.ts'
 import { parseEnvFile } from './env-file.ts'
 import type { EnvFileEntry } from './env-file-key.ts'
 import type { FileResolveContext } from './injected-files.ts'
 import type { KeyValueEntry } from './key-values.ts'
+import type { RawChild } from './raw-child.ts'
 import { IDENTITY_VARIABLES } from './variables.ts'
 
 export type ResolveContext = FileResolveContext & {

@@ -1,10 +1,11 @@
 import { Document, Scalar } from 'yaml'
+import { childKeys } from '../keys/table.ts'
 import { capability } from '../yaml/scalars.ts'
 import { listOf, located, type ValueParser } from '../yaml/value-parser.ts'
 import { report, reportInvalid, scalarText, warn, type YamlValue } from '../yaml/yaml-value.ts'
-import { childKeys, type RawChild } from './child-keys.ts'
 import { healthFields } from './healthcheck.ts'
 import { checkLabelName, checkVariableName, keyValue } from './key-values.ts'
+import type { RawChild } from './raw-child.ts'
 import { volume } from './volumes.ts'
 
 export type ChildFragment = Partial<RawChild>
@@ -41,7 +42,9 @@ const keyOption = <K extends keyof RawChild>(
   read: readKey(name, parser),
 })
 
-const flagOption = (name: 'privileged' | 'read_only' | 'init'): DockerRunOption => ({
+const flagOption = (
+  name: 'privileged' | 'read_only' | 'init' | 'oom_kill_disable',
+): DockerRunOption => ({
   type: 'flag',
   read: readKey(name, parserForKey(name)),
 })
@@ -97,7 +100,7 @@ const ulimit = (value: YamlValue): ChildFragment => {
   const [, name, soft, hard = soft] =
     /^([a-z]+)=(-?\d+)(?::(-?\d+))?$/.exec(scalarText(value) ?? '') ?? []
   if (name === undefined) return reportInvalid(value, 'a limit such as nofile=1024:65535') ?? {}
-  return { ulimits: [{ name, soft: Number(soft), hard: Number(hard) }] }
+  return { ulimits: { [name]: { soft: Number(soft), hard: Number(hard) } } }
 }
 
 const MOUNT_KEY_ALIASES: Record<string, string> = {
@@ -149,6 +152,24 @@ const OPTIONS: Record<string, DockerRunOption> = {
   '--cap-drop': keyOption('cap_drop', repeatable(capability)),
   '-m --memory': keyOption('mem_limit'),
   '--cpus': keyOption('cpus'),
+  '--memory-reservation': keyOption('mem_reservation'),
+  '--memory-swap': keyOption('memswap_limit'),
+  '--memory-swappiness': keyOption('mem_swappiness'),
+  '--oom-kill-disable': flagOption('oom_kill_disable'),
+  '--oom-score-adj': keyOption('oom_score_adj'),
+  '-c --cpu-shares': keyOption('cpu_shares'),
+  '--cpu-period': keyOption('cpu_period'),
+  '--cpu-quota': keyOption('cpu_quota'),
+  '--cpu-rt-period': keyOption('cpu_rt_period'),
+  '--cpu-rt-runtime': keyOption('cpu_rt_runtime'),
+  '--cpuset-cpus': keyOption('cpuset'),
+  '--pids-limit': keyOption('pids_limit'),
+  '--cgroup-parent': keyOption('cgroup_parent'),
+  '--cgroupns': keyOption('cgroup'),
+  '--device-cgroup-rule': keyOption('device_cgroup_rules'),
+  '--runtime': keyOption('runtime'),
+  '--annotation': keyValueOption((annotations) => ({ annotations })),
+  '--storage-opt': keyValueOption((storage_opt) => ({ storage_opt })),
   '--stop-signal': keyOption('stop_signal'),
   '--stop-timeout': { type: 'value', read: stopTimeout },
   '--pull': keyOption('pull'),
@@ -187,6 +208,13 @@ const OPTIONS: Record<string, DockerRunOption> = {
   '-h --hostname --domainname': rejected(NETWORK_HINT),
   '-a --attach --detach-keys --sig-proxy': rejected(ATTACH_HINT),
 }
+
+/** These are not typos, so no similar option is suggested for them. */
+export const UNSUPPORTED_RUN_OPTIONS: readonly string[] =
+  `--blkio-weight --cpu-count --cpu-percent --cpuset-mems --disable-content-trust --ipc --isolation
+  --kernel-memory --pid --platform -q --quiet --use-api-socket --userns --uts --volume-driver`.split(
+    /\s+/,
+  )
 
 const optionsByFlag = new Map(
   Object.entries(OPTIONS).flatMap(([names, option]) =>

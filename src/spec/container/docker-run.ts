@@ -14,8 +14,12 @@ import {
 } from '../yaml/yaml-value.ts'
 import { type CommandToken, tokenizeCommand } from './command.ts'
 import type { ChildFragment } from './docker-run-options.ts'
-import { type DockerRunOption, findRunOption, runOptionNames } from './docker-run-options.ts'
-import { UNSUPPORTED_RUN_OPTIONS } from './unsupported-keys.ts'
+import {
+  type DockerRunOption,
+  findRunOption,
+  runOptionNames,
+  UNSUPPORTED_RUN_OPTIONS,
+} from './docker-run-options.ts'
 import { interpolationWarning } from './variables.ts'
 
 const EXPECTED = 'docker run options, an image and its command'
@@ -109,7 +113,7 @@ const splitOptions = (word: string): OptionToken[] => {
 }
 
 /** Keys whose fields are set by separate options. */
-const NESTED_KEYS = ['healthcheck', 'logging', 'sysctls']
+const NESTED_KEYS = ['annotations', 'healthcheck', 'logging', 'storage_opt', 'sysctls', 'ulimits']
 
 const mergeDeep = (before: unknown, next: unknown): unknown => {
   if (!isRecord(before) || !isRecord(next)) return next

@@ -92,12 +92,12 @@ const fromList = (value: YamlValue): KeyValueEntry[] =>
 
 /**
  * YAML reads `{{ x }}` and `{"a": 1}` as maps. A block map here is probably an over-indented key of
- * the child.
+ * the container.
  */
 const nonStringHint = ({ node }: YamlValue, key: string): string =>
   (node as { flow?: boolean }).flow
     ? 'if it is a string, put it in quotes'
-    : `if "${key}" is a key of the child, indent it less`
+    : `if "${key}" is a key of the container, indent it less`
 
 /** YAML reads both `- A: 1` and `- A=b: c` as maps. */
 const nonPairHint = ({ node }: YamlValue): string | undefined => {

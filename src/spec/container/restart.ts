@@ -1,5 +1,6 @@
 import type { RestartPolicy, UnhealthyRestarts } from '../types.ts'
-import { count, duration } from '../yaml/scalars.ts'
+import { integer } from '../yaml/combinators.ts'
+import { duration } from '../yaml/scalars.ts'
 import {
   type FieldSpecs,
   fieldsSchema,
@@ -42,7 +43,7 @@ export const DEFAULT_UNHEALTHY_RESTARTS: UnhealthyRestarts = { after: 60_000, ti
 
 const fields: FieldSpecs<UnhealthyRestarts> = {
   after: { parser: duration, description: 'How long the child may stay unhealthy.' },
-  times: { parser: count(1000), description: 'The maximum number of restarts in a row.' },
+  times: { parser: integer(0, 1000), description: 'The maximum number of restarts in a row.' },
 }
 
 const short = scalar<UnhealthyRestarts>({

@@ -1,5 +1,6 @@
 import { isMap } from 'yaml'
-import { CHILD_NAME, childKeyHints, childKeys, type RawChild } from '../container/child-keys.ts'
+import { CHILD_NAME, type RawChild } from '../container/raw-child.ts'
+import { childKeyHints, childKeys } from '../keys/table.ts'
 import {
   fieldsSchema,
   readFields,

@@ -1,4 +1,4 @@
-import { childKeys } from '../container/child-keys.ts'
+import { childKeys } from '../keys/table.ts'
 import type { Setting } from '../settings/setting.ts'
 import { settingList } from '../settings/settings.ts'
 import { formatDefault } from '../settings/settings-help.ts'

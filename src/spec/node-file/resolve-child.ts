@@ -1,7 +1,7 @@
 import { posix } from 'node:path'
 import { type ResolveContext, resolveChildEnvironment } from '../container/child-environment.ts'
-import type { RawChild } from '../container/child-keys.ts'
 import { resolveInjectedFiles } from '../container/injected-files.ts'
+import type { RawChild } from '../container/raw-child.ts'
 import { DEFAULT_UNHEALTHY_RESTARTS } from '../container/restart.ts'
 import { resolveSecurityOptions } from '../container/security-options.ts'
 import { resolveTemplates } from '../container/templates.ts'

@@ -29,6 +29,14 @@ const CAPABILITIES: Readonly<Record<string, Capability>> = {
     feature: 'a config or secret with read_only, or below a tmpfs or read-only mount',
     isNeededBy: ({ host, files }) => files.some(({ path }) => isCopyUseless(host, path)),
   },
+  'image-mounts': {
+    feature: 'a mount of type image',
+    isNeededBy: ({ host }) => (host.Mounts ?? []).some(({ Type }) => Type === 'image'),
+  },
+  'volume-relabel': {
+    feature: 'an SELinux label on a named volume',
+    isNeededBy: ({ host }) => (host.Mounts ?? []).some(({ Relabel }) => Relabel !== undefined),
+  },
   'restart-unhealthy': {
     feature: 'x-serfnode.restart_unhealthy',
     isNeededBy: (spec) => spec.restart_unhealthy !== undefined,

@@ -1,13 +1,13 @@
+import { dockerRun } from '../container/docker-run.ts'
+import type { KeyValueEntry } from '../container/key-values.ts'
+import { ports } from '../container/ports.ts'
 import {
   CHILD_NAME,
   environmentPairs,
   type RawChild,
   roleName,
   volumesFrom,
-} from '../container/child-keys.ts'
-import { dockerRun } from '../container/docker-run.ts'
-import type { KeyValueEntry } from '../container/key-values.ts'
-import { ports } from '../container/ports.ts'
+} from '../container/raw-child.ts'
 import { volume } from '../container/volumes.ts'
 import type { ChildMount, ChildPort, PeerSetting } from '../types.ts'
 import {

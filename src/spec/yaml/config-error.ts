@@ -36,6 +36,7 @@ export type Diagnostics = {
   problem: (problem: ConfigProblem) => void
   warning: (problem: ConfigProblem) => void
   warnings: () => string[]
+  hasProblems: () => boolean
   /** @throws ConfigError if any problem was reported. */
   throwIfAny: () => void
 }
@@ -51,6 +52,7 @@ export const createDiagnostics = (): Diagnostics => {
     problem: (problem) => collect(problems, problem),
     warning: (problem) => collect(warnings, problem),
     warnings: () => [...new Set([...warnings].sort(byLocation).map(formatProblem))],
+    hasProblems: () => problems.length > 0,
     throwIfAny: () => {
       if (problems.length > 0) throw new ConfigError(problems)
     },

@@ -34,7 +34,7 @@ export const matching = (expected: string, pattern: RegExp): ValueParser<string>
     parse: (text) => (pattern.test(text) ? text : undefined),
   })
 
-/** Also accepts `yes`, `on` and `1`, as the YAML parser of Serfnode 2015 did. */
+/** Also accepts `yes`, `y`, `on` and `1`, as Compose or the YAML parser of Serfnode 2015 do. */
 export const boolean: ValueParser<boolean> = scalar({
   expected: 'true or false',
   schema: { type: 'boolean' },
@@ -42,21 +42,22 @@ export const boolean: ValueParser<boolean> = scalar({
 })
 
 const BOOLEANS = new Map([
-  ...['true', 'yes', 'on', '1'].map((word) => [word, true] as const),
-  ...['false', 'no', 'off', '0'].map((word) => [word, false] as const),
+  ...['true', 'yes', 'y', 'on', '1'].map((word) => [word, true] as const),
+  ...['false', 'no', 'n', 'off', '0'].map((word) => [word, false] as const),
 ])
 
-export const oneOf = <T extends string>(words: readonly T[]): ValueParser<T> => {
-  const last = words.length - 1
-  return scalar({
-    expected: `${words.slice(0, last).join(', ')} or ${words[last]}`,
+export const oneOf = <T extends string>(
+  words: readonly T[],
+  expected = `${words.slice(0, -1).join(', ')} or ${words.at(-1)}`,
+): ValueParser<T> =>
+  scalar({
+    expected,
     schema: { enum: words },
     parse: (text) => {
       const hint = suggest(text, words).replace(/^; /, '')
       return words.find((word) => word === text) ?? (hint ? new Hint(hint) : undefined)
     },
   })
-}
 
 /** An integer from 1 to `max`. */
 export const count = (max: number): ValueParser<number> =>

@@ -71,9 +71,9 @@ describe('the API version', () => {
   test('is the older of ours and the engine’s, and is negotiated once', async () => {
     for (const [engineVersion, used] of [
       ['1.41', 'v1.41'],
-      ['1.52', 'v1.47'],
+      ['1.52', 'v1.48'],
       ['1.9', 'v1.9'],
-      ['2.0', 'v1.47'],
+      ['2.0', 'v1.48'],
     ] as const) {
       await withFakeEngine(
         (socket) => socket.end(http(200, '[]')),

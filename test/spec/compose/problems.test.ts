@@ -32,7 +32,7 @@ const MISTAKES: [string, string, RegExp][] = [
   [
     'an unknown key',
     '  web: {image: a, port: ["80"]}',
-    /^compose.yaml:2:25: services.web.port: Compose has no such key; did you mean "ports"/,
+    /^compose.yaml:2:19: services.web: unknown key "port"; did you mean "ports"/,
   ],
   [
     'a service without an image',
@@ -57,7 +57,7 @@ const MISTAKES: [string, string, RegExp][] = [
   [
     'an invalid port',
     '  web: {image: a, ports: ["80:http"]}',
-    /2:27: services.web.ports.0: expected a port such as 8080:80$/,
+    /2:27: services.web.ports\[0\]: found "80:http", expected a port such as 8080:80$/,
   ],
   [
     'a required variable that is unset',

@@ -30,7 +30,7 @@ const read = async (folder: string) => {
 }
 
 describe('a Compose file', () => {
-  // Each answer.json is the output of `docker compose config --profile debug --format json` (2.26)
+  // Each answer.json is the output of `docker compose config --profile debug --format json` (5.5)
   // for its folder.
   for (const name of readdirSync(CASES)) {
     test(`is parsed as Compose parses it: ${name}`, async () => {

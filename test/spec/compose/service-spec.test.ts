@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { openProject } from '../../../src/spec/compose/load/open-project.ts'
-import type { ComposeProject } from '../../../src/spec/compose/project.ts'
+import type { ComposeProject } from '../../../src/spec/compose/model.ts'
 import { type ServiceImageInfo, toServiceSpec } from '../../../src/spec/compose/service-spec.ts'
 import { findUnsupported } from '../../../src/spec/compose/unsupported.ts'
 import { createDiagnostics } from '../../../src/spec/yaml/config-error.ts'
@@ -42,7 +42,7 @@ describe('a service of a Compose file', () => {
     assert.deepEqual(container, {
       Image: 'app',
       Cmd: ['a', 'b'],
-      Env: ['A=1'],
+      Env: ['A=1', 'B'],
       StopTimeout: 90,
       Healthcheck: { Test: ['CMD-SHELL', 'ok'], Interval: 5_000_000_000 },
     })
@@ -101,13 +101,6 @@ describe('a service of a Compose file', () => {
     const { is_global, is_once, memory, cpus, constraints } = placement
     assert.deepEqual([is_global, is_once, memory, cpus], [true, true, 1_048_576, 0.5])
     assert.deepEqual(constraints, [{ key: 'node.labels.a', is: false, value: 'b' }])
-    const invalid = await loadProject(
-      'x-serfnode: {on_cut: most}\nservices: {a: {image: x, deploy: {placement: {constraints: [a=b]}}}}',
-    )
-    assert.match(
-      findUnsupported(invalid).join(),
-      /"a=b" is not a constraint such as.*expected both or majority/,
-    )
   })
 
   test('names its volumes as Compose does, so that existing data is reused', async () => {
@@ -125,8 +118,13 @@ services:
   c: {image: x, network_mode: host, secrets: [s]}
 secrets: {s: {external: true}}`)
     assert.deepEqual(
-      findUnsupported(project).map((line) => line.split(':')[0]),
-      ['services.a.dns', 'services.a.network_mode', 'services.b.container_name', 'secrets.s'],
+      findUnsupported(project).map(({ path }) => path.join('.')),
+      [
+        'services.a.dns',
+        'services.a.network_mode',
+        'services.b.container_name',
+        'secrets.s.external',
+      ],
     )
   })
 })

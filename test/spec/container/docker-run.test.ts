@@ -54,11 +54,8 @@ describe('DOCKER_RUN', () => {
       restart: { policy: 'on-failure', times: 2 },
       restart_unhealthy: { after: 60_000, times: 3 },
       healthcheck: { test: ['CMD-SHELL', 'curl -f localhost'], interval: 5000 },
-      ulimits: [
-        { name: 'nofile', soft: 10, hard: 20 },
-        { name: 'core', soft: 0, hard: 0 },
-      ],
-      devices: [{ source: '/dev/fuse', permissions: 'rwm' }],
+      ulimits: { nofile: { soft: 10, hard: 20 }, core: { soft: 0, hard: 0 } },
+      devices: [{ source: '/dev/fuse', target: '/dev/fuse', permissions: 'rwm' }],
       gpus: [{ count: -1 }],
       group_add: ['audio'],
       shm_size: 64 * 1024 * 1024,

@@ -18,10 +18,7 @@ describe('the HostConfig keys of a child', () => {
     [
       'ulimits: {nofile: 65535, nproc: {soft: 10, hard: -1}}',
       'ulimits',
-      [
-        { name: 'nofile', soft: 65_535, hard: 65_535 },
-        { name: 'nproc', soft: 10, hard: -1 },
-      ],
+      { nofile: 65_535, nproc: { soft: 10, hard: -1 } },
     ],
     ['sysctls: {kernel.msgmax: 1024}', 'sysctls', { 'kernel.msgmax': '1024' }],
     ['sysctls: ["kernel.msgmax=1024"]', 'sysctls', { 'kernel.msgmax': '1024' }],
@@ -30,10 +27,14 @@ describe('the HostConfig keys of a child', () => {
       'devices',
       [
         { source: '/dev/ttyUSB0', target: '/dev/modem', permissions: 'rw' },
-        { source: '/dev/fuse' },
+        { source: '/dev/fuse', target: '/dev/fuse', permissions: 'rwm' },
       ],
     ],
-    ['devices: [nvidia.com/gpu=0]', 'devices', [{ source: 'nvidia.com/gpu=0' }]],
+    [
+      'devices: [nvidia.com/gpu=0]',
+      'devices',
+      [{ source: 'nvidia.com/gpu=0', target: 'nvidia.com/gpu=0', permissions: 'rwm' }],
+    ],
     ['gpus: all', 'gpus', [{ count: -1 }]],
     [
       'gpus: [{driver: nvidia, count: 1, capabilities: [utility]}]',

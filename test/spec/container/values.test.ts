@@ -81,7 +81,8 @@ test('booleans also accept the spellings of YAML 1.1', () => {
     '1': true,
     no: false,
     OFF: false,
-    y: undefined,
+    y: true,
+    ja: undefined,
   })
 })
 

@@ -108,7 +108,7 @@ const mistakes: Record<string, [string, ...string[]]> = {
   ],
   'a list of the child among its variables': [
     inEnvironment('A: 1\n      volumes:\n        - a:/b'),
-    '7:9: children.web.environment.volumes: found a list, expected a string; if "volumes" is a key of the child, indent it less',
+    '7:9: children.web.environment.volumes: found a list, expected a string; if "volumes" is a key of the container, indent it less',
   ],
   'keys at the same level as their child': [
     'children:\n  web:\n  image: nginx\n',
@@ -191,7 +191,7 @@ describe('a mistake in serfnode.yml is reported by its cause:', () => {
 })
 
 test('an unsupported docker run option is not mistaken for a typo', async () => {
-  for (const option of ['--pids-limit', '--userns', '--cpuset-cpus', '-c']) {
+  for (const option of ['--pid', '--userns', '--cpuset-mems', '-q']) {
     assert.deepEqual(await loadProblems('', { env: { DOCKER_RUN: `${option} x y` } }), [
       `environment: DOCKER_RUN, character 1: option "${option}" is not supported for a child`,
     ])

@@ -1,13 +1,12 @@
 // What the command line of `compose run` changes in its service. Pure.
-import { isAbsolute, resolve } from 'node:path'
+import { resolve } from 'node:path'
 import type {
   ComposeMount,
   ComposePort,
   ComposeProject,
   ComposeService,
 } from '../../../spec/compose/model.ts'
-import { normalizeMount } from '../../../spec/compose/mounts.ts'
-import { normalizePort } from '../../../spec/compose/ports.ts'
+import { parseMountOption, parsePortOption } from '../../../spec/compose/parse/option-values.ts'
 import { tokenizeCommand } from '../../../spec/container/command.ts'
 import { CliError } from '../../cli-error.ts'
 
@@ -83,14 +82,14 @@ const parseLabel = (text: string): [string, string] => {
 }
 
 const parsePort = (text: string): ComposePort[] => {
-  const ports = normalizePort(text)
-  if (ports) return ports as ComposePort[]
+  const ports = parsePortOption(text)
+  if (ports) return ports
   throw new CliError('usage', `--publish ${text}: expected ports such as 8080:80`)
 }
 
 const parseMount = (text: string, { cwd, home }: Surroundings): ComposeMount => {
   const toAbsolute = (path: string): string => resolve(cwd, path.replace(/^~(?=\/|$)/, home))
-  const mount = normalizeMount(text, toAbsolute) as ComposeMount
-  if (isAbsolute(mount.target)) return mount
+  const mount = parseMountOption(text, toAbsolute)
+  if (mount) return mount
   throw new CliError('usage', `--volume ${text}: expected SOURCE:/PATH, with an absolute path`)
 }

@@ -1,8 +1,10 @@
 import type { Docker } from '../../../drivers/docker/client.ts'
 import { LABEL } from '../../../runtime/labels.ts'
-import { asEntries, asString, isMapping } from '../../../spec/compose/compose-value.ts'
-import type { ComposeProject } from '../../../spec/compose/project.ts'
+import type { LoadedProject } from '../../../spec/compose/load/open-project.ts'
+import type { ComposeProject } from '../../../spec/compose/model.ts'
+import { locateFinding } from '../../../spec/compose/parse/context.ts'
 import { findUnsupported } from '../../../spec/compose/unsupported.ts'
+import { ConfigError } from '../../../spec/yaml/config-error.ts'
 import { CliError } from '../../cli-error.ts'
 import { assertServicesExist } from '../select-services.ts'
 import { parseScale, refuseCombination, type UpOptions } from './options.ts'
@@ -23,12 +25,11 @@ export const checkFlags = (project: ComposeProject, options: UpOptions): void =>
 }
 
 /** Refuses a project that uses what cannot be run. */
-export const checkProject = (project: ComposeProject): void => {
-  const unsupported = findUnsupported(project)
-  if (unsupported.length === 0) return
-  throw new CliError('configuration', unsupported.join('\n'), {
-    hint: 'see docs/guides/compose-apps.md',
-  })
+export const checkProject = (project: LoadedProject): void => {
+  const problems = findUnsupported(project).map((finding) =>
+    locateFinding(finding, project.source.locate),
+  )
+  if (problems.length > 0) throw new ConfigError(problems)
 }
 
 /**
@@ -61,8 +62,6 @@ export const checkEngine = async (docker: Docker, project: ComposeProject): Prom
 
 /** The volumes or networks that the project declares as `external`. */
 const findExternal = (project: ComposeProject, kind: 'volumes' | 'networks') =>
-  asEntries(project[kind]).flatMap(([key, resource]) =>
-    isMapping(resource) && resource['external'] !== undefined
-      ? [{ kind, key, name: asString(resource['name']) || key }]
-      : [],
+  Object.entries(project[kind] ?? {}).flatMap(([key, { name, external }]) =>
+    external ? [{ kind, key, name }] : [],
   )

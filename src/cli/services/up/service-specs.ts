@@ -7,6 +7,7 @@ import type { Progress } from '../../output/progress.ts'
 import { applyClientConfig } from '../images/client-config.ts'
 import { type ProjectImageOptions, prepareProjectImages } from '../project-images.ts'
 import { readServiceFiles } from '../service-files.ts'
+import { withLocalResources } from './local-resources.ts'
 
 /** Builds or pulls the images of the named services, and converts them to specs. */
 export const buildServiceSpecs = async (
@@ -15,8 +16,9 @@ export const buildServiceSpecs = async (
   options: ProjectImageOptions,
   deps: { docker: Docker; progress: Progress; context: CommandContext },
 ): Promise<Record<string, ServiceSpec>> => {
-  const project = await applyClientConfig(loaded, deps.context)
-  const images = await prepareProjectImages(project, names, options, deps)
+  const configured = await applyClientConfig(loaded, deps.context)
+  const images = await prepareProjectImages(configured, names, options, deps)
+  const project = await withLocalResources(configured, names, deps)
   const specs = await Promise.all(
     names.map(async (name) => {
       const files = await readServiceFiles(project, name, deps.context.env)

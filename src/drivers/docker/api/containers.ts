@@ -10,6 +10,7 @@ import {
   parseResponse,
 } from '../transport/parse-response.ts'
 import { apiPath, encodeFilters, exactNamePattern } from '../transport/path.ts'
+import { prepareMounts } from './prepare-mounts.ts'
 
 type CreatedContainer = { Id: string; Warnings: string[] }
 
@@ -88,7 +89,8 @@ const ProcessTableSchema = engineObject({
   Processes: engineList(v.array(v.string())),
 })
 
-export const createContainerApi = ({ json, writeTimeoutMs }: EngineConnection): ContainerApi => {
+export const createContainerApi = (engine: EngineConnection): ContainerApi => {
+  const { json, writeTimeoutMs } = engine
   const postAction = async (
     id: string,
     action: string,
@@ -122,7 +124,7 @@ export const createContainerApi = ({ json, writeTimeoutMs }: EngineConnection): 
         method: 'POST',
         path,
         query,
-        json: body,
+        json: await prepareMounts(engine, operation, body),
         timeoutMs: writeTimeoutMs,
       })
       return parseResponse(operation, CreatedContainerSchema, response)

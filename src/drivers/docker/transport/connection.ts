@@ -9,7 +9,7 @@ import type { Deadline } from './deadline.ts'
 import { type EngineResponse, readResponseBytes, sendRequest } from './request.ts'
 import { malformedError, toResponseError } from './wire-errors.ts'
 
-const MAX_API_VERSION = '1.47'
+const MAX_API_VERSION = '1.48'
 const MAX_BODY_BYTES = 32 << 20
 const MAX_ERROR_BYTES = 64 << 10
 

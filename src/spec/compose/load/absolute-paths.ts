@@ -1,5 +1,5 @@
 import { resolve } from 'node:path'
-import { isHostPath } from '../mounts.ts'
+import { isHostPath } from '../parse/mounts.ts'
 import {
   childOf,
   isListNode,

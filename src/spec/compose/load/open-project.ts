@@ -3,7 +3,8 @@
 
 import { asMapping, type KeyPath } from '../compose-value.ts'
 import type { ComposeProject, ComposeService } from '../model.ts'
-import { assembleProject, type ParseContext, parseServices } from '../parse-project.ts'
+import { locateFinding, type ParseContext } from '../parse/context.ts'
+import { assembleProject, parseServices } from '../parse-project.ts'
 import { collectIncludedVariables } from './include.ts'
 import { resolveFile } from './load-context.ts'
 import { loadSources, type ProjectSources, type SourceOptions } from './load-sources.ts'
@@ -74,7 +75,7 @@ export const openProject = async (
     inactiveServices: pickServices(all, disabledServices),
     profiles: [...new Set(Object.values(all).flatMap((service) => service.profiles ?? []))],
     includedVariables: collectIncludedVariables(root),
-    locate: (path, part) => locate(root, path, part),
+    locate: context.locate,
   }
   return { ...assembleProject(tree, { name, enabled, all }, context), source }
 }
@@ -90,11 +91,8 @@ const createParseContext = ({ root, context }: ProjectSources): ParseContext => 
   resolve: (path) =>
     /^(?:\/|[a-z]:)/i.test(path) ? path : resolveFile(path, context.directory, context.home),
   lookup: lookUpIn(context.variables),
-  report: (path, message) =>
-    void context.diagnostics.problem({
-      ...locate(root, path),
-      message: `${path.join('.')}: ${message}`,
-    }),
+  locate: (path, part) => locate(root, path, part),
+  diagnostics: context.diagnostics,
 })
 
 /** Reads the files of the selected services only: those of the others need not exist. */
@@ -105,13 +103,16 @@ const resolveServices = async (
 ): Promise<ComposeProject['services']> => {
   const selected = named.length > 0 ? withDependencies(services, named) : Object.keys(services)
   const kept = dropsOthers && named.length > 0 ? pickServices(services, selected) : services
-  const { report } = createParseContext(sources)
+  const { locate, diagnostics } = createParseContext(sources)
   const resolve = async (name: string, parsed: ComposeService): Promise<ComposeService> => {
     const service = withInheritedVariables(parsed, sources.context)
     if (!selected.includes(name)) return service
     const context = {
       ...sources.context,
-      report: (path: KeyPath, message: string) => report(['services', name, ...path], message),
+      report: (path: KeyPath, message: string) =>
+        void diagnostics.problem(
+          locateFinding({ path: ['services', name, ...path], message }, locate),
+        ),
     }
     const labelled = await withLabelFilesRead(service, context)
     return skipsEnvFiles ? labelled : withEnvFilesRead(labelled, context)

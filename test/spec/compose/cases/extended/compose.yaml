@@ -8,7 +8,7 @@ services:
     networks: { front: { aliases: [w], ipv4_address: 172.28.0.9 }, back: }
   db:
     image: db:${V:?say which}
-    volumes: [ "d:/d:ro", { type: bind, source: ./x, target: /x }, { type: volume, source: d, target: /y, volume: { nocopy: true } }, { type: bind, source: ./x, target: /z, read_only: true, bind: {propagation: rslave } } ]
+    volumes: [ "dd:/d:ro", { type: bind, source: ./x, target: /x }, { type: volume, source: dd, target: /y, volume: { nocopy: true } }, { type: bind, source: ./x, target: /z, read_only: true, bind: {propagation: rslave } } ]
     scale: 2
     cpus: 1.5
     mem_limit: 512m
@@ -43,7 +43,7 @@ services:
     working_dir: /x
     hostname: h
     tmpfs: [ /a, "/b:size=1m" ]
-volumes: { d: { external: true, name: real } }
+volumes: { dd: { external: true, name: real } }
 networks:
   front: { ipam: { driver: default, config: [ { subnet: 172.28.0.0/16 } ] } }
   back: { external: true }

@@ -4,7 +4,7 @@ services:
     ports: !override ["81:80"]
     command: y z
     environment: { A: 3, C: }
-    volumes: ["c:/a"]
+    volumes: ["cc:/a"]
     labels: { x: 2, y: }
     dns: [2.2.2.2, 1.1.1.1]
     depends_on: { db: { condition: service_healthy, restart: true } }

@@ -5,7 +5,7 @@ services:
     ports: ["80:80"]
     command: x
     environment: [A=1, B=2]
-    volumes: ["a:/a", "./b:/b"]
+    volumes: ["aa:/a", "./b:/b"]
     labels: [x=1]
     dns: 1.1.1.1
     depends_on: [db]
@@ -14,4 +14,4 @@ services:
     networks: [one]
   db: { image: d }
 networks: { one: , two: }
-volumes: { a: , c: }
+volumes: { aa: , cc: }

@@ -1,1 +1,0 @@
-export { resolveBuildContext } from './load/absolute-paths.ts'

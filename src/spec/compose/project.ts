@@ -1,1 +1,0 @@
-export type { ComposeProject } from './model.ts'
