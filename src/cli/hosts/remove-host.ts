@@ -1,5 +1,7 @@
 import type { ContainerInspect, Docker } from '../../drivers/docker/client.ts'
 import { removeNode } from '../../runtime/children/remove-node.ts'
+import { removeUnusedFileVolumes } from '../../runtime/files/file-volume.ts'
+import { runPreStop } from '../../runtime/hooks/exec-hooks.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import { toObservedContainer } from '../../runtime/observed-container.ts'
 import { stopAndRemoveContainer } from '../../runtime/remove-container.ts'
@@ -42,9 +44,12 @@ export const removeReplicas = async (
     return slot.project === (project ?? slot.project) && (services?.includes(slot.service) ?? true)
   })
   await Promise.all(
-    selected.map((container) =>
-      stopAndRemoveContainer(docker, container, { scope: HOST_VOLUME_SCOPE }),
-    ),
+    selected.map(async (container) => {
+      await runPreStop(docker, container, { signal: new AbortController().signal }).catch(() => {
+        // As on a node, a hook that fails does not keep its container from being removed.
+      })
+      await stopAndRemoveContainer(docker, container, { scope: HOST_VOLUME_SCOPE })
+    }),
   )
 }
 
@@ -56,6 +61,7 @@ export const removeHost = async (
 ): Promise<void> => {
   await removeNode(docker, node.Id, { volumes: false })
   await removeReplicas(docker)
+  await removeUnusedFileVolumes(docker, await docker.listVolumes())
   await removeVolumeIfFree(docker, HOST_NODE)
   await removeNetwork(docker, err)
 }

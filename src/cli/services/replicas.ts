@@ -2,6 +2,7 @@ import type { Docker } from '../../drivers/docker/client.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import { PORT_PUBLISHER } from '../../runtime/replicas/published-ports.ts'
 import { parseReplicaId } from '../../runtime/replicas/rollout.ts'
+import type { ComposeProject } from '../../spec/compose/model.ts'
 import { CliError } from '../cli-error.ts'
 import type { CommandContext } from '../command.ts'
 import { primaryContainerName } from '../engine/nodes.ts'
@@ -74,11 +75,17 @@ export const currentProjectName = async (
   options: ProjectOptions,
   context: CommandContext,
 ): Promise<string | undefined> => {
-  if (options.projectName !== undefined) return options.projectName
+  return options.projectName ?? (await findProjectQuietly(options, context))?.name
+}
+
+/** The project in this folder, for a command that also works without it. Shows no warning. */
+export const findProjectQuietly = async (
+  options: ProjectOptions,
+  context: CommandContext,
+): Promise<ComposeProject | undefined> => {
   if (context.inNode) return undefined
   const silent = { ...context, err: { ...context.err, line: () => {} } }
-  const project = await findProject(options, silent).catch(() => undefined)
-  return project?.name
+  return findProject(options, silent, { skipsEnvFiles: true }).catch(() => undefined)
 }
 
 /** Like `matchReplicas`, but throws CliError `not-found` if nothing matches. */

@@ -1,6 +1,6 @@
 // What happens to one task. Each rule returns a decision, or undefined to pass the task on to the
 // next rule.
-import { AWAITS_PRE_START, RUNS_PRE_START } from '../../spec/service/hooks.ts'
+import { AWAITS_PRE_START, RUNS_POST_START, RUNS_PRE_START } from '../../spec/service/hooks.ts'
 import { isFinalState } from '../../spec/task/status.ts'
 import { awaitsPostStart, awaitsPreStart } from '../hooks/hook-state.ts'
 import { isUp, type ObservedContainer } from '../observed-container.ts'
@@ -108,7 +108,7 @@ const restartUnhealthy: ContainerRule = ({ task, history, input }, container) =>
 /** The hooks run in the background, and their end triggers the next pass. */
 const awaitPostStart: ContainerRule = (context, container) =>
   awaitsPostStart(container, context.hookRecord)
-    ? { ...keepRunning(context, container), state: 'running', waitingFor: ['post_start'] }
+    ? { ...keepRunning(context, container), state: 'running', waitingFor: [RUNS_POST_START] }
     : undefined
 
 /** Wakes up when the run has settled, when it has become stable, or when an unhealthy restart is due. */

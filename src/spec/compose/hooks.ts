@@ -6,8 +6,8 @@ import type { ComposeHook, ComposePreStartHook } from './model-parts.ts'
 /** By reference: the images that `pre_start` names, other than the service's own. */
 export type HookImages = ReadonlyMap<string, NonNullable<InitHook['image']>>
 
-/** The references that `HookImages` needs. `image` is the service's own. */
-export const hookImageRefs = ({ pre_start = [] }: ComposeService, image: string): string[] => [
+/** The references that `HookImages` needs. */
+export const hookImageRefs = ({ pre_start = [], image }: ComposeService): string[] => [
   ...new Set(pre_start.flatMap((hook) => (hook.image && hook.image !== image ? hook.image : []))),
 ]
 

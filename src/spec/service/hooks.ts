@@ -48,6 +48,7 @@ export type HookKind = keyof ServiceHooks
 export const hasSharedInitHooks = (hooks: ServiceHooks | undefined): boolean =>
   hooks?.pre_start?.some(({ per_replica }) => !per_replica) ?? false
 
-/** Entries of `waiting_for` in a replica's status, on which the other hosts rely. */
+/** Entries of `waiting_for` in a replica's status, on which other hosts and the CLI rely. */
 export const RUNS_PRE_START = 'pre_start'
+export const RUNS_POST_START = 'post_start'
 export const AWAITS_PRE_START = 'pre_start of another replica'

@@ -3,6 +3,7 @@ import { requireHost } from '../../hosts/host-node.ts'
 import { printable } from '../../output/printable.ts'
 import { createProgress } from '../../output/progress.ts'
 import { noDepsOption, stopTimeoutOption } from '../../services/lifecycle/options.ts'
+import { refreshServiceFiles } from '../../services/lifecycle/refresh-files.ts'
 import { assertNoProblems } from '../../services/lifecycle/replica-control.ts'
 import { describeTargets } from '../../services/lifecycle/replica-target.ts'
 import { restartReplicas } from '../../services/lifecycle/restart-replicas.ts'
@@ -19,7 +20,7 @@ type RestartCommandOptions = ProjectOptions & {
 export const restart = defineCommand<RestartCommandOptions>({
   summary: 'restart the containers of services',
   description:
-    'Restarts one replica at a time and waits until it is ready, and then the services that depend on these with restart: true. A job is restarted only if it is named. Changes to the Compose file are not applied; use serfnode up for that.',
+    'Restarts one replica at a time and waits until it is ready, and then the services that depend on these with restart: true. A job is restarted only if it is named. In the folder of the project, the files of configs and secrets are read again. Changes to the Compose file are not applied; use serfnode up for that.',
   arguments: [argument('[services...]', 'services or container names; default: the whole project')],
   options: [...projectOptions(), noDepsOption(), stopTimeoutOption()],
   examples: [['serfnode restart web', 'all replicas of web']],
@@ -30,6 +31,7 @@ export const restart = defineCommand<RestartCommandOptions>({
     const restartLinks = await findRestartLinks(selection)
     const affected = deps ? withDependents(selection, restartLinks) : selection.targets
     const targets = selectStartable(selection, affected)
+    await refreshServiceFiles(selection.control, options, targets)
     const progress = createProgress(context.err)
     progress.update(printable(`restarting ${describeTargets(targets)}`))
     const restarted: string[] = []

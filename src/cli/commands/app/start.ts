@@ -1,7 +1,9 @@
 import { argument, defineCommand } from '../../command.ts'
 import { requireHost } from '../../hosts/host-node.ts'
 import { toDeadline, type WaitOptions, waitOptions } from '../../services/lifecycle/options.ts'
+import { refreshServiceFiles } from '../../services/lifecycle/refresh-files.ts'
 import { assertNoProblems } from '../../services/lifecycle/replica-control.ts'
+import { isRunning } from '../../services/lifecycle/replica-target.ts'
 import { selectNamedTargets } from '../../services/lifecycle/select-targets.ts'
 import { awaitReady, startReplicas } from '../../services/lifecycle/start-replicas.ts'
 import { selectStartable } from '../../services/lifecycle/start-selection.ts'
@@ -22,6 +24,8 @@ export const start = defineCommand<StartCommandOptions>({
     const selection = await selectNamedTargets(services, options, context)
     const { control } = selection
     const targets = selectStartable(selection, selection.targets)
+    const idle = targets.filter((target) => !isRunning(target))
+    await refreshServiceFiles(control, options, idle)
     const deadline = toDeadline(options)
     const problems = await startReplicas(control, targets, {
       deadline,

@@ -2,6 +2,7 @@ import { argument } from '../../command.ts'
 import { defineComposeCommand } from '../../compose/define-command.ts'
 import { requireHost } from '../../hosts/host-node.ts'
 import { noDepsOption, stopTimeoutOption } from '../../services/lifecycle/options.ts'
+import { refreshServiceFiles } from '../../services/lifecycle/refresh-files.ts'
 import { assertNoProblems } from '../../services/lifecycle/replica-control.ts'
 import { reportAs } from '../../services/lifecycle/report-container.ts'
 import { restartReplicas } from '../../services/lifecycle/restart-replicas.ts'
@@ -13,7 +14,7 @@ type RestartCommandOptions = { services: string[]; deps: boolean; timeout?: numb
 export const composeRestart = defineComposeCommand<RestartCommandOptions>({
   summary: 'restart the containers of services',
   description:
-    'Restarts all replicas of a service at once; serfnode restart takes one at a time. Changes to the Compose file are not applied; use up for that.',
+    'Restarts all replicas of a service at once; serfnode restart takes one at a time. The files of configs and secrets are read again. Changes to the Compose file are not applied; use up for that.',
   arguments: [argument('[services...]', 'default: all, except jobs')],
   options: [noDepsOption(), stopTimeoutOption()],
   examples: [['serfnode compose restart db', 'db, then what depends on it with restart: true']],
@@ -23,16 +24,14 @@ export const composeRestart = defineComposeCommand<RestartCommandOptions>({
     if (!selection.control.node) await requireHost(context)
     const restartLinks = await findRestartLinks(selection, selection.project)
     const affected = deps ? withDependents(selection, restartLinks) : selection.targets
-    const problems = await restartReplicas(
-      selection.control,
-      selectStartable(selection, affected),
-      {
-        timeoutS: timeout,
-        restartLinks,
-        isRolling: false,
-        onDone: reportAs('Started', context),
-      },
-    )
+    const targets = selectStartable(selection, affected)
+    await refreshServiceFiles(selection.control, options, targets)
+    const problems = await restartReplicas(selection.control, targets, {
+      timeoutS: timeout,
+      restartLinks,
+      isRolling: false,
+      onDone: reportAs('Started', context),
+    })
     assertNoProblems(problems)
     return 0
   },

@@ -3,6 +3,7 @@ import { argument } from '../../command.ts'
 import { defineComposeCommand } from '../../compose/define-command.ts'
 import { requireHost } from '../../hosts/host-node.ts'
 import { toDeadline, type WaitOptions, waitOptions } from '../../services/lifecycle/options.ts'
+import { refreshServiceFiles } from '../../services/lifecycle/refresh-files.ts'
 import { assertNoProblems } from '../../services/lifecycle/replica-control.ts'
 import { isRunning } from '../../services/lifecycle/replica-target.ts'
 import { reportAs } from '../../services/lifecycle/report-container.ts'
@@ -29,6 +30,7 @@ export const composeStart = defineComposeCommand<WaitOptions & { services: strin
     const needed = withDependencies(selection, await control.services())
     const targets = selectStartable(selection, needed)
     const idle = targets.filter((target) => !isRunning(target))
+    await refreshServiceFiles(control, options, idle)
     const deadline = toDeadline(options)
     const onDone = reportAs('Started', context)
     assertNoProblems(

@@ -1,6 +1,7 @@
 import { parseEngineTime } from '../../../runtime/observed-container.ts'
 import type { ProjectContainer } from '../containers/project-containers.ts'
 import { awaitReplicas } from './await-replicas.ts'
+import { beforeStop, hasPostStart, judgeHooks, splitAtPreStart } from './hooks.ts'
 import { attempt, type ReplicaControl } from './replica-control.ts'
 import { hasProcess, type ReplicaProblem, type ReplicaTarget } from './replica-target.ts'
 import { dependsOn, inStartOrder, type ServiceLinks } from './service-graph.ts'
@@ -30,7 +31,9 @@ export const restartReplicas = async (
   }
   const groups = inStartOrder(targets, await control.services())
   const problems: ReplicaProblem[] = []
-  for (const group of isRolling ? groups.flat().map((target) => [target]) : groups) {
+  for (const group of isRolling
+    ? groups.flat().map((target) => [target])
+    : groups.flatMap(splitAtPreStart)) {
     problems.push(...(await Promise.all(group.map(restart))).flat())
     // Going on might take down what still works. A replica that is out of reach was not touched.
     if (problems.some(({ target }) => target.engine)) break
@@ -47,16 +50,18 @@ const restartReplica = async (
   let startedAt = 0
   const problems = running
     ? await attempt([target], control.context, async () => {
+        await beforeStop(running, control.context.signal)
         startedAt = await restartContainer(running, timeoutS)
       })
     : await startAtOnce(control, [target])
-  if (problems.length > 0 || !isAwaited) return problems
+  if (problems.length > 0 || !(isAwaited || (running && hasPostStart(running)))) return problems
   const notReady = 'was started and is not ready'
   return awaitReplicas(control, [target], {
     judge: ({ ready, status }) => {
       // Both times are from the clock of the replica's host.
       const isOfNewRun = status !== undefined && Date.parse(status.since) >= startedAt
-      return isOfNewRun && (ready || (status.state === 'failed' && notReady))
+      if (!isOfNewRun) return false
+      return judgeHooks(status) ?? (ready || !isAwaited || (status.state === 'failed' && notReady))
     },
     timeoutMs: READY_TIMEOUT_MS,
     timeoutText: notReady,

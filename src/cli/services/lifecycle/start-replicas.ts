@@ -3,6 +3,7 @@
 import { isExitReason } from '../../../runtime/observed-container.ts'
 import type { ReplicaView } from '../../../scheduler/placement-view.ts'
 import { awaitReplicas, findStartObstacle, hasChanged, type Verdict } from './await-replicas.ts'
+import { awaitsHooksOf, judgeHooks, splitAtPreStart } from './hooks.ts'
 import { attemptEach, type ReplicaControl, withoutProblems } from './replica-control.ts'
 import {
   hostTooOld,
@@ -33,9 +34,12 @@ export const startReplicas = async (
 ): Promise<ReplicaProblem[]> => {
   const graph = await control.services()
   const problems: ReplicaProblem[] = []
-  for (const group of inStartOrder(targets, graph)) {
+  for (const group of inStartOrder(targets, graph).flatMap(splitAtPreStart)) {
     const unblocked = group.filter(
-      (each) => !problems.some(({ target }) => dependsOn(each, target, graph)),
+      (each) =>
+        !problems.some(
+          ({ target }) => dependsOn(each, target, graph) || awaitsHooksOf(each, target),
+        ),
     )
     problems.push(...(await startAtOnce(control, unblocked, options)))
     for (const target of withoutProblems(unblocked, problems)) options.onDone?.(target)
@@ -64,7 +68,9 @@ export const startAtOnce = async (
   )
   const unconfirmed = await awaitReplicas(control, withoutProblems(idle, problems), {
     judge: async (view, target) =>
-      (await findStartObstacle(control, view)) ?? (hasChanged(view, target) && judgeStart(view)),
+      (await findStartObstacle(control, view)) ??
+      judgeHooks(view.status) ??
+      (hasChanged(view, target) && judgeStart(view)),
     timeoutMs: remainingMs(deadline),
     timeoutText: 'has not started in time',
   })

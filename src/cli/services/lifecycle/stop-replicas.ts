@@ -8,6 +8,7 @@ import { DEFAULT_GRACE_S, ignoreNotFound } from '../../../runtime/remove-contain
 import { isFinalState } from '../../../spec/task/status.ts'
 import { listEngineContainers, type ProjectContainer } from '../containers/project-containers.ts'
 import { awaitReplicas } from './await-replicas.ts'
+import { beforeStop } from './hooks.ts'
 import { attemptEach, type ReplicaControl, withoutProblems } from './replica-control.ts'
 import {
   hasProcess,
@@ -39,8 +40,12 @@ export const stopReplicas = async (
   { timeoutS, onDone }: StopOptions = {},
 ): Promise<ReplicaProblem[]> => {
   const problems: ReplicaProblem[] = []
+  const stop = async (container: ProjectContainer): Promise<void> => {
+    await beforeStop(container, control.context.signal)
+    await stopContainer(container, timeoutS)
+  }
   for (const group of inStartOrder(targets, await control.services()).toReversed()) {
-    problems.push(...(await halt(control, group, (each) => stopContainer(each, timeoutS))))
+    problems.push(...(await halt(control, group, stop)))
     for (const target of withoutProblems(group, problems)) onDone?.(target)
   }
   return problems

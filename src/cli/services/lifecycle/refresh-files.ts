@@ -1,40 +1,47 @@
 // Compose mounts the `file` of a config or secret, so a container sees a change at its next start.
 // Here the content has to travel: to the cluster's state, and to the containers that exist.
-import type { ApiBody } from '../../api/schema/components.ts'
-import { describeError } from '../../lib/errors.ts'
-import { toFilesToWrite, updateContainerFiles } from '../../runtime/files/container-files.ts'
-import { LABEL } from '../../runtime/labels.ts'
-import type { ComposeProject } from '../../spec/compose/model.ts'
-import type { ReplicaFile } from '../../spec/service/service-spec.ts'
-import type { CommandContext } from '../command.ts'
-import type { HostClient } from '../hosts/host-client.ts'
-import { printable } from '../output/printable.ts'
-import { warn } from '../output/screen.ts'
-import type { ReplicaContainer } from './replicas.ts'
-import { checkTotalFileSize, readFilesFromDisk } from './service-files.ts'
-
-type Target = Pick<ReplicaContainer, 'docker' | 'project' | 'service'> & {
-  containerId?: string | undefined
-}
+import type { ApiBody } from '../../../api/schema/components.ts'
+import { describeError } from '../../../lib/errors.ts'
+import { toFilesToWrite, updateContainerFiles } from '../../../runtime/files/container-files.ts'
+import { LABEL } from '../../../runtime/labels.ts'
+import type { ReplicaFile } from '../../../spec/service/service-spec.ts'
+import type { CommandContext } from '../../command.ts'
+import type { HostClient } from '../../hosts/host-client.ts'
+import { printable } from '../../output/printable.ts'
+import { warn } from '../../output/screen.ts'
+import type { ProjectContainer } from '../containers/project-containers.ts'
+import type { ProjectOptions } from '../project-options.ts'
+import { findProjectQuietly } from '../replicas.ts'
+import { checkTotalFileSize, readFilesFromDisk } from '../service-files.ts'
+import type { ReplicaControl } from './replica-control.ts'
+import type { ReplicaTarget } from './replica-target.ts'
 
 /** Call it before `targets` are started or restarted. Those of other projects are left alone. */
 export const refreshServiceFiles = async (
-  host: HostClient,
-  project: ComposeProject | undefined,
-  targets: readonly Target[],
-  { err }: Pick<CommandContext, 'err'>,
+  { node: host, context }: ReplicaControl,
+  options: ProjectOptions,
+  targets: readonly ReplicaTarget[],
 ): Promise<void> => {
-  if (!project) return
-  const own = targets.filter((target) => target.project === project.name)
+  const { err } = context
+  const project = await findProjectQuietly({ ...options, profile: ['*'] }, context)
+  if (!project || !host) return
+  const own = targets.filter((target) => target.view && target.project === project.name)
   for (const service of new Set(own.map((target) => target.service))) {
     const onDisk = await readFilesFromDisk(project, service).catch((error: unknown) => {
       warn(err, printable(`${service} keeps its configs and secrets: ${describeError(error)}`))
       return []
     })
     if (onDisk.length === 0) continue
+    // The folder may be that of another deployment, whose secrets must not get into this one.
+    if (options.projectName !== undefined && options.file === undefined) {
+      warn(err, `${service} keeps its configs and secrets; to read them again, add -f FILE to -p`)
+      continue
+    }
     const stored = await storeFiles(host, `${project.name}/${service}`, onDisk, err)
-    const containers = own.filter((target) => target.service === service)
-    if (stored) await Promise.all(containers.map((target) => writeFiles(target, stored)))
+    const containers = own.flatMap((target) =>
+      target.service === service ? target.containers : [],
+    )
+    if (stored) await Promise.all(containers.map((container) => writeFiles(container, stored)))
   }
 }
 
@@ -77,11 +84,9 @@ const storeFiles = async (
 
 /** A container of another version keeps its own files. */
 const writeFiles = async (
-  { docker, containerId }: Target,
+  { docker, containerId, summary }: ProjectContainer,
   { version, files }: StoredFiles,
 ): Promise<void> => {
-  if (containerId === undefined) return
-  const { Config } = await docker.inspectContainer(containerId)
-  if (Config.Labels[LABEL.spec] !== version) return
+  if (summary.Labels[LABEL.spec] !== version) return
   await updateContainerFiles(docker, containerId, toFilesToWrite(files))
 }
