@@ -1,8 +1,14 @@
 // Turns this host's claims into the assignments that its reconciler runs.
 import type { HostAssignments, ServiceAssignment } from '../runtime/replicas/assignments.ts'
 import { hasSharedInitHooks } from '../spec/service/hooks.ts'
-import { formatDependency, unmetDependencies } from './dependencies.ts'
+import { isJob } from '../spec/service/service-spec.ts'
+import {
+  createDependencyChecker,
+  type DependencyChecker,
+  formatDependency,
+} from './dependencies.ts'
 import { checkConstraints, DRAINED } from './filters.ts'
+import { type LocalRuns, toJobAssignment } from './jobs/job-assignment.ts'
 import { findSharedHookRoles } from './pre-start.ts'
 import {
   type Claimant,
@@ -12,12 +18,14 @@ import {
   isStopped,
   isUpToDate,
   type Slot,
-  type SlotsByService,
 } from './slots.ts'
 import { type ServiceRecord, siblingServiceKey, splitServiceKey } from './state.ts'
 import { type ClusterView, servicesWithClaims } from './view.ts'
 
-export const localAssignments = (view: ClusterView): HostAssignments => {
+type AssignmentContext = { view: ClusterView; dependencies: DependencyChecker; local: LocalRuns }
+
+export const localAssignments = (view: ClusterView, local: LocalRuns): HostAssignments => {
+  const context = { view, dependencies: createDependencyChecker(view), local }
   const slotsByService = groupByService(view.slots)
   const projects = new Map<string, { services: Record<string, ServiceAssignment> }>(
     [...view.state.projects].map((project) => [project, { services: {} }]),
@@ -25,7 +33,8 @@ export const localAssignments = (view: ClusterView): HostAssignments => {
   for (const [serviceKey, service] of view.state.services) {
     const [project, name] = splitServiceKey(serviceKey)
     const services = projects.get(project)?.services
-    if (services) services[name] = toAssignment(serviceKey, service, slotsByService, view)
+    const slots = slotsByService.get(serviceKey) ?? []
+    if (services) services[name] = toAssignment(serviceKey, service, slots, context)
   }
   return Object.fromEntries(projects)
 }
@@ -33,9 +42,10 @@ export const localAssignments = (view: ClusterView): HostAssignments => {
 const toAssignment = (
   serviceKey: string,
   service: ServiceRecord,
-  slotsByService: SlotsByService,
-  view: ClusterView,
+  slots: readonly Slot[],
+  context: AssignmentContext,
 ): ServiceAssignment => {
+  const { view } = context
   const { spec } = service
   if (service.deleting) {
     return {
@@ -44,10 +54,10 @@ const toAssignment = (
       deletion: hasDeletingDependents(serviceKey, view) ? 'later' : 'now',
     }
   }
-  const slots = slotsByService.get(serviceKey) ?? []
+  if (isJob(spec)) return toJobAssignment(service, slots, context)
   const waitingFor: Record<number, string[]> = {}
   for (const slot of slots) {
-    const blockers = findStartBlockers(slot, slotsByService, view)
+    const blockers = findStartBlockers(slot, context)
     if (blockers) waitingFor[slot.number] = blockers
   }
   const numbers = Object.keys(waitingFor).map(Number)
@@ -75,8 +85,7 @@ const hasDeletingDependents = (serviceKey: string, view: ClusterView): boolean =
 /** What a replica waits for before it starts. Undefined if it is not assigned to this host. */
 const findStartBlockers = (
   slot: Slot,
-  slotsByService: SlotsByService,
-  { self, liveness }: ClusterView,
+  { view: { self }, dependencies }: AssignmentContext,
 ): string[] | undefined => {
   const { serviceKey, service } = slot
   const local = slot.claimants.find(({ host }) => host === self)
@@ -89,7 +98,7 @@ const findStartBlockers = (
   // A new version starts only on the host where it is going to stay.
   if (isMovingAway(slot, local)) return ['another host']
   if (service.spec.no_start) return []
-  return unmetDependencies(serviceKey, service, slotsByService, liveness).map(formatDependency)
+  return dependencies.unmet(serviceKey).map(formatDependency)
 }
 
 /** A replica on a drained host stays there while no other host can take it. */

@@ -34,6 +34,7 @@ export const placeReplicas = (state: ClusterState, liveness: LivenessMap): Slot[
   const slots = buildSlots(state, liveness)
   const loads = computeLoads(slots)
   const context = { state, liveness, slots, loads, hasQuorum: quorumMargin(liveness) > 0 }
+  for (const slot of slots) if (slot.target) loads.add(slot.target.host, slot)
   const unplaced = slots.filter((slot) => needsHost(slot, liveness)).sort(mostConstrainedFirst)
   for (const slot of unplaced) {
     Object.assign(slot, chooseHost(slot, context))
@@ -73,8 +74,8 @@ const chooseHost = (slot: Slot, context: PlacementContext): HostChoice => {
   return { target: { host: best.hostId, reason: `${explainMove(slot, state)}${rule}` } }
 }
 
-const needsHost = ({ owner }: Slot, liveness: LivenessMap): boolean =>
-  !owner || (owner.evictionReason !== undefined && liveness.get(owner.host) === 'up')
+const needsHost = ({ owner, run }: Slot, liveness: LivenessMap): boolean =>
+  !run && (!owner || (owner.evictionReason !== undefined && liveness.get(owner.host) === 'up'))
 
 /** Replicas with fewer options go first, because others may have to follow them to a volume. */
 const mostConstrainedFirst = (a: Slot, b: Slot): number => flexibility(a) - flexibility(b)

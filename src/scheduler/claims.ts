@@ -15,9 +15,19 @@ import {
 } from './state.ts'
 import { type ClusterView, isSyncing } from './view.ts'
 
+/** Times are in Unix ms. `startedAt` is 0 if it has never started. */
+export type LocalContainer = {
+  /** The version of its service, or the id of its job's run. */
+  version: string
+  createdAt: number
+  startedAt: number
+  isRunning: boolean
+  exitCode: number
+}
+
 /** What exists on this host's engine, by replica key. */
 export type LocalReplicas = {
-  containers: ReadonlyMap<string, { createdAt: number; isRunning: boolean }>
+  containers: ReadonlyMap<string, LocalContainer>
   /** Absent until the reconciler has observed the containers. */
   reports?: ReadonlyMap<string, ReplicaReport> | undefined
 }
@@ -70,6 +80,7 @@ const nextClaim = (slot: Slot, context: ClaimContext): Claim | undefined => {
 
   const { claim } = local
   if (mustWaitForSync(slot, local, context)) return claim
+  if ((slot.run?.host ?? self) !== self) return undefined
   if (slot.owner && slot.owner.host !== self) return yieldToOwner(slot, local, slot.owner, context)
   if (hasLostQuorum(slot, claim, context)) return undefined
   if (claim.phase === 'pending' && canActivate(slot, context)) return activateClaim(claim)
@@ -141,8 +152,8 @@ const hasNoOtherContainer = ({ claimants }: Slot, { self, liveness }: ClaimConte
   claimants.every(({ host }) => host === self || isDown(liveness.get(host)))
 
 /** The replica never fails over to another host. */
-const isPinned = ({ service, globalHost }: Slot): boolean =>
-  service.spec.placement.has_data || globalHost !== undefined
+const isPinned = ({ service, globalHost, run }: Slot): boolean =>
+  service.spec.placement.has_data || globalHost !== undefined || run !== undefined
 
 const isQuorumGuarded = (slot: Slot, claim: Claim): boolean =>
   needsQuorum(slot.service.spec) && !isPinned(slot) && !isAtRest(claim, slot.service)

@@ -23,6 +23,7 @@ import {
   type HostSpec,
   type MoveRequest,
   type PublishedPortsStatus,
+  type RunLog,
   type ServiceRecord,
   type ServiceTombstone,
   splitServiceKey,
@@ -106,6 +107,13 @@ const StoredFailureSchema = v.object({
   lines: StringListSchema,
 })
 
+const StoredRunSchema = v.object({
+  id: ServiceSpecSchema.entries.version,
+  bindings: v.array(
+    v.object({ number: IntegerSchema, host: v.optional(v.string()), reason: v.string() }),
+  ),
+})
+
 const StoredServiceSchema = v.object({
   spec: ServiceSpecSchema,
   wishes: dictionary(FiniteNumberSchema),
@@ -113,6 +121,7 @@ const StoredServiceSchema = v.object({
   before: v.optional(ServiceSpecSchema),
   refused: v.optional(StoredFailureSchema),
   previous: v.optional(v.object({ spec: ServiceSpecSchema, home: v.string() })),
+  run: v.optional(StoredRunSchema),
 })
 
 const StoredClaimSchema = v.object({
@@ -155,9 +164,24 @@ const StoredMoveSchema = v.object({ born: FiniteNumberSchema, to: v.string() })
 /** Within the range of a `Date`. */
 const MAX_TIME_MS = 8e15
 
-const StoredNoticeSchema = v.object({
-  text: v.string(),
-  at: v.pipe(v.number(), v.gtValue(-MAX_TIME_MS), v.ltValue(MAX_TIME_MS)),
+const TimeSchema = v.pipe(v.number(), v.gtValue(-MAX_TIME_MS), v.ltValue(MAX_TIME_MS))
+
+const StoredNoticeSchema = v.object({ text: v.string(), at: TimeSchema })
+
+const StoredRunLogSchema = v.object({
+  runs: v.array(
+    v.object({
+      id: v.string(),
+      version: v.string(),
+      state: v.picklist(['running', 'succeeded', 'failed', 'interrupted']),
+      member: v.string(),
+      startedAt: TimeSchema,
+      endedAt: v.optional(TimeSchema),
+      exitCode: v.optional(IntegerSchema),
+      reason: v.optional(v.string()),
+      lines: v.optional(StringListSchema),
+    }),
+  ),
 })
 
 /** One kind of record. `name` is the record's key without the prefix. */
@@ -193,6 +217,7 @@ export const noticeCodec = createCodec<ClusterNotice>(
   StoredNoticeSchema,
   (notice) => notice,
 )
+export const runLogCodec = createCodec<RunLog>('run/', StoredRunLogSchema, (log) => log)
 
 export const putRecord = <Encodable>(
   table: Table,
@@ -243,6 +268,7 @@ export const createStateDecoder = () => {
       hostSpecs: decodeAll(sorted, hostSpecCodec),
       moves: decodeAll(sorted, moveCodec),
       notices: decodeAll(sorted, noticeCodec),
+      runLogs: decodeAll(sorted, runLogCodec),
     }
   }
 }

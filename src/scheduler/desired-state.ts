@@ -5,17 +5,21 @@ import type { Table } from '../cluster/store/table.ts'
 import { SerfnodeError } from '../lib/errors.ts'
 import {
   hostBoundResources,
+  isJob,
   type ProjectSpec,
   type ServiceSpec,
 } from '../spec/service/service-spec.ts'
 import { putRecord, readVersionVector, serviceCodec } from './codec.ts'
 import { checkDataLoss } from './data-locality.ts'
+import { bindRuns } from './jobs/bind-runs.ts'
 import { resolveSpec, type UpdateOptions } from './recreate.ts'
 import { type FileContent, type RefreshedFiles, refreshFiles } from './refresh-files.ts'
 import {
   type ClusterState,
+  type DesiredService,
   hostName,
   previousVersion,
+  type ServiceEdit,
   type ServiceRecord,
   splitServiceKey,
   type VersionVector,
@@ -24,10 +28,6 @@ import type { ClusterView } from './view.ts'
 
 /** The codes are those of the HTTP API. */
 export class SchedulerError extends SerfnodeError<'not-found' | 'conflict' | 'payload'> {}
-
-type DesiredService = Omit<ServiceRecord, 'versionVector'>
-
-type ServiceEdit = readonly [serviceKey: string, service: DesiredService]
 
 /** Creates or updates the services of a project. Services that it does not name are kept. */
 export const applyProject = (
@@ -44,7 +44,7 @@ export const applyProject = (
     return [serviceKey, options.rollback === false ? withoutRollbackTarget(service) : service]
   })
   assertNoPortConflict(edits, view.state, project)
-  writeEdits(table, view.self, edits)
+  writeEdits(table, view.self, bindRuns(edits, view, table.index()))
 }
 
 /** `serfnode rollback` can still return to that version. */
@@ -88,6 +88,13 @@ export const rollbackService = (
   expectedVersion?: string,
 ): void => {
   const current = requireService(serviceKey, view.state)
+  if (isJob(current.spec)) {
+    const reason = `${serviceKey} is a job, and a rollback would run its old version`
+    throw new SchedulerError(
+      'conflict',
+      `${reason}; to do that, change the file and run serfnode up`,
+    )
+  }
   const { spec, home } = previousVersion(current) ?? {}
   if (!spec || !home) throw new SchedulerError('conflict', `${serviceKey} has no earlier version`)
   if (spec.version !== (expectedVersion ?? spec.version)) {
@@ -141,11 +148,13 @@ const planUpdate = (
   // `serfnode scale` stays in effect until the count in the Compose file changes.
   const keepsScale =
     current.fileReplicas === requested.replicas && findScalingObstacle(requested) === undefined
+  // No rollback may run the old version of a job, so none is kept.
+  const keepsVersions = !isJob(requested) && !isJob(current.spec)
   const next = {
     spec: keepsScale ? { ...requested, replicas: current.spec.replicas } : requested,
     home: chooseHome(serviceKey, current, requested, origin, view.state),
     ...(keepsScale && { fileReplicas: requested.replicas }),
-    ...(current.lastStable && { lastStable: current.lastStable }),
+    ...(keepsVersions && current.lastStable && { lastStable: current.lastStable }),
   }
   const dataLoss = checkDataLoss(serviceKey, next, view)
   if (dataLoss) {
@@ -155,7 +164,7 @@ const planUpdate = (
 
   // An update during a rollout falls back to the version that was stable before both.
   const rollbackTarget = current.converged ? current.spec : current.rollbackTarget
-  if (!rollbackTarget) return next
+  if (!rollbackTarget || !keepsVersions) return next
   if (rollbackTarget.version === next.spec.version) return { ...next, converged: true }
   return { ...next, rollbackTarget, rollbackHome: current.rollbackHome ?? current.home }
 }

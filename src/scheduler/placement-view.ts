@@ -3,6 +3,7 @@
 import { advertisedCapabilities } from '../spec/service/capabilities.ts'
 import type { TaskStatus } from '../spec/task/status.ts'
 import { checkConstraints } from './filters.ts'
+import type { RunState, RunStatus } from './jobs/run-status.ts'
 import { isDown } from './liveness.ts'
 import { type Slot, trustedReport } from './slots.ts'
 import { type ClusterState, type HostRecord, hostName, splitServiceKey } from './state.ts'
@@ -43,6 +44,8 @@ export type ReplicaView = {
   /** By host id: why that host cannot run the replica. */
   unfit: Readonly<Record<string, string>>
   status?: TaskStatus
+  /** For a job: the run that the last `serfnode up` asked for. */
+  run?: { id: string; state: RunState; exit_code?: number }
 }
 
 export type PlacementView = {
@@ -97,11 +100,11 @@ const toHostState = (id: string, host: HostRecord, view: ClusterView): HostView[
 }
 
 const toReplicaView = (slot: Slot, { state, liveness }: ClusterView): ReplicaView => {
-  const { serviceKey, number, globalHost, owner, target, claimants } = slot
+  const { serviceKey, number, globalHost, owner, target, claimants, run } = slot
   const [project, service] = splitServiceKey(serviceKey)
   const report = target ? undefined : trustedReport(slot, liveness)
   const unfit = findUnfitHosts(slot, state)
-  const stuck = slot.blocked ?? explainHeldByData(slot, unfit, state)
+  const stuck = slot.blocked ?? (run ? undefined : explainHeldByData(slot, unfit, state))
   const isHandover = claimants.filter(({ host }) => liveness.get(host) === 'up').length > 1
   const isPlaced = owner?.claim.phase === 'active' && owner.evictionReason === undefined
   return {
@@ -112,15 +115,26 @@ const toReplicaView = (slot: Slot, { state, liveness }: ClusterView): ReplicaVie
     ...(globalHost && { only: globalHost }),
     ...describeLocation(slot),
     ready: report !== undefined && (report.isReady || report.serves === 'ready'),
-    moving: isHandover || (stuck === undefined && !isPlaced),
+    moving: !run && (isHandover || (stuck === undefined && !isPlaced)),
     ...(stuck !== undefined && { stuck }),
     ...(report && { status: report.status }),
+    ...(run && { run: toRunView(run) }),
   }
 }
 
-const describeLocation = ({ target, owner }: Slot): Pick<ReplicaView, 'host' | 'why' | 'since'> => {
+const toRunView = ({ id, state, record }: RunStatus): NonNullable<ReplicaView['run']> => ({
+  id,
+  state,
+  ...(record?.exitCode !== undefined && { exit_code: record.exitCode }),
+})
+
+const describeLocation = ({
+  target,
+  owner,
+  run,
+}: Slot): Pick<ReplicaView, 'host' | 'why' | 'since'> => {
   if (target) return { host: target.host, why: target.reason }
-  if (!owner) return {}
+  if (!owner) return run?.host ? { host: run.host, why: run.reason } : {}
   const { reason, claimedAt } = owner.claim
   return { host: owner.host, why: reason, since: new Date(claimedAt).toJSON() }
 }

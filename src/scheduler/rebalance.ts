@@ -43,8 +43,12 @@ export const planRebalance = (view: ClusterView): Map<string, MoveRequest> => {
   return moves
 }
 
-const isMovable = ({ globalHost, service }: Slot, { claim, evictionReason }: Claimant): boolean =>
+const isMovable = (
+  { globalHost, service, run }: Slot,
+  { claim, evictionReason }: Claimant,
+): boolean =>
   !globalHost &&
+  !run &&
   evictionReason === undefined &&
   !service.spec.placement.has_data &&
   !isAtRest(claim, service)

@@ -1,7 +1,9 @@
 // Finishes what a user's edit started: completes a rollout, rolls a failed one back, or reduces a
 // deleted service to a tombstone. No host drives a rollout; any host that sees the outcome writes it.
 import type { ReplicaFailure } from '../runtime/replicas/replica-report.ts'
-import { groupByService, isStopped, isUpToDate, type Slot } from './slots.ts'
+import { isJob } from '../spec/service/service-spec.ts'
+import { hasFailed } from './jobs/run-status.ts'
+import { groupByService, isStopped, isUpToDate, type Slot, type SlotsByService } from './slots.ts'
 import {
   type ClusterState,
   type ServiceRecord,
@@ -28,12 +30,13 @@ export const advanceRollouts = (view: ClusterView): ServiceAmendment[] => {
     if (service.spec.no_start && slots.every(isCreated)) {
       return { serviceKey, record: completeCreation(service), weight: 1 }
     }
-    if (service.converged) return []
+    if (service.converged || isJob(service.spec)) return []
     if (hasConverged(service, slots)) {
       return { serviceKey, record: completeRollout(service), weight: 1 }
     }
     const failure =
-      findFailedJob(serviceKey, service, view.state) ?? findFailedReplica(service, slots)
+      findFailedJob(serviceKey, service, view.state, slotsByService) ??
+      findFailedReplica(service, slots)
     const record = failure && rollBack(service, failure)
     return record ? { serviceKey, record, weight: 2 } : []
   })
@@ -61,12 +64,18 @@ const findFailedJob = (
   serviceKey: string,
   { spec, isRollback }: ServiceRecord,
   { services }: ClusterState,
+  slotsByService: SlotsByService,
 ): ReplicaFailure | undefined => {
   if (isRollback) return undefined
+  // An older CLI marks no service as a job, and such a one is rolled back like any other.
+  const isFailed = (jobKey: string): boolean =>
+    services.get(jobKey)?.rolloutFailure !== undefined ||
+    (slotsByService.get(jobKey) ?? []).some(({ run }) => hasFailed(run?.state))
   const job = spec.needs.find(
-    ({ service, condition }) =>
+    ({ service, condition, required = true }) =>
+      required &&
       condition === 'service_completed_successfully' &&
-      services.get(siblingServiceKey(serviceKey, service))?.rolloutFailure,
+      isFailed(siblingServiceKey(serviceKey, service)),
   )
   return job && { version: spec.version, reason: `dependency ${job.service} failed`, lines: [] }
 }

@@ -1,6 +1,7 @@
 // The scheduler of one host. Each pass decodes the replicated table, finds which hosts are up
 // (`liveness.ts`), chooses a host for every replica (`choose-host.ts`), and advances this host's
-// claims (`claims.ts`) and all rollouts (`rollout.ts`). Its only side effect is writing to the table.
+// claims (`claims.ts`), its runs of jobs (`jobs/run-log.ts`) and all rollouts (`rollout.ts`). Its
+// only side effect is writing to the table.
 import { isDeepStrictEqual } from 'node:util'
 import type { Table } from '../cluster/store/table.ts'
 import { placeReplicas } from './choose-host.ts'
@@ -10,9 +11,18 @@ import {
   suspendAfterRestart,
   syncWithContainers,
 } from './claims.ts'
-import { createStateDecoder, hostCodec, noticeCodec, putRecord, serviceCodec } from './codec.ts'
+import {
+  createStateDecoder,
+  hostCodec,
+  noticeCodec,
+  putRecord,
+  runLogCodec,
+  serviceCodec,
+} from './codec.ts'
 import { recordDataUse } from './data-locality.ts'
 import { findLostEdits } from './desired-state.ts'
+import { advanceRunLogs } from './jobs/run-log.ts'
+import { withRunOutcomes } from './jobs/run-reports.ts'
 import { createLivenessTracker, type ObservedMember } from './liveness.ts'
 import { advanceRollouts } from './rollout.ts'
 import {
@@ -73,11 +83,12 @@ export const createScheduler = ({ self, table, hasPeer }: SchedulerOptions) => {
   const observe = ({ facts, local, members, now, clock }: SchedulerInput) => {
     const stored = readState(clock)
     const claims = lastClaims ?? suspendAfterRestart(savedClaims, local)
+    const reports = local.reports && withRunOutcomes(local.reports, stored, self)
     const record: HostRecord = {
       ...facts,
       isSyncing: true,
       dataUsedAt,
-      claims: syncWithContainers(claims, local, stored),
+      claims: syncWithContainers(claims, { ...local, reports }, stored),
     }
     const state = { ...stored, hosts: new Map(stored.hosts).set(self, record) }
     const { liveness, isSyncing, wakeAt } = trackLiveness(state, members, now)
@@ -107,6 +118,13 @@ export const createScheduler = ({ self, table, hasPeer }: SchedulerOptions) => {
     return !isDeepStrictEqual(next, current)
   }
 
+  /** Returns whether a run log changed. */
+  const updateRuns = (view: ClusterView, { local, clock }: SchedulerInput): boolean => {
+    const logs = advanceRunLogs(view, local, clock)
+    for (const [key, log] of logs) putRecord(table, runLogCodec, key, log)
+    return logs.size > 0
+  }
+
   /** Returns whether a service's record changed. */
   const updateRollouts = (view: ClusterView): boolean => {
     const amendments = advanceRollouts(view)
@@ -120,7 +138,8 @@ export const createScheduler = ({ self, table, hasPeer }: SchedulerOptions) => {
     const { view, record, wakeAt } = observe(input)
     const claimsChanged = updateClaims(view, record.claims, input)
     const rolloutsChanged = !record.isSyncing && updateRollouts(view)
-    const isStable = !claimsChanged && !rolloutsChanged
+    const runsChanged = updateRuns(view, input)
+    const isStable = !claimsChanged && !runsChanged && !rolloutsChanged
     const nextDeadline = Math.min(wakeAt, settleTimers.nextDeadline(input.now))
     return { view, record, isStable, wakeAt: isStable ? nextDeadline : input.now }
   }

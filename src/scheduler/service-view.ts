@@ -4,11 +4,15 @@ import type { ProjectPorts } from '../runtime/replicas/published-ports.ts'
 import type { ReplicaFailure } from '../runtime/replicas/replica-report.ts'
 import { diffSpecs } from '../spec/service/diff-specs.ts'
 import type { TaskStatus } from '../spec/task/status.ts'
-import { unmetDependencies } from './dependencies.ts'
+import { createDependencyChecker, type DependencyChecker } from './dependencies.ts'
+import { describeObstacle } from './dependency-obstacles.ts'
 import { checkConstraints, DRAINED } from './filters.ts'
+import { recallReport } from './jobs/run-reports.ts'
+import { hasFailed } from './jobs/run-status.ts'
 import type { LivenessMap } from './liveness.ts'
 import { findFailedReplica } from './rollout.ts'
 import {
+  currentReport,
   groupByService,
   isOwnerUp,
   isStopped,
@@ -17,13 +21,7 @@ import {
   type SlotsByService,
   trustedReport,
 } from './slots.ts'
-import {
-  type HostRecord,
-  previousVersion,
-  type ServiceRecord,
-  siblingServiceKey,
-  splitServiceKey,
-} from './state.ts'
+import { type HostRecord, previousVersion, type ServiceRecord, splitServiceKey } from './state.ts'
 import { type ClusterView, servicesWithClaims } from './view.ts'
 
 export type ServiceView = {
@@ -48,6 +46,12 @@ export type ServiceView = {
   open_at: readonly { port: number; at: string }[]
   /** The services of the same project that it depends on. */
   needs: readonly string[]
+  /** Those of them with `restart: true`. */
+  restarts_with?: readonly string[]
+  /** Those of them that it starts without, because they are absent, or optional and have failed. */
+  skips?: readonly { service: string; reason: string }[]
+  /** For a job: the id of the run that the last `serfnode up` asked for. */
+  run?: string
   /** `version` is that of the replica's newest container. An older node does not send it. */
   replicas: readonly (TaskStatus & { version?: string })[]
 }
@@ -61,7 +65,7 @@ type StatusContext = {
   /** The keys of the services that have a container which is being removed. */
   releasing: ReadonlySet<string>
   localPorts: ReadonlyMap<string, ProjectPorts>
-  getStatus(serviceKey: string): ServiceStatus
+  dependencies: DependencyChecker
 }
 
 type StatusSubject = {
@@ -80,22 +84,13 @@ export const toServiceViews = (
   view: ClusterView,
   localPorts: ReadonlyMap<string, ProjectPorts>,
 ): ServiceView[] => {
-  const statuses = new Map<string, ServiceStatus>()
   const context: StatusContext = {
     view,
     slotsByService: groupByService(view.slots),
     liveHosts: [...view.state.hosts].filter(([id]) => view.liveness.get(id) === 'up'),
     releasing: servicesWithClaims(view, 'releasing'),
     localPorts,
-    getStatus: (serviceKey) => {
-      const service = view.state.services.get(serviceKey)
-      if (service && !statuses.has(serviceKey)) {
-        // The placeholder ends the recursion: services from two files may depend on each other.
-        statuses.set(serviceKey, { state: 'starting' })
-        statuses.set(serviceKey, determineStatus(serviceKey, service, context))
-      }
-      return statuses.get(serviceKey) ?? { state: 'stopped' }
-    },
+    dependencies: createDependencyChecker(view),
   }
   return [...view.state.services].map(([key, service]) => toServiceView(key, service, context))
 }
@@ -125,11 +120,30 @@ const toServiceView = (
       },
     }),
     ...(rolloutFailure && { trouble: rolloutFailure }),
-    ...context.getStatus(serviceKey),
+    ...determineStatus(serviceKey, service, context),
     ready: reports.filter(({ isReady, serves }) => isReady || serves === 'ready').length,
     open_at: context.localPorts.get(project)?.at.get(name) ?? [],
-    needs: spec.needs.map(({ service }) => service),
+    ...describeDependencies(serviceKey, service, context),
+    ...(service.run && { run: service.run.id }),
     replicas: reports.map(({ status, version }) => ({ ...status, ...(version && { version }) })),
+  }
+}
+
+const describeDependencies = (
+  serviceKey: string,
+  { spec: { needs } }: ServiceRecord,
+  { dependencies }: StatusContext,
+): Pick<ServiceView, 'needs' | 'restarts_with' | 'skips'> => {
+  const restartsWith = needs.flatMap(({ service, restart }) => (restart ? service : []))
+  const skips = dependencies
+    .skipped(serviceKey)
+    .flatMap(({ service, obstacle }) =>
+      obstacle ? { service, reason: describeObstacle(service, obstacle) } : [],
+    )
+  return {
+    needs: needs.map(({ service }) => service),
+    ...(restartsWith.length > 0 && { restarts_with: restartsWith }),
+    ...(skips.length > 0 && { skips }),
   }
 }
 
@@ -179,16 +193,27 @@ const beingCreated: StatusRule = (subject, context) =>
     ? (failedReplica(subject, context) ?? { state: 'starting' })
     : undefined
 
-const failedDependency: StatusRule = ({ serviceKey, service, unfinished }, context) => {
-  if (unfinished.length === 0) return undefined
-  const { view, slotsByService, getStatus } = context
-  for (const dependency of unmetDependencies(serviceKey, service, slotsByService, view.liveness)) {
-    const { state } = getStatus(siblingServiceKey(serviceKey, dependency.service))
-    if (state !== 'failed' && state !== 'stopped') continue
-    const outcome = state === 'failed' ? 'failed' : 'is stopped'
-    return failed(service.spec, `cannot start: dependency ${dependency.service} ${outcome}`)
-  }
-  return undefined
+const failedRun: StatusRule = ({ slots }) => {
+  const slot = slots.find(({ run }) => hasFailed(run?.state))
+  const trouble = slot && recallReport(slot, slot.run?.record)?.trouble
+  return trouble && { state: 'failed', trouble }
+}
+
+/** A replica that has started, or that a user has stopped, waits for nothing. */
+const failedDependency: StatusRule = ({ serviceKey, service, unfinished }, { dependencies }) => {
+  if (unfinished.every((slot) => isStopped(slot) || currentReport(slot)?.hasRun)) return undefined
+  const blocker = dependencies.unmet(serviceKey).find(({ obstacle }) => obstacle)
+  if (!blocker?.obstacle) return undefined
+  const cause = describeObstacle(blocker.service, blocker.obstacle)
+  return failed(service.spec, `cannot start: dependency ${cause}`)
+}
+
+const pausedReplica: StatusRule = ({ service, unfinished }) => {
+  const paused = unfinished.map(currentReport).find((report) => report?.status.state === 'paused')
+  return (
+    paused &&
+    failed(service.spec, `paused; to resume it: docker unpause ${paused.status.container}`)
+  )
 }
 
 const stoppedManually: StatusRule = ({ unfinished }) =>
@@ -225,9 +250,11 @@ const STATUS_RULES = [
   beingDeleted,
   globalWithoutHost,
   blockedReplica,
+  failedRun,
   beingCreated,
   failedDependency,
   stoppedManually,
+  pausedReplica,
   rollingOut,
   failedReplica,
   unpublishedPorts,

@@ -1,13 +1,21 @@
 // Expands each service into one slot per desired replica, and decides which claim owns each slot.
-import { needsQuorum } from '../spec/service/service-spec.ts'
+import { isJob, needsQuorum } from '../spec/service/service-spec.ts'
 import { isFinalState } from '../spec/task/status.ts'
 import { checkConstraints } from './filters.ts'
+import { recallReport } from './jobs/run-reports.ts'
+import {
+  explainStalledRun,
+  findRunStatus,
+  isInProgress,
+  type RunStatus,
+} from './jobs/run-status.ts'
 import { isDown, type LivenessMap, quorumMargin } from './liveness.ts'
 import {
   type Claim,
   type ClaimPhase,
   type ClusterState,
   hostName,
+  type JobRun,
   type ServiceRecord,
   serviceRevision,
 } from './state.ts'
@@ -33,6 +41,8 @@ export type Slot = {
   target?: { host: string; reason: string }
   /** Why the replica runs nowhere, or cannot leave its host. */
   blocked?: string
+  /** For a job: this replica's part of the current run. */
+  run?: RunStatus
 }
 
 type SlotContext = {
@@ -51,6 +61,7 @@ export const buildSlots = (state: ClusterState, liveness: LivenessMap): Slot[] =
   }
   return [...state.services].flatMap(([serviceKey, service]) => {
     if (service.deleting) return []
+    if (service.run) return buildJobSlots(serviceKey, service, service.run, context)
     if (service.spec.placement.is_global) {
       return findGlobalHosts(service, context).map((globalHost) =>
         buildSlot({ serviceKey, service, number: 1, globalHost }, context),
@@ -83,8 +94,7 @@ const buildSlot = (
 ): Slot => {
   const { serviceKey, service, number, globalHost } = replica
   const key = `${serviceKey}/${number}`
-  const claimants = (context.claimsByReplica.get(key) ?? [])
-    .filter(({ host }) => globalHost === undefined || host === globalHost)
+  const claimants = findClaimants(key, replica, context)
     .map(({ host, claim }) => ({
       host,
       claim,
@@ -101,6 +111,55 @@ const buildSlot = (
     ...findOwner(service, claimants, context),
   }
 }
+
+const findClaimants = (
+  key: string,
+  { service, globalHost }: Pick<Slot, 'service' | 'globalHost'>,
+  { claimsByReplica }: SlotContext,
+): Claimant[] =>
+  (claimsByReplica.get(key) ?? [])
+    .filter(({ host }) => globalHost === undefined || host === globalHost)
+    .map((claimant) => (isJob(service.spec) ? withoutEarlierRun(claimant, service) : claimant))
+
+/** The report of a host that has not seen the current run says nothing about it. */
+const withoutEarlierRun = (claimant: Claimant, { run }: ServiceRecord): Claimant => {
+  const { report, ...claim } = claimant.claim
+  return run && report?.run === run.id ? claimant : { ...claimant, claim }
+}
+
+/** A job has the replicas that `up` has bound. They never move, and `scale` adds none. */
+const buildJobSlots = (
+  serviceKey: string,
+  service: ServiceRecord,
+  { id, bindings }: JobRun,
+  context: SlotContext,
+): Slot[] =>
+  bindings
+    .filter(({ number }) => number <= service.spec.replicas)
+    .map((binding) => {
+      const { number, host, reason } = binding
+      const key = `${serviceKey}/${number}`
+      const replica = {
+        service,
+        ...(service.spec.placement.is_global && host && { globalHost: host }),
+      }
+      const run = findRunStatus(key, { ...binding, id }, context)
+      const claimants = findClaimants(key, replica, context)
+      const owner = claimants.find((each) => each.host === host && each.claim.phase !== 'releasing')
+      const target = host && !owner && isInProgress(run.state) && { host, reason }
+      const blocked = explainStalledRun(run, context.state)
+      return {
+        ...replica,
+        key,
+        serviceKey,
+        number,
+        run,
+        claimants,
+        owner,
+        ...(target && { target }),
+        ...(blocked && { blocked }),
+      }
+    })
 
 /** A stateful replica and one that has come to rest are never evicted. */
 const findEvictionReason = (
@@ -197,21 +256,24 @@ const mustWaitForFencing = (
 export const isAtRest = ({ report }: Claim, { spec }: ServiceRecord): boolean =>
   report?.version === spec.version && isFinalState(report.status.state)
 
-/** The replica runs the desired version and is ready. */
-export const isUpToDate = ({ owner, service }: Slot): boolean =>
-  owner?.claim.report?.version === service.spec.version && owner.claim.report.isReady
+/** The owner's report, if it describes the desired version. */
+export const currentReport = ({ owner, service }: Slot): Claim['report'] =>
+  owner?.claim.report?.version === service.spec.version ? owner.claim.report : undefined
+
+/** The replica runs the desired version and is ready, or is of a job and has succeeded. */
+export const isUpToDate = (slot: Slot): boolean =>
+  slot.run ? slot.run.state === 'succeeded' : currentReport(slot)?.isReady === true
 
 /** The replica was stopped in the desired version, or was created in it and not started. */
-export const isStopped = ({ owner, service }: Slot): boolean =>
-  owner?.claim.report?.version === service.spec.version &&
-  owner.claim.report.status.state === 'stopped'
+export const isStopped = (slot: Slot): boolean => currentReport(slot)?.status.state === 'stopped'
 
 export const isOwnerUp = ({ owner }: Slot, liveness: LivenessMap): boolean =>
   owner !== undefined && liveness.get(owner.host) === 'up'
 
 /** The owner's report, unless it claims that a replica serves on a host that is not up. */
 export const trustedReport = (slot: Slot, liveness: LivenessMap): Claim['report'] => {
-  const report = slot.owner?.claim.report
+  if (slot.run?.state === 'unknown') return undefined
+  const report = slot.owner?.claim.report ?? recallReport(slot, slot.run?.record)
   return isOwnerUp(slot, liveness) || !report?.serves ? report : undefined
 }
 

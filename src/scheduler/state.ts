@@ -29,8 +29,43 @@ export type ServiceRecord = {
   isRollback?: boolean
   /** Why the last rollout was rolled back automatically. */
   rolloutFailure?: ReplicaFailure
+  /** For a job: the run that the last `serfnode up` asked for. */
+  run?: JobRun
   deleting?: boolean
 }
+
+/** A service as a user's edit leaves it. */
+export type DesiredService = Omit<ServiceRecord, 'versionVector'>
+
+export type ServiceEdit = readonly [serviceKey: string, service: DesiredService]
+
+export type JobRun = { id: string; bindings: readonly RunBinding[] }
+
+/** The host that runs one replica of a job, and why. Without a host, `reason` is why none could. */
+export type RunBinding = { number: number; host?: string; reason: string }
+
+/** A run that has begun on a host. Times are in Unix ms. */
+export type RunRecord = {
+  id: string
+  /** The version of the job. */
+  version: string
+  state: 'running' | 'succeeded' | 'failed' | 'interrupted'
+  /** The member name of the only node that may start its container. */
+  member: string
+  /** The last start of its container, or 0. */
+  startedAt: number
+  endedAt?: number
+  exitCode?: number
+  /** How it ended. */
+  reason?: string
+  /** What it logged before it failed. */
+  lines?: readonly string[]
+}
+
+/** `run/PROJECT/SERVICE/NUMBER/HOST`: written only by that host. The latest run comes last. */
+export type RunLog = { runs: readonly RunRecord[] }
+
+export const runLogKey = (replicaKey: string, hostId: string): string => `${replicaKey}/${hostId}`
 
 /** What remains of a deleted service, so that later edits continue its version vector. */
 export type ServiceTombstone = Pick<ServiceRecord, 'versionVector'>
@@ -114,6 +149,7 @@ export type ClusterState = {
   hostSpecs: ReadonlyMap<string, HostSpec>
   moves: ReadonlyMap<string, MoveRequest>
   notices: ReadonlyMap<string, ClusterNotice>
+  runLogs: ReadonlyMap<string, RunLog>
 }
 
 /** The total number of user edits of a service. */

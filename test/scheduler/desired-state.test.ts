@@ -104,7 +104,10 @@ describe('a service', () => {
   test('fails if a dependency has failed', () => {
     const sim = running({ migrate: spec({ image: 'bad' }), web: web('a', AFTER_JOB) })
     assert.deepEqual([serviceView(sim)?.state, sim.where('web')], ['failed', []])
-    assert.equal(serviceView(sim)?.trouble?.reason, 'cannot start: dependency migrate failed')
+    assert.match(
+      `${serviceView(sim)?.trouble?.reason}`,
+      /^cannot start: dependency migrate failed;/,
+    )
   })
 
   test('fails if no host fits, even if it is running or global', () => {
@@ -140,7 +143,10 @@ describe('a service', () => {
       web: web('a', { needs: [{ service: 'db', condition: 'service_started' }] }),
     })
     sim.on('h2', (table, view) => deleteServices(table, view, 'shop'))
-    const { services } = localAssignments(sim.host('h2').view!)['shop']!
+    const { services } = localAssignments(sim.host('h2').view!, {
+      containers: new Map(),
+      isSaved: () => true,
+    })['shop']!
     assert.deepEqual([services['web']?.deletion, services['db']?.deletion], ['now', 'later'])
     sim.run(5_000)
     assert.equal(versions(sim), '')

@@ -2,21 +2,40 @@ import type { TableEntry } from '../../src/cluster/store/entry.ts'
 import { createTable } from '../../src/cluster/store/table.ts'
 import type { ReplicaReport } from '../../src/runtime/replicas/replica-report.ts'
 import { localAssignments } from '../../src/scheduler/assignments.ts'
+import type { LocalContainer } from '../../src/scheduler/claims.ts'
+import { runLogCodec } from '../../src/scheduler/codec.ts'
 import type { ObservedMember } from '../../src/scheduler/liveness.ts'
 import { createScheduler } from '../../src/scheduler/scheduler.ts'
 import type { ClusterView } from '../../src/scheduler/view.ts'
-import type { ServiceSpec } from '../../src/spec/service/service-spec.ts'
+import { isJob, type ServiceSpec } from '../../src/spec/service/service-spec.ts'
+import {
+  isRunning,
+  type SimulatedRun,
+  startRun,
+  toRunContainer,
+  toRunReport,
+} from './simulated-run.ts'
 
 const START_MS = 800
+const SAVE_INTERVAL_MS = 1_000
 const EPOCH = 1_800_000_000_000
 
-/** The image `bad` never becomes ready, and `job` exits with 0. Without `upAt` it is not running. */
-type SimulatedContainer = { spec: ServiceSpec; createdAt: number; upAt?: number | undefined }
+/**
+ * The image `bad` never becomes ready, and `job` exits with 0. Without `upAt` it is not running.
+ * Only the container of a job has `run`.
+ */
+type SimulatedContainer = {
+  spec: ServiceSpec
+  createdAt: number
+  upAt?: number | undefined
+  run?: SimulatedRun
+}
 
 export const isUp = ({ spec, upAt }: SimulatedContainer, now: number): boolean =>
   upAt !== undefined && upAt <= now && spec.image !== 'bad'
 
 const toReport = (container: SimulatedContainer, now: number): ReplicaReport => {
+  if (container.run) return toRunReport(container.spec, container.run, now)
   const { version, image } = container.spec
   const isReady = isUp(container, now)
   const state = isReady && image === 'job' ? 'done' : 'running'
@@ -32,19 +51,42 @@ const toReport = (container: SimulatedContainer, now: number): ReplicaReport => 
       since: '2027-01-15T08:00:00Z',
       restarts: 0,
       warnings: [],
+      ...(isReady &&
+        container.spec.container.Healthcheck && {
+          health: { status: 'healthy', since: '2027-01-15T08:00:00Z' },
+        }),
     },
     ...(isReady && state === 'running' && { serves: 'ready' }),
     ...(image === 'bad' && { trouble: { version, reason: 'exited with code 1', lines: [] } }),
   }
 }
 
+const toLocalContainer = (container: SimulatedContainer, now: number): LocalContainer => {
+  const {
+    spec: { version },
+    createdAt,
+    upAt,
+    run,
+  } = container
+  const common = {
+    version,
+    createdAt,
+    startedAt: createdAt,
+    isRunning: upAt !== undefined && !(container.spec.image === 'job' && isUp(container, now)),
+    exitCode: 0,
+  }
+  return { ...common, ...(run && toRunContainer(run, now)) }
+}
+
 /** The real table and scheduler on a host whose engine and clock are simulated. */
 export const createSimulatedHost = (
   id: string,
   time: { now: number },
-  onStart: (key: string) => void,
+  onStart: (key: string, version: string) => void,
 ) => {
   let starts = 0
+  let isSaving = false
+  const savedRunLogs = new Map<string, TableEntry>()
   const clock = (): number => EPOCH + time.now + host.skewMs
   const startNode = (records: TableEntry[]) => {
     const table = createTable({ by: id, incarnation: `${++starts}`, now: clock, records })
@@ -59,10 +101,43 @@ export const createSimulatedHost = (
     }
   }
 
-  const reconcile = (view: ClusterView): void => {
+  /** Like the real reconciler, it creates and starts whatever it is not told to wait with. */
+  const reconcileJob = (key: string, spec: ServiceSpec): void => {
+    const existing = host.containers.get(key)
+    if (existing?.run && existing.spec.version === spec.version) {
+      if (existing.run.endsAt !== undefined) return
+      existing.run = startRun(spec, time.now)
+      onStart(key, spec.version)
+    } else {
+      host.containers.set(key, { spec, createdAt: clock(), run: {} })
+    }
+    host.wakeAt = 0
+  }
+
+  /** Saving takes until the next step, and a power cut loses the run logs that were not saved. */
+  const isSaved = (logKey: string): boolean => {
+    const entry = host.table.get(runLogCodec.key(logKey))
+    if (entry && savedRunLogs.get(entry.key) === entry) return true
+    host.wakeAt = 0
+    isSaving = true
+    return false
+  }
+  const save = (): void => {
+    for (const entry of host.table.all()) {
+      if (entry.key.startsWith(runLogCodec.prefix)) savedRunLogs.set(entry.key, entry)
+    }
+    isSaving = false
+  }
+  const recordsOnDisk = (): TableEntry[] => [
+    ...host.table.all().filter(({ key, by }) => by !== id || !key.startsWith(runLogCodec.prefix)),
+    ...savedRunLogs.values(),
+  ]
+
+  const reconcile = (view: ClusterView, local: ReadonlyMap<string, LocalContainer>): void => {
     const { containers } = host
+    const assignments = localAssignments(view, { containers: local, isSaved })
     const desired = new Set<string>()
-    for (const [project, { services }] of Object.entries(localAssignments(view))) {
+    for (const [project, { services }] of Object.entries(assignments)) {
       for (const [name, { spec, numbers, updateUpTo, waitingFor, deletion }] of Object.entries(
         services,
       )) {
@@ -70,6 +145,10 @@ export const createSimulatedHost = (
         for (const number of numbers) {
           const key = `${project}/${name}/${number}`
           desired.add(key)
+          if (isJob(spec)) {
+            if (!waitingFor?.[number]?.length) reconcileJob(key, spec)
+            continue
+          }
           const existing = containers.get(key)
           const isUpToDate = existing?.upAt !== undefined && existing.spec.version === spec.version
           const awaitsTurn = existing && isUp(existing, time.now) && number > (updateUpTo ?? number)
@@ -77,11 +156,11 @@ export const createSimulatedHost = (
           containers.set(key, { spec, createdAt: clock(), upAt: time.now + START_MS })
           for (const volume of spec.placement.volumes) host.data.add(volume)
           host.wakeAt = 0
-          onStart(key)
+          onStart(key, spec.version)
         }
       }
     }
-    for (const [key, { upAt = 0 }] of containers) {
+    for (const [key, { run, upAt = run?.endsAt ?? 0 }] of containers) {
       if (upAt > time.now) host.wakeAt = Math.min(host.wakeAt, upAt)
       if (desired.has(key) || view.state.projects.size === 0) continue
       containers.delete(key)
@@ -101,8 +180,10 @@ export const createSimulatedHost = (
     view: undefined as ClusterView | undefined,
     step: (): void => {
       const { now } = time
+      if (isSaving || now % SAVE_INTERVAL_MS === 0) save()
       if (now < host.wakeAt && host.lastIndex === host.table.index()) return
       const containers = [...host.containers]
+      const local = new Map(containers.map(([key, each]) => [key, toLocalContainer(each, now)]))
       const { view, wakeAt } = host.schedule({
         facts: {
           name: id,
@@ -116,12 +197,7 @@ export const createSimulatedHost = (
           ports: {},
         },
         local: {
-          containers: new Map(
-            containers.map(([key, { createdAt, upAt }]) => [
-              key,
-              { createdAt, isRunning: upAt !== undefined },
-            ]),
-          ),
+          containers: local,
           reports: new Map(containers.map(([key, container]) => [key, toReport(container, now)])),
         },
         members: [...host.members.values()],
@@ -129,15 +205,20 @@ export const createSimulatedHost = (
         clock: clock(),
       })
       Object.assign(host, { view, wakeAt, lastIndex: host.table.index() })
-      reconcile(view)
+      reconcile(view, local)
     },
     kill: (): void => {
       host.isOn = false
-      for (const container of host.containers.values()) container.upAt = undefined
+      isSaving = false
+      for (const container of host.containers.values()) {
+        container.upAt = undefined
+        const { run } = container
+        if (run && isRunning(run, time.now)) run.endsAt = undefined
+      }
     },
     /** Starts a new node with `records` on its disk: by default, those that the last one had. */
     boot: (records?: TableEntry[]): void => {
-      Object.assign(host, { isOn: true }, startNode(records ?? host.table.all()))
+      Object.assign(host, { isOn: true }, startNode(records ?? recordsOnDisk()))
     },
   }
   return host

@@ -19,8 +19,13 @@ export const createSimulation = (count: number, seed = 1) => {
   }
   const time = { now: 0 }
   const starts: string[] = []
+  /** Each start as `shop/web/1 VERSION`. The version of a job's container is the id of its run. */
+  const startedVersions: string[] = []
   const hosts = Array.from({ length: count }, (_, index) =>
-    createSimulatedHost(`h${index + 1}`, time, (key) => starts.push(`${key} h${index + 1}`)),
+    createSimulatedHost(`h${index + 1}`, time, (key, version) => {
+      starts.push(`${key} h${index + 1}`)
+      startedVersions.push(`${key} ${version}`)
+    }),
   )
   const byId = new Map(hosts.map((simulated) => [simulated.id, simulated]))
   const host = (id: string): SimulatedHost => byId.get(id)!
@@ -113,6 +118,7 @@ export const createSimulation = (count: number, seed = 1) => {
     random,
     time,
     starts,
+    startedVersions,
     run,
     on,
     /** `side`: the hosts that are split off. `between`: two hosts that reach each other only through others. */

@@ -6,7 +6,7 @@ import type { Docker } from '../../drivers/docker/client.ts'
 import type { ObservedContainer } from '../../runtime/observed-container.ts'
 import { PORT_PUBLISHER, type ProjectPorts } from '../../runtime/replicas/published-ports.ts'
 import { parseReplicaId, replicaKey } from '../../runtime/replicas/rollout.ts'
-import type { LocalReplicas } from '../../scheduler/claims.ts'
+import type { LocalContainer, LocalReplicas } from '../../scheduler/claims.ts'
 import type { ObservedMember } from '../../scheduler/liveness.ts'
 import type { HostFacts } from '../../scheduler/state.ts'
 import { capabilityLabels } from '../../spec/service/capabilities.ts'
@@ -44,12 +44,16 @@ export const toPortStatuses = (ports: ReadonlyMap<string, ProjectPorts>): HostFa
 export const toLocalContainers = (
   containers: readonly ObservedContainer[],
 ): LocalReplicas['containers'] => {
-  const replicas = new Map<string, { createdAt: number; isRunning: boolean }>()
-  for (const { taskId, createdAt, status } of containers) {
+  const replicas = new Map<string, LocalContainer>()
+  for (const { taskId, specHash, createdAt, startedAt, status, exitCode } of containers) {
     const replica = parseReplicaId(taskId)
     if (replica.service === PORT_PUBLISHER || replicas.get(replicaKey(replica))?.isRunning) continue
     replicas.set(replicaKey(replica), {
+      // The reconciler replaces a dead container, so it is of no version.
+      version: status === 'dead' ? '' : specHash,
       createdAt,
+      startedAt: status === 'created' ? 0 : startedAt,
+      exitCode,
       isRunning: status === 'running' || status === 'paused',
     })
   }

@@ -54,6 +54,7 @@ import {
   toPortStatuses,
 } from './host-facts.ts'
 import { createHostNames } from './host-names.ts'
+import { createRunLogSaver } from './run-log-saver.ts'
 import type { SharedTables } from './shared-tables.ts'
 
 export type HostSchedulingOptions = {
@@ -93,6 +94,7 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
     log.warn({ error: describeError(error) }, 'could not save the names of services')
   const names = createHostNames({ net, store, proxy, onError })
   const wake = createWaker()
+  const isSaved = createRunLogSaver({ table, wake: wake.now, log, signal })
   let local: { containers: LocalReplicas['containers']; data: readonly string[] } | undefined
   let observed: ObservedReplicas | undefined
   let view: ClusterView | undefined
@@ -111,7 +113,7 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
       clock: Date.now(),
     })
     view = result.view
-    const assignments = localAssignments(view)
+    const assignments = localAssignments(view, { containers: local.containers, isSaved })
     const addresses = new Map(
       members.flatMap(({ id, addr, refused }) => (refused ? [] : [[id, addr] as const])),
     )

@@ -34,6 +34,14 @@ export const ProjectServiceSchema = v.strictObject({
     }),
   ),
   needs: v.array(describedString('A service that this one depends on.')),
+  restarts_with: v.optional(v.array(describedString('A dependency with `restart: true`.'))),
+  skips: v.optional(
+    described(
+      v.array(v.strictObject({ service: v.string(), reason: v.string() })),
+      'The dependencies that it starts without: absent ones, and optional ones that have failed.',
+    ),
+  ),
+  run: v.optional(describedString('For a job: the id of its current run.')),
   replicas: v.array(
     v.strictObject({
       ...TaskStatusSchema.entries,
@@ -88,6 +96,24 @@ export const ReplicaSchema = v.strictObject({
   stuck: v.optional(describedString('Why it cannot be scheduled, or cannot leave its host.')),
   unfit: v.record(v.string(), describedString('Why the host with this id cannot run it.')),
   status: v.optional(TaskStatusSchema),
+  run: v.optional(
+    described(
+      v.strictObject({
+        id: v.string(),
+        state: v.picklist([
+          'pending',
+          'running',
+          'succeeded',
+          'failed',
+          'interrupted',
+          'unplaced',
+          'unknown',
+        ]),
+        exit_code: v.optional(v.number()),
+      }),
+      'For a job: the run that the last `up` asked for. `unknown`: its host is unreachable.',
+    ),
+  ),
 })
 
 export const HostsSchema = v.strictObject({

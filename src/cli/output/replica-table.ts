@@ -11,8 +11,11 @@ export const replicaName = ({ project, service, number }: ReplicaView): string =
 export const replicaHostName = ({ hosts }: PlacementView, { host }: ReplicaView): string =>
   hosts.find(({ id }) => id === host)?.name ?? '-'
 
-export const replicaState = ({ status, stuck }: ReplicaView): string =>
-  status ? childState(status) : stuck === undefined ? 'moving' : 'waiting'
+export const replicaState = ({ status, stuck, run }: ReplicaView): string => {
+  if (run?.state === 'unknown') return run.state
+  if (status) return childState(status)
+  return stuck === undefined && !run ? 'moving' : 'waiting'
+}
 
 export const replicaReason = ({ status, stuck }: ReplicaView): string =>
   [stuck, status && formatChildReason(status, Date.now())].filter(Boolean).join('; ')

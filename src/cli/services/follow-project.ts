@@ -16,6 +16,12 @@ const describeProgress = (service: ServiceView): string => {
   return `${updated.length} of ${wanted} replicas on the new version`
 }
 
+const describeRun = ({ replicas }: ServiceView): string => {
+  const retried = replicas.find(({ state, restarts }) => state === 'backoff' || restarts > 0)
+  if (retried?.last_reason) return `retrying: ${retried.last_reason}`
+  return replicas.some(({ state }) => state === 'running') ? 'running' : 'starting'
+}
+
 /** What a service is doing, in a few words. */
 export const describeServiceState = (service: ServiceView): string => {
   const { state, wanted, replicas, trouble } = service
@@ -26,6 +32,7 @@ export const describeServiceState = (service: ServiceView): string => {
   if (['stopping', 'stopped', 'failed'].includes(state)) return state
   const waiting = replicas.find((replica) => replica.waiting_for)?.waiting_for ?? []
   if (waiting.length > 0) return `waits for ${waiting.join(', ')}`
+  if (service.run !== undefined) return describeRun(service)
   return `${trouble ? 'rolling back' : state}${wanted > 1 ? `, ${describeProgress(service)}` : ''}`
 }
 

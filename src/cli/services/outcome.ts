@@ -1,36 +1,78 @@
 import { joinHostPort } from '../../lib/net.ts'
 import type { ServiceView } from '../../scheduler/service-view.ts'
 import { CliError } from '../cli-error.ts'
+import { printable } from '../output/printable.ts'
+import { type Screen, warn } from '../output/screen.ts'
 
 /**
  * The reason of a service that failed only because of a dependency, in the words of any version.
  */
-const DEPENDENCY_FAILURE = /^(waits for|cannot start: dependency)/
+const DEPENDENCY_FAILURE = /^(waits for|(cannot start: )?dependency)/
 
 /**
  * An error for the services that did not reach their requested version, if any. A service that was
- * rolled back counts too, although it is running.
+ * rolled back counts too, although it is running. An optional dependency of another does not.
  */
 export const findServiceFailure = (
   services: readonly ServiceView[],
   requestedVersions: ReadonlyMap<string, string>,
 ): CliError | undefined => {
-  const failed = services.filter(
+  const requested = services.filter(({ name }) => requestedVersions.has(name))
+  const failed = requested.filter(
     ({ name, state, trouble }) =>
-      requestedVersions.has(name) &&
-      (state === 'failed' || trouble?.version === requestedVersions.get(name)),
+      (state === 'failed' || trouble?.version === requestedVersions.get(name)) &&
+      !isOptional(name, requested),
   )
   const rootCause =
     failed.find(({ trouble }) => !DEPENDENCY_FAILURE.test(trouble?.reason ?? '')) ?? failed[0]
-  if (!rootCause) return undefined
-  const lines = failed.map(({ name, state, trouble }) => {
-    const outcome = state === 'failed' ? 'does not run' : 'was not updated and runs as before'
+  if (!rootCause) return findReplacedRun(requested, requestedVersions)
+  const lines = failed.map((service) => {
+    const { name, trouble } = service
     const logTail = (trouble?.lines ?? []).map((line) => `\n  ${line}`).join('')
-    return `${name} ${outcome}: ${trouble?.reason ?? 'reason unknown'}${logTail}`
+    return `${name} ${describeFailure(service)}: ${trouble?.reason ?? 'reason unknown'}${logTail}`
   })
   return new CliError('failed', lines.join('\n'), {
     hint: `to see more: serfnode ${rootCause.replicas.length > 0 ? 'logs' : 'explain'} ${rootCause.name}`,
   })
+}
+
+const describeFailure = ({ state, run, replicas }: ServiceView): string => {
+  if (state !== 'failed') return 'was not updated and runs as before'
+  if (run === undefined) return 'does not run'
+  return replicas.some(({ state }) => state === 'failed') ? 'failed' : 'has not completed'
+}
+
+/** Every service that depends on it starts without it. */
+const isOptional = (name: string, services: readonly ServiceView[]): boolean => {
+  const dependents = services.filter(({ needs }) => needs.includes(name))
+  return (
+    dependents.length > 0 &&
+    dependents.every(({ skips = [] }) => skips.some(({ service }) => service === name))
+  )
+}
+
+/** The success of another version of a job is not the one that was asked for. */
+const findReplacedRun = (
+  requested: readonly ServiceView[],
+  requestedVersions: ReadonlyMap<string, string>,
+): CliError | undefined => {
+  const job = requested.find(
+    ({ name, run, version }) => run !== undefined && version !== requestedVersions.get(name),
+  )
+  return (
+    job &&
+    new CliError('conflict', `another serfnode up has replaced ${job.name} with its own version`, {
+      hint: 'to run this version, run serfnode up again',
+    })
+  )
+}
+
+export const warnOfSkippedDependencies = (services: readonly ServiceView[], err: Screen): void => {
+  for (const { name, skips = [] } of services) {
+    for (const { reason } of skips) {
+      warn(err, printable(`${name} does not wait for a dependency: ${reason}`))
+    }
+  }
 }
 
 /** Well-known ports that do not speak HTTP. */

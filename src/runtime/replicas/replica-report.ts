@@ -23,6 +23,8 @@ export type ReplicaReport = {
   /** The best that any of its containers can offer for connections. */
   serves?: 'ready' | 'runs'
   trouble?: ReplicaFailure
+  /** For a job: the id of the run that it describes. The scheduler sets it. */
+  run?: string
 }
 
 /** By replica key. */

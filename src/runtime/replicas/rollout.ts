@@ -1,7 +1,12 @@
 // Decides which containers of its replicas a host needs right now. During an update a replica may
 // have two: the new one starts beside the old one, which drains once the new one is ready. The
 // scheduler says whose turn it is, and the reconciler does the starting and removing. Pure.
-import { needsQuorum, type ServiceSpec, updateOrder } from '../../spec/service/service-spec.ts'
+import {
+  isJob,
+  needsQuorum,
+  type ServiceSpec,
+  updateOrder,
+} from '../../spec/service/service-spec.ts'
 import type { ObservedContainer } from '../observed-container.ts'
 import type { HostAssignments, ServiceAssignment } from './assignments.ts'
 
@@ -198,7 +203,9 @@ const drain = (
 export const findInPlaceUpdates = (before: RolloutPlan, after: RolloutPlan): Replica[] =>
   after.replicas.filter(({ id, intent, spec }) => {
     const previous = before.replicas.findLast((replica) => replica.id === id)
-    if (!previous || intent !== 'run' || updateOrder(spec) === 'start-first') return false
+    if (intent !== 'run' || updateOrder(spec) === 'start-first') return false
+    // The container of a job's previous run is removed before the next run is planned.
+    if (!previous) return isJob(spec)
     return previous.intent !== 'run' || previous.spec.version !== spec.version
   })
 

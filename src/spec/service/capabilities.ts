@@ -4,7 +4,7 @@
 // A capability is stored as an engine label of the host, and a need as a placement constraint on
 // that label. Every release evaluates those, so even an old host that joins later stays away.
 import { isCopyUseless } from '../container/file-targets.ts'
-import type { PlacementConstraint, ServiceSpec } from './service-spec.ts'
+import { isJob, type PlacementConstraint, type ServiceSpec } from './service-spec.ts'
 
 type Capability = {
   /** What the user wrote, for messages: `post_start`. */
@@ -36,6 +36,16 @@ const CAPABILITIES: Readonly<Record<string, Capability>> = {
   'volume-relabel': {
     feature: 'an SELinux label on a named volume',
     isNeededBy: ({ host }) => (host.Mounts ?? []).some(({ Relabel }) => Relabel !== undefined),
+  },
+  jobs: {
+    feature: 'service_completed_successfully',
+    isNeededBy: (spec) =>
+      isJob(spec) ||
+      spec.needs.some(({ condition }) => condition === 'service_completed_successfully'),
+  },
+  'optional-dependencies': {
+    feature: 'depends_on with required: false',
+    isNeededBy: ({ needs }) => needs.some(({ required }) => required === false),
   },
   'restart-unhealthy': {
     feature: 'x-serfnode.restart_unhealthy',

@@ -1,0 +1,67 @@
+// Why a dependency will not meet its condition without a user, and what the user can do about it.
+import type { ReplicaReport } from '../runtime/replicas/replica-report.ts'
+import type { ServiceDependency } from '../spec/service/service-spec.ts'
+import { DRAINED } from './filters.ts'
+import type { RunState } from './jobs/run-status.ts'
+import { currentReport, type Slot } from './slots.ts'
+
+const USE_SERVICE_STARTED = 'use condition: service_started'
+
+/** Each text follows the name of the dependency, which is also the argument. */
+const OBSTACLES = {
+  absent: () => 'is not deployed',
+  'scaled-to-zero': () => 'has no replicas',
+  failed: (name) => `failed; see why with: serfnode logs ${name}`,
+  interrupted: (name) => `was interrupted; to run it again: serfnode up ${name}`,
+  unknown: (name) => `has an unknown outcome; see: serfnode explain ${name}`,
+  unplaced: (name) => `has no host; see why with: serfnode explain ${name}`,
+  stopped: (name) => `is stopped; to start it: serfnode start ${name}`,
+  paused: () => 'is paused; resume its container with: docker unpause',
+  finished: () => `has finished, so it cannot be healthy; ${USE_SERVICE_STARTED}`,
+  'no-health-check': () => `has no health check; add one, or ${USE_SERVICE_STARTED}`,
+  'always-restarted': () => 'is always restarted, so it never completes; give it restart: "no"',
+  'cannot-start': (name) => `cannot start either; see why with: serfnode explain ${name}`,
+  cycle: () => 'is part of a dependency cycle; remove one depends_on',
+} satisfies Record<string, (name: string) => string>
+
+export type Obstacle = keyof typeof OBSTACLES
+
+/** `db is stopped; to start it: serfnode start db`. */
+export const describeObstacle = (service: string, obstacle: Obstacle): string =>
+  `${service} ${OBSTACLES[obstacle](service)}`
+
+const RUN_OBSTACLES: Partial<Record<RunState, Obstacle>> = {
+  failed: 'failed',
+  interrupted: 'interrupted',
+  unknown: 'unknown',
+  unplaced: 'unplaced',
+  succeeded: 'finished',
+}
+
+/** For a replica that does not meet the condition. Undefined if it may still do so. */
+export const findObstacle = (slot: Slot, dependency: ServiceDependency): Obstacle | undefined => {
+  const { run, blocked, owner, service } = slot
+  if (run && RUN_OBSTACLES[run.state]) return RUN_OBSTACLES[run.state]
+  if (blocked !== undefined && owner?.evictionReason !== DRAINED) return 'unplaced'
+  // An update that fails is rolled back, and the dependent then waits for the old version.
+  const hasFailed = owner?.claim.report?.trouble?.version === service.spec.version
+  if (hasFailed) return service.rollbackTarget ? undefined : 'failed'
+  const report = currentReport(slot)
+  return report && findReportedObstacle(report, slot, dependency)
+}
+
+const findReportedObstacle = (
+  { status: { state, health }, isReady }: ReplicaReport,
+  { service: { spec } }: Slot,
+  { condition }: ServiceDependency,
+): Obstacle | undefined => {
+  if (state === 'stopped' || state === 'paused' || state === 'failed') return state
+  if (condition === 'service_healthy') {
+    if (state === 'done') return 'finished'
+    return state === 'running' && isReady && !health ? 'no-health-check' : undefined
+  }
+  const isAlwaysRestarted = ['always', 'unless-stopped'].includes(spec.restart.policy)
+  return condition === 'service_completed_successfully' && isAlwaysRestarted
+    ? 'always-restarted'
+    : undefined
+}

@@ -1,0 +1,65 @@
+// Gives each job of an `up` a new run, and binds each of its replicas to a host. Nothing else does,
+// so no failover, drain, rebalance or rollback can start a job.
+import { stableHash } from '../../lib/hash.ts'
+import { isJob, type ServiceSpec } from '../../spec/service/service-spec.ts'
+import { placeReplicas } from '../choose-host.ts'
+import { DRAINED } from '../filters.ts'
+import { isDown, type LivenessMap } from '../liveness.ts'
+import type { Slot } from '../slots.ts'
+import { type ClusterState, hostName, type RunBinding, type ServiceEdit } from '../state.ts'
+import type { ClusterView } from '../view.ts'
+
+/** `nonce` must differ for each `up` on this host. */
+export const bindRuns = (
+  edits: readonly ServiceEdit[],
+  view: ClusterView,
+  nonce: string,
+): readonly ServiceEdit[] => {
+  if (!edits.some(([, { spec }]) => isJob(spec))) return edits
+  const planned = edits.map((edit) => joinCurrentRun(edit, view))
+  // A job that has no run yet is placed like any service, together with those that share its data.
+  const services = new Map(view.state.services)
+  for (const [serviceKey, service] of planned) {
+    services.set(serviceKey, { ...service, versionVector: {} })
+  }
+  const state = { ...view.state, services }
+  const slots = placeReplicas(state, view.liveness)
+  return planned.map(([serviceKey, service]) => {
+    if (!isJob(service.spec) || service.run) return [serviceKey, service]
+    const bindings = slots
+      .filter((slot) => slot.serviceKey === serviceKey)
+      .map((slot) => toBinding(slot, state, view.liveness))
+    const id = stableHash([view.self, nonce, serviceKey])
+    return [serviceKey, { ...service, run: { id, bindings } }]
+  })
+}
+
+/** As in Compose, `up` waits for an unchanged job that is running, and `create` leaves one alone. */
+const joinCurrentRun = (edit: ServiceEdit, { state, slots }: ClusterView): ServiceEdit => {
+  const [serviceKey, service] = edit
+  const { no_start, ...spec } = service.spec
+  const run = state.services.get(serviceKey)?.run
+  const current = slots.filter((slot) => slot.serviceKey === serviceKey)
+  const joins =
+    isUnchangedJob(spec, current) &&
+    current.every((slot) => (no_start ? slot.run?.record : slot.run?.state === 'running'))
+  return run && joins ? [serviceKey, { ...service, spec, run }] : edit
+}
+
+const isUnchangedJob = (spec: ServiceSpec, current: readonly Slot[]): boolean =>
+  isJob(spec) &&
+  current[0]?.service.spec.version === spec.version &&
+  (spec.placement.is_global || current.length === spec.replicas)
+
+const toBinding = (slot: Slot, state: ClusterState, liveness: LivenessMap): RunBinding => {
+  const { number, target, owner, blocked } = slot
+  if (target) return { number, ...target }
+  if (!owner) return { number, reason: blocked ?? 'no host that fits was ready' }
+  if (isDown(liveness.get(owner.host))) {
+    return { number, reason: blocked ?? `waits for ${hostName(state, owner.host)} to be fenced` }
+  }
+  // Like any replica, it stays on a drained host while no other host can take it.
+  return blocked !== undefined && owner.evictionReason !== DRAINED
+    ? { number, reason: blocked }
+    : { number, host: owner.host, reason: owner.claim.reason }
+}

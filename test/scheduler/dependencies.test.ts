@@ -1,0 +1,74 @@
+import assert from 'node:assert/strict'
+import { describe, test } from 'node:test'
+import type { ServiceDependency, ServiceSpec } from '../../src/spec/service/service-spec.ts'
+import { placed, spec } from '../runtime/replicas/fixtures.ts'
+import { deployed, job, needing, serviceOn } from './job-fixtures.ts'
+
+type Case = [ServiceDependency['condition'], Record<string, ServiceSpec>, cause: string]
+
+const NOWHERE = placed({ constraints: [{ key: 'node.labels.a', is: true, value: 'b' }] })
+
+const OBSTACLES: Case[] = [
+  ['service_healthy', { db: spec({ image: 'bad' }) }, 'db failed; see why with: serfnode logs db'],
+  ['service_healthy', { db: spec() }, 'db has no health check'],
+  ['service_healthy', { db: spec({ image: 'job' }) }, 'db has finished'],
+  ['service_started', { db: NOWHERE }, 'db has no host'],
+  [
+    'service_started',
+    { db: needing('disk', 'service_started'), disk: NOWHERE },
+    'db cannot start either',
+  ],
+  ['service_completed_successfully', { db: job('bad') }, 'db failed'],
+  ['service_completed_successfully', { db: spec() }, 'db is always restarted'],
+]
+
+describe('a dependency that will not meet its condition', () => {
+  for (const [condition, services, cause] of OBSTACLES) {
+    test(`fails its dependent, unless it is optional: ${cause}`, () => {
+      const optional = spec({ needs: [{ service: 'db', condition, required: false }] })
+      const sim = deployed({ ...services, web: needing('db', condition), optional }, 2)
+      const { state, trouble } = serviceOn(sim, 'h2', 'web')
+      assert.deepEqual([state, sim.where('web')], ['failed', []])
+      assert.match(`${trouble?.reason}`, new RegExp(`^cannot start: dependency ${cause}`))
+      const view = serviceOn(sim, 'h2', 'optional')
+      assert.equal(view.state, 'ready')
+      assert.match(`${view.skips?.[0]?.reason}`, new RegExp(`^${cause}`))
+    })
+  }
+
+  test('is found in a cycle', () => {
+    const sim = deployed(
+      { a: needing('b', 'service_started'), b: needing('a', 'service_started') },
+      1,
+    )
+    for (const name of ['a', 'b']) {
+      assert.match(`${serviceOn(sim, 'h1', name).trouble?.reason}`, /dependency cycle/)
+    }
+  })
+
+  test('is skipped if it is absent or has no replicas', () => {
+    const needs = ['absent', 'none'].map(
+      (service) => ({ service, condition: 'service_healthy' }) as const,
+    )
+    const sim = deployed({ none: spec({ replicas: 0 }), web: spec({ needs }) }, 1)
+    const { state, skips } = serviceOn(sim, 'h1', 'web')
+    assert.deepEqual(
+      [state, skips?.map(({ reason }) => reason)],
+      ['ready', ['absent is not deployed', 'none has no replicas']],
+    )
+  })
+})
+
+test('a dependent starts once its dependency is healthy', () => {
+  const db = spec({ container: { Image: 'app', Healthcheck: { Test: ['CMD', 'true'] } } })
+  const sim = deployed({ app: needing('db', 'service_healthy'), db }, 1)
+  assert.deepEqual(sim.starts, ['shop/db/1 h1', 'shop/app/1 h1'])
+})
+
+test('an optional dependency is awaited while it may still succeed', () => {
+  const needs = [
+    { service: 'migrate', condition: 'service_completed_successfully', required: false } as const,
+  ]
+  const sim = deployed({ migrate: job('slow'), web: spec({ needs }) }, 1)
+  assert.deepEqual([sim.where('web'), serviceOn(sim, 'h1', 'web').state], [[], 'starting'])
+})
