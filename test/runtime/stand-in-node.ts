@@ -6,6 +6,7 @@ import {
   superviseChildren,
 } from '../../src/runtime/children/supervise-children.ts'
 import type { RuntimeDocker } from '../../src/runtime/docker.ts'
+import { removeFileVolume } from '../../src/runtime/files/file-volume.ts'
 import { borrowedVolumes, inheritedVolumes } from '../../src/runtime/labels.ts'
 import { findLeftoverVolumes } from '../../src/runtime/volumes/leftover-volumes.ts'
 import { removeVolumeIfFree } from '../../src/runtime/volumes/remove-volume.ts'
@@ -37,6 +38,7 @@ export const sweep = async (suite: string): Promise<void> => {
   )
   for (const { Id, Labels } of ofSuite) {
     await docker.removeContainer(Id, { force: true, volumes: true }).catch(() => {})
+    await removeFileVolume(docker, Labels)
     const volumes = [...borrowedVolumes(Labels), ...inheritedVolumes(Labels)]
     for (const name of volumes) await removeVolumeIfFree(docker, name)
   }

@@ -3,6 +3,7 @@
 
 import type { ContainerConfig, HostConfig } from '../../drivers/docker/container-types.ts'
 import { stableHash } from '../../lib/hash.ts'
+import { isCopyUseless } from '../container/file-targets.ts'
 import { toEngineConfig } from '../keys/table.ts'
 import type {
   ReplicaFile,
@@ -10,6 +11,7 @@ import type {
   ServicePort,
   ServiceSpec,
 } from '../service/service-spec.ts'
+import { type HookImages, hooksFingerprint, toServiceHooks } from './hooks.ts'
 import type { ComposeMount, ComposePort, ComposeProject, ComposeService } from './model.ts'
 import { toMounts } from './mounts.ts'
 import { partitionPolicy, toPlacement } from './placement.ts'
@@ -33,11 +35,18 @@ export type ServiceImageInfo = {
   ports: readonly string[]
 }
 
+/** What the file only refers to. */
+type ServiceInputs = {
+  image: ServiceImageInfo
+  files: readonly ReplicaFile[]
+  hookImages?: HookImages
+}
+
 /** Builds what a host needs to run the replicas of the service `name`. */
 export const toServiceSpec = (
   project: ComposeProject,
   name: string,
-  { image, files }: { image: ServiceImageInfo; files: readonly ReplicaFile[] },
+  { image, files, hookImages = new Map() }: ServiceInputs,
 ): ServiceSpec => {
   const service = project.services[name] ?? {}
   const { volumes = [], ports: published = [] } = service
@@ -62,13 +71,21 @@ export const toServiceSpec = (
   ]
   const { arch } = image.platform ?? image
   const imageHasData = image.volumes.some((path) => !ignoredVolumes.includes(path))
+  const hooks = toServiceHooks(service, hookImages)
+  // Each is absent for most services, whose version so stays what earlier releases computed.
+  const versionedExtras = [
+    ...(arch === image.arch ? [] : [arch]),
+    ...(hooks ? [hooksFingerprint(hooks)] : []),
+    ...(files.some(({ path }) => isCopyUseless(host, path)) ? ['file mounts'] : []),
+  ]
   return {
     ...body,
+    ...(hooks && { hooks }),
     image_id: image.id,
     image_mark: image.mark,
     ...(image.digest !== undefined && { image_digest: image.digest }),
     ...(image.platform && { image_platform: image.platform.name }),
-    version: stableHash([versioned, image.mark, ...(arch === image.arch ? [] : [arch])]),
+    version: stableHash([versioned, image.mark, ...versionedExtras]),
     placement: toPlacement(project, name, {
       arch: image.digest === undefined || image.platform ? arch : undefined,
       networks: networks.map((network) => network.name),

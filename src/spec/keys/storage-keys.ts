@@ -53,20 +53,24 @@ export const STORAGE_KEYS = {
   },
   configs: {
     parser: (compose) => compose.configs,
-    support: partial('copied into the container before each start; `external` ones are rejected'),
+    support: partial(
+      'each container gets a copy, which `restart` renews; `external` ones are rejected',
+    ),
     child: {
       parser: fileReferences,
       description:
-        'Names of files from the top-level `configs:`. Each is copied to `/NAME` in the child; use `{source, target, uid, gid, mode}` to change that.',
+        'Names of files from the top-level `configs:`. Each appears at `/NAME` in the child; use `{source, target, uid, gid, mode}` to change that.',
     },
   },
   secrets: {
     parser: (compose) => compose.secrets,
-    support: partial('copied into the container before each start; `external` ones are rejected'),
+    support: partial(
+      'each container gets a copy, which `restart` renews; `external` ones are rejected',
+    ),
     child: {
       parser: fileReferences,
       description:
-        'Like `configs`, for the top-level `secrets:`. Each is copied to `/run/secrets/NAME`.',
+        'Like `configs`, for the top-level `secrets:`. Each appears at `/run/secrets/NAME`.',
     },
   },
   templates: {

@@ -30,7 +30,10 @@ const COVERED = {
   tmpfs: ['/run'],
   volumes: ['data:/data', '/srv/shop/site:/site'],
   secrets: [{ source: 'key', uid: '7', gid: '8', mode: '0440' }, 'certs'],
-  configs: [{ source: 'motd', target: '/data/motd' }, { source: 'greet', target: '/site/greet' }],
+  configs: [
+    { source: 'motd', target: '/data/motd' },
+    { source: 'greet', target: '/site/greet' },
+  ],
 }
 
 describe('the configs and secrets of services', { skip: noLab() }, () => {
@@ -91,7 +94,13 @@ describe('the configs and secrets of services', { skip: noLab() }, () => {
     await joinHosts(h1, [h2])
     await h1.write(SHOP_FILE, JSON.stringify({ ...SOURCES, services: SPREAD }))
     await run(h1, 'up', '-f', SHOP_FILE, '--remove-orphans')
-    assert.deepEqual([await keysOn(h1), await keysOn(h2)], [['one', 'one'], ['one', 'one']])
+    assert.deepEqual(
+      [await keysOn(h1), await keysOn(h2)],
+      [
+        ['one', 'one'],
+        ['one', 'one'],
+      ],
+    )
     const [locked = ''] = lines(await h2.docker('ps', '-q', '-f', 'name=shop-locked'))
     const write = await h2.tryExec(['docker', 'exec', locked, 'sh', '-c', `echo >${KEY}`])
     assert.match(write.stderr, /Read-only file system/)

@@ -63,8 +63,7 @@ describe('the lifecycle hooks of services', { skip: noLab() }, () => {
   }
   const initContainers = (host: LabHost): Promise<string> =>
     host.docker('ps', '-aq', '-f', 'name=pre-start')
-  const killAgent = () =>
-    h1.docker('exec', 'serfnode-host', 's6-svc', '-k', '/run/service/agent')
+  const killAgent = () => h1.docker('exec', 'serfnode-host', 's6-svc', '-k', '/run/service/agent')
 
   before(async () => {
     lab = await openLab({ hosts: 2, images: [IMAGE, BASE] })
@@ -75,7 +74,12 @@ describe('the lifecycle hooks of services', { skip: noLab() }, () => {
 
   test('run with their own settings, and pre_start shares volumes and secrets', async () => {
     const facts = '$(id -u) $PWD $A $B $(grep -c "CapBnd:.*ffffff" /proc/self/status)'
-    const settings = { user: '7', working_dir: '/tmp', privileged: true, environment: { B: 'hook' } }
+    const settings = {
+      user: '7',
+      working_dir: '/tmp',
+      privileged: true,
+      environment: { B: 'hook' },
+    }
     const app = {
       ...idle,
       environment: { A: 'service', B: 'service' },
@@ -87,7 +91,11 @@ describe('the lifecycle hooks of services', { skip: noLab() }, () => {
       ],
       post_start: [report('plain $(id -u) $(cat /data/marker)'), { ...report(facts), ...settings }],
     }
-    await h1.exec(['sh', '-c', `printf 'FROM ${BASE}\\nRUN echo other >/marker' | docker build -t other -`])
+    await h1.exec([
+      'sh',
+      '-c',
+      `printf 'FROM ${BASE}\\nRUN echo other >/marker' | docker build -t other -`,
+    ])
     await up(h1, { services: { log, app }, configs: { motd: { content: 'hello' } } })
     const expected = ['init 7 /tmp service hook 1 hello', 'plain 0 other', '7 /tmp service hook 1']
     assert.deepEqual(await unread(), expected)

@@ -6,7 +6,8 @@ import type { CommandContext } from '../../command.ts'
 import type { Progress } from '../../output/progress.ts'
 import { applyClientConfig } from '../images/client-config.ts'
 import { type ProjectImageOptions, prepareProjectImages } from '../project-images.ts'
-import { readServiceFiles } from '../service-files.ts'
+import { checkTotalFileSize, readServiceFiles } from '../service-files.ts'
+import { pinHookImages } from './hook-images.ts'
 import { withLocalResources } from './local-resources.ts'
 
 /** Builds or pulls the images of the named services, and converts them to specs. */
@@ -21,11 +22,13 @@ export const buildServiceSpecs = async (
   const project = await withLocalResources(configured, names, deps)
   const specs = await Promise.all(
     names.map(async (name) => {
-      const files = await readServiceFiles(project, name, deps.context.env)
+      const files = await readServiceFiles(project, name, loaded.source.variables)
+      const hookImages = await pinHookImages(project, name, deps)
       const image = images.get(name)
       if (!image) throw new Error(`no image for ${name}`)
-      return [name, toServiceSpec(project, name, { image, files })] as const
+      return [name, toServiceSpec(project, name, { image, files, hookImages })] as const
     }),
   )
+  checkTotalFileSize(specs.map(([, spec]) => spec))
   return Object.fromEntries(specs)
 }
