@@ -26,7 +26,7 @@ const describeReplica = (replica: object, task?: object, summary?: object): unkn
     ...task,
   }
   const placement = { hosts: HOSTS, replicas: [{ ...SLOT, host: 'a', status, ...replica }] }
-  const containers = summary ? [{ ...SLOT, container: 'shop-web-1', summary }] : []
+  const containers = summary ? [{ ...SLOT, container: 'shop-web-1', isUp: true, summary }] : []
   return listContainerStates(containers as never, placement as never, {}, NOW).flatMap((item) => [
     item.state,
     item.status,
@@ -50,6 +50,12 @@ describe('the state of a replica', () => {
       2,
       false,
     ])
+  })
+
+  test("is healthy once the node's first check has passed, as `up --wait` has seen it", () => {
+    const summary = { State: 'running', Status: 'Up 1 second (health: starting)' }
+    const task = { state: 'running', health: { status: 'healthy' } }
+    assert.equal(describeReplica({}, task, summary)[1], 'Up 1 second (healthy)')
   })
 
   test('is its outcome if the container was pruned, or its host is gone', () => {

@@ -29,6 +29,7 @@ const FILE = {
     far: {
       ...onH2('echo one; echo two; echo three; exec sleep 1d'),
       healthcheck: { test: 'true', interval: '2s' },
+      expose: ['53/udp'],
       ports: ['5353:53/udp'],
       volumes: ['data:/data'],
     },
@@ -140,10 +141,16 @@ describe('serfnode compose on two hosts', { skip: noLab() }, () => {
       await h2.docker('exec', 'shop-web-2', 'hostname'),
     )
     const capabilities = ['grep', 'CapEff', '/proc/self/status']
-    assert.equal(
-      await compose('exec', '--privileged', 'far', ...capabilities),
-      await h2.docker('exec', '--privileged', 'shop-far-1', ...capabilities),
-    )
+    // On a machine that itself lacks capabilities, both fail in the same way.
+    const ours = await tryCompose('exec', '--privileged', 'far', ...capabilities)
+    const dockers = await h2.tryExec([
+      'docker',
+      'exec',
+      '--privileged',
+      'shop-far-1',
+      ...capabilities,
+    ])
+    assert.deepEqual([ours.code, ours.stdout], [dockers.code, dockers.stdout])
     await compose('exec', '-d', 'far', 'sh', '-c', 'touch /detached; sleep 1d')
     await untilEqual(() => inFar('ls /detached'), '/detached')
   })

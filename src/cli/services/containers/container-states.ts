@@ -71,8 +71,9 @@ const containerState = ({ summary }: ProjectContainer, task?: TaskStatus): State
 
 const containerHealth = ({ isUp, summary }: ProjectContainer, task?: TaskStatus): string => {
   const listed = /\((?:health: )?(healthy|unhealthy|starting)\)/.exec(summary.Status)?.[1]
-  // Podman's list does not have it.
-  return isUp ? (listed ?? task?.health?.status ?? '') : ''
+  // The node's own first check may pass before the engine's, and Podman's list has no health.
+  const isUndecided = listed === undefined || listed === 'starting'
+  return isUp ? ((isUndecided ? task?.health?.status : undefined) ?? listed ?? '') : ''
 }
 
 const missingContainerState = (
@@ -114,6 +115,8 @@ export const listContainerStates = (
     const { project, service, host, summary } = container
     const { status } = replicas.find((replica) => belongsTo(container, replica)) ?? {}
     const task = status?.container === container.container ? status : undefined
+    const health = containerHealth(container, task)
+    const facts = containerState(container, task)
     return {
       project,
       service,
@@ -121,8 +124,9 @@ export const listContainerStates = (
       container,
       name: container.container,
       image: task?.image ?? summary.Image,
-      health: containerHealth(container, task),
-      ...containerState(container, task),
+      health,
+      ...facts,
+      ...(health === 'healthy' && { status: facts.status.replace('health: starting', health) }),
     }
   })
   const missing = replicas
