@@ -66,7 +66,9 @@ export const createDependencyChecker = (view: ClusterView): DependencyChecker =>
     }
     const missing = slots.filter((slot) => !isMetFor(dependent, slot, need, liveness))
     if (missing.length === 0) return { ...need, blocks: false }
-    const mustWait = !canDoWithout(dependent, need, slots, liveness)
+    const mustWait =
+      !canDoWithout(dependent, need, slots, liveness) ||
+      (missing.some(({ run }) => run) && (slotsByService.get(serviceKey) ?? []).some(isResuming))
     if (!mustWait && need.required !== false) return { ...need, blocks: false }
     const obstacle =
       missing.map((slot) => findObstacle(slot, need)).find(Boolean) ?? inherit(otherKey, missing)
@@ -129,6 +131,8 @@ const meetsCondition = (slot: Slot, condition: ServiceDependency['condition']): 
 /** Earlier releases took any ready replica for healthy, and what they started must still fail over. */
 const servesUnchecked = (slot: Slot, condition: ServiceDependency['condition']): boolean =>
   condition === 'service_healthy' && isUpToDate(slot)
+
+const isResuming = (slot: Slot): boolean => currentReport(slot)?.awaitsDependencies === true
 
 const hasStarted = (slot: Slot): boolean => meetsCondition(slot, 'service_started')
 

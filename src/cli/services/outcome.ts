@@ -25,7 +25,7 @@ export const findServiceFailure = (
   )
   const rootCause =
     failed.find(({ trouble }) => !DEPENDENCY_FAILURE.test(trouble?.reason ?? '')) ?? failed[0]
-  if (!rootCause) return findReplacedRun(requested, requestedVersions)
+  if (!rootCause) return undefined
   const lines = failed.map((service) => {
     const { name, trouble } = service
     const logTail = (trouble?.lines ?? []).map((line) => `\n  ${line}`).join('')
@@ -48,22 +48,6 @@ const isOptional = (name: string, services: readonly ServiceView[]): boolean => 
   return (
     dependents.length > 0 &&
     dependents.every(({ skips = [] }) => skips.some(({ service }) => service === name))
-  )
-}
-
-/** The success of another version of a job is not the one that was asked for. */
-const findReplacedRun = (
-  requested: readonly ServiceView[],
-  requestedVersions: ReadonlyMap<string, string>,
-): CliError | undefined => {
-  const job = requested.find(
-    ({ name, run, version }) => run !== undefined && version !== requestedVersions.get(name),
-  )
-  return (
-    job &&
-    new CliError('conflict', `another serfnode up has replaced ${job.name} with its own version`, {
-      hint: 'to run this version, run serfnode up again',
-    })
   )
 }
 

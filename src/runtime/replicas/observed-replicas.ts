@@ -15,6 +15,8 @@ export type ObservedReplica = {
   awaitsName?: boolean
   /** Its container has run since this agent started. */
   hasRun: boolean
+  /** A user starts it again, and wants its dependencies met first. */
+  awaitsDependencies?: boolean
   /** Why it will not become ready without help. */
   failure?: string
   container?: ContainerInspect

@@ -23,6 +23,8 @@ export type ReplicaReport = {
   /** The best that any of its containers can offer for connections. */
   serves?: 'ready' | 'runs'
   trouble?: ReplicaFailure
+  /** A user starts it again, so it waits for its jobs although it has run before. */
+  awaitsDependencies?: boolean
   /** For a job: the id of the run that it describes. The scheduler sets it. */
   run?: string
 }
@@ -45,6 +47,7 @@ export const toReplicaReports = ({
       // `up` returns when this is true, and by then the name must mean the new container.
       isReady: isReady && !awaitsName,
       status,
+      ...(observed.awaitsDependencies && { awaitsDependencies: true }),
       ...(replica.intent === 'run' &&
         failure !== undefined && {
           trouble: { version: replica.spec.version, reason: failure, lines },

@@ -5,12 +5,8 @@ import type { ContainerConfig, HostConfig } from '../../drivers/docker/container
 import { stableHash } from '../../lib/hash.ts'
 import { isCopyUseless } from '../container/file-targets.ts'
 import { toEngineConfig } from '../keys/table.ts'
-import type {
-  ReplicaFile,
-  ServiceDependency,
-  ServicePort,
-  ServiceSpec,
-} from '../service/service-spec.ts'
+import type { ReplicaFile, ServicePort, ServiceSpec } from '../service/service-spec.ts'
+import { toDependencies, withJobSettings } from './dependencies.ts'
 import { type HookImages, hooksFingerprint, toServiceHooks } from './hooks.ts'
 import type { ComposeMount, ComposePort, ComposeProject, ComposeService } from './model.ts'
 import { toMounts } from './mounts.ts'
@@ -78,7 +74,7 @@ export const toServiceSpec = (
     ...(hooks ? [hooksFingerprint(hooks)] : []),
     ...(files.some(({ path }) => isCopyUseless(host, path)) ? ['file mounts'] : []),
   ]
-  return {
+  return withJobSettings(project, name, {
     ...body,
     ...(hooks && { hooks }),
     image_id: image.id,
@@ -111,7 +107,7 @@ export const toServiceSpec = (
       volumes.some(mayWrite) ||
       service.volumes_from !== undefined ||
       service.deploy?.update_config?.order === 'stop-first',
-  }
+  })
 }
 
 /** The fields of a spec that go into its containers. */
@@ -197,6 +193,3 @@ export const findAliases = ({ services }: ComposeProject, name: string): string[
   )
   return [...new Set([...networkAliases, ...linkAliases])].filter((alias) => alias !== name)
 }
-
-const toDependencies = ({ depends_on = {} }: ComposeService): ServiceDependency[] =>
-  Object.entries(depends_on).map(([service, { condition }]) => ({ service, condition }))

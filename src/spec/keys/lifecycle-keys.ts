@@ -12,7 +12,9 @@ import { ignored, type KeyTable, NOT_FOR_CHILDREN, partial } from './key.ts'
 export const LIFECYCLE_KEYS = {
   depends_on: {
     parser: (compose) => compose.dependencies,
-    support: partial('delays only the first start of a service; its `restart` option is ignored'),
+    support: partial(
+      'a service that others wait for with `service_completed_successfully` is a [job](../guides/jobs.md); a replica that fails over does not wait for unreachable hosts',
+    ),
     child: {
       parser: dependsOn,
       description:
@@ -35,7 +37,7 @@ export const LIFECYCLE_KEYS = {
   restart: {
     parser: (compose) => compose.restart,
     support: partial(
-      'the default is `on-failure`: a service is restarted when it fails, but not when it exits with code 0',
+      'the default is `on-failure`: a service is restarted when it fails, but not when it exits with code 0. For a [job](../guides/jobs.md) the default is `no`, and `always` means `on-failure`',
     ),
     child: {
       parser: restart,

@@ -1,8 +1,9 @@
 import { argument, defineCommand } from '../../command.ts'
 import { requireHost } from '../../hosts/host-node.ts'
 import { createProgress } from '../../output/progress.ts'
+import { warn } from '../../output/screen.ts'
 import { describeServiceState, followProject } from '../../services/follow-project.ts'
-import { findServiceFailure } from '../../services/outcome.ts'
+import { findServiceFailure, warnOfSkippedDependencies } from '../../services/outcome.ts'
 import { type ProjectOptions, projectOptions } from '../../services/project-options.ts'
 import { createServiceResolver } from '../../services/replicas.ts'
 import { parseScale } from '../../services/up/options.ts'
@@ -36,6 +37,14 @@ export const scale = defineCommand<ScaleCommandOptions>({
         new Map(scaled.map(({ name, version }) => [name, version])),
       )
       if (failure) throw failure
+      warnOfSkippedDependencies(
+        scaled.filter(({ wanted }) => wanted > 0),
+        context.err,
+      )
+      for (const { name, run, wanted } of scaled) {
+        if (run && wanted !== replicas[name])
+          warn(context.err, `${name} is a job: its new replicas run at the next serfnode up`)
+      }
       for (const view of scaled) context.out.line(`${view.name}  ${describeServiceState(view)}`)
     }
     return 0

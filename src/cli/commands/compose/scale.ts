@@ -7,7 +7,7 @@ import { upProject } from '../../services/up/up-project.ts'
 export const composeScale = defineComposeCommand<{ counts: string[]; deps?: boolean }>({
   summary: 'run services with a number of replicas',
   description:
-    'The same as up -d --scale for these services, so the next up returns to the number in the file.',
+    'The same as up -d --scale for these services, so the next up returns to the number in the file. The jobs that they depend on do not run again.',
   arguments: [argument('<counts...>', 'SERVICE=NUMBER')],
   options: [option('--no-deps', 'do not start the dependencies')],
   examples: [['serfnode compose scale web=3', 'three containers for web']],
@@ -16,7 +16,7 @@ export const composeScale = defineComposeCommand<{ counts: string[]; deps?: bool
     const project = await requireProject(options, context, 'compose scale', {
       services: options.services,
     })
-    await upProject(project, options, context)
+    await upProject(project, { ...options, rerunsJobs: false }, context)
     return 0
   },
 })

@@ -82,7 +82,7 @@ const remainingMs = (deadline: number | undefined): number | undefined =>
 
 /** A job's host starts it only once for each `up`. */
 export const isJobThatHasRun = (target: ReplicaTarget): boolean =>
-  isJob(target) && target.view?.status?.exit_code !== undefined
+  isJob(target) && target.view?.run?.state !== 'pending'
 
 const isStartedByHost = (target: ReplicaTarget): boolean =>
   takesRequests(target) && !isJobThatHasRun(target)

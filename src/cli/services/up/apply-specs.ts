@@ -6,7 +6,9 @@ import type { ServiceDeps } from '../down/remove-services.ts'
 import { followProject } from '../follow-project.ts'
 import { prepareResume } from '../lifecycle/resume-replicas.ts'
 import type { Specs } from './adjust-specs.ts'
+import { guardRuns } from './guard-runs.ts'
 import { parseScale, type UpOptions } from './options.ts'
+import { prepareDependentRestarts } from './restart-dependents.ts'
 
 export type ApplyOptions = Pick<UpOptions, 'start' | 'scale' | 'waitTimeout'> & UpdateOptions
 
@@ -42,8 +44,15 @@ const storeAndStart = async (
   options: ApplyOptions,
   { host, progress, context }: ServiceDeps,
 ): Promise<readonly ServiceView[]> => {
-  const send = (action: string, body: object) =>
-    followProject(host.follow(`/v1/projects/${project}/${action}`, body), progress, context)
+  const send = (action: string, body: object) => {
+    const states = host.follow(`/v1/projects/${project}/${action}`, body)
+    return followProject(guardRuns(states, Object.keys(specs)), progress, context)
+  }
+  const restartDependents = await prepareDependentRestarts(project, specs, {
+    host,
+    progress,
+    context,
+  })
   const resume =
     options.start === false
       ? undefined
@@ -56,7 +65,9 @@ const storeAndStart = async (
   })
   const replicas = findOverriddenCounts(services, specs, options)
   if (Object.keys(replicas).length > 0) services = await send('scale', { replicas })
-  return (await resume?.(services)) ? send('up', { services: {} }) : services
+  if (await resume?.(services)) services = await send('up', { services: {} })
+  await restartDependents(services)
+  return services
 }
 
 /** An earlier `serfnode scale` outlasts an `up` with the file's number, but not `--scale`. */

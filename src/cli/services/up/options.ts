@@ -10,6 +10,8 @@ import type { ProjectOptions } from '../project-options.ts'
 export type UpOptions = ProjectOptions &
   ProjectImageOptions & {
     services: string[]
+    /** False: a job that is deployed does not run again, unless it is named. */
+    rerunsJobs?: boolean
     /** These three are on unless they are false. */
     deps?: boolean
     recreate?: boolean

@@ -4,6 +4,7 @@ import { randomUUID } from 'node:crypto'
 import type { ServiceView } from '../../../scheduler/service-view.ts'
 import type { LoadedProject } from '../../../spec/compose/load/open-project.ts'
 import { withCapabilityConstraints } from '../../../spec/service/capabilities.ts'
+import { isJob } from '../../../spec/service/service-spec.ts'
 import type { CliError } from '../../cli-error.ts'
 import type { CommandContext } from '../../command.ts'
 import { checkCapabilities } from '../../hosts/check-capabilities.ts'
@@ -11,7 +12,7 @@ import { createHostClient, type HostClient } from '../../hosts/host-client.ts'
 import { ensureHostNode } from '../../hosts/host-node.ts'
 import { createProgress } from '../../output/progress.ts'
 import { createOrphanRemover } from '../orphans.ts'
-import { findServiceFailure } from '../outcome.ts'
+import { findServiceFailure, warnOfSkippedDependencies } from '../outcome.ts'
 import { selectServices } from '../select-services.ts'
 import { adjustSpec, isForced, type Specs, withoutIdleDependencies } from './adjust-specs.ts'
 import { type ApplyOptions, applySpecs } from './apply-specs.ts'
@@ -62,7 +63,12 @@ export const prepareUp = async (
     buildServiceSpecs(project, selected, options, { docker, progress, context }),
   ])
   const host = createHostClient(docker, node.Id, context.signal)
-  const specs = await applyFlags(project.name, built, options, host)
+  const specs = await applyFlags(
+    project.name,
+    await selectJobs(project.name, built, options, host),
+    options,
+    host,
+  )
   await checkCapabilities(host, project.name, specs)
   const deps = { host, progress, context }
   const orphans = createOrphanRemover(project, options, deps)
@@ -74,6 +80,22 @@ export const prepareUp = async (
   }
   progress.done()
   return { project, host, specs, orphans }
+}
+
+/** Sending a job's spec runs it. */
+const selectJobs = async (
+  project: string,
+  specs: Specs,
+  { rerunsJobs = true, services: named }: UpOptions,
+  host: HostClient,
+): Promise<Specs> => {
+  if (rerunsJobs || !Object.values(specs).some(isJob)) return specs
+  const deployed = (await host.services()).filter((service) => service.project === project)
+  const isLeftAlone = (name: string): boolean =>
+    !named.includes(name) && deployed.some((service) => service.name === name)
+  return Object.fromEntries(
+    Object.entries(specs).filter(([name, spec]) => !(isJob(spec) && isLeftAlone(name))),
+  )
 }
 
 const applyFlags = async (
@@ -107,8 +129,10 @@ export const applyUp = async (
   const requestedVersions = new Map(
     Object.entries(specs).map(([name, { version }]) => [name, version]),
   )
+  const requested = services.filter(({ name }) => requestedVersions.has(name))
+  warnOfSkippedDependencies(requested, context.err)
   return {
-    services: services.filter(({ name }) => requestedVersions.has(name)),
+    services: requested,
     failure: findServiceFailure(services, requestedVersions),
   }
 }

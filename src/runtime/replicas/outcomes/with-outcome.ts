@@ -13,7 +13,8 @@ export const withOutcome = (
   if (outcome.isResuming) {
     // The scheduler applies `depends_on` to a replica that has not run.
     const hasRun = known.hasRun && !outcome.awaitsDependencies
-    return { ...observed, ...known, hasRun, isReady: false }
+    const awaits = outcome.awaitsDependencies && { awaitsDependencies: true }
+    return { ...observed, ...known, ...awaits, hasRun, isReady: false }
   }
   // Its container is being created anew.
   if (observed.status.state !== state) return observed
