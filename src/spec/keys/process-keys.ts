@@ -5,7 +5,7 @@ import { environmentPairs } from '../container/raw-child.ts'
 import { absolutePath, boolean, matching } from '../yaml/scalars.ts'
 import { listOf, located } from '../yaml/value-parser.ts'
 import { toEnv } from './conversions.ts'
-import { ignored, type KeyTable, NOT_FOR_CHILDREN, partial } from './key.ts'
+import { type KeyTable, NOT_FOR_CHILDREN, partial } from './key.ts'
 import { logging, stringMap, text } from './value-parsers.ts'
 
 /** The keys that describe the main process, its input and output, and the container's metadata. */
@@ -91,7 +91,6 @@ export const PROCESS_KEYS = {
   attach: {
     parser: boolean,
     keepsEmpty: true,
-    support: ignored('`serfnode up` never shows logs; use `serfnode logs`'),
     child: NOT_FOR_CHILDREN,
   },
   logging: {

@@ -1,32 +1,8 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { openProject } from '../../../src/spec/compose/load/open-project.ts'
-import type { ComposeProject } from '../../../src/spec/compose/model.ts'
-import { type ServiceImageInfo, toServiceSpec } from '../../../src/spec/compose/service-spec.ts'
+import { toServiceSpec } from '../../../src/spec/compose/service-spec.ts'
 import { findUnsupported } from '../../../src/spec/compose/unsupported.ts'
-import { createDiagnostics } from '../../../src/spec/yaml/config-error.ts'
-
-const IMAGE: ServiceImageInfo = {
-  id: 'sha256:1',
-  mark: 'mark',
-  arch: 'amd64',
-  volumes: [],
-  ports: ['80/tcp'],
-}
-
-const loadProject = async (text: string): Promise<ComposeProject> => {
-  const diagnostics = createDiagnostics()
-  const project = await openProject({
-    folder: '/shop',
-    env: {},
-    home: '/home/me',
-    diagnostics,
-    readFile: async (path) => (path === '/shop/compose.yaml' ? text : undefined),
-  })
-  diagnostics.throwIfAny()
-  assert.ok(project)
-  return project
-}
+import { IMAGE, loadProject } from './load-project.ts'
 
 const loadSpec = async (service: string, { image = IMAGE, more = '' } = {}) =>
   toServiceSpec(await loadProject(`services:\n  web: ${service}\n${more}`), 'web', {

@@ -1,7 +1,7 @@
 // Which images a project uses, for which platform, and which service builds them.
 
 import type { LoadedProject } from '../../../spec/compose/load/open-project.ts'
-import type { ComposeBuild, ComposeService } from '../../../spec/compose/model.ts'
+import type { ComposeBuild, ComposeMount, ComposeService } from '../../../spec/compose/model.ts'
 import { CliError } from '../../cli-error.ts'
 import { type PullPolicy, parsePullPolicy } from './pull-policy.ts'
 
@@ -67,7 +67,11 @@ export const hookImages = (project: LoadedProject, main: ImageUse): ImageUse[] =
 export const mountedImages = (project: LoadedProject, main: ImageUse): ImageUse[] =>
   (findService(project, main.service).volumes ?? [])
     .filter(({ type }) => type === 'image')
-    .flatMap(({ source }) => auxiliaryImage(main, source, { type: 'missing' }))
+    .flatMap((mount) => auxiliaryImage(main, mountedImageName(project, mount), { type: 'missing' }))
+
+/** A mount can name a service instead of the image that the service builds. */
+export const mountedImageName = (project: LoadedProject, { source = '' }: ComposeMount): string =>
+  findService(project, source).build ? imageName(project, source) : source
 
 /** The services that build the image `ref`. */
 export const findBuilders = (project: LoadedProject, ref: string): string[] =>

@@ -6,30 +6,23 @@ import { resolve } from 'node:path'
 import { findUnsupportedMount } from '../../../drivers/docker/api/prepare-mounts.ts'
 import type { Docker } from '../../../drivers/docker/client.ts'
 import type { LoadedProject } from '../../../spec/compose/load/open-project.ts'
-import type { ComposeMount, ComposeService } from '../../../spec/compose/model.ts'
+import type { ComposeMount } from '../../../spec/compose/model.ts'
 import { toMounts } from '../../../spec/compose/mounts.ts'
 import { locateFinding } from '../../../spec/compose/parse/context.ts'
 import { ConfigError } from '../../../spec/yaml/config-error.ts'
 import { CliError } from '../../cli-error.ts'
-import type { Progress } from '../../output/progress.ts'
-
-type EngineDeps = {
-  docker: Pick<Docker, 'version' | 'inspectImage' | 'pullImage'>
-  progress: Pick<Progress, 'update'>
-  context: { signal: AbortSignal }
-}
+import { mountedImageName } from '../images/service-images.ts'
 
 /** Call it once the images of the services exist: a mount may name one of them. */
 export const withLocalResources = async (
   project: LoadedProject,
   names: readonly string[],
-  deps: EngineDeps,
+  docker: Pick<Docker, 'inspectImage'>,
 ): Promise<LoadedProject> => {
   const services = { ...project.services }
   for (const name of names) {
     const service = project.services[name] ?? {}
-    await checkMounts(project, name, service, deps)
-    const volumes = service.volumes?.map((mount) => withImageId(project, mount, deps))
+    const volumes = service.volumes?.map((mount) => withImageId(project, mount, docker))
     services[name] = {
       ...service,
       ...(service.security_opt && { security_opt: await readSecurityOptions(project, name) }),
@@ -65,38 +58,33 @@ const compactJson = (text: string): string => {
   return text.replace(/("(?:\\.|[^"\\])*")|\s+/g, '$1')
 }
 
-/** Every host checks this too, but only after the project has been changed. */
-const checkMounts = async (
+/** Fails before anything is pulled or changed. Other mounts may go to any host, which checks them. */
+export const checkImageMounts = async (
   project: LoadedProject,
-  name: string,
-  service: ComposeService,
-  { docker }: EngineDeps,
+  names: readonly string[],
+  docker: Pick<Docker, 'version'>,
 ): Promise<void> => {
-  const { Mounts = [] } = toMounts(project, service)
-  if (!Mounts.some(({ Type }) => Type === 'image')) return
-  const problem = findUnsupportedMount(Mounts, (await docker.version()).ApiVersion)
-  if (problem === undefined) return
-  throw new CliError('configuration', `${name}: ${problem}`, {
-    hint: 'update Docker, or copy the files into the image with COPY --from',
-  })
+  for (const name of names) {
+    const { Mounts = [] } = toMounts(project, project.services[name] ?? {})
+    if (!Mounts.some(({ Type }) => Type === 'image')) continue
+    const problem = findUnsupportedMount(Mounts, (await docker.version()).ApiVersion)
+    if (problem === undefined) continue
+    throw new CliError('configuration', `${name}: ${problem}`, {
+      hint: 'update Docker, or copy the files into the image with COPY --from',
+    })
+  }
 }
 
 const withImageId = async (
   project: LoadedProject,
   mount: ComposeMount,
-  { docker, progress, context: { signal } }: EngineDeps,
+  docker: Pick<Docker, 'inspectImage'>,
 ): Promise<ComposeMount> => {
-  const { type, source = '' } = mount
-  if (type !== 'image') return mount
-  const builder = project.services[source]
-  const ref = builder?.build ? (builder.image ?? `${project.name}-${source}`) : source
-  if (!builder?.build && !(await docker.inspectImage(ref))) {
-    progress.update(`pulling ${ref}`)
-    await docker.pullImage(ref, { signal })
-  }
+  if (mount.type !== 'image') return mount
+  const ref = mountedImageName(project, mount)
   const image = await docker.inspectImage(ref)
   if (image) return { ...mount, source: image.Id }
-  throw new CliError('failed', `mount image ${ref} at ${mount.target}: it is not here`, {
-    hint: `build it: serfnode compose build ${source}`,
+  throw new CliError('failed', `mount image ${ref} at ${mount.target}: it is not on this host`, {
+    hint: 'get it with docker build or docker pull',
   })
 }

@@ -8,7 +8,7 @@ import { applyClientConfig } from '../images/client-config.ts'
 import { type ProjectImageOptions, prepareProjectImages } from '../project-images.ts'
 import { checkTotalFileSize, readServiceFiles } from '../service-files.ts'
 import { pinHookImages } from './hook-images.ts'
-import { withLocalResources } from './local-resources.ts'
+import { checkImageMounts, withLocalResources } from './local-resources.ts'
 
 /** Builds or pulls the images of the named services, and converts them to specs. */
 export const buildServiceSpecs = async (
@@ -17,9 +17,10 @@ export const buildServiceSpecs = async (
   options: ProjectImageOptions,
   deps: { docker: Docker; progress: Progress; context: CommandContext },
 ): Promise<Record<string, ServiceSpec>> => {
+  await checkImageMounts(loaded, names, deps.docker)
   const configured = await applyClientConfig(loaded, deps.context)
   const images = await prepareProjectImages(configured, names, options, deps)
-  const project = await withLocalResources(configured, names, deps)
+  const project = await withLocalResources(configured, names, deps.docker)
   const specs = await Promise.all(
     names.map(async (name) => {
       const files = await readServiceFiles(project, name, loaded.source.variables)

@@ -17,6 +17,8 @@ export const command: ValueParser<string[]> = {
       const ignored = `everything from the first "${result.operator}" on is ignored, as in Compose`
       warn(value, `no shell runs it, so ${ignored}; quote it, or use ["sh", "-c", "..."]`)
     }
+    if (/\\\r?\n/.test(line.replace(/'[^']*'/g, '')))
+      warn(value, 'as in Compose, a backslash does not join lines; write the command after ">-"')
     return result.words
   },
 }
@@ -25,7 +27,7 @@ type SplitResult = { words: string[]; operator?: string } | { problem: string }
 
 /** One piece of a word. Substitutions are not run, but they hold their content together. */
 const PIECE =
-  /'(?<single>[^']*)'|"(?<double>(?:\\.|[^"\\])*)"|(?<plain>`[^`]*`|\$\([^)]*\)|\\.|[^ \t\r\n'"`\\();&|<>])/suy
+  /'(?<single>[^']*)'|"(?<double>(?:\\.|[^"\\])*)"|(?<plain>`[^`]*`|\$\([^)]*\)|\\.|[^ \t\r\n'"`\\;&|<>])/suy
 
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', t: '\t' }
 
@@ -47,8 +49,6 @@ const splitWords = (line: string): SplitResult => {
     }
     const character = line[at++] ?? ' '
     if (`'"\``.includes(character)) return { problem: `close the quote ${character}` }
-    if (character === '\\') return { problem: 'nothing follows the last backslash' }
-    if ('()'.includes(character)) return { problem: `put the "${character}" in quotes` }
     const isDescriptor = character === '>' && /^\d+$/.test(word ?? '')
     if (word !== undefined && !isDescriptor) words.push(word)
     word = undefined
