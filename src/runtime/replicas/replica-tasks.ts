@@ -1,6 +1,6 @@
 // Turns the replicas of a rollout plan into tasks for the reconciler.
 import { DEFAULT_UNHEALTHY_RESTARTS } from '../../spec/container/restart.ts'
-import { isJob } from '../../spec/service/service-spec.ts'
+import { isRestartedWhenUnhealthy } from '../../spec/service/service-spec.ts'
 import type { UnhealthyRestarts } from '../../spec/types.ts'
 import type { ImageFetchProgress } from '../images/image-fetcher.ts'
 import type { Task, TaskDependency } from '../reconciler/task.ts'
@@ -48,9 +48,8 @@ const toPreStart = (
   return spec.hooks?.pre_start && { hooks: spec.hooks.pre_start, role }
 }
 
-/** What must not be restarted after an exit is not restarted for its health either, by default. */
 const toUnhealthyRestarts = ({ service, spec }: Replica): UnhealthyRestarts => {
-  const isExempt = spec.restart.policy === 'no' || isJob(spec) || service === PORT_PUBLISHER
+  const isExempt = !isRestartedWhenUnhealthy(spec) || service === PORT_PUBLISHER
   return spec.restart_unhealthy ?? { ...DEFAULT_UNHEALTHY_RESTARTS, ...(isExempt && { times: 0 }) }
 }
 

@@ -1,5 +1,7 @@
+import { toNanoseconds } from '../keys/conversions.ts'
+import { isRestartedWhenUnhealthy, type ServiceSpec } from '../service/service-spec.ts'
 import type { RestartPolicy } from '../types.ts'
-import type { ComposeService } from './model.ts'
+import type { ComposeProject, ComposeService } from './model.ts'
 
 const POLICIES: Readonly<Record<string, RestartPolicy['policy']>> = {
   no: 'no',
@@ -25,4 +27,18 @@ export const toRestartPolicy = ({
   const policy = POLICIES[word] ?? 'on-failure'
   const times = Number(attempts)
   return { policy, ...(times > 0 && policy === 'on-failure' && { times }) }
+}
+
+/** Adds `restart_unhealthy` if the file sets it. The project's default yields to `restart: "no"`. */
+export const withUnhealthyRestarts = (
+  project: ComposeProject,
+  name: string,
+  spec: ServiceSpec,
+): ServiceSpec => {
+  const inherited = isRestartedWhenUnhealthy(spec) ? project['x-serfnode'] : undefined
+  const setting =
+    project.services[name]?.['x-serfnode']?.restart_unhealthy ?? inherited?.restart_unhealthy
+  if (!setting) return spec
+  const after = toNanoseconds(setting.after) / 1e6
+  return { ...spec, restart_unhealthy: { after, times: setting.times } }
 }

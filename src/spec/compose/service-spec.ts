@@ -11,7 +11,7 @@ import { type HookImages, hooksFingerprint, toServiceHooks } from './hooks.ts'
 import type { ComposeMount, ComposePort, ComposeProject, ComposeService } from './model.ts'
 import { toMounts } from './mounts.ts'
 import { partitionPolicy, toPlacement } from './placement.ts'
-import { toRestartPolicy } from './restart-policy.ts'
+import { toRestartPolicy, withUnhealthyRestarts } from './restart-policy.ts'
 import { toVersionedForm } from './versioned-form.ts'
 
 /** What the engine reports about a service's image. */
@@ -74,7 +74,7 @@ export const toServiceSpec = (
     ...(hooks ? [hooksFingerprint(hooks)] : []),
     ...(files.some(({ path }) => isCopyUseless(host, path)) ? ['file mounts'] : []),
   ]
-  return withJobSettings(project, name, {
+  const spec = withJobSettings(project, name, {
     ...body,
     ...(hooks && { hooks }),
     image_id: image.id,
@@ -108,6 +108,7 @@ export const toServiceSpec = (
       service.volumes_from !== undefined ||
       service.deploy?.update_config?.order === 'stop-first',
   })
+  return withUnhealthyRestarts(project, name, spec)
 }
 
 /** The fields of a spec that go into its containers. */

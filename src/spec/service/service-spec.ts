@@ -167,6 +167,10 @@ export const needsQuorum = ({ placement }: ServiceSpec): boolean => placement.is
 /** Other services wait for it to complete, so it runs once for each `serfnode up`. */
 export const isJob = ({ is_job }: Pick<ServiceSpec, 'is_job'>): boolean => is_job === true
 
+/** The default, without `restart_unhealthy`: what is to run once is not restarted for its health. */
+export const isRestartedWhenUnhealthy = (spec: ServiceSpec): boolean =>
+  spec.restart.policy !== 'no' && !isJob(spec)
+
 /** What the service uses of the host where `serfnode up` ran, such as `path /srv/shop/conf`. */
 export const hostBoundResources = ({ placement }: ServiceSpec): readonly string[] =>
   placement.of_home

@@ -10,6 +10,7 @@ import {
   toReplicaTask,
 } from '../../../src/runtime/replicas/replica-tasks.ts'
 import type { Replica } from '../../../src/runtime/replicas/rollout.ts'
+import type { ServiceSpec } from '../../../src/spec/service/service-spec.ts'
 import { formatPlan, NODE_STARTED_AT, reconcileInput } from '../reconcile-input.ts'
 import { container, spec } from './fixtures.ts'
 
@@ -22,9 +23,11 @@ const replica = (
   {
     intent = 'run',
     observed,
+    changes,
     fetching = new Map(),
   }: {
     intent?: Replica['intent']
+    changes?: Partial<ServiceSpec>
     observed?: Partial<ObservedContainer>
     fetching?: ReplicaTaskContext['fetching']
   } = {},
@@ -40,7 +43,7 @@ const replica = (
   }
   return {
     task: toReplicaTask(
-      { project: 'shop', service: 'web', number, id, spec: spec(), intent },
+      { project: 'shop', service: 'web', number, id, spec: spec(changes), intent },
       context,
     ),
     containers: observed ? [container(id, undefined, observed)] : [],
@@ -75,6 +78,16 @@ describe('the task of a replica', () => {
       planFor(replica(1, { intent, observed: EXITED, fetching: PULLING }))
     assert.deepEqual(old('keep'), ['shop/web/1 starting start'])
     assert.deepEqual(old('drain'), ['shop/web/1 failed'])
+  })
+
+  test('is restarted when unhealthy, but not with `restart: "no"` or as a job unless the file asks', () => {
+    const times = (changes: Partial<ServiceSpec>) =>
+      replica(1, { changes }).task.restartUnhealthy.times
+    const no = { restart: { policy: 'no' } } as const
+    assert.equal(times({}), 3)
+    assert.equal(times(no), 0)
+    assert.equal(times({ is_job: true, restart: { policy: 'on-failure' } }), 0)
+    assert.equal(times({ ...no, restart_unhealthy: { after: 1_000, times: 1 } }), 1)
   })
 
   test('stays stopped across restarts of the node after a manual stop, even with `restart: always`', () => {

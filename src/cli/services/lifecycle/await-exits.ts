@@ -88,7 +88,7 @@ const readExit = async ({
     const { ExitCode: exitCode, FinishedAt } = inspect.State
     return { container: inspect.Id, exitCode, at: parseEngineTime(FinishedAt) }
   }
-  const { exit_code: exitCode, since = '', removed } = view?.status ?? {}
+  const { exit_code: exitCode = view?.run?.exit_code, since = '', removed } = view?.status ?? {}
   return exitCode === undefined || removed
     ? undefined
     : { container, exitCode, at: Date.parse(since) }

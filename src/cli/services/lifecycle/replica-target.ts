@@ -90,7 +90,7 @@ export const isRunning = ({ containers }: ReplicaTarget): boolean => containers.
 export const isAtRest = (target: ReplicaTarget): boolean =>
   !isRunning(target) && (!target.view || isFinalState(target.view.status?.state))
 
-export const isJob = ({ view }: ReplicaTarget): boolean => view !== undefined && 'run' in view
+export const isJob = ({ view }: ReplicaTarget): boolean => view?.run !== undefined
 
 /** A host of an older release knows only what is done to its containers. */
 export const takesRequests = ({ host, engine }: ReplicaTarget): boolean =>

@@ -37,8 +37,7 @@ export const findRestartLinks = async (
   project?: ComposeProject,
 ): Promise<ServiceLinks[]> => {
   if (!project) {
-    const services: readonly (ServiceLinks & { restarts_with?: readonly string[] })[] =
-      await control.services()
+    const services = await control.services()
     return services.map(({ project, name, restarts_with = [] }) => ({
       project,
       name,
