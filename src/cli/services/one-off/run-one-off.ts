@@ -1,6 +1,7 @@
 // `compose run`: starts the dependencies of a service, then one container with its settings.
 import { randomBytes } from 'node:crypto'
 import { homedir } from 'node:os'
+import { isDockerError } from '../../../drivers/docker/errors.ts'
 import type { LoadedProject } from '../../../spec/compose/load/open-project.ts'
 import { CliError } from '../../cli-error.ts'
 import type { CommandContext } from '../../command.ts'
@@ -19,6 +20,7 @@ import { listOneOffs, removeOneOffs } from './one-offs.ts'
 import { overrideService, type ServiceOverrides } from './overrides.ts'
 import { createOneOff, runInBackground, runInForeground } from './run-container.ts'
 import { chooseTargetHost, prepareTargetHost, type TargetHost } from './target-host.ts'
+import { lostConnection, watchConnection } from './watch-connection.ts'
 
 export type RunOptions = Omit<UpOptions, 'services'> &
   ServiceOverrides &
@@ -88,13 +90,14 @@ const runOnHost = async (
   const { docker } = target
   const { slug, autoRemove } = oneOff
   const progress = createProgress(context.err)
-  const needsHeartbeats = !target.isLocal || (await resolveEngineAddress(context)).type !== 'unix'
+  const isRemote = !target.isLocal || (await resolveEngineAddress(context)).type !== 'unix'
   const [environment, lease] = await Promise.all([
     prepareTargetHost(target, oneOff.spec, { host, progress }).finally(progress.done),
     autoRemove && !detach
-      ? holdLease({ docker, hostName: target.name, slug, needsHeartbeats })
+      ? holdLease({ docker, hostName: target.name, slug, needsHeartbeats: isRemote })
       : undefined,
   ])
+  const ended = new AbortController()
   try {
     context.signal.throwIfAborted()
     const id = await createOneOff(docker, oneOff, oneOffContainer(oneOff, environment))
@@ -103,10 +106,15 @@ const runOnHost = async (
       context.out.line(id)
       return 0
     }
-    const code = await runInForeground(docker, id, oneOff, context)
+    // Aborting also restores the terminal when the connection is lost.
+    const signal = AbortSignal.any([context.signal, ended.signal])
+    const running = runInForeground(docker, id, oneOff, { ...context, signal })
+    const watching = isRemote ? [watchConnection(target, signal).then(() => running)] : []
+    const code = await Promise.race([running, ...watching])
     lease?.release()
     return code
   } catch (error) {
+    ended.abort()
     if (autoRemove) {
       await listOneOffs(docker, { slug })
         .then((oneOffs) => removeOneOffs(docker, oneOffs, { volumes: true }))
@@ -114,6 +122,9 @@ const runOnHost = async (
           // The guard removes it when this process ends.
         })
     }
-    throw error
+    const isDisconnect = isDockerError(error, 'closed') || isDockerError(error, 'unreachable')
+    throw isDisconnect ? lostConnection(target.name, error) : error
+  } finally {
+    ended.abort()
   }
 }
