@@ -61,6 +61,8 @@ export type Command = {
   readsStdin?(options: Record<string, unknown>): boolean
   /** Everything after the first argument is another command line: do not parse its options. */
   passThrough?: true
+  /** May refuse the command line before it is parsed. */
+  checkLine?(options: readonly Option[], context: CommandContext): Promise<void>
   /** Resolves to the exit code; undefined means 0. */
   run(options: never, context: CommandContext): Promise<number | undefined>
 }

@@ -67,6 +67,7 @@ const dispatch = async (context: CommandContext): Promise<number> => {
   if (argv[argv[0] === 'help' ? 1 : 0] === 'compose') await addComposeParent(program)
   for (const name of commandsToLoad(argv)) {
     const command = await COMMANDS[name]!()
+    if (argv[0] === name) await command.checkLine?.(command.options, context)
     const parser = register(program, name, command)
     parser.action(async () => {
       code = await execute(command, parsedOptions(parser), context)

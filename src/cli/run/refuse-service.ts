@@ -6,10 +6,11 @@ import type { CommandContext } from '../command.ts'
 import { isSerfnodeImage } from '../image/base-image.ts'
 
 /** The flags of `compose run` that take a value and that `serfnode run` lacks. */
-const COMPOSE_VALUE_FLAGS = /^(-[uw]|--(user|workdir|entrypoint|env-from-file|cap-add|cap-drop|pull))$/
+const COMPOSE_VALUE_FLAGS =
+  /^(-[uw]|--(user|workdir|entrypoint|env-from-file|cap-add|cap-drop|pull))$/
 
 /** The first word that is neither an option nor the value of one. */
-export const firstOperand = (words: readonly string[], options: readonly Option[]): string | undefined => {
+const firstOperand = (words: readonly string[], options: readonly Option[]): string | undefined => {
   const takesValue = (word = ''): boolean =>
     COMPOSE_VALUE_FLAGS.test(word) ||
     options.some(({ short, long, required }) => required && (short === word || long === word))
@@ -27,12 +28,16 @@ export const refuseServiceAsImage = async (
   const words = context.argv.slice(1)
   const name = firstOperand(words, options)
   if (!name || !SERVICE_NAME_PATTERN.test(name) || isSerfnodeImage(name)) return
-  if (context.argv[0] !== 'run' || !(await isService(name, context))) return
+  if (!(await isService(name, context))) return
   const image = await (await context.docker()).inspectImage(name)
   if (image?.Config.Labels[LABEL.image] !== undefined) return
-  throw new CliError('usage', `${name} is a service of this project, and serfnode run starts nodes`, {
-    hint: `for a one-off container use: serfnode compose run --rm ${name} COMMAND`,
-  })
+  throw new CliError(
+    'usage',
+    `${name} is a service of this project, and serfnode run starts nodes`,
+    {
+      hint: `for a one-off container use: serfnode compose run --rm ${name} COMMAND`,
+    },
+  )
 }
 
 const isService = async (name: string, context: CommandContext): Promise<boolean> => {

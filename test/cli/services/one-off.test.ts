@@ -7,7 +7,10 @@ import { describe, test } from 'node:test'
 import { readEnvironment } from '../../../src/cli/services/one-off/environment.ts'
 import { awaitLeaseEnd } from '../../../src/cli/services/one-off/lease.ts'
 import { oneOffContainer } from '../../../src/cli/services/one-off/one-off-container.ts'
-import { overrideService, type ServiceOverrides } from '../../../src/cli/services/one-off/overrides.ts'
+import {
+  overrideService,
+  type ServiceOverrides,
+} from '../../../src/cli/services/one-off/overrides.ts'
 import type { ComposeProject } from '../../../src/spec/compose/model.ts'
 import { spec } from '../../runtime/replicas/fixtures.ts'
 
@@ -66,7 +69,11 @@ describe('the command line of run', () => {
     t.after(() => rm(cwd, { recursive: true }))
     await writeFile(join(cwd, 'vars'), 'A=file\nB=file')
     const flags = { env: ['A=x=y', 'MINE', 'UNSET'], envFromFile: ['vars'] }
-    assert.deepEqual(await readEnvironment(flags, { MINE: '1' }, cwd), { A: 'x=y', B: 'file', MINE: '1' })
+    assert.deepEqual(await readEnvironment(flags, { MINE: '1' }, cwd), {
+      A: 'x=y',
+      B: 'file',
+      MINE: '1',
+    })
   })
 })
 

@@ -50,7 +50,10 @@ describe('compose run on two hosts', { skip: noLab() }, () => {
     return { client, output, code }
   }
   /** The CLI is a child of `nsenter`. */
-  const signalClient = async ({ client }: { client: { pid?: number | undefined } }, signal: string) => {
+  const signalClient = async (
+    { client }: { client: { pid?: number | undefined } },
+    signal: string,
+  ) => {
     const children = await readFile(`/proc/${client.pid}/task/${client.pid}/children`, 'utf8')
     process.kill(Number(children.trim() || client.pid), signal)
   }
@@ -67,14 +70,25 @@ describe('compose run on two hosts', { skip: noLab() }, () => {
   after(() => lab?.close())
 
   test('before any up, it starts the dependencies but not the service, and reaches them by name', async () => {
-    const { code, stdout, stderr } = await composeRun('--rm', '--entrypoint', 'perl', 'web', '-e', ASK_API)
+    const { code, stdout, stderr } = await composeRun(
+      '--rm',
+      '--entrypoint',
+      'perl',
+      'web',
+      '-e',
+      ASK_API,
+    )
     assert.equal(code, 0, stderr)
     assert.match(stdout, /^api \w+$/)
-    assert.equal(await h1.docker('ps', '-a', '-f', 'name=shop-', '--format', '{{.Names}}'), 'shop-api-1')
+    assert.equal(
+      await h1.docker('ps', '-a', '-f', 'name=shop-', '--format', '{{.Names}}'),
+      'shop-api-1',
+    )
   })
 
   test("it has the service's settings and secrets, and the overrides of the command line", async () => {
-    const script = 'echo $TEXT $A $(cat /run/secrets/key /in/key) $(id -u) $PWD; echo oops >&2; exit 7'
+    const script =
+      'echo $TEXT $A $(cat /run/secrets/key /in/key) $(id -u) $PWD; echo oops >&2; exit 7'
     const flags = ['--rm', '-q', '-e', 'A=1', '-u', '12', '-w', '/tmp', '-v', '/srv/shop:/in:ro']
     assert.deepEqual(
       await composeRun(...flags, '--entrypoint', 'sh -c', 'web', script).then(
@@ -118,7 +132,10 @@ describe('compose run on two hosts', { skip: noLab() }, () => {
   test('a detached one gets no connections, and up leaves it alone', async () => {
     const flags = ['-d', '--name', 'extra', '-l', 'a=b', '-e', 'TEXT=extra', '-p', '8081:80']
     const { stdout } = await composeRun(...flags, 'web')
-    assert.equal(await h1.docker('inspect', '-f', '{{.Id}} {{.Config.Labels.a}}', 'extra'), `${stdout.trim()} b`)
+    assert.equal(
+      await h1.docker('inspect', '-f', '{{.Id}} {{.Config.Labels.a}}', 'extra'),
+      `${stdout.trim()} b`,
+    )
     const curl = ['curl', '-sS', '--noproxy', '*', '-m', '30', 'http://127.0.0.1:8081']
     await untilMatch(() => h1.exec(curl), /^extra /)
     await run(h1, ...COMPOSE, 'up', '-d', '--remove-orphans')
@@ -128,7 +145,7 @@ describe('compose run on two hosts', { skip: noLab() }, () => {
 
   test('a cut-off host removes it, and no other host runs one on an empty volume', async () => {
     const started = await startScript('db', 'echo up; sleep 1d')
-    await lab.cut({ host: 'h2' })
+    await lab.cut({ host: 'h2', how: 'link' })
     await untilMatch(() => oneOffs(h2), /^$/)
     const { code, stderr } = await composeRun('--rm', 'db', 'true')
     assert.equal(code, 1)

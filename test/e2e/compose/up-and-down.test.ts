@@ -128,6 +128,9 @@ describe('compose up and down', { skip: noLab() }, () => {
 
   test('down --rmi all --remove-orphans leaves neither containers nor images', async () => {
     await compose('down', '--rmi', 'all', '--remove-orphans')
-    assert.deepEqual([await host.docker('ps', '-aq'), await host.docker('images', '-q', 'sick')], ['', ''])
+    assert.deepEqual(
+      [await host.docker('ps', '-aq'), await host.docker('images', '-q', 'sick')],
+      ['', ''],
+    )
   })
 })

@@ -20,6 +20,7 @@ import { formatDockerRun } from '../../run/docker-run-line.ts'
 import { explainStartFailure, nextStepHint } from '../../run/explain-failure.ts'
 import { DEFAULT_DOCKER_SOCKET, findHostSocketPath } from '../../run/host-path.ts'
 import { withoutLocalPaths } from '../../run/local-paths.ts'
+import { refuseServiceAsImage } from '../../run/refuse-service.ts'
 import { startNode } from '../../run/start-node.ts'
 import { waitUntilUp } from '../../run/wait-until-up.ts'
 
@@ -101,6 +102,7 @@ export const run = defineCommand<RunCommandOptions>({
     ['serfnode run serfnode ./serfnode.yml', 'without building an image: the YAML is mounted'],
   ],
   runsIn: 'anywhere',
+  checkLine: refuseServiceAsImage,
   run: async (options, context) => {
     const { out, err, signal, env, cwd } = context
     const docker = await context.docker()

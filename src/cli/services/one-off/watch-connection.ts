@@ -13,7 +13,11 @@ export const watchConnection = async (
   { docker, name }: { docker: Pick<Docker, 'version'>; name: string },
   signal: AbortSignal,
 ): Promise<void> => {
-  for (let failingSince: number | undefined; !signal.aborted; await pause(PROBE_INTERVAL_MS, signal)) {
+  for (
+    let failingSince: number | undefined;
+    !signal.aborted;
+    await pause(PROBE_INTERVAL_MS, signal)
+  ) {
     const probedAt = performance.now()
     try {
       await docker.version()
@@ -26,4 +30,6 @@ export const watchConnection = async (
 }
 
 export const lostConnection = (hostName: string, cause: unknown): CliError =>
-  new CliError('failed', `lost the connection to ${hostName}, so the exit code is unknown`, { cause })
+  new CliError('failed', `lost the connection to ${hostName}, so the exit code is unknown`, {
+    cause,
+  })
