@@ -37,7 +37,9 @@ export type ProjectLogs = {
 const isIdle = ({ replicas }: PlacementView, selection: ContainerSelection): boolean =>
   replicas
     .filter((replica) => isSelected(replica, selection))
-    .every(({ status }) => isFinalState(status?.state))
+    .every(({ status, run }) =>
+      run ? !['pending', 'running'].includes(run.state) : isFinalState(status?.state),
+    )
 
 const engineKey = ({ isLocal, hostId = '' }: HostEngine): string => (isLocal ? '' : hostId)
 

@@ -64,6 +64,12 @@ describe('the state of a replica', () => {
     assert.deepEqual(describeReplica({ host: 'b' }, { state: 'failed', exit_code: 3 }), expected)
   })
 
+  test("is a job's recorded outcome, or unknown if there is none", () => {
+    const run = { id: '1', state: 'failed', exit_code: 4 }
+    assert.deepEqual(describeReplica({ host: 'b', run }), ['exited', 'Exited (4)', 4, false])
+    assert.equal(describeReplica({ run: { id: '1', state: 'unknown' } })[0], 'unknown')
+  })
+
   test('is unknown, and always listed, if its host is gone or does not answer', () => {
     const expected = ['unknown', 'Unknown: its host does not answer', 0, true]
     assert.deepEqual(describeReplica({ host: 'b' }), expected)

@@ -81,20 +81,24 @@ const missingContainerState = (
   isReachable: boolean,
   nowMs: number,
 ): StateFacts => {
-  const { status: task } = replica
-  const withReason = (word: string): string =>
-    [word, replicaReason(replica)].filter(Boolean).join(': ')
-  if (task && isFinalState(task.state) && task.exit_code !== undefined) {
-    const status = `Exited (${task.exit_code}) ${formatAgo(nowMs - Date.parse(task.since))}`
-    return { state: 'exited', status, exitCode: task.exit_code }
+  const { status: task, run } = replica
+  const ended = isFinalState(task?.state) ? task : undefined
+  // A job's outcome is known even while its host is not.
+  const exitCode = ended?.exit_code ?? run?.exit_code
+  if (exitCode !== undefined) {
+    const ago = ended ? ` ${formatAgo(nowMs - Date.parse(ended.since))}` : ''
+    return { state: 'exited', status: `Exited (${exitCode})${ago}`, exitCode }
   }
-  if (!isReachable || task?.state === 'running' || task?.state === 'paused') {
+  const shouldExist = task?.state === 'running' || task?.state === 'paused'
+  if (!isReachable || shouldExist || run?.state === 'unknown') {
     const status = `Unknown: ${replica.stuck ?? 'its host does not answer'}`
     return { state: 'unknown', status, exitCode: 0 }
   }
   if (task?.state === 'stopped') return { state: 'created', status: 'Created', exitCode: 0 }
   const word = replicaState(replica)
-  const status = withReason(`${word.charAt(0).toUpperCase()}${word.slice(1)}`)
+  const status = [`${word.charAt(0).toUpperCase()}${word.slice(1)}`, replicaReason(replica)]
+    .filter(Boolean)
+    .join(': ')
   if (task?.state === 'failed') return { state: 'dead', status, exitCode: 1 }
   return { state: task?.state === 'done' ? 'exited' : 'created', status, exitCode: 0 }
 }
