@@ -4,6 +4,7 @@ import { isDeepStrictEqual } from 'node:util'
 import type { Table } from '../cluster/store/table.ts'
 import { SerfnodeError } from '../lib/errors.ts'
 import {
+  findScalingObstacle,
   hostBoundResources,
   isJob,
   type ProjectSpec,
@@ -210,13 +211,6 @@ const assertNoPortConflict = (
       }
     }
   }
-}
-
-/** The setting that fixes the replica count of a service. */
-export const findScalingObstacle = ({ placement, container_name, host }: ServiceSpec) => {
-  if (placement.is_global) return 'mode: global'
-  if (container_name !== undefined) return 'a container_name'
-  return host.PortBindings ? 'a UDP port' : undefined
 }
 
 const requireService = (serviceKey: string, { services }: ClusterState): ServiceRecord => {

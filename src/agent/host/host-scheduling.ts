@@ -13,6 +13,7 @@ import { canConnectTcp } from '../../lib/net.ts'
 import { monotonicNow } from '../../lib/time.ts'
 import type { HostAssignments } from '../../runtime/replicas/assignments.ts'
 import { openHostStore } from '../../runtime/replicas/host-store.ts'
+import { defaultLogConfig } from '../../runtime/replicas/log-config.ts'
 import type { ObservedReplicas } from '../../runtime/replicas/observed-replicas.ts'
 import {
   observePublishedPorts,
@@ -37,7 +38,7 @@ import type { PeerChannel } from '../cluster/peer-channel.ts'
 import type { NodeProxy } from '../network/proxy.ts'
 import { readUsedAddresses } from '../network/proxy-service.ts'
 import type { BootRecord } from '../node/boot.ts'
-import { defaultLogConfig, type LocalEngine } from '../node/local-node.ts'
+import type { LocalEngine } from '../node/local-node.ts'
 import {
   CLUSTER_STATE_FILE,
   HOOK_JOURNAL_FILE,

@@ -1,7 +1,7 @@
 import { access, constants } from 'node:fs/promises'
 import { defaultNodeName, expandHostPlaceholder } from '../../cluster/membership/member-name.ts'
 import { connectDocker, type Docker } from '../../drivers/docker/client.ts'
-import type { ContainerInspect, HostConfig } from '../../drivers/docker/container-types.ts'
+import type { ContainerInspect } from '../../drivers/docker/container-types.ts'
 import { createCredentialStore } from '../../drivers/docker/credentials.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
 import { inspectWithNetwork } from '../../drivers/docker/inspect.ts'
@@ -103,13 +103,6 @@ export const describeLocalNode = (
   const address = containerAddress(engine)
   if (service_ip !== undefined || !address) return { name, address: service_ip ?? serf_ip }
   return { id, name, address }
-}
-
-/** The engine's default log configuration, with rotation added so that no file grows forever. */
-export const defaultLogConfig = ({ HostConfig }: ContainerInspect): HostConfig['LogConfig'] => {
-  const { Type = '', Config } = HostConfig.LogConfig ?? {}
-  if (Type !== 'json-file') return undefined
-  return { Type, Config: { 'max-size': '10m', 'max-file': '3', ...Config } }
 }
 
 /** Inspects this node's container again. */

@@ -181,3 +181,14 @@ export const maxReplicasPerHost = ({ placement }: ServiceSpec): number =>
 /** `stop-first` if the old and the new container would share data or a port. */
 export const updateOrder = (spec: Pick<ServiceSpec, 'in_place'>): 'stop-first' | 'start-first' =>
   spec.in_place ? 'stop-first' : 'start-first'
+
+/** The setting that fixes the replica count of a service. */
+export const findScalingObstacle = ({
+  placement,
+  container_name,
+  host,
+}: ServiceSpec): string | undefined => {
+  if (placement.is_global) return 'mode: global'
+  if (container_name !== undefined) return 'a container_name'
+  return host.PortBindings ? 'a UDP port' : undefined
+}

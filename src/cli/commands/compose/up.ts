@@ -1,4 +1,5 @@
 import type { Option } from 'commander'
+import { CliError } from '../../cli-error.ts'
 import { argument, listOption, option } from '../../command.ts'
 import { defineComposeCommand } from '../../compose/define-command.ts'
 import { withOrphanSetting } from '../../services/orphans.ts'
@@ -66,6 +67,10 @@ export const composeUp = defineComposeCommand<UpCommandOptions>({
     checkAttachFlags(flags)
     const project = await requireProject(flags, context, 'compose up', { services: flags.services })
     const options = withOrphanSetting(flags, project)
+    if (Object.keys(project.services).length === 0)
+      throw new CliError('usage', 'no service is enabled', {
+        hint: 'name one, or add: --profile NAME',
+      })
     if (!options.detach && !options.wait && options.start !== false)
       return upAttached(project, options, context)
     await upProject(project, options, context)

@@ -1,5 +1,6 @@
 import type { ContainerSummary, Docker } from '../../../drivers/docker/client.ts'
 import { inspectIfExists } from '../../../drivers/docker/inspect.ts'
+import { removeFileVolume } from '../../../runtime/files/file-volume.ts'
 import { LABEL } from '../../../runtime/labels.ts'
 import { DEFAULT_GRACE_S, ignoreNotFound } from '../../../runtime/remove-container.ts'
 
@@ -30,6 +31,7 @@ export const removeOneOffs = async (
     const grace = timeoutS ?? container.Config.StopTimeout ?? DEFAULT_GRACE_S
     await ignoreNotFound(docker.stopContainer(Id, { timeoutS: grace }))
     await ignoreNotFound(docker.removeContainer(Id, { force: true, volumes }))
+    await removeFileVolume(docker, container.Config.Labels)
   }
   await Promise.all(oneOffs.map(remove))
 }

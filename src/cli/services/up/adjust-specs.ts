@@ -1,7 +1,6 @@
 // What the flags of `up` change in the specs that the Compose file describes. Pure.
 import { stableHash } from '../../../lib/hash.ts'
-import { findScalingObstacle } from '../../../scheduler/desired-state.ts'
-import type { ServiceSpec } from '../../../spec/service/service-spec.ts'
+import { findScalingObstacle, type ServiceSpec } from '../../../spec/service/service-spec.ts'
 import { CliError } from '../../cli-error.ts'
 import { parseScale, type UpOptions } from './options.ts'
 
