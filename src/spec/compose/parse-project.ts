@@ -50,7 +50,7 @@ export const assembleProject = (
     ...(settings && { 'x-serfnode': settings }),
     name,
     services: enabled,
-    ...usedResources(project),
+    ...usedResources(project, all),
   }
 }
 
@@ -79,9 +79,26 @@ const RESOURCE_KINDS: readonly ResourceKind[] = [
   'models',
 ]
 
+/** The `build` of the services that these use as build contexts, whose profiles may be off. */
+const contextBuilds = (
+  users: readonly ComposeService[],
+  all: ComposeProject['services'],
+): ComposeService[] => {
+  const builds = new Set(users.flatMap(({ build }) => build ?? []))
+  // A set also iterates over what is added meanwhile.
+  for (const { additional_contexts = {} } of builds) {
+    for (const context of Object.values(additional_contexts)) {
+      const build = all[/^service:(.*)/.exec(context)?.[1] ?? '']?.build
+      if (build) builds.add(build)
+    }
+  }
+  return [...builds].map((build) => ({ build }))
+}
+
 /** As in Compose, a resource that no enabled service uses is left out. */
-const usedResources = (project: ComposeProject): Sections => {
-  const references = Object.values(project.services).flatMap(listReferences)
+const usedResources = (project: ComposeProject, all: ComposeProject['services']): Sections => {
+  const services = Object.values(project.services)
+  const references = [...services, ...contextBuilds(services, all)].flatMap(listReferences)
   return Object.fromEntries(
     RESOURCE_KINDS.flatMap((kind) => {
       const used = Object.entries(project[kind] ?? {}).filter(([key]) =>

@@ -1,7 +1,7 @@
 import { boolean, capability, oneOf, singleLine } from '../yaml/scalars.ts'
 import { listOf, located } from '../yaml/value-parser.ts'
 import { convertSecurityOptions } from './conversions.ts'
-import { findSharedNamespace, type KeyTable, NOT_FOR_CHILDREN, rejected } from './key.ts'
+import { findSharedNamespace, type KeyTable, NOT_FOR_CHILDREN, partial, rejected } from './key.ts'
 import { setOf, stringMap, text } from './value-parsers.ts'
 
 const WINDOWS_ONLY = 'it applies only to Windows containers'
@@ -85,7 +85,13 @@ export const SECURITY_KEYS = {
     convert: (UsernsMode) => ({ host: { UsernsMode } }),
     child: NOT_FOR_CHILDREN,
   },
-  use_api_socket: { parser: boolean, child: { hint: 'list the Docker socket in "volumes"' } },
+  use_api_socket: {
+    parser: boolean,
+    support: partial(
+      "the socket of the replica's host; the registry logins are stored on every host, as secrets are",
+    ),
+    child: { hint: 'list the Docker socket in "volumes"' },
+  },
   isolation: {
     parser: text,
     support: rejected(WINDOWS_ONLY, (mode) => (mode === 'default' ? undefined : mode)),

@@ -7,6 +7,7 @@ import type {
 } from '../../../drivers/docker/api/build-options.ts'
 import type { EngineFeatures } from '../../../drivers/docker/engine-features.ts'
 import type { ComposeBuild } from '../../../spec/compose/model.ts'
+import { toUlimits } from '../../../spec/keys/conversions.ts'
 import { findBuildkitFeatures, findSyntaxDirective } from '../../build/needs-buildkit.ts'
 import { CliError } from '../../cli-error.ts'
 import { type BuildSource, isRemoteContext } from './build-source.ts'
@@ -189,11 +190,7 @@ const toOptions = ({ tag, build }: BuildRequest): ImageBuildOptions => ({
     .map(parseCache)
     .flatMap(({ type, attributes }) => (type === 'registry' && attributes['ref']) || []),
   shmSize: Number(build.shm_size) || undefined,
-  ulimits: Object.entries(build.ulimits ?? {}).map(([Name, limit]) =>
-    typeof limit === 'number'
-      ? { Name, Soft: limit, Hard: limit }
-      : { Name, Soft: limit.soft, Hard: limit.hard },
-  ),
+  ulimits: toUlimits(build.ulimits ?? {}),
 })
 
 /** Throws CliError `configuration` if the engine cannot build what the file says. */

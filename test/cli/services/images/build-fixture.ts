@@ -24,11 +24,20 @@ export const openBuildFixture = async (name: string, socketPath = '/var/run/dock
       )
     }
   }
-  const tryCompose = (argv: string[], variables: NodeJS.ProcessEnv = {}): Promise<CliResult> => {
+  const tryCompose = (
+    argv: string[],
+    variables: NodeJS.ProcessEnv = {},
+    signal?: AbortSignal,
+  ): Promise<CliResult> => {
     const env = { PATH: process.env['PATH'], DOCKER_CONFIG: join(dir, 'docker'), ...variables }
     const logins = localRegistryLogins(env)
     const connect = async () => connectDocker({ socketPath, timeoutMs: 60_000, logins })
-    return serfnode(['compose', '-p', project, ...argv], { cwd: dir, env, docker: connect })
+    return serfnode(['compose', '-p', project, ...argv], {
+      cwd: dir,
+      env,
+      docker: connect,
+      ...(signal && { signal }),
+    })
   }
   return {
     project,

@@ -4,7 +4,7 @@ import { execFileSync, spawn } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { chmod, symlink } from 'node:fs/promises'
 import { test } from 'node:test'
-import { eventually } from '../../../support/eventually.ts'
+import { eventually, untilEqual } from '../../../support/eventually.ts'
 import { BASE } from '../../../support/images.ts'
 import type { BuildFixture } from './build-fixture.ts'
 
@@ -144,6 +144,22 @@ RUN (df -k --output=size /dev/shm | tail -1; ulimit -Sn; ulimit -Hn; getent host
       await run('app', 'echo $(cat /facts) $(ls -A /all)'),
       '98304 321 654 192.0.2.2 two only',
     )
+  })
+
+  test("a build through BuildKit's own API stops when the command is interrupted", async () => {
+    const { begin, tryCompose, docker } = fixture()
+    const sleep = `sleep 997.${process.pid}`
+    const dockerfile_inline = `FROM ${BASE} AS only\nRUN ${sleep}`
+    await begin({ services: { app: { build: { dockerfile_inline, no_cache_filter: ['only'] } } } })
+    const listing = 'cat /proc/[0-9]*/cmdline | tr "\\0" " "'
+    const isRunning = async (): Promise<boolean> =>
+      (await docker('run', '--rm', '--pid', 'host', BASE, 'sh', '-c', listing)).includes(sleep)
+    const stop = new AbortController()
+    const building = tryCompose(['build'], {}, stop.signal)
+    await untilEqual(isRunning, true)
+    stop.abort()
+    assert.notEqual((await building).code, 0)
+    await untilEqual(isRunning, false)
   })
 
   test('a failed step is reported, also by a build with options that only BuildKit has', async () => {

@@ -48,9 +48,16 @@ describe('compose build on a recent Docker', { skip: noLab() }, () => {
     }
     const build = { context: 'app', additional_contexts, extra_hosts: ['here=host-gateway'] }
     await begin(
-      { services: { app: { build }, base: { build: 'base', profiles: ['never'] } } },
       {
-        'base/Dockerfile': `FROM ${BASE}\nRUN echo first >/base`,
+        services: {
+          app: { build },
+          base: { build: { context: 'base', secrets: ['word'] }, profiles: ['never'] },
+        },
+        secrets: { word: { file: 'word' } },
+      },
+      {
+        'base/Dockerfile': `FROM ${BASE}\nRUN --mount=type=secret,id=word cp /run/secrets/word /base`,
+        word: 'first',
         'shared/kept': 'shared',
         'shared/ignored': '',
         'shared/.dockerignore': 'ignored\n.dockerignore',
