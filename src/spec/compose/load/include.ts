@@ -25,7 +25,6 @@ import {
 type IncludedProject = { files: string[]; context: LoadContext }
 
 const KEYS = ['path', 'env_file', 'project_directory']
-const RESOURCE_KINDS = ['services', 'volumes', 'networks', 'secrets', 'configs', 'models']
 
 /** The projects that a file includes, each with its own directory and variables. */
 export const findIncludes = async (
@@ -124,11 +123,15 @@ const withOwnVariables = (root: SourceNode, variables: Variables): SourceNode =>
   return updateAt(updateAt(assigned, 'secrets.*', attachVariable), 'configs.*', attachVariable)
 }
 
+/** An unknown key is imported too, so that validation reports it. */
+const isImported = (key: string): boolean =>
+  key === 'x-serfnode' || !(key === 'name' || key === 'version' || key.startsWith('x-'))
+
 /** Adds the services, volumes and so on of `included`. What `root` has already overrides them. */
 export const importResources = (included: SourceNode, root: SourceNode): SourceNode =>
-  RESOURCE_KINDS.reduce((target, kind) => {
-    const [imported, own] = [childOf(included, kind), childOf(target, kind)]
-    if (imported === undefined) return target
+  entriesOf(included).reduce((target, [kind, imported]) => {
+    if (!isImported(kind)) return target
+    const own = childOf(target, kind)
     if (own === undefined) return withChild(target, kind, imported)
     // Two includes may both include a third file, whose lists must not be doubled.
     const distinct = mapChildren(own, (resource, name) =>

@@ -41,10 +41,10 @@ export const withEnvFilesRead = async (
 
 /** Reads `label_file` into `labels`, which wins. A file can use earlier labels, but no variables. */
 export const withLabelFilesRead = async (
-  { label_file: paths = [], ...service }: ComposeService,
+  service: ComposeService,
   context: ServiceContext,
 ): Promise<ComposeService> => {
-  const files = paths.map((path) => ({ path, required: true }))
+  const files = (service.label_file ?? []).map((path) => ({ path, required: true }))
   const inherited = await readFiles(files, 'label_file', () => undefined, context)
   if (inherited.size === 0) return service
   return { ...service, labels: { ...Object.fromEntries(inherited), ...service.labels } }

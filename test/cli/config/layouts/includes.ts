@@ -39,11 +39,11 @@ export const INCLUDES: Layouts = {
     files: {
       'compose.yaml': INCLUDING,
       'lib/compose.yaml': `${web(
-        'build: ./src, env_file: [{path: a.env}], label_file: [a.env], secrets: [s], configs: [c], volumes: [v:/v, ../up:/up:ro, {type: bind, source: b, target: /b}]',
+        'build: ./src, env_file: [{path: a.env}], label_file: [a.env], secrets: [s], configs: [c], volumes: [data:/v, ../up:/up:ro, {type: bind, source: b, target: /b}]',
       )}
 secrets: {s: {file: s.txt}}
 configs: {c: {file: ./c.txt}}
-volumes: {v: {driver: local, driver_opts: {type: none, o: bind, device: ./v}}}`,
+volumes: {data: {driver: local, driver_opts: {type: none, o: bind, device: ./v}}}`,
       'lib/a.env': 'A=1',
     },
     has: {
@@ -54,7 +54,7 @@ volumes: {v: {driver: local, driver_opts: {type: none, o: bind, device: ./v}}}`,
       'services.web.volumes.2.source': '/shop/lib/b',
       'secrets.s.file': '/shop/lib/s.txt',
       'configs.c.file': '/shop/lib/c.txt',
-      'volumes.v.driver_opts.device': '/shop/lib/v',
+      'volumes.data.driver_opts.device': '/shop/lib/v',
     },
   },
   'several paths merge, relative to the first': {
