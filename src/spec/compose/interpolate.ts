@@ -58,7 +58,7 @@ const nameAt = (text: string, offset: number): string | undefined => {
   return NAME.exec(text)?.[0]
 }
 
-/** The offset of the brace that closes the one before `from`. */
+/** The offset of the brace that closes the one before `from`, or else of the last brace. */
 export const closingBrace = (text: string, from: number): number | undefined => {
   let depth = 1
   for (let offset = from; offset < text.length; offset++) {
@@ -66,7 +66,8 @@ export const closingBrace = (text: string, from: number): number | undefined => 
     if (text[offset] === '}') depth--
     if (depth === 0) return offset
   }
-  return undefined
+  const last = text.lastIndexOf('}')
+  return last < from ? undefined : last
 }
 
 const lookUpOrEmpty = (name: string, { lookup, onUnset }: InterpolationOptions): string => {

@@ -53,6 +53,8 @@ const EQUALS = /^([^\s=\p{Cc}"':][^\s=\p{Cc}"']{0,254})\s*=\s*/u
 // `NAME: value` is an assignment too, but `Some:Name=value` has a colon in its name and `http://`
 // is a URL.
 const COLON = /^([\p{L}\p{N}_.[\]-]{1,255})\s*:(?!\/\/|[\p{L}\p{N}_.[\]:-]+=)\s*/u
+/** The heading of an INI file, which Compose skips. */
+const SECTION = /^\[[\w.-]+\]\s*$/
 const BARE = /^(\S{1,255})\s*$/
 
 const NO_NAME = 'found no variable name, expected NAME=value; a multi-line value must be quoted'
@@ -64,6 +66,7 @@ const readStatement = (text: string, start: number, continuation: Continuation):
   const line = text.slice(start, end).replace(EXPORT, '')
   if (/^(#|$)/.test(line))
     return { end, continuation: continuation === 'refused' ? continuation : undefined }
+  if (SECTION.test(line) && continuation === undefined) return { end }
   // Only the first line of a rejected multi-line value is reported.
   const refused: Statement = {
     end,

@@ -112,6 +112,10 @@ describe('loading a project', () => {
       { 'docker-compose.yml': web() },
       /docker-compose.yml: ignored, because there is also compose.yaml/,
     ],
+    'a setting that it cannot follow': [
+      { '.env': 'TAG=1\nCOMPOSE_COMPATIBILITY=true' },
+      /COMPOSE_COMPATIBILITY: has no effect/,
+    ],
     'a setting that has no effect in .env': [
       { '.env': 'TAG=1\nCOMPOSE_ENV_FILES=app.env' },
       /\.env: COMPOSE_ENV_FILES has no effect here/,

@@ -1,4 +1,4 @@
-import type { VariableUse } from '../../../spec/compose/load/variable-uses.ts'
+import type { VariableUse } from '../../../spec/compose/variable-uses.ts'
 import { formatModel, type ModelFormat } from './format-model.ts'
 
 const TITLES = ['NAME', 'REQUIRED', 'DEFAULT VALUE', 'ALTERNATE VALUE']

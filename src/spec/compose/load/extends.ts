@@ -3,7 +3,7 @@ import { suggest } from '../../yaml/suggest.ts'
 import { makePathsAbsolute } from './absolute-paths.ts'
 import { findReferencedFile, type LoadContext } from './load-context.ts'
 import { loadFile } from './load-file.ts'
-import { mergeNodes } from './merge.ts'
+import { applyResets, mergeNodes } from './merge.ts'
 import type { ComposeDocument } from './parse-documents.ts'
 import {
   childOf,
@@ -61,11 +61,9 @@ const resolveService = async (
   const { root } = baseScope.document
   const base = childOf(childOf(root, 'services'), baseName)
   if (base === undefined) return report(`no service "${baseName}" in ${root.at.file}`)
-  const inherited = scope.document.resetPaths
-    .filter(([section, owner]) => section === 'services' && owner === name)
-    .map((path) => path.slice(2))
-    .reduce(withoutPath, await resolveService(baseName, base, baseScope, [...chain, id]))
-  return mergeNodes(inherited, own, ['services', name])
+  const path = ['services', name]
+  const inherited = await resolveService(baseName, base, baseScope, [...chain, id])
+  return mergeNodes(applyResets(inherited, scope.document.resetPaths, path), own, path)
 }
 
 /** Loads the file that `extends` names. Its paths are relative to its own directory. */
@@ -79,7 +77,7 @@ const loadScope = async (
   const context = { ...outer, directory: dirname(file) }
   const documents = await loadFile(file, context)
   const merged = documents.reduce<SourceNode>(
-    (base, { root, resetPaths }) => mergeNodes(resetPaths.reduce(withoutPath, base), root, []),
+    (base, { root, resetPaths }) => mergeNodes(applyResets(base, resetPaths), root, []),
     { at: { file }, value: null },
   )
   const root = makePathsAbsolute(merged, context)

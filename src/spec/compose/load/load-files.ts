@@ -2,7 +2,7 @@ import { applyExtends } from './extends.ts'
 import { adoptIncluded, findIncludes, importResources } from './include.ts'
 import type { LoadContext } from './load-context.ts'
 import { loadFile } from './load-file.ts'
-import { mergeNodes } from './merge.ts'
+import { applyResets, mergeNodes } from './merge.ts'
 import type { ComposeDocument } from './parse-documents.ts'
 import { type SourceNode, withoutPath } from './source-node.ts'
 import { keepLastDuplicates } from './unique-items.ts'
@@ -22,7 +22,7 @@ export const loadFiles = async (
       // Includes come first, so that a service can extend an included one.
       const root = await applyIncludes(document, context, [...including, file])
       const extended = await applyExtends({ ...document, root }, context)
-      merged = mergeNodes(document.resetPaths.reduce(withoutPath, merged), extended, [])
+      merged = mergeNodes(applyResets(merged, document.resetPaths), extended, [])
     }
   }
   return keepLastDuplicates(merged)
@@ -38,7 +38,7 @@ const applyIncludes = async (
   for (const included of await findIncludes(document.root, context, including)) {
     const project = await loadFiles(included.files, included.context, including)
     const adopted = adoptIncluded(project, included.context)
-    root = importResources(document.resetPaths.reduce(withoutPath, adopted), root)
+    root = importResources(applyResets(adopted, document.resetPaths), root)
   }
   return root
 }

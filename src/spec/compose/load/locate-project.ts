@@ -64,6 +64,10 @@ export const locateProject = async (context: LocateContext): Promise<ProjectLoca
   const directory = directoryOf(files)
   const isComplete = directory === start || envFiles.length > 0
   const variables = isComplete ? early : await addVariables(early, directory)
+  if (isSettingOn(variables, 'COMPOSE_COMPATIBILITY')) {
+    const message = 'has no effect: container names keep their hyphens'
+    context.diagnostics.warning({ file: 'COMPOSE_COMPATIBILITY', message })
+  }
   return { files, directory, envFiles, variables }
 }
 

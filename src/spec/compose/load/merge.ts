@@ -24,6 +24,30 @@ export const mergeNodes: Merge = (base, override, path) => {
   return (rule ?? mergeByType)(base, override, path)
 }
 
+/**
+ * Removes the values that a later file resets from `node`, which is at `path`. An entry can be
+ * reset even if it was written in the short syntax.
+ */
+export const applyResets = (
+  node: SourceNode,
+  resetPaths: readonly KeyPath[],
+  path: KeyPath = [],
+): SourceNode => {
+  const below = resetPaths.filter(
+    (reset) => reset.length > path.length && path.every((key, index) => reset[index] === key),
+  )
+  const map = LONG_FORMS.get(toPattern(path))?.(node) ?? node
+  if (below.length === 0 || !isMapNode(map)) return node
+  const isReset = (key: string): boolean =>
+    below.some((reset) => reset.length === path.length + 1 && reset.at(-1) === key)
+  return withEntries(
+    map,
+    entriesOf(map)
+      .filter(([key]) => !isReset(key))
+      .map(([key, child]) => [key, applyResets(child, below, [...path, key])]),
+  )
+}
+
 const mergeByType: Merge = (base, override, path) => {
   if (isListNode(base) && isListNode(override))
     return withValue(override, [...itemsOf(base), ...itemsOf(override)])
@@ -117,19 +141,24 @@ const LIST_LIKE_KEYS = [
   'tmpfs',
 ]
 
+/** Keys whose short syntax stands for a map. */
+const LONG_FORMS = new Map([
+  ['services.*.build', toBuildMap],
+  ['services.*.depends_on', namesToMap({ condition: 'service_started', required: true })],
+  ['services.*.models', namesToMap()],
+  ['services.*.networks', namesToMap()],
+])
+
 const MERGE_RULES = new Map<string, Merge>([
   ...LIST_LIKE_KEYS.map((key) => [`services.*.${key}`, mergeAs(toList)] as const),
   ...['configs', 'networks', 'secrets', 'volumes'].map(
     (kind) => [`${kind}.*.labels`, mergeAs(toList)] as const,
   ),
+  ...[...LONG_FORMS].map(([pattern, convert]) => [pattern, mergeAs(convert)] as const),
   ['networks.*.ipam.config', mergeAddressPools],
-  ['services.*.build', mergeAs(toBuildMap)],
   ['services.*.command', replace],
-  ['services.*.depends_on', mergeAs(namesToMap({ condition: 'service_started', required: true }))],
   ['services.*.entrypoint', replace],
   ['services.*.healthcheck.test', replace],
   ['services.*.logging', mergeLogging],
-  ['services.*.models', mergeAs(namesToMap())],
-  ['services.*.networks', mergeAs(namesToMap())],
   ['services.*.ulimits.*', replace],
 ])

@@ -1,7 +1,8 @@
 import { isMap, isScalar, isSeq, Scalar } from 'yaml'
 import type { Diagnostics } from '../../yaml/config-error.ts'
+import { indentContinuations } from '../../yaml/indent-continuations.ts'
 import { parseYamlDocuments } from '../../yaml/parse-yaml.ts'
-import { isNull, listItems, mapEntries, type YamlValue } from '../../yaml/yaml-value.ts'
+import { isNull, listItems, mapEntries, type YamlPosition, type YamlValue } from '../../yaml/yaml-value.ts'
 import type { KeyPath } from '../compose-value.ts'
 import type { SourceLocation, SourceNode } from './source-node.ts'
 
@@ -19,21 +20,31 @@ export const parseDocuments = (
   file: string,
   text: string,
   diagnostics: Pick<Diagnostics, 'problem' | 'warning'>,
-): ComposeDocument[] | undefined =>
-  parseYamlDocuments({
-    file,
-    text,
-    tags: [RESET, OVERRIDE],
-    report: diagnostics.problem,
-    warn: diagnostics.warning,
-  })?.map((root) => toDocument(root, file))
+): ComposeDocument[] | undefined => {
+  const parse = (yaml: string, report: Diagnostics['problem'], warn: Diagnostics['warning']) =>
+    parseYamlDocuments({ file, text: yaml, tags: [RESET, OVERRIDE], report, warn })
+  const isValid = (yaml: string): boolean => parse(yaml, ignore, ignore) !== undefined
+  const indented = indentContinuations(text)
+  // If a bracket or quote is really unclosed, the original text gives the better message.
+  const { text: yaml, added } =
+    indented.text !== text && isValid(indented.text) ? indented : { text, added: undefined }
+  const locate: Locate = (value) => {
+    const { line = 1, column = 1 } = positionOf(value)
+    return { file, line, column: column - (added?.get(line) ?? 0) }
+  }
+  return parse(yaml, diagnostics.problem, diagnostics.warning)?.map((root) => toDocument(root, locate))
+}
 
-const toDocument = (root: YamlValue, file: string): ComposeDocument => {
+type Locate = (value: YamlValue) => SourceLocation
+
+const ignore = (): void => {}
+
+const toDocument = (root: YamlValue, locate: Locate): ComposeDocument => {
   const resetPaths: KeyPath[] = []
 
   const convert = (yaml: YamlValue, path: KeyPath, ancestors: unknown[]): SourceNode[] => {
     const { node, source } = yaml
-    const at = locationOf(yaml)
+    const at = locate(yaml)
     const { tag } = (node ?? {}) as { tag?: string }
     if (tag === RESET || tag === OVERRIDE) resetPaths.push(path)
     if (tag === RESET) return []
@@ -47,7 +58,7 @@ const toDocument = (root: YamlValue, file: string): ComposeDocument => {
     if (isMap(node)) {
       const entries = (mapEntries(yaml) ?? []).flatMap((entry) =>
         convertChild(entry.value, entry.key).map(
-          (child) => [entry.key, { ...child, keyAt: locationOf(entry.at) }] as const,
+          (child) => [entry.key, { ...child, keyAt: locate(entry.at) }] as const,
         ),
       )
       return [{ at, value: new Map(entries) }]
@@ -58,12 +69,12 @@ const toDocument = (root: YamlValue, file: string): ComposeDocument => {
       source.warn({ ...at, message: `${path.join('.')}: ${CHANGED_NUMBER}` })
     return [{ at, value }]
   }
-  return { root: convert(root, [], [])[0] ?? { at: { file }, value: null }, resetPaths }
+  return { root: convert(root, [], [])[0] ?? { at: locate(root), value: null }, resetPaths }
 }
 
-const locationOf = ({ node, near, source }: YamlValue): SourceLocation => {
+const positionOf = ({ node, near, source }: YamlValue): YamlPosition => {
   const { range } = (node ?? near ?? {}) as { range?: readonly [number, number, number] }
-  return { file: source.file, ...(range && source.positionAt(range[0])) }
+  return range ? source.positionAt(range[0]) : {}
 }
 
 const CHANGED_NUMBER =

@@ -3,8 +3,8 @@ import type { ComposeProject } from '../model.ts'
 type Services = ComposeProject['services']
 
 /**
- * The services that run: those without a profile, and those in an active one. Naming a service
- * activates its profiles, and those of the services that it requires.
+ * The services that run: those without a profile, and those in an active one. Naming another
+ * service activates its profiles, and those of the services that it requires.
  */
 export const enableServices = (
   all: Services,
@@ -16,7 +16,7 @@ export const enableServices = (
     const own = all[name]?.profiles ?? []
     return own.length === 0 || active.has('*') || own.some((profile) => active.has(profile))
   }
-  const required = withDependencies(all, named, { onlyRequired: true })
+  const required = withDependencies(all, named.filter((name) => !isEnabled(name)), { onlyRequired: true })
   for (const name of required.filter((other) => !isEnabled(other)))
     for (const profile of all[name]?.profiles ?? []) active.add(profile)
   return Object.fromEntries(Object.entries(all).filter(([name]) => isEnabled(name)))

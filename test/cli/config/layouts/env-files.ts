@@ -20,7 +20,7 @@ export const ENV_FILES: Layouts = {
   },
   'an unknown format is refused': {
     files: { 'compose.yaml': web('env_file: [{path: a.env, format: json}]'), 'a.env': '' },
-    fails: /compose.yaml:1:\d+: services.web.env_file.0.format/,
+    fails: /compose.yaml:1:\d+: services.web.env_file\[0\].format/,
   },
   'a file that is not required may be missing': {
     files: { 'compose.yaml': web('env_file: [{path: a.env, required: $NEEDED}]') },
@@ -63,6 +63,10 @@ export const ENV_FILES: Layouts = {
       'a.env': ['A="a\\$b"', 'B=a$$b', "C='a$b'", 'D="\\\\$A"'].join('\n'),
     },
     has: { [ENVIRONMENT]: { A: 'a$$b', B: 'a$$b', C: 'a$$b', D: '\\a$$b' } },
+  },
+  'the heading of an INI file is skipped': {
+    files: { 'compose.yaml': web('env_file: a.env'), 'a.env': '[database]\nA=1\n' },
+    has: { [ENVIRONMENT]: { A: '1' } },
   },
   'a required variable is enforced in an env file': {
     files: { 'compose.yaml': web('env_file: a.env'), 'a.env': `A=1\nB=\${TOKEN:?ask for one}` },

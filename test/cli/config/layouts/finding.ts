@@ -90,6 +90,13 @@ export const FINDING: Layouts = {
     flags: '-f deploy/a.yaml --project-directory app',
     has: { name: 'app', [HOSTNAME]: 'app', 'services.web.volumes.0.source': '/shop/app/data' },
   },
+  'a volume that binds a folder is relative to the project': {
+    files: {
+      'compose.yaml': `${web('volumes: [data:/data]')}
+volumes: {data: {driver: local, driver_opts: {type: none, o: bind, device: ./data}}}`,
+    },
+    has: { 'volumes.data.driver_opts.device': '/shop/data' },
+  },
   '--project-directory is where the search starts': {
     files: { 'compose.yaml': web(), 'app/compose.yaml': web('hostname: app') },
     flags: '--project-directory app',

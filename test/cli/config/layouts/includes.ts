@@ -120,7 +120,7 @@ volumes: {data: {driver: local, driver_opts: {type: none, o: bind, device: ./v}}
   },
   'an unknown top-level key is reported in the included file': {
     files: { 'compose.yaml': INCLUDING + web(), 'lib/compose.yaml': 'service: {db: {image: a}}' },
-    fails: /lib\/compose.yaml:1:\d+: service: .*did you mean "services"/,
+    fails: /lib\/compose.yaml:1:1: unknown key "service"; did you mean "services"/,
   },
   'a missing env_file is refused': {
     files: { 'compose.yaml': 'include: [{path: a.yaml, env_file: gone.env}]', 'a.yaml': web() },

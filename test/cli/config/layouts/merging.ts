@@ -43,7 +43,7 @@ export const MERGING: Layouts = {
   ),
   'a port replaces the same one in any spelling': merged(
     'ports: ["8080-8081:80-81"]',
-    'ports: [{target: 80, published: "8080", name: http}, "9090:80"]',
+    'ports: [{target: 80, published: "8080", host_ip: 0.0.0.0, name: http}, "9090:80"]',
     { 'ports.0.name': 'http', 'ports.2.published': '9090', 'ports.3': undefined },
   ),
   'a secret replaces the one with its target': merged(
@@ -82,6 +82,18 @@ export const MERGING: Layouts = {
     'ports: ["80:80"], cap_add: [CHOWN], environment: {A: 1, B: 2}',
     'ports: !reset [], cap_add: !override [KILL], environment: {A: !reset null}',
     { ports: undefined, cap_add: ['KILL'], environment: { B: '2' } },
+  ),
+  '!reset reaches into the short syntax': merged(
+    'build: ./app, depends_on: [gone], networks: [a, b]',
+    'build: {context: !reset null}, depends_on: {gone: !reset null}, networks: {a: !reset null}',
+    { 'build.context': '/shop', depends_on: undefined, networks: { b: null } },
+    'networks: {a: {}, b: {}}',
+  ),
+  'a config replaces the one with its default target': merged(
+    'configs: [a]',
+    'configs: [{source: b, target: /a}]',
+    { configs: [{ source: 'b', target: '/a' }] },
+    'configs: {a: {file: a}, b: {file: b}}',
   ),
   '!reset removes a service': {
     files: {

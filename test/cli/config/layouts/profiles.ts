@@ -48,6 +48,7 @@ export const PROFILES: Layouts = {
     files: {
       'compose.yaml': 'services: {web: {image: a, depends_on: [db]}, db: {image: a, profiles: [x]}}',
     },
+    services: ['web'],
     fails: /db is in a profile that is not enabled/,
   },
   'the env file of an inactive service need not exist': {

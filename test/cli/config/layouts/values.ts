@@ -49,10 +49,10 @@ export const VALUES: Layouts = {
   'defaults nest, and may hold braces': {
     files: {
       'compose.yaml': web(
-        `environment: {A: "\${X:-\${Y:-y}}", B: '\${X:-{"a":1}}', C: "\${X:-a}}\${X:+b}"}`,
+        `environment: {A: "\${X:-\${Y:-y}}", B: '\${X:-{"a":1}}', C: "\${X:-a}}\${X:+b}", D: "\${X:-a{b}"}`,
       ),
     },
-    has: { [ENVIRONMENT]: { A: 'y', B: '{"a":1}', C: 'a}' } },
+    has: { [ENVIRONMENT]: { A: 'y', B: '{"a":1}', C: 'a}', D: 'a{b' } },
   },
   'PWD is set even if no shell has set it': {
     files: { 'compose.yaml': web('volumes: [$PWD/data:/data]') },
@@ -76,6 +76,39 @@ export const VALUES: Layouts = {
       'compose.override.yaml': utf16(web('environment: {B: ü}')).swap16(),
     },
     has: { [ENVIRONMENT]: { A: 'é', B: 'ü' } },
+  },
+  'the later lines of brackets and quotes need no indentation': {
+    files: {
+      'compose.yaml': `services:
+  web:
+    image: a
+    command: [ # it's [fine
+    "a]", it's,
+b
+    ]
+    entrypoint: "c
+    d"
+    environment:
+      A: |
+        "unclosed [
+      B: 'e
+
+f'
+`,
+    },
+    has: {
+      'services.web.command': ['a]', "it's", 'b'],
+      'services.web.entrypoint': ['c', 'd'],
+      [ENVIRONMENT]: { A: '"unclosed [\n', B: 'e\nf' },
+    },
+  },
+  'a problem in such a line has its true column': {
+    files: { 'compose.yaml': 'services:\n  web:\n    image: a\n    ports: [\n  "80:http"\n  ]\n' },
+    fails: /compose.yaml:5:3: services.web.ports/,
+  },
+  'a quote that is really unclosed is reported where it opens': {
+    files: { 'compose.yaml': 'services:\n  web:\n    image: "a\n    user: "b"\n' },
+    fails: /compose.yaml:3:12: found a quote that is not closed/,
   },
   'an alias inside its own anchor is refused': {
     files: { 'compose.yaml': `x-loop: &loop [*loop]\n${web()}` },

@@ -1,5 +1,5 @@
-import { type ComposeValue, mapStrings } from '../compose-value.ts'
-import { closingBrace } from '../interpolate.ts'
+import { type ComposeValue, mapStrings } from './compose-value.ts'
+import { closingBrace } from './interpolate.ts'
 
 /** How a file uses a variable: `${A:?why}` requires it, `${A:-b}` has a default, `${A:+b}` an alternate. */
 export type VariableUse = {
