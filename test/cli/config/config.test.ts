@@ -66,12 +66,17 @@ describe('compose config', () => {
     const { stdout } = await config('--no-interpolate')
     assert.match(stdout, /db:\$\{TAG:\?\}[\s\S]*\/shop\/init:[\s\S]*echo \$\$HOME/)
     await writeFile(join(cwd, 'compose.yaml'), stdout)
-    assert.deepEqual(JSON.parse((await config('--format', 'json')).stdout), JSON.parse(before.stdout))
+    assert.deepEqual(
+      JSON.parse((await config('--format', 'json')).stdout),
+      JSON.parse(before.stdout),
+    )
   })
 
   test('--no-env-resolution keeps env_file', async (t) => {
     const { config } = await open(t)
-    const { app } = JSON.parse((await config('--no-env-resolution', '--format', 'json')).stdout).services
+    const { app } = JSON.parse(
+      (await config('--no-env-resolution', '--format', 'json')).stdout,
+    ).services
     assert.deepEqual([app.environment, app.env_file.length], [undefined, 1])
   })
 

@@ -62,11 +62,16 @@ describe('config lists what Compose lists', () => {
 networks: {front: {}, unused: {}}
 volumes: {data: {}, unused: {}}`
   const sortedLines = ({ stdout }: CliResult): string[] =>
-    stdout.split('\n').flatMap((line) => line.trimEnd() || []).sort()
+    stdout
+      .split('\n')
+      .flatMap((line) => line.trim() || [])
+      .sort()
   const lists = ['services', 'volumes', 'networks', 'profiles', 'images', 'environment']
   for (const flags of [...lists, 'variables', 'variables --format yaml']) {
     test(`--${flags}`, async (t) => {
-      const workspace = await createWorkspace(t, { files: { 'compose.yaml': file, '.env': 'TAG=1' } })
+      const workspace = await createWorkspace(t, {
+        files: { 'compose.yaml': file, '.env': 'TAG=1' },
+      })
       const options = `--${flags}`.split(' ')
       const theirs = sortedLines(await runCompose(workspace.argv(...options), workspace))
       assert.ok(theirs.length > 0)

@@ -45,7 +45,7 @@ const NOT_RELATIVE = /^(?:[/~]|[a-z]:[\\/])/i
 const NOT_LOCAL = /:\/\/|^(?:git@|github\.com\/|service:)/
 
 /** Resolves a local build context. URLs, Git references and other services are left unchanged. */
-export const resolveBuildContext = (context: string, resolvePath: ResolvePath): string =>
+const resolveBuildContext = (context: string, resolvePath: ResolvePath): string =>
   NOT_LOCAL.test(context) ? context : resolvePath(context)
 
 const path: Relocate = (node, resolvePath) =>

@@ -2,7 +2,13 @@ import { isMap, isScalar, isSeq, Scalar } from 'yaml'
 import type { Diagnostics } from '../../yaml/config-error.ts'
 import { indentContinuations } from '../../yaml/indent-continuations.ts'
 import { parseYamlDocuments } from '../../yaml/parse-yaml.ts'
-import { isNull, listItems, mapEntries, type YamlPosition, type YamlValue } from '../../yaml/yaml-value.ts'
+import {
+  isNull,
+  listItems,
+  mapEntries,
+  type YamlPosition,
+  type YamlValue,
+} from '../../yaml/yaml-value.ts'
 import type { KeyPath } from '../compose-value.ts'
 import type { SourceLocation, SourceNode } from './source-node.ts'
 
@@ -32,7 +38,9 @@ export const parseDocuments = (
     const { line = 1, column = 1 } = positionOf(value)
     return { file, line, column: column - (added?.get(line) ?? 0) }
   }
-  return parse(yaml, diagnostics.problem, diagnostics.warning)?.map((root) => toDocument(root, locate))
+  return parse(yaml, diagnostics.problem, diagnostics.warning)?.map((root) =>
+    toDocument(root, locate),
+  )
 }
 
 type Locate = (value: YamlValue) => SourceLocation

@@ -16,7 +16,11 @@ export const enableServices = (
     const own = all[name]?.profiles ?? []
     return own.length === 0 || active.has('*') || own.some((profile) => active.has(profile))
   }
-  const required = withDependencies(all, named.filter((name) => !isEnabled(name)), { onlyRequired: true })
+  const required = withDependencies(
+    all,
+    named.filter((name) => !isEnabled(name)),
+    { onlyRequired: true },
+  )
   for (const name of required.filter((other) => !isEnabled(other)))
     for (const profile of all[name]?.profiles ?? []) active.add(profile)
   return Object.fromEntries(Object.entries(all).filter(([name]) => isEnabled(name)))

@@ -164,8 +164,7 @@ export const fileReferences = (folder?: string): ValueParser<ComposeFileReferenc
   const withTarget = transform(fileReference, (file) =>
     folder === undefined || file.target ? file : { ...file, target: `${folder}/${file.source}` },
   )
-  return uniqueBy(
-    listOf(withTarget, { allowSingle: true }),
-    ({ source, target }) => target ?? source,
+  return uniqueBy(listOf(withTarget, { allowSingle: true }), ({ source, target = source }) =>
+    target.startsWith('/') ? target : `${folder ?? ''}/${target}`,
   )
 }

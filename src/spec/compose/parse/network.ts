@@ -71,7 +71,8 @@ const portEntry = shortOrLong<ComposePort[]>(
 
 export const ports = uniqueBy(
   transform(listOf(portEntry, { allowSingle: true }), (entries) => entries.flat()),
-  ({ host_ip, published, target, protocol }) => [host_ip, published, target, protocol].join(),
+  ({ host_ip = '0.0.0.0', published, target, protocol }) =>
+    [host_ip, published, target, protocol].join(),
 )
 
 export const expose = setOf(

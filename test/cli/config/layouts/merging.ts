@@ -1,9 +1,16 @@
 import { type Layout, type Layouts, web } from './layout.ts'
 
 /** The service `web` with the keys `base` in one file and `override` in the next. */
-const merged = (base: string, override: string, has: Record<string, unknown>, more = ''): Layout => ({
+const merged = (
+  base: string,
+  override: string,
+  has: Record<string, unknown>,
+  more = '',
+): Layout => ({
   files: { 'compose.yaml': web(base) + more, 'compose.override.yaml': web(override) },
-  has: Object.fromEntries(Object.entries(has).map(([key, value]) => [`services.web.${key}`, value])),
+  has: Object.fromEntries(
+    Object.entries(has).map(([key, value]) => [`services.web.${key}`, value]),
+  ),
 })
 
 export const MERGING: Layouts = {

@@ -46,7 +46,8 @@ export const PROFILES: Layouts = {
   },
   'a dependency in an inactive profile is refused': {
     files: {
-      'compose.yaml': 'services: {web: {image: a, depends_on: [db]}, db: {image: a, profiles: [x]}}',
+      'compose.yaml':
+        'services: {web: {image: a, depends_on: [db]}, db: {image: a, profiles: [x]}}',
     },
     services: ['web'],
     fails: /db is in a profile that is not enabled/,

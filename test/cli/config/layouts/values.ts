@@ -11,7 +11,11 @@ export const VALUES: Layouts = {
       'compose.override.yaml': web('environment: {B: -9007199254740993, C: 18446744073709551615}'),
     },
     has: {
-      [ENVIRONMENT]: { A: '1187654321098765432', B: '-9007199254740993', C: '18446744073709551615' },
+      [ENVIRONMENT]: {
+        A: '1187654321098765432',
+        B: '-9007199254740993',
+        C: '18446744073709551615',
+      },
     },
   },
   'numbers are read in every notation': {
@@ -21,7 +25,16 @@ export const VALUES: Layouts = {
       ),
     },
     has: {
-      [ENVIRONMENT]: { A: '18', B: '15', C: '-31', D: '3', E: '1000.5', F: '89', G: '1.1', H: '1000' },
+      [ENVIRONMENT]: {
+        A: '18',
+        B: '15',
+        C: '-31',
+        D: '3',
+        E: '1000.5',
+        F: '89',
+        G: '1.1',
+        H: '1000',
+      },
     },
   },
   'what only resembles a number or a boolean stays text': {
