@@ -6,7 +6,8 @@ import type { ComposeFileReference } from '../../spec/compose/model-parts.ts'
 import type { ReplicaFile, ServiceSpec } from '../../spec/service/service-spec.ts'
 import { CliError } from '../cli-error.ts'
 
-type Variables = Readonly<Record<string, string | undefined>>
+/** The variables in which the config or secret with this label looks up its `environment`. */
+type VariablesFor = (label: string) => Readonly<Record<string, string | undefined>>
 
 /** `label` names it in messages: `secrets.db_password`. */
 type FileEntry = {
@@ -33,7 +34,7 @@ const PROGRAM_MODE = 0o555
 export const readServiceFiles = (
   project: ComposeProject,
   service: string,
-  variables: Variables,
+  variables: VariablesFor,
 ): Promise<ReplicaFile[]> => readEntries(listEntries(project, service), variables)
 
 /** Only those with a `file`, which are the ones that Compose keeps up to date. */
@@ -44,7 +45,7 @@ export const readFilesFromDisk = (
   const entries = listEntries(project, service)
   return readEntries(
     entries.filter(({ definition }) => definition.file !== undefined),
-    {},
+    () => ({}),
   )
 }
 
@@ -72,7 +73,7 @@ const listEntries = (project: ComposeProject, service: string): FileEntry[] =>
 
 const readEntries = async (
   entries: readonly FileEntry[],
-  variables: Variables,
+  variables: VariablesFor,
 ): Promise<ReplicaFile[]> => {
   const files = entries.map(async (entry) =>
     (await readSource(entry, variables)).map((file) => toReplicaFile(entry, file)),
@@ -96,9 +97,9 @@ const toReplicaFile = (
 
 const readSource = async (
   { label, definition: { file = '', content, environment } }: FileEntry,
-  variables: Variables,
+  variables: VariablesFor,
 ): Promise<SourceFile[]> => {
-  const text = content ?? (environment === undefined ? undefined : variables[environment])
+  const text = content ?? (environment === undefined ? undefined : variables(label)[environment])
   if (text !== undefined) return [{ name: '', content: Buffer.from(text), isProgram: false }]
   if (environment !== undefined) {
     throw new CliError('usage', `${label}: the variable ${environment} is not set`)

@@ -88,7 +88,8 @@ export const createHookRunner = (options: HookRunnerOptions) => {
           signal: stop,
         })
       } catch (error) {
-        if (stop.aborted || isTransient(error)) continue
+        // A conflict means that the container is paused or has stopped.
+        if (stop.aborted || isConnectionError(error) || isDockerError(error, 'conflict')) continue
         if (await hasRunEnded(container).catch(() => true)) continue
         return recordFailure(container, 'post_start', error)
       }
@@ -105,7 +106,7 @@ export const createHookRunner = (options: HookRunnerOptions) => {
         return await runInitHooks(docker, job, { cursor, signal: stop })
       } catch (error) {
         if (stop.aborted) break
-        if (isDockerError(error, 'unreachable') || isDockerError(error, 'timeout')) {
+        if (isConnectionError(error)) {
           await pause(backoffMs(attempts++, ENGINE_BACKOFF), stop)
           continue
         }
@@ -183,6 +184,6 @@ export const createHookRunner = (options: HookRunnerOptions) => {
 const findIdleRun = ({ task, decision: { container, state } }: PlannedTask): string[] =>
   container && (isFinalState(state) || isUp(container) || !task.preStart) ? [runKey(container)] : []
 
-/** `conflict`: the container is paused or has stopped, which the next pass will show. */
-const isTransient = (error: unknown): boolean =>
-  isDockerError(error) && (error.retryable || error.code === 'conflict')
+/** It says nothing about the hook, which may be running. */
+const isConnectionError = (error: unknown): boolean =>
+  isDockerError(error) && ['unreachable', 'timeout', 'closed'].includes(error.code)

@@ -29,9 +29,17 @@ const isEngine = (name: string): name is EngineName => Object.hasOwn(ENGINES, na
 
 const WRITE = 'echo row >> /data/rows; exec sleep 1d'
 const yml = JSON.stringify({
+  secrets: { key: { environment: 'ROLE' } },
   children: {
     db: { image: BASE, command: ['sh', '-c', WRITE], init: true, volumes: ['/data'] },
-    web: { image: BASE, command: 'sleep 1d', init: true },
+    web: {
+      image: BASE,
+      command: 'sleep 1d',
+      init: true,
+      read_only: true,
+      tmpfs: '/run',
+      secrets: [{ source: 'key', uid: 7, gid: 8, mode: '0440' }],
+    },
   },
 })
 
@@ -102,6 +110,11 @@ for (const name of engineNames) {
       await eventually(async () => assert.ok((await countRows()) > before))
     })
 
+    test('gives a read-only child its secret below a tmpfs', async () => {
+      const script = "cat /run/secrets/key; stat -c ' %u:%g %a' /run/secrets/key"
+      assert.equal(await inside(cluster.child('db', 'web'), 'sh', '-c', script), 'db 7:8 440')
+    })
+
     test('lists a stopped node as left, and stops its children', async () => {
       await docker('stop', '-t', '10', db)
       await eventually(async () =>
@@ -115,7 +128,10 @@ for (const name of engineNames) {
       await docker('start', db)
       await untilUp()
       const before = await countRows()
+      const format = '{{index .Config.Labels "io.serfnode.files"}}'
+      const fileVolume = await docker('inspect', '-f', format, cluster.child('db', 'web'))
       await serfnode('rm', db)
+      assert.doesNotMatch(await docker('volume', 'ls', '-q'), new RegExp(fileVolume))
       assert.equal(await containerState(cluster.child('db', 'db')), 'absent')
       db = await cluster.start('db', { role: 'db', yml })
       await untilUp()

@@ -150,4 +150,11 @@ describe('the configs and secrets of services', { skip: noLab() }, () => {
     await run(h1, 'down', '-f', SHOP_FILE)
     assert.deepEqual([await fileVolumes(h1), await fileVolumes(h2)], [[], []])
   })
+
+  test('are removed by gc on a host whose node cannot do it', async () => {
+    await h2.docker('kill', 'serfnode-host')
+    await h2.docker('volume', 'create', 'serfnode-files-0123456789abcdef')
+    await run(h2, 'gc')
+    assert.deepEqual(await fileVolumes(h2), [])
+  })
 })

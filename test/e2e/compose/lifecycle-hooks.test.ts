@@ -114,6 +114,24 @@ describe('the lifecycle hooks of services', { skip: noLab() }, () => {
     })
   }
 
+  test('a hook that fails rolls an update back', async () => {
+    const app = { ...idle, pre_stop: [{ command: ['sh', '-c', 'echo still busy; exit 4'] }] }
+    await deploy({ app })
+    const { stderr } = await tryUp({ app: { ...app, pre_start: [{ command: 'false' }] } })
+    assert.match(
+      stderr,
+      /app was not updated and runs as before: pre_start\[0\] exited with code 1/,
+    )
+  })
+
+  test('a pre_stop that fails keeps stop from stopping, but not down', async () => {
+    const { stderr } = await commandOn(h1, ['compose', '-p', 'shop', 'stop', 'app'])
+    assert.match(stderr, /pre_stop\[0\] exited with code 4, so it keeps running.*\s+still busy/)
+    assert.notEqual(await h1.docker('ps', '-q', '-f', 'name=shop-app'), '')
+    await compose('down', 'app')
+    assert.equal(await h1.docker('ps', '-aq', '-f', 'name=shop-app'), '')
+  })
+
   test('an agent that is killed neither repeats nor loses a hook', async () => {
     const gate = (name: string) => report(name, `until test -e /gate/${name}; do sleep 0.1; done`)
     const slow = {

@@ -80,7 +80,7 @@ describe('the keys of a service that work', () => {
     const project = await withLocalResources(configured, ['web'], {
       inspectImage: async () => undefined,
     })
-    const files = await readServiceFiles(project, 'web', {})
+    const files = await readServiceFiles(project, 'web', () => ({}))
     const spec = toServiceSpec(project, 'web', { image: IMAGE, files })
     const { name, body } = replicaContainer(
       { project: 'shop', service: 'web', number: 1, id: 'shop/web/1', intent: 'run', spec },

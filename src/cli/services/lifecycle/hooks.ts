@@ -27,11 +27,15 @@ export const beforeStop = async (
   const inspect =
     hooksOf(container).pre_stop.length > 0 && (await inspectIfExists(docker, containerId))
   if (!inspect) return
-  await runPreStop(docker, toObservedContainer(inspect), { signal }).catch((error: unknown) => {
-    if (!(error instanceof HookError)) throw error
-    const message = `${error.message}, so it keeps running; serfnode compose kill runs no hook`
-    throw new CliError('failed', withOutput(message, error.lines))
-  })
+  await runPreStop(docker, toObservedContainer(inspect), { signal }).catch(
+    async (error: unknown) => {
+      if (!(error instanceof HookError)) throw error
+      // A hook that makes its container exit is killed with it.
+      if (!(await inspectIfExists(docker, containerId))?.State.Running) return
+      const message = `${error.message}, so it keeps running; serfnode compose kill runs no hook`
+      throw new CliError('failed', withOutput(message, error.lines))
+    },
+  )
 }
 
 /** Undefined unless a hook that belongs to a start is running or has failed. */

@@ -1,5 +1,5 @@
 import type { Docker } from '../../../drivers/docker/client.ts'
-import type { LoadedProject } from '../../../spec/compose/load/open-project.ts'
+import { type LoadedProject, variablesFor } from '../../../spec/compose/load/open-project.ts'
 import { toServiceSpec } from '../../../spec/compose/service-spec.ts'
 import type { ServiceSpec } from '../../../spec/service/service-spec.ts'
 import type { CommandContext } from '../../command.ts'
@@ -23,7 +23,7 @@ export const buildServiceSpecs = async (
   const project = await withLocalResources(configured, names, deps.docker)
   const specs = await Promise.all(
     names.map(async (name) => {
-      const files = await readServiceFiles(project, name, loaded.source.variables)
+      const files = await readServiceFiles(project, name, (label) => variablesFor(loaded, label))
       const hookImages = await pinHookImages(project, name, deps)
       const image = images.get(name)
       if (!image) throw new Error(`no image for ${name}`)
