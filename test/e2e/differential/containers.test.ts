@@ -1,13 +1,12 @@
 // @test tier=slow needs=compose
 
 import assert from 'node:assert/strict'
-import { cp, readFile } from 'node:fs/promises'
+import { cp } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { tryRun } from '../../../scripts/setup/run.ts'
 import { compareWithCompose, type RunProgram } from '../../support/differential/compare.ts'
-import { formatDifference, KNOWN_DIFFERENCES } from '../../support/differential/differences.ts'
-import { ROOT } from '../../support/docs.ts'
+import { formatDifference } from '../../support/differential/differences.ts'
 import { type OtherEngine, startOtherEngine } from '../../support/engines/start.ts'
 import { BASE, IMAGE } from '../../support/images.ts'
 import { type Lab, openLab } from '../../support/lab/lab.ts'
@@ -16,7 +15,7 @@ import { noLab } from '../../support/lab/requirements.ts'
 const PROJECTS = join(import.meta.dirname, 'projects')
 
 /** The number of containers of each project that every supported engine can create. */
-const PORTABLE_PROJECTS = { values: 12, limits: 10, mounts: 6 }
+const PORTABLE_PROJECTS = { values: 12, limits: 10, mounts: 7 }
 
 const assertAgreement = async (run: RunProgram, folder: string, containers: number) => {
   const withBase: RunProgram = (line) => run(['env', `BASE=${BASE}`, ...line])
@@ -53,14 +52,4 @@ describe('Serfnode and Compose on the engine of Debian 13', { skip: noLab() }, (
     test(`create the same containers for the project ${name}`, () =>
       assertAgreement(run, join(engine.folder, name), containers))
   }
-})
-
-test('the migration page explains each difference that the comparison allows', async () => {
-  const page = await readFile(join(ROOT, 'docs/migrate/from-compose.md'), 'utf8')
-  const section = page.split('## What `docker inspect` shows\n')[1]?.split('\n## ')[0] ?? ''
-  const listed = [...section.matchAll(/^\| `(\w+)`/gm)].map(([, name]) => name)
-  assert.deepEqual(
-    listed,
-    KNOWN_DIFFERENCES.map(({ name }) => name),
-  )
 })

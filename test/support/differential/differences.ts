@@ -41,6 +41,13 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
   { name: 'AttachStdout', covers: fieldMatches(/^Config\.AttachStd(out|err)$/) },
   { name: 'Mounts', covers: ({ field }, service) => isFileTarget(field, service) },
   {
+    name: 'VolumesFrom',
+    covers: ({ field, serfnode }, { volumes_from = [] }) =>
+      volumes_from.some((source) => source.endsWith(':ro')) &&
+      (field === 'HostConfig.VolumesFrom' ||
+        (/^Mounts\..*\.RW$/.test(field) && serfnode === false)),
+  },
+  {
     name: 'NetworkMode',
     covers: ({ field, compose }) =>
       /^HostConfig\.(Links|DnsSearch|DnsOptions|Dns)$/.test(field) ||

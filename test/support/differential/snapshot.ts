@@ -1,5 +1,5 @@
 // Turns what `docker inspect` prints into flat fields, such as `HostConfig.Memory`. Only what two runs of
-// one tool would not share is removed: ids, the order of sets, and the API's two spellings of a mount.
+// one tool would not share is removed: ids, the order of sets, and spellings that the engine treats alike.
 
 /** Values by dotted path. Empty values are absent. */
 export type Fields = Map<string, unknown>
@@ -18,7 +18,13 @@ export type InspectedContainer = {
   Path: string
   Args: string[]
   Config: Json & { Env: string[] | null; Labels: Record<string, string> }
-  HostConfig: Json & { Binds: string[] | null; Mounts?: (Json & { Target: string })[] }
+  HostConfig: Json & {
+    CapAdd: string[] | null
+    CapDrop: string[] | null
+    DeviceRequests: Json[] | null
+    Binds: string[] | null
+    Mounts?: (Json & { Target: string })[]
+  }
   Mounts: InspectedMount[]
 }
 
@@ -30,7 +36,7 @@ export type InspectedVolume = {
 }
 
 /** Lists whose order means nothing. Compose builds some from maps, in random order. */
-const SETS = /^HostConfig\.(Ulimits|ExtraHosts|CapAdd|CapDrop|VolumesFrom)$/
+const SETS = /^HostConfig\.(Ulimits|ExtraHosts|CapAdd|CapDrop|DeviceRequests|VolumesFrom)$/
 
 const RANDOM_VOLUME_NAME = /[0-9a-f]{64}/g
 
@@ -68,12 +74,23 @@ const describeContainer = (container: InspectedContainer): Json => {
     Path,
     Args,
     Config: { ...Config, Env: Object.fromEntries(variables) },
-    HostConfig: hostConfig,
+    HostConfig: {
+      ...hostConfig,
+      // The engine treats these spellings alike.
+      CapAdd: HostConfig.CapAdd?.map(withoutCapPrefix),
+      CapDrop: HostConfig.CapDrop?.map(withoutCapPrefix),
+      Isolation: HostConfig['Isolation'] || 'default',
+      DeviceRequests: HostConfig.DeviceRequests?.map((request) =>
+        Object.fromEntries(flatten(request)),
+      ),
+    },
     Mounts: Object.fromEntries(
       container.Mounts.map((mount) => [mount.Destination, describeMount(mount, HostConfig)]),
     ),
   }
 }
+
+const withoutCapPrefix = (name: string): string => name.toUpperCase().replace(/^CAP_/, '')
 
 /** The mount as the engine resolved it, with the options that only the request has. */
 const describeMount = (
@@ -93,7 +110,8 @@ const describeMount = (
   return {
     ...mount,
     ...bindOptions,
-    Relabel: flags.find((flag) => /^z$/i.test(flag)),
+    // The engine gives a volume the shared label by default.
+    Relabel: flags.find((flag) => /^z$/i.test(flag)) ?? (mount.Type === 'volume' ? 'z' : ''),
     NoCopy: flags.includes('nocopy') || NoCopy === true,
     CreatesSource: mount.Type === 'bind' && (bind !== undefined || CreateMountpoint === true),
     Subpath,

@@ -46,7 +46,7 @@ services:
   confined:
     <<: *base
     read_only: true
-    cap_add: [NET_ADMIN, CAP_SYS_TIME]
+    cap_add: [NET_ADMIN, CAP_CHOWN]
     cap_drop: [ALL]
     security_opt: ['no-new-privileges:true', 'label=disable', seccomp=./seccomp.json]
     cgroup: private

@@ -17,7 +17,6 @@ services:
       - ./files:/files:ro
       - ./absent:/created
       - ./files:/relabelled:z
-      - ./files:/propagated:rprivate
       - ./files:/cached:cached
       - ~/files:/in-home
     tmpfs: [/run, '/tmp:size=1m,mode=1777']
@@ -35,7 +34,8 @@ services:
     tmpfs: /run
 
   borrower: { <<: *base, volumes_from: ['short-syntax:ro'] }
-  second-borrower: { <<: *base, volumes_from: [borrower] }
+  second-borrower: { <<: *base, volumes_from: [with-volume] }
+  with-volume: { <<: *base, volumes: ['data:/data'] }
 
   with-files:
     <<: *base

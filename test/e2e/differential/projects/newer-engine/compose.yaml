@@ -7,6 +7,7 @@ services:
     volumes:
       - { type: volume, source: data, target: /part, volume: { subpath: part } }
       - { type: volume, source: data, target: /whole }
+      - .:/propagated:rprivate
       - { type: bind, source: ., target: /top, read_only: true, bind: { recursive: writable } }
 
 volumes:

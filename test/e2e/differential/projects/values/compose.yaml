@@ -84,4 +84,4 @@ services:
     image: ${BASE}
 
   inactive: { <<: *base, profiles: [other] }
-  active: { <<: *base, profiles: [chosen], platform: linux }
+  active: { <<: *base, profiles: [chosen], platform: linux, pull_refresh_after: 1d, x-serfnode: { on_cut: both } }
