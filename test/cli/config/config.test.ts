@@ -148,6 +148,15 @@ describe('loading a project', () => {
     assert.match((await config()).stderr, /env_file.0: more than 1 MiB/)
   })
 
+  test("keeps the order of merged variables, which is part of a service's version", async (t) => {
+    const { config } = await open(t, {
+      'compose.yaml': web('environment: {D: 1, B: 1}'),
+      'compose.override.yaml': web('environment: {D: 2, C: 2, A: 2}'),
+    })
+    const { services } = JSON.parse((await config('--format', 'json')).stdout)
+    assert.deepEqual(Object.keys(services.web.environment), ['B', 'D', 'A', 'C'])
+  })
+
   test('reads an env file in UTF-16', async (t) => {
     const { config } = await open(t, { '.env': Buffer.from('\ufeffTAG=7\r\n', 'utf16le') })
     assert.equal((await config('--images', 'db')).stdout, 'db:7\n')

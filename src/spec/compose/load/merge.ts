@@ -71,9 +71,18 @@ const mergeAs =
   (base, override, path) =>
     mergeByType(convert(base), convert(override), path)
 
-/** Converts a single value to a list of one, and a map to a list of `key=value`. */
-const toList = (node: SourceNode): SourceNode =>
-  withValue(node, isMapNode(node) ? entriesOf(node).flatMap(toAssignments) : itemsOf(node))
+/**
+ * Converts a single value to a list of one, and a map to a sorted list of `key=value`. The order of
+ * variables is part of a service's version.
+ */
+const toList = (node: SourceNode): SourceNode => {
+  if (!isMapNode(node)) return withValue(node, itemsOf(node))
+  const items = entriesOf(node).flatMap(toAssignments)
+  return withValue(
+    node,
+    items.sort((a, b) => (textOf(a) < textOf(b) ? -1 : 1)),
+  )
+}
 
 /** A nested map is left as it is, for validation to report. */
 const toAssignments = ([key, node]: readonly [string, SourceNode]): SourceNode[] =>
