@@ -54,7 +54,11 @@ const toBuildOptions = (build: ComposeBuild) =>
     service: 'web',
     tag: 'app',
     build,
-    source: { dockerfile: 'FROM app', contexts: {}, hasOwnIgnoreFile: false },
+    source: {
+      dockerfile: 'FROM app',
+      contexts: { ...build.additional_contexts },
+      hasOwnIgnoreFile: false,
+    },
     engine: { title: '', hasBuildkit: true, hasRecentBuildkit: true, hasContainerdStore: true },
     builderSetting: undefined,
     memory: undefined,
@@ -102,7 +106,8 @@ describe('the keys of a service that work', () => {
   const working = supportRows().filter(
     ({ path, support: { level, findRejected } }) =>
       // The one value of `isolation` that is accepted is the engine's default.
-      level !== 'ignored' && (level !== 'rejected' || (findRejected && path !== 'isolation')),
+      level !== 'ignored' &&
+      (level !== 'rejected' || (findRejected && !path.endsWith('isolation'))),
   )
   testEffects(
     working.map(({ path }) => path),
