@@ -157,6 +157,14 @@ describe('loading a project', () => {
     assert.deepEqual(Object.keys(services.web.environment), ['B', 'D', 'A', 'C'])
   })
 
+  test('reads files whose lines end in a carriage return alone', async (t) => {
+    const { config } = await open(t, {
+      'compose.yaml': FILE.replaceAll('\n', '\r'),
+      '.env': '# the release\rTAG=7\r',
+    })
+    assert.equal((await config('--images', 'db')).stdout, 'db:7\n')
+  })
+
   test('reads an env file in UTF-16', async (t) => {
     const { config } = await open(t, { '.env': Buffer.from('\ufeffTAG=7\r\n', 'utf16le') })
     assert.equal((await config('--images', 'db')).stdout, 'db:7\n')

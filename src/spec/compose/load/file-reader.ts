@@ -19,11 +19,15 @@ export const createFileReader = (readFile: ReadFile): FileReader => {
   }
 }
 
+/** Old Mac editors and some exports end their lines with a carriage return alone. */
+const withLineFeeds = (text: string): string =>
+  text.includes('\n') ? text : text.replaceAll('\r', '\n')
+
 const read = async (path: string, readFile: ReadFile): Promise<ReadResult> => {
   try {
     const text = await readFile(path)
     if (text === undefined) return { type: 'absent', problem: 'no such file' }
-    if (Buffer.byteLength(text) <= MAX_FILE_BYTES) return { type: 'text', text }
+    if (Buffer.byteLength(text) <= MAX_FILE_BYTES) return { type: 'text', text: withLineFeeds(text) }
     return { type: 'unreadable', problem: 'more than 1 MiB' }
   } catch (error) {
     const isFolder = (error as NodeJS.ErrnoException).code === 'EISDIR'
