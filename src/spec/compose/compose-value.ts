@@ -17,7 +17,7 @@ export const isMapping = (value: ComposeValue | undefined): value is ComposeMapp
 export const isList = (value: ComposeValue | undefined): value is readonly ComposeValue[] =>
   Array.isArray(value)
 
-export const asEntries = (value: ComposeValue | undefined): [string, ComposeValue][] =>
+const asEntries = (value: ComposeValue | undefined): [string, ComposeValue][] =>
   isMapping(value) ? Object.entries(value) : []
 
 /** Wraps a single value in a list; null and undefined become an empty list. */
@@ -28,22 +28,11 @@ export const asList = (value: ComposeValue | undefined): readonly ComposeValue[]
 export const asString = (value: ComposeValue | undefined): string =>
   value === undefined || typeof value === 'object' ? '' : String(value)
 
-export const asNumber = (value: ComposeValue | undefined): number => Number(asString(value))
-
-export const asStrings = (value: ComposeValue | undefined): string[] => asList(value).map(asString)
-
 export const asMapping = (value: ComposeValue | undefined): ComposeMapping =>
   isMapping(value) ? value : {}
 
 export const asStringMap = (value: ComposeValue | undefined): Record<string, string> =>
   Object.fromEntries(asEntries(value).map(([name, entry]) => [name, asString(entry)]))
-
-/** Returns a copy without the value at `path`. */
-export const omitPath = (value: ComposeValue, [key, ...rest]: KeyPath): ComposeValue => {
-  if (key === undefined || !isMapping(value) || !(key in value)) return value
-  const { [key]: child, ...others } = value
-  return rest.length === 0 ? others : { ...value, [key]: omitPath(child ?? null, rest) }
-}
 
 /** Returns a copy in which every string, at any depth, is replaced by the result of `change`. */
 export const mapStrings = (

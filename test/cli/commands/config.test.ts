@@ -33,7 +33,10 @@ describe('serfnode config', async () => {
     await writeFile(join(folder, 'bad.yaml'), 'services:\n  web: {imag: a}\n')
     const bad = await serfnode(['config', '-f', 'bad.yaml'], { cwd: folder })
     assert.equal(bad.code, 2)
-    assert.match(bad.stderr, /bad\.yaml:2:15: services\.web\.imag: .* did you mean "image"/)
+    assert.match(
+      bad.stderr,
+      /bad\.yaml:2:9: services\.web: unknown key "imag"; did you mean "image"/,
+    )
     const none = await serfnode(['config'], { cwd: tmpdir() })
     assert.match(
       none.stderr,

@@ -27,7 +27,8 @@ const read = async (path: string, readFile: ReadFile): Promise<ReadResult> => {
   try {
     const text = await readFile(path)
     if (text === undefined) return { type: 'absent', problem: 'no such file' }
-    if (Buffer.byteLength(text) <= MAX_FILE_BYTES) return { type: 'text', text: withLineFeeds(text) }
+    if (Buffer.byteLength(text) <= MAX_FILE_BYTES)
+      return { type: 'text', text: withLineFeeds(text) }
     return { type: 'unreadable', problem: 'more than 1 MiB' }
   } catch (error) {
     const isFolder = (error as NodeJS.ErrnoException).code === 'EISDIR'

@@ -29,13 +29,16 @@ export const serviceParser = (context: ParseContext): ValueParser<ComposeService
 /** Adds what other keys imply, such as the default network. */
 const addImpliedKeys = (service: ComposeService): ComposeService => {
   const { command = null, entrypoint = null, image, pre_start, deploy, scale } = service
-  const depends_on = { ...impliedDependencies(service), ...service.depends_on }
-  const hasNetwork = service.networks || service.network_mode || service.provider
+  // These two always come last, so that `config` prints its own output unchanged.
+  const { depends_on: declared, networks, ...rest } = service
+  const depends_on = { ...impliedDependencies(service), ...declared }
+  const hasNetwork = networks || service.network_mode || service.provider
   return {
-    ...service,
+    ...rest,
     command,
     entrypoint,
     ...(Object.keys(depends_on).length > 0 && { depends_on }),
+    ...(networks && { networks }),
     ...(!hasNetwork && { networks: { default: null } }),
     ...(pre_start && image && { pre_start: pre_start.map((hook) => ({ image, ...hook })) }),
     ...(deploy && scale !== undefined && { deploy: { replicas: scale, ...deploy } }),
