@@ -3,7 +3,7 @@ import { isSettingOn } from '../../spec/compose/load/project-variables.ts'
 import type { CommandContext } from '../command.ts'
 import { connectOtherEngines } from '../hosts/engines.ts'
 import { confirm } from '../input/confirm.ts'
-import { removeServices, type ServiceDeps } from './down/remove-services.ts'
+import { type RemovalDeps, removeServices } from './down/remove-services.ts'
 import { listOneOffs, removeOneOffs } from './one-off/one-offs.ts'
 import { listReplicas } from './replicas.ts'
 import type { UpOptions } from './up/options.ts'
@@ -37,7 +37,7 @@ export const warnOfOrphans = (names: readonly string[], { err }: CommandContext)
 export const createOrphanRemover = (
   project: LoadedProject,
   options: UpOptions,
-  deps: ServiceDeps,
+  deps: RemovalDeps,
 ) => {
   const { host, context } = deps
   const { removeOrphans, asksAboutOrphans } = options

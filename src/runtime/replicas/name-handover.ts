@@ -31,7 +31,9 @@ export const planNameHandovers = (
     const holder = containers.find((other) => other.name === name)
     if (!holder) return handover
     const isPredecessor = replicaKey(parseReplicaId(holder.taskId)) === replicaKey(replica)
-    return isPredecessor && isReady(container) ? { ...handover, holderId: holder.id } : []
+    // A predecessor that does not run has no use for the name, and its successor may never be ready.
+    const isDue = isReady(container) || holder.status !== 'running'
+    return isPredecessor && isDue ? { ...handover, holderId: holder.id } : []
   })
 
 /** Resolves to whether the container has its name now. */

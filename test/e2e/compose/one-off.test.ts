@@ -2,11 +2,15 @@
 
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
-import { readFile } from 'node:fs/promises'
 import { after, before, describe, test } from 'node:test'
 import { eventually, untilMatch } from '../../support/eventually.ts'
 import { BASE, IMAGE } from '../../support/images.ts'
-import { commandOn, commandOnTerminal, spawnCommand } from '../../support/lab/command.ts'
+import {
+  commandOn,
+  commandOnTerminal,
+  signalCommand,
+  spawnCommand,
+} from '../../support/lab/command.ts'
 import type { LabHost } from '../../support/lab/host.ts'
 import { type Lab, openLab } from '../../support/lab/lab.ts'
 import { noLab } from '../../support/lab/requirements.ts'
@@ -48,14 +52,6 @@ describe('compose run on two hosts', { skip: noLab() }, () => {
     const code = once(client, 'close').then(([exitCode]) => exitCode)
     await eventually(async () => assert.notEqual(output.stdout, '', output.stderr))
     return { client, output, code }
-  }
-  /** The CLI is a child of `nsenter`. */
-  const signalClient = async (
-    { client }: { client: { pid?: number | undefined } },
-    signal: string,
-  ) => {
-    const children = await readFile(`/proc/${client.pid}/task/${client.pid}/children`, 'utf8')
-    process.kill(Number(children.trim() || client.pid), signal)
   }
 
   before(async () => {
@@ -105,7 +101,7 @@ describe('compose run on two hosts', { skip: noLab() }, () => {
     assert.match(await oneOffs(h2), /^shop-seed-run-[0-9a-f]{12}$/)
     started.client.stdin.end('first row')
     await eventually(async () => assert.equal(started.output.stdout, 'h1\nread\n'))
-    await signalClient(started, 'SIGTERM')
+    await signalCommand(started.client, 'SIGTERM')
     assert.equal(await started.code, 9)
     assert.equal(await oneOffs(h2), '')
   })
@@ -125,7 +121,7 @@ describe('compose run on two hosts', { skip: noLab() }, () => {
 
   test('it is removed when its client is killed', async () => {
     const started = await startScript('db', 'echo up; sleep 1d')
-    await signalClient(started, 'SIGKILL')
+    await signalCommand(started.client, 'SIGKILL')
     await untilMatch(() => oneOffs(h2), /^$/)
   })
 

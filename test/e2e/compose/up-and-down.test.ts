@@ -1,10 +1,11 @@
 // @test tier=slow needs=docker
 
 import assert from 'node:assert/strict'
+import { once } from 'node:events'
 import { after, before, describe, test } from 'node:test'
 import { untilMatch } from '../../support/eventually.ts'
 import { BASE, IMAGE } from '../../support/images.ts'
-import { commandOn, commandOnTerminal } from '../../support/lab/command.ts'
+import { commandOn, signalCommand, spawnCommand } from '../../support/lab/command.ts'
 import type { LabHost } from '../../support/lab/host.ts'
 import { type Lab, openLab } from '../../support/lab/lab.ts'
 import { noLab } from '../../support/lab/requirements.ts'
@@ -110,10 +111,13 @@ describe('compose up and down', { skip: noLab() }, () => {
   test('in the foreground it ends when the named service has, and Ctrl-C stops the services', async () => {
     assert.match(await compose('up', '--no-log-prefix', 'test'), /^ran$/m)
     assert.deepEqual(await names(), ['shop-db-1'])
-    using terminal = await commandOnTerminal(host, [...COMPOSE, 'up'])
-    await untilMatch(terminal.output, /exited with code 3/)
-    terminal.type('\x03')
-    assert.equal(await terminal.ended, 130)
+    const client = await spawnCommand(host, [...COMPOSE, 'up'], {})
+    const closed = once(client, 'close')
+    let output = ''
+    client.stdout.on('data', (data) => (output += data))
+    await untilMatch(() => output, /exited with code 3/)
+    await signalCommand(client, 'SIGINT')
+    assert.equal((await closed)[0], 130)
     assert.deepEqual(await names(), [])
   })
 

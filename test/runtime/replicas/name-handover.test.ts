@@ -31,6 +31,13 @@ describe('the name of a replica', () => {
     )
   })
 
+  test('goes to a new container that is not ready if the old one has exited', () => {
+    assert.deepEqual(
+      planNameHandovers([replica], [{ ...old, status: 'exited' }, next], () => false),
+      [{ ...handover, holderId: old.id }],
+    )
+  })
+
   test('is taken at once if it is free', () => {
     assert.deepEqual(
       planNameHandovers([replica], [next], () => false),

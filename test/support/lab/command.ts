@@ -1,4 +1,5 @@
-import { spawn } from 'node:child_process'
+import { type ChildProcess, spawn } from 'node:child_process'
+import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { DIST } from '../../../scripts/setup/paths.ts'
 import type { ProcessResult } from '../../../scripts/setup/run.ts'
@@ -30,6 +31,16 @@ export const spawnCommand = async (
   spawn('nsenter', [...enterHostArgs(await host.pid()), ...cliCommand(argv, env)], {
     env: { ...process.env, ...hostEnv() },
   })
+
+/** Signals the CLI of `spawnCommand`, which is the child of an `nsenter` that passes no signal on. */
+export const signalCommand = async (
+  { pid }: ChildProcess,
+  signal: NodeJS.Signals,
+): Promise<void> => {
+  const child = Number(await readFile(`/proc/${pid}/task/${pid}/children`, 'utf8'))
+  if (!(child > 0)) throw new Error('the command is not running')
+  process.kill(child, signal)
+}
 
 /** Runs the CLI on a terminal of a host. */
 export const commandOnTerminal = (

@@ -15,7 +15,6 @@ import { removeProjectVolumes, type VolumeScope } from '../project-volumes.ts'
 import { listReplicas } from '../replicas.ts'
 import { type ImageRemoval, removeImages, selectImages } from './remove-images.ts'
 import { removeServices } from './remove-services.ts'
-import { stopProjectServices } from './stop-services.ts'
 
 export type DownFlags = {
   services: string[]
@@ -61,9 +60,8 @@ export const downProject = async (
   const host = node && createHostClient(docker, node.Id, context.signal)
   const names = select?.(await listExistingServices(docker, host, name))
   if (host) {
-    if (flags.timeout !== undefined && names?.length !== 0)
-      await stopProjectServices(name, names ?? [], flags.timeout, context)
-    await removeServices(name, names, { host, progress: createProgress(context.err), context })
+    const progress = createProgress(context.err)
+    await removeServices(name, names, { host, progress, context, timeoutS: flags.timeout })
     await reportUnreachableHosts(host, flags, context)
   }
   // Remove containers that no node knows about any more.

@@ -3,16 +3,21 @@ import type { CommandContext } from '../../command.ts'
 import type { HostClient } from '../../hosts/host-client.ts'
 import type { Progress } from '../../output/progress.ts'
 import { followProject } from '../follow-project.ts'
+import { stopProjectServices } from './stop-services.ts'
 
 export type ServiceDeps = { host: HostClient; progress: Progress; context: CommandContext }
+
+/** `timeoutS` replaces the grace period of the containers. */
+export type RemovalDeps = ServiceDeps & { timeoutS?: number | undefined }
 
 /** Removes the services `names`, or all of the project, from all hosts, and waits for that only. */
 export const removeServices = async (
   project: string,
   names: readonly string[] | undefined,
-  { host, progress, context }: ServiceDeps,
+  { host, progress, context, timeoutS }: RemovalDeps,
 ): Promise<void> => {
   if (names?.length === 0) return
+  if (timeoutS !== undefined) await stopProjectServices(project, names ?? [], timeoutS, context)
   const path = `/v1/projects/${encodeURIComponent(project)}/down${names ? `?only=${names.join()}` : ''}`
   const selectedStates = async function* () {
     for await (const state of host.follow(path)) {

@@ -5,7 +5,7 @@ import { SHARED_DIR } from '../../../runtime/volumes/owned-volumes.ts'
 import { removeVolumeIfFree } from '../../../runtime/volumes/remove-volume.ts'
 import { CliError } from '../../cli-error.ts'
 import { connectOtherEngines, isHostReachable } from '../../hosts/engines.ts'
-import { removeServices, type ServiceDeps } from '../down/remove-services.ts'
+import { type RemovalDeps, removeServices } from '../down/remove-services.ts'
 
 /**
  * Makes the next containers of these services start with empty anonymous volumes. A service that
@@ -14,7 +14,7 @@ import { removeServices, type ServiceDeps } from '../down/remove-services.ts'
 export const disownAnonymousVolumes = async (
   project: string,
   services: readonly string[],
-  deps: ServiceDeps,
+  deps: RemovalDeps,
 ): Promise<void> => {
   const { host } = deps
   const selectedService = (replicaId = ''): string[] => {

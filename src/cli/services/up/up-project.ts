@@ -70,7 +70,7 @@ export const prepareUp = async (
     host,
   )
   await checkCapabilities(host, project.name, specs)
-  const deps = { host, progress, context }
+  const deps = { host, progress, context, timeoutS: options.timeout }
   const orphans = createOrphanRemover(project, options, deps)
   // Orphans go first: a renamed service needs the ports and volumes of its old name.
   await orphans.removeKnown()
