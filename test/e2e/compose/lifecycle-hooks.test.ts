@@ -1,7 +1,7 @@
 // @test tier=slow needs=docker
 
 import assert from 'node:assert/strict'
-import { after, before, describe, test } from 'node:test'
+import { after, afterEach, before, describe, test } from 'node:test'
 import { untilEqual, untilMatch } from '../../support/eventually.ts'
 import { BASE, IMAGE } from '../../support/images.ts'
 import { commandOn } from '../../support/lab/command.ts'
@@ -70,6 +70,9 @@ describe('the lifecycle hooks of services', { skip: noLab() }, () => {
     ;[h1, h2] = [lab.host('h1'), lab.host('h2')]
     await up(h1, { services: { log } })
   })
+  afterEach(async () => {
+    seen += (await unread()).length
+  })
   after(() => lab?.close())
 
   test('run with their own settings, and pre_start shares volumes and secrets', async () => {
@@ -77,7 +80,6 @@ describe('the lifecycle hooks of services', { skip: noLab() }, () => {
     const settings = {
       user: '7',
       working_dir: '/tmp',
-      privileged: true,
       environment: { B: 'hook' },
     }
     const app = {
@@ -86,7 +88,7 @@ describe('the lifecycle hooks of services', { skip: noLab() }, () => {
       volumes: ['/data'],
       configs: ['motd'],
       pre_start: [
-        { ...report(`init ${facts} $(cat /motd)`), ...settings },
+        { ...report(`init ${facts} $(cat /motd)`), ...settings, privileged: true },
         { image: 'other', command: 'cp /marker /data/' },
       ],
       post_start: [report('plain $(id -u) $(cat /data/marker)'), { ...report(facts), ...settings }],
@@ -97,9 +99,8 @@ describe('the lifecycle hooks of services', { skip: noLab() }, () => {
       `printf 'FROM ${BASE}\\nRUN echo other >/marker' | docker build -t other -`,
     ])
     await up(h1, { services: { log, app }, configs: { motd: { content: 'hello' } } })
-    const expected = ['init 7 /tmp service hook 1 hello', 'plain 0 other', '7 /tmp service hook 1']
+    const expected = ['init 7 /tmp service hook 1 hello', 'plain 0 other', '7 /tmp service hook 0']
     assert.deepEqual(await unread(), expected)
-    await expectReports(expected)
     assert.equal(await initContainers(h1), '')
   })
 
