@@ -25,6 +25,8 @@ export type InitRequest = {
   desired: DesiredContainer
 }
 
+/** Podman says `stopped` until it has cleaned up. */
+const ENDED_STATES: readonly string[] = ['exited', 'dead', 'stopped']
 const POLL_MS = 200
 const TAIL_LINES = 40
 
@@ -65,7 +67,7 @@ const runInitContainer = async (
   for (; ; await pause(POLL_MS, signal)) {
     signal.throwIfAborted()
     const { State } = await docker.inspectContainer(id)
-    if (State.Status !== 'exited' && State.Status !== 'dead') continue
+    if (!ENDED_STATES.includes(State.Status)) continue
     const lines = await readOutputTail(docker.logs(id, { tail: TAIL_LINES, signal })).catch(() => {
       // Some log drivers cannot be read.
       return []
