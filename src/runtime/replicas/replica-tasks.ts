@@ -1,6 +1,6 @@
 // Turns the replicas of a rollout plan into tasks for the reconciler.
 import { DEFAULT_UNHEALTHY_RESTARTS } from '../../spec/container/restart.ts'
-import { isRestartedWhenUnhealthy } from '../../spec/service/service-spec.ts'
+import { isJob, isRestartedWhenUnhealthy } from '../../spec/service/service-spec.ts'
 import type { UnhealthyRestarts } from '../../spec/types.ts'
 import type { ImageFetchProgress } from '../images/image-fetcher.ts'
 import type { Task, TaskDependency } from '../reconciler/task.ts'
@@ -29,8 +29,7 @@ export const toReplicaTask = (replica: Replica, context: ReplicaTaskContext): Ta
     // The image fetcher gets the exact image that the spec pins.
     pull: 'never',
     desired: intent === 'run' ? replicaContainer(replica, context) : undefined,
-    // An old version is restarted regardless of what its successor waits for.
-    dependencies: intent === 'run' ? toDependencies(replica, context) : [],
+    dependencies: intent === 'run' ? toDependencies(replica, context) : toKeptDependencies(replica),
     restart: intent === 'drain' ? { policy: 'no' } : spec.restart,
     desiredState: context.desiredStates?.get(id),
     restartUnhealthy: toUnhealthyRestarts(replica),
@@ -39,6 +38,10 @@ export const toReplicaTask = (replica: Replica, context: ReplicaTaskContext): Ta
     persistsManualStop: true,
   }
 }
+
+/** An old version is restarted regardless of what its successor waits for. A job's never is. */
+const toKeptDependencies = ({ spec }: Replica): TaskDependency[] =>
+  isJob(spec) ? [{ type: 'external', description: 'its removal', blocks: 'every-start' }] : []
 
 const toPreStart = (
   { project, service, number, spec }: Replica,

@@ -80,6 +80,11 @@ describe('the task of a replica', () => {
     assert.deepEqual(old('drain'), ['shop/web/1 failed'])
   })
 
+  test('of a job is not started while it is only kept, as during down', () => {
+    const kept = replica(1, { intent: 'keep', observed: EXITED, changes: { is_job: true } })
+    assert.deepEqual(planFor(kept), ['shop/web/1 waiting (its removal)'])
+  })
+
   test('is restarted when unhealthy, but not with `restart: "no"` or as a job unless the file asks', () => {
     const times = (changes: Partial<ServiceSpec>) =>
       replica(1, { changes }).task.restartUnhealthy.times
