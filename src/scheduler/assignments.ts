@@ -54,7 +54,10 @@ const toAssignment = (
       deletion: hasDeletingDependents(serviceKey, view) ? 'later' : 'now',
     }
   }
-  if (isJob(spec)) return toJobAssignment(service, slots, context)
+  const hooks = hasSharedInitHooks(spec.hooks) && {
+    sharedHookRoles: findSharedHookRoles(slots, view),
+  }
+  if (isJob(spec)) return { ...toJobAssignment(service, slots, context), ...hooks }
   const waitingFor: Record<number, string[]> = {}
   for (const slot of slots) {
     const blockers = findStartBlockers(slot, context)
@@ -67,7 +70,7 @@ const toAssignment = (
     numbers,
     waitingFor,
     ...(updateUpTo !== undefined && { updateUpTo }),
-    ...(hasSharedInitHooks(spec.hooks) && { sharedHookRoles: findSharedHookRoles(slots, view) }),
+    ...hooks,
     isStandby: slots.length > 0 && mayFailOverHere(service, view),
   }
 }
@@ -87,7 +90,7 @@ const findStartBlockers = (
   slot: Slot,
   { view: { self }, dependencies }: AssignmentContext,
 ): string[] | undefined => {
-  const { serviceKey, service } = slot
+  const { service } = slot
   const local = slot.claimants.find(({ host }) => host === self)
   if (local?.claim.phase === 'suspended') return ['the state of the other hosts']
   if (local?.claim.phase !== 'active') return undefined
@@ -98,7 +101,7 @@ const findStartBlockers = (
   // A new version starts only on the host where it is going to stay.
   if (isMovingAway(slot, local)) return ['another host']
   if (service.spec.no_start) return []
-  return dependencies.unmet(serviceKey).map(formatDependency)
+  return dependencies.unmet(slot).map(formatDependency)
 }
 
 /** A replica on a drained host stays there while no other host can take it. */

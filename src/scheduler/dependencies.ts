@@ -1,6 +1,7 @@
 // Evaluates `depends_on` across hosts, from the reports in their claims and the logs of jobs. A
 // dependency is met, is on its way, or has an obstacle that only a user can remove.
 import { isJob, type ServiceDependency } from '../spec/service/service-spec.ts'
+import { isFinalState } from '../spec/task/status.ts'
 import { findObstacle, type Obstacle } from './dependency-obstacles.ts'
 import type { LivenessMap } from './liveness.ts'
 import {
@@ -14,14 +15,20 @@ import {
 import { type ServiceRecord, siblingServiceKey } from './state.ts'
 import type { ClusterView } from './view.ts'
 
-/** `blocks`: the dependent must not start. Without an obstacle, that may end by itself. */
-export type DependencyCheck = ServiceDependency & { blocks: boolean; obstacle?: Obstacle }
+export type DependencyCheck = ServiceDependency & {
+  /** The replicas that must not start: all, or those that a user starts again. */
+  blocks?: 'all' | 'resumed'
+  /** Without one, the wait may end by itself. */
+  obstacle?: Obstacle
+}
 
 export type DependencyChecker = {
-  /** The dependencies that keep a service from starting. */
-  unmet(serviceKey: string): DependencyCheck[]
+  /** The dependencies that keep a replica from starting. */
+  unmet(slot: Slot): DependencyCheck[]
   /** The dependencies that a service starts without. */
   skipped(serviceKey: string): DependencyCheck[]
+  /** The dependencies that meet `service_healthy` only because they are ready without a health check. */
+  unchecked(serviceKey: string): string[]
 }
 
 const CONDITION_SUFFIXES = {
@@ -62,35 +69,45 @@ export const createDependencyChecker = (view: ClusterView): DependencyChecker =>
     // As in Compose, there is nothing to wait for in a service without containers.
     if (slots.length === 0) {
       const exists = state.services.has(otherKey) && !state.services.get(otherKey)?.deleting
-      return { ...need, blocks: false, obstacle: exists ? 'scaled-to-zero' : 'absent' }
+      return { ...need, obstacle: exists ? 'scaled-to-zero' : 'absent' }
     }
     const missing = slots.filter((slot) => !isMetFor(dependent, slot, need, liveness))
-    if (missing.length === 0) return { ...need, blocks: false }
-    const mustWait =
-      !canDoWithout(dependent, need, slots, liveness) ||
-      (missing.some(({ run }) => run) && (slotsByService.get(serviceKey) ?? []).some(isResuming))
-    if (!mustWait && need.required !== false) return { ...need, blocks: false }
+    if (missing.length === 0) return need
+    const blocks = findBlockedReplicas(dependent, need, slots, liveness)
+    const isOptional = need.required === false
+    if (!blocks && !isOptional) return need
     const obstacle =
       missing.map((slot) => findObstacle(slot, need)).find(Boolean) ?? inherit(otherKey, missing)
-    if (!obstacle) return { ...need, blocks: mustWait }
-    return { ...need, blocks: need.required !== false, obstacle }
+    if (obstacle && isOptional) return { ...need, obstacle }
+    return { ...need, ...(blocks && { blocks }), ...(obstacle && { obstacle }) }
   }
 
   /** A dependency that has not started cannot get past the obstacles of its own dependencies. */
   const inherit = (otherKey: string, missing: readonly Slot[]): Obstacle | undefined => {
-    if (missing.every(hasStarted)) return undefined
+    const waiting = missing.filter((slot) => !hasStarted(slot))
+    if (waiting.length === 0) return undefined
     if (inProgress.has(otherKey)) return 'cycle'
-    const obstacles = checkAll(otherKey).flatMap(
-      ({ blocks, obstacle }) => (blocks && obstacle) || [],
-    )
+    const obstacles = waiting.flatMap(unmet).flatMap(({ obstacle }) => obstacle ?? [])
     if (obstacles.length === 0) return undefined
     return obstacles.includes('cycle') ? 'cycle' : 'cannot-start'
   }
 
+  const unmet = (slot: Slot): DependencyCheck[] =>
+    checkAll(slot.serviceKey).filter(
+      ({ blocks }) => blocks === 'all' || (blocks === 'resumed' && mayBeResumed(slot)),
+    )
+
   return {
-    unmet: (serviceKey) => checkAll(serviceKey).filter(({ blocks }) => blocks),
+    unmet,
     skipped: (serviceKey) =>
       checkAll(serviceKey).filter(({ blocks, obstacle }) => !blocks && obstacle),
+    unchecked: (serviceKey) =>
+      checkAll(serviceKey)
+        .filter(({ condition }) => condition === 'service_healthy')
+        .map(({ service }) => service)
+        .filter((name) =>
+          slotsByService.get(siblingServiceKey(serviceKey, name))?.some(isReadyUnchecked),
+        ),
   }
 }
 
@@ -103,17 +120,19 @@ const isMetFor = (
 ): boolean =>
   meetsCondition(slot, condition) && (!isJob(spec) || trustedReport(slot, liveness) !== undefined)
 
-/** A version that has run before needs no later run of its job, and no host that is unreachable. */
-const canDoWithout = (
+/** A version that has run before fails over without a later run of its job, and without lost hosts. */
+const findBlockedReplicas = (
   { spec, converged, isRollback }: ServiceRecord,
   { condition }: ServiceDependency,
   slots: readonly Slot[],
   liveness: LivenessMap,
-): boolean => {
-  if (isJob(spec) || !(converged || isRollback)) return false
-  const isEnough = (slot: Slot): boolean =>
-    slot.run !== undefined || meetsCondition(slot, condition) || servesUnchecked(slot, condition)
-  return slots.some(isEnough) || slots.every((slot) => isLost(slot, liveness))
+): DependencyCheck['blocks'] => {
+  if (isJob(spec) || !(converged || isRollback)) return 'all'
+  if (slots.some(({ run }) => run)) return 'resumed'
+  const canDoWithout =
+    slots.some((slot) => meetsCondition(slot, condition)) ||
+    slots.every((slot) => isLost(slot, liveness))
+  return canDoWithout ? undefined : 'all'
 }
 
 const meetsCondition = (slot: Slot, condition: ServiceDependency['condition']): boolean => {
@@ -124,15 +143,20 @@ const meetsCondition = (slot: Slot, condition: ServiceDependency['condition']): 
   const report = currentReport(slot)
   if (condition === 'service_started') return Boolean(report?.hasRun || report?.isReady)
   if (condition === 'service_completed_successfully') return report?.status.state === 'done'
-  // A job is ready only when it has succeeded.
-  return report?.status.health?.status === 'healthy' && (report.isReady || slot.run !== undefined)
+  // A job is up to date only when it has succeeded.
+  return isUpToDate(slot) || (slot.run !== undefined && report?.status.health?.status === 'healthy')
 }
 
-/** Earlier releases took any ready replica for healthy, and what they started must still fail over. */
-const servesUnchecked = (slot: Slot, condition: ServiceDependency['condition']): boolean =>
-  condition === 'service_healthy' && isUpToDate(slot)
+const isReadyUnchecked = (slot: Slot): boolean => {
+  const { state, health } = currentReport(slot)?.status ?? {}
+  return isUpToDate(slot) && !health && (state === 'running' || state === 'done')
+}
 
-const isResuming = (slot: Slot): boolean => currentReport(slot)?.awaitsDependencies === true
+/** The reconciler acts on a user's request before it reports it, so a replica at rest counts too. */
+const mayBeResumed = (slot: Slot): boolean => {
+  const report = currentReport(slot)
+  return report?.awaitsDependencies === true || isFinalState(report?.status.state)
+}
 
 const hasStarted = (slot: Slot): boolean => meetsCondition(slot, 'service_started')
 

@@ -5,8 +5,6 @@ import { DRAINED } from './filters.ts'
 import type { RunState } from './jobs/run-status.ts'
 import { currentReport, type Slot } from './slots.ts'
 
-const USE_SERVICE_STARTED = 'use condition: service_started'
-
 /** Each text follows the name of the dependency, which is also the argument. */
 const OBSTACLES = {
   absent: () => 'is not deployed',
@@ -17,8 +15,6 @@ const OBSTACLES = {
   unplaced: (name) => `has no host; see why with: serfnode explain ${name}`,
   stopped: (name) => `is stopped; to start it: serfnode start ${name}`,
   paused: () => 'is paused; resume its container with: docker unpause',
-  finished: () => `has finished, so it cannot be healthy; ${USE_SERVICE_STARTED}`,
-  'no-health-check': () => `has no health check; add one, or ${USE_SERVICE_STARTED}`,
   'always-restarted': () => 'is always restarted, so it never completes; give it restart: "no"',
   'cannot-start': (name) => `cannot start either; see why with: serfnode explain ${name}`,
   cycle: () => 'is part of a dependency cycle; remove one depends_on',
@@ -35,7 +31,6 @@ const RUN_OBSTACLES: Partial<Record<RunState, Obstacle>> = {
   interrupted: 'interrupted',
   unknown: 'unknown',
   unplaced: 'unplaced',
-  succeeded: 'finished',
 }
 
 /** For a replica that does not meet the condition. Undefined if it may still do so. */
@@ -51,15 +46,11 @@ export const findObstacle = (slot: Slot, dependency: ServiceDependency): Obstacl
 }
 
 const findReportedObstacle = (
-  { status: { state, health }, isReady }: ReplicaReport,
+  { status: { state } }: ReplicaReport,
   { service: { spec } }: Slot,
   { condition }: ServiceDependency,
 ): Obstacle | undefined => {
   if (state === 'stopped' || state === 'paused' || state === 'failed') return state
-  if (condition === 'service_healthy') {
-    if (state === 'done') return 'finished'
-    return state === 'running' && isReady && !health ? 'no-health-check' : undefined
-  }
   const isAlwaysRestarted = ['always', 'unless-stopped'].includes(spec.restart.policy)
   return condition === 'service_completed_successfully' && isAlwaysRestarted
     ? 'always-restarted'

@@ -50,6 +50,8 @@ export type ServiceView = {
   restarts_with?: readonly string[]
   /** Those of them that it starts without, because they are absent, or optional and have failed. */
   skips?: readonly { service: string; reason: string }[]
+  /** Those of them that meet `service_healthy` without a health check. */
+  unchecked?: readonly string[]
   /** For a job: the id of the run that the last `serfnode up` asked for. */
   run?: string
   /** `version` is that of the replica's newest container. An older node does not send it. */
@@ -133,17 +135,19 @@ const describeDependencies = (
   serviceKey: string,
   { spec: { needs } }: ServiceRecord,
   { dependencies }: StatusContext,
-): Pick<ServiceView, 'needs' | 'restarts_with' | 'skips'> => {
+): Pick<ServiceView, 'needs' | 'restarts_with' | 'skips' | 'unchecked'> => {
   const restartsWith = needs.flatMap(({ service, restart }) => (restart ? service : []))
   const skips = dependencies
     .skipped(serviceKey)
     .flatMap(({ service, obstacle }) =>
       obstacle ? { service, reason: describeObstacle(service, obstacle) } : [],
     )
+  const unchecked = dependencies.unchecked(serviceKey)
   return {
     needs: needs.map(({ service }) => service),
     ...(restartsWith.length > 0 && { restarts_with: restartsWith }),
     ...(skips.length > 0 && { skips }),
+    ...(unchecked.length > 0 && { unchecked }),
   }
 }
 
@@ -200,9 +204,11 @@ const failedRun: StatusRule = ({ slots }) => {
 }
 
 /** A replica that has started, or that a user has stopped, waits for nothing. */
-const failedDependency: StatusRule = ({ serviceKey, service, unfinished }, { dependencies }) => {
-  if (unfinished.every((slot) => isStopped(slot) || currentReport(slot)?.hasRun)) return undefined
-  const blocker = dependencies.unmet(serviceKey).find(({ obstacle }) => obstacle)
+const failedDependency: StatusRule = ({ service, unfinished }, { dependencies }) => {
+  const blocker = unfinished
+    .filter((slot) => !isStopped(slot) && !currentReport(slot)?.hasRun)
+    .flatMap(dependencies.unmet)
+    .find(({ obstacle }) => obstacle)
   if (!blocker?.obstacle) return undefined
   const cause = describeObstacle(blocker.service, blocker.obstacle)
   return failed(service.spec, `cannot start: dependency ${cause}`)

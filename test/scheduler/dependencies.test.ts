@@ -10,8 +10,6 @@ const NOWHERE = placed({ constraints: [{ key: 'node.labels.a', is: true, value: 
 
 const OBSTACLES: Case[] = [
   ['service_healthy', { db: spec({ image: 'bad' }) }, 'db failed; see why with: serfnode logs db'],
-  ['service_healthy', { db: spec() }, 'db has no health check'],
-  ['service_healthy', { db: spec({ image: 'job' }) }, 'db has finished'],
   ['service_started', { db: NOWHERE }, 'db has no host'],
   [
     'service_started',
@@ -63,6 +61,15 @@ test('a dependent starts once its dependency is healthy', () => {
   const db = spec({ container: { Image: 'app', Healthcheck: { Test: ['CMD', 'true'] } } })
   const sim = deployed({ app: needing('db', 'service_healthy'), db }, 1)
   assert.deepEqual(sim.starts, ['shop/db/1 h1', 'shop/app/1 h1'])
+  assert.equal(serviceOn(sim, 'h1', 'app').unchecked, undefined)
+})
+
+test('a dependency without a health check meets service_healthy when it is ready or has finished', () => {
+  for (const image of ['app', 'job']) {
+    const sim = deployed({ app: needing('db', 'service_healthy'), db: spec({ image }) }, 1)
+    assert.deepEqual(sim.starts, ['shop/db/1 h1', 'shop/app/1 h1'])
+    assert.deepEqual(serviceOn(sim, 'h1', 'app').unchecked, ['db'])
+  }
 })
 
 test('an optional dependency is awaited while it may still succeed', () => {

@@ -41,6 +41,9 @@ export const ProjectServiceSchema = v.strictObject({
       'The dependencies that it starts without: absent ones, and optional ones that have failed.',
     ),
   ),
+  unchecked: v.optional(
+    v.array(describedString('A dependency that meets `service_healthy` without a health check.')),
+  ),
   run: v.optional(describedString('For a job: the id of its current run.')),
   replicas: v.array(
     v.strictObject({

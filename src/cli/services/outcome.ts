@@ -51,8 +51,15 @@ const isOptional = (name: string, services: readonly ServiceView[]): boolean => 
   )
 }
 
-export const warnOfSkippedDependencies = (services: readonly ServiceView[], err: Screen): void => {
-  for (const { name, skips = [] } of services) {
+export const warnOfDependencies = (services: readonly ServiceView[], err: Screen): void => {
+  for (const { name, skips = [], unchecked = [] } of services) {
+    for (const other of unchecked) {
+      const problem = `${name} waits for ${other} to be healthy, but ${other} has finished or has no health check`
+      warn(
+        err,
+        printable(`${problem}; Compose refuses that: add a healthcheck, or use service_started`),
+      )
+    }
     for (const { reason } of skips) {
       warn(err, printable(`${name} does not wait for a dependency: ${reason}`))
     }

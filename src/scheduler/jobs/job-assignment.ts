@@ -77,14 +77,15 @@ const isUnchangedAndRunning = (
 
 /** What a run that is bound to this host waits for before it begins. */
 export const findRunBlockers = (
-  { serviceKey, service, owner, claimants }: Slot,
+  slot: Slot,
   view: ClusterView,
   dependencies: DependencyChecker,
 ): readonly string[] => {
+  const { service, owner, claimants } = slot
   if (isSyncing(view) || owner?.claim.phase !== 'active') return ['the state of the other hosts']
   const isElsewhere = claimants.some(
     ({ host }) => host !== view.self && !isDown(view.liveness.get(host)),
   )
   if (isElsewhere) return PREVIOUS_RUN
-  return service.spec.no_start ? [] : dependencies.unmet(serviceKey).map(formatDependency)
+  return service.spec.no_start ? [] : dependencies.unmet(slot).map(formatDependency)
 }

@@ -99,6 +99,12 @@ describe('a job', { skip: noLab() }, () => {
     await sh('touch /srv/job/ok')
   })
 
+  test('runs its pre_start hooks before each run', async () => {
+    const pre_start = [{ command: ['sh', '-c', 'echo hook >> /j/log'] }]
+    for (const _ of [1, 2]) await up(h1, shop({ migrate: { pre_start } }))
+    assert.equal(await sh('xargs < /srv/job/log; : > /srv/job/log'), 'hook ran hook ran')
+  })
+
   test('whose container is removed while it runs is not started again', async () => {
     await sh('touch /srv/job/hold')
     const result = tryUp(shop({ migrate: { restart: 'on-failure' } }))

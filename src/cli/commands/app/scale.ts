@@ -3,7 +3,7 @@ import { requireHost } from '../../hosts/host-node.ts'
 import { createProgress } from '../../output/progress.ts'
 import { warn } from '../../output/screen.ts'
 import { describeServiceState, followProject } from '../../services/follow-project.ts'
-import { findServiceFailure, warnOfSkippedDependencies } from '../../services/outcome.ts'
+import { findServiceFailure, warnOfDependencies } from '../../services/outcome.ts'
 import { type ProjectOptions, projectOptions } from '../../services/project-options.ts'
 import { createServiceResolver } from '../../services/replicas.ts'
 import { parseScale } from '../../services/up/options.ts'
@@ -37,7 +37,7 @@ export const scale = defineCommand<ScaleCommandOptions>({
         new Map(scaled.map(({ name, version }) => [name, version])),
       )
       if (failure) throw failure
-      warnOfSkippedDependencies(
+      warnOfDependencies(
         scaled.filter(({ wanted }) => wanted > 0),
         context.err,
       )

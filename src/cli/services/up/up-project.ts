@@ -12,7 +12,7 @@ import { createHostClient, type HostClient } from '../../hosts/host-client.ts'
 import { ensureHostNode } from '../../hosts/host-node.ts'
 import { createProgress } from '../../output/progress.ts'
 import { createOrphanRemover } from '../orphans.ts'
-import { findServiceFailure, warnOfSkippedDependencies } from '../outcome.ts'
+import { findServiceFailure, warnOfDependencies } from '../outcome.ts'
 import { selectServices } from '../select-services.ts'
 import { adjustSpec, isForced, type Specs, withoutIdleDependencies } from './adjust-specs.ts'
 import { type ApplyOptions, applySpecs } from './apply-specs.ts'
@@ -130,7 +130,7 @@ export const applyUp = async (
     Object.entries(specs).map(([name, { version }]) => [name, version]),
   )
   const requested = services.filter(({ name }) => requestedVersions.has(name))
-  warnOfSkippedDependencies(requested, context.err)
+  warnOfDependencies(requested, context.err)
   return {
     services: requested,
     failure: findServiceFailure(services, requestedVersions),
