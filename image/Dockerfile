@@ -36,8 +36,10 @@ RUN set -eu; \
     if [ -n "$policy" ]; then rm "$policy"; fi; \
     rm -r /usr/sbin/halog /etc/haproxy /usr/lib/openssh /usr/bin/scp /usr/bin/sftp /usr/bin/ssh-* \
       /usr/lib/*/libedit.so.* /usr/lib/*/libfido2.so.* /usr/lib/*/libcbor.so.*; \
+    rm -rf /usr/lib/*/liblua5.4-c++.so.* /usr/lib/*/libopentracing_mocktracer.so.* /usr/lib/*/tc \
+      /usr/lib/*/krb5/plugins; \
     dpkg -L iproute2 | grep 'bin/[^/]*$' | grep -v '/ip$' | xargs rm -f; \
-    ssh -V; ip -V; \
+    ssh -V; ip -V; haproxy -v; \
     find /usr/lib/*/xtables ! -type d ! -name 'libxt_[tu][cd]p.so' ! -name 'libxt_standard.so' \
       ! -name 'libxt_*NAT.so' ! -name 'libxt_MASQUERADE.so' -delete; \
     rm -rf /var/lib/apt/lists/* /var/cache/apt/*.bin /var/cache/apt/archives/*.deb \
