@@ -16,6 +16,7 @@ import { findServiceFailure, warnOfDependencies } from '../outcome.ts'
 import { selectServices } from '../select-services.ts'
 import { adjustSpec, isForced, type Specs, withoutIdleDependencies } from './adjust-specs.ts'
 import { type ApplyOptions, applySpecs } from './apply-specs.ts'
+import { warnOfChangedVolumes } from './changed-volumes.ts'
 import { checkEngine, checkFlags, checkProject } from './checks.ts'
 import type { UpOptions } from './options.ts'
 import { disownAnonymousVolumes } from './renew-volumes.ts'
@@ -57,6 +58,7 @@ export const prepareUp = async (
   checkFlags(project, options)
   const docker = await context.docker()
   await checkEngine(docker, project)
+  await warnOfChangedVolumes(docker, project, context.err)
   const progress = createProgress(context.err)
   const [node, built] = await Promise.all([
     ensureHostNode(docker, context, progress),

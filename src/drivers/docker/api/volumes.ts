@@ -14,6 +14,7 @@ export type DockerVolume = {
   Driver: string
   Mountpoint: string
   Labels: Record<string, string>
+  Options?: Record<string, string> | null
   CreatedAt?: string
 }
 
