@@ -67,6 +67,12 @@ export const childContainerName = (child: string, nodeContainer: string): string
 export const getTaskId = (labels: Readonly<Record<string, string>>): string | undefined =>
   labels[LABEL.child] ?? labels[LABEL.replica]
 
+/** Whether a container of our image is a node, and not a child, replica, one-off or helper. */
+export const isNodeContainer = (labels: Readonly<Record<string, string>>): boolean =>
+  getTaskId(labels) === undefined &&
+  labels[LABEL.oneOff] === undefined &&
+  labels[LABEL.helper] === undefined
+
 /** The engine names anonymous volumes with 64 hex digits. */
 export const isAnonymousVolume = (name: string): boolean => /^[0-9a-f]{64}$/.test(name)
 

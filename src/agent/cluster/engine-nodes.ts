@@ -14,7 +14,7 @@ import { withNameLock } from '../../drivers/docker/name-lock.ts'
 import { describeError } from '../../lib/errors.ts'
 import type { Logger } from '../../lib/log.ts'
 import { containerAddresses } from '../../network/advertise/container-addresses.ts'
-import { getTaskId, LABEL } from '../../runtime/labels.ts'
+import { isNodeContainer, LABEL } from '../../runtime/labels.ts'
 import { type BootRecord, readContainerBoot } from '../node/boot.ts'
 import type { LocalEngine } from '../node/local-node.ts'
 
@@ -123,10 +123,6 @@ export const createClusterFilter = (docker: Docker, cluster: string) => {
     },
   }
 }
-
-/** Whether a container of our image is a node rather than a child or a helper. */
-export const isNodeContainer = (labels: Record<string, string>): boolean =>
-  getTaskId(labels) === undefined && labels[LABEL.helper] === undefined
 
 const toEngineNode = (container: ContainerSummary): EngineNode => ({
   id: container.Id,

@@ -8,9 +8,9 @@ import type {
 } from '../../network/advertise/make-reachable.ts'
 import { createNeighborFinder } from '../../network/advertise/neighbors.ts'
 import { addressesOutsideBridges } from '../../network/advertise/networks.ts'
-import { LABEL } from '../../runtime/labels.ts'
+import { isNodeContainer, LABEL } from '../../runtime/labels.ts'
 import type { ChildPort, Settings } from '../../spec/types.ts'
-import { createClusterFilter, isNodeContainer } from '../cluster/engine-nodes.ts'
+import { createClusterFilter } from '../cluster/engine-nodes.ts'
 import { readContainerBoot } from '../node/boot.ts'
 import type { LocalEngine } from '../node/local-node.ts'
 

@@ -5,7 +5,7 @@
 import type { Docker } from '../../drivers/docker/client.ts'
 import type { ContainerSummary } from '../../drivers/docker/container-types.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
-import { getTaskId, LABEL } from '../../runtime/labels.ts'
+import { isNodeContainer, LABEL } from '../../runtime/labels.ts'
 import { CliError } from '../cli-error.ts'
 import { TOP_LEVEL_NAMES } from '../registry.ts'
 
@@ -101,9 +101,7 @@ const NON_NODE_COMMAND = new RegExp(
  */
 export const isNode = ({ Labels, Command }: Pick<ContainerSummary, 'Labels' | 'Command'>) =>
   Labels[LABEL.image] !== undefined &&
-  getTaskId(Labels) === undefined &&
-  Labels[LABEL.helper] === undefined &&
-  Labels[LABEL.oneOff] === undefined &&
+  isNodeContainer(Labels) &&
   !NON_NODE_COMMAND.test(Command)
 
 /** The container's name, without Docker's leading slash. */

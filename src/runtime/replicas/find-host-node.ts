@@ -1,5 +1,5 @@
 import type { ContainerSummary } from '../../drivers/docker/container-types.ts'
-import { getTaskId, LABEL } from '../labels.ts'
+import { isNodeContainer, LABEL } from '../labels.ts'
 import { REPLICA_NETWORK } from './replica-container.ts'
 
 /**
@@ -14,9 +14,7 @@ export const findHostNode = (
     container?.NetworkSettings.Networks ?? {}
   const localNetworks = getNetworks(containers.find(({ Id }) => Id === self))
   const host = containers.find((container) => {
-    const { [LABEL.image]: image, [LABEL.helper]: helper } = container.Labels
-    const isNode =
-      image !== undefined && helper === undefined && getTaskId(container.Labels) === undefined
+    const isNode = container.Labels[LABEL.image] !== undefined && isNodeContainer(container.Labels)
     return isNode && container.Id !== self && getNetworks(container)[REPLICA_NETWORK]?.IPAddress
   })
   const [address] = Object.entries(getNetworks(host)).flatMap(([name, { IPAddress }]) =>

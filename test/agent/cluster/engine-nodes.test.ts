@@ -63,6 +63,13 @@ describe('the other nodes on the engine', () => {
     assert.equal(await nodes.findContainerAddress('child'), undefined)
   })
 
+  test('exclude a one-off container of an image that is built on the node image', async () => {
+    const Labels = { 'io.serfnode.one-off': 'shop/web' }
+    const nodes = createNodes({ Id: 'one-off', ip: '172.18.0.5', Labels })
+    assert.deepEqual(await nodes.neighbours(), [])
+    assert.deepEqual(nodes.read, [])
+  })
+
   test('are not read if their environment names another cluster', async () => {
     const nodes = createNodes(
       { Id: 'other', ip: '172.17.0.5', Env: ['SERFNODE_CLUSTER=d'] },
