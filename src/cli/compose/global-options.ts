@@ -10,15 +10,13 @@ export type ComposeOptions = ProjectOptions & {
   ansi?: string
   /** `createProgress` follows this by itself. */
   progress?: string
-  /** How many builds or pulls may run at once; may be `Infinity`. */
-  parallel?: number
   compatibility?: boolean
 }
 
-const parseParallel = (text: string): number => {
+const parseParallel = (text: string): string => {
   if (!/^(-1|[1-9]\d*)$/.test(text))
     throw new InvalidArgumentError('Expected a positive number, or -1.')
-  return text === '-1' ? Number.POSITIVE_INFINITY : Number(text)
+  return text
 }
 
 export const globalOptions = (): Option[] => [
@@ -31,9 +29,10 @@ export const globalOptions = (): Option[] => [
     'quiet',
     'json',
   ]),
-  option('--parallel <count>', 'at most this many builds or pulls at once').argParser(
-    parseParallel,
-  ),
+  option(
+    '--parallel <count>',
+    'has no effect: images are built and pulled one at a time',
+  ).argParser(parseParallel),
   option('--compatibility', 'only prints a warning: `deploy` keys always apply'),
   ...refusingOptions({
     '--dry-run': 'to check the file without changing anything use: serfnode compose config',

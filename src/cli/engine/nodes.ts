@@ -100,9 +100,7 @@ const NON_NODE_COMMAND = new RegExp(
  * the CLI in a throw-away container and the steps of a `docker build` by their command.
  */
 export const isNode = ({ Labels, Command }: Pick<ContainerSummary, 'Labels' | 'Command'>) =>
-  Labels[LABEL.image] !== undefined &&
-  isNodeContainer(Labels) &&
-  !NON_NODE_COMMAND.test(Command)
+  Labels[LABEL.image] !== undefined && isNodeContainer(Labels) && !NON_NODE_COMMAND.test(Command)
 
 /** The container's name, without Docker's leading slash. */
 export const primaryContainerName = ({

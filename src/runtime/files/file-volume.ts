@@ -24,7 +24,7 @@ export type FileVolume = { name: string; directory: string }
 /** File volumes are known by their name, because Podman drops the labels of a mount's volume. */
 const VOLUME_NAME = /serfnode-files-[0-9a-f]{16}/
 /** The value of the helper label on a container through which a file volume is written. */
-export const FILE_WRITER = 'files'
+const FILE_WRITER = 'files'
 const WRITER_DIR = '/.serfnode-files'
 /** An older writer was left behind by a process that was killed. */
 const MAX_WRITER_AGE_MS = 300_000

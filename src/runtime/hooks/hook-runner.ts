@@ -40,8 +40,6 @@ type InitJob = InitRequest & { includesShared: boolean }
 const ENGINE_BACKOFF = { firstMs: 500, maxMs: 10_000 }
 const PRE_START_BACKOFF = { firstMs: 10_000, maxMs: 300_000 }
 
-export type HookRunner = ReturnType<typeof createHookRunner>
-
 export const createHookRunner = (options: HookRunnerOptions) => {
   const { docker, onProgress, log, signal } = options
   const journal = createHookJournal(options.records, options.journalFile, (error) =>

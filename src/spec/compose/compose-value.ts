@@ -20,10 +20,6 @@ export const isList = (value: ComposeValue | undefined): value is readonly Compo
 const asEntries = (value: ComposeValue | undefined): [string, ComposeValue][] =>
   isMapping(value) ? Object.entries(value) : []
 
-/** Wraps a single value in a list; null and undefined become an empty list. */
-export const asList = (value: ComposeValue | undefined): readonly ComposeValue[] =>
-  isList(value) ? value : value === undefined || value === null ? [] : [value]
-
 /** A scalar as a string; anything else becomes an empty string. */
 export const asString = (value: ComposeValue | undefined): string =>
   value === undefined || typeof value === 'object' ? '' : String(value)

@@ -8,7 +8,7 @@ export type ServiceLinks = { project: string; name: string; needs: readonly stri
 const keyOf = ({ project, service }: ServiceName): string => `${project}/${service}`
 
 /** Everything that a service depends on, directly or not. Services of two files may form a cycle. */
-export const findDependencies = (
+const findDependencies = (
   { project, service }: ServiceName,
   graph: readonly ServiceLinks[],
 ): Set<string> => {
