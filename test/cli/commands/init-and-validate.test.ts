@@ -244,7 +244,7 @@ describe('the build context', () => {
 
   test('contains an excepted file from an ignored folder', async () => {
     await writeFiles({ '.dockerignore': 'secret\n!secret/ok\n', 'secret/key': '', 'secret/ok': '' })
-    assert.deepEqual(await readNames(), ['.dockerignore', 'secret/ok'])
+    assert.deepEqual(await readNames(), ['.dockerignore', 'secret', 'secret/ok'])
   })
 
   test('contains the files that the image needs, even if they are ignored', async () => {
@@ -255,7 +255,12 @@ describe('the build context', () => {
       'conf/b.env': '',
     })
     const always = ['serfnode.yml', 'conf/a.env']
-    assert.deepEqual(await readNames({ always }), ['.dockerignore', 'conf/a.env', 'serfnode.yml'])
+    assert.deepEqual(await readNames({ always }), [
+      '.dockerignore',
+      'conf',
+      'conf/a.env',
+      'serfnode.yml',
+    ])
   })
 
   test('can replace the content of a file', async () => {
