@@ -31,7 +31,8 @@ export const toReplicaTask = (replica: Replica, context: ReplicaTaskContext): Ta
     desired: intent === 'run' ? replicaContainer(replica, context) : undefined,
     dependencies: intent === 'run' ? toDependencies(replica, context) : toKeptDependencies(replica),
     restart: intent === 'drain' ? { policy: 'no' } : spec.restart,
-    desiredState: context.desiredStates?.get(id),
+    // A container that has never run is not started just to be replaced or removed.
+    desiredState: intent === 'run' ? context.desiredStates?.get(id) : 'created',
     restartUnhealthy: toUnhealthyRestarts(replica),
     preStart: intent === 'run' ? toPreStart(replica, context) : undefined,
     sharesNodeNetwork: false,

@@ -80,6 +80,12 @@ describe('the task of a replica', () => {
     assert.deepEqual(old('drain'), ['shop/web/1 failed'])
   })
 
+  test('is not started for the first time while it is only kept, as during down after create', () => {
+    const observed = { status: 'created', startedAt: 0 } as const
+    assert.deepEqual(planFor(replica(1, { intent: 'keep', observed })), ['shop/web/1 stopped'])
+    assert.deepEqual(planFor(replica(1, { observed })), ['shop/web/1 starting start'])
+  })
+
   test('of a job is not started while it is only kept, as during down', () => {
     const kept = replica(1, { intent: 'keep', observed: EXITED, changes: { is_job: true } })
     assert.deepEqual(planFor(kept), ['shop/web/1 waiting (its removal)'])
