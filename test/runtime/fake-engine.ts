@@ -92,7 +92,7 @@ export const createFakeEngine = (images: Record<string, string[]> = {}) => {
         Name: `/${name}`,
         Config: {
           ...body,
-          Env: [],
+          Env: body.Env ?? [],
           ExposedPorts: {},
           Labels: body.Labels ?? {},
           Volumes: declared,

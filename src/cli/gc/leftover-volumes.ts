@@ -1,12 +1,14 @@
 import type { ContainerSummary, Docker, DockerVolume } from '../../drivers/docker/client.ts'
 import { describeError } from '../../lib/errors.ts'
 import { LABEL } from '../../runtime/labels.ts'
+import { HOST_VOLUME_SCOPE } from '../../runtime/replicas/replica-container.ts'
 import { swarmTaskSlot } from '../../runtime/swarm-task.ts'
 import { findFoundingMarkers } from '../../runtime/volumes/founding-marker.ts'
 import { findLeftoverVolumes, type LeftoverVolume } from '../../runtime/volumes/leftover-volumes.ts'
 import { childVolumeScope, SHARED_DIR } from '../../runtime/volumes/owned-volumes.ts'
 import { removeVolumeIfFree } from '../../runtime/volumes/remove-volume.ts'
 import { primaryContainerName } from '../engine/nodes.ts'
+import { findHostNode } from '../hosts/host-node.ts'
 
 /** A volume that a removed container left behind, as `gc --volumes` lists it. */
 export type CollectableVolume = {
@@ -31,12 +33,15 @@ const selectLeftovers = (
   volumes: readonly DockerVolume[],
   dangling: ReadonlySet<string>,
   containers: readonly ContainerSummary[],
+  hasHostNode: boolean,
 ): CollectableVolume[] => {
   const nodes = new Set(
     containers.flatMap((container) =>
       [primaryContainerName(container), swarmTaskSlot(container.Labels) ?? []].flat(),
     ),
   )
+  // The volumes of replicas have this scope, whatever the host's node is called.
+  if (hasHostNode) nodes.add(HOST_VOLUME_SCOPE)
   const children = new Set(
     containers.map(({ Labels }) => `${Labels[LABEL.child]} of ${childVolumeScope(Labels)}`),
   )
@@ -64,13 +69,19 @@ const childrenFirst = (a: LeftoverVolume, b: LeftoverVolume): number =>
   Number(a.child === undefined) - Number(b.child === undefined)
 
 export const findLeftovers = async (
-  docker: Pick<Docker, 'listVolumes' | 'listContainers'>,
+  docker: Pick<Docker, 'listVolumes' | 'listContainers' | 'inspectContainer'>,
 ): Promise<CollectableVolume[]> => {
   const volumes = await docker.listVolumes()
   if (findLeftoverVolumes(volumes).length + findFoundingMarkers(volumes).length === 0) return []
   const dangling = await docker.listVolumes({ dangling: true })
   const containers = await docker.listContainers({ all: true })
-  return selectLeftovers(volumes, new Set(dangling.map(({ Name }) => Name)), containers)
+  const hasHostNode = (await findHostNode(docker)) !== undefined
+  return selectLeftovers(
+    volumes,
+    new Set(dangling.map(({ Name }) => Name)),
+    containers,
+    hasHostNode,
+  )
 }
 
 /** Resolves to the reason if the volume was not removed. A volume that is in use again is kept. */

@@ -36,7 +36,9 @@ export const runsServices = ({ Config }: ContainerInspect): boolean =>
   Config.Env.some(isHostSetting)
 
 /** Finds the node that runs this engine's services, however it was started. */
-export const findHostNode = async (docker: Docker): Promise<ContainerInspect | undefined> => {
+export const findHostNode = async (
+  docker: Pick<Docker, 'listContainers' | 'inspectContainer'>,
+): Promise<ContainerInspect | undefined> => {
   const containers = await docker.listContainers({ all: true, labels: [LABEL.image] })
   const nodes = await Promise.all(
     containers.filter(isNode).map(({ Id }) => inspectIfExists(docker, Id)),

@@ -3,6 +3,10 @@ import { Readable } from 'node:stream'
 import { describe, test } from 'node:test'
 import { confirm } from '../../../src/cli/input/confirm.ts'
 import type { Docker } from '../../../src/drivers/docker/client.ts'
+import { LABEL } from '../../../src/runtime/labels.ts'
+import { toObservedContainer } from '../../../src/runtime/observed-container.ts'
+import { stopAndRemoveContainer } from '../../../src/runtime/remove-container.ts'
+import { HOST_VOLUME_SCOPE } from '../../../src/runtime/replicas/replica-container.ts'
 import { createFakeEngine } from '../../runtime/fake-engine.ts'
 import { startFakeNode } from '../../runtime/fake-node.ts'
 import { serfnode } from '../harness.ts'
@@ -31,6 +35,29 @@ describe('serfnode gc', () => {
     assert.deepEqual(engine.volumes(), [])
     assert.equal((await gc()).stderr, 'nothing to remove\n')
   })
+
+  for (const name of ['serfnode-host', 'my-host']) {
+    test(`keeps the volume of a replica that has no container, while the host's node ${name} exists`, async () => {
+      const { docker, volumeAt, volumes } = createFakeEngine({ db: ['/data'] })
+      const gc = () =>
+        serfnode(['gc', '--volumes'], { docker: async () => docker as unknown as Docker })
+      await docker.createContainer(name, {
+        Image: 'serfnode',
+        Env: ['SERFNODE_HOST=1'],
+        Labels: { [LABEL.image]: '1' },
+      })
+      await docker.createContainer('db', { Image: 'db', Labels: { [LABEL.replica]: 'shop/db/1' } })
+      const volume = volumeAt('db', '/data') ?? ''
+      const replica = toObservedContainer(await docker.inspectContainer('db'))
+      await stopAndRemoveContainer(docker, replica, { scope: HOST_VOLUME_SCOPE })
+
+      assert.match((await gc()).stdout, /kept, since its node may need it again/)
+      assert.ok(volumes().includes(volume))
+      await docker.removeContainer(name)
+      await gc()
+      assert.deepEqual(volumes(), [])
+    })
+  }
 
   test('prints what it did as JSON, with volumes only on request', async () => {
     const { volume, gc } = await start()
