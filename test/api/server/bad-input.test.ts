@@ -92,7 +92,12 @@ describe('bad input', () => {
     ['/v1/events', {}, 'json', 'name is missing'],
     ['/v1/queries', { name: 'x', timeout_ms: 1 }, 'json', 'timeout_ms: expected >=50'],
     ['/v1/queries', { name: 'x', filter: { a: 1 } }, 'json', 'unknown field "filter.a"'],
-    ['/v1/projects/shop/up', { servics: {} }, 'json', 'unknown field "servics"; expected services, recreate, rollback'],
+    [
+      '/v1/projects/shop/up',
+      { servics: {} },
+      'json',
+      'unknown field "servics"; expected services, recreate, rollback',
+    ],
     ['/v1/projects/shop/up', {}, 'payload', 'services is missing'],
     [
       '/v1/projects/shop/scale',

@@ -52,6 +52,16 @@ describe('the state of a replica', () => {
     ])
   })
 
+  test('is removing for a replaced container that still serves its connections', () => {
+    const summary = { Id: 'abcdef012', State: 'running', Status: 'Up 1 hour' }
+    const replaced = { ...SLOT, container: 'shop-web-1_abcdef', isUp: true, summary }
+    const listed = listContainerStates([replaced] as never, undefined, {}, NOW)
+    assert.deepEqual(
+      listed.map((item) => [item.state, isActive(item)]),
+      [['removing', false]],
+    )
+  })
+
   test("is healthy once the node's first check has passed, as `up --wait` has seen it", () => {
     const summary = { State: 'running', Status: 'Up 1 second (health: starting)' }
     const task = { state: 'running', health: { status: 'healthy' } }

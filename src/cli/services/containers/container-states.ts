@@ -61,9 +61,16 @@ export const formatAgo = (ms: number): string => {
   return `${Math.max(2, Math.floor(seconds / length))} ${name} ago`
 }
 
+/** A replaced container gives up its name, and gets the start of its id as a suffix. */
+const isDraining = ({ container, isUp, summary }: ProjectContainer): boolean => {
+  const suffix = /_([0-9a-f]{6})$/.exec(container)?.[1]
+  return isUp && suffix !== undefined && summary.Id.startsWith(suffix)
+}
+
 /** The engine calls a container that Serfnode is going to restart `exited`. */
-const containerState = ({ summary }: ProjectContainer, task?: TaskStatus): StateFacts => {
-  const { State: state, Status: status } = summary
+const containerState = (container: ProjectContainer, task?: TaskStatus): StateFacts => {
+  const { State: state, Status: status } = container.summary
+  if (isDraining(container)) return { state: 'removing', status, exitCode: 0 }
   if (state === 'exited' && task?.state === 'backoff')
     return { state: 'restarting', status: status.replace(/^Exited/, 'Restarting'), exitCode: 0 }
   return { state, status, exitCode: Number(/^Exited \((-?\d+)\)/.exec(status)?.[1] ?? 0) }
