@@ -3,9 +3,12 @@ import { parseReplicaId } from '../../../runtime/replicas/rollout.ts'
 import { findLeftoverVolumes } from '../../../runtime/volumes/leftover-volumes.ts'
 import { SHARED_DIR } from '../../../runtime/volumes/owned-volumes.ts'
 import { removeVolumeIfFree } from '../../../runtime/volumes/remove-volume.ts'
+import type { PlacementView } from '../../../scheduler/placement-view.ts'
+import { hostBoundResources } from '../../../spec/service/service-spec.ts'
 import { CliError } from '../../cli-error.ts'
 import { connectOtherEngines, isHostReachable } from '../../hosts/engines.ts'
 import { type RemovalDeps, removeServices } from '../down/remove-services.ts'
+import type { Specs } from './adjust-specs.ts'
 
 /**
  * Makes the next containers of these services start with empty anonymous volumes. A service that
@@ -13,15 +16,17 @@ import { type RemovalDeps, removeServices } from '../down/remove-services.ts'
  */
 export const disownAnonymousVolumes = async (
   project: string,
-  services: readonly string[],
+  specs: Specs,
   deps: RemovalDeps,
 ): Promise<void> => {
   const { host } = deps
+  const services = Object.keys(specs)
   const selectedService = (replicaId = ''): string[] => {
     const slot = parseReplicaId(replicaId)
     return slot.project === project && services.includes(slot.service) ? [slot.service] : []
   }
-  const { hosts, replicas } = await host.hosts()
+  const placement = await host.hosts()
+  const { hosts, replicas } = placement
   const unreachable = hosts.find(
     (other) =>
       !isHostReachable(other) &&
@@ -50,9 +55,35 @@ export const disownAnonymousVolumes = async (
       ),
     )
     .flatMap(({ Labels }) => selectedService(Labels[LABEL.replica]))
+  assertPathsAreLocal(project, owners, specs, placement)
   if (owners.length > 0) await removeServices(project, [...new Set(owners)], deps)
   for (const docker of engines) {
     for (const { child, marker } of findLeftoverVolumes(await docker.listVolumes()))
       if (selectedService(child).length > 0) await removeVolumeIfFree(docker, marker)
+  }
+}
+
+/** A service that is removed and deployed again would use this host's paths, which lack its data. */
+export const assertPathsAreLocal = (
+  project: string,
+  services: readonly string[],
+  specs: Specs,
+  { self, hosts, replicas }: Pick<PlacementView, 'self' | 'hosts' | 'replicas'>,
+): void => {
+  for (const [name, spec] of Object.entries(specs)) {
+    const [resource] = hostBoundResources(spec)
+    if (!services.includes(name) || resource === undefined) continue
+    const hostIds = replicas
+      .filter((replica) => replica.project === project && replica.service === name)
+      .map(({ host }) => host)
+    const home = hosts.find(({ id }) => hostIds.includes(id))
+    if (!home || hostIds.includes(self)) continue
+    throw new CliError(
+      'conflict',
+      `cannot renew the volumes of ${name}: it uses the ${resource} of ${home.name}`,
+      {
+        hint: `run this command on ${home.name}`,
+      },
+    )
   }
 }

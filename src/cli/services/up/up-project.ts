@@ -77,8 +77,8 @@ export const prepareUp = async (
   // Orphans go first: a renamed service needs the ports and volumes of its old name.
   await orphans.removeKnown()
   if (options.renewAnonVolumes) {
-    const renewed = selected.filter((name) => isForced(name, options))
-    await disownAnonymousVolumes(project.name, renewed, deps)
+    const renewed = Object.entries(built).filter(([name]) => isForced(name, options))
+    await disownAnonymousVolumes(project.name, Object.fromEntries(renewed), deps)
   }
   progress.done()
   return { project, host, specs, orphans }
