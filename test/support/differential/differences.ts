@@ -61,12 +61,16 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
   },
 ]
 
+/** Part of the difference `PortBindings`. */
+const PORT_PUBLISHER = /^container .+_ports$/
+
 export const findDifferences = (
   snapshots: { compose: Snapshot; serfnode: Snapshot },
   services: Readonly<Record<string, ComposeService>>,
 ): Difference[] =>
   allKeys(snapshots.compose, snapshots.serfnode).flatMap((object) => {
     const [compose, serfnode] = [snapshots.compose.get(object), snapshots.serfnode.get(object)]
+    if (!compose && PORT_PUBLISHER.test(object)) return []
     if (!compose || !serfnode) {
       return { object, field: 'exists', compose: Boolean(compose), serfnode: Boolean(serfnode) }
     }
