@@ -28,8 +28,8 @@ const addPath = async (tar: Pack, path: string, name: string, onSkip: OnSkip): P
 }
 
 /**
- * A tar archive that has `path` as `name` or, without a name, its contents. `onSkip` is told of
- * sockets, devices and named pipes. An unreadable file destroys the stream with that error.
+ * Packs `path` into a tar archive as `name`, or only its contents if there is no name. Calls `onSkip`
+ * for each socket, device and named pipe. An unreadable file destroys the stream with that error.
  */
 export const packPath = (path: string, name: string | undefined, onSkip: OnSkip): Readable => {
   const tar = pack()

@@ -1,6 +1,6 @@
 // Stops and kills replicas. The CLI signals the containers itself, which a host of any release
-// understands. A newer host is told first, so that it also keeps a replica stopped that has no
-// running container at that moment.
+// understands. It first sends the stop request to a newer host, so that a replica without a running
+// container stays stopped too.
 import { constants } from 'node:os'
 import { isDockerError } from '../../../drivers/docker/errors.ts'
 import { inspectIfExists } from '../../../drivers/docker/inspect.ts'

@@ -16,7 +16,7 @@ export const withOutcome = (
     const awaits = outcome.awaitsDependencies && { awaitsDependencies: true }
     return { ...observed, ...known, ...awaits, hasRun, isReady: false }
   }
-  // Its container is being created anew.
+  // The replica is getting a new container.
   if (observed.status.state !== state) return observed
   const { exit_code: _code, ...status } = observed.status
   return {
