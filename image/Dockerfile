@@ -14,7 +14,8 @@ RUN strip --strip-unneeded /node && chmod 0755 /node && /node --version
 FROM ${BASE}
 # One layer, so that the files removed at the end take no space. The policy stops the package from
 # starting its own Serf during the build. Only ssh is kept of OpenSSH (for remote engines), only the
-# extensions that our rules use of iptables, and only `ip` of iproute2.
+# extensions that our rules use of iptables, and only `ip` of iproute2. Unbound is linked with
+# Python's library, but runs no Python here, so the standard library goes.
 RUN set -eu; \
     policy=/usr/sbin/policy-rc.d; \
     if [ -e "$policy" ]; then policy=; else printf '#!/bin/sh\nexit 101\n' > "$policy"; chmod 755 "$policy"; fi; \
@@ -24,7 +25,8 @@ RUN set -eu; \
       -o Dpkg::Options::=--path-exclude=/usr/share/doc/* \
       -o Dpkg::Options::=--path-exclude=/usr/share/man/* \
       -o Dpkg::Options::=--path-exclude=/usr/share/locale/* \
-      s6 'serf=0.10.1-1*' dnsmasq-base haproxy iptables iproute2 openssh-client; \
+      s6 'serf=0.10.1-1*' dnsmasq-base haproxy iptables iproute2 openssh-client \
+      nftables conntrack iputils-arping unbound wireguard-go wireguard-tools; \
     case "$(dpkg-query -W -f '${Version}' serf)" in 0.10.1-1*) ;; *) echo 'serf is not 0.10.1-1' >&2; exit 1;; esac; \
     /usr/bin/serf version; \
     groupadd --gid 60000 serf; \
@@ -35,11 +37,13 @@ RUN set -eu; \
     useradd -K UID_MAX=69999 --uid 60002 --gid 60002 --no-create-home --home-dir /nonexistent --shell /usr/sbin/nologin serfforward; \
     if [ -n "$policy" ]; then rm "$policy"; fi; \
     rm -r /usr/sbin/halog /etc/haproxy /usr/lib/openssh /usr/bin/scp /usr/bin/sftp /usr/bin/ssh-* \
-      /usr/lib/*/libedit.so.* /usr/lib/*/libfido2.so.* /usr/lib/*/libcbor.so.*; \
+      /usr/lib/*/libfido2.so.* /usr/lib/*/libcbor.so.*; \
     rm -rf /usr/lib/*/liblua5.4-c++.so.* /usr/lib/*/libopentracing_mocktracer.so.* /usr/lib/*/tc \
       /usr/lib/*/krb5/plugins; \
+    rm -r /usr/lib/python3* /etc/python3* /usr/sbin/unbound-* /etc/unbound /usr/bin/wg-quick \
+      /usr/lib/*/libreadline.so.* /usr/lib/*/libhistory.so.* /usr/lib/*/libncursesw.so.* /usr/lib/*/lib[fmp]*w.so.6* /etc/mime.types; \
     dpkg -L iproute2 | grep 'bin/[^/]*$' | grep -v '/ip$' | xargs rm -f; \
-    ssh -V; ip -V; haproxy -v; \
+    ssh -V; ip -V; haproxy -v; nft -v; unbound -V; wg -v; conntrack --version; arping -V; \
     find /usr/lib/*/xtables ! -type d ! -name 'libxt_[tu][cd]p.so' ! -name 'libxt_standard.so' \
       ! -name 'libxt_*NAT.so' ! -name 'libxt_MASQUERADE.so' -delete; \
     rm -rf /var/lib/apt/lists/* /var/cache/apt/*.bin /var/cache/apt/archives/*.deb \

@@ -16,7 +16,7 @@ import type { Steps } from './steps.ts'
 const EMULATOR = '/proc/sys/fs/binfmt_misc/qemu-aarch64'
 
 /** How much the unpacked image may add to its base. */
-const LIMIT_MB = 140
+const LIMIT_MB = 160
 
 const sizeMb = async (docker: DockerCli, name: string): Promise<number> =>
   Number(await docker(['image', 'inspect', '--format', '{{.Size}}', name])) / 1e6

@@ -26,11 +26,11 @@ describe('the image', () => {
 
   const sh = (command: string) => inside(node, 'sh', '-c', command)
 
-  test('has its version in labels, and is at most 140 MB larger than its base', async () => {
+  test('has its version in labels, and is at most 160 MB larger than its base', async () => {
     const [image, base] = await Promise.all([inspect(IMAGE), inspect(BASE)])
     assert.equal(image.Config.Labels['io.serfnode.image'], version)
     assert.equal(image.Config.Labels['org.opencontainers.image.version'], version)
-    assert.ok(image.Size - base.Size <= 140e6, `${image.Size - base.Size} bytes`)
+    assert.ok(image.Size - base.Size <= 160e6, `${image.Size - base.Size} bytes`)
   })
 
   test('has the pinned Node and Serf', async () => {
