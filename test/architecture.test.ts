@@ -18,7 +18,7 @@ const MAY_IMPORT: Record<string, string[]> = {
   network: ['lib', 'drivers', 'cluster'],
   events: ['lib', 'cluster', 'api/client:types'],
   runtime: ['lib', 'drivers', 'spec', 'network:types'],
-  scheduler: ['lib', 'spec', 'cluster:types', 'runtime:types'],
+  scheduler: ['lib', 'spec', 'cluster:types', 'network:types', 'runtime:types'],
   history: ['cluster', 'scheduler'],
   api: ['lib', 'spec', 'cluster', 'events:types', 'scheduler:types', 'history:types', 'api/client'],
   dashboard: ['lib', 'spec', 'cluster', 'scheduler:types', 'history', 'api', 'api/client'],

@@ -1,6 +1,9 @@
 // The replicated cluster state as the scheduler holds it in memory. Each type here is the value of
 // one kind of record in the table that hosts share; `codec.ts` has the stored names.
+import type { ContainerEndpoint, TunnelIdentity } from '../network/topology/topology.ts'
 import type { ReplicaFailure, ReplicaReport } from '../runtime/replicas/replica-report.ts'
+import type { InterfaceAddresses, NetworkLayout } from '../spec/service/network-layout.ts'
+import type { NetworkDefinition } from '../spec/service/networking.ts'
 import type { ServiceSpec } from '../spec/service/service-spec.ts'
 
 /** User edits per host. Detects concurrent edits. */
@@ -8,6 +11,16 @@ export type VersionVector = Readonly<Record<string, number>>
 
 /** A spec with the host whose paths it refers to. */
 export type ServiceVersion = { spec: ServiceSpec; home: string }
+
+/** A service's place on a cluster network. The network exists for as long as a service has one. */
+export type NetworkMembership = {
+  /** As the project that defines the network wrote it. */
+  definition: NetworkDefinition
+  layout: NetworkLayout
+  address: InterfaceAddresses
+  /** Unix ms. Of two services with one address, the one that got it first keeps it. */
+  assignedAt: number
+}
 
 /** `service/PROJECT/NAME`: the desired state of a service. */
 export type ServiceRecord = {
@@ -29,6 +42,8 @@ export type ServiceRecord = {
   isRollback?: boolean
   /** Why the last rollout was rolled back automatically. */
   rolloutFailure?: ReplicaFailure
+  /** By network name: the cluster networks of `spec` and of `rollbackTarget`. */
+  networks?: Readonly<Record<string, NetworkMembership>>
   /** For a job: the run that the last `serfnode up` asked for. */
   run?: JobRun
   deleting?: boolean
@@ -96,6 +111,25 @@ export type Claims = Readonly<Record<string, Claim>>
 /** `configHash` is equal on hosts that publish the same ports. `error`: why they are not open. */
 export type PublishedPortsStatus = { configHash: string; error?: string }
 
+export type HostNetworkFacts = {
+  /** The ranges that the host uses for anything but cluster networks. Absent until they are read. */
+  routes?: readonly string[]
+  endpoints: readonly ContainerEndpoint[]
+  tunnel?: TunnelIdentity
+  /** For `status`: what does not work on this host, each with the next step. */
+  problems: readonly string[]
+}
+
+/** The addresses of one network that a host owns. */
+export type Slice = {
+  /** The slice is void once the network has another subnet. */
+  subnet: string
+  /** The host's own address. */
+  transit: string
+  /** For its containers. */
+  addresses: readonly string[]
+}
+
 /** What a host reports about itself. */
 export type HostFacts = {
   name: string
@@ -115,6 +149,8 @@ export type HostFacts = {
   fetching: readonly string[]
   /** By project. */
   ports: Readonly<Record<string, PublishedPortsStatus>>
+  /** Absent on a host that knows only the legacy network. */
+  network?: HostNetworkFacts
 }
 
 /** `host/ID`: written only by that host. */
@@ -124,6 +160,8 @@ export type HostRecord = HostFacts & {
   /** When it began to use a volume or a replica's data, raised above every earlier user's time. */
   dataUsedAt: Readonly<Record<string, number>>
   claims: Claims
+  /** By network name. */
+  slices?: Readonly<Record<string, Slice>>
 }
 
 /** `order/ID`: what users have set for a host. */

@@ -1,5 +1,18 @@
+import type { InterfaceAddresses, NetworkLayout } from '../../spec/service/network-layout.ts'
+import type { NetworkDefinition } from '../../spec/service/networking.ts'
 import type { ServiceSpec } from '../../spec/service/service-spec.ts'
 import type { SharedHookRole } from '../reconciler/task.ts'
+
+/** A cluster network of a service. */
+export type AssignedNetwork = {
+  definition: NetworkDefinition
+  layout: NetworkLayout
+  serviceAddress: InterfaceAddresses
+  /** The IPv4 addresses that this host may give to containers, of this service or any other. */
+  slice: readonly string[]
+  /** Why the network cannot be used on this host, or why the slice cannot grow. */
+  problem?: string
+}
 
 /** What the scheduler has assigned to this host for one service. */
 export type ServiceAssignment = {
@@ -12,6 +25,10 @@ export type ServiceAssignment = {
   waitingFor?: Readonly<Record<number, readonly string[]>>
   /** By replica number. Absent unless the service has shared `pre_start` hooks. */
   sharedHookRoles?: Readonly<Record<number, SharedHookRole>>
+  /** By network name. */
+  networks?: Readonly<Record<string, AssignedNetwork>>
+  /** Its networks must exist here: this host is its home, or has or expects a container of it. */
+  needsNetworks?: boolean
   /** The service is being deleted. `later`: other services still need it. */
   deletion?: 'now' | 'later'
   /** It may fail over to this host, so its image must be fetched in advance. */

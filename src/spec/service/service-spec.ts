@@ -13,6 +13,7 @@ import {
 } from '../../lib/json-schemas.ts'
 import type { RestartPolicy, UnhealthyRestarts } from '../types.ts'
 import { ServiceHooksSchema } from './hooks.ts'
+import { ServiceNetworkingSchema } from './networking.ts'
 
 /** More than one host can run, and few enough to report in one response. */
 export const MAX_REPLICAS = 1_000
@@ -114,6 +115,11 @@ export const ServiceSpecSchema = v.object({
   listens: readonlyArray(IntegerSchema),
   /** TCP ports that the image exposes. Another command of the same image may listen on none. */
   exposes: readonlyArray(IntegerSchema),
+  /**
+   * Absent on the legacy network: one bridge for all projects, with the node's proxy in each path.
+   * `has_udp`, `ports`, `networks` and `aliases` describe the service to hosts that know only that.
+   */
+  networking: v.optional(ServiceNetworkingSchema),
   /** The service has UDP ports, which are reachable only at a replica's own address. */
   has_udp: v.boolean(),
   ports: readonlyArray(partlyChecked<ServicePort>(v.object({ target: IntegerSchema }))),

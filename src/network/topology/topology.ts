@@ -1,0 +1,80 @@
+// The Compose networks of the cluster as one host sees them. The scheduler derives this from the
+// replicated state, and `plan-router.ts` turns it into the configuration of the host's router.
+
+export type Addresses = { ipv4: string; ipv6?: string | undefined }
+
+/** A container on cluster networks. Each host reports its own to the others. */
+export type ContainerEndpoint = {
+  /** The replica's id, or the name of a one-off container. */
+  id: string
+  /** `PROJECT/SERVICE`. */
+  service: string
+  /** Names of this container alone: its name, and its `hostname`. */
+  names: readonly string[]
+  /** A one-off container answers for its service only if it was run with `--use-aliases`. */
+  oneOff?: { usesAliases: boolean }
+  /** `reserved`: it has its addresses but does not run. `draining`: it gets no new connections. */
+  state: 'reserved' | 'running' | 'ready' | 'draining'
+  /** By network name. A network is missing while the container waits for an address there. */
+  addresses: Readonly<Record<string, Addresses>>
+}
+
+/** What other hosts need to open a tunnel to a host. */
+export type TunnelIdentity = { publicKey: string; port: number }
+
+export type TopologyNetwork = {
+  name: string
+  isInternal: boolean
+  subnet: string
+  subnet6?: string
+  gateway: Addresses
+  router: Addresses
+  /** This host's own address in the subnet, for what it sends to other hosts. */
+  transit?: Addresses
+  dockerRange: string
+  exportRange?: string
+}
+
+export type TopologyAttachment = {
+  network: string
+  /** The service's own address, which is virtual unless its addressing is `direct`. */
+  address: Addresses
+  aliases: readonly string[]
+  isDefault: boolean
+}
+
+export type TopologyEndpoint = ContainerEndpoint & {
+  /** `lost`: on a host that seems to be down, though only its node may be. */
+  location: 'local' | 'remote' | 'lost'
+}
+
+export type TopologyService = {
+  project: string
+  name: string
+  addressing: 'direct' | 'virtual' | 'dnsrr'
+  /** To cluster networks only. The primary one comes first. */
+  attachments: readonly TopologyAttachment[]
+  links: readonly { service: string; alias: string }[]
+  /** The service has `dns:`, so its queries for other names go to its own servers. */
+  hasOwnDns: boolean
+  endpoints: readonly TopologyEndpoint[]
+}
+
+export type TopologyPeer = {
+  /** The host's id. */
+  id: string
+  name: string
+  /** The member name of its node. */
+  member: string
+  isUp: boolean
+  /** The IPv4 and IPv6 addresses that are routed to it. No other host has any of them. */
+  addresses: readonly string[]
+  tunnel?: TunnelIdentity
+}
+
+export type Topology = {
+  networks: readonly TopologyNetwork[]
+  services: readonly TopologyService[]
+  /** The other hosts. */
+  peers: readonly TopologyPeer[]
+}

@@ -1,0 +1,121 @@
+// How a service is connected: its networks, its published ports and the namespaces that it shares.
+// This is part of the stored spec, so its field names are fixed.
+import * as v from 'valibot'
+import { isAddress, isCidr } from '../../lib/ip.ts'
+import {
+  dictionary,
+  IntegerSchema,
+  readonlyArray,
+  StringListSchema,
+} from '../../lib/json-schemas.ts'
+
+// Addresses and names end up in the router's configuration files, so hosts check their form.
+export const Ipv4Schema = v.pipe(
+  v.string(),
+  v.check((text) => isAddress(text, 4)),
+)
+export const Ipv6Schema = v.pipe(
+  v.string(),
+  v.check((text) => isAddress(text, 6)),
+)
+export const CidrSchema = v.pipe(
+  v.string(),
+  v.check((text) => isCidr(text)),
+)
+export const PortSchema = v.pipe(IntegerSchema, v.minValue(1), v.maxValue(65_535))
+
+const IpamConfigSchema = v.object({
+  subnet: v.optional(CidrSchema),
+  ip_range: v.optional(CidrSchema),
+  gateway: v.optional(v.union([Ipv4Schema, Ipv6Schema])),
+  aux_addresses: v.optional(dictionary(v.union([Ipv4Schema, Ipv6Schema]))),
+})
+
+export const NetworkDefinitionSchema = v.object({
+  /** Docker's name, such as `shop_default`. */
+  name: v.string(),
+  /**
+   * - `cluster`: Serfnode assigns its addresses, and routes it between hosts.
+   * - `host`: it exists on one host, with Docker's addresses and aliases. It pins its services.
+   */
+  scope: v.picklist(['cluster', 'host']),
+  /** The file only refers to it. In cluster scope, another project has defined it. */
+  external: v.boolean(),
+  driver: v.string(),
+  internal: v.boolean(),
+  attachable: v.optional(v.boolean()),
+  enable_ipv4: v.optional(v.boolean()),
+  enable_ipv6: v.optional(v.boolean()),
+  /** Includes Compose's own labels. */
+  labels: dictionary(v.string()),
+  options: dictionary(v.string()),
+  ipam: v.optional(
+    v.object({
+      driver: v.optional(v.string()),
+      options: v.optional(dictionary(v.string())),
+      config: readonlyArray(IpamConfigSchema),
+    }),
+  ),
+  /** `x-serfnode.subnet_pool`: the range from which it gets a subnet if `ipam` has none. */
+  subnet_pool: v.optional(CidrSchema),
+})
+
+export type NetworkDefinition = v.InferOutput<typeof NetworkDefinitionSchema>
+
+const NetworkAttachmentSchema = v.object({
+  network: NetworkDefinitionSchema,
+  /** The project's `default` network, on which `SERVICE.PROJECT.serf` reaches the service. */
+  is_default: v.boolean(),
+  /** As in the file, so without the service's own name. They need not be valid DNS names. */
+  aliases: StringListSchema,
+  ipv4_address: v.optional(Ipv4Schema),
+  ipv6_address: v.optional(Ipv6Schema),
+  mac_address: v.optional(v.string()),
+  link_local_ips: v.optional(StringListSchema),
+  driver_opts: v.optional(dictionary(v.string())),
+  gw_priority: v.optional(IntegerSchema),
+  interface_name: v.optional(v.string()),
+})
+
+export type NetworkAttachment = v.InferOutput<typeof NetworkAttachmentSchema>
+
+const PublishedPortSchema = v.object({
+  target: PortSchema,
+  protocol: v.picklist(['tcp', 'udp', 'sctp']),
+  /** One port, or a range to pick one from. If absent, any free port. */
+  published: v.optional(v.pipe(v.string(), v.regex(/^\d{1,5}(-\d{1,5})?$/))),
+  /** `host_ip`. */
+  address: v.optional(v.union([Ipv4Schema, Ipv6Schema])),
+})
+
+export type PublishedPort = v.InferOutput<typeof PublishedPortSchema>
+
+export const ServiceNetworkingSchema = v.object({
+  /** The primary network comes first. Empty with a `network_mode`. */
+  attachments: readonlyArray(NetworkAttachmentSchema),
+  /**
+   * What the service's name resolves to.
+   * - `direct`: its address, which replica 1 holds. Any further replicas are listed beside it.
+   * - `virtual`: its address, which the router balances over the replicas.
+   * - `dnsrr`: the addresses of the replicas.
+   */
+  addressing: v.picklist(['direct', 'virtual', 'dnsrr']),
+  /** Empty if the service has no network in cluster scope: `host.PortBindings` has them then. */
+  ports: readonlyArray(PublishedPortSchema),
+  /** Names that only this service has for other services of its project. */
+  links: readonlyArray(v.object({ service: v.string(), alias: v.string() })),
+  /** `service:NAME` in `network_mode`, `pid` and `ipc`: the services whose namespaces it joins. */
+  namespaces: v.optional(
+    v.object({
+      network: v.optional(v.string()),
+      pid: v.optional(v.string()),
+      ipc: v.optional(v.string()),
+    }),
+  ),
+})
+
+export type ServiceNetworking = v.InferOutput<typeof ServiceNetworkingSchema>
+
+/** The attachments to networks that span the cluster. */
+export const routedAttachments = (networking?: ServiceNetworking): NetworkAttachment[] =>
+  networking?.attachments.filter(({ network }) => network.scope === 'cluster') ?? []
