@@ -59,9 +59,15 @@ export type TunnelPeer = {
   endpoint?: string
   /** The addresses that are routed to this peer, and from which it may send. */
   addresses: readonly string[]
+  /** A change makes WireGuard return to `endpoint` from the source that it last saw. */
+  revision?: string
 }
 
-export type TunnelConfig = { peers: readonly TunnelPeer[] }
+export type TunnelConfig = {
+  peers: readonly TunnelPeer[]
+  /** The largest packet that reaches every peer in one piece. Absent while it is unknown. */
+  mtu?: number
+}
 
 export type RouterConfig = {
   networks: readonly RouterNetwork[]
