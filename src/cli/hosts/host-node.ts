@@ -2,6 +2,7 @@ import { STATE_DIR } from '../../cluster/secret/secret-file.ts'
 import type { ContainerInspect, Docker } from '../../drivers/docker/client.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
 import { inspectIfExists } from '../../drivers/docker/inspect.ts'
+import { pause } from '../../lib/time.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import { ignoreNotFound } from '../../runtime/remove-container.ts'
 import { ensureHostNetwork } from '../../runtime/replicas/host-network.ts'
@@ -73,29 +74,69 @@ export const ensureHostNode = async (
   progress: Progress,
 ): Promise<ContainerInspect> => {
   const existing = await findHostNode(docker)
-  if (
-    existing?.Config.Labels[STARTED_BY_UP_LABEL] !== undefined &&
-    (await isOutdated(docker, existing, context))
-  ) {
+  if (existing && (await isOutdated(docker, existing, context))) {
     progress.update('upgrading the node of this host')
-    const next = await createHostNode(docker, context, existing)
-    await replaceHostNode(docker, { before: existing, next, name: HOST_NODE }, context.signal)
-    return docker.inspectContainer(next)
+    return upgradeHostNode(docker, existing, context)
   }
   if (existing?.State.Running) return existing
-  const id = existing?.Id ?? (await createHostNode(docker, context))
+  const { id, isOwn } = existing
+    ? { id: existing.Id, isOwn: false }
+    : await createHostNode(docker, HOST_NODE, [...HOST_ENV, ...clusterEnv(context.env)], context)
   progress.update('starting the node of this host')
   // The node would create the network itself, but a second later.
-  await Promise.all([docker.startContainer(id), ensureHostNetwork(docker)])
+  await Promise.all([docker.startContainer(id), isOwn && ensureHostNetwork(docker)])
   return docker.inspectContainer(id)
 }
 
-/** Whether the node's image is no longer current: Serfnode was upgraded, or the image rebuilt. */
+const upgradeHostNode = async (
+  docker: Docker,
+  before: ContainerInspect,
+  context: CommandContext,
+): Promise<ContainerInspect> => {
+  const name = `${HOST_NODE}_new`
+  for (;;) {
+    const { id, isOwn } = await createHostNode(docker, name, before.Config.Env, context)
+    if (isOwn) {
+      await replaceHostNode(docker, { before, next: id, name: HOST_NODE }, context.signal)
+      return docker.inspectContainer(id)
+    }
+    const upgraded = await awaitUpgrade(docker, id, context.signal)
+    if (upgraded) return upgraded
+    // An interrupted upgrade has left it behind.
+    if (id === before.Id) await docker.renameContainer(id, `${HOST_NODE}_old`)
+    else await ignoreNotFound(docker.removeContainer(id, { force: true, volumes: true }))
+  }
+}
+
+/** An upgrade that takes longer was interrupted. */
+const MAX_UPGRADE_MS = 45_000
+/** The engine reserves the name of a container a moment before it shows the container. */
+const MAX_CREATE_MS = 30_000
+const POLL_MS = 100
+
+/** Waits until a concurrent command has made the container `id` the host's node. */
+const awaitUpgrade = async (
+  docker: Docker,
+  id: string,
+  signal: AbortSignal,
+): Promise<ContainerInspect | undefined> => {
+  const deadline = performance.now() + MAX_UPGRADE_MS
+  for (; performance.now() < deadline; await pause(POLL_MS, signal)) {
+    signal.throwIfAborted()
+    const node = await inspectIfExists(docker, id)
+    if (!node || node.Name === `/${HOST_NODE}`) return node
+    if (Date.now() - Date.parse(node.Created) > MAX_UPGRADE_MS) break
+  }
+  return undefined
+}
+
+/** Whether `up` started the node, and since then Serfnode was upgraded or its image rebuilt. */
 const isOutdated = async (
   docker: Docker,
-  { Image }: ContainerInspect,
+  { Image, Config }: ContainerInspect,
   context: CommandContext,
 ): Promise<boolean> => {
+  if (Config.Labels[STARTED_BY_UP_LABEL] === undefined) return false
   await ensureSerfnodeImage(docker, context, 'current-version')
   const image = await docker.inspectImage(SERFNODE_IMAGE)
   return image !== undefined && image.Id !== Image
@@ -107,40 +148,40 @@ const clusterEnv = (env: NodeJS.ProcessEnv): string[] =>
     env[name] ? `${name}=${env[name]}` : [],
   )
 
+/** The name is the lock between concurrent commands. `isOwn` is false for those that came later. */
 const createHostNode = async (
   docker: Docker,
+  name: string,
+  env: readonly string[],
   context: CommandContext,
-  oldNode?: ContainerInspect,
-): Promise<string> => {
-  const name = oldNode ? `${HOST_NODE}_new` : HOST_NODE
-  // Remove what an interrupted replacement left behind.
-  if (oldNode && oldNode.Name !== `/${name}`)
-    await ignoreNotFound(docker.removeContainer(name, { force: true, volumes: true }))
+): Promise<{ id: string; isOwn: boolean }> => {
   await ensureSerfnodeImage(docker, context, 'current-version')
   const address = await resolveEngineAddress(context)
   const body = {
     Image: SERFNODE_IMAGE,
-    Env: oldNode?.Config.Env ?? [...HOST_ENV, ...clusterEnv(context.env)],
+    Env: [...env],
     Labels: { [STARTED_BY_UP_LABEL]: '1' },
     HostConfig: {
       Binds: [`${await findHostSocketPath(docker, address)}:${DEFAULT_DOCKER_SOCKET}`, HOST_VOLUME],
       RestartPolicy: { Name: 'unless-stopped' },
     },
   }
-  try {
-    return (await docker.createContainer(name, body)).Id
-  } catch (error) {
-    if (!isDockerError(error, 'conflict')) throw error
-    // A concurrent `up` may have just created it.
-    const other = await findHostNode(docker)
-    if (other && !oldNode) return other.Id
-    throw new CliError(
-      'exists',
-      `start the node of this host: another container is named ${name}`,
-      {
-        cause: error,
-        hint: `rename or remove it: docker rename ${name} OTHER`,
-      },
-    )
+  const deadline = performance.now() + MAX_CREATE_MS
+  for (; ; await pause(POLL_MS, context.signal)) {
+    context.signal.throwIfAborted()
+    try {
+      return { id: (await docker.createContainer(name, body)).Id, isOwn: true }
+    } catch (cause) {
+      if (!isDockerError(cause, 'conflict')) throw cause
+      const other = await inspectIfExists(docker, name)
+      if (other && runsServices(other)) return { id: other.Id, isOwn: false }
+      if (other || performance.now() > deadline) throw nameTaken(name, cause)
+    }
   }
 }
+
+const nameTaken = (name: string, cause: unknown): CliError =>
+  new CliError('exists', `start the node of this host: another container is named ${name}`, {
+    cause,
+    hint: `rename or remove it: docker rename ${name} OTHER`,
+  })

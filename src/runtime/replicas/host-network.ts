@@ -1,8 +1,10 @@
+import { randomBytes } from 'node:crypto'
 import type { Docker, DockerNetwork } from '../../drivers/docker/client.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
 import { SerfnodeError } from '../../lib/errors.ts'
 import { pause } from '../../lib/time.ts'
 import { LABEL } from '../labels.ts'
+import { ignoreNotFound } from '../remove-container.ts'
 import { REPLICA_NETWORK } from './replica-container.ts'
 import { type HostSubnet, splitSubnet } from './service-addresses.ts'
 
@@ -38,38 +40,62 @@ export const joinHostNetwork = async (
   })
 }
 
+/**
+ * An engine before API 1.44 lets concurrent requests create two networks of one name, and then
+ * connects no container to either. The one in use stays.
+ */
 const findNetwork = async (docker: NetworkDocker): Promise<DockerNetwork | undefined> => {
-  const [listed] = await docker.listNetworks({ names: [REPLICA_NETWORK] })
-  return listed && docker.inspectNetwork(listed.Id)
+  const listed = await docker.listNetworks({ names: [REPLICA_NETWORK] })
+  const networks = await Promise.all(listed.map(({ Id }) => docker.inspectNetwork(Id)))
+  const users = ({ Containers }: DockerNetwork): number => Object.keys(Containers).length
+  const [network, ...duplicates] = networks.sort(
+    (a, b) => users(b) - users(a) || a.Id.localeCompare(b.Id),
+  )
+  for (const { Id, Labels } of duplicates) {
+    if (Labels[LABEL.helper] !== undefined) await ignoreNotFound(docker.removeNetwork(Id))
+  }
+  return network
 }
 
 const LABELS = { [LABEL.helper]: 'network' }
+
+/** Selects the network `serfnode`, and any trial network that a killed process has left. */
+export const HOST_NETWORK_LABEL = `${LABEL.helper}=network`
 
 /** Another process may be creating the network at the same time. */
 const RETRY_MS = 200
 const MAX_ATTEMPTS = 20
 
-/**
- * Lets the engine choose a subnet, then recreates the network with only the lower half for
- * containers.
- */
 const createNetwork = async (docker: NetworkDocker): Promise<DockerNetwork> => {
   for (let attempt = 1; ; attempt++) {
     try {
-      const trialId = await docker.createNetwork(REPLICA_NETWORK, { labels: LABELS })
-      const { IPAM } = await docker.inspectNetwork(trialId)
-      await docker.removeNetwork(trialId)
-      const addresses = toIpamConfig(IPAM)
+      const addresses = await chooseAddresses(docker)
       const id = await docker.createNetwork(REPLICA_NETWORK, { labels: LABELS, addresses })
-      return await docker.inspectNetwork(id)
+      if (await keepIfUnique(docker, id)) return await docker.inspectNetwork(id)
     } catch (error) {
       if (!isDockerError(error) || error.code === 'unreachable' || attempt >= MAX_ATTEMPTS)
         throw error
-      await pause(RETRY_MS)
-      const existing = await findNetwork(docker)
-      if (existing?.IPAM.Config[0]?.IPRange) return existing
     }
+    await pause(RETRY_MS * (0.5 + Math.random()))
+    const existing = await findNetwork(docker)
+    if (existing) return existing
   }
+}
+
+/** Lets the engine choose a subnet for a trial network. Containers get only its lower half. */
+const chooseAddresses = async (docker: NetworkDocker) => {
+  const name = `${REPLICA_NETWORK}-trial-${randomBytes(4).toString('hex')}`
+  const id = await docker.createNetwork(name, { labels: LABELS })
+  const { IPAM } = await docker.inspectNetwork(id).finally(() => docker.removeNetwork(id))
+  return toIpamConfig(IPAM)
+}
+
+/** Whoever sees a second network gives way, because its creator may already rely on it. */
+const keepIfUnique = async (docker: NetworkDocker, id: string): Promise<boolean> => {
+  const listed = await docker.listNetworks({ names: [REPLICA_NETWORK] })
+  if (listed.every(({ Id }) => Id === id)) return true
+  await docker.removeNetwork(id)
+  return false
 }
 
 const toIpamConfig = ({ Config }: DockerNetwork['IPAM']) => {
