@@ -12,8 +12,13 @@ export type EndpointSettings = {
   Gateway?: string
   MacAddress?: string
   Aliases?: string[] | null
-  /** The requested address. `IPAddress` is the assigned one. */
-  IPAMConfig?: { IPv4Address?: string } | null
+  GlobalIPv6Address?: string
+  Links?: string[] | null
+  DriverOpts?: Record<string, string> | null
+  /** Since API 1.48. */
+  GwPriority?: number
+  /** The requested addresses. `IPAddress` and `GlobalIPv6Address` are the assigned ones. */
+  IPAMConfig?: { IPv4Address?: string; IPv6Address?: string; LinkLocalIPs?: string[] } | null
 }
 
 export type ContainerStatus =
@@ -249,5 +254,6 @@ export type ContainerCreate = ContainerConfig & {
   /** Which platform of the image to run, such as `linux/arm64`. It is sent as a query parameter. */
   Platform?: string
   HostConfig?: HostConfig
+  /** Before API 1.44 it can hold only one network; see `toEndpointSettings` for the values. */
   NetworkingConfig?: { EndpointsConfig: Record<string, EndpointSettings> }
 }

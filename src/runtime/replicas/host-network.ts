@@ -70,7 +70,10 @@ const createNetwork = async (docker: NetworkDocker): Promise<DockerNetwork> => {
   for (let attempt = 1; ; attempt++) {
     try {
       const addresses = await chooseAddresses(docker)
-      const id = await docker.createNetwork(REPLICA_NETWORK, { labels: LABELS, addresses })
+      const id = await docker.createNetwork(REPLICA_NETWORK, {
+        labels: LABELS,
+        ipam: { Config: [addresses] },
+      })
       if (await keepIfUnique(docker, id)) return await docker.inspectNetwork(id)
     } catch (error) {
       if (!isDockerError(error) || error.code === 'unreachable' || attempt >= MAX_ATTEMPTS)

@@ -1,4 +1,5 @@
 import * as v from 'valibot'
+import { type EndpointOptions, toEndpointSettings } from '../endpoint-settings.ts'
 import type { EngineConnection } from '../transport/connection.ts'
 import {
   CreatedSchema,
@@ -10,16 +11,25 @@ import {
 } from '../transport/parse-response.ts'
 import { apiPath, encodeFilters, exactNamePattern } from '../transport/path.ts'
 
+export type IpamConfig = {
+  Subnet?: string
+  Gateway?: string
+  IPRange?: string
+  AuxiliaryAddresses?: Record<string, string>
+}
+
 export type DockerNetwork = {
   Id: string
   Name: string
   Driver: string
   Scope: string
   Internal: boolean
+  EnableIPv6?: boolean
   /** Whether this is the network through which Swarm publishes ports. Older engines omit it. */
   Ingress?: boolean
   Labels: Record<string, string>
-  IPAM: { Config: { Subnet?: string; Gateway?: string; IPRange?: string }[] }
+  Options?: Record<string, string> | null
+  IPAM: { Config: IpamConfig[] }
   /** The running containers, by id. Only `inspectNetwork` fills it. */
   Containers: Record<string, { Name: string; IPv4Address: string }>
 }
@@ -27,9 +37,15 @@ export type DockerNetwork = {
 export type NetworkCreateOptions = {
   driver?: string
   internal?: boolean
+  attachable?: boolean
+  /** Engines before API 1.48 ignore it: their networks always have IPv4. */
+  enableIpv4?: boolean
+  enableIpv6?: boolean
   labels?: Record<string, string>
-  /** If absent, the engine chooses the subnet. */
-  addresses?: { Subnet: string; Gateway?: string; IPRange?: string }
+  /** The driver's options. */
+  options?: Record<string, string>
+  /** Without `Config`, the engine chooses the subnet. */
+  ipam?: { Driver?: string; Options?: Record<string, string>; Config?: IpamConfig[] }
 }
 
 export type NetworkApi = {
@@ -37,12 +53,8 @@ export type NetworkApi = {
   inspectNetwork(id: string): Promise<DockerNetwork>
   /** Returns the id. Rejects with `conflict` if the name is taken. */
   createNetwork(name: string, options?: NetworkCreateOptions): Promise<string>
-  /** Rejects with `conflict` if the container is already connected. `aliases` are extra DNS names on the network. */
-  connectNetwork(
-    id: string,
-    container: string,
-    options?: { address?: string; aliases?: string[] },
-  ): Promise<void>
+  /** Rejects with `conflict` if the container is already connected. */
+  connectNetwork(id: string, container: string, options?: EndpointOptions): Promise<void>
   disconnectNetwork(id: string, container: string): Promise<void>
   removeNetwork(id: string): Promise<void>
 }
@@ -76,7 +88,7 @@ export const createNetworkApi = ({
   },
 
   async createNetwork(name, options = {}) {
-    const { driver = 'bridge', internal = false, labels = {}, addresses } = options
+    const { driver = 'bridge', internal = false, labels = {}, ipam } = options
     const operation = `create network ${name}`
     // Before API 1.44 two networks can have the same name unless CheckDuplicate is set.
     const body = {
@@ -85,7 +97,11 @@ export const createNetworkApi = ({
       Internal: internal,
       Labels: labels,
       CheckDuplicate: true,
-      ...(addresses && { IPAM: { Config: [addresses] } }),
+      Attachable: options.attachable,
+      EnableIPv4: options.enableIpv4,
+      EnableIPv6: options.enableIpv6,
+      Options: options.options,
+      IPAM: ipam,
     }
     const call = {
       operation,
@@ -97,14 +113,8 @@ export const createNetworkApi = ({
     return parseResponse(operation, CreatedSchema, await json(call)).Id
   },
 
-  async connectNetwork(id, container, { address, aliases } = {}) {
-    const body = {
-      Container: container,
-      EndpointConfig: {
-        ...(address && { IPAMConfig: { IPv4Address: address } }),
-        ...(aliases && { Aliases: aliases }),
-      },
-    }
+  async connectNetwork(id, container, options = {}) {
+    const body = { Container: container, EndpointConfig: toEndpointSettings(options) }
     const path = apiPath('networks', id, 'connect')
     const operation = `connect container ${container} to network ${id}`
     await json({ operation, method: 'POST', path, json: body, timeoutMs })
