@@ -1,15 +1,24 @@
+import { isDeepStrictEqual } from 'node:util'
 import { createSerialQueue } from '../../lib/async.ts'
 import { writeDnsmasqHosts } from '../../network/dns/write-dnsmasq-hosts.ts'
+import { assignExportAddresses } from '../../network/topology/export-addresses.ts'
+import { assignLinkAddresses, type LinkAddresses } from '../../network/topology/link-addresses.ts'
+import {
+  listProxiedServices,
+  listProxyKeys,
+  planProxy,
+  proxyKey,
+} from '../../network/topology/proxy-routes.ts'
+import type { RouterContext } from '../../network/topology/router-context.ts'
+import type { Topology } from '../../network/topology/topology.ts'
 import type { HostAssignments } from '../../runtime/replicas/assignments.ts'
 import type { HostStore } from '../../runtime/replicas/host-store.ts'
 import type { ObservedReplicas } from '../../runtime/replicas/observed-replicas.ts'
-import { formatRoleNames, roleEndpoints, roleKey } from '../../runtime/replicas/role-endpoints.ts'
+import { roleEndpoints, roleKey, roleTargets } from '../../runtime/replicas/role-endpoints.ts'
 import { allocateAddresses, type HostSubnet } from '../../runtime/replicas/service-addresses.ts'
 import {
-  formatServiceNames,
+  findLegacyServices,
   type RemoteReplicas,
-  serviceAddressKey,
-  serviceEndpoints,
 } from '../../runtime/replicas/service-endpoints.ts'
 import type { NodeProxy } from '../network/proxy.ts'
 import { DNS_DIR } from '../node/paths.ts'
@@ -21,17 +30,27 @@ type HostNamesOptions = {
   onError(error: unknown): void
 }
 
-/** Gives each service and role an address on this host, and points the proxy and DNS at its backends. */
+type HostNamesInput = {
+  assignments: HostAssignments
+  observed: ObservedReplicas | undefined
+  remoteBackends: ReadonlyMap<string, RemoteReplicas[]>
+  topology: Topology
+  /** By name: the ids of the Docker networks that exist on this host. */
+  dockerIds: ReadonlyMap<string, string>
+}
+
+/**
+ * Assigns and saves the addresses that services and roles have on this host only, and points the
+ * node's proxy and DNS at them.
+ */
 export const createHostNames = ({ net, store, proxy, onError }: HostNamesOptions) => {
   const enqueue = createSerialQueue()
   let lastWritten = ''
+  let links: LinkAddresses | undefined
 
-  const assignAddresses = (keys: readonly string[]) => {
-    const current = store.current().addresses
-    const addresses = allocateAddresses(keys, current, net)
-    if (keys.some((key) => current[key] !== addresses[key]))
-      store.change({ addresses }).catch(onError)
-    return addresses
+  const save = (changes: Parameters<HostStore['change']>[0]): void => {
+    const saved = store.current()
+    if (!isDeepStrictEqual({ ...saved, ...changes }, saved)) store.change(changes).catch(onError)
   }
 
   /** Service names have a file of their own because other nodes on this host read it too. */
@@ -42,34 +61,48 @@ export const createHostNames = ({ net, store, proxy, onError }: HostNamesOptions
     lastWritten = serviceNames + roleNames
   }
 
+  /** Returns what `planRouter` needs, and the problems for `status`. */
+  const update = (input: HostNamesInput): { context: RouterContext; problems: string[] } => {
+    const { assignments, observed, remoteBackends, topology, dockerIds } = input
+    const saved = store.current()
+    const { endpoints: roles = new Map() } = proxy.names.snapshot()
+    const legacy = findLegacyServices(assignments, {
+      observed,
+      gateway: net.gateway,
+      remoteBackends,
+    })
+    const services = listProxiedServices(topology, legacy)
+    const keys = [...listProxyKeys(services), ...[...roles.keys()].map(roleKey)]
+    const addresses = allocateAddresses(keys, saved.addresses, net)
+    links = assignLinkAddresses(topology, links ?? { services: saved.linkAddresses ?? {} })
+    const { routes, hosts, legacyBackends, ...planned } = planProxy(services, addresses, links)
+    const ofRoles = roleTargets(roles, addresses)
+    const proxyTargets = [...ofRoles, ...planned.proxyTargets]
+    const { exports, problems } = assignExportAddresses(
+      topology,
+      { dockerIds, proxyTargets },
+      saved.exportAddresses,
+    )
+    save({
+      addresses,
+      linkAddresses: links.services,
+      // The networks and roles are not all known before the first observation.
+      ...(observed && { exportAddresses: exports }),
+    })
+    // The proxy comes before the names, because a program may use a name at once.
+    if (observed) {
+      const endpoints = [...routes, ...roleEndpoints(roles, addresses)]
+      proxy.serveServices({ address: net.node, endpoints })
+    }
+    const roleNames = ofRoles.map(({ address, names }) => `${address} ${names.join(' ')}\n`)
+    enqueue(() => writeNames(hosts, roleNames.join(''))).catch(onError)
+    return { context: { dockerIds, links, exports, proxyTargets, legacyBackends }, problems }
+  }
+
   return {
-    addressOf: (project: string, service: string): string =>
-      store.current().addresses[serviceAddressKey(project, service)] ?? '',
-    /** Updates the proxy before the names, because a program may use a name at once. */
-    update: (
-      assignments: HostAssignments,
-      observed: ObservedReplicas | undefined,
-      remoteBackends: ReadonlyMap<string, RemoteReplicas[]>,
-    ): void => {
-      const { endpoints: roles = new Map() } = proxy.names.snapshot()
-      const keys = Object.entries(assignments).flatMap(([project, { services }]) =>
-        Object.keys(services).map((service) => serviceAddressKey(project, service)),
-      )
-      const addresses = assignAddresses([...keys, ...[...roles.keys()].map(roleKey)])
-      if (observed) {
-        const endpoints = serviceEndpoints(assignments, addresses, {
-          observed,
-          gateway: net.gateway,
-          remoteBackends,
-        })
-        proxy.serveServices({
-          address: net.node,
-          endpoints: [...endpoints, ...roleEndpoints(roles, addresses)],
-        })
-      }
-      enqueue(() =>
-        writeNames(formatServiceNames(assignments, addresses), formatRoleNames(roles, addresses)),
-      ).catch(onError)
-    },
+    /** The address of a service at the node's proxy. */
+    addressOf: (project: string, name: string): string =>
+      store.current().addresses[proxyKey({ project, name })] ?? '',
+    update,
   }
 }

@@ -118,7 +118,13 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
     const addresses = new Map(
       members.flatMap(({ id, addr, refused }) => (refused ? [] : [[id, addr] as const])),
     )
-    names.update(assignments, observed, findRemoteBackends(view, addresses))
+    names.update({
+      assignments,
+      observed,
+      remoteBackends: findRemoteBackends(view, addresses),
+      topology: { networks: [], services: [], peers: [] },
+      dockerIds: new Map(),
+    })
     const next = withPortPublishers(assignments, {
       image: inspect.Config.Image,
       addressOf: names.addressOf,

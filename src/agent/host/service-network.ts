@@ -5,10 +5,10 @@ import { writeAtomic } from '../../lib/files.ts'
 import { canConnectTcp, joinHostPort } from '../../lib/net.ts'
 import { backoffMs, pause } from '../../lib/time.ts'
 import { claimServiceSubnet } from '../../network/proxy/redirect.ts'
+import { pendingRoutes } from '../../network/topology/proxy-routes.ts'
 import { ensureHostNetwork, joinHostNetwork } from '../../runtime/replicas/host-network.ts'
 import { openHostStore } from '../../runtime/replicas/host-store.ts'
 import type { HostSubnet } from '../../runtime/replicas/service-addresses.ts'
-import { pendingEndpoints } from '../../runtime/replicas/service-endpoints.ts'
 import type { Settings } from '../../spec/types.ts'
 import { toHelperEngine } from '../network/advertise-context.ts'
 import type { NodeProxy } from '../network/proxy.ts'
@@ -58,7 +58,7 @@ export const createServiceNetwork = (options: ServiceNetworkOptions) => {
     const { addresses } = (await openHostStore(SERVICES_FILE)).current()
     if (Object.keys(addresses).length === 0) return
     await subnetClaimed
-    proxy.serveServices({ address: node, endpoints: pendingEndpoints(addresses) })
+    proxy.serveServices({ address: node, endpoints: pendingRoutes(addresses) })
     const deadline = performance.now() + PROXY_READY_TIMEOUT_MS
     const proxyAddress = joinHostPort(node, settings.names_port)
     while (

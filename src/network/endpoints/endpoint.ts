@@ -35,8 +35,9 @@ export type Backend = {
 export type ProxyRoute = Pick<Endpoint, 'virtualAddress' | 'backends' | 'ports'> & {
   /**
    * For a Compose service: the id by which other hosts request it, and its backends on this host.
+   * Without those, the route is not offered to other hosts.
    */
-  service?: { id: string; localBackends: readonly Backend[] }
+  service?: { id: string; localBackends?: readonly Backend[] }
 }
 
 /** The name that balances connections over all members of a role. */

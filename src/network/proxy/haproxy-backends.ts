@@ -67,7 +67,7 @@ export const toHaproxyBackends = ({
         service ? `-${service.id}` : '',
       ),
     },
-    ...(service && served
+    ...(service?.localBackends && served
       ? [
           {
             name: `here-${service.id}`,

@@ -41,6 +41,8 @@ export type TopologyAttachment = {
   address: Addresses
   aliases: readonly string[]
   isDefault: boolean
+  /** `gw_priority`, which also decides between networks that know the same name. */
+  gatewayPriority?: number | undefined
 }
 
 export type TopologyEndpoint = ContainerEndpoint & {
@@ -57,6 +59,8 @@ export type TopologyService = {
   links: readonly { service: string; alias: string }[]
   /** The service has `dns:`, so its queries for other names go to its own servers. */
   hasOwnDns: boolean
+  /** It is also on a network that exists on one host only, and is not internal. */
+  hasOtherUplink?: boolean
   endpoints: readonly TopologyEndpoint[]
 }
 

@@ -1,11 +1,16 @@
 import { createSerialQueue } from '../../lib/async.ts'
 import { SerfnodeError } from '../../lib/errors.ts'
 import { readFileIfExists, writeDurable } from '../../lib/files.ts'
+import type { ExportAddresses } from '../../network/topology/export-addresses.ts'
 
-/** What a host saves for itself: its id in the cluster, and the virtual address of each service. */
+/** What a host saves for itself: its id in the cluster, and the addresses that it has assigned. */
 type HostStoreData = {
   id?: string
+  /** At the node's proxy, by service or role. */
   addresses: Readonly<Record<string, string>>
+  /** By service key. */
+  linkAddresses?: Readonly<Record<string, string>>
+  exportAddresses?: ExportAddresses
 }
 
 type HostStoreFile = HostStoreData & { format: 1 }

@@ -1,4 +1,5 @@
 import type { Endpoint, ProxyRoute } from '../../network/endpoints/endpoint.ts'
+import type { ProxyTarget } from '../../network/topology/router-context.ts'
 
 type EndpointsByName = ReadonlyMap<string, Endpoint>
 
@@ -20,18 +21,17 @@ export const roleEndpoints = (
     return virtualAddress === undefined ? [] : [{ virtualAddress, backends, ports }]
   })
 
-/** Formats hosts file lines that give those addresses their names in the zone `serf`. */
-export const formatRoleNames = (
+/** Those addresses with their names in the zone `serf`. */
+export const roleTargets = (
   endpoints: EndpointsByName,
   addresses: Readonly<Record<string, string>>,
-): string =>
-  [...endpoints.keys()]
-    .flatMap((name) => {
-      const address = addresses[roleKey(name)]
-      const names = zoneNames(name, endpoints).filter((zoneName) => DNS_NAME.test(zoneName))
-      return address === undefined || names.length === 0 ? [] : [`${address} ${names.join(' ')}\n`]
-    })
-    .join('')
+): ProxyTarget[] =>
+  [...endpoints.keys()].flatMap((name) => {
+    const key = roleKey(name)
+    const address = addresses[key]
+    const names = zoneNames(name, endpoints).filter((zoneName) => DNS_NAME.test(zoneName))
+    return address === undefined || names.length === 0 ? [] : { key, names, address }
+  })
 
 /** The same names as in the node's own DNS, where `web.serf` stands for all members of the role. */
 const zoneNames = (name: string, endpoints: EndpointsByName): string[] => {

@@ -1,0 +1,76 @@
+// The one exception to isolation: roles and services on a default network have an address in the
+// `exportRange` of every other network, which the router translates.
+import { type AddressesByKey, assignAddresses } from './assign-addresses.ts'
+import type { ProxyTarget, RouterContext } from './router-context.ts'
+import {
+  findAttachment,
+  findExportedAttachment,
+  type NetworksByName,
+  serviceKeyOf,
+} from './services.ts'
+import type { Topology, TopologyNetwork } from './topology.ts'
+
+/** By network name, then by the key of a service or of a proxy target. */
+export type ExportAddresses = Readonly<Record<string, AddressesByKey>>
+
+/** `problems` names each network that has too few addresses. */
+export const assignExportAddresses = (
+  topology: Topology,
+  { dockerIds, proxyTargets }: Pick<RouterContext, 'dockerIds' | 'proxyTargets'>,
+  known: ExportAddresses = {},
+): { exports: ExportAddresses; problems: string[] } => {
+  const networks = new Map(topology.networks.map((network) => [network.name, network]))
+  const assigned = topology.networks
+    .filter(({ name }) => dockerIds.has(name))
+    .map((network) => {
+      const { name, exportRange } = network
+      const keys = listExports(network, { topology, networks, proxyTargets })
+      const addresses = exportRange ? assignInRange(keys, exportRange, known[name]) : {}
+      return { network, addresses, missing: keys.filter((key) => addresses[key] === undefined) }
+    })
+  return {
+    exports: Object.fromEntries(
+      assigned.map(({ network, addresses }) => [network.name, addresses]),
+    ),
+    problems: assigned.flatMap(({ network, missing }) =>
+      missing.length > 0 ? describeShortage(network, missing) : [],
+    ),
+  }
+}
+
+/** A role has no name while its only member restarts. It keeps its address unless that is needed. */
+const assignInRange = (
+  keys: readonly string[],
+  range: string,
+  known: AddressesByKey = {},
+): AddressesByKey => {
+  const roles = Object.keys(known).filter((key) => key.startsWith('role '))
+  const addresses = assignAddresses([...keys, ...roles], range, known)
+  return keys.every((key) => key in addresses) ? addresses : assignAddresses(keys, range, known)
+}
+
+/** The most important come first, in case the range is too small for all. */
+const listExports = (
+  { name, isInternal }: TopologyNetwork,
+  known: { topology: Topology; networks: NetworksByName; proxyTargets: readonly ProxyTarget[] },
+): string[] => {
+  const { topology, networks, proxyTargets } = known
+  const members = topology.services.filter((service) => findAttachment(service, name))
+  const projects = new Set<string | undefined>(members.map(({ project }) => project))
+  // While a project moves off the legacy network, its services must still reach each other.
+  const ownLegacy = proxyTargets.filter(({ project }) => projects.has(project))
+  if (isInternal) return ownLegacy.map(({ key }) => key)
+  const services = topology.services.filter(
+    (service) => !findAttachment(service, name) && findExportedAttachment(service, networks),
+  )
+  const targetKeys = new Set([...ownLegacy, ...proxyTargets].map(({ key }) => key))
+  return [...targetKeys, ...services.map(serviceKeyOf)]
+}
+
+const MAX_EXAMPLES = 3
+
+const describeShortage = ({ name, subnet }: TopologyNetwork, keys: readonly string[]): string => {
+  const more = keys.length > MAX_EXAMPLES ? ` and ${keys.length - MAX_EXAMPLES} more` : ''
+  const examples = `${keys.slice(0, MAX_EXAMPLES).join(', ')}${more}`
+  return `the network ${name} (${subnet}) has no address left for the .serf names of ${examples}; give it a larger subnet with ipam.config, or put the services on a common network`
+}

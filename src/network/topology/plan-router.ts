@@ -1,0 +1,48 @@
+import { contains } from '../../lib/ip.ts'
+import type { RouterConfig, RouterNetwork } from '../router/router-config.ts'
+import { planDnsViews } from './dns-views.ts'
+import type { RouterContext } from './router-context.ts'
+import { listAddresses } from './services.ts'
+import type { Topology, TopologyNetwork } from './topology.ts'
+import { planVirtualAddresses } from './virtual-addresses.ts'
+
+/** The configuration of this host's router, except for its tunnel. */
+export const planRouter = (topology: Topology, context: RouterContext): RouterConfig => {
+  const networks = new Map(topology.networks.map((network) => [network.name, network]))
+  return {
+    networks: topology.networks.map((network) =>
+      toRouterNetwork(network, context.dockerIds.get(network.name)),
+    ),
+    virtualAddresses: planVirtualAddresses(topology.services, networks, context),
+    views: planDnsViews(topology.services, networks, context),
+  }
+}
+
+/** Whether a container with these addresses may start: the router is there, and has its view. */
+export const isRouted = (config: RouterConfig | undefined, addresses: readonly string[]): boolean =>
+  config?.views.some(({ clients }) => addresses.every((address) => clients.includes(address))) ===
+    true && addresses.every((address) => isAttached(config, address))
+
+const isAttached = ({ networks }: RouterConfig, address: string): boolean =>
+  networks.some(
+    ({ dockerId, subnet, subnet6 = subnet }) =>
+      dockerId !== undefined && (contains(subnet, address) || contains(subnet6, address)),
+  )
+
+const toRouterNetwork = (network: TopologyNetwork, dockerId: string | undefined): RouterNetwork => {
+  const { name, subnet, subnet6, gateway, router, transit, dockerRange, exportRange } = network
+  return {
+    name,
+    ...(dockerId !== undefined && { dockerId }),
+    subnet,
+    ...(subnet6 !== undefined && { subnet6 }),
+    address: router,
+    ...(transit && { transit }),
+    hostLocal: [
+      ...listAddresses(gateway),
+      ...listAddresses(router),
+      dockerRange,
+      ...(exportRange === undefined ? [] : [exportRange]),
+    ],
+  }
+}

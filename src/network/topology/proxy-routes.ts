@@ -1,0 +1,171 @@
+// The services that the node's proxy serves: to nodes and their children, to legacy replicas, and to
+// the proxies of other hosts.
+import { stableHash } from '../../lib/hash.ts'
+import type { Backend, ProxyRoute } from '../endpoints/endpoint.ts'
+import type { LinkAddresses } from './link-addresses.ts'
+import type { RouterContext } from './router-context.ts'
+import { selectBackends } from './select-endpoints.ts'
+import { findExportedAttachment, serviceKeyOf, serviceZoneNames, zoneNamesOf } from './services.ts'
+import type { Topology, TopologyService } from './topology.ts'
+
+export type BackendCandidate = { backend: Backend; isReady: boolean }
+
+/** A service that has a legacy spec, or replicas that still run on the legacy network. */
+export type LegacyService = {
+  project: string
+  name: string
+  aliases: readonly string[]
+  local: readonly BackendCandidate[]
+  /** The proxies of other hosts. */
+  remote: readonly BackendCandidate[]
+}
+
+/** At least one of `legacy` and `routed` is present. Both are while the service is being moved. */
+export type ProxiedService = {
+  project: string
+  name: string
+  /** In the zone `serf`. */
+  names: readonly string[]
+  legacy?: LegacyService | undefined
+  routed?: TopologyService | undefined
+}
+
+type ProxyPlan = Pick<RouterContext, 'proxyTargets' | 'legacyBackends'> & {
+  routes: readonly ProxyRoute[]
+  /** In the format of a hosts file. */
+  hosts: string
+}
+
+/** Nothing listens here, so the proxy holds a connection for a while, until there is a container. */
+const PLACEHOLDER_BACKEND: Backend = { id: '', ip: '127.0.0.1', port: 1, isRemoteProxy: false }
+
+/**
+ * The proxy must not be a way around isolation, so it serves only exported services. A project that
+ * still has legacy replicas is served as a whole, because they depend on it.
+ */
+export const listProxiedServices = (
+  { networks, services }: Topology,
+  legacyServices: readonly LegacyService[],
+): ProxiedService[] => {
+  const networksByName = new Map(networks.map((network) => [network.name, network]))
+  const legacyProjects = new Set(legacyServices.map(({ project }) => project))
+  const proxied = new Map<string, ProxiedService>()
+  for (const legacy of legacyServices) {
+    const { project, name, aliases } = legacy
+    const names = serviceZoneNames(project, [name, ...aliases])
+    proxied.set(serviceKeyOf(legacy), { project, name, names, legacy })
+  }
+  for (const routed of services) {
+    const { project, name } = routed
+    if (!legacyProjects.has(project) && !findExportedAttachment(routed, networksByName)) continue
+    const { legacy } = proxied.get(serviceKeyOf(routed)) ?? {}
+    proxied.set(serviceKeyOf(routed), { project, name, names: zoneNamesOf(routed), legacy, routed })
+  }
+  return [...proxied.values()]
+}
+
+/** The key of the service's address on the legacy network. Other hosts request it by its hash. */
+export const proxyKey = ({ project, name }: { project: string; name: string }): string =>
+  `${name}.${project}`
+
+/**
+ * The router reaches the legacy replicas of a moving service at a second address. The first one
+ * leads back to the router, which would make a loop.
+ */
+const legacyKey = (service: ProxiedService): string => `legacy ${proxyKey(service)}`
+
+export const listProxyKeys = (services: readonly ProxiedService[]): string[] =>
+  services.flatMap((service) => [
+    proxyKey(service),
+    ...(service.legacy && service.routed ? [legacyKey(service)] : []),
+  ])
+
+/** `addresses` has those of `listProxyKeys`, as far as the legacy network has room for them. */
+export const planProxy = (
+  services: readonly ProxiedService[],
+  addresses: Readonly<Record<string, string>>,
+  links: LinkAddresses,
+): ProxyPlan => {
+  const served = services.flatMap((service) => {
+    const address = addresses[proxyKey(service)]
+    return address === undefined ? [] : { ...service, key: serviceKeyOf(service), address }
+  })
+  const moving = served.flatMap((service) => {
+    const [address, candidates] = [addresses[legacyKey(service)], legacyCandidates(service)]
+    return service.routed && address && candidates.length > 0
+      ? { ...service, address, candidates }
+      : []
+  })
+  return {
+    routes: [
+      ...served.map((service) => toRoute(service, service.address, links)),
+      ...moving.map(({ address, candidates, ...service }) => ({
+        virtualAddress: address,
+        backends: preferReady(candidates),
+        ports: new Map(),
+        service: { id: stableHash(proxyKey(service)) },
+      })),
+    ],
+    hosts: served.map(({ address, names }) => `${address} ${names.join(' ')}\n`).join(''),
+    proxyTargets: served
+      .filter(({ routed }) => !routed)
+      .map(({ key, project, names, address }) => ({ key, project, names, address })),
+    legacyBackends: new Map(
+      moving.map(({ key, address, candidates }) => [
+        key,
+        { address, isReady: candidates.some(({ isReady }) => isReady) },
+      ]),
+    ),
+  }
+}
+
+/** The routes before the first observation, which make connections to every address wait. */
+export const pendingRoutes = (addresses: Readonly<Record<string, string>>): ProxyRoute[] =>
+  Object.entries(addresses).map(([key, virtualAddress]) => ({
+    virtualAddress,
+    backends: [PLACEHOLDER_BACKEND],
+    ports: new Map(),
+    service: { id: stableHash(key), localBackends: [PLACEHOLDER_BACKEND] },
+  }))
+
+const legacyCandidates = ({ legacy }: ProxiedService): BackendCandidate[] =>
+  legacy ? [...legacy.local, ...legacy.remote] : []
+
+const toRoute = (
+  service: ProxiedService,
+  virtualAddress: string,
+  links: LinkAddresses,
+): ProxyRoute => {
+  const { legacy, routed } = service
+  const replicas = routed?.endpoints.filter(({ oneOff }) => !oneOff) ?? []
+  const link = toCandidate(
+    links.ofService(serviceKeyOf(service)),
+    replicas.some(({ state }) => state === 'ready'),
+  )
+  // Another host's proxy gets only local replicas, so that no connection passes between hosts twice.
+  const local = selectBackends(replicas.filter(({ location }) => location === 'local')).flatMap(
+    ({ addresses, state }) => {
+      const [own] = Object.values(addresses)
+      return toCandidate(own && links.ofEndpoint(own.ipv4), state === 'ready')
+    },
+  )
+  return {
+    virtualAddress,
+    backends: preferReady([...legacyCandidates(service), ...link]),
+    ports: new Map(),
+    service: {
+      id: stableHash(proxyKey(service)),
+      localBackends: preferReady([...(legacy?.local ?? []), ...local]),
+    },
+  }
+}
+
+const toCandidate = (ip: string | undefined, isReady: boolean): BackendCandidate[] =>
+  ip === undefined ? [] : [{ backend: { id: ip, ip, isRemoteProxy: false }, isReady }]
+
+/** Falls back to running replicas: a program may answer before its health check passes. */
+const preferReady = (candidates: readonly BackendCandidate[]): Backend[] => {
+  if (candidates.length === 0) return [PLACEHOLDER_BACKEND]
+  const ready = candidates.filter(({ isReady }) => isReady)
+  return (ready.length > 0 ? ready : candidates).map(({ backend }) => backend)
+}

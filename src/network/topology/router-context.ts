@@ -1,0 +1,28 @@
+// What `planRouter` must know about this host, besides the topology.
+import type { ExportAddresses } from './export-addresses.ts'
+import type { LinkAddresses } from './link-addresses.ts'
+
+/** A role, or a service on the legacy network. Its connections go through the node's proxy. */
+export type ProxyTarget = {
+  /** `role NAME`, or `PROJECT/SERVICE`. */
+  key: string
+  /** Absent for a role. */
+  project?: string
+  /** In lower case, each ending in `.serf`. */
+  names: readonly string[]
+  /** Its address on the router's uplink. */
+  address: string
+}
+
+/** The address on the uplink that leads to the legacy replicas of a service, and to no others. */
+export type LegacyBackend = { address: string; isReady: boolean }
+
+export type RouterContext = {
+  /** By name: the ids of the Docker networks that exist on this host. */
+  dockerIds: ReadonlyMap<string, string>
+  links: LinkAddresses
+  exports: ExportAddresses
+  proxyTargets: readonly ProxyTarget[]
+  /** By service key, for services of the topology that still have legacy replicas. */
+  legacyBackends: ReadonlyMap<string, LegacyBackend>
+}

@@ -1,0 +1,105 @@
+import type { VirtualAddress } from '../router/router-config.ts'
+import type { RouterContext } from './router-context.ts'
+import { selectBackends } from './select-endpoints.ts'
+import {
+  answersForService,
+  findExportedAttachment,
+  type NetworksByName,
+  serviceKeyOf,
+} from './services.ts'
+import type { Addresses, TopologyEndpoint, TopologyService } from './topology.ts'
+
+type Backend = Pick<TopologyEndpoint, 'state' | 'location'> & { addresses: Addresses }
+
+/** The services' own addresses, the link addresses, and the addresses in the export ranges. */
+export const planVirtualAddresses = (
+  services: readonly TopologyService[],
+  networks: NetworksByName,
+  context: RouterContext,
+): VirtualAddress[] => [
+  ...services.flatMap((service) => planOwnAddresses(service, context)),
+  ...services.flatMap((service) => planLinkAddress(service, networks, context)),
+  ...Object.entries(context.links.endpoints).map(([ipv4, address]) => ({
+    address,
+    backends: [ipv4],
+  })),
+  ...planExportAddresses(services, networks, context),
+]
+
+const planOwnAddresses = (service: TopologyService, context: RouterContext): VirtualAddress[] => {
+  if (service.addressing === 'direct') return []
+  return service.attachments.flatMap(({ network, address: { ipv4, ipv6 } }) => {
+    // A container from when the service was `direct` holds the address until it is replaced.
+    const isHeld = service.endpoints.some(({ addresses }) => addresses[network]?.ipv4 === ipv4)
+    if (isHeld || !context.dockerIds.has(network)) return []
+    const backends = findBackends(service, network, context, answersForService)
+    return [
+      { address: ipv4, backends: ofFamily(backends, 'ipv4') },
+      ...(ipv6 === undefined ? [] : [{ address: ipv6, backends: ofFamily(backends, 'ipv6') }]),
+    ]
+  })
+}
+
+const planLinkAddress = (
+  service: TopologyService,
+  networks: NetworksByName,
+  context: RouterContext,
+): VirtualAddress[] => {
+  const address = context.links.ofService(serviceKeyOf(service))
+  if (address === undefined) return []
+  const isInternal = (network: string): number => Number(networks.get(network)?.isInternal ?? true)
+  const candidates = service.attachments
+    .map(({ network }) => network)
+    .sort((a, b) => isInternal(a) - isInternal(b))
+  const replicas = service.endpoints.filter(isReplica).flatMap(({ addresses, ...endpoint }) => {
+    // A replica of the previous version may be on other networks.
+    const network = [...candidates, ...Object.keys(addresses)].find((name) => addresses[name])
+    const own = network === undefined ? undefined : addresses[network]
+    return own ? { ...endpoint, addresses: own } : []
+  })
+  const backends = selectBackends([...replicas, ...findLegacyBackend(service, context)])
+  return [{ address, backends: ofFamily(backends, 'ipv4') }]
+}
+
+const planExportAddresses = (
+  services: readonly TopologyService[],
+  networks: NetworksByName,
+  context: RouterContext,
+): VirtualAddress[] => {
+  const backendsByKey = new Map(context.proxyTargets.map(({ key, address }) => [key, [address]]))
+  for (const service of services) {
+    const network = findExportedAttachment(service, networks)?.network
+    if (network === undefined) continue
+    const backends = findBackends(service, network, context, isReplica)
+    backendsByKey.set(serviceKeyOf(service), ofFamily(backends, 'ipv4'))
+  }
+  return Object.values(context.exports)
+    .flatMap((addresses) => Object.entries(addresses))
+    .map(([key, address]) => ({ address, backends: backendsByKey.get(key) ?? [] }))
+}
+
+const isReplica = ({ oneOff }: TopologyEndpoint): boolean => oneOff === undefined
+
+const findBackends = (
+  service: TopologyService,
+  network: string,
+  context: RouterContext,
+  isEligible: (endpoint: TopologyEndpoint) => boolean,
+): Backend[] => {
+  const attached = service.endpoints.filter(isEligible).flatMap(({ state, location, ...rest }) => {
+    const addresses = rest.addresses[network]
+    return addresses ? { state, location, addresses } : []
+  })
+  return selectBackends([...attached, ...findLegacyBackend(service, context)])
+}
+
+const findLegacyBackend = (service: TopologyService, context: RouterContext): Backend[] => {
+  const legacy = context.legacyBackends.get(serviceKeyOf(service))
+  if (!legacy) return []
+  const state = legacy.isReady ? 'ready' : 'running'
+  return [{ state, location: 'local', addresses: { ipv4: legacy.address } }]
+}
+
+/** Sorted, so that the configuration does not change with the order of the endpoints. */
+const ofFamily = (backends: readonly Backend[], family: keyof Addresses): string[] =>
+  [...new Set(backends.flatMap(({ addresses }) => addresses[family] ?? []))].sort()

@@ -1,0 +1,70 @@
+// The names in the zone `serf`: roles, and `SERVICE.PROJECT.serf`.
+import { type NameEntry, type NameTable, overlayTables, toNameTable } from './name-table.ts'
+import { resolveService } from './network-names.ts'
+import type { RouterContext } from './router-context.ts'
+import {
+  findAttachment,
+  findExportedAttachment,
+  type NetworksByName,
+  serviceKeyOf,
+  zoneNamesOf,
+} from './services.ts'
+import type { TopologyNetwork, TopologyService } from './topology.ts'
+
+/** Who asks. A container that a user has attached belongs to no project. */
+export type DnsClient = {
+  project?: string
+  /** In order of precedence. */
+  networks: readonly TopologyNetwork[]
+}
+
+/**
+ * Includes the short forms that legacy replicas get from their search domains, `PROJECT.serf` and
+ * `serf`.
+ */
+export const findZoneNames = (
+  client: DnsClient,
+  services: readonly TopologyService[],
+  networks: NetworksByName,
+  context: RouterContext,
+): NameTable => {
+  const ofServices = services.flatMap((service) => {
+    const addresses = resolveZoneName(service, client, networks, context)
+    return zoneNamesOf(service).map((name): NameEntry => [name, addresses])
+  })
+  const ownLegacy: NameEntry[] = []
+  const others: NameEntry[] = []
+  for (const { key, project, names } of context.proxyTargets) {
+    const isOwn = project !== undefined && project === client.project
+    const addresses = findExportAddress(key, isOwn ? client.networks : uplinks(client), context)
+    ;(isOwn ? ownLegacy : others).push(...names.map((name): NameEntry => [name, addresses]))
+  }
+  const names = toNameTable([...ofServices, ...ownLegacy, ...others])
+  const bareNames = withoutSuffix(toNameTable(ownLegacy), `.${client.project}.serf`)
+  return overlayTables([names, bareNames, withoutSuffix(names, '.serf')])
+}
+
+const resolveZoneName = (
+  service: TopologyService,
+  client: DnsClient,
+  networks: NetworksByName,
+  context: RouterContext,
+): string[] => {
+  const isExported = findExportedAttachment(service, networks) !== undefined
+  if (!isExported && service.project !== client.project) return []
+  const shared = client.networks.find(({ name }) => findAttachment(service, name))
+  if (shared) return resolveService(service, shared.name)
+  return findExportAddress(serviceKeyOf(service), uplinks(client), context)
+}
+
+const uplinks = ({ networks }: DnsClient): TopologyNetwork[] =>
+  networks.filter(({ isInternal }) => !isInternal)
+
+const findExportAddress = (
+  key: string,
+  networks: readonly TopologyNetwork[],
+  { exports }: RouterContext,
+): string[] => networks.flatMap(({ name }) => exports[name]?.[key] ?? []).slice(0, 1)
+
+const withoutSuffix = (names: NameTable, suffix: string): NameTable =>
+  new Map([...names].map(([name, addresses]) => [name.slice(0, -suffix.length), addresses]))
