@@ -10,6 +10,7 @@ import { isDockerError } from '../../../drivers/docker/errors.ts'
 import { inspectIfExists } from '../../../drivers/docker/inspect.ts'
 import { NetworkError } from '../../errors.ts'
 import { readFirstLogLine } from '../../helper-container.ts'
+import { isPortHolder } from '../../tunnel/port-holder.ts'
 import { boundPorts } from '../published-ports.ts'
 import {
   matchesRelaySpec,
@@ -135,9 +136,12 @@ const removeContainer = async (
   }
 }
 
-/** The host ports that running containers hold. */
+/**
+ * The host ports that running containers hold. The tunnel's UDP port does not count: it has the number
+ * of the proxy's TCP port, which a restarted node must get again.
+ */
 const takenPorts = async (docker: Pick<RelayDocker, 'listContainers'>): Promise<Set<number>> => {
-  const running = await docker.listContainers()
+  const running = (await docker.listContainers()).filter(({ Labels }) => !isPortHolder(Labels))
   return new Set(
     running.flatMap(({ Ports }) => Ports.flatMap(({ PublicPort }) => PublicPort ?? [])),
   )

@@ -1,0 +1,136 @@
+// Connects the tunnel to a real host: its engine, the cluster's members and the peer channel.
+
+import { randomUUID } from 'node:crypto'
+import { Socket } from 'node:net'
+import type { Duplex } from 'node:stream'
+import { isDeepStrictEqual } from 'node:util'
+import type { Catalog } from '../../../cluster/catalog/catalog.ts'
+import { STATE_DIR } from '../../../cluster/secret/secret-file.ts'
+import { createSerialQueue } from '../../../lib/async.ts'
+import { describeError } from '../../../lib/errors.ts'
+import { saveJson } from '../../../lib/files.ts'
+import { addressAt } from '../../../lib/ip.ts'
+import type { Logger } from '../../../lib/log.ts'
+import { NetworkError } from '../../../network/errors.ts'
+import type { TunnelConfig } from '../../../network/router/router-config.ts'
+import type { TopologyPeer, TunnelIdentity } from '../../../network/topology/topology.ts'
+import {
+  type KnownPeers,
+  loadKnownPeers,
+  rememberPeers,
+} from '../../../network/tunnel/known-peers.ts'
+import { createPeerLinks, type LinkTarget } from '../../../network/tunnel/peer-links.ts'
+import { planTunnel } from '../../../network/tunnel/plan-tunnel.ts'
+import { createTunnelPort } from '../../../network/tunnel/tunnel-port.ts'
+import { WIREGUARD_PORT } from '../../../network/tunnel/wireguard-config.ts'
+import { REPLICA_NETWORK } from '../../../runtime/replicas/replica-container.ts'
+import type { HostSubnet } from '../../../runtime/replicas/service-addresses.ts'
+import type { PeerChannel } from '../../cluster/peer-channel.ts'
+import type { BootRecord } from '../../node/boot.ts'
+import type { LocalEngine } from '../../node/local-node.ts'
+
+type HostTunnelOptions = {
+  /** This host's id. */
+  self: string
+  boot: Pick<BootRecord, 'id' | 'forwarder_port'>
+  engine: Pick<LocalEngine, 'docker' | 'inspect'>
+  net: HostSubnet
+  catalog: Catalog
+  channel: Pick<PeerChannel, 'tunnel'>
+  /** The router's WireGuard key, once it has one. */
+  publicKey(): string | undefined
+  /** Called when `update`, `identity` or `problems` would return something else. */
+  onChange(): void
+  log: Logger
+  signal: AbortSignal
+}
+
+const KNOWN_PEERS_FILE = `${STATE_DIR}/tunnel-peers.json`
+const CONNECT_TIMEOUT_MS = 3_000
+
+export const createHostTunnel = async (options: HostTunnelOptions) => {
+  const { self, boot, engine, net, catalog, channel, onChange, log, signal } = options
+  const addresses = {
+    holder: addressAt(net.lower, -2),
+    router: addressAt(net.lower, -1),
+    node: net.node,
+  }
+  /** The router may still send to a fallback of the previous agent. */
+  const instance = randomUUID().slice(0, 8)
+  const enqueue = createSerialQueue()
+  let known = await loadKnownPeers(KNOWN_PEERS_FILE)
+  let peerProblems: readonly string[] = []
+
+  const connect = async ({ hostId, member: name }: LinkTarget): Promise<Duplex> => {
+    const member = catalog.snapshot().members.find(({ id }) => id === name)
+    if (!member) throw new NetworkError('tunnel', `connect to ${name}: it is not a member`)
+    const request = { path: `wireguard.${self}.${hostId}`, timeoutMs: CONNECT_TIMEOUT_MS, signal }
+    const connection = await channel.tunnel(member, request)
+    return connection instanceof Socket ? connection.setNoDelay() : connection
+  }
+
+  const router = { address: addresses.router, port: WIREGUARD_PORT }
+  const links = createPeerLinks({ nodeAddress: net.node, router, connect, onChange, signal })
+  const port = createTunnelPort({
+    docker: engine.docker,
+    hostId: self,
+    holder: { image: engine.inspect.Image, network: REPLICA_NETWORK, addresses },
+    mayHaveHolder: Object.keys(known).length > 0,
+    onChange,
+    log,
+  })
+
+  const remember = (next: KnownPeers): void => {
+    if (isDeepStrictEqual(next, known)) return
+    known = next
+    enqueue(() => saveJson(KNOWN_PEERS_FILE, known)).catch((error) =>
+      log.warn({ error: describeError(error) }, 'could not save the addresses of other hosts'),
+    )
+  }
+
+  const toTarget = ({ id, member, isUp }: TopologyPeer): LinkTarget[] => {
+    const { address, identity } = known[id] ?? {}
+    return address && identity ? [{ hostId: id, member, isUp, address, port: identity.port }] : []
+  }
+
+  return {
+    /** Returns the router's part. `memberAddresses` is by member name. */
+    update: (
+      peers: readonly TopologyPeer[],
+      memberAddresses: ReadonlyMap<string, string>,
+    ): TunnelConfig | undefined => {
+      const measured = links.states()
+      const pathMtuOf = (id: string) => measured.get(id)?.pathMtu
+      remember(rememberPeers(known, peers, { memberAddresses, pathMtuOf }))
+      links.update(peers.flatMap(toTarget))
+      // The UDP port has the number of the proxy's TCP port.
+      port.want(peers.length > 0 ? (boot.forwarder_port ?? WIREGUARD_PORT) : undefined)
+      const { config, problems } = planTunnel({
+        peers,
+        known,
+        links: links.states(),
+        publicKey: options.publicKey(),
+        natRevision: [instance, memberAddresses.get(boot.id), port.status()?.startedAt].join(' '),
+      })
+      peerProblems = problems
+      return config
+    },
+    /** Undefined until the port is open, or has failed to: datagrams that come earlier bypass its NAT. */
+    identity: (): TunnelIdentity | undefined => {
+      const [publicKey, status] = [options.publicKey(), port.status()]
+      return publicKey !== undefined && status ? { publicKey, port: status.port } : undefined
+    },
+    problems: (): string[] => [port.status()?.problem ?? [], peerProblems].flat(),
+    /** Answers a peer's `CONNECT`. Undefined if `target` is not a fallback that this host can serve. */
+    accept: (target: string): Promise<Duplex> | undefined => {
+      const [protocol, from = '', to] = target.split('.')
+      // Until the port has a status, the peer's probes fail even on an open path.
+      return protocol === 'wireguard' && to === self && port.status()
+        ? links.accept(from)
+        : undefined
+    },
+    run: (): Promise<void> => port.run(signal),
+  }
+}
+
+export type HostTunnel = Awaited<ReturnType<typeof createHostTunnel>>
