@@ -1,9 +1,17 @@
 // Chooses the host of each replica. Every host runs this on the same replicated state and reaches
 // the same result, so there is no leader. A replica that has a host stays there. Any other goes
 // through `chooseHost`: quorum, data locality, filters (`filters.ts`), then scoring (`scoring.ts`).
-import { hostBoundResources, needsQuorum } from '../spec/service/service-spec.ts'
+// Replicas that share namespaces go through it as one unit (`groups/`).
+import { hostBoundResources } from '../spec/service/service-spec.ts'
 import { locateData } from './data-locality.ts'
-import { checkCapacity, checkConstraints } from './filters.ts'
+import { checkGroupConstraints, isBoundByQuorum } from './groups/namespace-groups.ts'
+import {
+  checkUnitCapacity,
+  type HostChoice,
+  listGroupSlots,
+  type PlacementUnit,
+  placeGroup,
+} from './groups/place-group.ts'
 import { isDown, type LivenessMap, quorumMargin } from './liveness.ts'
 import {
   computeLoads,
@@ -26,45 +34,53 @@ type PlacementContext = {
   hasQuorum: boolean
 }
 
-/** Empty if the eligible hosts are all suspect or still syncing. */
-type HostChoice = Pick<Slot, 'target' | 'blocked'>
-
 /** All desired replicas, each with its owner, its target host or the reason why it has none. */
 export const placeReplicas = (state: ClusterState, liveness: LivenessMap): Slot[] => {
   const slots = buildSlots(state, liveness)
   const loads = computeLoads(slots)
   const context = { state, liveness, slots, loads, hasQuorum: quorumMargin(liveness) > 0 }
   for (const slot of slots) if (slot.target) loads.add(slot.target.host, slot)
-  const unplaced = slots.filter((slot) => needsHost(slot, liveness)).sort(mostConstrainedFirst)
-  for (const slot of unplaced) {
-    Object.assign(slot, chooseHost(slot, context))
-    if (slot.target) loads.add(slot.target.host, slot)
+  const groups = listGroupSlots(slots)
+  const singles = slots.filter(
+    (slot) => (!slot.group || slot.globalHost) && needsHost(slot, liveness),
+  )
+  for (const members of [...groups, ...singles.map((slot) => [slot])].sort(mostConstrainedFirst)) {
+    if (groups.includes(members)) placeGroup(members, context, (unit) => chooseHost(unit, context))
+    else for (const slot of members) placeSingle(slot, context)
   }
   return slots
 }
 
-const chooseHost = (slot: Slot, context: PlacementContext): HostChoice => {
+const placeSingle = (slot: Slot, context: PlacementContext): void => {
+  const unit = { slot, members: [slot], movable: [slot], currentHosts: [] }
+  Object.assign(slot, chooseHost(unit, context))
+  if (slot.target) context.loads.add(slot.target.host, slot)
+}
+
+const chooseHost = (unit: PlacementUnit, context: PlacementContext): HostChoice => {
+  const { slot, members, currentHosts } = unit
   const { state, liveness, loads } = context
   if (lacksQuorum(slot, context)) {
     return { blocked: 'needs more than half of the hosts to be reachable (on_cut: majority)' }
   }
 
-  const dataParts = locateData(slot, context)
+  const dataParts = members.flatMap((member) => locateData(member, context))
   const dataHosts = intersect(dataParts)
   if (dataParts.length > 0 && dataHosts.length === 0) {
     return { blocked: explainScatteredData(dataParts, state) }
   }
 
   const candidates = findCandidates(slot, dataHosts, state)
-  const eligible = candidates.filter((hostId) => checkHost(slot, hostId, context) === undefined)
-  if (eligible.length === 0) return { blocked: explainNoHost(slot, candidates, dataHosts, context) }
+  const eligible = candidates.filter((hostId) => checkHost(unit, hostId, context) === undefined)
+  if (eligible.length === 0) return { blocked: explainNoHost(unit, candidates, dataHosts, context) }
 
-  const volumeHome = findVolumeHome(slot, candidates, state)
+  const volumeHome = findVolumeHome(members, candidates, state)
   if (volumeHome !== undefined && isDown(liveness.get(volumeHome))) {
     return { blocked: `waits for ${hostName(state, volumeHome)}, which may have its data` }
   }
 
-  const preferred = volumeHome ?? findMoveDestination(slot, state)
+  const currentHost = currentHosts.find((hostId) => eligible.includes(hostId))
+  const preferred = volumeHome ?? currentHost ?? findMoveDestination(slot, state)
   const finalists = preferred && eligible.includes(preferred) ? [preferred] : eligible
   const available = finalists.filter((hostId) => acceptsReplicas(hostId, context))
   const [best, runnerUp] = rankHosts(available, slot, loads)
@@ -78,15 +94,16 @@ const needsHost = ({ owner, run }: Slot, liveness: LivenessMap): boolean =>
   !run && (!owner || (owner.evictionReason !== undefined && liveness.get(owner.host) === 'up'))
 
 /** Replicas with fewer options go first, because others may have to follow them to a volume. */
-const mostConstrainedFirst = (a: Slot, b: Slot): number => flexibility(a) - flexibility(b)
+const mostConstrainedFirst = (a: readonly Slot[], b: readonly Slot[]): number =>
+  Math.min(...a.map(flexibility)) - Math.min(...b.map(flexibility))
 
 const flexibility = ({ globalHost, service: { spec } }: Slot): number => {
   if (globalHost || spec.placement.constraints.length > 0) return 0
   return spec.placement.has_data ? 1 : 2
 }
 
-const lacksQuorum = ({ service, globalHost }: Slot, { hasQuorum }: PlacementContext): boolean =>
-  needsQuorum(service.spec) && !globalHost && !hasQuorum
+const lacksQuorum = (slot: Slot, { hasQuorum }: PlacementContext): boolean =>
+  isBoundByQuorum(slot) && !slot.globalHost && !hasQuorum
 
 const intersect = (lists: readonly string[][]): string[] =>
   lists[0]?.filter((item) => lists.every((list) => list.includes(item))) ?? []
@@ -96,31 +113,34 @@ const findCandidates = ({ globalHost }: Slot, dataHosts: string[], state: Cluste
   return dataHosts.length > 0 ? dataHosts : [...state.hosts.keys()]
 }
 
-/** Why the replica cannot go to this host. */
-const checkHost = (slot: Slot, hostId: string, { state, liveness, loads }: PlacementContext) => {
-  const { serviceKey, service, owner } = slot
+/** Why the unit cannot go to this host. */
+const checkHost = (unit: PlacementUnit, hostId: string, context: PlacementContext) => {
+  const { state, liveness, loads } = context
+  const { owner, group } = unit.slot
   const host = state.hosts.get(hostId)
   if (!host || isDown(liveness.get(hostId))) return 'is unreachable'
-  if (hostId === owner?.host) return owner.evictionReason
+  if (hostId === owner?.host && !group) return owner.evictionReason
   return (
-    checkConstraints(service, hostId, state) ??
-    checkCapacity({ serviceKey, service, host, load: loads.get(hostId) })
+    checkGroupConstraints(unit.slot, hostId, state) ?? checkUnitCapacity(unit, hostId, host, loads)
   )
 }
 
 /** New volumes are created on the home host, on which both sides of a partition agree. */
-const findVolumeHome = ({ service }: Slot, candidates: readonly string[], state: ClusterState) => {
-  const { home, spec } = service
-  const belongsThere =
-    spec.placement.volumes.length > 0 &&
-    candidates.includes(home) &&
-    !checkConstraints(service, home, state)
-  return belongsThere ? home : undefined
-}
+const findVolumeHome = (
+  members: readonly Slot[],
+  candidates: readonly string[],
+  state: ClusterState,
+): string | undefined =>
+  members.find(
+    (slot) =>
+      slot.service.spec.placement.volumes.length > 0 &&
+      candidates.includes(slot.service.home) &&
+      !checkGroupConstraints(slot, slot.service.home, state),
+  )?.service.home
 
 /** The host that `serfnode rebalance` chose for this replica. */
-const findMoveDestination = ({ key, owner }: Slot, state: ClusterState): string | undefined =>
-  owner && state.moves.get(key)?.to
+const findMoveDestination = ({ key, owner, group }: Slot, state: ClusterState) =>
+  owner && !group ? state.moves.get(key)?.to : undefined
 
 const acceptsReplicas = (hostId: string, { state, liveness }: PlacementContext): boolean =>
   liveness.get(hostId) === 'up' && !state.hosts.get(hostId)?.isSyncing
@@ -131,7 +151,7 @@ const explainScatteredData = (dataParts: readonly string[][], state: ClusterStat
 }
 
 const explainNoHost = (
-  slot: Slot,
+  unit: PlacementUnit,
   candidates: readonly string[],
   dataHosts: readonly string[],
   context: PlacementContext,
@@ -139,7 +159,7 @@ const explainNoHost = (
   const name = (hostId: string): string => hostName(context.state, hostId)
   const rejections = candidates
     .slice(0, MAX_LISTED_REJECTIONS)
-    .map((hostId) => `${name(hostId)} ${checkHost(slot, hostId, context)}`)
+    .map((hostId) => `${name(hostId)} ${checkHost(unit, hostId, context)}`)
     .join(', ')
   return dataHosts.length === 0
     ? `no host fits: ${rejections}`
@@ -155,12 +175,14 @@ type ChoiceFacts = {
 }
 
 /** Names the rule that decided, for `serfnode explain`. */
-const explainChoice = ({ globalHost, service }: Slot, facts: ChoiceFacts): string => {
+const explainChoice = ({ globalHost, service, group }: Slot, facts: ChoiceFacts): string => {
   const { best, runnerUp, dataHosts, volumeHome, preferred } = facts
   if (globalHost) return 'one replica per host'
-  if (dataHosts.length > 0) return 'its data is there'
+  if (dataHosts.length > 0) return `${group ? 'the data of its group' : 'its data'} is there`
   if (best.hostId === volumeHome) return 'its data stays where serfnode up was called'
-  if (best.hostId === preferred) return 'moved by rebalance'
+  if (best.hostId === preferred) {
+    return group ? 'the services that it shares namespaces with are there' : 'moved by rebalance'
+  }
   if (runnerUp) return explainRanking(best, runnerUp)
   const [resource] = hostBoundResources(service.spec)
   if (best.hostId === service.home && resource) return `it uses the ${resource} of this host`

@@ -1,8 +1,10 @@
 // The state machine of this host's claims. A host changes only its own claims, and `nextClaim`
 // lists the transitions in the order in which they apply. docs/internals/scheduler.md has a diagram.
+
 import type { ReplicaReport } from '../runtime/replicas/replica-report.ts'
-import { needsQuorum, updateOrder } from '../spec/service/service-spec.ts'
+import { updateOrder } from '../spec/service/service-spec.ts'
 import { isFinalState } from '../spec/task/status.ts'
+import { isBoundByQuorum, isHeldByData } from './groups/namespace-groups.ts'
 import { isDown, type LivenessMap, quorumMargin } from './liveness.ts'
 import { type Claimant, isAtRest, type Slot } from './slots.ts'
 import {
@@ -152,15 +154,15 @@ const hasNoOtherContainer = ({ claimants }: Slot, { self, liveness }: ClaimConte
   claimants.every(({ host }) => host === self || isDown(liveness.get(host)))
 
 /** The replica never fails over to another host. */
-const isPinned = ({ service, globalHost, run }: Slot): boolean =>
-  service.spec.placement.has_data || globalHost !== undefined || run !== undefined
+const isPinned = (slot: Slot): boolean =>
+  isHeldByData(slot) || slot.globalHost !== undefined || slot.run !== undefined
 
 const isQuorumGuarded = (slot: Slot, claim: Claim): boolean =>
-  needsQuorum(slot.service.spec) && !isPinned(slot) && !isAtRest(claim, slot.service)
+  isBoundByQuorum(slot) && !isPinned(slot) && !isAtRest(claim, slot.service)
 
 /** The replica may run on two hosts while it moves. */
-const mayOverlap = ({ service: { spec } }: Slot): boolean =>
-  !needsQuorum(spec) && updateOrder(spec) === 'start-first'
+const mayOverlap = (slot: Slot): boolean =>
+  !isBoundByQuorum(slot) && updateOrder(slot.service.spec) === 'start-first'
 
 /** Later than every known claim on the slot, whatever the other hosts' clocks say. */
 const nextClaimTime = ({ claimants }: Slot, { clock }: ClaimContext): number =>

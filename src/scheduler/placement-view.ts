@@ -2,7 +2,7 @@
 // `state` are part of the HTTP API.
 import { advertisedCapabilities } from '../spec/service/capabilities.ts'
 import type { TaskStatus } from '../spec/task/status.ts'
-import { checkConstraints } from './filters.ts'
+import { checkGroupConstraints, isHeldByData } from './groups/namespace-groups.ts'
 import type { RunState, RunStatus } from './jobs/run-status.ts'
 import { isDown } from './liveness.ts'
 import { type Slot, trustedReport } from './slots.ts'
@@ -139,20 +139,24 @@ const describeLocation = ({
   return { host: owner.host, why: reason, since: new Date(claimedAt).toJSON() }
 }
 
-const findUnfitHosts = ({ service }: Slot, state: ClusterState): Record<string, string> => {
+const findUnfitHosts = (slot: Slot, state: ClusterState): Record<string, string> => {
   const unfit: Record<string, string> = {}
   for (const id of state.hosts.keys()) {
-    const reason = checkConstraints(service, id, state)
+    const reason = checkGroupConstraints(slot, id, state)
     if (reason !== undefined) unfit[id] = reason
   }
   return unfit
 }
 
 const explainHeldByData = (
-  { owner, service }: Slot,
+  slot: Slot,
   unfit: ReplicaView['unfit'],
   state: ClusterState,
-): string | undefined =>
-  owner && service.spec.placement.has_data && unfit[owner.host] !== undefined
-    ? `stays with its data, though ${hostName(state, owner.host)} ${unfit[owner.host]}`
-    : undefined
+): string | undefined => {
+  const { owner, service } = slot
+  if (!owner || !isHeldByData(slot) || unfit[owner.host] === undefined) return undefined
+  const data = service.spec.placement.has_data
+    ? 'its data'
+    : 'the data of a service that it shares namespaces with'
+  return `stays with ${data}, though ${hostName(state, owner.host)} ${unfit[owner.host]}`
+}

@@ -1,5 +1,5 @@
 // `serfnode rebalance`. The scheduler never moves a running replica just to even out the load, so a
-// user asks for that. Stateful replicas stay with their data.
+// user asks for that. Stateful replicas stay with their data, and those that share namespaces stay too.
 import type { Table } from '../cluster/store/table.ts'
 import { moveCodec, putRecord } from './codec.ts'
 import { checkCapacity, checkConstraints } from './filters.ts'
@@ -44,11 +44,12 @@ export const planRebalance = (view: ClusterView): Map<string, MoveRequest> => {
 }
 
 const isMovable = (
-  { globalHost, service, run }: Slot,
+  { globalHost, service, run, group }: Slot,
   { claim, evictionReason }: Claimant,
 ): boolean =>
   !globalHost &&
   !run &&
+  !group &&
   evictionReason === undefined &&
   !service.spec.placement.has_data &&
   !isAtRest(claim, service)

@@ -1,7 +1,15 @@
 // Expands each service into one slot per desired replica, and decides which claim owns each slot.
-import { isJob, needsQuorum } from '../spec/service/service-spec.ts'
+import { isJob } from '../spec/service/service-spec.ts'
 import { isFinalState } from '../spec/task/status.ts'
-import { checkConstraints } from './filters.ts'
+import { type Claimant, compareClaimants } from './claim-precedence.ts'
+import {
+  checkGroupConstraints,
+  findGroups,
+  groupOfReplica,
+  isBoundByQuorum,
+  isHeldByData,
+  type NamespaceGroup,
+} from './groups/namespace-groups.ts'
 import { recallReport } from './jobs/run-reports.ts'
 import {
   explainStalledRun,
@@ -12,7 +20,6 @@ import {
 import { isDown, type LivenessMap, quorumMargin } from './liveness.ts'
 import {
   type Claim,
-  type ClaimPhase,
   type ClusterState,
   hostName,
   type JobRun,
@@ -20,8 +27,7 @@ import {
   serviceRevision,
 } from './state.ts'
 
-/** A host with its claim. `evictionReason`: why the replica must move to another host. */
-export type Claimant = { host: string; claim: Claim; evictionReason?: string | undefined }
+export type { Claimant }
 
 /** A desired replica and the claims on it. */
 export type Slot = {
@@ -33,6 +39,8 @@ export type Slot = {
   service: ServiceRecord
   /** For a global service: the host that this replica belongs to. */
   globalHost?: string
+  /** The services with which it shares namespaces, and so a host. */
+  group?: NamespaceGroup | undefined
   /** Strongest claim first. Includes hosts that are down. */
   claimants: readonly Claimant[]
   /** The winning claim. Its host may be down, if no other host can take over. */
@@ -50,6 +58,7 @@ type SlotContext = {
   liveness: LivenessMap
   hasQuorum: boolean
   claimsByReplica: ReadonlyMap<string, readonly Claimant[]>
+  groups: ReadonlyMap<string, NamespaceGroup>
 }
 
 export const buildSlots = (state: ClusterState, liveness: LivenessMap): Slot[] => {
@@ -58,12 +67,13 @@ export const buildSlots = (state: ClusterState, liveness: LivenessMap): Slot[] =
     liveness,
     hasQuorum: quorumMargin(liveness) > 0,
     claimsByReplica: groupClaimsByReplica(state),
+    groups: findGroups(state),
   }
   return [...state.services].flatMap(([serviceKey, service]) => {
     if (service.deleting) return []
     if (service.run) return buildJobSlots(serviceKey, service, service.run, context)
     if (service.spec.placement.is_global) {
-      return findGlobalHosts(service, context).map((globalHost) =>
+      return findGlobalHosts(serviceKey, service, context).map((globalHost) =>
         buildSlot({ serviceKey, service, number: 1, globalHost }, context),
       )
     }
@@ -83,9 +93,15 @@ const groupClaimsByReplica = ({ hosts }: ClusterState): Map<string, Claimant[]> 
   return groups
 }
 
-const findGlobalHosts = (service: ServiceRecord, { state, liveness }: SlotContext): string[] =>
+const findGlobalHosts = (
+  serviceKey: string,
+  service: ServiceRecord,
+  { state, liveness, groups }: SlotContext,
+): string[] =>
   [...liveness.keys()].filter(
-    (id) => !isDown(liveness.get(id)) && checkConstraints(service, id, state) === undefined,
+    (id) =>
+      !isDown(liveness.get(id)) &&
+      checkGroupConstraints({ service, group: groups.get(serviceKey) }, id, state) === undefined,
   )
 
 const buildSlot = (
@@ -94,11 +110,12 @@ const buildSlot = (
 ): Slot => {
   const { serviceKey, service, number, globalHost } = replica
   const key = `${serviceKey}/${number}`
+  const group = groupOfReplica(context.groups.get(serviceKey), serviceKey, number)
   const claimants = findClaimants(key, replica, context)
     .map(({ host, claim }) => ({
       host,
       claim,
-      evictionReason: findEvictionReason(key, service, { host, claim }, context.state),
+      evictionReason: findEvictionReason({ key, service, group }, { host, claim }, context.state),
     }))
     .sort((a, b) => compareClaimants(a, b, context))
   return {
@@ -108,7 +125,8 @@ const buildSlot = (
     service,
     claimants,
     ...(globalHost && { globalHost }),
-    ...findOwner(service, claimants, context),
+    ...(group && { group }),
+    ...findOwner({ service, group }, claimants, context),
   }
 }
 
@@ -148,6 +166,7 @@ const buildJobSlots = (
       const owner = claimants.find((each) => each.host === host && each.claim.phase !== 'releasing')
       const target = host && !owner && isInProgress(run.state) && { host, reason }
       const blocked = explainStalledRun(run, context.state)
+      const group = groupOfReplica(context.groups.get(serviceKey), serviceKey, number)
       return {
         ...replica,
         key,
@@ -156,6 +175,7 @@ const buildJobSlots = (
         run,
         claimants,
         owner,
+        ...(group && { group }),
         ...(target && { target }),
         ...(blocked && { blocked }),
       }
@@ -163,67 +183,25 @@ const buildJobSlots = (
 
 /** A stateful replica and one that has come to rest are never evicted. */
 const findEvictionReason = (
-  key: string,
-  service: ServiceRecord,
+  replica: Pick<Slot, 'key' | 'service' | 'group'>,
   { host, claim }: Claimant,
   state: ClusterState,
 ): string | undefined => {
-  if (service.spec.placement.has_data || isAtRest(claim, service)) return undefined
-  const isRebalanced = state.moves.get(key)?.claimedAt === claim.claimedAt
+  const { key, service, group } = replica
+  if (isHeldByData(replica) || isAtRest(claim, service)) return undefined
+  const isRebalanced = !group && state.moves.get(key)?.claimedAt === claim.claimedAt
   return (
-    checkConstraints(service, host, state) ?? (isRebalanced ? 'had more than its share' : undefined)
+    checkGroupConstraints(replica, host, state) ??
+    (isRebalanced ? 'had more than its share' : undefined)
   )
 }
-
-/** Negative if `a` has the stronger claim, zero if the rule does not tell them apart. */
-type PrecedenceRule = (a: Claimant, b: Claimant, context: SlotContext) => number
-
-const isForgotten = ({ host, claim }: Claimant, { hostSpecs }: ClusterState): boolean =>
-  claim.claimedAt <= (hostSpecs.get(host)?.forgottenUntil ?? 0)
-
-const forgottenHostLoses: PrecedenceRule = (a, b, { state }) =>
-  Number(isForgotten(a, state)) - Number(isForgotten(b, state))
-
-const liveHostWins: PrecedenceRule = (a, b, { liveness }) =>
-  Number(liveness.get(b.host) === 'up') - Number(liveness.get(a.host) === 'up')
-
-const evictedHostLoses: PrecedenceRule = (a, b) =>
-  Number(a.evictionReason !== undefined) - Number(b.evictionReason !== undefined)
-
-const PHASE_RANKS: Record<ClaimPhase, number> = {
-  active: 0,
-  pending: 1,
-  suspended: 2,
-  releasing: 3,
-}
-
-const strongerPhaseWins: PrecedenceRule = (a, b) =>
-  PHASE_RANKS[a.claim.phase] - PHASE_RANKS[b.claim.phase]
-
-/** Between two suspended claims the newer wins instead: it was the failover. */
-const olderClaimWins: PrecedenceRule = (a, b) =>
-  (a.claim.claimedAt - b.claim.claimedAt) * (a.claim.phase === 'suspended' ? -1 : 1)
-
-const lowerHostIdWins: PrecedenceRule = (a, b) => (a.host < b.host ? -1 : 1)
-
-const CLAIM_PRECEDENCE = [
-  forgottenHostLoses,
-  liveHostWins,
-  evictedHostLoses,
-  strongerPhaseWins,
-  olderClaimWins,
-  lowerHostIdWins,
-]
-
-const compareClaimants: PrecedenceRule = (a, b, context) =>
-  CLAIM_PRECEDENCE.reduce((order, rule) => order || rule(a, b, context), 0)
 
 /**
  * The strongest claim of a host that is not down owns the slot. If all claimants are down, the slot
  * is free for failover, unless the replica must not be started elsewhere.
  */
 const findOwner = (
-  service: ServiceRecord,
+  replica: Pick<Slot, 'service' | 'group'>,
   claimants: readonly Claimant[],
   context: SlotContext,
 ): Pick<Slot, 'owner' | 'blocked'> => {
@@ -233,12 +211,12 @@ const findOwner = (
 
   const [owner] = contenders.toSorted((a, b) => b.claim.claimedAt - a.claim.claimedAt)
   if (!owner) return {}
-  if (isAtRestInCurrentRevision(owner.claim, service)) return { owner }
-  if (service.spec.placement.has_data) {
+  if (isAtRestInCurrentRevision(owner.claim, replica.service)) return { owner }
+  if (isHeldByData(replica)) {
     const blocked = `waits for ${hostName(context.state, owner.host)}, which has its data`
     return { owner, blocked }
   }
-  return mustWaitForFencing(service, contenders, context) ? { owner } : {}
+  return mustWaitForFencing(replica, contenders, context) ? { owner } : {}
 }
 
 const isAtRestInCurrentRevision = (claim: Claim, service: ServiceRecord): boolean =>
@@ -246,11 +224,13 @@ const isAtRestInCurrentRevision = (claim: Claim, service: ServiceRecord): boolea
 
 /** A host that is only partitioned away may run the replica until it notices that it is. */
 const mustWaitForFencing = (
-  { spec }: ServiceRecord,
+  replica: Pick<Slot, 'service' | 'group'>,
   contenders: readonly Claimant[],
   { liveness, hasQuorum }: SlotContext,
 ): boolean =>
-  needsQuorum(spec) && hasQuorum && contenders.some(({ host }) => liveness.get(host) !== 'fenced')
+  isBoundByQuorum(replica) &&
+  hasQuorum &&
+  contenders.some(({ host }) => liveness.get(host) !== 'fenced')
 
 /** The replica has finished, failed for good or was stopped manually: no other host starts it. */
 export const isAtRest = ({ report }: Claim, { spec }: ServiceRecord): boolean =>
