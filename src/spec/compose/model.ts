@@ -155,7 +155,11 @@ export type ComposeNetwork = ComposeResource & {
     }[]
     options?: StringMap
   }
+  'x-serfnode'?: SubnetPoolSetting
 }
+
+/** The IPv4 range from which networks without a subnet get one. A network's overrides the project's. */
+export type SubnetPoolSetting = { subnet_pool?: string }
 
 export type ComposeConfig = ComposeResource & {
   /** An absolute path. */
@@ -186,5 +190,5 @@ export type ComposeProject = {
   configs?: Readonly<Record<string, ComposeConfig>>
   secrets?: Readonly<Record<string, ComposeSecret>>
   models?: Readonly<Record<string, ComposeModel>>
-  'x-serfnode'?: SerfnodeExtension
+  'x-serfnode'?: SerfnodeExtension & SubnetPoolSetting
 }

@@ -1,5 +1,5 @@
 import type { PlacementConstraint, PlacementSpec } from '../service/service-spec.ts'
-import type { ComposeProject, ComposeService } from './model.ts'
+import type { ComposeMount, ComposeProject, ComposeService } from './model.ts'
 import { volumeName } from './mounts.ts'
 
 const CONSTRAINT =
@@ -23,14 +23,14 @@ export const partitionPolicy = (
 const UNIVERSAL_PATHS = /^\/(etc\/(localtime|timezone)$|usr\/share\/zoneinfo)/
 
 type PlacementInputs = {
-  /** Whether the image declares a volume that the service does not mount over. */
-  imageHasData: boolean
+  /** The paths that the image declares as volumes. */
+  imageVolumes: readonly string[]
   /**
    * Undefined if the image comes from a registry, which may have it for other architectures too.
    */
   arch: string | undefined
-  networks: readonly string[]
-  hasUdp: boolean
+  /** The networks and addresses that exist only on the service's home. */
+  networkResources: readonly string[]
 }
 
 /** Collects what the scheduler needs to decide on which hosts the service `name` may run. */
@@ -43,14 +43,10 @@ export const toPlacement = (
   const { volumes: mounts = [], deploy: { mode, placement, resources } = {} } = service
   const sourcesOf = (type: string): string[] =>
     mounts.flatMap((mount) => (mount.type === type && mount.source) || [])
-  const binds = mounts.filter(
-    ({ type, source = '' }) => type === 'bind' && !UNIVERSAL_PATHS.test(source),
-  )
   const sharesVolumes = Object.entries(project.services).some(([other, { volumes_from = [] }]) =>
     volumes_from.some((reference) => [other, reference.split(':')[0]].includes(name)),
   )
   const { devices, memory = 0, cpus = 0 } = resources?.reservations ?? {}
-  const has_folder = binds.some(({ read_only }) => !read_only)
   const maxPerHost = placement?.max_replicas_per_node ?? 0
   return {
     is_global: mode === 'global',
@@ -61,19 +57,44 @@ export const toPlacement = (
     cpus,
     ...(inputs.arch !== undefined && { arch: inputs.arch }),
     volumes: sourcesOf('volume').map((key) => volumeName(project, key)),
-    has_data: inputs.imageHasData || mounts.some(({ type }) => type === 'volume') || has_folder,
-    has_folder,
+    has_data: hasData(service, inputs.imageVolumes),
+    has_folder: hasFolder(service),
     of_home: [
-      ...binds.map(({ source }) => `path ${source}`),
-      ...inputs.networks.map((network) => `network ${network}`),
-      ...(service.network_mode === 'host' ? ['network'] : []),
+      ...hostBinds(service).map(({ source }) => `path ${source}`),
+      ...inputs.networkResources,
       ...(service.devices || service.gpus || devices || limitsDisks(service) ? ['device'] : []),
-      ...(inputs.hasUdp ? ['UDP port'] : []),
       ...(sharesVolumes ? ['shared volume'] : []),
       ...(sourcesOf('image').length > 0 ? ['mounted image'] : []),
     ],
   }
 }
+
+export const replicaCount = ({ deploy, scale }: ComposeService): number =>
+  deploy?.replicas ?? scale ?? 1
+
+export const hasData = (service: ComposeService, imageVolumes: readonly string[]): boolean =>
+  imageHasData(service, imageVolumes) ||
+  (service.volumes ?? []).some(({ type }) => type === 'volume') ||
+  hasFolder(service)
+
+/** An image's volume holds no data if it is a node's /serfnode, or if the service mounts over it. */
+export const imageHasData = (
+  { tmpfs = [], volumes = [] }: ComposeService,
+  imageVolumes: readonly string[],
+): boolean => {
+  const ignored = [
+    '/serfnode',
+    ...tmpfs.map((entry) => entry.split(':')[0]),
+    ...volumes.map(({ target }) => target),
+  ]
+  return imageVolumes.some((path) => !ignored.includes(path))
+}
+
+const hostBinds = ({ volumes = [] }: ComposeService): ComposeMount[] =>
+  volumes.filter(({ type, source = '' }) => type === 'bind' && !UNIVERSAL_PATHS.test(source))
+
+const hasFolder = (service: ComposeService): boolean =>
+  hostBinds(service).some(({ read_only }) => !read_only)
 
 /** Every key of `blkio_config` but `weight` names a disk. */
 const limitsDisks = ({ blkio_config = {} }: ComposeService): boolean =>

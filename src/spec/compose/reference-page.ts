@@ -34,7 +34,9 @@ const TOP_LEVEL_KEYS: readonly Row[] = [
   { path: 'name', support: SUPPORTED },
   {
     path: 'networks',
-    support: partial('only those with `external: true`; see `networks` of a service'),
+    support: partial(
+      '`bridge` and `overlay` networks span all hosts; any other, and an external one that no project of the cluster defines, keeps its services on the host where `up` ran',
+    ),
   },
   { path: 'secrets', support: SUPPORTED },
   { path: 'version', support: ignored('Compose ignores it too') },

@@ -6,15 +6,14 @@ import { MAX_REPLICAS, SERVICE_NAME_PATTERN } from '../service/service-spec.ts'
 import { getPath } from './compose-value.ts'
 import type { ComposeProject, ComposeService } from './model.ts'
 import type { Finding } from './parse/context.ts'
-import { parseConstraint } from './placement.ts'
-import { findAliases, replicaCount } from './service-spec.ts'
+import { parseConstraint, replicaCount } from './placement.ts'
 
 /** Each finding says what to do instead. */
 export const findUnsupported = (project: ComposeProject): Finding[] => [
   ...Object.entries(project.services).flatMap(([name, service]) =>
     [
       ...findRejectedKeys(service),
-      ...findInvalidNames([name, ...findAliases(project, name)]),
+      ...findInvalidName(name),
       ...findReplicaConflicts(service),
       ...findInvalidConstraints(service),
     ].map(({ path, message }) => ({ path: ['services', name, ...path], message })),
@@ -33,25 +32,18 @@ const findRejectedKeys = (service: ComposeService): Finding[] =>
     }
   })
 
-const findInvalidNames = (names: readonly string[]): Finding[] =>
-  names
-    .filter((name) => !SERVICE_NAME_PATTERN.test(name))
-    .map((name) => ({
-      path: [],
-      message: `"${name}" cannot name a service; use up to 63 letters, digits, "_", "." and "-", beginning with a letter or digit`,
-    }))
+const findInvalidName = (name: string): Finding[] => {
+  const message = `"${name}" cannot name a service; use up to 63 letters, digits, "_", "." and "-", beginning with a letter or digit`
+  return SERVICE_NAME_PATTERN.test(name) ? [] : [{ path: [], message }]
+}
 
 const findReplicaConflicts = (service: ComposeService): Finding[] => {
   const count = replicaCount(service)
   if (count <= 1) return []
-  const publishesUdp = service.ports?.some(
-    ({ protocol, published }) => protocol !== 'tcp' && published,
-  )
   const needsOne = `needs exactly one replica, not ${count}`
   return [
     ...(count > MAX_REPLICAS ? [{ path: [], message: `${MAX_REPLICAS} replicas at most` }] : []),
     ...(service.container_name ? [{ path: ['container_name'], message: needsOne }] : []),
-    ...(publishesUdp ? [{ path: ['ports'], message: `a published UDP port ${needsOne}` }] : []),
   ]
 }
 

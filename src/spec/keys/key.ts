@@ -66,3 +66,15 @@ export const NOT_FOR_CHILDREN = { hint: 'this Compose key is not supported for a
 /** A namespace mode, if it joins the namespace of another container. */
 export const findSharedNamespace = (mode: string): string | undefined =>
   /^(service|container):/.test(mode) ? mode : undefined
+
+/** A namespace mode, if it names a container. Hosts can follow only a service. */
+const findContainerMode = (mode: string): string | undefined =>
+  mode.startsWith('container:') ? mode : undefined
+
+/** The NAME of the namespace mode `service:NAME`. */
+export const sharedService = (mode = ''): string | undefined => /^service:(.*)$/.exec(mode)?.[1]
+
+export const SERVICE_NAMESPACE = rejected(
+  'use `service:NAME`, with both containers in one project',
+  findContainerMode,
+)

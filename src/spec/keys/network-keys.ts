@@ -3,7 +3,13 @@ import { exposed, ports } from '../container/ports.ts'
 import { link } from '../container/raw-child.ts'
 import { listOf, located } from '../yaml/value-parser.ts'
 import { convertExpose } from './conversions.ts'
-import { findSharedNamespace, type KeyTable, NOT_FOR_CHILDREN, partial, rejected } from './key.ts'
+import {
+  type KeyTable,
+  NOT_FOR_CHILDREN,
+  partial,
+  SERVICE_NAMESPACE,
+  sharedService,
+} from './key.ts'
 import { text } from './value-parsers.ts'
 
 export const SHARED_NETWORK = { hint: "children share their node's network" }
@@ -12,9 +18,7 @@ export const SHARED_NETWORK = { hint: "children share their node's network" }
 export const NETWORK_KEYS = {
   ports: {
     parser: (compose) => compose.ports,
-    support: partial(
-      'TCP ports are balanced over all replicas; a UDP port needs a service with one replica',
-    ),
+    support: partial('a port is open on every host, and balanced over the replicas'),
     child: {
       parser: listOf(located(ports), { allowSingle: true }),
       description:
@@ -32,7 +36,6 @@ export const NETWORK_KEYS = {
   },
   links: {
     parser: (compose) => compose.strings,
-    support: partial('an alias becomes a name of the linked service for the whole project'),
     child: {
       parser: listOf(located(link), { allowSingle: true }),
       description:
@@ -41,7 +44,6 @@ export const NETWORK_KEYS = {
   },
   external_links: {
     parser: (compose) => compose.strings,
-    support: rejected('connect to the other service by name, such as `db.shop.serf`'),
     child: NOT_FOR_CHILDREN,
   },
   extra_hosts: {
@@ -55,9 +57,7 @@ export const NETWORK_KEYS = {
   },
   dns: {
     parser: (compose) => compose.strings,
-    support: rejected(
-      'set the DNS servers on the host; services resolve cluster names through Serfnode',
-    ),
+    convert: (servers) => ({ host: { Dns: [...servers] } }),
     child: {
       parser: listOf(dnsServer, { allowSingle: true }),
       description:
@@ -93,18 +93,14 @@ export const NETWORK_KEYS = {
   },
   network_mode: {
     parser: text,
-    // With any other mode, such as `bridge`, the service joins the network that services share.
-    convert: (mode) => (mode === 'host' || mode === 'none' ? { host: { NetworkMode: mode } } : {}),
-    support: rejected(
-      'use `host` or `none`, or remove it and connect to the other service by name',
-      findSharedNamespace,
-    ),
+    convert: (NetworkMode) => (sharedService(NetworkMode) ? {} : { host: { NetworkMode } }),
+    support: SERVICE_NAMESPACE,
     child: SHARED_NETWORK,
   },
   networks: {
     parser: (compose) => compose.networks,
     support: partial(
-      'all services share one network, and also join those with `external: true`; `aliases` work; fixed addresses and other options are ignored',
+      'a fixed address needs a service with one replica, and keeps it on the host where `up` ran',
     ),
     child: SHARED_NETWORK,
   },

@@ -1,7 +1,15 @@
 import { boolean, capability, oneOf, singleLine } from '../yaml/scalars.ts'
 import { listOf, located } from '../yaml/value-parser.ts'
 import { convertSecurityOptions } from './conversions.ts'
-import { findSharedNamespace, type KeyTable, NOT_FOR_CHILDREN, partial, rejected } from './key.ts'
+import {
+  findSharedNamespace,
+  type KeyTable,
+  NOT_FOR_CHILDREN,
+  partial,
+  rejected,
+  SERVICE_NAMESPACE,
+  sharedService,
+} from './key.ts'
 import { setOf, stringMap, text } from './value-parsers.ts'
 
 const WINDOWS_ONLY = 'it applies only to Windows containers'
@@ -64,14 +72,14 @@ export const SECURITY_KEYS = {
   },
   ipc: {
     parser: text,
-    convert: (IpcMode) => ({ host: { IpcMode } }),
-    support: OWN_OR_HOST_NAMESPACE,
+    convert: (IpcMode) => (sharedService(IpcMode) ? {} : { host: { IpcMode } }),
+    support: SERVICE_NAMESPACE,
     child: NOT_FOR_CHILDREN,
   },
   pid: {
     parser: text,
-    convert: (PidMode) => ({ host: { PidMode } }),
-    support: OWN_OR_HOST_NAMESPACE,
+    convert: (PidMode) => (sharedService(PidMode) ? {} : { host: { PidMode } }),
+    support: SERVICE_NAMESPACE,
     child: NOT_FOR_CHILDREN,
   },
   uts: {

@@ -15,11 +15,18 @@ type Capability = {
 /** The host keeps a replica stopped without its container, and takes requests for replicas. */
 export const OUTCOMES_CAPABILITY = 'outcomes'
 
+/** The host runs Compose networks. Without it, a host has only the legacy network. */
+export const NETWORKS_CAPABILITY = 'networks'
+
 /** The names are stored and sent to other hosts. Add an entry for each feature that hosts must understand. */
 const CAPABILITIES: Readonly<Record<string, Capability>> = {
   [OUTCOMES_CAPABILITY]: {
     feature: 'create or up --no-start',
     isNeededBy: (spec) => spec.no_start === true,
+  },
+  [NETWORKS_CAPABILITY]: {
+    feature: 'Compose networks',
+    isNeededBy: (spec) => spec.networking !== undefined,
   },
   hooks: {
     feature: 'pre_start, post_start or pre_stop',

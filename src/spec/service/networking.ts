@@ -79,6 +79,18 @@ const NetworkAttachmentSchema = v.object({
 
 export type NetworkAttachment = v.InferOutput<typeof NetworkAttachmentSchema>
 
+export const hasFixedAddress = ({
+  ipv4_address,
+  ipv6_address,
+}: Pick<NetworkAttachment, 'ipv4_address' | 'ipv6_address'>): boolean =>
+  ipv4_address !== undefined || ipv6_address !== undefined
+
+/** A network keeps its subnet when the pool changes, so the pool does not concern a container. */
+export const withoutSubnetPool = ({
+  network: { subnet_pool: _, ...network },
+  ...attachment
+}: NetworkAttachment): NetworkAttachment => ({ ...attachment, network })
+
 const PublishedPortSchema = v.object({
   target: PortSchema,
   protocol: v.picklist(['tcp', 'udp', 'sctp']),
@@ -100,10 +112,12 @@ export const ServiceNetworkingSchema = v.object({
    * - `dnsrr`: the addresses of the replicas.
    */
   addressing: v.picklist(['direct', 'virtual', 'dnsrr']),
-  /** Empty if the service has no network in cluster scope: `host.PortBindings` has them then. */
+  /** Empty without a cluster network that is not internal: see `host.PortBindings` then. */
   ports: readonlyArray(PublishedPortSchema),
   /** Names that only this service has for other services of its project. */
   links: readonlyArray(v.object({ service: v.string(), alias: v.string() })),
+  /** The same for containers outside the project, by container name. */
+  external_links: v.optional(readonlyArray(v.object({ container: v.string(), alias: v.string() }))),
   /** `service:NAME` in `network_mode`, `pid` and `ipc`: the services whose namespaces it joins. */
   namespaces: v.optional(
     v.object({

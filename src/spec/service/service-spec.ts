@@ -13,7 +13,7 @@ import {
 } from '../../lib/json-schemas.ts'
 import type { RestartPolicy, UnhealthyRestarts } from '../types.ts'
 import { ServiceHooksSchema } from './hooks.ts'
-import { ServiceNetworkingSchema } from './networking.ts'
+import { hasFixedAddress, ServiceNetworkingSchema } from './networking.ts'
 
 /** More than one host can run, and few enough to report in one response. */
 export const MAX_REPLICAS = 1_000
@@ -188,13 +188,22 @@ export const maxReplicasPerHost = ({ placement }: ServiceSpec): number =>
 export const updateOrder = (spec: Pick<ServiceSpec, 'in_place'>): 'stop-first' | 'start-first' =>
   spec.in_place ? 'stop-first' : 'start-first'
 
+/** Whether a published port is neither a range nor left to the engine. */
+export const isSinglePort = (published = ''): boolean => Number(published) > 0
+
 /** The setting that fixes the replica count of a service. */
 export const findScalingObstacle = ({
   placement,
   container_name,
   host,
+  networking,
 }: ServiceSpec): string | undefined => {
   if (placement.is_global) return 'mode: global'
   if (container_name !== undefined) return 'a container_name'
-  return host.PortBindings ? 'a UDP port' : undefined
+  if (!networking) return host.PortBindings ? 'a UDP port' : undefined
+  if (networking.attachments.some(hasFixedAddress)) return 'a fixed address'
+  const bindings = Object.values(host.PortBindings ?? {}).flat()
+  return bindings.some((binding) => isSinglePort(binding?.HostPort))
+    ? 'a published port, and no network that spans hosts'
+    : undefined
 }

@@ -11,8 +11,10 @@ import type {
   ComposeHook,
   ComposePreStartHook,
   SerfnodeExtension,
+  SubnetPoolSetting,
 } from '../model.ts'
 import { command } from './command.ts'
+import { subnetPool } from './network.ts'
 import { duration, namesOrMap, orNull, struct, unlessBlank, variables } from './values.ts'
 
 export const DEFAULT_DEPENDENCY: ComposeDependency = {
@@ -84,10 +86,17 @@ export const preStartHook: ValueParser<ComposePreStartHook> = transform(
   (options) => ({ command: null, ...options }),
 )
 
-export const extension = struct<SerfnodeExtension>({
-  on_cut: unlessBlank(oneOf(['both', 'majority'])),
+const extensionFields = {
+  on_cut: unlessBlank(oneOf(['both', 'majority'] as const)),
   restart_unhealthy: transform(restartUnhealthy, ({ after, times }) => ({
     after: formatGoDuration(after * 1e6),
     times,
   })),
+}
+
+export const extension = struct<SerfnodeExtension>(extensionFields)
+
+export const projectExtension = struct<SerfnodeExtension & SubnetPoolSetting>({
+  ...extensionFields,
+  subnet_pool: subnetPool,
 })

@@ -1,4 +1,5 @@
 import { isIP } from 'node:net'
+import { isCidr, normalizeIp, prefixLength } from '../../../lib/ip.ts'
 import { setOf, stringMap, text } from '../../keys/value-parsers.ts'
 import { integer, recordOf, transform } from '../../yaml/combinators.ts'
 import { oneOf, parsePort, portNumber } from '../../yaml/scalars.ts'
@@ -117,6 +118,14 @@ const hostMap = transform(
 export const extraHosts: ValueParser<string[]> = transform(
   shortOrLong(hostList, hostMap),
   (hosts) => [...new Set(hosts.flat())].sort(),
+)
+
+export const subnetPool = unlessBlank(
+  scalar({
+    expected: 'an IPv4 range of at least /24, such as 10.210.0.0/16',
+    parse: (range) =>
+      isCidr(range, 4) && prefixLength(range) <= 24 ? normalizeIp(range) : undefined,
+  }),
 )
 
 const priority = integer(-(2 ** 31), 2 ** 31 - 1)

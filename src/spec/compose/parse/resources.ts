@@ -11,8 +11,10 @@ import type {
   ComposeNetwork,
   ComposeSecret,
   ComposeVolume,
+  SubnetPoolSetting,
 } from '../model.ts'
 import type { ParseContext } from './context.ts'
+import { subnetPool } from './network.ts'
 import { labels, struct } from './values.ts'
 
 /** The name of a service or of a top-level resource. */
@@ -57,6 +59,7 @@ const network = struct<Written<ComposeNetwork>>(
     attachable: boolean,
     enable_ipv4: boolean,
     enable_ipv6: boolean,
+    'x-serfnode': struct<SubnetPoolSetting>({ subnet_pool: subnetPool }),
   },
   { keepsEmpty: ['external', 'enable_ipv4', 'enable_ipv6'] },
 )
