@@ -107,7 +107,7 @@ const waitUntilReady = async (
       'failed',
       'the node is running there, but this host does not see it in the cluster',
       {
-        hint: 'open the ports 7946 (TCP and UDP), 7947 and 7840 between the hosts',
+        hint: 'open the ports 7946 and 7840 (TCP and UDP) and 7947 (TCP) between the hosts',
       },
     )
   }

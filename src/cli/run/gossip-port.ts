@@ -1,4 +1,5 @@
 import type { Docker } from '../../drivers/docker/client.ts'
+import { LABEL } from '../../runtime/labels.ts'
 import { CliError } from '../cli-error.ts'
 import { listNodes } from '../engine/nodes.ts'
 
@@ -13,7 +14,10 @@ export const findUsedHostPorts = async (
   docker: Docker,
   replaced?: string,
 ): Promise<Set<number>> => {
-  const running = await docker.listContainers()
+  // The tunnel's UDP port has the number of the proxy's TCP port, which a new node must get again.
+  const running = (await docker.listContainers()).filter(
+    ({ Labels }) => Labels[LABEL.helper] !== 'tunnel',
+  )
   const published = running.flatMap(({ Ports }) => Ports.map(({ PublicPort }) => PublicPort))
   const stopped = (await listNodes(docker)).filter(
     ({ State, Id }) => State !== 'running' && Id !== replaced,

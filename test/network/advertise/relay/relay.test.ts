@@ -33,12 +33,13 @@ const fakeEngine = ({
   line = 'ready\n',
   known = [] as number[],
   isNamed = true,
+  labels = {},
 } = {}) => {
   const created: { name: string; body: ContainerCreate }[] = []
   const removed: string[] = []
   const docker = {
     listContainers: async ({ all = false } = {}) =>
-      all ? [] : [{ Ports: known.map((PublicPort) => ({ PublicPort })) }],
+      all ? [] : [{ Labels: labels, Ports: known.map((PublicPort) => ({ PublicPort })) }],
     createContainer: async (name: string, body: ContainerCreate) => {
       created.push({ name, body })
       return { Id: `relay-${created.length}`, Warnings: [] }
@@ -82,6 +83,13 @@ describe('a relay', () => {
       { HostPort: '8080', HostIp: '10.0.0.5' },
     ])
     assert.deepEqual(Object.keys(ExposedPorts ?? {}), ['7946/tcp', '7946/udp', '80/tcp'])
+  })
+
+  test("takes the proxy's TCP port although the tunnel holds the same number for UDP", async () => {
+    const { docker } = fakeEngine({ known: [7840], labels: { 'io.serfnode.helper': 'tunnel' } })
+    const ports = [{ use: 'forwarder', container: 7840, protocol: 'tcp' }] as const
+    const { published } = await startRelay(docker, { ...SPEC, ports }, never)
+    assert.deepEqual(published, { '7840/tcp': [{ HostPort: '7840' }] })
   })
 
   test('tries the next port when one is taken, and removes the failed attempts', async () => {
