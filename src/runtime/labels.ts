@@ -38,6 +38,8 @@ export const LABEL = {
   inherited: 'io.serfnode.inherited',
   /** On a container with mounted configs or secrets: the name of the volume that holds them. */
   files: 'io.serfnode.files',
+  /** The ids of the replicas' containers whose namespaces this container joins. */
+  joins: 'io.serfnode.joins',
   /** On a replica: its lifecycle hooks, as JSON. */
   hooks: 'io.serfnode.hooks',
   /** On the container of a `pre_start` hook: the id of the replica's container. */
@@ -85,5 +87,9 @@ export const borrowedVolumes = (labels: Record<string, string>): string[] =>
 /** The anonymous volumes that a container has inherited from an earlier one of the same task. */
 export const inheritedVolumes = (labels: Record<string, string>): string[] =>
   parseVolumeList(labels[LABEL.inherited])
+
+/** The ids of the containers whose namespaces a container joins. */
+export const joinedContainers = (labels: Readonly<Record<string, string>> = {}): string[] =>
+  labels[LABEL.joins]?.split(',').filter(Boolean) ?? []
 
 const parseVolumeList = (text = ''): string[] => text.split(',').filter(isAnonymousVolume)

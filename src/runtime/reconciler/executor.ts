@@ -25,6 +25,7 @@ const EVENT_LAG_MS = 2000
 const REMOVE_RETRY_MS = 5000
 
 const UNHEALTHY_REASON = 'restarted because it was unhealthy'
+const NAMESPACE_REASON = 'the container whose namespace it joins has stopped'
 
 export type StepExecutor = {
   /** Starts the step, unless one is already running for the same task or container. */
@@ -87,7 +88,7 @@ export const createExecutor = (options: {
   }
 
   const handleFailure = async (step: ReconcileStep, error: unknown): Promise<void> => {
-    if (step.type === 'remove') {
+    if (step.type === 'remove' || step.type === 'discard') {
       const fields = { container: step.container.name, error: describeError(error) }
       log.warn(fields, 'could not remove a container; retrying')
       return pause(REMOVE_RETRY_MS, signal)
@@ -170,6 +171,8 @@ const recordStepSuccess = (history: TaskHistory, step: ReconcileStep): TaskHisto
         ...withReason(history, 'its node has a new network'),
         reattachedId: step.container.id,
       }
+    case 'stop':
+      return withReason(history, NAMESPACE_REASON)
     case 'restart-unhealthy': {
       const { health } = history
       return {
@@ -230,6 +233,10 @@ const describeSuccess = (step: ReconcileStep): string | undefined => {
       return `child ${step.task.id}: ${UNHEALTHY_REASON}`
     case 'reattach':
       return `child ${step.task.id}: restarted because its node has a new network`
+    case 'stop':
+      return `child ${step.task.id}: stopped, because ${NAMESPACE_REASON}`
+    case 'discard':
+      return `removed ${step.container.name} ahead of the container whose namespace it joins`
     case 'remove': {
       const { name, ownedVolumes } = step.container
       const hint = ownedVolumes.length > 0 ? '; its volumes are kept: see serfnode gc' : ''

@@ -1,4 +1,5 @@
 // What the reconciler remembers between passes, and how an observation updates it.
+
 import type { HookRecord } from '../hooks/hook-journal.ts'
 import { isUp, type ObservedContainer, runKey } from '../observed-container.ts'
 import type { ExitEvent } from './exit-events.ts'
@@ -6,6 +7,7 @@ import type { LastLines } from './last-lines.ts'
 import type { ManualAction } from './manual-actions.ts'
 import type { ReconcileInput } from './plan-types.ts'
 import { type ExitContext, type FinalStates, isCompletion } from './restart-policy.ts'
+import { findNamespaceLoss } from './shared-namespaces.ts'
 import type { Task } from './task.ts'
 import {
   type BackoffClock,
@@ -13,6 +15,7 @@ import {
   recordCompletion,
   recordExit,
   recordImageReady,
+  recordJoins,
   recordRunning,
   type TaskHistory,
 } from './task-history.ts'
@@ -112,10 +115,12 @@ const trackTask = (
     activeStep: memory.activeSteps.get(task.id),
   }
   if (hasImageAppeared(tracked)) tracked.history = recordImageReady(tracked.history)
+  if (task.joins) tracked.history = recordJoins(tracked.history, task.joins)
   const container = primaryContainer(tracked)
   if (container) {
     memory.lastContainers.set(task.id, container)
     tracked.hookRecord = memory.hookRecords.get(runKey(container))
+    tracked.namespaceLoss = findNamespaceLoss(task, container, containers, context.now)
     tracked.history = recordContainer(tracked, container, context)
   }
   memory.histories.set(task.id, tracked.history)
@@ -127,7 +132,7 @@ const hasImageAppeared = ({ task, history, activeStep }: TrackedTask): boolean =
   history.image.failures > 0 && !activeStep && task.imageId !== undefined
 
 const recordContainer = (
-  { task, history, activeStep }: TrackedTask,
+  { task, history, activeStep, namespaceLoss }: TrackedTask,
   container: ObservedContainer,
   context: TrackContext,
 ): TaskHistory => {
@@ -139,9 +144,11 @@ const recordContainer = (
   }
   // A container that exits during one of our steps was stopped by that step.
   if (activeStep || container.status !== 'exited') return history
-  // The exit of a task that was stopped, or that a user starts again, is no failure.
+  // The exit of a task that was stopped, that a user starts again, or that has lost its namespaces
+  // is no failure.
   const isManual = task.desiredState === 'stopped' || task.desiredState === 'running'
-  const manualAction = isManual ? 'stopped' : context.manualActions.get(container.id)
+  const manualAction =
+    isManual || namespaceLoss ? 'stopped' : context.manualActions.get(container.id)
   const exitedByItself =
     container.finishedAt > context.downtimeEndedAt && manualAction !== 'stopped'
   return exitedByItself && isCompletion(task.restart, container.exitCode)

@@ -18,6 +18,10 @@ export type ReconcileStep =
   | { type: 'start'; task: Task; container: ObservedContainer }
   /** Restarts a container so that it joins its node's new network namespace. */
   | { type: 'reattach'; task: Task; container: ObservedContainer }
+  /** Stops a container that is left behind in the namespaces of another. */
+  | { type: 'stop'; task: Task; container: ObservedContainer }
+  /** Removes a container because one whose namespaces it joins is to be removed. */
+  | { type: 'discard'; task: Task; container: ObservedContainer }
   | { type: 'restart-unhealthy'; task: Task; container: ObservedContainer }
   /** Asks the registry for a newer image. */
   | { type: 'refresh-image'; task: Task }

@@ -1,20 +1,25 @@
 // The planner compares the desired tasks with the observed containers and returns steps as data. It
 // is pure: rules.ts holds the decisions, and executor.ts carries the steps out.
+import { removeJoinersFirst } from './joiners-first.ts'
 import type { PlannedTask, ReconcileInput, ReconcilePlan, ReconcileStep } from './plan-types.ts'
 import { decide, MAX_PULL_HOLD_MS } from './rules.ts'
 
 export const plan = (input: ReconcileInput): ReconcilePlan => {
-  const tasks: PlannedTask[] = []
+  const decided: PlannedTask[] = []
   let startingBefore: string | undefined
   for (const tracked of input.tasks) {
     const planned = { ...tracked, decision: decide({ ...tracked, input, startingBefore }) }
-    tasks.push(planned)
+    decided.push(planned)
     if (holdsUpLaterTasks(planned, input.now)) startingBefore ??= tracked.task.id
   }
+  const { tasks, removals } = removeJoinersFirst(
+    { tasks: decided, removals: planRemovals(decided, input) },
+    [...input.tasks.flatMap(({ containers }) => containers), ...input.unwanted],
+  )
   const decisions = tasks.map(({ decision }) => decision)
   return {
     tasks,
-    steps: [...planRemovals(tasks, input), ...decisions.flatMap(({ step }) => step ?? [])],
+    steps: [...removals, ...decisions.flatMap(({ step }) => step ?? [])],
     wakeAt: Math.min(...decisions.map(({ wakeAt }) => wakeAt ?? Number.POSITIVE_INFINITY)),
   }
 }

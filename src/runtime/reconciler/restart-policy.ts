@@ -25,7 +25,11 @@ export type ExitContext = {
 
 /** Returns undefined if the container has not exited, or is to be started again. */
 export const findFinalState = (
-  { task: { restart }, history }: Pick<TrackedTask, 'task' | 'history'>,
+  {
+    task: { restart },
+    history,
+    namespaceLoss,
+  }: Pick<TrackedTask, 'task' | 'history' | 'namespaceLoss'>,
   { id, status, exitCode, finishedAt }: ObservedContainer,
   { downtimeEndedAt, manualActions, finalStates }: ExitContext,
 ): FinalState | undefined => {
@@ -33,7 +37,7 @@ export const findFinalState = (
   if (manualActions.get(id) === 'stopped') return 'stopped'
   const saved = finalStates.get(id)
   if (saved?.finishedAt === finishedAt) return saved.state
-  if (finishedAt <= downtimeEndedAt) return undefined
+  if (finishedAt <= downtimeEndedAt || namespaceLoss) return undefined
   if (isCompletion(restart, exitCode)) return 'done'
   return isOutOfRetries(restart, history.failures) ? 'failed' : undefined
 }

@@ -1,5 +1,6 @@
 // What happens to one task. Each rule returns a decision, or undefined to pass the task on to the
 // next rule.
+
 import { AWAITS_PRE_START, RUNS_POST_START, RUNS_PRE_START } from '../../spec/service/hooks.ts'
 import { isFinalState } from '../../spec/task/status.ts'
 import { awaitsPostStart, awaitsPreStart } from '../hooks/hook-state.ts'
@@ -12,6 +13,7 @@ import {
 import { unhealthyRestartAt } from './health-policy.ts'
 import type { TaskDecision } from './plan-types.ts'
 import { findFinalState } from './restart-policy.ts'
+import { OWNER_EXIT_LAG_MS } from './shared-namespaces.ts'
 import { STABLE_MS } from './task-history.ts'
 import { isUpToDate, primaryContainer, type TrackedTask } from './tracked-task.ts'
 
@@ -30,6 +32,7 @@ export const decide = (context: RuleContext): TaskDecision => {
   const decision =
     awaitActiveStep(context) ??
     leaveEnded(context) ??
+    stopWithoutNamespace(context, container) ??
     refreshImage(context, container) ??
     replaceOutdated(context, container) ??
     leavePaused(context, container) ??
@@ -38,6 +41,7 @@ export const decide = (context: RuleContext): TaskDecision => {
     awaitPostStart(context, container) ??
     keepRunning(context, container) ??
     awaitExit(context, container) ??
+    awaitOwnersExit(context, container) ??
     leaveCreated(context, container) ??
     leaveFinished(context, container) ??
     startContainer(context, container)
@@ -68,6 +72,16 @@ const createContainer = (context: RuleContext): TaskDecision => {
   const { desired } = task
   if (!desired) return { state: 'waiting', waitingFor: unmetCreateDependencies(context) }
   return { state: 'starting', step: { type: 'create', task, desired, replaces: containers } }
+}
+
+/** It starts again, in the new namespaces, as soon as their owners run. */
+const stopWithoutNamespace: ContainerRule = (
+  { task, history, namespaceLoss, input },
+  container,
+) => {
+  if (!namespaceLoss || !isUp(container)) return undefined
+  const step = { type: 'stop', task, container } as const
+  return awaitBackoff(history.notBefore, input.now) ?? { state: 'stopping', step }
 }
 
 /**
@@ -125,6 +139,11 @@ const keepRunning: ContainerRule = ({ task, history, input }, container) => {
 const awaitExit: ContainerRule = (_, { status }) =>
   status === 'created' || status === 'exited' ? undefined : { state: 'stopping' }
 
+const awaitOwnersExit: ContainerRule = ({ namespaceLoss }, { finishedAt }) =>
+  namespaceLoss === 'uncertain'
+    ? { state: 'stopping', wakeAt: finishedAt + OWNER_EXIT_LAG_MS }
+    : undefined
+
 const leaveCreated: ContainerRule = ({ task }, { status }) =>
   task.desiredState === 'created' && status === 'created' ? { state: 'stopped' } : undefined
 
@@ -136,7 +155,8 @@ const leaveFinished: ContainerRule = (context, container) => {
 
 const startContainer = (context: RuleContext, container: ObservedContainer): TaskDecision => {
   const { task, history, input } = context
-  const delay = awaitDependencies(context) ?? awaitBackoff(history.notBefore, input.now)
+  const delay =
+    awaitDependencies(context) ?? awaitOwners(context) ?? awaitBackoff(history.notBefore, input.now)
   const step = { type: 'start', task, container } as const
   return delay ?? awaitPreStart(context, container) ?? { state: 'starting', step }
 }
@@ -153,6 +173,11 @@ const awaitDependencies = (context: RuleContext): TaskDecision | undefined => {
   const waitingFor = unmetStartDependencies(context)
   return waitingFor.length > 0 ? { state: 'waiting', waitingFor } : undefined
 }
+
+const awaitOwners = ({ namespaceLoss }: RuleContext): TaskDecision | undefined =>
+  namespaceLoss === 'gone'
+    ? { state: 'waiting', waitingFor: ['the container whose namespace it joins'] }
+    : undefined
 
 const awaitBackoff = (until: number, now: number): TaskDecision | undefined =>
   until > now ? { state: 'backoff', nextTry: until, wakeAt: until } : undefined

@@ -6,7 +6,7 @@ import { updateContainerFiles } from '../files/container-files.ts'
 import { isFileMount } from '../files/file-volume.ts'
 import { ensureImage, staleImageWarning } from '../images/ensure-image.ts'
 import type { ObservedContainer } from '../observed-container.ts'
-import { DEFAULT_GRACE_S, stopAndRemoveContainer } from '../remove-container.ts'
+import { DEFAULT_GRACE_S, ignoreNotFound, stopAndRemoveContainer } from '../remove-container.ts'
 import { markLeftoverVolumes } from '../volumes/leftover-volumes.ts'
 import { SHARED_DIR } from '../volumes/owned-volumes.ts'
 import { createTaskContainer } from './create-container.ts'
@@ -55,11 +55,10 @@ export const executeStep = async (step: ReconcileStep, context: StepContext): Pr
     case 'restart-unhealthy':
       return restart(step, DEFAULT_GRACE_S, context)
     case 'reattach':
-      return restart(
-        step,
-        mayWriteData(step.container) ? DEFAULT_GRACE_S : REATTACH_GRACE_S,
-        context,
-      )
+      return restart(step, reattachGraceS(step.container), context)
+    case 'stop':
+      return stop(step.container, context)
+    case 'discard':
     case 'remove':
       return remove(step.container, context)
   }
@@ -116,6 +115,14 @@ const restart = async (
   await context.docker.restartContainer(id, { timeoutS: stopTimeoutS })
 }
 
+const stop = async (container: ObservedContainer, context: StepContext): Promise<void> => {
+  const { id, stopTimeoutS = reattachGraceS(container) } = container
+  context.onState('stopping')
+  context.onStopping(id)
+  await context.preStop(container)
+  await ignoreNotFound(context.docker.stopContainer(id, { timeoutS: stopTimeoutS }))
+}
+
 const remove = async (container: ObservedContainer, context: StepContext): Promise<void> => {
   context.onState('stopping')
   context.onStopping(container.id)
@@ -155,6 +162,9 @@ export const writeMeFile = async (
     onWarning('me.json', `has no /me.json: ${describeError(error)}`)
   }
 }
+
+const reattachGraceS = (container: ObservedContainer): number =>
+  mayWriteData(container) ? DEFAULT_GRACE_S : REATTACH_GRACE_S
 
 /** Such a container gets the full grace: killing a database while it shuts down can corrupt it. */
 const mayWriteData = ({ mounts }: ObservedContainer): boolean =>

@@ -38,6 +38,8 @@ export type TaskHistory = {
   isStartRequested: boolean
   /** The container that has already been restarted into the node's new network. */
   reattachedId?: string
+  /** The containers that the task had to join when this history began; see `Task.joins`. */
+  joins?: string
   image: {
     /** The image is present, so the next create need not check or pull it. */
     isReady: boolean
@@ -138,6 +140,13 @@ export const recordManualStart = (history: TaskHistory): TaskHistory => {
   if (history.run) return history
   const { restarts, lastExit, image } = history
   return { ...newHistory(), restarts, image, ...(lastExit !== undefined && { lastExit }) }
+}
+
+/** What went wrong in the namespaces of other containers says nothing about the new ones. */
+export const recordJoins = (history: TaskHistory, ids: readonly string[]): TaskHistory => {
+  const joins = ids.join()
+  if (history.joins === undefined) return { ...history, joins }
+  return history.joins === joins ? history : { ...newHistory(), image: history.image, joins }
 }
 
 /** Records a crash, or a step that the engine refused, and backs off. */

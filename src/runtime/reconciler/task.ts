@@ -38,6 +38,11 @@ export type Task = {
   restartUnhealthy: UnhealthyRestarts
   /** It runs in the node's network namespace, which it loses when the node restarts. */
   sharesNodeNetwork: boolean
+  /**
+   * The ids of the containers whose namespaces it must join, as in the label of `desired`. Empty
+   * while one of them does not exist yet.
+   */
+  joins?: readonly string[] | undefined
   /** A manual stop outlasts a restart of the node, whatever the restart policy. */
   persistsManualStop: boolean
   /** Files to copy in before each start, by path from the root. If this rejects, the start fails. */

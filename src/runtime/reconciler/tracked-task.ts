@@ -1,5 +1,6 @@
 import type { HookRecord } from '../hooks/hook-journal.ts'
 import { isUp, type ObservedContainer } from '../observed-container.ts'
+import { joinsCurrentOwners, type NamespaceLoss } from './shared-namespaces.ts'
 import type { Task } from './task.ts'
 import type { TaskHistory } from './task-history.ts'
 
@@ -14,6 +15,8 @@ export type TrackedTask = {
   activeStep?: ActiveStep | undefined
   /** Of the latest run of its primary container. */
   hookRecord?: HookRecord | undefined
+  /** Of its primary container. An exit is then not that container's own doing. */
+  namespaceLoss?: NamespaceLoss | undefined
 }
 
 /**
@@ -39,6 +42,7 @@ export const isUpToDate = (
   if (container.status === 'dead') return false
   if (!task.desired) return true
   if (container.specHash !== task.desired.specHash) return false
+  if (!joinsCurrentOwners(task, container)) return false
   // A new image waits for the node's next start: users do not expect a replacement while it runs.
   return !(container.startedAt < downtimeEndedAt && hasNewImage(task, container))
 }

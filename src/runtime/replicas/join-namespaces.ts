@@ -1,0 +1,104 @@
+// `service:NAME` in `network_mode`, `pid` and `ipc`: points a replica's task at the container of
+// each owner, which the scheduler keeps on the same host. Without them it gets no container. Pure.
+import type { ContainerCreate } from '../../drivers/docker/container-types.ts'
+import { namespaceOwners } from '../../spec/service/namespaces.ts'
+import type { ServiceSpec } from '../../spec/service/service-spec.ts'
+import { joinedContainers, LABEL } from '../labels.ts'
+import type { ObservedContainer } from '../observed-container.ts'
+import { hasNamespaces } from '../reconciler/shared-namespaces.ts'
+import type { Task, TaskDependency } from '../reconciler/task.ts'
+import type { Replica } from './rollout.ts'
+
+export type OwnerContext = {
+  replicas: readonly Replica[]
+  containers: readonly ObservedContainer[]
+  /** Its `post_start` hooks have succeeded. */
+  hasStarted(container: ObservedContainer): boolean
+  isReady(container: ObservedContainer): boolean
+}
+
+export const joinNamespaces = (task: Task, replica: Replica, context: OwnerContext): Task => {
+  const names = namespaceOwners(replica.spec)
+  if (names.length === 0 || replica.intent !== 'run') return task
+  const owners = findOwners(replica, context)
+  const dependencies = [
+    ...task.dependencies,
+    ...names.flatMap((name) => awaitOwner(replica.spec, name, owners.get(name), context)),
+  ]
+  if (owners.size < names.length) return { ...task, dependencies, joins: [], desired: undefined }
+  const ids = new Map([...owners].map(([name, { id }]) => [name, id]))
+  const { desired } = task
+  return {
+    ...task,
+    dependencies,
+    joins: [...ids.values()],
+    desired: desired && { ...desired, body: withNamespaces(desired.body, replica.spec, ids) },
+  }
+}
+
+/** `ids`: by service name, the container of each owner. */
+export const withNamespaces = (
+  body: ContainerCreate,
+  { networking }: ServiceSpec,
+  ids: ReadonlyMap<string, string>,
+): ContainerCreate => {
+  const { network, pid, ipc } = networking?.namespaces ?? {}
+  const mode = (name: string): string => `container:${ids.get(name)}`
+  return {
+    ...body,
+    Labels: { ...body.Labels, [LABEL.joins]: [...ids.values()].join() },
+    HostConfig: {
+      ...body.HostConfig,
+      ...(network !== undefined && { NetworkMode: mode(network) }),
+      ...(pid !== undefined && { PidMode: mode(pid) }),
+      ...(ipc !== undefined && { IpcMode: mode(ipc) }),
+    },
+  }
+}
+
+/** By service name: the owners' containers, except those that are about to be replaced. */
+const findOwners = (
+  { project, service, spec }: Replica,
+  context: OwnerContext,
+  visited: readonly string[] = [],
+): Map<string, ObservedContainer> => {
+  const path = [...visited, service]
+  const findCurrent = (name: string): ObservedContainer | undefined => {
+    const owner = context.replicas.find(
+      (each) => each.project === project && each.service === name && each.number === 1,
+    )
+    if (owner?.intent !== 'run' || path.includes(name)) return undefined
+    const ownOwners = [...findOwners(owner, context, path).values()].map(({ id }) => id)
+    return context.containers.find(
+      ({ taskId, specHash, status, labels }) =>
+        taskId === owner.id &&
+        specHash === owner.spec.version &&
+        status !== 'dead' &&
+        status !== 'removing' &&
+        joinedContainers(labels).join() === ownOwners.join(),
+    )
+  }
+  return new Map(
+    namespaceOwners(spec).flatMap((name) => {
+      const container = findCurrent(name)
+      return container ? [[name, container] as const] : []
+    }),
+  )
+}
+
+/** `depends_on` applies to every start: a VPN that has just started has no firewall yet. */
+const awaitOwner = (
+  { needs }: ServiceSpec,
+  name: string,
+  container: ObservedContainer | undefined,
+  { hasStarted, isReady }: OwnerContext,
+): TaskDependency[] => {
+  const needsHealth = needs.some(
+    ({ service, condition }) => service === name && condition === 'service_healthy',
+  )
+  if (container && hasNamespaces(container) && (needsHealth ? isReady : hasStarted)(container)) {
+    return []
+  }
+  const description = needsHealth ? `${name} to be healthy` : name
+  return [{ type: 'external', description, blocks: 'every-start' }]
+}
