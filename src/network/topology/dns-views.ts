@@ -1,6 +1,12 @@
 // What DNS answers to each container on this host.
 import type { DnsRecord, DnsView } from '../router/router-config.ts'
-import { type NameEntry, type NameTable, overlayTables, toNameTable } from './name-table.ts'
+import {
+  type NameEntry,
+  type NameTable,
+  normalizeName,
+  overlayTables,
+  toNameTable,
+} from './name-table.ts'
 import {
   findNetworkNames,
   type NetworkNames,
@@ -42,9 +48,10 @@ export const planDnsViews = (
     const attached = Object.keys(endpoint.addresses).flatMap((name) => networks.get(name) ?? [])
     if (attached.length === 0) return []
     const client = { project: service.project, networks: byPrecedence(attached, service) }
-    const { records, pointers } = ofClient(client)
+    const { names, records, pointers } = ofClient(client)
     const overrides = overlayTables([
       findLinks(service, client, services),
+      findExternalLinks(service, names),
       findOwnNames(service, endpoint, client, ofNetwork),
     ])
     return [
@@ -107,6 +114,11 @@ const findLinks = (
       const shared = target && networks.find(({ name }) => findAttachment(target, name))
       return shared ? [[alias, resolveService(target, shared.name)]] : []
     }),
+  )
+
+const findExternalLinks = ({ externalLinks = [] }: TopologyService, names: NameTable): NameTable =>
+  toNameTable(
+    externalLinks.map(({ container, alias }) => [alias, names.get(normalizeName(container)) ?? []]),
   )
 
 /**

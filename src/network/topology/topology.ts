@@ -57,6 +57,7 @@ export type TopologyService = {
   /** To cluster networks only. The primary one comes first. */
   attachments: readonly TopologyAttachment[]
   links: readonly { service: string; alias: string }[]
+  externalLinks?: readonly { container: string; alias: string }[] | undefined
   /** The service has `dns:`, so its queries for other names go to its own servers. */
   hasOwnDns: boolean
   /** It is also on a network that exists on one host only, and is not internal. */

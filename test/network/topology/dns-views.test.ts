@@ -141,12 +141,18 @@ describe('a name that several networks know', () => {
   test('comes from a link before any of them', () => {
     const links = [{ service: 'other', alias: 'db' }]
     assert.equal(answer({ on: { shop_default: {}, outer: {} }, links }), '10.1.0.11')
+    const externalLinks = [{ container: 'shop-app-1', alias: 'db' }]
+    assert.equal(answer({ externalLinks }), APP)
   })
 })
 
 test('other names are forwarded, except with own servers or from internal networks alone', () => {
   const otherNames = (options: Parameters<typeof service>[2]) => {
-    const client = service('shop/app', 20, { on: { inner: {} }, containers: { 200: {} }, ...options })
+    const client = service('shop/app', 20, {
+      on: { inner: {} },
+      containers: { 200: {} },
+      ...options,
+    })
     return plan([client]).viewOf('10.3.0.200').otherNames
   }
   assert.equal(otherNames({}), 'nxdomain')

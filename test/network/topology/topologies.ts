@@ -41,7 +41,11 @@ type ServiceOptions = Partial<Omit<TopologyService, 'endpoints'>> & {
 }
 
 /** A service whose addresses end in `host`. Its containers are local and ready by default. */
-export const service = (key: string, host: number, options: ServiceOptions = {}): TopologyService => {
+export const service = (
+  key: string,
+  host: number,
+  options: ServiceOptions = {},
+): TopologyService => {
   const [project = '', name = ''] = key.split('/')
   const { on = { [`${project}_default`]: {} }, containers = {}, ...rest } = options
   const networks = Object.keys(on) as NetworkName[]

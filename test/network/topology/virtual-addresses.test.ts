@@ -74,7 +74,9 @@ describe('a link address', () => {
 })
 
 test('a container may start once the router is on its networks and has its own view', () => {
-  const services = [service('shop/web', 10, { on: { dual: {}, outer: {} }, containers: { 100: {} } })]
+  const services = [
+    service('shop/web', 10, { on: { dual: {}, outer: {} }, containers: { 100: {} } }),
+  ]
   const addresses = ['10.5.0.100', 'fd00::100', '10.4.0.100']
   assert.equal(isRouted(plan(services).config, addresses), true)
   assert.equal(isRouted(plan(services).config, ['10.5.0.101']), false)

@@ -5,8 +5,17 @@ import { assignExportAddresses } from '../../../src/network/topology/export-addr
 import { ALL_LOCAL, plan, service, topologyOf } from './topologies.ts'
 
 const [STRANGER, FRONT, HIDDEN, APP] = ['10.2.0.200', '10.4.0.201', '10.3.0.202', '10.1.0.203']
-const role = { key: 'role all.redis', names: ['all.redis.serf', 'redis.serf'], address: '172.18.200.1' }
-const legacy = { key: 'shop/old', project: 'shop', names: ['old.shop.serf'], address: '172.18.200.2' }
+const role = {
+  key: 'role all.redis',
+  names: ['all.redis.serf', 'redis.serf'],
+  address: '172.18.200.1',
+}
+const legacy = {
+  key: 'shop/old',
+  project: 'shop',
+  names: ['old.shop.serf'],
+  address: '172.18.200.2',
+}
 const services = [
   service('shop/db', 10, { on: { shop_default: { aliases: ['pg'] } }, containers: { 100: {} } }),
   service('shop/store', 11, { on: { inner: {}, outer: {} }, containers: { 101: {} } }),
@@ -53,7 +62,8 @@ describe('the names in the zone serf', () => {
   })
 
   test('offer nothing to an internal network but the legacy services of its project', () => {
-    for (const name of ['db.shop.serf', 'redis.serf']) assert.equal(resolve(HIDDEN, name), undefined)
+    for (const name of ['db.shop.serf', 'redis.serf'])
+      assert.equal(resolve(HIDDEN, name), undefined)
     assert.deepEqual(reached(HIDDEN, 'old'), [legacy.address])
     const { exports } = assignExportAddresses(topologyOf(services), {
       dockerIds: ALL_LOCAL,
@@ -96,7 +106,10 @@ describe('addresses that exist on one host', () => {
     const { exports } = assign([role])
     assert.deepEqual(assign([], exports).exports, exports)
     const next = assign([{ ...role, key: 'role web' }], exports)
-    assert.deepEqual(Object.keys(next.exports['blog_default'] ?? {}).sort(), ['role web', 'shop/db'])
+    assert.deepEqual(Object.keys(next.exports['blog_default'] ?? {}).sort(), [
+      'role web',
+      'shop/db',
+    ])
   })
 
   test('that run out are reported, with the setting that helps', () => {
