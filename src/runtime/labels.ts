@@ -46,6 +46,8 @@ export const LABEL = {
   initOf: 'io.serfnode.init-of',
   /** On such a container: the position of its hook in `pre_start`. */
   hookIndex: 'io.serfnode.hook-index',
+  /** On a container of a service: the addresses that its host has leased to it. */
+  addresses: 'io.serfnode.addresses',
   /** On a Compose network that Serfnode has created: the hash of its configuration. */
   network: 'io.serfnode.network',
   /** On a founding marker: how far the founding of the role has come. */

@@ -36,6 +36,10 @@ export type ObservedContainer = {
   borrowedVolumes: string[]
   /** Its own anonymous volumes, including those inherited from an earlier container. */
   ownedVolumes: OwnedVolume[]
+  /** Set by the task's source: it must be replaced even if it has the desired spec. */
+  isStale?: boolean
+  /** Set by the task's source: it must be removed before its task can have another container. */
+  isEvicted?: boolean
 }
 
 type ContainerHealth = {

@@ -151,6 +151,12 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
     outcomesFile: REPLICA_OUTCOMES_FILE,
     canConnect: canConnectTcp,
     usedAddresses: readUsedAddresses,
+    routing: {
+      isRouted: () => false,
+      problem: () => undefined,
+      probeAddress: () => undefined,
+      usedAddresses: async () => new Set(),
+    },
     logConfig: () => defaultLogConfig(inspect),
     remoteEngines: () => (view ? engines.remoteEngines(view) : []),
     assignments: (containers, data) => {

@@ -5,20 +5,27 @@ import type { Docker } from './client.ts'
 
 type WakeOnDockerEventOptions = {
   docker: Pick<Docker, 'events'>
-  /** `start`, `die`: of containers that have `label`. `volume`: any volume is created or removed. */
-  event: 'start' | 'die' | 'volume'
+  /**
+   * - `start`, `die`: of containers that have `label`.
+   * - `volume`: any volume is created or removed.
+   * - `network`: any network is removed, or a container leaves it.
+   */
+  event: 'start' | 'die' | 'volume' | 'network'
   label?: string
   wake: { now(): void }
   log: Logger
   signal: AbortSignal
 }
 
+/** Podman says `remove` for a network's `destroy`. */
+const ACTIONS = { volume: ['create', 'destroy'], network: ['destroy', 'remove', 'disconnect'] }
+
 /** Wakes `wake` on each matching Docker event, and resubscribes until the signal aborts. */
 export const wakeOnDockerEvent = async (options: WakeOnDockerEventOptions): Promise<void> => {
   const { docker, event, label = '', wake, log, signal } = options
   const filters: Record<string, string[]> =
-    event === 'volume'
-      ? { type: ['volume'], event: ['create', 'destroy'] }
+    event === 'volume' || event === 'network'
+      ? { type: [event], event: ACTIONS[event] }
       : { type: ['container'], label: [label], event: [event] }
   for (let failures = 0; !signal.aborted; failures++) {
     try {

@@ -101,9 +101,7 @@ const connectNetworks = async (
   { networks = [] }: DesiredContainer,
 ): Promise<void> => {
   try {
-    for (const { name, aliases } of networks) {
-      await docker.connectNetwork(name, id, { aliases: [...aliases] })
-    }
+    for (const { name, ...options } of networks) await docker.connectNetwork(name, id, options)
   } catch (error) {
     await docker.removeContainer(id, { force: true })
     throw error

@@ -12,10 +12,16 @@ export type DependencyContext = Pick<TrackedTask, 'task' | 'history'> & {
 }
 
 /** What keeps the task from being created or started now. */
-export const unmetStartDependencies = (context: DependencyContext): string[] => {
+export const unmetStartDependencies = (
+  context: DependencyContext,
+  step: 'create' | 'start',
+): string[] => {
   const { task, history } = context
   const applicable = task.dependencies.filter(
-    ({ blocks }) => blocks === 'every-start' || (blocks === 'first-start' && !history.hasStarted),
+    ({ blocks }) =>
+      blocks === 'every-start' ||
+      (blocks === 'first-start' && !history.hasStarted) ||
+      (blocks === 'start' && step === 'start'),
   )
   return describeUnmet(applicable, context)
 }

@@ -87,7 +87,7 @@ export const trackTasks = (
     ...exitContext,
     now: clock.now,
     tasks: tasks.map((task) => trackTask(task, containers, memory, { ...clock, ...exitContext })),
-    unwanted: containers.filter(({ taskId }) => !taskIds.has(taskId)),
+    unwanted: containers.filter(({ taskId, isEvicted }) => isEvicted || !taskIds.has(taskId)),
   }
 }
 
@@ -110,7 +110,7 @@ const trackTask = (
 ): TrackedTask => {
   const tracked: TrackedTask = {
     task,
-    containers: containers.filter(({ taskId }) => taskId === task.id),
+    containers: containers.filter(({ taskId, isEvicted }) => taskId === task.id && !isEvicted),
     history: getHistory(memory, task.id),
     activeStep: memory.activeSteps.get(task.id),
   }

@@ -66,7 +66,7 @@ const leaveEnded = ({ task: { desiredState } }: RuleContext): TaskDecision | und
 const createContainer = (context: RuleContext): TaskDecision => {
   const { task, history, containers, input } = context
   const delay =
-    awaitDependencies(context) ??
+    awaitDependencies(context, 'create') ??
     awaitBackoff(Math.max(history.notBefore, history.image.notBefore), input.now)
   if (delay) return delay
   const { desired } = task
@@ -156,7 +156,9 @@ const leaveFinished: ContainerRule = (context, container) => {
 const startContainer = (context: RuleContext, container: ObservedContainer): TaskDecision => {
   const { task, history, input } = context
   const delay =
-    awaitDependencies(context) ?? awaitOwners(context) ?? awaitBackoff(history.notBefore, input.now)
+    awaitDependencies(context, 'start') ??
+    awaitOwners(context) ??
+    awaitBackoff(history.notBefore, input.now)
   const step = { type: 'start', task, container } as const
   return delay ?? awaitPreStart(context, container) ?? { state: 'starting', step }
 }
@@ -169,8 +171,11 @@ const awaitPreStart: ContainerRule = ({ task, hookRecord }, container) => {
     : { state: 'starting', waitingFor: [RUNS_PRE_START], runsPreStart: true }
 }
 
-const awaitDependencies = (context: RuleContext): TaskDecision | undefined => {
-  const waitingFor = unmetStartDependencies(context)
+const awaitDependencies = (
+  context: RuleContext,
+  step: 'create' | 'start',
+): TaskDecision | undefined => {
+  const waitingFor = unmetStartDependencies(context, step)
   return waitingFor.length > 0 ? { state: 'waiting', waitingFor } : undefined
 }
 

@@ -2,6 +2,7 @@
 // service. It holds everything that the reconciler needs, so the reconciler never asks which it is.
 import type { FileToWrite } from '../../drivers/docker/api/archive.ts'
 import type { ContainerCreate, ContainerInspect } from '../../drivers/docker/container-types.ts'
+import type { EndpointOptions } from '../../drivers/docker/endpoint-settings.ts'
 import type { InitHook } from '../../spec/service/hooks.ts'
 import type { FinalState } from '../../spec/task/status.ts'
 import type {
@@ -67,17 +68,21 @@ export type DesiredContainer = {
   warnings: string[]
   /** Its configs and secrets, by path from the root. They are read again before each start. */
   files?: () => Promise<readonly FileToWrite[]>
-  /** Additional networks to connect it to, each with its aliases there. */
-  networks?: readonly { name: string; aliases: readonly string[] }[]
+  /** Additional networks to connect it to before it starts. */
+  networks?: readonly NetworkConnection[]
 }
+
+/** A network's name, with a container's settings on it. */
+export type NetworkConnection = EndpointOptions & { name: string }
 
 export type TaskDependency = DependencyTarget & {
   /**
    * - `first-start`: blocks the task until it has run once under this agent.
    * - `every-start`: blocks every create and start.
+   * - `start`: blocks every start, but lets the container be created.
    * - `create`: is the reason why `desired` is absent. An existing container may still start.
    */
-  blocks: 'first-start' | 'every-start' | 'create'
+  blocks: 'first-start' | 'every-start' | 'start' | 'create'
 }
 
 type DependencyTarget =
@@ -85,8 +90,11 @@ type DependencyTarget =
   | { type: 'task'; taskId: string; condition: ChildDependency['condition'] }
   /** Earlier tasks in the list start first, unless they cannot start now. */
   | { type: 'start-order' }
-  /** Something that only the task's source can judge. It is listed for as long as it is unmet. */
-  | { type: 'external'; description: string }
+  /**
+   * Something that only the task's source can judge. It is listed for as long as it is unmet.
+   * `failure`: why it will not be met without help.
+   */
+  | { type: 'external'; description: string; failure?: string }
 
 /** The node on whose behalf tasks run. */
 export type TaskOwner = {

@@ -41,7 +41,7 @@ export const isUpToDate = (
 ): boolean => {
   if (container.status === 'dead') return false
   if (!task.desired) return true
-  if (container.specHash !== task.desired.specHash) return false
+  if (container.specHash !== task.desired.specHash || container.isStale) return false
   if (!joinsCurrentOwners(task, container)) return false
   // A new image waits for the node's next start: users do not expect a replacement while it runs.
   return !(container.startedAt < downtimeEndedAt && hasNewImage(task, container))

@@ -1,4 +1,5 @@
 import type { ContainerInspect } from '../../drivers/docker/container-types.ts'
+import type { ContainerEndpoint } from '../../network/topology/topology.ts'
 import type { TaskStatus } from '../../spec/task/status.ts'
 import { awaitsPostStart, findHookFailure } from '../hooks/hook-state.ts'
 import type { ImageFetchProgress } from '../images/image-fetcher.ts'
@@ -29,6 +30,12 @@ export type ObservedReplicas = {
   replicas: ReadonlyMap<string, ObservedReplica>
   /** A description of each image that is being fetched. */
   fetching: readonly string[]
+  /** The containers on cluster networks, including those that are about to be created. */
+  endpoints: readonly ContainerEndpoint[]
+  /** By name: the Docker ids of the cluster networks that exist here and are still needed. */
+  networks: ReadonlyMap<string, string>
+  /** Why a network cannot be created on this host. */
+  networkProblems: readonly string[]
 }
 
 /** After this many consecutive failures a replica is not expected to recover by itself. */
@@ -72,6 +79,8 @@ const findFailure = (planned: PlannedTask): string | undefined => {
   const { state, container } = decision
   const { reason, failures, image } = history
   if (image.failures > 0) return image.reason
+  const blocked = findDependencyFailure(planned)
+  if (blocked !== undefined) return blocked
   if (state === 'failed' || failures >= MAX_FAILURES) return reason
   // Retrying does not free a port.
   if (failures > 0 && PORT_CONFLICT.test(reason ?? '')) return reason
@@ -82,4 +91,12 @@ const findFailure = (planned: PlannedTask): string | undefined => {
   if (state !== 'running' || container?.health?.status !== 'unhealthy') return undefined
   const lastLine = container.health.output.split('\n').at(-1)
   return `is unhealthy${lastLine ? `: ${lastLine}` : ''}`
+}
+
+/** While the old container of an update runs on, the status does not show that its task waits. */
+const findDependencyFailure = ({ task, decision }: PlannedTask): string | undefined => {
+  const isOutdated = decision.container?.specHash !== task.desired?.specHash
+  if (decision.state !== 'waiting' && !(decision.state === 'running' && isOutdated))
+    return undefined
+  return task.dependencies.flatMap((each) => (each.type === 'external' && each.failure) || [])[0]
 }

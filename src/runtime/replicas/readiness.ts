@@ -5,6 +5,9 @@ import { joinHostPort } from '../../lib/net.ts'
 import { pause } from '../../lib/time.ts'
 import { awaitsPostStart } from '../hooks/hook-state.ts'
 import { createKeyedJobs } from '../keyed-jobs.ts'
+import { ipv4Addresses } from '../networks/held-addresses.ts'
+import { addressesOf } from '../networks/replica-addresses.ts'
+import type { Routing } from '../networks/replica-networks.ts'
 import { type ObservedContainer, runKey } from '../observed-container.ts'
 import { isHealthy } from '../reconciler/health-policy.ts'
 import { getHistory, type ReconcilerMemory } from '../reconciler/memory.ts'
@@ -41,8 +44,34 @@ export const isReady = (
   return container.health ? isHealthy(container, history) : history.run?.hasPassedProbe === true
 }
 
-/** The address at which the host's node reaches a container, if there is one. */
-export const containerAddress = (
+/** The addresses by which clients reach a container. */
+export const servingAddresses = (
+  container: ContainerInspect | undefined,
+  gateway: string,
+): string[] => {
+  if (!container) return []
+  const routed = Object.values(addressesOf(container)).flatMap(({ ipv4, ipv6 }) =>
+    ipv6 ? [ipv4, ipv6] : ipv4,
+  )
+  return routed.length > 0 ? routed : [directAddress(container, gateway) ?? []].flat()
+}
+
+/** The addresses by which the host's node reaches it. Undefined until the router leads there. */
+export const probeAddresses = (
+  container: ContainerInspect | undefined,
+  gateway: string,
+  routing: Pick<Routing, 'isRouted' | 'probeAddress'>,
+): string[] | undefined => {
+  const routed = ipv4Addresses(addressesOf(container))
+  if (routed.length === 0) return servingAddresses(container, gateway)
+  const links = routed.flatMap(
+    (ipv4) => (routing.isRouted([ipv4]) && routing.probeAddress(ipv4)) || [],
+  )
+  return links.length > 0 ? links : undefined
+}
+
+/** The node has no way to a container that is only on networks such as macvlan. */
+const directAddress = (
   { HostConfig, NetworkSettings }: Pick<ContainerInspect, 'HostConfig' | 'NetworkSettings'>,
   gateway: string,
 ): string | undefined => {
@@ -58,13 +87,13 @@ export const needsPortProbe = (
 export const toPortProbe = (
   container: ObservedContainer,
   { spec }: Replica,
-  address: string | undefined,
+  addresses: readonly string[],
 ): PortProbe => {
   const hasDeclaredPorts = spec.listens.length > 0
   const ports = hasDeclaredPorts ? spec.listens : spec.exposes
   return {
     container,
-    addresses: address === undefined ? [] : ports.map((port) => joinHostPort(address, port)),
+    addresses: addresses.flatMap((address) => ports.map((port) => joinHostPort(address, port))),
     timeoutMs: hasDeclaredPorts ? DECLARED_PORTS_TIMEOUT_MS : EXPOSED_PORTS_TIMEOUT_MS,
   }
 }
@@ -94,6 +123,8 @@ export const createPortProbes = ({
   return {
     /** Runs these probes and cancels all others. */
     sync: (probes: readonly PortProbe[]): void =>
-      jobs.sync(new Map(probes.map((probe) => [runKey(probe.container), probe]))),
+      jobs.sync(
+        new Map(probes.map((probe) => [`${runKey(probe.container)} ${probe.addresses}`, probe])),
+      ),
   }
 }

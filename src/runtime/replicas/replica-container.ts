@@ -1,13 +1,14 @@
-import type { ContainerCreate, HostConfig } from '../../drivers/docker/container-types.ts'
+import type { ContainerCreate, HostConfig, PortMap } from '../../drivers/docker/container-types.ts'
 import { updateOrder } from '../../spec/service/service-spec.ts'
 import { toFilesToWrite } from '../files/container-files.ts'
 import { toHookLabel } from '../hooks/hook-label.ts'
 import type { LocalImageNames } from '../images/find-image.ts'
 import { LABEL } from '../labels.ts'
+import { replicaPortBindings } from '../ports/port-bindings.ts'
 import type { DesiredContainer } from '../reconciler/task.ts'
 import { type Replica, type ReplicaSlot, replicaId } from './rollout.ts'
 
-/** The network that all replicas of a host share. */
+/** The network of a host's node and its legacy replicas, and the uplink of its router. */
 export const REPLICA_NETWORK = 'serfnode'
 
 /**
@@ -41,8 +42,11 @@ export const replicaContainer = (
 ): DesiredContainer => {
   const { project, service, number, spec } = replica
   const name = replicaName(replica)
-  const body = serviceContainerBody(replica, environment)
-  const hasOwnAddress = spec.has_udp && spec.host.NetworkMode === undefined
+  const body = withPorts(
+    serviceContainerBody(replica, environment),
+    replicaPortBindings(spec, number),
+  )
+  const hasOwnAddress = !spec.networking && spec.has_udp && spec.host.NetworkMode === undefined
   return {
     // The container that it replaces keeps the name until this one is ready.
     name:
@@ -64,7 +68,20 @@ export const replicaContainer = (
     specHash: spec.version,
     warnings: [],
     files: async () => toFilesToWrite(spec.files),
-    networks: spec.networks,
+    ...(!spec.networking && { networks: spec.networks }),
+  }
+}
+
+const withPorts = (body: ContainerCreate, bindings: PortMap): ContainerCreate => {
+  const ports = Object.keys(bindings)
+  if (ports.length === 0) return body
+  return {
+    ...body,
+    ExposedPorts: { ...body.ExposedPorts, ...Object.fromEntries(ports.map((port) => [port, {}])) },
+    HostConfig: {
+      ...body.HostConfig,
+      PortBindings: { ...body.HostConfig?.PortBindings, ...bindings },
+    },
   }
 }
 
@@ -84,7 +101,7 @@ export const serviceContainerBody = (
   { dns, logConfig, images }: Omit<ReplicaEnvironment, 'takenNames'>,
 ): ContainerCreate => {
   const { host, container } = spec
-  const networkConfig: HostConfig = {
+  const legacyNetwork: HostConfig = {
     NetworkMode: REPLICA_NETWORK,
     Dns: [dns],
     DnsSearch: [`${project}.serf`, 'serf', ...(host.DnsSearch ?? [])],
@@ -106,7 +123,7 @@ export const serviceContainerBody = (
     HostConfig: {
       ...(logConfig && { LogConfig: logConfig }),
       ...host,
-      ...(host.NetworkMode === undefined && networkConfig),
+      ...(!spec.networking && host.NetworkMode === undefined && legacyNetwork),
       RestartPolicy: { Name: 'no' },
     },
   }

@@ -3,7 +3,9 @@ import { DEFAULT_UNHEALTHY_RESTARTS } from '../../spec/container/restart.ts'
 import { isJob, isRestartedWhenUnhealthy } from '../../spec/service/service-spec.ts'
 import type { UnhealthyRestarts } from '../../spec/types.ts'
 import type { ImageFetchProgress } from '../images/image-fetcher.ts'
-import type { Task, TaskDependency } from '../reconciler/task.ts'
+import { withNetworks } from '../networks/container-networks.ts'
+import type { ReplicaNetworking } from '../networks/replica-networks.ts'
+import type { DesiredContainer, Task, TaskDependency } from '../reconciler/task.ts'
 import type { HostAssignments } from './assignments.ts'
 import { PORT_PUBLISHER } from './published-ports.ts'
 import { type ReplicaEnvironment, replicaContainer, replicaName } from './replica-container.ts'
@@ -16,6 +18,8 @@ export type ReplicaTaskContext = ReplicaEnvironment & {
   fetching: ReadonlyMap<string, ImageFetchProgress>
   /** By replica id. */
   desiredStates?: ReadonlyMap<string, Task['desiredState']>
+  /** By replica id. */
+  networking?: ReadonlyMap<string, ReplicaNetworking>
 }
 
 export const toReplicaTask = (replica: Replica, context: ReplicaTaskContext): Task => {
@@ -28,8 +32,11 @@ export const toReplicaTask = (replica: Replica, context: ReplicaTaskContext): Ta
     image: context.images.get(spec.version) ?? spec.image,
     // The image fetcher gets the exact image that the spec pins.
     pull: 'never',
-    desired: intent === 'run' ? replicaContainer(replica, context) : undefined,
-    dependencies: intent === 'run' ? toDependencies(replica, context) : toKeptDependencies(replica),
+    desired: intent === 'run' ? toDesiredContainer(replica, context) : undefined,
+    dependencies: [
+      ...(intent === 'run' ? toDependencies(replica, context) : toKeptDependencies(replica)),
+      ...(context.networking?.get(id)?.dependencies ?? []),
+    ],
     restart: intent === 'drain' ? { policy: 'no' } : spec.restart,
     // A container that has never run is not started just to be replaced or removed.
     desiredState: intent === 'run' ? context.desiredStates?.get(id) : 'created',
@@ -38,6 +45,12 @@ export const toReplicaTask = (replica: Replica, context: ReplicaTaskContext): Ta
     sharesNodeNetwork: false,
     persistsManualStop: true,
   }
+}
+
+const toDesiredContainer = (replica: Replica, context: ReplicaTaskContext): DesiredContainer => {
+  const desired = replicaContainer(replica, context)
+  const settings = context.networking?.get(replica.id)?.settings
+  return settings ? { ...desired, ...withNetworks(desired.body, settings) } : desired
 }
 
 /** An old version is restarted regardless of what its successor waits for. A job's never is. */

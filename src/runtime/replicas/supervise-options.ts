@@ -2,20 +2,24 @@ import type { ContainerInspect, HostConfig } from '../../drivers/docker/containe
 import type { Logger } from '../../lib/log.ts'
 import type { RuntimeDocker } from '../docker.ts'
 import type { ImageFetcherOptions } from '../images/image-fetcher.ts'
+import type { ReplicaNetworksOptions } from '../networks/replica-networks.ts'
 import type { ObservedContainer } from '../observed-container.ts'
 import type { HostAssignments } from './assignments.ts'
 import type { ObservedReplicas } from './observed-replicas.ts'
 
 /** What the supervisor of a host's replicas needs from its node. */
-export type SuperviseReplicasOptions = {
-  docker: RuntimeDocker & ImageFetcherOptions['docker']
+export type SuperviseReplicasOptions = Pick<
+  ReplicaNetworksOptions,
+  'routing' | 'extraEndpoints'
+> & {
+  docker: RuntimeDocker & ImageFetcherOptions['docker'] & ReplicaNetworksOptions['docker']
   /** The engines of the other live hosts, from which images can be copied. */
   remoteEngines: ImageFetcherOptions['remoteEngines']
   /** The container of the host's node. */
   node: ContainerInspect
   /** What must run here, given the containers and the data on this host. */
   assignments(containers: readonly ObservedContainer[], data: readonly string[]): HostAssignments
-  /** The DNS server of the replicas. */
+  /** The DNS server of legacy replicas. */
   dns: string
   /** The host's address on the replicas' network. */
   gateway: string

@@ -6,6 +6,8 @@ import { monotonicNow } from '../../lib/time.ts'
 import type { LocalImageNames } from '../images/find-image.ts'
 import { createImageFetcher, type ImageFetchProgress } from '../images/image-fetcher.ts'
 import { LABEL } from '../labels.ts'
+import type { NetworkObservation } from '../networks/network-keeper.ts'
+import { createReplicaNetworks, type NetworkPass } from '../networks/replica-networks.ts'
 import { type ObservedContainer, toObservedContainer } from '../observed-container.ts'
 import {
   createReconciler,
@@ -28,10 +30,11 @@ import {
 import { type ObservedReplica, toObservedReplica } from './observed-replicas.ts'
 import { createOutcomeKeeper, type OutcomeKeeper } from './outcomes/outcome-keeper.ts'
 import {
-  containerAddress,
   createPortProbes,
   isReady,
   needsPortProbe,
+  probeAddresses,
+  servingAddresses,
   toPortProbe,
 } from './readiness.ts'
 import { HOST_VOLUME_SCOPE } from './replica-container.ts'
@@ -54,6 +57,7 @@ type HostObservation = {
   containers: readonly ObservedContainer[]
   assignments: HostAssignments
   images: LocalImageNames
+  engine: NetworkObservation
   /** Queried only while a container is draining. */
   usedAddresses: ReadonlySet<string> | undefined
 }
@@ -64,6 +68,7 @@ type DesiredReplicas = DesiredTasks &
     /** By replica id. */
     replicas: ReadonlyMap<string, Replica>
     fetching: ReadonlyMap<string, ImageFetchProgress>
+    network: NetworkPass
   }
 
 /** Docker events trigger a pass for every change, so this only covers lost events. */
@@ -106,13 +111,18 @@ export const superviseReplicas = (options: SuperviseReplicasOptions) => {
 const volumeScopeOf = (node: ContainerInspect): string =>
   swarmTaskSlot(node.Config.Labels) ?? HOST_VOLUME_SCOPE
 
+const readUsedAddresses = async ({ usedAddresses, routing }: SuperviseReplicasOptions) =>
+  new Set(
+    (await Promise.all([usedAddresses(), routing.usedAddresses()])).flatMap((set) => [...set]),
+  )
+
 const createReplicaSource = (
   options: SuperviseReplicasOptions,
   reconciler: ReconcilerHandle,
   cache: EngineCache,
   outcomes: OutcomeKeeper,
 ): TaskSource<HostObservation, DesiredReplicas> => {
-  const { docker, node, dns, gateway, drainMs, log, signal } = options
+  const { docker, node, dns, gateway, drainMs, routing, log, signal } = options
   const { memory, wake, onProbeSuccess } = reconciler
   const fetcher = createImageFetcher({
     docker,
@@ -128,13 +138,13 @@ const createReplicaSource = (
   })
   const statusTracker = createStatusTracker(log, monotonicNow)
   const names = createNameKeeper(docker, log)
+  const networks = createReplicaNetworks({ ...options, wake })
   const owner = { containerId: node.Id, volumeScope: volumeScopeOf(node) }
   let previous: RolloutPlan = { replicas: [], draining: new Map(), wakeAt: 0 }
   let previousReadyIds = ''
 
   const isContainerReady = (container: ObservedContainer) =>
     isReady(container, memory, monotonicNow())
-  const findAddress = (inspect?: ContainerInspect) => inspect && containerAddress(inspect, gateway)
   const planHandovers = ({ rollout, containers }: DesiredReplicas) =>
     planNameHandovers(rollout.replicas, containers, isContainerReady)
 
@@ -146,14 +156,20 @@ const createReplicaSource = (
       containers,
       await cache.data(containers.map(({ id }) => id)),
     )
+    const [images, engine, usedAddresses] = await Promise.all([
+      cache.images(assignments),
+      networks.observe(assignments),
+      previous.draining.size > 0 ? readUsedAddresses(options) : undefined,
+    ])
     return {
       inspects: new Map(inspects.map((inspect) => [inspect.Id, inspect])),
       containers: containers
         .filter(({ taskId }) => Object.hasOwn(assignments, parseReplicaId(taskId).project))
         .map((container) => withReplaceTimeout(container, assignments)),
       assignments,
-      images: await cache.images(assignments),
-      usedAddresses: previous.draining.size > 0 ? await options.usedAddresses() : undefined,
+      images,
+      engine,
+      usedAddresses,
     }
   }
 
@@ -174,7 +190,8 @@ const createReplicaSource = (
       drainMs,
       now: monotonicNow(),
       isReady: isContainerReady,
-      hasConnections: ({ id }) => usedAddresses?.has(findAddress(inspects.get(id)) ?? '') ?? false,
+      hasConnections: ({ id }) =>
+        servingAddresses(inspects.get(id), gateway).some((ip) => usedAddresses?.has(ip)),
     })
     // The failures of the previous version say nothing about the new one.
     for (const { id } of findInPlaceUpdates(previous, rollout)) memory.histories.delete(id)
@@ -186,6 +203,7 @@ const createReplicaSource = (
     const { containers, inspects, assignments, images } = observation
     const fetching = fetchMissingImages(observation)
     const rollout = advanceRollout(observation)
+    const network = networks.plan({ ...observation, replicas: rollout.replicas })
     const takenNames = new Set(containers.map(({ name }) => name))
     const context = {
       assignments,
@@ -193,6 +211,7 @@ const createReplicaSource = (
       images,
       takenNames,
       desiredStates: outcomes.plan(rollout.replicas, containers),
+      networking: network.replicas,
       dns,
       logConfig: options.logConfig(),
     }
@@ -200,7 +219,8 @@ const createReplicaSource = (
     const tasks = [...replicas.values()].map((replica) => toReplicaTask(replica, context))
     return {
       tasks,
-      containers,
+      containers: network.containers,
+      network,
       owner,
       downtimeEndedAt: engineDownUntil(node),
       inspects,
@@ -215,7 +235,8 @@ const createReplicaSource = (
       containers.flatMap((container) => {
         const replica = replicas.get(container.taskId)
         if (!replica || !needsPortProbe(container, memory)) return []
-        return toPortProbe(container, replica, findAddress(inspects.get(container.id)))
+        const addresses = probeAddresses(inspects.get(container.id), gateway, routing)
+        return addresses ? toPortProbe(container, replica, addresses) : []
       }),
     )
 
@@ -241,7 +262,12 @@ const createReplicaSource = (
       observed.set(result.task.id, replica ? outcomes.report(replica, result, current) : current)
     }
     const descriptions = [...fetching.values()].map(({ description }) => description)
-    options.onObserved({ rollout, fetching: descriptions, replicas: observed })
+    options.onObserved({
+      rollout,
+      fetching: descriptions,
+      replicas: observed,
+      ...desired.network.report(observed),
+    })
   }
 
   const report = (desired: DesiredReplicas, result: PassResult): number => {
@@ -252,7 +278,7 @@ const createReplicaSource = (
     // pass.
     const hasChanged = result.hasFinalStatesChanged || readyIds.join() !== previousReadyIds
     previousReadyIds = readyIds.join()
-    return hasChanged ? monotonicNow() : desired.rollout.wakeAt
+    return hasChanged ? monotonicNow() : Math.min(desired.rollout.wakeAt, desired.network.wakeAt)
   }
 
   return {

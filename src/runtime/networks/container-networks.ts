@@ -1,0 +1,154 @@
+// The network settings of a service's container, as Compose makes them, but with the addresses that
+// the host has leased and with its router as the DNS server. Pure.
+import type { ContainerCreate } from '../../drivers/docker/container-types.ts'
+import { toEndpointSettings } from '../../drivers/docker/endpoint-settings.ts'
+import type { NetworkAttachment } from '../../spec/service/networking.ts'
+import type { ServiceSpec } from '../../spec/service/service-spec.ts'
+import { LABEL } from '../labels.ts'
+import type { NetworkConnection } from '../reconciler/task.ts'
+import type { HostAssignments } from '../replicas/assignments.ts'
+import { replicaName } from '../replicas/replica-container.ts'
+import { formatAddressLabel } from './held-addresses.ts'
+import type { ContainerAddresses } from './leases.ts'
+
+/** Plain data, so that a host can send it to the CLI for a one-off container. */
+export type ContainerNetworks = {
+  /** The primary network comes first. */
+  connections: readonly NetworkConnection[]
+  addresses: ContainerAddresses
+  /** The router on the first cluster network. Absent if the container is on none. */
+  dns?: string | undefined
+}
+
+export type ServiceContainer = {
+  project: string
+  service: string
+  spec: ServiceSpec
+  /** The container's name. */
+  name: string
+  /** Whether it answers to the names of its service. */
+  usesAliases: boolean
+}
+
+const INTERFACE_NAME_OPTION = 'com.docker.network.endpoint.ifname'
+
+export const planContainerNetworks = (
+  container: ServiceContainer,
+  addresses: ContainerAddresses,
+  assignments: HostAssignments,
+): ContainerNetworks => {
+  const { project, service, spec } = container
+  const attachments = spec.networking?.attachments ?? []
+  const routed = attachments.find(({ network }) => network.scope === 'cluster')
+  const assigned =
+    routed && assignments[project]?.services[service]?.networks?.[routed.network.name]
+  const connections = attachments.map((attachment) => ({
+    ...commonOptions(attachment),
+    ...(attachment.network.scope === 'host'
+      ? hostScopeOptions(attachment, container, assignments)
+      : {
+          address: addresses[attachment.network.name]?.ipv4,
+          address6: addresses[attachment.network.name]?.ipv6,
+          aliases: clusterAliases(attachment, container, assignments),
+          ...(spec.networking?.external_links && { links: externalLinks(spec) }),
+        }),
+  }))
+  return { connections, addresses, dns: assigned?.layout.router }
+}
+
+/** Puts the container on its primary network. It must be connected to `networks` before it starts. */
+export const withNetworks = (
+  body: ContainerCreate,
+  { connections: [primary, ...networks], addresses, dns }: ContainerNetworks,
+): { body: ContainerCreate; networks: NetworkConnection[] } => ({
+  body: {
+    ...body,
+    Labels: { ...body.Labels, [LABEL.addresses]: formatAddressLabel(addresses) },
+    HostConfig: {
+      ...body.HostConfig,
+      ...(primary && { NetworkMode: primary.name }),
+      ...(dns !== undefined && { Dns: [dns, ...(body.HostConfig?.Dns ?? [])] }),
+    },
+    ...(primary && {
+      NetworkingConfig: { EndpointsConfig: { [primary.name]: toEndpointSettings(primary) } },
+    }),
+  },
+  networks,
+})
+
+const commonOptions = (attachment: NetworkAttachment): NetworkConnection => {
+  const { network, driver_opts, interface_name } = attachment
+  return {
+    name: network.name,
+    macAddress: attachment.mac_address,
+    linkLocalAddresses: attachment.link_local_ips,
+    gatewayPriority: attachment.gw_priority,
+    driverOptions: interface_name
+      ? { ...driver_opts, [INTERFACE_NAME_OPTION]: interface_name }
+      : driver_opts,
+  }
+}
+
+const hostScopeOptions = (
+  { aliases, ipv4_address, ipv6_address }: NetworkAttachment,
+  container: ServiceContainer,
+  assignments: HostAssignments,
+): Omit<NetworkConnection, 'name'> => {
+  const { name, service, usesAliases } = container
+  const links = dockerLinks(container, assignments)
+  return {
+    address: ipv4_address,
+    address6: ipv6_address,
+    aliases: [name, ...(usesAliases ? [service, ...aliases] : [])],
+    ...(links.length > 0 && { links }),
+  }
+}
+
+const dockerLinks = (
+  { project, spec }: ServiceContainer,
+  assignments: HostAssignments,
+): string[] => [
+  ...(spec.networking?.links ?? []).flatMap(({ service, alias }) => {
+    const target = assignments[project]?.services[service]
+    if (!target) return []
+    return target.numbers.map(
+      (number) => `${replicaName({ project, service, number, spec: target.spec })}:${alias}`,
+    )
+  }),
+  ...externalLinks(spec),
+]
+
+const externalLinks = ({ networking }: ServiceSpec): string[] =>
+  (networking?.external_links ?? []).map(({ container, alias }) => `${container}:${alias}`)
+
+/**
+ * Docker answers for an alias before it asks the router, and knows only this host's containers. So
+ * a name is an alias only if it stands for no virtual address and for no other service.
+ */
+const clusterAliases = (
+  { network, aliases }: NetworkAttachment,
+  container: ServiceContainer,
+  assignments: HostAssignments,
+): string[] => {
+  const { name, service, spec, usesAliases } = container
+  if (!usesAliases || spec.networking?.addressing !== 'direct') return []
+  const shared = namesOfOtherServices(network.name, container, assignments)
+  return [name, service, ...aliases].filter((alias) => !shared.has(alias.toLowerCase()))
+}
+
+const namesOfOtherServices = (
+  networkName: string,
+  self: ServiceContainer,
+  assignments: HostAssignments,
+): Set<string> => {
+  const names = Object.entries(assignments).flatMap(([project, { services }]) =>
+    Object.entries(services).flatMap(([service, { spec }]) => {
+      const attachment = spec.networking?.attachments.find(
+        ({ network }) => network.name === networkName,
+      )
+      const isSelf = project === self.project && service === self.service
+      return attachment && !isSelf ? [service, ...attachment.aliases] : []
+    }),
+  )
+  return new Set(names.map((name) => name.toLowerCase()))
+}

@@ -1,0 +1,141 @@
+// Keeps this host's Docker networks as `planNetworks` decides. Each step runs in the background, so
+// that it overlaps the work on containers.
+import type { Docker } from '../../drivers/docker/client.ts'
+import { isDockerError } from '../../drivers/docker/errors.ts'
+import { wakeOnDockerEvent } from '../../drivers/docker/wake-on-event.ts'
+import { describeError } from '../../lib/errors.ts'
+import type { Logger } from '../../lib/log.ts'
+import { backoffMs, monotonicNow } from '../../lib/time.ts'
+import { ignoreNotFound } from '../remove-container.ts'
+import type { HostAssignments } from '../replicas/assignments.ts'
+import { type DesiredNetwork, desiredNetworks } from './desired-networks.ts'
+import {
+  type EngineNetworks,
+  isOurs,
+  type NetworkPlan,
+  type NetworkStep,
+  planNetworks,
+  sharesAddresses,
+} from './plan-networks.ts'
+
+export type NetworkKeeperOptions = {
+  docker: Pick<
+    Docker,
+    'listNetworks' | 'createNetwork' | 'removeNetwork' | 'listContainers' | 'events'
+  >
+  /** Requests another pass. */
+  wake(): void
+  log: Logger
+  signal: AbortSignal
+}
+
+export type NetworkObservation = EngineNetworks & {
+  /** The networks whose step was running at the time, so that this may not show its result. */
+  busy: ReadonlySet<string>
+}
+
+export type NetworkState = Omit<NetworkPlan, 'steps'> & {
+  /** When a failed step is due again. */
+  wakeAt: number
+}
+
+type StepFailure = { reason: string; count: number; retryAt: number }
+
+const RETRY = { firstMs: 500, maxMs: 10_000 }
+const NOTHING: NetworkObservation = { networks: [], containers: [], busy: new Set() }
+
+export const createNetworkKeeper = ({ docker, wake, log, signal }: NetworkKeeperOptions) => {
+  const running = new Set<string>()
+  /** By `stepKey`. */
+  const failures = new Map<string, StepFailure>()
+  /** Until the first look, an earlier agent may have left some. */
+  let mayOwnNetworks = true
+  let isWatching = false
+
+  /** A network that was removed or left may be what a failed step has been waiting for. */
+  const onNetworkEvent = (): void => {
+    for (const failure of failures.values()) failure.retryAt = 0
+    wake()
+  }
+
+  const watch = (): void => {
+    if (isWatching) return
+    isWatching = true
+    void wakeOnDockerEvent({ docker, event: 'network', wake: { now: onNetworkEvent }, log, signal })
+  }
+
+  const execute = async (step: NetworkStep, engine: EngineNetworks): Promise<void> => {
+    running.add(step.name)
+    try {
+      if (step.type === 'create') await docker.createNetwork(step.name, step.desired.options)
+      else await ignoreNotFound(docker.removeNetwork(step.id))
+      failures.delete(stepKey(step))
+      log.info({}, `${step.type}d the network ${step.name}`)
+    } catch (error) {
+      const count = failures.get(stepKey(step))?.count ?? 0
+      const reason =
+        step.type === 'create' ? explainCreate(error, step.desired, engine) : describeError(error)
+      const retryAt = monotonicNow() + backoffMs(count, RETRY)
+      failures.set(stepKey(step), { reason, count: count + 1, retryAt })
+      if (count === 0 && !signal.aborted) log.warn({ error: reason }, 'a network failed; retrying')
+    } finally {
+      running.delete(step.name)
+      wake()
+    }
+  }
+
+  return {
+    /** Costs no engine call on a host that has no such networks and needs none. */
+    async observe(assignments: HostAssignments): Promise<NetworkObservation> {
+      const isNeeded = usesNetworks(assignments) || running.size > 0
+      if (!isNeeded && !mayOwnNetworks) return NOTHING
+      const busy = new Set(running)
+      const [networks, containers] = await Promise.all([
+        docker.listNetworks(),
+        docker.listContainers({ all: true }),
+      ])
+      mayOwnNetworks = isNeeded || networks.some(isOurs)
+      if (mayOwnNetworks) watch()
+      return { networks, containers, busy }
+    },
+
+    /** Starts the steps that are due. */
+    reconcile(assignments: HostAssignments, observation: NetworkObservation): NetworkState {
+      const { steps, ...plan } = planNetworks(
+        desiredNetworks(assignments),
+        observation,
+        (project) => Object.hasOwn(assignments, project),
+      )
+      const keys = new Set(steps.map(stepKey))
+      for (const key of failures.keys()) if (!keys.has(key)) failures.delete(key)
+      let wakeAt = Number.POSITIVE_INFINITY
+      for (const step of steps) {
+        const failure = failures.get(stepKey(step))
+        // A removal may fail once because a container is just leaving.
+        const isReported = failure && (step.type === 'create' || failure.count > 2)
+        if (isReported && plan.pending.has(step.name)) plan.pending.set(step.name, failure.reason)
+        if (running.has(step.name) || observation.busy.has(step.name)) continue
+        if (failure && failure.retryAt > monotonicNow()) wakeAt = Math.min(wakeAt, failure.retryAt)
+        else void execute(step, observation)
+      }
+      return { ...plan, wakeAt }
+    },
+  }
+}
+
+const usesNetworks = (assignments: HostAssignments): boolean =>
+  Object.values(assignments).some(({ services }) =>
+    Object.values(services).some(({ spec }) => spec.networking?.attachments.length),
+  )
+
+const stepKey = (step: NetworkStep): string =>
+  step.type === 'create' ? `${step.name} ${step.desired.configHash}` : step.id
+
+const explainCreate = (error: unknown, desired: DesiredNetwork, engine: EngineNetworks): string => {
+  const reason = describeError(error)
+  if (!isDockerError(error) || error.facts['status'] === undefined) return reason
+  const other = engine.networks.find((network) => sharesAddresses(network, desired))
+  return other
+    ? `${reason}; the network ${other.Name} has these addresses: remove it, or choose another subnet under ipam`
+    : `${reason}; check the network's driver, driver_opts and ipam in the Compose file`
+}
