@@ -25,7 +25,7 @@ import { redirectToProxy } from '../../network/proxy/redirect.ts'
 import type { Settings } from '../../spec/types.ts'
 import type { BootRecord } from '../node/boot.ts'
 import { containerAddress, type LocalEngine } from '../node/local-node.ts'
-import { PROXY_DIR } from '../node/paths.ts'
+import { PROXY_CERTIFICATE_FILE, PROXY_DIR, TUNNEL_SOCKET } from '../node/paths.ts'
 import { toHelperEngine } from './advertise-context.ts'
 import { createNearbyMembers } from './nearby-members.ts'
 import { checkRemoteProxies } from './proxy-check.ts'
@@ -48,7 +48,6 @@ const RETRY_MS = 2_000
 const LINGER_MS = 600_000
 /** Marks that the redirect rule is installed. Both are gone when the container restarts. */
 const REDIRECT_MARKER_FILE = `${PROXY_DIR}/redirected`
-const CERTIFICATE_FILE = `${PROXY_DIR}/cluster.pem`
 
 type HostServiceRoutes = { address: string; endpoints: readonly ProxyRoute[] }
 type PublishedNames = { services: readonly NodeInfo[]; endpoints: ReadonlyMap<string, Endpoint> }
@@ -110,7 +109,7 @@ export const createNodeProxy = (options: NodeProxyOptions) => {
     endpoints: [...(hasLocalClients ? endpoints : []), ...(hostRoutes?.endpoints ?? [])],
     ...(hostRoutes && { serviceAddress: hostRoutes.address }),
     unreachable,
-    ...(hasCertificate && { certificate: CERTIFICATE_FILE }),
+    ...(hasCertificate && { certificate: PROXY_CERTIFICATE_FILE }),
     ...(boot.forwarder_port !== undefined &&
       address && {
         served: {
@@ -118,6 +117,7 @@ export const createNodeProxy = (options: NodeProxyOptions) => {
           port: forwarder_port,
           address,
           ports: servedPorts,
+          ...(settings.host && { tunnelSocket: TUNNEL_SOCKET }),
         },
       }),
   })
@@ -224,7 +224,7 @@ export const createNodeProxy = (options: NodeProxyOptions) => {
     useSecret: async (secret: Buffer | undefined): Promise<void> => {
       if (secret) {
         await mkdir(PROXY_DIR, { recursive: true, mode: 0o700 })
-        await writeAtomic(CERTIFICATE_FILE, createProxyCertificate(secret), 0o600)
+        await writeAtomic(PROXY_CERTIFICATE_FILE, createProxyCertificate(secret), 0o600)
       }
       hasCertificate = secret !== undefined
       wake.now()

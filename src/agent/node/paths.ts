@@ -19,6 +19,8 @@ export const CLUSTER_STATE_FILE = `${STATE_DIR}/work.json`
 export const KV_FILE = `${STATE_DIR}/kv.json`
 /** The id of this host, and the virtual addresses of services on it. */
 export const SERVICES_FILE = `${STATE_DIR}/services.json`
+/** The last known addresses and WireGuard keys of the other hosts. */
+export const TUNNEL_PEERS_FILE = `${STATE_DIR}/tunnel-peers.json`
 /** The replicas that have exited for good. */
 export const REPLICA_EXITS_FILE = `${STATE_DIR}/service-ends.json`
 /** The state, exit code and volumes of those replicas, which outlast their containers. */
@@ -65,6 +67,10 @@ export const DNS_DIR = `${RUN_DIR}/dns`
 export const SERVICE_NAMES_FILE = `${DNS_DIR}/services/names`
 /** The proxy's configuration, certificate and key. */
 export const PROXY_DIR = `${RUN_DIR}/forward`
+export const PROXY_CERTIFICATE_FILE = `${PROXY_DIR}/cluster.pem`
+export const PROXY_UID = 60_002
+/** Where the proxy passes the connections of the tunnel's TCP fallback. */
+export const TUNNEL_SOCKET = `${RUN_DIR}/tunnel.sock`
 /** Serves the HTTP API with full rights. Children cannot see it. */
 export const CONTROL_SOCKET = `${RUN_DIR}/control.sock`
 /** Serf's uid and gid. It is high so that it never matches a group on the host. */

@@ -17,6 +17,8 @@ export type ProxySpec = {
     /** The address on which `ports` listen. */
     address: string
     ports: readonly number[]
+    /** On a host: the agent's socket for the TCP fallback of the tunnel. */
+    tunnelSocket?: string
   }
   /**
    * The path of the cluster's certificate and key. Without it there is no traffic between proxies.
@@ -39,6 +41,7 @@ export type HaproxyBackend = {
 
 /** The suffix of the SNI by which a proxy requests a port from another. */
 export const SNI_SUFFIX = '.port.serfnode'
+export const TUNNEL_SNI = `tunnel${SNI_SUFFIX}`
 
 /** Mutual TLS between proxies: both present the cluster's certificate. */
 export const tlsOptions = (certificate: string): string =>

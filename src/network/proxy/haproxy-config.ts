@@ -7,6 +7,7 @@ import {
   type HaproxyBackend,
   type ProxySpec,
   SNI_SUFFIX,
+  TUNNEL_SNI,
   tlsOptions,
   toHaproxyBackends,
 } from './haproxy-backends.ts'
@@ -82,7 +83,7 @@ const SERVICE_ROUTING_LINES = [
 
 const hostsFrontendLines = ({ served, certificate, serviceAddress }: ProxySpec): string[] => {
   if (!served || !certificate || (served.ports.length === 0 && !serviceAddress)) return []
-  const { host, port, address, ports } = served
+  const { host, port, address, ports, tunnelSocket } = served
   const bind = host.includes(':') ? `${host}:${port} v4v6` : `${host}:${port}`
   return [
     'frontend hosts',
@@ -90,7 +91,9 @@ const hostsFrontendLines = ({ served, certificate, serviceAddress }: ProxySpec):
     ...ports.map(
       (target) => `  use_backend own_${target} if { ssl_fc_sni ${target}${SNI_SUFFIX} }`,
     ),
+    ...(tunnelSocket ? [`  use_backend tunnel if { ssl_fc_sni ${TUNNEL_SNI} }`] : []),
     ...(serviceAddress ? SERVICE_ROUTING_LINES : []),
+    ...(tunnelSocket ? ['backend tunnel', `  server s unix@${tunnelSocket}`] : []),
     ...ports.flatMap((target) => [`backend own_${target}`, `  server s ${address}:${target}`]),
   ]
 }

@@ -20,8 +20,8 @@ export type LinkState = {
   pathMtu?: number | undefined
   /** The endpoint of the TCP fallback, while either side needs it. */
   fallback?: string | undefined
-  /** The peer's node answers over TCP, but this host's datagrams do not reach it. */
-  isBlocked: boolean
+  /** What does not get through from this host, although the peer's node runs. */
+  blocked?: 'udp' | 'udp-and-tcp' | undefined
   /** The number of fallbacks that have ended. WireGuard may still send to one of them. */
   endedFallbacks: number
 }
@@ -33,6 +33,8 @@ const CHECK_INTERVAL_MS = 5_000
 /** A path whose MTU has grown is noticed after this many checks. */
 const CHECKS_PER_SEARCH = 60
 const RETRY = { firstMs: 250, maxMs: CHECK_INTERVAL_MS }
+/** About half a minute, which is longer than a node takes to start or to be marked as down. */
+const FAILURES_UNTIL_REPORT = 8
 
 export const createPeerLink = (options: PeerLinkOptions) => {
   const { isUp, probe, connect, onChange } = options
@@ -43,6 +45,7 @@ export const createPeerLink = (options: PeerLinkOptions) => {
   let own: Fallback | undefined
   let pathMtu: number | undefined
   let checks = 0
+  let failures = 0
   let endedFallbacks = 0
   let isStopped = false
 
@@ -79,7 +82,6 @@ export const createPeerLink = (options: PeerLinkOptions) => {
   const fallBack = async (): Promise<void> => {
     const connection = await connect()
     const close = (): void => void connection.destroy()
-    connection.on('error', close)
     try {
       // The probes may have been lost only because the peer's node was still starting.
       if (await isReachable()) return close()
@@ -104,11 +106,16 @@ export const createPeerLink = (options: PeerLinkOptions) => {
     return true
   }
 
+  const findBlocked = (): LinkState['blocked'] => {
+    if (own && active.has(own)) return 'udp'
+    return failures >= FAILURES_UNTIL_REPORT && active.size === 0 ? 'udp-and-tcp' : undefined
+  }
+
   return {
     state: (): LinkState => ({
       pathMtu,
       fallback: [...active].at(-1)?.endpoint,
-      isBlocked: own !== undefined && active.has(own),
+      blocked: findBlocked(),
       endedFallbacks,
     }),
     /** Checks the path now. */
@@ -116,9 +123,11 @@ export const createPeerLink = (options: PeerLinkOptions) => {
     /** This side of a fallback that the peer asks for. */
     accept: async (): Promise<Duplex> => (await addFallback()).stream,
     run: async (signal: AbortSignal): Promise<void> => {
-      for (let failures = 0; !signal.aborted; ) {
+      while (!signal.aborted) {
         const isSettled = !(isUp() || own) || (await check())
+        const wasBlocked = findBlocked()
         failures = isSettled ? 0 : failures + 1
+        if (findBlocked() !== wasBlocked) onChange()
         await wake.next(
           isSettled ? alignedDelayMs(CHECK_INTERVAL_MS) : backoffMs(failures, RETRY),
           signal,

@@ -4,7 +4,7 @@ import { probePath, type UdpAddress } from './path-probe.ts'
 import { createPeerLink, type LinkState, type PeerLink } from './peer-link.ts'
 import type { FallbackOptions } from './tcp-fallback.ts'
 
-/** Where the UDP port of another host is. */
+/** Another host. `port` is that of its tunnel for UDP, and that of its proxy for TCP. */
 export type LinkTarget = UdpAddress & { hostId: string; member: string; isUp: boolean }
 
 type PeerLinksOptions = FallbackOptions & {

@@ -39,7 +39,7 @@ export const planTunnel = (facts: TunnelFacts): TunnelPlan => {
     },
     problems: [
       ...clones.filter(({ isUp }) => isUp).map(describeClone),
-      ...peers.filter(({ id }) => facts.links.get(id)?.isBlocked).map(describeBlockedPort),
+      ...peers.flatMap((peer) => describeBlocked(peer, facts.links.get(peer.id)?.blocked)),
     ],
   }
 }
@@ -67,5 +67,14 @@ const toTunnelPeer = (
 const describeClone = ({ name }: KeyedPeer): string =>
   `${name} has the same WireGuard key, as after cloning a machine, so its services are unreachable; on one of the two, run: docker rm -f serfnode_router`
 
-const describeBlockedPort = ({ name, address, identity }: KeyedPeer): string =>
-  `UDP does not reach ${name}, so traffic takes a slower way over TCP, which stops with either node; open ${identity.port}/udp on ${name} (${address}) for this host`
+const describeBlocked = (
+  { name, address, identity: { port } }: KeyedPeer,
+  blocked: LinkState['blocked'],
+): string[] => {
+  if (!blocked) return []
+  const effect =
+    blocked === 'udp'
+      ? `UDP does not reach ${name}, so traffic takes a slower way over TCP, which stops with either node`
+      : `neither UDP nor TCP reaches port ${port} of ${name}, so its services may be unreachable`
+  return [`${effect}; open ${port}/udp on ${name} (${address}) for this host`]
+}

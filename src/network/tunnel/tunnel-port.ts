@@ -4,7 +4,6 @@ import { createWaker } from '../../lib/async.ts'
 import { describeError } from '../../lib/errors.ts'
 import type { Logger } from '../../lib/log.ts'
 import { backoffMs } from '../../lib/time.ts'
-import { answerProbes } from './path-probe.ts'
 import {
   describeHolderFailure,
   ensurePortHolder,
@@ -12,14 +11,14 @@ import {
   type PortHolderSpec,
   removePortHolder,
 } from './port-holder.ts'
-import { WIREGUARD_PORT } from './wireguard-config.ts'
 
 /** The outcome of the last attempt to open the port. */
 type TunnelPortStatus = { port: number; startedAt?: string; problem?: string }
 
 type TunnelPortOptions = {
   docker: Docker
-  hostId: string
+  /** Starts the node's listeners, which last until the signal aborts. */
+  listen(signal: AbortSignal): Promise<void>
   holder: Omit<PortHolderSpec, 'port'>
   /** An earlier node may have left one. Otherwise a host without peers never calls the engine. */
   mayHaveHolder: boolean
@@ -31,9 +30,9 @@ const RETRY = { firstMs: 500, maxMs: 30_000 }
 /** In case the event of the holder's exit was missed. */
 const CHECK_INTERVAL_MS = 600_000
 
-/** Keeps the host's UDP port open while it is wanted: runs the port holder, and answers probes. */
+/** Keeps the host's UDP port open while it is wanted: runs the port holder and the node's listeners. */
 export const createTunnelPort = (options: TunnelPortOptions) => {
-  const { docker, hostId, holder, onChange, log } = options
+  const { docker, listen, holder, onChange, log } = options
   const wake = createWaker()
   /** Absent until the first call of `want`. */
   let wanted: { port: number | undefined } | undefined
@@ -45,7 +44,10 @@ export const createTunnelPort = (options: TunnelPortOptions) => {
   const startListeners = async (): Promise<AbortController> => {
     const stop = new AbortController()
     const { signal } = stop
-    await answerProbes({ hostId, address: holder.addresses.node, port: WIREGUARD_PORT }, signal)
+    await listen(signal).catch((error) => {
+      stop.abort()
+      throw error
+    })
     // A holder that fails to start exits too, which must not cut the backoff short.
     const now = (): void => (failures === 0 ? wake.now() : undefined)
     void wakeOnDockerEvent({

@@ -1,33 +1,35 @@
-// Connects the tunnel to a real host: its engine, the cluster's members and the peer channel.
+// Connects the tunnel to a real host: its engine, its addresses and its proxy.
 
 import { randomUUID } from 'node:crypto'
-import { Socket } from 'node:net'
-import type { Duplex } from 'node:stream'
 import { isDeepStrictEqual } from 'node:util'
-import type { Catalog } from '../../../cluster/catalog/catalog.ts'
-import { STATE_DIR } from '../../../cluster/secret/secret-file.ts'
 import { createSerialQueue } from '../../../lib/async.ts'
 import { describeError } from '../../../lib/errors.ts'
 import { saveJson } from '../../../lib/files.ts'
 import { addressAt } from '../../../lib/ip.ts'
 import type { Logger } from '../../../lib/log.ts'
-import { NetworkError } from '../../../network/errors.ts'
 import type { TunnelConfig } from '../../../network/router/router-config.ts'
 import type { TopologyPeer, TunnelIdentity } from '../../../network/topology/topology.ts'
+import { dialFallback, listenForFallbacks } from '../../../network/tunnel/fallback-connection.ts'
 import {
   type KnownPeers,
   loadKnownPeers,
   rememberPeers,
 } from '../../../network/tunnel/known-peers.ts'
+import { answerProbes } from '../../../network/tunnel/path-probe.ts'
 import { createPeerLinks, type LinkTarget } from '../../../network/tunnel/peer-links.ts'
 import { planTunnel } from '../../../network/tunnel/plan-tunnel.ts'
 import { createTunnelPort } from '../../../network/tunnel/tunnel-port.ts'
 import { WIREGUARD_PORT } from '../../../network/tunnel/wireguard-config.ts'
 import { REPLICA_NETWORK } from '../../../runtime/replicas/replica-container.ts'
 import type { HostSubnet } from '../../../runtime/replicas/service-addresses.ts'
-import type { PeerChannel } from '../../cluster/peer-channel.ts'
 import type { BootRecord } from '../../node/boot.ts'
 import type { LocalEngine } from '../../node/local-node.ts'
+import {
+  PROXY_CERTIFICATE_FILE,
+  PROXY_UID,
+  TUNNEL_PEERS_FILE,
+  TUNNEL_SOCKET,
+} from '../../node/paths.ts'
 
 type HostTunnelOptions = {
   /** This host's id. */
@@ -35,8 +37,6 @@ type HostTunnelOptions = {
   boot: Pick<BootRecord, 'id' | 'forwarder_port'>
   engine: Pick<LocalEngine, 'docker' | 'inspect'>
   net: HostSubnet
-  catalog: Catalog
-  channel: Pick<PeerChannel, 'tunnel'>
   /** The router's WireGuard key, once it has one. */
   publicKey(): string | undefined
   /** Called when `update`, `identity` or `problems` would return something else. */
@@ -45,11 +45,8 @@ type HostTunnelOptions = {
   signal: AbortSignal
 }
 
-const KNOWN_PEERS_FILE = `${STATE_DIR}/tunnel-peers.json`
-const CONNECT_TIMEOUT_MS = 3_000
-
 export const createHostTunnel = async (options: HostTunnelOptions) => {
-  const { self, boot, engine, net, catalog, channel, onChange, log, signal } = options
+  const { self, boot, engine, net, onChange, log, signal } = options
   const addresses = {
     holder: addressAt(net.lower, -2),
     router: addressAt(net.lower, -1),
@@ -58,22 +55,24 @@ export const createHostTunnel = async (options: HostTunnelOptions) => {
   /** The router may still send to a fallback of the previous agent. */
   const instance = randomUUID().slice(0, 8)
   const enqueue = createSerialQueue()
-  let known = await loadKnownPeers(KNOWN_PEERS_FILE)
+  let known = await loadKnownPeers(TUNNEL_PEERS_FILE)
   let peerProblems: readonly string[] = []
 
-  const connect = async ({ hostId, member: name }: LinkTarget): Promise<Duplex> => {
-    const member = catalog.snapshot().members.find(({ id }) => id === name)
-    if (!member) throw new NetworkError('tunnel', `connect to ${name}: it is not a member`)
-    const request = { path: `wireguard.${self}.${hostId}`, timeoutMs: CONNECT_TIMEOUT_MS, signal }
-    const connection = await channel.tunnel(member, request)
-    return connection instanceof Socket ? connection.setNoDelay() : connection
+  const connect = ({ hostId: to, address, port }: LinkTarget) =>
+    dialFallback({ address, port, from: self, to, certificate: PROXY_CERTIFICATE_FILE })
+
+  const listen = async (until: AbortSignal): Promise<void> => {
+    await answerProbes({ hostId: self, address: net.node, port: WIREGUARD_PORT }, until)
+    // Until the port has a status, a peer's probes fail even on an open path.
+    const accept = (from: string) => port.status() && links.accept(from)
+    await listenForFallbacks({ path: TUNNEL_SOCKET, uid: PROXY_UID, hostId: self, accept }, until)
   }
 
   const router = { address: addresses.router, port: WIREGUARD_PORT }
   const links = createPeerLinks({ nodeAddress: net.node, router, connect, onChange, signal })
   const port = createTunnelPort({
     docker: engine.docker,
-    hostId: self,
+    listen,
     holder: { image: engine.inspect.Image, network: REPLICA_NETWORK, addresses },
     mayHaveHolder: Object.keys(known).length > 0,
     onChange,
@@ -83,7 +82,7 @@ export const createHostTunnel = async (options: HostTunnelOptions) => {
   const remember = (next: KnownPeers): void => {
     if (isDeepStrictEqual(next, known)) return
     known = next
-    enqueue(() => saveJson(KNOWN_PEERS_FILE, known)).catch((error) =>
+    enqueue(() => saveJson(TUNNEL_PEERS_FILE, known)).catch((error) =>
       log.warn({ error: describeError(error) }, 'could not save the addresses of other hosts'),
     )
   }
@@ -121,14 +120,6 @@ export const createHostTunnel = async (options: HostTunnelOptions) => {
       return publicKey !== undefined && status ? { publicKey, port: status.port } : undefined
     },
     problems: (): string[] => [port.status()?.problem ?? [], peerProblems].flat(),
-    /** Answers a peer's `CONNECT`. Undefined if `target` is not a fallback that this host can serve. */
-    accept: (target: string): Promise<Duplex> | undefined => {
-      const [protocol, from = '', to] = target.split('.')
-      // Until the port has a status, the peer's probes fail even on an open path.
-      return protocol === 'wireguard' && to === self && port.status()
-        ? links.accept(from)
-        : undefined
-    },
     run: (): Promise<void> => port.run(signal),
   }
 }
