@@ -1,0 +1,102 @@
+import { chain, ip, ruleForEachFamily } from './nft-syntax.ts'
+import { renderBalancing } from './render-balancing.ts'
+import { LINK_RANGE } from './router-config.ts'
+import type { RouterLayout, Subnet } from './router-layout.ts'
+
+const TUNNEL = '"wg0"'
+const NEIGHBOR_DISCOVERY = 'icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert }'
+
+/**
+ * The router's table, as one transaction. Its chains and named sets are always the same and are only
+ * emptied of rules, so no packet passes unfiltered, and connections and their retries go on.
+ */
+export const renderNftables = (layout: RouterLayout): string[] => [
+  'table inet router',
+  'flush table inet router',
+  'table inet router {',
+  ...[
+    ...renderIsolation(layout),
+    ...renderBalancing(layout),
+    ...renderInput(layout),
+    ...renderSourceNat(layout),
+  ].map((line) => `  ${line}`),
+  '}',
+]
+
+/** The `apply` script replaces this with the name of the interface that has the address. */
+const interfaceOf = ({ interfaceAt }: Subnet): string => `"@${interfaceAt}@"`
+
+const isAttached = ({ interfaceAt }: Subnet): boolean => interfaceAt !== undefined
+
+const within = ({ cidr }: Subnet): string => `${ip(cidr)} saddr ${cidr} ${ip(cidr)} daddr ${cidr}`
+
+/**
+ * Each packet must stay within the subnet from which it came, so only a virtual address leads out of
+ * one. This holds for replies too, because a connection that leaves its subnet gets a new source.
+ */
+const renderIsolation = ({ uplink, subnets }: RouterLayout): string[] => [
+  ...chain('from_tunnel', [...subnets.map((subnet) => `${within(subnet)} accept`), 'drop']),
+  ...chain('isolate', [
+    'type filter hook prerouting priority raw',
+    `iifname ${TUNNEL} goto from_tunnel`,
+    `iifname ${interfaceOf(uplink)} ip daddr { ${uplink.router}, ${LINK_RANGE} } accept`,
+    ...subnets
+      .filter(isAttached)
+      .map((subnet) => `iifname ${interfaceOf(subnet)} ${within(subnet)} accept`),
+    'iifname "lo" accept',
+    `${NEIGHBOR_DISCOVERY} accept`,
+    'drop',
+  ]),
+  ...chain('forward', [
+    'type filter hook forward priority filter',
+    `iifname ${TUNNEL} oifname ${TUNNEL} drop`,
+    `${NEIGHBOR_DISCOVERY} drop`,
+  ]),
+]
+
+/** What arrives here for a virtual address has found no backend. */
+const renderInput = ({ uplink, subnets, virtual }: RouterLayout): string[] => [
+  ...chain('refuse', ['meta l4proto tcp reject with tcp reset', 'reject']),
+  ...chain('input', [
+    'type filter hook input priority filter',
+    'ct state established, related accept',
+    'iifname "lo" accept',
+    `${NEIGHBOR_DISCOVERY} accept`,
+    'ct state invalid drop',
+    'icmp type echo-request accept',
+    'icmpv6 type echo-request accept',
+    ...ruleForEachFamily(
+      [uplink, ...subnets].filter(isAttached).map(({ router }) => router),
+      (header, set) => `iifname != ${TUNNEL} ${header} daddr ${set} accept`,
+    ),
+    ...ruleForEachFamily(
+      virtual.filter(({ backends }) => backends.length === 0).map(({ address }) => address),
+      (header, set) => `${header} daddr ${set} goto refuse`,
+    ),
+    'drop',
+  ]),
+]
+
+const renderSourceNat = ({ uplink, subnets }: RouterLayout): string[] => [
+  ...chain('to_tunnel', subnets.flatMap(renderTransit)),
+  ...chain('source_nat', [
+    'type nat hook postrouting priority srcnat',
+    `oifname ${TUNNEL} goto to_tunnel`,
+    // A local backend would answer the client directly, from an address that the client did not call.
+    ...[uplink, ...subnets]
+      .filter(isAttached)
+      .map(
+        ({ cidr, router }) =>
+          `ct status dnat ${ip(cidr)} daddr ${cidr} snat ${ip(cidr)} to ${router}`,
+      ),
+  ]),
+]
+
+/** Replies find their way back only to a source that the other host routes here. */
+const renderTransit = ({ cidr, transit, hostLocal }: Subnet): string[] => {
+  if (transit === undefined) return []
+  const header = ip(cidr)
+  return [`!= ${cidr}`, ...hostLocal].map(
+    (source) => `${header} daddr ${cidr} ${header} saddr ${source} snat ${header} to ${transit}`,
+  )
+}
