@@ -6,13 +6,14 @@ import type { ObservedContainer } from '../observed-container.ts'
 
 /**
  * As in Compose, it shares the volumes, the network and the variables of `replica`, which was
- * created from `body`. Everything else comes from the hook and its image.
+ * created from `body`. That includes its addresses, which are free while it does not run. Everything
+ * else comes from the hook and its image.
  */
 export const initContainerBody = (
   { command, user, privileged, working_dir, environment = [] }: InitHook,
   { index, image }: { index: number; image: string },
   replica: Pick<ObservedContainer, 'id' | 'mounts'>,
-  { Env = [], HostConfig = {} }: ContainerCreate,
+  { Env = [], HostConfig = {}, NetworkingConfig }: ContainerCreate,
 ): ContainerCreate => {
   const overridden = new Set(environment.map(variableName))
   const borrowed = replica.mounts.flatMap(({ Name = '' }) => (isAnonymousVolume(Name) ? Name : []))
@@ -34,6 +35,7 @@ export const initContainerBody = (
       ...(privileged && { Privileged: true }),
       VolumesFrom: [replica.id],
     },
+    ...(NetworkingConfig && { NetworkingConfig }),
   }
 }
 

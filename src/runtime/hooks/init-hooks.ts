@@ -94,7 +94,9 @@ const startInitContainer = async (
   const body = initContainerBody(hook, { index, image }, container, desired.body)
   const name = `${container.name}-pre-start-${container.id.slice(0, 6)}`
   const { Id } = await createContainerWithFiles(docker, name, body, files)
-  for (const network of desired.networks ?? []) await docker.connectNetwork(network.name, Id)
+  for (const { name, ...options } of desired.networks ?? []) {
+    await docker.connectNetwork(name, Id, options)
+  }
   await docker.startContainer(Id)
   return Id
 }

@@ -1,12 +1,16 @@
 // `service:NAME` in `network_mode`, `pid` and `ipc`: points a replica's task at the container of
 // each owner, which the scheduler keeps on the same host. Without them it gets no container. Pure.
+
 import type { ContainerCreate } from '../../drivers/docker/container-types.ts'
 import { namespaceOwners } from '../../spec/service/namespaces.ts'
 import type { ServiceSpec } from '../../spec/service/service-spec.ts'
+import { awaitsPostStart } from '../hooks/hook-state.ts'
 import { joinedContainers, LABEL } from '../labels.ts'
-import type { ObservedContainer } from '../observed-container.ts'
+import { type ObservedContainer, runKey } from '../observed-container.ts'
+import type { ReconcilerMemory } from '../reconciler/memory.ts'
 import { hasNamespaces } from '../reconciler/shared-namespaces.ts'
 import type { Task, TaskDependency } from '../reconciler/task.ts'
+import { isReady } from './readiness.ts'
 import type { Replica } from './rollout.ts'
 
 export type OwnerContext = {
@@ -17,7 +21,26 @@ export type OwnerContext = {
   isReady(container: ObservedContainer): boolean
 }
 
-export const joinNamespaces = (task: Task, replica: Replica, context: OwnerContext): Task => {
+export const toOwnerContext = (
+  replicas: readonly Replica[],
+  containers: readonly ObservedContainer[],
+  memory: ReconcilerMemory,
+  now: number,
+): OwnerContext => ({
+  replicas,
+  containers,
+  hasStarted: (container) => !awaitsPostStart(container, memory.hookRecords.get(runKey(container))),
+  isReady: (container) => isReady(container, memory, now),
+})
+
+const NO_OWNERS: OwnerContext = {
+  replicas: [],
+  containers: [],
+  hasStarted: () => false,
+  isReady: () => false,
+}
+
+export const joinNamespaces = (task: Task, replica: Replica, context = NO_OWNERS): Task => {
   const names = namespaceOwners(replica.spec)
   if (names.length === 0 || replica.intent !== 'run') return task
   const owners = findOwners(replica, context)
@@ -70,11 +93,10 @@ const findOwners = (
     if (owner?.intent !== 'run' || path.includes(name)) return undefined
     const ownOwners = [...findOwners(owner, context, path).values()].map(({ id }) => id)
     return context.containers.find(
-      ({ taskId, specHash, status, labels }) =>
+      ({ taskId, specHash, status, labels, isStale, isEvicted }) =>
         taskId === owner.id &&
         specHash === owner.spec.version &&
-        status !== 'dead' &&
-        status !== 'removing' &&
+        !(isStale || isEvicted || status === 'dead' || status === 'removing') &&
         joinedContainers(labels).join() === ownOwners.join(),
     )
   }
@@ -91,14 +113,13 @@ const awaitOwner = (
   { needs }: ServiceSpec,
   name: string,
   container: ObservedContainer | undefined,
-  { hasStarted, isReady }: OwnerContext,
+  context: OwnerContext,
 ): TaskDependency[] => {
   const needsHealth = needs.some(
     ({ service, condition }) => service === name && condition === 'service_healthy',
   )
-  if (container && hasNamespaces(container) && (needsHealth ? isReady : hasStarted)(container)) {
-    return []
-  }
+  const isMet = needsHealth ? context.isReady : context.hasStarted
+  if (container && hasNamespaces(container) && isMet(container)) return []
   const description = needsHealth ? `${name} to be healthy` : name
   return [{ type: 'external', description, blocks: 'every-start' }]
 }

@@ -4,6 +4,7 @@ import type { TaskStatus } from '../../spec/task/status.ts'
 import { awaitsPostStart, findHookFailure } from '../hooks/hook-state.ts'
 import type { ImageFetchProgress } from '../images/image-fetcher.ts'
 import type { PlannedTask } from '../reconciler/plan-types.ts'
+import { joinsCurrentOwners } from '../reconciler/shared-namespaces.ts'
 import type { RolloutPlan } from './rollout.ts'
 
 export type ObservedReplica = {
@@ -60,12 +61,17 @@ export const toObservedReplica = (
   return {
     status: result.status,
     hasRun: hasRun(result),
-    isReady,
+    isReady: isReady && !isLeftBehind(result),
     ...(awaitsName && { awaitsName }),
     ...(failure !== undefined && { failure }),
     ...(container && { container }),
   }
 }
+
+/** It runs in the namespaces of an owner that has stopped, or that is being replaced. */
+const isLeftBehind = ({ task, namespaceLoss, decision: { container } }: PlannedTask): boolean =>
+  container?.status === 'running' &&
+  (namespaceLoss !== undefined || !joinsCurrentOwners(task, container))
 
 /** As in Compose, a replica has started only when its `post_start` hooks have succeeded. */
 const hasRun = ({ history, hookRecord, decision: { container } }: PlannedTask): boolean =>

@@ -1,4 +1,5 @@
 // Turns the replicas of a rollout plan into tasks for the reconciler.
+
 import { DEFAULT_UNHEALTHY_RESTARTS } from '../../spec/container/restart.ts'
 import { isJob, isRestartedWhenUnhealthy } from '../../spec/service/service-spec.ts'
 import type { UnhealthyRestarts } from '../../spec/types.ts'
@@ -7,6 +8,7 @@ import { withNetworks } from '../networks/container-networks.ts'
 import type { ReplicaNetworking } from '../networks/replica-networks.ts'
 import type { DesiredContainer, Task, TaskDependency } from '../reconciler/task.ts'
 import type { HostAssignments } from './assignments.ts'
+import { joinNamespaces, type OwnerContext } from './join-namespaces.ts'
 import { PORT_PUBLISHER } from './published-ports.ts'
 import { type ReplicaEnvironment, replicaContainer, replicaName } from './replica-container.ts'
 import { findImageFetch } from './required-images.ts'
@@ -20,12 +22,13 @@ export type ReplicaTaskContext = ReplicaEnvironment & {
   desiredStates?: ReadonlyMap<string, Task['desiredState']>
   /** By replica id. */
   networking?: ReadonlyMap<string, ReplicaNetworking>
+  owners?: OwnerContext
 }
 
 export const toReplicaTask = (replica: Replica, context: ReplicaTaskContext): Task => {
   const { id, spec, intent } = replica
   const name = replicaName(replica)
-  return {
+  const task: Task = {
     id,
     name,
     containerName: name,
@@ -45,6 +48,7 @@ export const toReplicaTask = (replica: Replica, context: ReplicaTaskContext): Ta
     sharesNodeNetwork: false,
     persistsManualStop: true,
   }
+  return joinNamespaces(task, replica, context.owners)
 }
 
 const toDesiredContainer = (replica: Replica, context: ReplicaTaskContext): DesiredContainer => {

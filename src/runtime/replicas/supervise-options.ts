@@ -38,3 +38,12 @@ export type SuperviseReplicasOptions = Pick<
   log: Logger
   signal: AbortSignal
 }
+
+/** The addresses of replicas with open connections, through the node's proxy or the router. */
+export const readUsedAddresses = async ({
+  usedAddresses,
+  routing,
+}: SuperviseReplicasOptions): Promise<Set<string>> =>
+  new Set(
+    (await Promise.all([usedAddresses(), routing.usedAddresses()])).flatMap((set) => [...set]),
+  )

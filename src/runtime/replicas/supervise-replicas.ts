@@ -1,6 +1,7 @@
 // Feeds a host's replicas to the reconciler. Each pass turns the scheduler's assignments into a
 // rollout plan, the plan into tasks, and the results into ObservedReplicas for the scheduler and
 // the proxy.
+
 import type { ContainerInspect } from '../../drivers/docker/container-types.ts'
 import { monotonicNow } from '../../lib/time.ts'
 import type { LocalImageNames } from '../images/find-image.ts'
@@ -19,6 +20,7 @@ import {
 import { createStatusTracker } from '../reconciler/task-status.ts'
 import { swarmTaskSlot } from '../swarm-task.ts'
 import type { HostAssignments } from './assignments.ts'
+import { toOwnerContext } from './join-namespaces.ts'
 import { createNameKeeper, planNameHandovers } from './name-handover.ts'
 import {
   assignedImages,
@@ -48,7 +50,7 @@ import {
   type RolloutPlan,
   withReplaceTimeout,
 } from './rollout.ts'
-import type { SuperviseReplicasOptions } from './supervise-options.ts'
+import { readUsedAddresses, type SuperviseReplicasOptions } from './supervise-options.ts'
 
 type HostObservation = {
   /** By container id. */
@@ -110,11 +112,6 @@ export const superviseReplicas = (options: SuperviseReplicasOptions) => {
 
 const volumeScopeOf = (node: ContainerInspect): string =>
   swarmTaskSlot(node.Config.Labels) ?? HOST_VOLUME_SCOPE
-
-const readUsedAddresses = async ({ usedAddresses, routing }: SuperviseReplicasOptions) =>
-  new Set(
-    (await Promise.all([usedAddresses(), routing.usedAddresses()])).flatMap((set) => [...set]),
-  )
 
 const createReplicaSource = (
   options: SuperviseReplicasOptions,
@@ -212,6 +209,7 @@ const createReplicaSource = (
       takenNames,
       desiredStates: outcomes.plan(rollout.replicas, containers),
       networking: network.replicas,
+      owners: toOwnerContext(rollout.replicas, network.containers, memory, monotonicNow()),
       dns,
       logConfig: options.logConfig(),
     }
