@@ -2,6 +2,7 @@
 import type { HostAssignments, ServiceAssignment } from '../runtime/replicas/assignments.ts'
 import { hasSharedInitHooks } from '../spec/service/hooks.ts'
 import { isJob } from '../spec/service/service-spec.ts'
+import { createNetworkAssigner } from './addresses/assigned-networks.ts'
 import {
   createDependencyChecker,
   type DependencyChecker,
@@ -26,6 +27,7 @@ type AssignmentContext = { view: ClusterView; dependencies: DependencyChecker; l
 
 export const localAssignments = (view: ClusterView, local: LocalRuns): HostAssignments => {
   const context = { view, dependencies: createDependencyChecker(view), local }
+  const assignNetworks = createNetworkAssigner(view)
   const slotsByService = groupByService(view.slots)
   const projects = new Map<string, { services: Record<string, ServiceAssignment> }>(
     [...view.state.projects].map((project) => [project, { services: {} }]),
@@ -34,7 +36,11 @@ export const localAssignments = (view: ClusterView, local: LocalRuns): HostAssig
     const [project, name] = splitServiceKey(serviceKey)
     const services = projects.get(project)?.services
     const slots = slotsByService.get(serviceKey) ?? []
-    if (services) services[name] = toAssignment(serviceKey, service, slots, context)
+    if (!services) continue
+    services[name] = {
+      ...toAssignment(serviceKey, service, slots, context),
+      ...assignNetworks(serviceKey, service),
+    }
   }
   return Object.fromEntries(projects)
 }

@@ -14,6 +14,7 @@ import {
 import { isServiceKey } from '../spec/service/schema.ts'
 import { ServiceSpecSchema } from '../spec/service/service-spec.ts'
 import { TolerantTaskStatusSchema } from '../spec/task/status.ts'
+import { withValidHostNetwork, withValidMemberships } from './addresses/stored-networks.ts'
 import {
   type Claim,
   type ClaimPhase,
@@ -197,10 +198,12 @@ const createCodec = <Decoded extends Fields, Encodable extends Fields = Decoded>
   prefix: string,
   schema: v.GenericSchema,
   convert: (fields: Fields) => Fields,
+  dropInvalidParts = (fields: Fields): Fields => fields,
 ): RecordCodec<Decoded, Encodable> => ({
   prefix,
   key: (name) => `${prefix}${name}`,
-  decode: (stored) => (v.is(schema, stored) ? (convert(stored as Fields) as Decoded) : undefined),
+  decode: (stored) =>
+    v.is(schema, stored) ? (dropInvalidParts(convert(stored as Fields)) as Decoded) : undefined,
   encode: convert,
 })
 
@@ -208,8 +211,14 @@ export const serviceCodec = createCodec<ServiceRecord, ServiceRecord | ServiceTo
   'service/',
   StoredServiceSchema,
   convertService,
+  withValidMemberships,
 )
-export const hostCodec = createCodec<HostRecord>('host/', StoredHostSchema, convertHost)
+export const hostCodec = createCodec<HostRecord>(
+  'host/',
+  StoredHostSchema,
+  convertHost,
+  withValidHostNetwork,
+)
 export const hostSpecCodec = createCodec<HostSpec>('order/', StoredHostSpecSchema, convertHostSpec)
 export const moveCodec = createCodec<MoveRequest>('move/', StoredMoveSchema, convertMove)
 export const noticeCodec = createCodec<ClusterNotice>(

@@ -1,5 +1,5 @@
 // A user's edits of the desired state of services: `up`, `scale`, `rollback` and `down`. Each
-// validates first and throws SchedulerError before it writes anything.
+// validates first and throws SchedulerError or AddressError before it writes anything.
 import { isDeepStrictEqual } from 'node:util'
 import type { Table } from '../cluster/store/table.ts'
 import { SerfnodeError } from '../lib/errors.ts'
@@ -10,6 +10,7 @@ import {
   type ProjectSpec,
   type ServiceSpec,
 } from '../spec/service/service-spec.ts'
+import { withNetworks } from './addresses/plan-edits.ts'
 import { putRecord, readVersionVector, serviceCodec } from './codec.ts'
 import { checkDataLoss } from './data-locality.ts'
 import { bindRuns } from './jobs/bind-runs.ts'
@@ -45,7 +46,9 @@ export const applyProject = (
     return [serviceKey, options.rollback === false ? withoutRollbackTarget(service) : service]
   })
   assertNoPortConflict(edits, view.state, project)
-  writeEdits(table, view.self, bindRuns(edits, view, table.index()))
+  const mayRedefine = options.recreate !== false
+  const addressed = withNetworks(edits, view.state, { clock: table.now(), mayRedefine })
+  writeEdits(table, view.self, bindRuns(addressed, view, table.index()))
 }
 
 /** `serfnode rollback` can still return to that version. */
@@ -64,7 +67,7 @@ export const scaleServices = (
     const serviceKey = `${project}/${name}`
     return [serviceKey, withReplicaCount(serviceKey, count, state)]
   })
-  writeEdits(table, self, edits)
+  writeEdits(table, self, withNetworks(edits, state, { clock: table.now() }))
 }
 
 export const refreshServiceFiles = (
@@ -108,8 +111,9 @@ export const rollbackService = (
     isRollback: true,
     ...(current.fileReplicas !== undefined && { fileReplicas: current.fileReplicas }),
   }
-  assertNoPortConflict([[serviceKey, service]], view.state, splitServiceKey(serviceKey)[0])
-  writeEdits(table, view.self, [[serviceKey, service]])
+  const edits: ServiceEdit[] = [[serviceKey, service]]
+  assertNoPortConflict(edits, view.state, splitServiceKey(serviceKey)[0])
+  writeEdits(table, view.self, withNetworks(edits, view.state, { clock: table.now() }))
 }
 
 /** Deletes the services `names` of a project, or all of them. */

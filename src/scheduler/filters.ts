@@ -6,6 +6,7 @@ import {
   maxReplicasPerHost,
   type PlacementConstraint,
 } from '../spec/service/service-spec.ts'
+import { checkNetworks } from './addresses/host-fit.ts'
 import {
   type ClusterState,
   type HostRecord,
@@ -88,11 +89,15 @@ const hostBoundResourceFilter: Filter<ConstraintInput> = ({ service, hostId, sta
   return `is ruled out: the service is pinned to ${home} because it ${describeResourceUse(resource)}`
 }
 
+const networkFilter: Filter<ConstraintInput> = ({ service, host, state }) =>
+  checkNetworks(service.spec, host, state)
+
 const CONSTRAINT_FILTERS = [
   drainFilter,
   placementConstraintFilter,
   platformFilter,
   hostBoundResourceFilter,
+  networkFilter,
 ]
 
 const maxReplicasFilter: Filter<CapacityInput> = ({ serviceKey, service, load }) =>

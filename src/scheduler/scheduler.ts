@@ -1,9 +1,11 @@
 // The scheduler of one host. Each pass decodes the replicated table, finds which hosts are up
 // (`liveness.ts`), chooses a host for every replica (`choose-host.ts`), and advances this host's
-// claims (`claims.ts`), its runs of jobs (`jobs/run-log.ts`) and all rollouts (`rollout.ts`). Its
-// only side effect is writing to the table.
+// claims (`claims.ts`), its runs of jobs (`jobs/run-log.ts`), all rollouts (`rollout.ts`) and the
+// addresses (`addresses/`). Its only side effect is writing to the table.
 import { isDeepStrictEqual } from 'node:util'
 import type { Table } from '../cluster/store/table.ts'
+import { repairAddresses } from './addresses/repair.ts'
+import { advanceSlices } from './addresses/slices.ts'
 import { placeReplicas } from './choose-host.ts'
 import {
   advanceClaims,
@@ -65,6 +67,7 @@ export const createScheduler = ({ self, table, hasPeer }: SchedulerOptions) => {
   let lastState = decodeState(table.all())
   const savedClaims = lastState.hosts.get(self)?.claims ?? {}
   let dataUsedAt = lastState.hosts.get(self)?.dataUsedAt ?? {}
+  let slices = lastState.hosts.get(self)?.slices ?? {}
   let lastClaims: Claims | undefined
 
   const publishNotice = (name: string, text: string, at: number): void =>
@@ -88,6 +91,7 @@ export const createScheduler = ({ self, table, hasPeer }: SchedulerOptions) => {
       ...facts,
       isSyncing: true,
       dataUsedAt,
+      ...(Object.keys(slices).length > 0 && { slices }),
       claims: syncWithContainers(claims, { ...local, reports }, stored),
     }
     const state = { ...stored, hosts: new Map(stored.hosts).set(self, record) }
@@ -134,12 +138,37 @@ export const createScheduler = ({ self, table, hasPeer }: SchedulerOptions) => {
     return amendments.length > 0
   }
 
+  /** Returns whether a service's record changed. */
+  const updateAddresses = ({ state }: ClusterView, { clock }: SchedulerInput): boolean => {
+    const repairs = repairAddresses(state, clock)
+    for (const { serviceKey, record, notice } of repairs) {
+      table.amend(serviceCodec.key(serviceKey), serviceCodec.encode(record), 1)
+      if (notice) publishNotice(`renumbered/${serviceKey}`, notice, clock)
+    }
+    return repairs.length > 0
+  }
+
+  /** Returns whether a slice changed. Until the containers are observed, any address may be in use. */
+  const updateSlices = ({ state }: ClusterView, { local, clock }: SchedulerInput): boolean => {
+    if (!local.reports) return false
+    const previous = slices
+    const next = advanceSlices(state, self, clock)
+    for (const [serviceKey, text] of next.notices) {
+      publishNotice(`readdressed/${serviceKey}`, text, clock)
+    }
+    slices = next.slices
+    return !isDeepStrictEqual(slices, previous)
+  }
+
   const runPass = (input: SchedulerInput) => {
     const { view, record, wakeAt } = observe(input)
     const claimsChanged = updateClaims(view, record.claims, input)
-    const rolloutsChanged = !record.isSyncing && updateRollouts(view)
+    // Both amend the records of this view, so the second would undo the first.
+    const servicesChanged =
+      !record.isSyncing && (updateAddresses(view, input) || updateRollouts(view))
+    const slicesChanged = !record.isSyncing && updateSlices(view, input)
     const runsChanged = updateRuns(view, input)
-    const isStable = !claimsChanged && !runsChanged && !rolloutsChanged
+    const isStable = !claimsChanged && !runsChanged && !servicesChanged && !slicesChanged
     const nextDeadline = Math.min(wakeAt, settleTimers.nextDeadline(input.now))
     return { view, record, isStable, wakeAt: isStable ? nextDeadline : input.now }
   }

@@ -12,11 +12,17 @@ export type VersionVector = Readonly<Record<string, number>>
 /** A spec with the host whose paths it refers to. */
 export type ServiceVersion = { spec: ServiceSpec; home: string }
 
-/** A service's place on a cluster network. The network exists for as long as a service has one. */
-export type NetworkMembership = {
+/** What all services on a cluster network agree on. */
+export type NetworkPlan = {
   /** As the project that defines the network wrote it. */
   definition: NetworkDefinition
   layout: NetworkLayout
+  /** Rises with each change of the definition or the layout. Absent before the first. */
+  revision?: number | undefined
+}
+
+/** A service's place on a cluster network. The network exists for as long as a service has one. */
+export type NetworkMembership = NetworkPlan & {
   address: InterfaceAddresses
   /** Unix ms. Of two services with one address, the one that got it first keeps it. */
   assignedAt: number
@@ -42,7 +48,7 @@ export type ServiceRecord = {
   isRollback?: boolean
   /** Why the last rollout was rolled back automatically. */
   rolloutFailure?: ReplicaFailure
-  /** By network name: the cluster networks of `spec` and of `rollbackTarget`. */
+  /** By network name: the cluster networks of `spec`, of `rollbackTarget` and of older containers. */
   networks?: Readonly<Record<string, NetworkMembership>>
   /** For a job: the run that the last `serfnode up` asked for. */
   run?: JobRun
@@ -112,8 +118,10 @@ export type Claims = Readonly<Record<string, Claim>>
 export type PublishedPortsStatus = { configHash: string; error?: string }
 
 export type HostNetworkFacts = {
-  /** The ranges that the host uses for anything but cluster networks. Absent until they are read. */
+  /** The host's routes and addresses, except those of Docker's bridges. Absent until they are read. */
   routes?: readonly string[]
+  /** The subnets of the Docker networks that are not cluster networks. */
+  dockerNetworks?: readonly { name: string; subnet: string }[]
   endpoints: readonly ContainerEndpoint[]
   tunnel?: TunnelIdentity
   /** For `status`: what does not work on this host, each with the next step. */
@@ -124,6 +132,8 @@ export type HostNetworkFacts = {
 export type Slice = {
   /** The slice is void once the network has another subnet. */
   subnet: string
+  /** Unix ms. Of two hosts with one address, the one with the older slice keeps it. */
+  createdAt: number
   /** The host's own address. */
   transit: string
   /** For its containers. */

@@ -45,6 +45,7 @@ export const createTable = ({ by, incarnation, now, records = [] }: TableOptions
   apply(records)
   return {
     get,
+    now,
     all: (): TableEntry[] => entriesAfter(0),
     /** Applies entries from a peer. */
     merge: (entries: Iterable<TableEntry>): void => {

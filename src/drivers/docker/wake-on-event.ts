@@ -8,7 +8,7 @@ type WakeOnDockerEventOptions = {
   /**
    * - `start`, `die`: of containers that have `label`.
    * - `volume`: any volume is created or removed.
-   * - `network`: any network is removed, or a container leaves it.
+   * - `network`: any network is created or removed, or a container leaves it.
    */
   event: 'start' | 'die' | 'volume' | 'network'
   label?: string
@@ -18,7 +18,10 @@ type WakeOnDockerEventOptions = {
 }
 
 /** Podman says `remove` for a network's `destroy`. */
-const ACTIONS = { volume: ['create', 'destroy'], network: ['destroy', 'remove', 'disconnect'] }
+const ACTIONS = {
+  volume: ['create', 'destroy'],
+  network: ['create', 'destroy', 'remove', 'disconnect'],
+}
 
 /** Wakes `wake` on each matching Docker event, and resubscribes until the signal aborts. */
 export const wakeOnDockerEvent = async (options: WakeOnDockerEventOptions): Promise<void> => {

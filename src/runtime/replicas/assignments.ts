@@ -12,6 +12,8 @@ export type AssignedNetwork = {
   slice: readonly string[]
   /** Why the network cannot be used on this host, or why the slice cannot grow. */
   problem?: string
+  /** The service must not be put on the network on this host. `problem` says why. */
+  isUnusable?: boolean
 }
 
 /** What the scheduler has assigned to this host for one service. */

@@ -1,0 +1,95 @@
+// Finds the address ranges that this host already uses, so that no cluster network hides one.
+// Docker reports its networks as they change. The host's routes take a helper container, so they
+// are read only at the start and when a network is about to get a subnet.
+import { isDeepStrictEqual } from 'node:util'
+import type { Docker } from '../../../drivers/docker/client.ts'
+import { wakeOnDockerEvent } from '../../../drivers/docker/wake-on-event.ts'
+import { describeError } from '../../../lib/errors.ts'
+import { isCidr } from '../../../lib/ip.ts'
+import type { Logger } from '../../../lib/log.ts'
+import { monotonicNow } from '../../../lib/time.ts'
+import type { HelperContext } from '../../../network/helper-container.ts'
+import { readHostRoutes, withoutBridges } from '../../../network/host-routes.ts'
+import { LABEL } from '../../../runtime/labels.ts'
+import type { HostNetworkFacts } from '../../../scheduler/state.ts'
+import { toHelperEngine } from '../../network/advertise-context.ts'
+import type { BootRecord } from '../../node/boot.ts'
+import type { LocalEngine } from '../../node/local-node.ts'
+
+type HostRoutesOptions = {
+  engine: LocalEngine
+  boot: Pick<BootRecord, 'name' | 'cluster'>
+  onChange(): void
+  log: Logger
+  signal: AbortSignal
+}
+
+export type HostRouteFacts = Pick<HostNetworkFacts, 'routes' | 'dockerNetworks'>
+
+/** Starts to read at once. The facts have no `routes` until that has ended. */
+export const openHostRoutes = ({ engine, boot, onChange, log, signal }: HostRoutesOptions) => {
+  const { docker } = engine
+  const { node, labels } = toHelperEngine(engine, boot)
+  const helper: HelperContext = { docker, node, labels: labels.hostAddress, signal }
+  let facts: HostRouteFacts = {}
+  let readAt = Number.NEGATIVE_INFINITY
+  let queue = Promise.resolve()
+
+  const update = (changes: HostRouteFacts): void => {
+    const next = { ...facts, ...changes }
+    if (isDeepStrictEqual(next, facts)) return
+    facts = next
+    onChange()
+  }
+
+  const readNetworks = async (): Promise<void> =>
+    update({ dockerNetworks: toDockerNetworks(await docker.listNetworks()) })
+
+  const readRoutes = async (): Promise<void> => {
+    // A bridge may come or go while the helper runs, so both lists count.
+    const before = await docker.listNetworks()
+    const routes = await readHostRoutes(helper)
+    const after = await docker.listNetworks()
+    readAt = monotonicNow()
+    update({
+      routes: withoutBridges(routes, [...before, ...after]),
+      dockerNetworks: toDockerNetworks(after),
+    })
+  }
+
+  /** One read at a time. Without routes the host would take no addresses, so a failure gives none. */
+  const enqueue = (read: () => Promise<void>): Promise<void> => {
+    queue = queue.then(read).catch((error: unknown) => {
+      if (signal.aborted) return
+      log.warn({ error: describeError(error) }, 'could not read the routes of the host')
+      update({ routes: facts.routes ?? [] })
+    })
+    return queue
+  }
+
+  /** Reads the routes again if they are older than `maxAgeMs`. Never rejects. */
+  const refresh = (maxAgeMs: number): Promise<void> =>
+    enqueue(() => (monotonicNow() - readAt >= maxAgeMs ? readRoutes() : readNetworks()))
+
+  void refresh(0)
+  return {
+    facts: (): HostRouteFacts => facts,
+    refresh,
+    /** Follows Docker's networks until the signal aborts. */
+    run: (): Promise<void> => {
+      const wake = { now: () => void enqueue(readNetworks) }
+      return wakeOnDockerEvent({ docker, event: 'network', wake, log, signal })
+    },
+  }
+}
+
+export type HostRoutes = ReturnType<typeof openHostRoutes>
+
+/** A network of ours with another driver, such as macvlan, is not a cluster network. */
+const toDockerNetworks = (networks: Awaited<ReturnType<Docker['listNetworks']>>) =>
+  networks
+    .filter(({ Driver, Labels }) => Driver !== 'bridge' || Labels[LABEL.network] === undefined)
+    .flatMap(({ Name: name, IPAM }) =>
+      IPAM.Config.flatMap(({ Subnet: subnet = '' }) => (isCidr(subnet) ? { name, subnet } : [])),
+    )
+    .sort((a, b) => (a.name + a.subnet < b.name + b.subnet ? -1 : 1))

@@ -1,0 +1,84 @@
+// Reads the routes and addresses of the engine's host, through a helper container in its network.
+import type { DockerNetwork } from '../drivers/docker/client.ts'
+import {
+  contains,
+  ipFamily,
+  isAddress,
+  isCidr,
+  normalizeIp,
+  overlaps,
+  prefixLength,
+  rangeSize,
+} from '../lib/ip.ts'
+import { NetworkError } from './errors.ts'
+import { type HelperContext, runHelper } from './helper-container.ts'
+
+/**
+ * Prints `routes`, the destinations in all tables, and a full stop, as one line. That line may be
+ * cut off, so single addresses come last.
+ */
+const SCRIPT = `set -o pipefail
+{ ip -o -4 route show table all && { ip -o -6 route show table all 2>/dev/null || true; }; } | awk '
+  $1 ~ /^(broadcast|multicast|anycast|unreachable|prohibit|throw)$/ { next }
+  { to = ($1 == "local" || $1 == "blackhole") ? $2 : $1 }
+  to ~ /^(fe80:|127\\.)/ { next }
+  to ~ /\\// { ranges = ranges " " to; next }
+  { addresses = addresses " " to }
+  END { print "routes" ranges addresses " ." }'`
+
+/** A wider route, such as a VPN's 0.0.0.0/1, stands for the default route. */
+const MIN_PREFIX = { 4: 8, 6: 16 }
+
+/** No network gets its subnet from these. */
+const IRRELEVANT = ['127.0.0.0/8', '224.0.0.0/3', '::1/128', 'fe80::/10', 'ff00::/8']
+
+/** A range is listed once for each route to it. Throws NetworkError, or the engine's error. */
+export const readHostRoutes = async (context: HelperContext): Promise<string[]> => {
+  const line = await runHelper(context, 'host-routes', {
+    Entrypoint: ['/bin/bash', '-c', SCRIPT],
+    Cmd: [],
+    HostConfig: { NetworkMode: 'host' },
+  })
+  if (line?.startsWith('routes ')) return parseRoutes(line)
+  const reason = line?.slice(0, 200) ?? 'the helper container printed nothing'
+  throw new NetworkError('host-address', `read the routes of the host: ${reason}`, {
+    retryable: true,
+  })
+}
+
+export const parseRoutes = (line: string): string[] =>
+  line
+    .split(' ')
+    // The last word is the full stop, or is incomplete.
+    .slice(1, -1)
+    .map((word) => (isAddress(word) ? toHostRange(word) : word))
+    .filter((range) => isCidr(range) && prefixLength(range) >= MIN_PREFIX[ipFamily(range)])
+    .filter((range) => !IRRELEVANT.some((other) => overlaps(other, range)))
+    .map(normalizeIp)
+
+const toHostRange = (address: string): string => `${address}/${ipFamily(address) === 4 ? 32 : 128}`
+
+/**
+ * Leaves out one route to each subnet of a Docker bridge, so that a LAN with the same subnet
+ * remains, and the host's addresses on those bridges. Ranges within another are left out too.
+ */
+export const withoutBridges = (
+  routes: readonly string[],
+  networks: readonly Pick<DockerNetwork, 'Driver' | 'IPAM'>[],
+): string[] => {
+  const subnets = new Set(
+    networks
+      .filter(({ Driver }) => Driver === 'bridge')
+      .flatMap(({ IPAM }) => IPAM.Config)
+      .flatMap(({ Subnet = '' }) => (isCidr(Subnet) ? normalizeIp(Subnet) : [])),
+  )
+  const isOnBridge = (range: string): boolean =>
+    rangeSize(range) === 1 && [...subnets].some((subnet) => contains(subnet, range))
+  const unmatched = new Set(subnets)
+  const ranges = [
+    ...new Set(routes.filter((range) => !unmatched.delete(range) && !isOnBridge(range))),
+  ]
+  return ranges
+    .filter((range) => !ranges.some((other) => other !== range && contains(other, range)))
+    .sort()
+}

@@ -1,0 +1,47 @@
+// The networks of each service as this host's reconciler needs them.
+import type { AssignedNetwork, ServiceAssignment } from '../../runtime/replicas/assignments.ts'
+import { replicaService, type ServiceRecord } from '../state.ts'
+import type { ClusterView } from '../view.ts'
+import { clusterNetworks } from './cluster-networks.ts'
+import { findObstacle } from './host-fit.ts'
+import { sliceOf } from './ownership.ts'
+import { findShortage } from './problems.ts'
+
+type NetworkAssignment = Pick<ServiceAssignment, 'networks' | 'needsNetworks'>
+
+/** Returns a function that gives the network fields of a service's assignment. */
+export const createNetworkAssigner = ({ self, state }: ClusterView) => {
+  const host = state.hosts.get(self)
+  const byService = new Map<string, Record<string, AssignedNetwork>>()
+  for (const network of clusterNetworks(state.services).values()) {
+    const { name, definition, layout, users, addresses, refusals } = network
+    const slice = sliceOf(host, network)?.addresses ?? []
+    const obstacle = host && findObstacle(network, host)
+    const shortage = host && findShortage(network, host)
+    for (const { serviceKey, membership } of users) {
+      const refusal = refusals.get(serviceKey)
+      const serviceAddress = addresses.get(serviceKey) ?? (refusal && membership?.address)
+      if (!serviceAddress) continue
+      const blocker = obstacle ?? refusal
+      const problem = blocker ?? shortage
+      const assigned: AssignedNetwork = {
+        definition,
+        layout,
+        serviceAddress,
+        slice,
+        ...(problem && { problem: `network ${name}: ${problem}` }),
+        ...(blocker && { isUnusable: true }),
+      }
+      byService.set(serviceKey, { ...byService.get(serviceKey), [name]: assigned })
+    }
+  }
+  const present = new Set([
+    ...Object.keys(host?.claims ?? {}).map(replicaService),
+    ...(host?.network?.endpoints ?? []).map(({ service }) => service),
+  ])
+  return (serviceKey: string, { home, deleting }: ServiceRecord): NetworkAssignment => {
+    const networks = byService.get(serviceKey)
+    if (!networks) return {}
+    return { networks, needsNetworks: present.has(serviceKey) || (home === self && !deleting) }
+  }
+}

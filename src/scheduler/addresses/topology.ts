@@ -1,0 +1,198 @@
+// Derives the topology from the replicated state. What hosts report about their containers counts
+// only as far as they own the addresses.
+import type {
+  Addresses,
+  ContainerEndpoint,
+  Topology,
+  TopologyEndpoint,
+  TopologyNetwork,
+  TopologyPeer,
+  TopologyService,
+} from '../../network/topology/topology.ts'
+import { type NetworkLayout, withIpv6 } from '../../spec/service/network-layout.ts'
+import { isDown } from '../liveness.ts'
+import { type Claim, type ClaimPhase, type ServiceRecord, splitServiceKey } from '../state.ts'
+import type { ClusterView } from '../view.ts'
+import { attachmentsOf, type ClusterNetwork, clusterNetworks } from './cluster-networks.ts'
+import { isDirect } from './demand.ts'
+import { findObstacle } from './host-fit.ts'
+import { findOwners, sliceOf } from './ownership.ts'
+
+/** `owners`: host ids by the IPv4 addresses of slices. */
+type OwnedNetwork = ClusterNetwork & { owners: ReadonlyMap<string, string> }
+
+type TopologyContext = {
+  view: ClusterView
+  networks: ReadonlyMap<string, OwnedNetwork>
+  /** By service key: the host to which the address of a `direct` service is routed. */
+  holders: ReadonlyMap<string, string>
+}
+
+/** Leaves out the networks that must not exist on this host: their subnets are not ours to route. */
+export const toTopology = (view: ClusterView): Topology => {
+  const { self, state } = view
+  const host = state.hosts.get(self)
+  const networks = new Map<string, OwnedNetwork>()
+  for (const [name, network] of clusterNetworks(state.services)) {
+    if (!host || findObstacle(network, host)) continue
+    networks.set(name, { ...network, owners: findOwners(network, state.hosts) })
+  }
+  const context = { view, networks, holders: findHolders(view) }
+  const endpoints = collectEndpoints(context)
+  return {
+    networks: [...networks.values()]
+      .map((network) => toNetwork(network, view))
+      .sort((a, b) => (a.name < b.name ? -1 : 1)),
+    services: [...state.services].flatMap(
+      ([key, service]) => toService(key, service, endpoints.get(key) ?? [], context) ?? [],
+    ),
+    peers: toPeers(context),
+  }
+}
+
+const toNetwork = (network: OwnedNetwork, { self, state }: ClusterView): TopologyNetwork => {
+  const { name, definition, layout, owners } = network
+  const { subnet, gateway, router, dockerRange, exportRange, ipv6 } = layout
+  const transit = sliceOf(state.hosts.get(self), network)?.transit
+  return {
+    name,
+    isInternal: definition.internal,
+    subnet,
+    ...(ipv6 && { subnet6: ipv6.subnet }),
+    gateway: { ipv4: gateway, ...(ipv6 && { ipv6: ipv6.gateway }) },
+    router: bothFamilies(layout, router),
+    ...(transit && owners.get(transit) === self && { transit: bothFamilies(layout, transit) }),
+    dockerRange,
+    ...(exportRange && { exportRange }),
+  }
+}
+
+const toService = (
+  serviceKey: string,
+  service: ServiceRecord,
+  endpoints: readonly TopologyEndpoint[],
+  { networks }: TopologyContext,
+): TopologyService | undefined => {
+  const wanted = attachmentsOf(service)
+  const names = new Set([...wanted.keys(), ...Object.keys(service.networks ?? {})])
+  const attachments = [...names].flatMap((network) => {
+    const address = networks.get(network)?.addresses.get(serviceKey)
+    const { aliases = [], is_default: isDefault = false, gw_priority } = wanted.get(network) ?? {}
+    return address ? { network, address, aliases, isDefault, gatewayPriority: gw_priority } : []
+  })
+  if (attachments.length === 0) return undefined
+  const [project, name] = splitServiceKey(serviceKey)
+  const { spec } = service
+  const networking = spec.networking ?? service.rollbackTarget?.networking
+  return {
+    project,
+    name,
+    addressing: spec.networking?.addressing ?? 'virtual',
+    attachments,
+    links: networking?.links ?? [],
+    externalLinks: networking?.external_links,
+    hasOwnDns: (spec.host.Dns ?? []).length > 0,
+    hasOtherUplink: (networking?.attachments ?? []).some(
+      ({ network }) => network.scope === 'host' && !network.internal,
+    ),
+    endpoints,
+  }
+}
+
+const PHASE_RANKS: Record<ClaimPhase, number> = {
+  active: 0,
+  pending: 1,
+  suspended: 2,
+  releasing: 3,
+}
+
+/** The route follows the claim, so it is there before the container, and stays if the host is lost. */
+const findHolders = ({ self, state, liveness }: ClusterView): Map<string, string> => {
+  const rank = (id: string, { phase, claimedAt }: Claim): number[] => [
+    // A container on this host's own bridge has the address, whatever the routes say.
+    Number(id !== self || (phase !== 'active' && phase !== 'releasing')),
+    Number(isDown(liveness.get(id))),
+    PHASE_RANKS[phase],
+    claimedAt,
+  ]
+  const holders = new Map<string, string>()
+  for (const [serviceKey, { spec }] of state.services) {
+    if (!isDirect(spec)) continue
+    const [first] = [...state.hosts]
+      .flatMap(([id, { claims }]) => {
+        const claim = claims[`${serviceKey}/1`]
+        return claim ? { id, rank: rank(id, claim) } : []
+      })
+      .sort((a, b) => compareRanks(a.rank, b.rank) || (a.id < b.id ? -1 : 1))
+    if (first) holders.set(serviceKey, first.id)
+  }
+  return holders
+}
+
+const compareRanks = (a: readonly number[], b: readonly number[]): number =>
+  a.reduce((order, value, index) => order || value - (b[index] ?? 0), 0)
+
+/** By service key. */
+const collectEndpoints = (context: TopologyContext): Map<string, TopologyEndpoint[]> => {
+  const { self, state, liveness } = context.view
+  const groups = new Map<string, TopologyEndpoint[]>()
+  for (const [id, host] of state.hosts) {
+    const remote = isDown(liveness.get(id)) ? 'lost' : 'remote'
+    const location = id === self ? 'local' : remote
+    for (const endpoint of host.network?.endpoints ?? []) {
+      const group = groups.get(endpoint.service) ?? []
+      group.push({ ...endpoint, addresses: ownedAddresses(endpoint, id, context), location })
+      groups.set(endpoint.service, group)
+    }
+  }
+  return groups
+}
+
+const ownedAddresses = (
+  { service, addresses }: ContainerEndpoint,
+  hostId: string,
+  { networks, holders }: TopologyContext,
+): Record<string, Addresses> => {
+  const owned: Record<string, Addresses> = {}
+  for (const [name, { ipv4 }] of Object.entries(addresses)) {
+    const network = networks.get(name)
+    const serviceAddress = network?.addresses.get(service)
+    if (!network || !serviceAddress) continue
+    if (network.owners.get(ipv4) === hostId) owned[name] = bothFamilies(network.layout, ipv4)
+    else if (ipv4 === serviceAddress.ipv4 && holders.get(service) === hostId) {
+      owned[name] = serviceAddress
+    }
+  }
+  return owned
+}
+
+const toPeers = ({ view, networks, holders }: TopologyContext): TopologyPeer[] => {
+  const { self, state, liveness } = view
+  const routed = new Map([...state.hosts.keys()].map((id) => [id, [] as string[]]))
+  const route = (id: string | undefined, { ipv4, ipv6 }: Addresses): void => {
+    if (id !== undefined) routed.get(id)?.push(...(ipv6 ? [ipv4, ipv6] : [ipv4]))
+  }
+  for (const { layout, owners, addresses } of networks.values()) {
+    for (const [address, id] of owners) route(id, bothFamilies(layout, address))
+    for (const [serviceKey, address] of addresses) route(holders.get(serviceKey), address)
+  }
+  return [...state.hosts].flatMap(([id, { name, member, network }]) => {
+    if (id === self || !network) return []
+    const { tunnel } = network
+    // Sorted, so that the router's configuration does not change when an address comes into use.
+    const addresses = routed.get(id)?.sort() ?? []
+    const isUp = !isDown(liveness.get(id))
+    return { id, name, member, isUp, addresses, ...(tunnel && { tunnel }) }
+  })
+}
+
+const counterparts = new WeakMap<NetworkLayout, Map<string, Addresses>>()
+
+/** `withIpv6` with a cache, since formatting an IPv6 address is slow. */
+const bothFamilies = (layout: NetworkLayout, ipv4: string): Addresses => {
+  if (!layout.ipv6) return { ipv4 }
+  const known = counterparts.get(layout) ?? new Map<string, Addresses>()
+  const addresses = known.get(ipv4) ?? withIpv6(layout, ipv4)
+  counterparts.set(layout, known.set(ipv4, addresses))
+  return addresses
+}
