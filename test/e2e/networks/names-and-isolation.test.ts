@@ -1,0 +1,140 @@
+// @test tier=slow needs=docker
+
+import assert from 'node:assert/strict'
+import { after, before, describe, test } from 'node:test'
+import { untilEqual } from '../../support/eventually.ts'
+import { IMAGE } from '../../support/images.ts'
+import type { LabHost } from '../../support/lab/host.ts'
+import { type Lab, openLab } from '../../support/lab/lab.ts'
+import { startNode } from '../../support/lab/nodes.ts'
+import { noLab } from '../../support/lab/requirements.ts'
+import { joinHosts, run, up } from '../../support/lab/shop.ts'
+
+/** Answers each connection with its text. It binds to `name`, which must be its own address. */
+const server = (text: string, name: string): string[] => [
+  'perl',
+  '-MIO::Socket',
+  '-e',
+  `$s = IO::Socket::INET->new(LocalAddr => '${name}:80', Listen => 9) or die; print $_ '${text}' and close $_ while $_ = $s->accept`,
+]
+
+/** Prints what the server answers, or `unknown` or `unreachable`. */
+const CALL = `inet_aton($ARGV[0]) or print 'unknown' and exit;
+  $s = IO::Socket::INET->new(PeerAddr => "$ARGV[0]:80", Timeout => 2); print $s ? <$s> : 'unreachable'`
+
+/** Asks Docker's resolver directly, without search domains, as nginx does. */
+const DIG = `const resolver = new (require('dns/promises').Resolver)({ timeout: 5000, tries: 1 })
+  resolver.setServers(['127.0.0.11'])
+  const ask = (name) => require('net').isIP(name) ? resolver.reverse(name) : resolver.resolve4(name)
+  Promise.all(process.argv.slice(1).map((name) => ask(name).then((all) => all.sort().join(), (error) => error.code)))
+    .then((answers) => console.log(JSON.stringify(answers)))`
+
+const service = (name: string, host: string | undefined, options: object = {}) => ({
+  image: IMAGE,
+  entrypoint: server(name, name).map((word) => word.replaceAll('$', '$$$$')),
+  expose: ['80'],
+  tmpfs: ['/serfnode'],
+  stop_signal: 'SIGKILL',
+  healthcheck: { disable: true },
+  deploy: host ? { placement: { constraints: [`node.hostname == ${host}`] } } : { mode: 'global' },
+  ...options,
+})
+
+const SHOP = {
+  services: {
+    app: service('app', 'h1', { networks: ['default', 'back'], links: ['db:primary'] }),
+    db: service('db', 'h2', {
+      hostname: 'keeper',
+      networks: { default: { aliases: ['DB.example.test', 'search'] } },
+    }),
+    web: service('web', undefined, { networks: { default: { aliases: ['search'] } } }),
+    vault: service('vault', 'h2', { networks: ['back'] }),
+  },
+  networks: { back: { internal: true } },
+}
+const BLOG = { name: 'blog', services: { reader: service('reader', 'h2') } }
+
+describe('names and isolation on two hosts', { skip: noLab() }, () => {
+  let lab: Lab
+  let h1: LabHost
+  let h2: LabHost
+  const hostOf = (container: string): LabHost => (/-app-|^cache/.test(container) ? h1 : h2)
+  const inside = (container: string, ...command: string[]): Promise<string> =>
+    hostOf(container).docker('exec', container, ...command)
+  const call = (container: string, name: string): Promise<string> =>
+    inside(container, 'perl', '-MIO::Socket', '-e', CALL, name)
+  const dig = async (container: string, ...names: string[]): Promise<string[]> =>
+    JSON.parse(await inside(container, 'node', '-e', DIG, ...names))
+  const addressOf = (container: string): Promise<string> => inside(container, 'hostname', '-i')
+  const runsProxy = async (host: LabHost): Promise<boolean> =>
+    (await host.docker('top', 'serfnode-host')).includes('haproxy')
+
+  before(async () => {
+    lab = await openLab({ hosts: 2 })
+    ;[h1, h2] = [lab.host('h1'), lab.host('h2')]
+    await up(h1, { services: { app: { ...SHOP.services.app, links: [] } }, networks: SHOP.networks })
+    await joinHosts(h1, [h2])
+    await h2.write('/srv/blog/compose.yaml', JSON.stringify(BLOG))
+    await Promise.all([up(h1, SHOP), run(h2, 'up', '-f', '/srv/blog/compose.yaml')])
+  })
+  after(() => lab?.close())
+
+  test('a service on another host is reached by each of its names', async () => {
+    await untilEqual(() => call('shop-app-1', 'db'), 'db')
+    const names = ['db.example.test', 'primary', 'shop-db-1', 'keeper', 'DB.shop_default']
+    for (const name of [...names, 'db.shop.serf'])
+      assert.equal(await call('shop-app-1', name), 'db', name)
+    assert.equal(await call('shop-app-1', 'vault'), 'vault')
+  })
+
+  test('DNS lists the replicas of all hosts, all services with an alias, and reverse names', async () => {
+    const replicas = await Promise.all(
+      [h1, h2].map(async (host) => {
+        const id = await host.docker('ps', '-qf', 'name=shop-web-')
+        return host.docker('exec', id, 'hostname', '-i')
+      }),
+    )
+    await untilEqual(() => dig('shop-app-1', 'tasks.web'), [`${replicas.sort()}`])
+    const address = await addressOf('shop-db-1')
+    const [db, web, search, reverse] = await dig('shop-app-1', 'db', 'web', 'search', address)
+    assert.equal(search, `${[db, web].sort()}`)
+    assert.equal(reverse, 'shop-db-1.shop_default')
+  })
+
+  test('without a common network, neither the name nor the address of a service works', async () => {
+    const [virtual = ''] = await dig('shop-app-1', 'vault')
+    const targets = [virtual, await addressOf('shop-vault-1'), await addressOf('shop-db-1')]
+    assert.deepEqual(
+      await Promise.all(targets.map((target) => call('blog-reader-1', target))),
+      targets.map(() => 'unreachable'),
+    )
+    for (const container of ['shop-db-1', 'blog-reader-1'])
+      assert.deepEqual(await dig(container, 'vault.shop.serf'), ['ENOTFOUND'])
+    assert.deepEqual(await dig('shop-vault-1', 'db', 'example.com'), ['ENOTFOUND', 'ENOTFOUND'])
+  })
+
+  test('another project reaches a service on a default network, without a proxy', async () => {
+    await untilEqual(() => call('blog-reader-1', 'app.shop.serf'), 'app')
+    assert.equal(await call('blog-reader-1', 'db.shop'), 'db')
+    assert.deepEqual([await runsProxy(h1), await runsProxy(h2)], [false, false])
+  })
+
+  test('services and nodes reach each other by name, except on an internal network', async () => {
+    const [, ...command] = server('cache', '0.0.0.0')
+    const child = { image: IMAGE, entrypoint: 'perl', command, expose: [80], stop_signal: 'SIGKILL' }
+    const file = JSON.stringify({ children: { app: child } }).replaceAll('$', '$$$$')
+    await h1.write('/srv/cache.yml', file)
+    await startNode(h1, {
+      role: 'cache',
+      env: { PEER: await run(h1, 'token') },
+      args: ['-v', '/srv/cache.yml:/serfnode.yml:ro'],
+    })
+    for (const container of ['shop-app-1', 'blog-reader-1']) {
+      for (const name of ['cache', 'cache.serf', 'leader.cache.serf'])
+        await untilEqual(() => call(container, name), 'cache')
+    }
+    await untilEqual(() => call('cache', 'db.shop.serf'), 'db')
+    assert.equal(await call('cache', 'vault.shop.serf'), 'unknown')
+    assert.deepEqual(await dig('shop-vault-1', 'cache', 'db.shop.serf'), ['ENOTFOUND', 'ENOTFOUND'])
+  })
+})
