@@ -36,12 +36,16 @@ export type VirtualAddress = {
 
 export type DnsRecord = { name: string; addresses: readonly string[] }
 
+export type DnsOverride = { clients: readonly string[]; records: readonly DnsRecord[] }
+
 /** What DNS answers to some clients. Clients without a view get no answer. */
 export type DnsView = {
   /** Addresses or ranges. The most specific match decides. */
   clients: readonly string[]
   /** Names are in lower case, and may hold any character. */
   records: readonly DnsRecord[]
+  /** Records that only some of the clients have. Each replaces the view's record of its name. */
+  overrides?: readonly DnsOverride[]
   /** For reverse lookups. */
   pointers: readonly { address: string; name: string }[]
   /**

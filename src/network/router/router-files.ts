@@ -10,11 +10,12 @@ export type RouterFiles = Readonly<Record<string, string>>
 
 export const renderRouterFiles = (config: RouterConfig, uplink: RouterUplink): RouterFiles => {
   const layout = toRouterLayout(config, uplink)
+  const dnsFiles = Object.entries(renderUnbound(config.views, layout, uplink.node))
   return {
     'rules.nft': toText(renderNftables(layout)),
     addresses: toText(renderAddresses(layout)),
     backends: toText(renderBackends(layout)),
-    'views.conf': toText(renderUnbound(config.views, layout, uplink.node)),
+    ...Object.fromEntries(dnsFiles.map(([name, lines]) => [name, toText(lines)])),
     'wg0.conf': renderWireGuardConfig(config.tunnel),
   }
 }

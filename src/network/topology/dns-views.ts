@@ -24,60 +24,77 @@ import {
 import type { TopologyEndpoint, TopologyNetwork, TopologyService } from './topology.ts'
 import { type DnsClient, findZoneNames } from './zone-names.ts'
 
-/** What all containers of one project with the same networks see. */
-type SharedNames = NetworkNames & { records: readonly DnsRecord[] }
+/** The containers of one project with the same networks share a view. */
+type Audience = DnsClient & Pick<DnsView, 'otherNames'>
 
-/** One view for each local container, and one for the rest of each subnet. */
+type LocalContainer = { service: TopologyService; endpoint: TopologyEndpoint }
+
+/** Views for the local containers, and one for the rest of each subnet. */
 export const planDnsViews = (
   services: readonly TopologyService[],
   networks: NetworksByName,
   context: RouterContext,
 ): DnsView[] => {
-  const ofNetwork = cacheByKey((name: string) => findNetworkNames(name, services), String)
-  const ofClient = cacheByKey(
-    (client: DnsClient): SharedNames => {
-      const own = client.networks.map(({ name }) => ofNetwork(name))
-      const zone = findZoneNames(client, services, networks, context)
-      const names = overlayTables([...own.map(({ names }) => names), zone])
-      return { names, records: toRecords(names), pointers: own.flatMap(({ pointers }) => pointers) }
-    },
-    ({ project, networks }) => JSON.stringify([project, networks.map(({ name }) => name)]),
-  )
-
-  const containerView = (service: TopologyService, endpoint: TopologyEndpoint): DnsView[] => {
-    const attached = Object.keys(endpoint.addresses).flatMap((name) => networks.get(name) ?? [])
-    if (attached.length === 0) return []
-    const client = { project: service.project, networks: byPrecedence(attached, service) }
-    const { names, records, pointers } = ofClient(client)
-    const overrides = overlayTables([
-      findLinks(service, client, services),
-      findExternalLinks(service, names),
-      findOwnNames(service, endpoint, client, ofNetwork),
-    ])
-    return [
-      {
-        clients: Object.values(endpoint.addresses).flatMap(listAddresses),
-        records: [...toRecords(overrides), ...records.filter(({ name }) => !overrides.has(name))],
-        pointers,
-        otherNames: service.hasOwnDns ? 'refuse' : otherNames(attached, service.hasOtherUplink),
-      },
-    ]
+  const byNetwork = new Map<string, NetworkNames>()
+  const ofNetwork = (name: string): NetworkNames => {
+    const names = byNetwork.get(name) ?? findNetworkNames(name, services)
+    byNetwork.set(name, names)
+    return names
   }
 
-  const subnetView = (network: TopologyNetwork): DnsView => {
-    const { records, pointers } = ofClient({ networks: [network] })
-    const clients = [network.subnet, network.subnet6].filter((subnet) => subnet !== undefined)
-    return { clients, records, pointers, otherNames: otherNames([network]) }
+  const toView = (audience: Audience, containers: readonly LocalContainer[]): DnsView => {
+    const own = audience.networks.map(({ name }) => ofNetwork(name))
+    const zone = findZoneNames(audience, services, networks, context)
+    const names = overlayTables([...own.map(({ names }) => names), zone])
+    const overrides = containers.map(({ service, endpoint }) => ({
+      clients: Object.values(endpoint.addresses).flatMap(listAddresses),
+      records: toRecords(
+        overlayTables([
+          findLinks(service, audience, services),
+          findExternalLinks(service, names),
+          findOwnNames(service, endpoint, audience, ofNetwork),
+        ]),
+      ),
+    }))
+    return {
+      clients: overrides.flatMap(({ clients }) => clients),
+      records: toRecords(names),
+      overrides,
+      pointers: own.flatMap(({ pointers }) => pointers),
+      otherNames: audience.otherNames,
+    }
   }
+
+  const subnetView = (network: TopologyNetwork): DnsView => ({
+    ...toView({ networks: [network], otherNames: otherNames([network]) }, []),
+    clients: [network.subnet, network.subnet6].filter((subnet) => subnet !== undefined),
+  })
 
   return [
     ...[...networks.values()].filter(({ name }) => context.dockerIds.has(name)).map(subnetView),
-    ...services.flatMap((service) =>
-      service.endpoints
-        .filter(({ location }) => location === 'local')
-        .flatMap((endpoint) => containerView(service, endpoint)),
-    ),
+    ...groupByAudience(services, networks).map(([audience, members]) => toView(audience, members)),
   ]
+}
+
+const groupByAudience = (
+  services: readonly TopologyService[],
+  networks: NetworksByName,
+): [Audience, LocalContainer[]][] => {
+  const groups = new Map<string, [Audience, LocalContainer[]]>()
+  for (const service of services) {
+    for (const endpoint of service.endpoints.filter(({ location }) => location === 'local')) {
+      const attached = Object.keys(endpoint.addresses).flatMap((name) => networks.get(name) ?? [])
+      if (attached.length === 0) continue
+      const audience: Audience = {
+        project: service.project,
+        networks: byPrecedence(attached, service),
+        otherNames: service.hasOwnDns ? 'refuse' : otherNames(attached, service.hasOtherUplink),
+      }
+      const key = JSON.stringify(audience)
+      groups.set(key, [audience, [...(groups.get(key)?.[1] ?? []), { service, endpoint }]])
+    }
+  }
+  return [...groups.values()]
 }
 
 /** The order in which Docker searches a container's networks for a name. */
@@ -140,9 +157,11 @@ const findOwnNames = (
     const withOwn = (name: string, replaced: readonly string[]): NameEntry[] =>
       [name, qualifiedName(name, network)]
         .filter((form) => !earlier.some((table) => table.has(form)))
-        .map((form) => {
-          const others = names.get(form)?.filter((address) => !replaced.includes(address)) ?? []
-          return [form, [...others, ...own]]
+        .flatMap((form): NameEntry[] => {
+          const shared = names.get(form) ?? []
+          const others = shared.filter((address) => !replaced.includes(address))
+          const isSame = others.length === shared.length && own.every((ip) => shared.includes(ip))
+          return isSame ? [] : [[form, [...others, ...own]]]
         })
     const replaced = service.addressing === 'dnsrr' ? [] : resolveService(service, network)
     return toNameTable(
@@ -157,13 +176,3 @@ const findOwnNames = (
 
 const toRecords = (names: NameTable): DnsRecord[] =>
   [...names].map(([name, addresses]) => ({ name, addresses }))
-
-const cacheByKey = <In, Out>(compute: (input: In) => Out, toKey: (input: In) => string) => {
-  const results = new Map<string, Out>()
-  return (input: In): Out => {
-    const key = toKey(input)
-    const result = results.get(key) ?? compute(input)
-    results.set(key, result)
-    return result
-  }
-}

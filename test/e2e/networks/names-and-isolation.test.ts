@@ -72,7 +72,10 @@ describe('names and isolation on two hosts', { skip: noLab() }, () => {
   before(async () => {
     lab = await openLab({ hosts: 2 })
     ;[h1, h2] = [lab.host('h1'), lab.host('h2')]
-    await up(h1, { services: { app: { ...SHOP.services.app, links: [] } }, networks: SHOP.networks })
+    await up(h1, {
+      services: { app: { ...SHOP.services.app, links: [] } },
+      networks: SHOP.networks,
+    })
     await joinHosts(h1, [h2])
     await h2.write('/srv/blog/compose.yaml', JSON.stringify(BLOG))
     await Promise.all([up(h1, SHOP), run(h2, 'up', '-f', '/srv/blog/compose.yaml')])
@@ -121,7 +124,13 @@ describe('names and isolation on two hosts', { skip: noLab() }, () => {
 
   test('services and nodes reach each other by name, except on an internal network', async () => {
     const [, ...command] = server('cache', '0.0.0.0')
-    const child = { image: IMAGE, entrypoint: 'perl', command, expose: [80], stop_signal: 'SIGKILL' }
+    const child = {
+      image: IMAGE,
+      entrypoint: 'perl',
+      command,
+      expose: [80],
+      stop_signal: 'SIGKILL',
+    }
     const file = JSON.stringify({ children: { app: child } }).replaceAll('$', '$$$$')
     await h1.write('/srv/cache.yml', file)
     await startNode(h1, {

@@ -161,3 +161,10 @@ test('other names are forwarded, except with own servers or from internal networ
   assert.equal(otherNames({ hasOwnDns: true }), 'refuse')
   assert.equal(plan([]).viewOf('10.3.0.0/16').otherNames, 'nxdomain')
 })
+
+test('the replicas of a service share their records, so the configuration grows linearly', () => {
+  const containers = Object.fromEntries(Array.from({ length: 100 }, (_, n) => [100 + n, {}]))
+  const { views } = plan([service('shop/web', 10, { containers })]).config
+  const addresses = JSON.stringify(views).match(/"10\.1\.0\.\d+"/g) ?? []
+  assert.ok(addresses.length < 30 * 100, `${addresses.length} addresses`)
+})

@@ -97,7 +97,10 @@ export const plan = (services: readonly TopologyService[], given: Partial<Router
   }
   const backendsOf = (address: string | undefined) =>
     config.virtualAddresses.find((virtual) => virtual.address === address)?.backends
-  const resolve = (client: string, name: string) =>
-    viewOf(client).records.find((record) => record.name === name)?.addresses
+  const resolve = (client: string, name: string) => {
+    const { records, overrides } = viewOf(client)
+    const own = overrides?.find(({ clients }) => clients.includes(client))?.records ?? []
+    return [...own, ...records].find((record) => record.name === name)?.addresses
+  }
   return { config, links, viewOf, backendsOf, resolve }
 }
