@@ -1,5 +1,5 @@
 // Connects the scheduler to a real host: feeds it the shared table, Serf's members and the local
-// containers, and hands its assignments to the replica reconciler, the proxy and DNS.
+// containers, and hands its assignments to the replica reconciler and the host's network.
 
 import { isDeepStrictEqual } from 'node:util'
 import type { Catalog } from '../../cluster/catalog/catalog.ts'
@@ -7,7 +7,6 @@ import type { ProbeResults } from '../../cluster/rpc/prober.ts'
 import { openTable } from '../../cluster/store/table-file.ts'
 import { wakeOnDockerEvent } from '../../drivers/docker/wake-on-event.ts'
 import { createWaker } from '../../lib/async.ts'
-import { describeError } from '../../lib/errors.ts'
 import type { Logger } from '../../lib/log.ts'
 import { canConnectTcp } from '../../lib/net.ts'
 import { monotonicNow } from '../../lib/time.ts'
@@ -25,7 +24,7 @@ import type { HostSubnet } from '../../runtime/replicas/service-addresses.ts'
 import { superviseReplicas } from '../../runtime/replicas/supervise-replicas.ts'
 import { localAssignments } from '../../scheduler/assignments.ts'
 import type { LocalReplicas } from '../../scheduler/claims.ts'
-import { findRemoteBackends } from '../../scheduler/remote-backends.ts'
+import { hostCodec } from '../../scheduler/codec.ts'
 import { createScheduler } from '../../scheduler/scheduler.ts'
 import {
   failUnfinishedServices,
@@ -54,7 +53,7 @@ import {
   toLocalContainers,
   toPortStatuses,
 } from './host-facts.ts'
-import { createHostNames } from './host-names.ts'
+import { openHostNetwork } from './network/host-network.ts'
 import { createRunLogSaver } from './run-log-saver.ts'
 import type { SharedTables } from './shared-tables.ts'
 
@@ -91,10 +90,15 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
   const hasPeer = settings.peers.length > 0 || settings.token !== undefined
   const schedule = createScheduler({ self, table, hasPeer })
   const engines = createHostEngines({ ...options, socketPath })
-  const onError = (error: unknown) =>
-    log.warn({ error: describeError(error) }, 'could not save the names of services')
-  const names = createHostNames({ net, store, proxy, onError })
   const wake = createWaker()
+  const network = await openHostNetwork({
+    ...options,
+    self,
+    store,
+    savedFacts: hostCodec.decode(table.get(hostCodec.key(self))?.value)?.network,
+    onChange: wake.now,
+    onRouted: () => replicas.wake(),
+  })
   const isSaved = createRunLogSaver({ table, wake: wake.now, log, signal })
   let local: { containers: LocalReplicas['containers']; data: readonly string[] } | undefined
   let observed: ObservedReplicas | undefined
@@ -107,7 +111,13 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
     const { members } = catalog.snapshot()
     const ports = toPortStatuses(observePublishedPorts(desired, observed))
     const result = schedule({
-      facts: { ...staticFacts, data: local.data, fetching: observed?.fetching ?? [], ports },
+      facts: {
+        ...staticFacts,
+        data: local.data,
+        fetching: observed?.fetching ?? [],
+        ports,
+        network: network.facts(observed),
+      },
       local: { containers: local.containers, reports: observed && toReplicaReports(observed) },
       members: observeMembers(members, probes),
       now: monotonicNow(),
@@ -115,19 +125,13 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
     })
     view = result.view
     const assignments = localAssignments(view, { containers: local.containers, isSaved })
-    const addresses = new Map(
+    const memberAddresses = new Map(
       members.flatMap(({ id, addr, refused }) => (refused ? [] : [[id, addr] as const])),
     )
-    names.update({
-      assignments,
-      observed,
-      remoteBackends: findRemoteBackends(view, addresses),
-      topology: { networks: [], services: [], peers: [] },
-      dockerIds: new Map(),
-    })
+    network.update({ view, assignments, observed, memberAddresses })
     const next = withPortPublishers(assignments, {
       image: inspect.Config.Image,
-      addressOf: names.addressOf,
+      addressOf: network.proxyAddressOf,
     })
     if (!isDeepStrictEqual(next, desired)) replicas.wake()
     desired = next
@@ -151,12 +155,7 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
     outcomesFile: REPLICA_OUTCOMES_FILE,
     canConnect: canConnectTcp,
     usedAddresses: readUsedAddresses,
-    routing: {
-      isRouted: () => false,
-      problem: () => undefined,
-      probeAddress: () => undefined,
-      usedAddresses: async () => new Set(),
-    },
+    routing: network.routing,
     logConfig: () => defaultLogConfig(inspect),
     remoteEngines: () => (view ? engines.remoteEngines(view) : []),
     assignments: (containers, data) => {
@@ -182,6 +181,7 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
     const watchers = [table, catalog, probes, proxy.names].map(wakeOnChange)
     await Promise.all([
       replicas.run(),
+      network.run(),
       wakeOnDockerEvent({
         docker,
         event: 'volume',
@@ -194,7 +194,14 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
       ...watchers,
     ])
   }
-  return { table, step, run, openEngine: engines.open, requestReplica: replicas.request }
+  return {
+    table,
+    step,
+    run,
+    openEngine: engines.open,
+    refreshRoutes: network.refreshRoutes,
+    requestReplica: replicas.request,
+  }
 }
 
 export type HostScheduling = Awaited<ReturnType<typeof openHostScheduling>>

@@ -4,7 +4,8 @@ import { describeError } from '../../lib/errors.ts'
 import { writeAtomic } from '../../lib/files.ts'
 import { canConnectTcp, joinHostPort } from '../../lib/net.ts'
 import { backoffMs, pause } from '../../lib/time.ts'
-import { claimServiceSubnet } from '../../network/proxy/redirect.ts'
+import { claimServiceSubnet, routeServiceSubnet } from '../../network/proxy/redirect.ts'
+import { LINK_RANGE } from '../../network/router/router-config.ts'
 import { pendingRoutes } from '../../network/topology/proxy-routes.ts'
 import { ensureHostNetwork, joinHostNetwork } from '../../runtime/replicas/host-network.ts'
 import { openHostStore } from '../../runtime/replicas/host-store.ts'
@@ -28,8 +29,11 @@ type ServiceNetworkOptions = {
 }
 type JoinedNetwork = {
   net: HostSubnet
-  /** Resolves once the node owns the services' addresses. Containers can start before that. */
-  subnetClaimed: Promise<void>
+  /**
+   * Resolves once the node owns its proxy's addresses and has a route to the router. Containers
+   * can start before that.
+   */
+  routesSet: Promise<unknown>
 }
 
 /** The node that this one replaces holds the address until it is removed. */
@@ -42,10 +46,10 @@ const SUBNET_CLAIMED_FILE = `${PROXY_DIR}/services`
 /** Joins this node to the services' network, with its own address and the addresses of all services. */
 export const createServiceNetwork = (options: ServiceNetworkOptions) => {
   const { settings, boot, engine, proxy, onProblem, signal } = options
+  const { node, labels } = toHelperEngine(engine, boot)
+  const helper = { docker: engine.docker, node, labels: labels.redirect, signal }
 
   const claimSubnet = async ({ upper, node: address }: HostSubnet): Promise<void> => {
-    const { node, labels } = toHelperEngine(engine, boot)
-    const helper = { docker: engine.docker, node, labels: labels.redirect, signal }
     await claimServiceSubnet(helper, { net: upper, address, port: settings.names_port })
     await writeFile(SUBNET_CLAIMED_FILE, '')
   }
@@ -78,13 +82,18 @@ export const createServiceNetwork = (options: ServiceNetworkOptions) => {
     const isClaimed = existsSync(SUBNET_CLAIMED_FILE)
     const subnetClaimed = isClaimed ? Promise.resolve() : claimSubnet(net)
     subnetClaimed.catch(() => {
-      // The caller that awaits `subnetClaimed` gets the error.
+      // `routesSet` passes the error on.
     })
     if (!isClaimed) await holdConnections(net, subnetClaimed)
     // This comes last, because a node that this one replaces holds the address until then.
     await joinHostNetwork(engine.docker, engine.inspect.Id, net)
     await controlService('dns-services', ['-u'])
-    return { net, subnetClaimed }
+    const linked = routeServiceSubnet(helper, { net: LINK_RANGE, via: net.router })
+    const routesSet = Promise.all([subnetClaimed, linked])
+    routesSet.catch(() => {
+      // The caller that awaits `routesSet` gets the error.
+    })
+    return { net, routesSet }
   }
 
   return {

@@ -5,6 +5,7 @@ import { createTimeline } from '../../history/timeline.ts'
 import { createFeed } from '../../lib/feed.ts'
 import { pause, untilAborted } from '../../lib/time.ts'
 import { HostStoreError } from '../../runtime/replicas/host-store.ts'
+import { findAddressProblems } from '../../scheduler/addresses/problems.ts'
 import {
   applyProject,
   deleteServices,
@@ -65,6 +66,9 @@ export const createNodeServices = (options: NodeServicesOptions) => {
     options.onChildren(localTaskStatuses(next))
     const notices = currentNotices(next, Date.now()).map(({ text }) => text)
     options.onProblem('notices', notices.join('; ') || undefined)
+    const { problems = [] } = next.state.hosts.get(next.self)?.network ?? {}
+    const networkProblems = new Set([...findAddressProblems(next), ...problems])
+    options.onProblem('networks', [...networkProblems].join('; ') || undefined)
     // Changes that arrive during the initial sync happened long ago, so they stay out of the
     // timeline.
     if (!isSyncing(next)) timeline.record(observeCluster(next), Date.now())
@@ -97,7 +101,7 @@ export const createNodeServices = (options: NodeServicesOptions) => {
         onView,
         signal,
       })
-      await Promise.all([opened.subnetClaimed, host.run()])
+      await Promise.all([opened.routesSet, host.run()])
     } finally {
       cleanup.abort()
     }

@@ -12,6 +12,8 @@ export type HostSubnet = {
   upper: string
   /** The address of the host's node, in the upper half. */
   node: string
+  /** The address of the host's router, at the end of the lower half. */
+  router: string
 }
 
 const toNumber = (ip: string): number =>
@@ -33,6 +35,7 @@ export const splitSubnet = (subnet: string): HostSubnet | undefined => {
     lower: `${ip}/${length + 1}`,
     upper: `${toIp(first + half)}/${length + 1}`,
     node: toIp(first + 2 * half - 2),
+    router: toIp(first + half - 1),
   }
 }
 

@@ -1,0 +1,128 @@
+// Keeps a host's Compose networks in step with the scheduler: each view becomes a topology, and the
+// topology the configuration of the router, the tunnel and the node's own proxy and DNS.
+import { describeError } from '../../../lib/errors.ts'
+import type { Logger } from '../../../lib/log.ts'
+import { openRouter } from '../../../network/router/router.ts'
+import type { LinkAddresses } from '../../../network/topology/link-addresses.ts'
+import { isRouted, planRouter } from '../../../network/topology/plan-router.ts'
+import { LABEL } from '../../../runtime/labels.ts'
+import type { Routing } from '../../../runtime/networks/replica-networks.ts'
+import type { HostAssignments } from '../../../runtime/replicas/assignments.ts'
+import type { HostStore } from '../../../runtime/replicas/host-store.ts'
+import type { ObservedReplicas } from '../../../runtime/replicas/observed-replicas.ts'
+import { REPLICA_NETWORK } from '../../../runtime/replicas/replica-container.ts'
+import type { HostSubnet } from '../../../runtime/replicas/service-addresses.ts'
+import { toTopology } from '../../../scheduler/addresses/topology.ts'
+import { findRemoteBackends } from '../../../scheduler/remote-backends.ts'
+import type { HostNetworkFacts } from '../../../scheduler/state.ts'
+import { type ClusterView, isSyncing } from '../../../scheduler/view.ts'
+import type { NodeProxy } from '../../network/proxy.ts'
+import type { BootRecord } from '../../node/boot.ts'
+import type { LocalEngine } from '../../node/local-node.ts'
+import { createHostNames } from '../host-names.ts'
+import { openHostRoutes } from './host-routes.ts'
+import { createHostTunnel } from './host-tunnel.ts'
+
+type HostNetworkOptions = {
+  /** This host's id. */
+  self: string
+  boot: BootRecord
+  engine: LocalEngine
+  net: HostSubnet
+  store: HostStore
+  /** What this host reported before the agent started. */
+  savedFacts: HostNetworkFacts | undefined
+  proxy: Pick<NodeProxy, 'names' | 'serveServices'>
+  /** Called when `facts` or `update` would give another result. */
+  onChange(): void
+  /** Called when `routing` would. */
+  onRouted(): void
+  log: Logger
+  signal: AbortSignal
+}
+
+type HostNetworkInput = {
+  view: ClusterView
+  assignments: HostAssignments
+  observed: ObservedReplicas | undefined
+  /** By member name. */
+  memberAddresses: ReadonlyMap<string, string>
+}
+
+export const openHostNetwork = async (options: HostNetworkOptions) => {
+  const { engine, net, onChange, log, signal } = options
+  const { router: address, gateway, subnet, node } = net
+  const router = openRouter({
+    docker: engine.docker,
+    image: engine.inspect.Image,
+    uplink: { network: REPLICA_NETWORK, address, gateway, subnet, node },
+    labels: { [LABEL.helper]: 'router' },
+    onChange: () => {
+      options.onRouted()
+      onChange()
+    },
+    log,
+    signal,
+  })
+  const routes = openHostRoutes(options)
+  const tunnel = await createHostTunnel({ ...options, publicKey: () => router.status().publicKey })
+  const names = createHostNames({
+    ...options,
+    onError: (error) =>
+      log.warn({ error: describeError(error) }, 'could not save the names of services'),
+  })
+  let links: LinkAddresses | undefined
+  let problems: readonly string[] = []
+
+  const update = ({ view, assignments, observed, memberAddresses }: HostNetworkInput): void => {
+    const topology = toTopology(view)
+    const { context, problems: nameProblems } = names.update({
+      assignments,
+      observed,
+      remoteBackends: findRemoteBackends(view, memberAddresses),
+      topology,
+      dockerIds: observed?.networks ?? new Map(),
+    })
+    links = context.links
+    // A router that outlived the previous node keeps its configuration until this one knows as much.
+    if (!observed || (isSyncing(view) && view.state.projects.size === 0)) return
+    const tunnelConfig = tunnel.update(topology.peers, memberAddresses)
+    router.apply({
+      ...planRouter(topology, context),
+      ...(tunnelConfig && { tunnel: tunnelConfig }),
+    })
+    const current = [...nameProblems, ...tunnel.problems()]
+    if (current.join() !== problems.join()) onChange()
+    problems = current
+  }
+
+  /** Other hosts route by these, so each saved fact stays until it is observed anew. */
+  const facts = (observed: ObservedReplicas | undefined): HostNetworkFacts => {
+    const identity = tunnel.identity()
+    return {
+      endpoints: [],
+      ...options.savedFacts,
+      ...routes.facts(),
+      ...(observed && { endpoints: observed.endpoints }),
+      ...(identity && { tunnel: identity }),
+      problems: [router.status().problem ?? [], observed?.networkProblems ?? [], problems].flat(),
+    }
+  }
+
+  const routing: Routing = {
+    isRouted: (addresses) => isRouted(router.status().applied, addresses),
+    problem: () => router.status().problem,
+    probeAddress: (ipv4) => links?.ofEndpoint(ipv4),
+    // A router that is down carries no connections.
+    usedAddresses: () => router.usedAddresses().catch(() => new Set()),
+  }
+
+  return {
+    update,
+    facts,
+    routing,
+    proxyAddressOf: names.addressOf,
+    refreshRoutes: routes.refresh,
+    run: () => Promise.all([router.run(), routes.run(), tunnel.run()]),
+  }
+}
