@@ -2,6 +2,7 @@
 // `state` are part of the HTTP API.
 import { advertisedCapabilities } from '../spec/service/capabilities.ts'
 import type { TaskStatus } from '../spec/task/status.ts'
+import { clusterNetworks } from './addresses/cluster-networks.ts'
 import { checkGroupConstraints, isHeldByData } from './groups/namespace-groups.ts'
 import type { RunState, RunStatus } from './jobs/run-status.ts'
 import { isDown } from './liveness.ts'
@@ -48,10 +49,15 @@ export type ReplicaView = {
   run?: { id: string; state: RunState; exit_code?: number }
 }
 
+/** A Compose network that spans the hosts. */
+export type NetworkView = { name: string; subnet: string; internal: boolean }
+
 export type PlacementView = {
   self: string
   hosts: readonly HostView[]
   replicas: readonly ReplicaView[]
+  /** Absent in the response of an older node. */
+  networks?: readonly NetworkView[]
   notices: readonly { text: string; time: string }[]
 }
 
@@ -64,6 +70,13 @@ export const toPlacementView = (view: ClusterView, clock: number): PlacementView
     .map(([id, host]) => toHostView(id, host, view))
     .sort((a, b) => (a.name < b.name ? -1 : 1)),
   replicas: view.slots.map((slot) => toReplicaView(slot, view)),
+  networks: [...clusterNetworks(view.state.services).values()].map(
+    ({ name, layout, definition }) => ({
+      name,
+      subnet: layout.subnet,
+      internal: definition.internal,
+    }),
+  ),
   notices: currentNotices(view, clock),
 })
 

@@ -44,6 +44,8 @@ export type ServiceView = {
   trouble?: ReplicaFailure
   /** The ports that this host publishes, each with its address here: `8080`, `127.0.0.1:8080`. */
   open_at: readonly { port: number; at: string }[]
+  /** The names of its Compose networks. Absent on the legacy network. */
+  networks?: readonly string[]
   /** The services of the same project that it depends on. */
   needs: readonly string[]
   /** Those of them with `restart: true`. */
@@ -125,6 +127,9 @@ const toServiceView = (
     ...determineStatus(serviceKey, service, context),
     ready: reports.filter(({ isReady, serves }) => isReady || serves === 'ready').length,
     open_at: context.localPorts.get(project)?.at.get(name) ?? [],
+    ...(spec.networking && {
+      networks: spec.networking.attachments.map(({ network }) => network.name),
+    }),
     ...describeDependencies(serviceKey, service, context),
     ...(service.run && { run: service.run.id }),
     replicas: reports.map(({ status, version }) => ({ ...status, ...(version && { version }) })),

@@ -33,6 +33,12 @@ export const ProjectServiceSchema = v.strictObject({
       at: describedString('Where the host publishes the port: `8080`, `127.0.0.1:8080`.'),
     }),
   ),
+  networks: v.optional(
+    described(
+      v.array(v.string()),
+      'Its Compose networks. Absent on the network that the services of older releases share.',
+    ),
+  ),
   needs: v.array(describedString('A service that this one depends on.')),
   restarts_with: v.optional(v.array(describedString('A dependency with `restart: true`.'))),
   skips: v.optional(
@@ -124,6 +130,12 @@ export const HostsSchema = v.strictObject({
   self: describedString('The id of this host.'),
   hosts: v.array(HostSchema),
   replicas: v.array(ReplicaSchema),
+  networks: v.optional(
+    described(
+      v.array(v.strictObject({ name: v.string(), subnet: v.string(), internal: v.boolean() })),
+      'The Compose networks that span the hosts.',
+    ),
+  ),
   notices: v.array(v.strictObject({ text: v.string(), time: TimestampSchema })),
 })
 

@@ -1,6 +1,10 @@
 import type { Member } from '../../api/client/api-types.ts'
 import type { HostView, PlacementView } from '../../scheduler/placement-view.ts'
-import { describeCapability, requiredCapabilities } from '../../spec/service/capabilities.ts'
+import {
+  describeCapability,
+  NETWORKS_CAPABILITY,
+  requiredCapabilities,
+} from '../../spec/service/capabilities.ts'
 import type { ServiceSpec } from '../../spec/service/service-spec.ts'
 import { CliError } from '../cli-error.ts'
 import type { HostClient } from './host-client.ts'
@@ -9,29 +13,31 @@ type Specs = Readonly<Record<string, ServiceSpec>>
 
 type MissingCapability = { service: string; capability: string; host: HostView }
 
+type Cluster = Pick<PlacementView, 'hosts' | 'replicas'>
+
 /** Throws CliError `conflict` if a host is too old for one of the services. */
 export const checkCapabilities = async (
   client: HostClient,
+  cluster: Cluster,
   project: string,
   specs: Specs,
 ): Promise<void> => {
-  if (Object.values(specs).every((spec) => requiredCapabilities(spec).length === 0)) return
-  const missing = findMissingCapabilities(await client.hosts(), project, specs)
+  // A project that has its networks keeps them when an old host joins, and stays off that host.
+  const missing = findMissingCapabilities(cluster, project, specs).filter(
+    ({ service, host }) => !specs[service]?.networking || hasCapability(host, NETWORKS_CAPABILITY),
+  )
   if (missing.length === 0) return
-  const { members } = await client.get<{ members: readonly Member[] }>('/v1/members')
   const lines = missing.map(
     ({ service, capability, host }) =>
       `${service} uses ${describeCapability(capability)}, but the Serfnode on ${host.name} is too old for that`,
   )
-  const hints = [...new Set(missing.map(({ host }) => host))].map((host) =>
-    describeUpdate(host, members),
-  )
-  throw new CliError('conflict', lines.join('\n'), { hint: hints.join('; ') })
+  const hint = await describeUpdates([...new Set(missing.map(({ host }) => host))], client)
+  throw new CliError('conflict', lines.join('\n'), { hint })
 }
 
 /** A host that is gone matters only for a replica that it would resume when it returns. */
 export const findMissingCapabilities = (
-  { hosts, replicas }: Pick<PlacementView, 'hosts' | 'replicas'>,
+  { hosts, replicas }: Cluster,
   project: string,
   specs: Specs,
 ): MissingCapability[] =>
@@ -45,10 +51,35 @@ export const findMissingCapabilities = (
       .filter((host) => host.state !== 'gone' || hasReplica(host))
       .flatMap((host) =>
         requiredCapabilities(spec)
-          .filter((capability) => !host.capabilities?.includes(capability))
+          .filter((capability) => !hasCapability(host, capability))
           .map((capability) => ({ service, capability, host })),
       )
   })
+
+/** Like `findMissingCapabilities`, for a whole project. */
+export const findHostsWithout = (
+  capability: string,
+  { hosts, replicas }: Cluster,
+  project: string,
+): HostView[] =>
+  hosts.filter(
+    (host) =>
+      !hasCapability(host, capability) &&
+      (host.state !== 'gone' ||
+        replicas.some((replica) => replica.project === project && replica.host === host.id)),
+  )
+
+const hasCapability = ({ capabilities = [] }: HostView, capability: string): boolean =>
+  capabilities.includes(capability)
+
+/** How to bring these hosts up to date. */
+export const describeUpdates = async (
+  hosts: readonly HostView[],
+  client: Pick<HostClient, 'get'>,
+): Promise<string> => {
+  const { members } = await client.get<{ members: readonly Member[] }>('/v1/members')
+  return hosts.map((host) => describeUpdate(host, members)).join('; ')
+}
 
 const describeUpdate = ({ name, member, state }: HostView, members: readonly Member[]): string => {
   const address = members.find(({ id }) => id === member)?.addr ?? name

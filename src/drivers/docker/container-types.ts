@@ -177,6 +177,8 @@ type PassThroughHostConfig = {
   DnsSearch?: string[]
   IpcMode?: string
   Isolation?: string
+  /** Each is `CONTAINER:ALIAS`. */
+  Links?: string[]
   MaskedPaths?: string[]
   MemoryReservation?: number
   MemorySwap?: number

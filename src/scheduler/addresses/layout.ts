@@ -10,13 +10,11 @@ import {
   rangeSize,
   subnetAt,
 } from '../../lib/ip.ts'
-import type { NetworkLayout } from '../../spec/service/network-layout.ts'
+import { IPV4_PREFIX_LIMITS, type NetworkLayout } from '../../spec/service/network-layout.ts'
 import type { NetworkDefinition } from '../../spec/service/networking.ts'
 import { type SubnetConfig, subnetConfig, subnetSetting } from './definition.ts'
 import { AddressError } from './errors.ts'
 import { IPV6_EXTRA_BITS } from './subnets.ts'
-
-export const IPV4_PREFIX_LIMITS = { min: 8, max: 29 }
 
 /** A smaller `ip_range` is left to containers, and a smaller subnet has no `exportRange`. */
 const ROOMY_SIZE = 32

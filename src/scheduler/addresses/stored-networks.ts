@@ -4,7 +4,11 @@
 import * as v from 'valibot'
 import { contains, isCidr, normalizeIp, prefixLength } from '../../lib/ip.ts'
 import { dictionary, FiniteNumberSchema, isJsonObject } from '../../lib/json-schemas.ts'
-import { InterfaceAddressesSchema, NetworkLayoutSchema } from '../../spec/service/network-layout.ts'
+import {
+  InterfaceAddressesSchema,
+  IPV4_PREFIX_LIMITS,
+  NetworkLayoutSchema,
+} from '../../spec/service/network-layout.ts'
 import {
   CidrSchema,
   Ipv4Schema,
@@ -13,7 +17,7 @@ import {
 } from '../../spec/service/networking.ts'
 import { isServiceKey } from '../../spec/service/schema.ts'
 import { subnetConfig } from './definition.ts'
-import { checkIpam, IPV4_PREFIX_LIMITS } from './layout.ts'
+import { checkIpam } from './layout.ts'
 import { IPV6_EXTRA_BITS } from './subnets.ts'
 
 type Fields = Readonly<Record<string, unknown>>

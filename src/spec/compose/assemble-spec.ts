@@ -13,8 +13,8 @@ import { toDependencies, withJobSettings } from './dependencies.ts'
 import { type HookImages, hooksFingerprint, toServiceHooks } from './hooks.ts'
 import type { ComposeMount, ComposePort, ComposeProject, ComposeService } from './model.ts'
 import { toMounts } from './mounts.ts'
+import { tcpPorts, toPortBindings } from './networks/ports.ts'
 import { hasData, imageHasData, partitionPolicy, replicaCount, toPlacement } from './placement.ts'
-import { tcpPorts, toPortBindings } from './ports.ts'
 import { toRestartPolicy, withUnhealthyRestarts } from './restart-policy.ts'
 import { toVersionedForm } from './versioned-form.ts'
 
@@ -46,6 +46,8 @@ export type ServiceInputs = {
 type Connection = {
   /** The ports that Docker publishes. */
   enginePorts: readonly ComposePort[]
+  /** Docker's links, each `CONTAINER:ALIAS`. */
+  engineLinks?: readonly string[]
   networks: ServiceSpec['networks']
   /** What it uses of its home, such as `network lan`. */
   resources: readonly string[]
@@ -129,7 +131,7 @@ const toContainerFields = (
   name: string,
   service: ComposeService,
   files: readonly ReplicaFile[],
-  { enginePorts, networks }: Connection,
+  { enginePorts, engineLinks = [], networks }: Connection,
 ): Pick<ServiceSpec, 'image' | 'container' | 'host' | 'container_name' | 'files' | 'networks'> => {
   const { image = `${project.name}-${name}`, container_name } = service
   const { config, host } = toEngineConfig(service)
@@ -140,6 +142,7 @@ const toContainerFields = (
       ...host,
       ...toMounts(project, service),
       ...(enginePorts.length > 0 && { PortBindings: toPortBindings(enginePorts) }),
+      ...(engineLinks.length > 0 && { Links: [...engineLinks] }),
     },
     ...(container_name && { container_name }),
     files,

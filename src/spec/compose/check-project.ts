@@ -1,9 +1,10 @@
 // Checks what no single value shows: references to services and resources, and keys that contradict
 // each other. Compose refuses the same.
 
+import { sharedService } from '../keys/key.ts'
 import type { KeyPath } from './compose-value.ts'
 import type { ComposeProject, ComposeService } from './model.ts'
-import type { Finding } from './parse/context.ts'
+import { type Finding, findIf } from './parse/context.ts'
 
 type Services = ComposeProject['services']
 
@@ -51,9 +52,6 @@ export const listReferences = (service: ComposeService): Reference[] => {
   ]
 }
 
-const findIf = (isWrong: unknown, path: KeyPath, message: string): Finding[] =>
-  isWrong ? [{ path, message }] : []
-
 const hasImage: Rule = ({ image, build, provider }) =>
   findIf(!image && !build && !provider, [], 'expected image or build')
 
@@ -66,14 +64,19 @@ const resourcesExist: Rule = (service, { project }) =>
     ),
   )
 
-const dependenciesExist: Rule = ({ depends_on = {} }, { project, all }) =>
-  Object.entries(depends_on).flatMap(([other, { required }]): Inconsistency[] => {
-    const path = ['depends_on']
+const dependenciesExist: Rule = (service, { project, all }) =>
+  Object.entries(service.depends_on ?? {}).flatMap(([other, { required }]): Inconsistency[] => {
+    const path = [dependencyKey(service, other)]
     if (!Object.hasOwn(all, other))
       return [{ path, message: `${other} is not a service of this project`, isHarmless: !required }]
     const isMissing = required && !Object.hasOwn(project.services, other)
     return findIf(isMissing, path, `${other} is in a profile that is not enabled`)
   })
+
+/** The key that names the dependency `other`. */
+const dependencyKey = (service: ComposeService, other: string): string =>
+  (['network_mode', 'pid', 'ipc'] as const).find((key) => sharedService(service[key]) === other) ??
+  (service.links?.some((link) => link.split(':')[0] === other) ? 'links' : 'depends_on')
 
 const agreesWithDeploy: Rule = (service) => {
   const { replicas, resources: { limits, reservations } = {} } = service.deploy ?? {}

@@ -1,4 +1,6 @@
 // Converts a Compose service to the ServiceSpec that hosts store and run.
+
+import { sharedService } from '../keys/key.ts'
 import {
   hasFixedAddress,
   type ServiceNetworking,
@@ -7,9 +9,10 @@ import {
 import type { ServiceSpec } from '../service/service-spec.ts'
 import { assembleSpec, holdsData, type ServiceInputs } from './assemble-spec.ts'
 import type { ComposeProject, ComposeService } from './model.ts'
-import type { ExistingNetworks } from './network-definition.ts'
-import { portPublisher, toAttachments, toNamespaces, toNetworking } from './networking.ts'
-import { toServicePort } from './ports.ts'
+import type { ExistingNetworks } from './networks/network-definition.ts'
+import { portPublisher, toAttachments, toNamespaces, toNetworking } from './networks/networking.ts'
+import { toServicePort } from './networks/ports.ts'
+import { replicaCount } from './placement.ts'
 
 export type { ServiceImageInfo } from './assemble-spec.ts'
 
@@ -40,6 +43,7 @@ export const toServiceSpec = (
   )
   const spec = assembleSpec(project, name, service, inputs, {
     enginePorts,
+    engineLinks: namedNetwork(service) ? toEngineLinks(project, networking) : [],
     networks: [],
     resources: hostBoundNetworking(service, networking),
     isExclusive: enginePorts.length > 0 || isJoined || hasExclusiveEndpoint(service, networking),
@@ -76,12 +80,31 @@ const hasExclusiveEndpoint = (
   mac_address !== undefined ||
   attachments.some((attachment) => hasFixedAddress(attachment) || attachment.mac_address)
 
+/** `bridge`, or another network of the engine that `network_mode` names. */
+const namedNetwork = ({ network_mode: mode }: ComposeService): string | undefined =>
+  mode === 'host' || mode === 'none' || sharedService(mode) ? undefined : mode
+
+/** Docker's default bridge has no names but those of links. */
+const toEngineLinks = (
+  project: ComposeProject,
+  { links, external_links = [] }: ServiceNetworking,
+): string[] => [
+  ...links.flatMap(({ service, alias }) => {
+    const target = project.services[service] ?? {}
+    return Array.from({ length: replicaCount(target) }, (_, index) => {
+      const name = target.container_name ?? `${project.name}-${service}-${index + 1}`
+      return `${name}:${alias}`
+    })
+  }),
+  ...external_links.map(({ container, alias }) => `${container}:${alias}`),
+]
+
 const hostBoundNetworking = (
-  { network_mode: mode = 'none' }: ComposeService,
-  { attachments, namespaces }: ServiceNetworking,
+  service: ComposeService,
+  { attachments }: ServiceNetworking,
 ): string[] => {
-  if (mode === 'host') return ['network']
-  if (mode !== 'none' && !namespaces?.network) return [`network ${mode}`]
+  if (service.network_mode === 'host') return ['network']
+  if (namedNetwork(service)) return [`network ${service.network_mode}`]
   return attachments.flatMap((attachment) => {
     const { name, scope } = attachment.network
     if (scope === 'host') return `network ${name}`

@@ -5,6 +5,7 @@ import { supportRows } from '../keys/table.ts'
 import { MAX_REPLICAS, SERVICE_NAME_PATTERN } from '../service/service-spec.ts'
 import { getPath } from './compose-value.ts'
 import type { ComposeProject, ComposeService } from './model.ts'
+import { findNetworkProblems } from './networks/check-networks.ts'
 import type { Finding } from './parse/context.ts'
 import { parseConstraint, replicaCount } from './placement.ts'
 
@@ -18,6 +19,7 @@ export const findUnsupported = (project: ComposeProject): Finding[] => [
       ...findInvalidConstraints(service),
     ].map(({ path, message }) => ({ path: ['services', name, ...path], message })),
   ),
+  ...findNetworkProblems(project),
   ...findSwarmFiles(project),
 ]
 

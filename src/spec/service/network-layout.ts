@@ -4,6 +4,9 @@ import { addressAt, offsetIn, rangeSize } from '../../lib/ip.ts'
 import { FiniteNumberSchema } from '../../lib/json-schemas.ts'
 import { CidrSchema, Ipv4Schema, Ipv6Schema } from './networking.ts'
 
+/** The prefix lengths that the IPv4 subnet of a cluster network can have. */
+export const IPV4_PREFIX_LIMITS = { min: 8, max: 29 }
+
 /**
  * The addresses and ranges named here are local: each host has its own gateway, router and so on
  * at the same address. The rest of the subnet is for services and for the hosts' slices.

@@ -13,6 +13,7 @@ import {
 } from '../../lib/json-schemas.ts'
 import type { RestartPolicy, UnhealthyRestarts } from '../types.ts'
 import { ServiceHooksSchema } from './hooks.ts'
+import { boundHostPorts } from './host-ports.ts'
 import { hasFixedAddress, ServiceNetworkingSchema } from './networking.ts'
 
 /** More than one host can run, and few enough to report in one response. */
@@ -188,9 +189,6 @@ export const maxReplicasPerHost = ({ placement }: ServiceSpec): number =>
 export const updateOrder = (spec: Pick<ServiceSpec, 'in_place'>): 'stop-first' | 'start-first' =>
   spec.in_place ? 'stop-first' : 'start-first'
 
-/** Whether a published port is neither a range nor left to the engine. */
-export const isSinglePort = (published = ''): boolean => Number(published) > 0
-
 /** The setting that fixes the replica count of a service. */
 export const findScalingObstacle = ({
   placement,
@@ -202,8 +200,7 @@ export const findScalingObstacle = ({
   if (container_name !== undefined) return 'a container_name'
   if (!networking) return host.PortBindings ? 'a UDP port' : undefined
   if (networking.attachments.some(hasFixedAddress)) return 'a fixed address'
-  const bindings = Object.values(host.PortBindings ?? {}).flat()
-  return bindings.some((binding) => isSinglePort(binding?.HostPort))
+  return boundHostPorts(host.PortBindings).length > 0
     ? 'a published port, and no network that spans hosts'
     : undefined
 }

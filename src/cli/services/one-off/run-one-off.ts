@@ -53,10 +53,12 @@ export const runOneOff = async (
 
   const selected = options.deps === false ? [] : dependencies
   const prepared = await prepareUp(project, selected, { ...options, services: selected }, context)
-  const { host } = prepared
+  const { host, convert } = prepared
   const progress = createProgress(err)
   const deps = { docker: host.docker, progress, context }
-  const spec = (await buildServiceSpecs(overridden.project, [service], options, deps))[service]!
+  const spec = (await buildServiceSpecs(overridden.project, [service], options, convert, deps))[
+    service
+  ]!
   progress.done()
   const failure = selected.length > 0 && (await applyUp(prepared, {}, context)).failure
   if (failure) throw failure

@@ -2,7 +2,7 @@ import type { Docker } from '../../../drivers/docker/client.ts'
 import { LABEL } from '../../../runtime/labels.ts'
 import type { LoadedProject } from '../../../spec/compose/load/open-project.ts'
 import type { ComposeProject } from '../../../spec/compose/model.ts'
-import { locateFinding } from '../../../spec/compose/parse/context.ts'
+import { type Finding, locateFinding } from '../../../spec/compose/parse/context.ts'
 import { findUnsupported } from '../../../spec/compose/unsupported.ts'
 import { ConfigError } from '../../../spec/yaml/config-error.ts'
 import { CliError } from '../../cli-error.ts'
@@ -25,10 +25,11 @@ export const checkFlags = (project: ComposeProject, options: UpOptions): void =>
 }
 
 /** Refuses a project that uses what cannot be run. */
-export const checkProject = (project: LoadedProject): void => {
-  const problems = findUnsupported(project).map((finding) =>
-    locateFinding(finding, project.source.locate),
-  )
+export const checkProject = (project: LoadedProject): void =>
+  throwIfAny(project, findUnsupported(project))
+
+export const throwIfAny = ({ source }: LoadedProject, findings: readonly Finding[]): void => {
+  const problems = findings.map((finding) => locateFinding(finding, source.locate))
   if (problems.length > 0) throw new ConfigError(problems)
 }
 
@@ -45,23 +46,22 @@ export const checkEngine = async (docker: Docker, project: ComposeProject): Prom
       hint: 'stop it first with: docker compose down (its volumes will be reused)',
     })
   }
-  const volumes = findExternal(project, 'volumes')
-  const networks = findExternal(project, 'networks')
-  const existing = {
-    volumes: volumes.length > 0 ? (await docker.listVolumes()).map(({ Name }) => Name) : [],
-    networks: networks.length > 0 ? (await docker.listNetworks()).map(({ Name }) => Name) : [],
-  }
-  for (const { kind, key, name } of [...volumes, ...networks]) {
-    if (existing[kind].includes(name)) continue
+  if (!Object.values(project.volumes ?? {}).some(({ external }) => external)) return
+  const volumes = (await docker.listVolumes()).map(({ Name }) => ({ name: Name }))
+  assertExternalsExist(project, 'volumes', volumes)
+}
+
+export const assertExternalsExist = (
+  project: ComposeProject,
+  kind: 'volumes' | 'networks',
+  existing: readonly { name: string }[],
+): void => {
+  for (const [key, { name, external }] of Object.entries(project[kind] ?? {})) {
+    if (!external || existing.some((other) => other.name === name)) continue
     const noun = kind.slice(0, -1)
+    const create = `create it: docker ${noun} create ${name}`
     throw new CliError('usage', `${kind}.${key}: there is no ${noun} ${name}`, {
-      hint: `create it: docker ${noun} create ${name}`,
+      hint: kind === 'networks' ? `start the project that defines it, or ${create}` : create,
     })
   }
 }
-
-/** The volumes or networks that the project declares as `external`. */
-const findExternal = (project: ComposeProject, kind: 'volumes' | 'networks') =>
-  Object.entries(project[kind] ?? {}).flatMap(([key, { name, external }]) =>
-    external ? [{ kind, key, name }] : [],
-  )

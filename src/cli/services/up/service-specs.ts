@@ -1,33 +1,35 @@
 import type { Docker } from '../../../drivers/docker/client.ts'
 import { type LoadedProject, variablesFor } from '../../../spec/compose/load/open-project.ts'
-import { toServiceSpec } from '../../../spec/compose/service-spec.ts'
 import type { ServiceSpec } from '../../../spec/service/service-spec.ts'
 import type { CommandContext } from '../../command.ts'
 import type { Progress } from '../../output/progress.ts'
 import { applyClientConfig } from '../images/client-config.ts'
 import { type ProjectImageOptions, prepareProjectImages } from '../project-images.ts'
 import { checkTotalFileSize, readServiceFiles } from '../service-files.ts'
+import type { SpecConverter } from './choose-networks.ts'
 import { pinHookImages } from './hook-images.ts'
 import { checkImageMounts, withLocalResources } from './local-resources.ts'
 
-/** Builds or pulls the images of the named services, and converts them to specs. */
+/** Builds or pulls the images of the named services while `converter` is chosen, and converts them. */
 export const buildServiceSpecs = async (
   loaded: LoadedProject,
   names: readonly string[],
   options: ProjectImageOptions,
+  converter: SpecConverter | Promise<SpecConverter>,
   deps: { docker: Docker; progress: Progress; context: CommandContext },
 ): Promise<Record<string, ServiceSpec>> => {
   await checkImageMounts(loaded, names, deps.docker)
   const configured = await applyClientConfig(loaded, deps.context)
   const images = await prepareProjectImages(configured, names, options, deps)
   const project = await withLocalResources(configured, names, deps.docker)
+  const convert = await converter
   const specs = await Promise.all(
     names.map(async (name) => {
       const files = await readServiceFiles(project, name, (label) => variablesFor(loaded, label))
       const hookImages = await pinHookImages(project, name, deps)
       const image = images.get(name)
       if (!image) throw new Error(`no image for ${name}`)
-      return [name, toServiceSpec(project, name, { image, files, hookImages })] as const
+      return [name, convert(project, name, { image, files, hookImages })] as const
     }),
   )
   checkTotalFileSize(specs.map(([, spec]) => spec))

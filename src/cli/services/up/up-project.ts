@@ -1,6 +1,8 @@
 // What `up`, `create`, `compose scale` and the dependencies of `run` share: `prepareUp` builds what
 // the cluster is to store, and `applyUp` stores it and waits.
 import { randomUUID } from 'node:crypto'
+import type { Docker } from '../../../drivers/docker/client.ts'
+import type { PlacementView } from '../../../scheduler/placement-view.ts'
 import type { ServiceView } from '../../../scheduler/service-view.ts'
 import type { LoadedProject } from '../../../spec/compose/load/open-project.ts'
 import { withCapabilityConstraints } from '../../../spec/service/capabilities.ts'
@@ -10,7 +12,9 @@ import type { CommandContext } from '../../command.ts'
 import { checkCapabilities } from '../../hosts/check-capabilities.ts'
 import { createHostClient, type HostClient } from '../../hosts/host-client.ts'
 import { ensureHostNode } from '../../hosts/host-node.ts'
-import { createProgress } from '../../output/progress.ts'
+import { printable } from '../../output/printable.ts'
+import { createProgress, type Progress } from '../../output/progress.ts'
+import { warn } from '../../output/screen.ts'
 import { createOrphanRemover } from '../orphans.ts'
 import { findServiceFailure, warnOfDependencies } from '../outcome.ts'
 import { selectServices } from '../select-services.ts'
@@ -18,6 +22,13 @@ import { adjustSpec, isForced, type Specs, withoutIdleDependencies } from './adj
 import { type ApplyOptions, applySpecs } from './apply-specs.ts'
 import { warnOfChangedVolumes } from './changed-volumes.ts'
 import { checkEngine, checkFlags, checkProject } from './checks.ts'
+import {
+  checkNetworksWithoutNode,
+  chooseNetworks,
+  type NetworkChoice,
+  readCluster,
+  type SpecConverter,
+} from './choose-networks.ts'
 import type { UpOptions } from './options.ts'
 import { disownAnonymousVolumes } from './renew-volumes.ts'
 import { buildServiceSpecs } from './service-specs.ts'
@@ -26,6 +37,8 @@ export type PreparedUp = {
   project: LoadedProject
   host: HostClient
   specs: Specs
+  /** For further services of the project. */
+  convert: SpecConverter
   orphans: ReturnType<typeof createOrphanRemover>
 }
 
@@ -58,20 +71,25 @@ export const prepareUp = async (
   checkFlags(project, options)
   const docker = await context.docker()
   await checkEngine(docker, project)
+  await checkNetworksWithoutNode(docker, project, context.env)
   await warnOfChangedVolumes(docker, project, context.err)
   const progress = createProgress(context.err)
-  const [node, built] = await Promise.all([
-    ensureHostNode(docker, context, progress),
-    buildServiceSpecs(project, selected, options, { docker, progress, context }),
+  const connecting = connect(docker, project, context, progress)
+  const converter = connecting.then(({ convert }) => convert)
+  const [{ host, cluster, warnings }, convert, built] = await Promise.all([
+    connecting,
+    converter,
+    buildServiceSpecs(project, selected, options, converter, { docker, progress, context }),
   ])
-  const host = createHostClient(docker, node.Id, context.signal)
+  if (warnings.length > 0) progress.done()
+  for (const warning of warnings) warn(context.err, printable(warning))
   const specs = await applyFlags(
     project.name,
     await selectJobs(project.name, built, options, host),
     options,
     host,
   )
-  await checkCapabilities(host, project.name, specs)
+  await checkCapabilities(host, cluster, project.name, specs)
   const deps = { host, progress, context, timeoutS: options.timeout }
   const orphans = createOrphanRemover(project, options, deps)
   // Orphans go first: a renamed service needs the ports and volumes of its old name.
@@ -81,7 +99,20 @@ export const prepareUp = async (
     await disownAnonymousVolumes(project.name, Object.fromEntries(renewed), deps)
   }
   progress.done()
-  return { project, host, specs, orphans }
+  return { project, host, specs, convert, orphans }
+}
+
+/** Starts the host's node if need be, and asks it what the project's networks depend on. */
+const connect = async (
+  docker: Docker,
+  project: LoadedProject,
+  context: CommandContext,
+  progress: Progress,
+): Promise<{ host: HostClient; cluster: PlacementView } & NetworkChoice> => {
+  const node = await ensureHostNode(docker, context, progress)
+  const host = createHostClient(docker, node.Id, context.signal)
+  const cluster = await readCluster(host)
+  return { host, cluster, ...(await chooseNetworks(project, cluster, host)) }
 }
 
 /** Sending a job's spec runs it. */

@@ -17,6 +17,13 @@ export type ParseContext = {
 /** What is wrong with the value at `path`. */
 export type Finding = { path: KeyPath; message: string }
 
+export const findIf = (isWrong: unknown, path: KeyPath, message: string): Finding[] =>
+  isWrong ? [{ path, message }] : []
+
+/** Puts `prefix` before the paths of findings. */
+export const under = (prefix: KeyPath, findings: readonly Finding[]): Finding[] =>
+  findings.map(({ path, message }) => ({ path: [...prefix, ...path], message }))
+
 export const locateFinding = ({ path, message }: Finding, locate: Locator): ConfigProblem => ({
   ...locate(path),
   message: `${path.join('.')}: ${message}`,

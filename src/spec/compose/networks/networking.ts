@@ -1,15 +1,15 @@
 // Converts the network keys of a Compose service: its networks, ports, links and shared namespaces.
-import { isAddress, normalizeIp } from '../../lib/ip.ts'
-import { sharedService } from '../keys/key.ts'
+import { isAddress, normalizeIp } from '../../../lib/ip.ts'
+import { sharedService } from '../../keys/key.ts'
 import {
   hasFixedAddress,
   type NetworkAttachment,
   type PublishedPort,
   type ServiceNetworking,
-} from '../service/networking.ts'
-import type { ComposePort, ComposeProject, ComposeService } from './model.ts'
+} from '../../service/networking.ts'
+import type { ComposePort, ComposeProject, ComposeService } from '../model.ts'
+import { replicaCount } from '../placement.ts'
 import { type ExistingNetworks, toNetworkDefinition } from './network-definition.ts'
-import { replicaCount } from './placement.ts'
 
 /** The primary network comes first: the one with the highest `priority`, and then by key. */
 export const toAttachments = (

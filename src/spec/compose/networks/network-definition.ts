@@ -1,13 +1,15 @@
 // Converts an entry of the top-level `networks` to the definition that hosts create it from.
-import { normalizeIp } from '../../lib/ip.ts'
-import type { NetworkDefinition } from '../service/networking.ts'
-import type { ComposeNetwork, ComposeProject } from './model.ts'
+import { normalizeIp } from '../../../lib/ip.ts'
+import type { NetworkDefinition } from '../../service/networking.ts'
+import type { ComposeNetwork, ComposeProject } from '../model.ts'
 
 /**
  * By Docker's name: the networks that the project uses as they are, because another project or
  * another program made them. An `external` network that is missing here belongs to one host.
  */
-export type ExistingNetworks = ReadonlyMap<string, Pick<NetworkDefinition, 'scope' | 'internal'>>
+export type ExistingNetworks = ReadonlyMap<string, ExistingNetwork>
+
+export type ExistingNetwork = Pick<NetworkDefinition, 'scope' | 'internal'>
 
 export const toNetworkDefinition = (
   project: ComposeProject,

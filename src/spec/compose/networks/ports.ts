@@ -1,6 +1,6 @@
-import type { HostConfig } from '../../drivers/docker/container-types.ts'
-import type { ServicePort } from '../service/service-spec.ts'
-import type { ComposePort } from './model.ts'
+import type { HostConfig } from '../../../drivers/docker/container-types.ts'
+import type { ServicePort } from '../../service/service-spec.ts'
+import type { ComposePort } from '../model.ts'
 
 export const toPortBindings = (
   ports: readonly ComposePort[],
