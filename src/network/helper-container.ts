@@ -6,6 +6,7 @@
 import type { Docker } from '../drivers/docker/client.ts'
 import type { ContainerCreate } from '../drivers/docker/container-types.ts'
 import { isDockerError } from '../drivers/docker/errors.ts'
+import { readFirstLogLine } from '../drivers/docker/first-log-line.ts'
 import { backoffMs, pause } from '../lib/time.ts'
 
 export type HelperDocker = Pick<
@@ -98,28 +99,4 @@ const removeLater = async (remove: () => Promise<unknown>, signal: AbortSignal):
       if (!isDockerError(error) || !error.retryable) return
     }
   }
-}
-
-const MAX_LINE_LENGTH = 4_096
-
-/**
- * The first line that a container prints on either stream. Undefined if it exits without one, or
- * if the signal aborts.
- */
-export const readFirstLogLine = async (
-  docker: Pick<Docker, 'logs'>,
-  id: string,
-  signal: AbortSignal,
-): Promise<string | undefined> => {
-  const stop = new AbortController()
-  let text = ''
-  const following = AbortSignal.any([signal, stop.signal])
-  for await (const { data } of docker.logs(id, { follow: true, signal: following })) {
-    text += data.toString()
-    if (!text.includes('\n') && text.length < MAX_LINE_LENGTH) continue
-    stop.abort()
-    break
-  }
-  const [line = ''] = text.split('\n')
-  return line.trim() === '' ? undefined : line.slice(0, MAX_LINE_LENGTH).trim()
 }

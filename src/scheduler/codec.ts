@@ -150,7 +150,13 @@ const StoredHostSchema = v.object({
   engineLabels: dictionary(v.string()),
   data: StringListSchema,
   fetching: StringListSchema,
-  ports: dictionary(v.object({ of: v.string(), trouble: v.optional(v.string()) })),
+  ports: dictionary(
+    v.object({
+      of: v.string(),
+      trouble: v.optional(v.string()),
+      absentAddresses: v.optional(StringListSchema),
+    }),
+  ),
   used: dictionary(FiniteNumberSchema),
   claims: dictionary(StoredClaimSchema),
 })

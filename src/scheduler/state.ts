@@ -115,7 +115,12 @@ export type Claim = {
 export type Claims = Readonly<Record<string, Claim>>
 
 /** `configHash` is equal on hosts that publish the same ports. `error`: why they are not open. */
-export type PublishedPortsStatus = { configHash: string; error?: string }
+export type PublishedPortsStatus = {
+  configHash: string
+  error?: string
+  /** Each `host_ip` that the host does not have. */
+  absentAddresses?: readonly string[]
+}
 
 export type HostNetworkFacts = {
   /** The host's routes and addresses, except those of Docker's bridges. Absent until they are read. */
@@ -157,7 +162,7 @@ export type HostFacts = {
   data: readonly string[]
   /** Images that it is pulling or receiving. */
   fetching: readonly string[]
-  /** By project. */
+  /** By service key. For legacy services: by project. */
   ports: Readonly<Record<string, PublishedPortsStatus>>
   /** Absent on a host that knows only the legacy network. */
   network?: HostNetworkFacts

@@ -48,6 +48,7 @@ export const executeStep = async (step: ReconcileStep, context: StepContext): Pr
     case 'create':
       return create(step, context)
     case 'start':
+      await step.task.waitForPorts?.(step.container.id, context.signal)
       await prepareStart(step, context)
       return context.docker.startContainer(step.container.id)
     case 'refresh-image':

@@ -48,6 +48,8 @@ export type Task = {
   persistsManualStop: boolean
   /** Files to copy in before each start, by path from the root. If this rejects, the start fails. */
   renderedFiles?: () => Promise<readonly FileToWrite[]>
+  /** Resolves when other containers have given up the host ports that the container `id` needs. */
+  waitForPorts?: ((id: string, signal: AbortSignal) => Promise<void>) | undefined
   /** Containers that run to completion before it starts. Its other hooks are in its labels. */
   preStart?: { hooks: readonly InitHook[]; role: SharedHookRole } | undefined
   /** The content of the container's /me.json. Absent: it gets no such file. */

@@ -1,6 +1,7 @@
 // Turns the replicas of a rollout plan into tasks for the reconciler.
 
 import { DEFAULT_UNHEALTHY_RESTARTS } from '../../spec/container/restart.ts'
+import { boundHostPorts, type HostPort } from '../../spec/service/host-ports.ts'
 import { isJob, isRestartedWhenUnhealthy } from '../../spec/service/service-spec.ts'
 import type { UnhealthyRestarts } from '../../spec/types.ts'
 import type { ImageFetchProgress } from '../images/image-fetcher.ts'
@@ -23,11 +24,16 @@ export type ReplicaTaskContext = ReplicaEnvironment & {
   /** By replica id. */
   networking?: ReadonlyMap<string, ReplicaNetworking>
   owners?: OwnerContext
+  /** Resolves when the container `id` can have these host ports. */
+  waitForHandover?:
+    | ((id: string, ports: readonly HostPort[], signal: AbortSignal) => Promise<void>)
+    | undefined
 }
 
 export const toReplicaTask = (replica: Replica, context: ReplicaTaskContext): Task => {
   const { id, spec, intent } = replica
   const name = replicaName(replica)
+  const desired = intent === 'run' ? toDesiredContainer(replica, context) : undefined
   const task: Task = {
     id,
     name,
@@ -35,7 +41,8 @@ export const toReplicaTask = (replica: Replica, context: ReplicaTaskContext): Ta
     image: context.images.get(spec.version) ?? spec.image,
     // The image fetcher gets the exact image that the spec pins.
     pull: 'never',
-    desired: intent === 'run' ? toDesiredContainer(replica, context) : undefined,
+    desired,
+    waitForPorts: toPortWait(desired, context),
     dependencies: [
       ...(intent === 'run' ? toDependencies(replica, context) : toKeptDependencies(replica)),
       ...(context.networking?.get(id)?.dependencies ?? []),
@@ -55,6 +62,15 @@ const toDesiredContainer = (replica: Replica, context: ReplicaTaskContext): Desi
   const desired = replicaContainer(replica, context)
   const settings = context.networking?.get(replica.id)?.settings
   return settings ? { ...desired, ...withNetworks(desired.body, settings) } : desired
+}
+
+const toPortWait = (
+  desired: DesiredContainer | undefined,
+  { waitForHandover }: ReplicaTaskContext,
+): Task['waitForPorts'] => {
+  const ports = boundHostPorts(desired?.body.HostConfig?.PortBindings)
+  if (ports.length === 0) return undefined
+  return waitForHandover && ((id, signal) => waitForHandover(id, ports, signal))
 }
 
 /** An old version is restarted regardless of what its successor waits for. A job's never is. */

@@ -6,6 +6,7 @@ import type { ReplicaNetworksOptions } from '../networks/replica-networks.ts'
 import type { ObservedContainer } from '../observed-container.ts'
 import type { HostAssignments } from './assignments.ts'
 import type { ObservedReplicas } from './observed-replicas.ts'
+import type { ReplicaTaskContext } from './replica-tasks.ts'
 
 /** What the supervisor of a host's replicas needs from its node. */
 export type SuperviseReplicasOptions = Pick<
@@ -27,6 +28,7 @@ export type SuperviseReplicasOptions = Pick<
   drainMs: number
   /** The addresses to which the proxy has open or very recent connections. */
   usedAddresses(): Promise<ReadonlySet<string>>
+  waitForHandover?: ReplicaTaskContext['waitForHandover']
   /** Where the replicas that have finished are saved for the next start of the node. */
   finalStatesFile: string
   /** Where their outcomes are saved, which outlast their containers. */

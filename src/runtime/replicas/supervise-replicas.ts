@@ -212,6 +212,7 @@ const createReplicaSource = (
       owners: toOwnerContext(rollout.replicas, network.containers, memory, monotonicNow()),
       dns,
       logConfig: options.logConfig(),
+      waitForHandover: options.waitForHandover,
     }
     const replicas = new Map(rollout.replicas.map((replica) => [replica.id, replica]))
     const tasks = [...replicas.values()].map((replica) => toReplicaTask(replica, context))

@@ -91,7 +91,7 @@ export const withoutSubnetPool = ({
   ...attachment
 }: NetworkAttachment): NetworkAttachment => ({ ...attachment, network })
 
-const PublishedPortSchema = v.object({
+export const PublishedPortSchema = v.object({
   target: PortSchema,
   protocol: v.picklist(['tcp', 'udp', 'sctp']),
   /** One port, or a range to pick one from. If absent, any free port. */

@@ -21,6 +21,8 @@ export type EngineInfo = {
   NCPU: number
   /** `key=value`. */
   Labels?: string[] | null
+  /** Such as `name=rootless`. */
+  SecurityOptions?: string[] | null
   /** Bytes. */
   MemTotal: number
 }

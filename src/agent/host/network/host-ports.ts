@@ -1,0 +1,73 @@
+// Connects the published ports of this host to the scheduler.
+import { addressAt } from '../../../lib/ip.ts'
+import type { Logger } from '../../../lib/log.ts'
+import { renderPortTable } from '../../../network/ports/render-port-table.ts'
+import type { Topology } from '../../../network/topology/topology.ts'
+import type { PortsInput } from '../../../runtime/ports/desired-ports.ts'
+import { supervisePorts } from '../../../runtime/ports/supervise-ports.ts'
+import type { HostSubnet } from '../../../runtime/replicas/service-addresses.ts'
+import { toPortFacts } from '../../../scheduler/service-ports.ts'
+import type { HostFacts } from '../../../scheduler/state.ts'
+import type { ClusterView } from '../../../scheduler/view.ts'
+import { isJob } from '../../../spec/service/service-spec.ts'
+import type { LocalEngine } from '../../node/local-node.ts'
+
+type HostPortsOptions = {
+  engine: LocalEngine
+  net: HostSubnet
+  /** The result of `statuses` or `problems` may have changed. */
+  onChange(): void
+  log: Logger
+  signal: AbortSignal
+}
+
+type HostPortsInput = Pick<PortsInput, 'assignments' | 'observed' | 'linkOf'> & {
+  view: ClusterView
+  topology: Topology
+}
+
+export const createHostPorts = ({ engine, net, ...options }: HostPortsOptions) => {
+  const { update, tableProblem, ...ports } = supervisePorts({
+    ...options,
+    docker: engine.docker,
+    image: engine.inspect.Image,
+    router: addressAt(net.lower, -1),
+    renderTable: renderPortTable,
+  })
+  return {
+    ...ports,
+    update: ({ view, topology, ...input }: HostPortsInput): void =>
+      update({
+        ...input,
+        isFirstElsewhere: (serviceKey) => isFirstElsewhere(serviceKey, view),
+        readyElsewhere: (serviceKey) => countReadyElsewhere(serviceKey, topology),
+      }),
+    /** For the host's record, beside those of legacy projects. */
+    facts: (): HostFacts['ports'] => toPortFacts(ports.statuses()),
+    problems: (): string[] => {
+      const reason = tableProblem()
+      if (reason === undefined) return []
+      return [
+        `clients' addresses are hidden from services without data at their published ports: ${reason}; they need Docker as root, and a kernel with nftables`,
+      ]
+    },
+  }
+}
+
+export type HostPorts = ReturnType<typeof createHostPorts>
+
+/** A job has a host only while it runs, so its ports cannot wait for one. */
+const isFirstElsewhere = (serviceKey: string, { slots, self }: ClusterView): boolean => {
+  const firsts = slots.filter((slot) => slot.serviceKey === serviceKey && slot.number === 1)
+  return (
+    firsts.length === 0 ||
+    firsts.some(({ owner, service }) => (owner ? owner.host !== self : isJob(service.spec)))
+  )
+}
+
+const countReadyElsewhere = (serviceKey: string, { services }: Topology): number =>
+  services
+    .filter(({ project, name }) => `${project}/${name}` === serviceKey)
+    .flatMap(({ endpoints }) => endpoints)
+    .filter(({ location, state, oneOff }) => location !== 'local' && state === 'ready' && !oneOff)
+    .length

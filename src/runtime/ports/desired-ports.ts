@@ -1,0 +1,76 @@
+// What this host has to do for the published ports of each service on cluster networks. Pure.
+import { clusterPorts } from '../../spec/service/host-ports.ts'
+import type { PublishedPort } from '../../spec/service/networking.ts'
+import type { HostAssignments, ServiceAssignment } from '../replicas/assignments.ts'
+import type { ObservedReplicas } from '../replicas/observed-replicas.ts'
+import { findLocalBackends, findOwnPorts, type LocalBackend } from './local-backends.ts'
+import { publishesItself } from './port-bindings.ts'
+import type { BoundPort } from './taken-ports.ts'
+
+export type PortsInput = {
+  assignments: HostAssignments
+  observed: ObservedReplicas
+  linkOf(serviceKey: string): string | undefined
+  /** Whether it is certain that replica 1 does not run on this host. */
+  isFirstElsewhere(serviceKey: string): boolean
+  /** The number of ready replicas on other hosts. */
+  readyElsewhere(serviceKey: string): number
+}
+
+export type DesiredPorts = {
+  /** `PROJECT/SERVICE`. */
+  service: string
+  version: string
+  ports: readonly PublishedPort[]
+  link: string | undefined
+  /**
+   * Who has the host's ports.
+   * - `holders`.
+   * - `replica`: replica 1, from when its container exists. Until then holders may stay.
+   * - `holders-first`: likewise, but until then an older replica serves, and needs holders.
+   * - `undecided`: replica 1 has no host yet. Holders may stay.
+   */
+  owner: 'holders' | 'replica' | 'holders-first' | 'undecided'
+  /** The ports that replica 1 has here. */
+  ownPorts: readonly BoundPort[]
+  /** For each local replica that gets new connections. */
+  backends: readonly (readonly LocalBackend[])[]
+  hasAlternative: boolean
+}
+
+export const toDesiredPorts = (input: PortsInput): DesiredPorts[] =>
+  Object.entries(input.assignments).flatMap(([project, { services }]) =>
+    Object.entries(services).flatMap(([name, assignment]) => {
+      const { spec, deletion } = assignment
+      const ports = clusterPorts(spec)
+      if (deletion || ports.length === 0) return []
+      const service = `${project}/${name}`
+      const replicas = input.observed.rollout.replicas
+        .filter((replica) => replica.project === project && replica.service === name)
+        .map((replica) => ({ ...replica, ...input.observed.replicas.get(replica.id) }))
+      const readyElsewhere = input.readyElsewhere(service)
+      const backends = findLocalBackends(replicas, readyElsewhere)
+      const isServing = replicas.some(({ container }) => container?.State.Running)
+      const owner = chooseOwner(assignment, input.isFirstElsewhere(service), isServing)
+      return {
+        service,
+        version: spec.version,
+        ports,
+        link: input.linkOf(service),
+        owner,
+        ownPorts: owner === 'replica' ? findOwnPorts(replicas) : [],
+        backends,
+        hasAlternative: backends.length + readyElsewhere > 1,
+      }
+    }),
+  )
+
+const chooseOwner = (
+  { spec, numbers, waitingFor }: ServiceAssignment,
+  isFirstElsewhere: boolean,
+  isServing: boolean,
+): DesiredPorts['owner'] => {
+  if (!publishesItself(spec, 1)) return 'holders'
+  if (!numbers.includes(1)) return isFirstElsewhere ? 'holders' : 'undecided'
+  return isServing && waitingFor?.[1]?.length ? 'holders-first' : 'replica'
+}

@@ -1,0 +1,80 @@
+// A holder is a container that has ports of the host and forwards them, in the kernel, to a service.
+// Docker restarts it, so it needs no node. It has no labels of Compose, so no tool takes it for a
+// service.
+import * as v from 'valibot'
+import type { ContainerCreate, ContainerSummary } from '../../drivers/docker/container-types.ts'
+import { stableHash } from '../../lib/hash.ts'
+import { IntegerSchema } from '../../lib/json-schemas.ts'
+import { fixedPort } from '../../spec/service/host-ports.ts'
+import { PublishedPortSchema } from '../../spec/service/networking.ts'
+import { LABEL } from '../labels.ts'
+import { REPLICA_NETWORK } from '../replicas/replica-container.ts'
+import { containerPort, toPortBindings } from './port-bindings.ts'
+import { expandRun } from './port-runs.ts'
+
+/** Selects the holders of an engine. */
+export const HOLDER_LABEL = `${LABEL.helper}=ports`
+
+/** A new image replaces no holder. Raise this when they must be replaced, which cuts connections. */
+export const HOLDER_REVISION = 1
+
+const HolderSchema = v.object({
+  /** `PROJECT/SERVICE`. */
+  service: v.string(),
+  run: v.object({
+    ...PublishedPortSchema.entries,
+    count: v.pipe(IntegerSchema, v.minValue(1), v.maxValue(65_535)),
+  }),
+  /** The service's link address. */
+  link: v.string(),
+  /** The router's address on the network `serfnode`. */
+  router: v.string(),
+  revision: IntegerSchema,
+})
+
+export type Holder = v.InferOutput<typeof HolderSchema>
+
+export type ObservedHolder = Holder & { container: ContainerSummary }
+
+export const holderName = (holder: Holder): string => {
+  const { published, target } = holder.run
+  return `serfnode_port_${fixedPort(published) ?? target}_${stableHash(holder).slice(0, 6)}`
+}
+
+export const holderContainer = (holder: Holder, image: string): ContainerCreate => {
+  const { run, link, router } = holder
+  const ports = expandRun(run)
+  const targets = run.count > 1 ? `${run.target}-${run.target + run.count - 1}` : `${run.target}`
+  return {
+    Image: image,
+    User: '0:0',
+    Entrypoint: ['/usr/lib/serfnode/hold-ports'],
+    Cmd: [router, link, run.protocol, targets],
+    Labels: { [LABEL.helper]: 'ports', [LABEL.ports]: JSON.stringify(holder) },
+    ExposedPorts: Object.fromEntries(ports.map((port) => [containerPort(port), {}])),
+    Healthcheck: { Test: ['NONE'] },
+    StopSignal: 'SIGKILL',
+    HostConfig: {
+      NetworkMode: REPLICA_NETWORK,
+      PortBindings: toPortBindings(ports),
+      RestartPolicy: { Name: 'always' },
+      CapDrop: ['ALL'],
+      CapAdd: ['NET_ADMIN'],
+      SecurityOpt: ['no-new-privileges'],
+      Sysctls: { 'net.ipv4.ip_forward': '1' },
+      Tmpfs: { '/serfnode': 'size=4k' },
+      LogConfig: { Type: 'json-file', Config: { 'max-size': '64k', 'max-file': '1' } },
+    },
+  }
+}
+
+const HolderLabelSchema = v.pipe(v.string(), v.parseJson(), HolderSchema)
+
+export const findHolders = (containers: readonly ContainerSummary[]): ObservedHolder[] =>
+  containers.flatMap((container) => {
+    if (container.Labels[LABEL.helper] !== 'ports') return []
+    const parsed = v.safeParse(HolderLabelSchema, container.Labels[LABEL.ports])
+    return parsed.success ? { ...parsed.output, container } : []
+  })
+
+export const isRunning = ({ container }: ObservedHolder): boolean => container.State === 'running'

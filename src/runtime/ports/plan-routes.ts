@@ -1,0 +1,56 @@
+// Decides which ports the host's table sends straight to local replicas. Pure.
+import { ipFamily } from '../../lib/ip.ts'
+import { isLoopback } from '../../lib/net.ts'
+import type { PortRoute } from '../../network/ports/port-route.ts'
+import { isWildcard } from '../../spec/service/host-ports.ts'
+import type { DesiredPorts } from './desired-ports.ts'
+import type { ObservedHolder } from './holder-container.ts'
+import { boundPorts } from './taken-ports.ts'
+
+/** Only what Docker has given to a holder is routed, so the table takes no port from anyone else. */
+export const planRoutes = (
+  desired: readonly DesiredPorts[],
+  holders: readonly ObservedHolder[],
+): PortRoute[] =>
+  desired.flatMap((service) =>
+    routeService(
+      service,
+      holders.filter((holder) => holder.service === service.service),
+    ),
+  )
+
+const routeService = (
+  { backends: replicas, hasAlternative }: DesiredPorts,
+  holders: readonly ObservedHolder[],
+): PortRoute[] => {
+  const candidates = replicas
+    .flat()
+    .map(({ address, ports }) => ({ address, ports: new Set(ports) }))
+  const bound = holders
+    .flatMap(({ container, run: { protocol } }) =>
+      boundPorts(container).map((port) => ({ ...port, protocol })),
+    )
+    .sort((a, b) => a.port - b.port)
+  const routes = new Map<string, PortRoute & { ports: PortRoute['ports'][number][] }>()
+  for (const { address: at, protocol, port, target } of bound) {
+    const address = at || '0.0.0.0'
+    const backends = candidates
+      .filter((backend) => ipFamily(backend.address) === ipFamily(address))
+      .filter(({ ports }) => ports.has(`${target}/${protocol}`))
+      .map((backend) => backend.address)
+      .sort()
+    if (isLoopback(address) || backends.length === 0) continue
+    const key = [protocol, address, ...backends].join()
+    const route = routes.get(key) ?? {
+      protocol,
+      ...(!isWildcard(address) && { address }),
+      ports: [],
+      backends,
+      hasAlternative,
+    }
+    route.ports.push({ published: port, target })
+    routes.set(key, route)
+  }
+  // The engine lists ports in no fixed order, and an equal table must not be set again.
+  return [...routes].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, route]) => route)
+}

@@ -1,0 +1,197 @@
+// Keeps the published ports of this host open: the holders, and the table that bypasses them. Both
+// stay when the signal aborts. The table names only ports that a holder has, so an engine without
+// holders has no table.
+import { isDeepStrictEqual } from 'node:util'
+import type { Docker } from '../../drivers/docker/client.ts'
+import type { ContainerSummary } from '../../drivers/docker/container-types.ts'
+import { wakeOnDockerEvent } from '../../drivers/docker/wake-on-event.ts'
+import { createWaker } from '../../lib/async.ts'
+import { describeError } from '../../lib/errors.ts'
+import type { Logger } from '../../lib/log.ts'
+import { isLoopback } from '../../lib/net.ts'
+import { backoffMs, monotonicNow, pause } from '../../lib/time.ts'
+import type { HostPort } from '../../spec/service/host-ports.ts'
+import { ignoreNotFound } from '../remove-container.ts'
+import type { HostAssignments } from '../replicas/assignments.ts'
+import { type DesiredPorts, type PortsInput, toDesiredPorts } from './desired-ports.ts'
+import { findHolders, HOLDER_LABEL, type Holder, holderName } from './holder-container.ts'
+import { createHolderOpener } from './holder-opener.ts'
+import { type HolderPlan, heldPorts, planHolders } from './plan-holders.ts'
+import { planRoutes } from './plan-routes.ts'
+import { type HolderState, type ServicePorts, toServicePorts } from './port-status.ts'
+import { createTableKeeper, type TableKeeperOptions } from './table-keeper.ts'
+import { boundPorts, findCollision, isOutgoingReplica } from './taken-ports.ts'
+
+export type SupervisePortsOptions = Omit<TableKeeperOptions, 'docker'> & {
+  docker: Docker
+  /** The router's address on the network `serfnode`. */
+  router: string
+  /** The result of `statuses` or `tableProblem` may have changed. */
+  onChange(): void
+  log: Logger
+  signal: AbortSignal
+}
+
+const HANDOVER_POLL_MS = 100
+/** After this time a replica starts anyway, and the engine reports the conflict. */
+const MAX_HANDOVER_MS = 60_000
+const RETRY = { firstMs: 200, maxMs: 10_000 }
+/** The longest timer that Node allows. */
+const FOREVER_MS = 2 ** 31 - 1
+
+export const supervisePorts = (options: SupervisePortsOptions) => {
+  const { docker, image, router, onChange, log, signal } = options
+  const wake = createWaker()
+  const table = createTableKeeper(options)
+  const opener = createHolderOpener({ docker, image, onDone: wake.now, log })
+  let assignments: HostAssignments = {}
+  let desired: readonly DesiredPorts[] | undefined
+  let states = new Map<string, HolderState>()
+  /** Undefined before the first pass. */
+  let hasHolders: boolean | undefined
+  /** By service key: the version for which the table's helper has been started. */
+  const expected = new Map<string, string>()
+  let watcher: Promise<unknown> | undefined
+
+  const watchHolders = (): Promise<unknown> =>
+    Promise.all(
+      (['die', 'start'] as const).map((event) =>
+        wakeOnDockerEvent({ docker, event, label: HOLDER_LABEL, wake, log, signal }),
+      ),
+    )
+
+  /** A holder that is being opened does not forward yet, whatever the engine says about it. */
+  const observe = async (): Promise<ContainerSummary[]> => {
+    for (;;) {
+      const unfinished = opener.opening().map((holder) => `/${holderName(holder)}`)
+      const containers = await docker.listContainers({ all: true })
+      // One that has been opened meanwhile would seem to be missing.
+      if (opener.opening().length === unfinished.length)
+        return containers.filter(({ Names }) => !Names.some((name) => unfinished.includes(name)))
+    }
+  }
+
+  /** Opens what can be opened. Returns whether a holder waits for one of our containers to go. */
+  const openMissing = ({ missing, obsolete }: HolderPlan, containers: ContainerSummary[]) => {
+    const outgoing = [
+      ...containers.filter((other) => isOutgoingReplica(other, assignments)).flatMap(boundPorts),
+      ...obsolete.flatMap(({ container }) => boundPorts(container)),
+    ]
+    const isBlocked = (holder: Holder): boolean =>
+      containers.some(({ Names }) => Names.includes(`/${holderName(holder)}`)) ||
+      findCollision(heldPorts(holder), [...outgoing, ...othersOpening(holder)]) !== undefined
+    const blocked = missing.filter(isBlocked)
+    for (const holder of missing) if (!blocked.includes(holder)) opener.open(holder, containers)
+    return blocked.length > 0
+  }
+
+  const othersOpening = (holder: Holder): HostPort[] =>
+    opener
+      .opening()
+      .filter((other) => holderName(other) !== holderName(holder))
+      .flatMap(heldPorts)
+
+  /** Returns the time of the next pass. */
+  const pass = async (services: readonly DesiredPorts[]): Promise<number> => {
+    const containers = await observe()
+    const projects = Object.keys(assignments)
+    const plan = planHolders(services, { containers, projects, router, refused: opener.refused })
+    hasHolders = findHolders(containers).length + plan.missing.length + opener.opening().length > 0
+    if (hasHolders) watcher ??= watchHolders()
+    opener.keepOnly(plan.missing)
+    const isBlocked = openMissing(plan, containers)
+
+    await table.sync(planRoutes(services, plan.kept), plan.kept.length + plan.obsolete.length > 0)
+    if (plan.kept.length + plan.missing.length === 0) await table.close()
+    await Promise.all(
+      plan.obsolete.map(({ container }) =>
+        ignoreNotFound(docker.removeContainer(container.Id, { force: true })),
+      ),
+    )
+    states = new Map(services.map((ports) => [ports.service, toHolderState(ports, plan)]))
+    onChange()
+    if (plan.obsolete.length > 0) return monotonicNow()
+    return isBlocked
+      ? monotonicNow() + HANDOVER_POLL_MS
+      : Math.min(opener.retryAt(), table.retryAt())
+  }
+
+  const toHolderState = (ports: DesiredPorts, { kept, missing }: HolderPlan): HolderState => ({
+    desired: ports,
+    holders: kept.filter(({ service }) => service === ports.service),
+    missing: missing.filter(({ service }) => service === ports.service).map(opener.failureOf),
+  })
+
+  const run = async (): Promise<void> => {
+    for (let failures = 0; !signal.aborted; ) {
+      let nextAt = Number.POSITIVE_INFINITY
+      try {
+        if (desired && (hasHolders !== false || desired.some(needsHolders)))
+          nextAt = await pass(desired)
+        failures = 0
+      } catch (error) {
+        if (failures === 0 && !signal.aborted)
+          log.warn({ error: describeError(error) }, 'could not publish the ports; retrying')
+        nextAt = monotonicNow() + backoffMs(failures++, RETRY)
+      }
+      await wake.next(Math.min(FOREVER_MS, Math.max(0, nextAt - monotonicNow())), signal)
+    }
+    await Promise.all([watcher, opener.settle(), table.close()])
+  }
+
+  /** The table will change as soon as a replica of a new version runs. */
+  const expectsReplica = (next: DesiredPorts): boolean => {
+    const [project = '', name = ''] = next.service.split('/')
+    const isHere = Boolean(assignments[project]?.services[name]?.numbers.length)
+    const isExternal = next.ports.some(({ address }) => !isLoopback(address))
+    if (!isHere || !isExternal || next.owner !== 'holders') return false
+    const isNew = expected.get(next.service) !== next.version
+    expected.set(next.service, next.version)
+    return isNew
+  }
+
+  return {
+    run,
+    update: (input: PortsInput): void => {
+      const hasNewProjects = !isDeepStrictEqual(
+        Object.keys(input.assignments),
+        Object.keys(assignments),
+      )
+      assignments = input.assignments
+      const next = toDesiredPorts(input)
+      if (hasNewProjects || !isDeepStrictEqual(next, desired)) wake.now()
+      desired = next
+      for (const key of expected.keys())
+        if (!next.some(({ service }) => service === key)) expected.delete(key)
+      if (next.filter(expectsReplica).length > 0) table.prepare()
+    },
+    /** By service key. */
+    statuses: (): Map<string, ServicePorts> =>
+      new Map(
+        desired?.map((ports) => [ports.service, toServicePorts(ports, states.get(ports.service))]),
+      ),
+    /** Why replicas do not see the addresses of their clients. */
+    tableProblem: table.problem,
+    usedAddresses: table.usedAddresses,
+    /** Resolves when no holder and no outgoing replica has one of the ports. `id` is to get them. */
+    waitForHandover: async (id: string, ports: readonly HostPort[], stop: AbortSignal) => {
+      const isTaken = async (): Promise<boolean> => {
+        const opening = opener.opening().flatMap(heldPorts)
+        const containers = await docker.listContainers()
+        const ours = [
+          ...findHolders(containers).map(({ container }) => container),
+          ...containers.filter((other) => other.Id !== id && isOutgoingReplica(other, assignments)),
+        ]
+        return findCollision(ports, [...opening, ...ours.flatMap(boundPorts)]) !== undefined
+      }
+      const deadline = monotonicNow() + MAX_HANDOVER_MS
+      while (!stop.aborted && monotonicNow() < deadline && (await isTaken())) {
+        wake.now()
+        await pause(HANDOVER_POLL_MS, stop)
+      }
+    },
+  }
+}
+
+const needsHolders = ({ owner }: DesiredPorts): boolean =>
+  owner === 'holders' || owner === 'holders-first'

@@ -1,0 +1,88 @@
+// Keeps the host's port table equal to the planned routes, and knows which replicas it still serves.
+import { isDeepStrictEqual } from 'node:util'
+import type { Docker } from '../../drivers/docker/client.ts'
+import { describeError } from '../../lib/errors.ts'
+import { backoffMs, monotonicNow } from '../../lib/time.ts'
+import type { PortRoute } from '../../network/ports/port-route.ts'
+import { createTableHelper, findTableObstacle, type TableHelperDocker } from './table-helper.ts'
+
+export type TableKeeperOptions = {
+  docker: TableHelperDocker & Pick<Docker, 'version' | 'info' | 'listNetworks'>
+  image: string
+  renderTable(routes: readonly PortRoute[], bridges: readonly string[]): string
+}
+
+const RETRY = { firstMs: 1_000, maxMs: 600_000 }
+/** Longer than any replica drains. */
+const RETIRED_MS = 600_000
+
+export const createTableKeeper = ({ docker, image, renderTable }: TableKeeperOptions) => {
+  const helper = createTableHelper(docker, image)
+  /** Undefined while it is unknown what an earlier node has left. */
+  let applied: readonly PortRoute[] | undefined
+  let wanted: readonly PortRoute[] = []
+  let failure: { reason: string; count: number; retryAt: number } | undefined
+  let engine: { obstacle: string | undefined } | undefined
+  /** When an address last left the table. */
+  let retiredAt = Number.NEGATIVE_INFINITY
+
+  const readObstacle = async (): Promise<string | undefined> => {
+    engine ??= { obstacle: await findTableObstacle(docker) }
+    return engine.obstacle
+  }
+
+  const listBridges = async (): Promise<string[]> =>
+    (await docker.listNetworks()).flatMap(
+      ({ Options }) => Options?.['com.docker.network.bridge.name'] ?? [],
+    )
+
+  const apply = async (routes: readonly PortRoute[]): Promise<void> => {
+    if (await readObstacle()) return
+    await helper.set(renderTable(routes, await listBridges()))
+    const remaining = backendsOf(routes)
+    if (!applied || backendsOf(applied).some((address) => !remaining.includes(address)))
+      retiredAt = monotonicNow()
+    applied = routes
+  }
+
+  return {
+    /** `mayExist`: an earlier node may have left a table. Never rejects. */
+    sync: async (routes: readonly PortRoute[], mayExist: boolean): Promise<void> => {
+      if (!mayExist) applied ??= []
+      const isWaiting = failure && monotonicNow() < failure.retryAt
+      if (isWaiting && isDeepStrictEqual(routes, wanted)) return
+      wanted = routes
+      try {
+        if (failure || !isDeepStrictEqual(routes, applied)) await apply(routes)
+        failure = undefined
+      } catch (error) {
+        const count = failure?.count ?? 0
+        const retryAt = monotonicNow() + backoffMs(count, RETRY)
+        failure = { reason: describeError(error), count: count + 1, retryAt }
+      }
+    },
+    /** Starts the helper ahead of a change that is expected soon. */
+    prepare: (): void => {
+      if (failure) return
+      readObstacle()
+        .then((obstacle) => (obstacle ? undefined : helper.start()))
+        .catch(() => {
+          // The change itself reports the error.
+        })
+    },
+    retryAt: (): number => failure?.retryAt ?? Number.POSITIVE_INFINITY,
+    /** Why the wanted routes are not in effect. */
+    problem: (): string | undefined =>
+      wanted.length > 0 ? (engine?.obstacle ?? failure?.reason) : undefined,
+    /** The addresses that get new connections from the table, or still have some. */
+    usedAddresses: async (): Promise<string[]> => {
+      const routed = backendsOf(applied ?? [])
+      if (monotonicNow() - retiredAt > RETIRED_MS) return routed
+      return [...routed, ...(await helper.listConnected().catch(() => []))]
+    },
+    close: helper.close,
+  }
+}
+
+const backendsOf = (routes: readonly PortRoute[]): string[] =>
+  routes.flatMap(({ backends }) => backends)
