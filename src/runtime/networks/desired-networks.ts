@@ -31,8 +31,8 @@ export const desiredNetworks = (assignments: HostAssignments): DesiredNetwork[] 
           if (network.scope === 'host') return network.external ? [] : toDesired(project, network)
           const assigned = networks?.[network.name]
           if (!assigned) return []
-          const { definition, layout, problem } = assigned
-          return { ...toDesired(project, definition, layout), problem }
+          const { definition, layout, isUnusable, problem } = assigned
+          return { ...toDesired(project, definition, layout), ...(isUnusable && { problem }) }
         }),
       ),
   )

@@ -42,9 +42,11 @@ export const planNetworks = (
   )
   const leaving = new Set(unwanted.filter((network) => !hasServiceContainers(network, engine)))
 
-  for (const [name, wanted] of byName) {
+  for (const [name, last] of byName) {
     // While its services disagree, a network stays as any of them wants it.
-    if (desired.some((each) => each.name === name && exists(each, engine))) continue
+    const variants = desired.filter((each) => each.name === name)
+    if (variants.some((each) => exists(each, engine))) continue
+    const wanted = variants.find(({ problem }) => problem === undefined) ?? last
     const obstacles = [
       ...engine.networks.filter(({ Name }) => Name === name),
       ...unwanted.filter((network) => sharesAddresses(network, wanted)),

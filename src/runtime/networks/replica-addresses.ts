@@ -4,14 +4,21 @@ import type { DockerNetwork } from '../../drivers/docker/api/networks.ts'
 import type { ContainerInspect } from '../../drivers/docker/container-types.ts'
 import { normalizeIp } from '../../lib/ip.ts'
 import type { ContainerEndpoint } from '../../network/topology/topology.ts'
+import type { InterfaceAddresses } from '../../spec/service/network-layout.ts'
 import { routedAttachments } from '../../spec/service/networking.ts'
 import { LABEL } from '../labels.ts'
 import type { AssignedNetwork, HostAssignments } from '../replicas/assignments.ts'
 import type { ObservedReplica } from '../replicas/observed-replicas.ts'
 import { replicaName } from '../replicas/replica-container.ts'
 import type { Replica } from '../replicas/rollout.ts'
-import { leasedAddresses } from './held-addresses.ts'
+import { ipv4Addresses, leasedAddresses } from './held-addresses.ts'
 import type { ContainerAddresses, LeaseRequest } from './leases.ts'
+
+export type NetworkedReplica = Replica & {
+  containers: readonly ContainerInspect[]
+  /** Present if it is to run its service's current version, and that is not a legacy one. */
+  lease?: Pick<LeaseRequest, 'networks'> & { addresses: ContainerAddresses }
+}
 
 export const addressesOf = (container: ContainerInspect | undefined): ContainerAddresses =>
   container ? leasedAddresses(container.Config.Labels, container.NetworkSettings.Networks) : {}
@@ -28,66 +35,75 @@ export const assignedNetworks = (
 
 /** While a replica has two containers, the addresses of the newer one count. */
 export const toLeaseRequest = (
-  replica: Replica,
-  containers: readonly ContainerInspect[],
+  replica: NetworkedReplica,
   assignments: HostAssignments,
 ): LeaseRequest => ({
   id: replica.id,
   networks: assignedNetworks(replica, assignments),
   holdsServiceAddress: replica.spec.networking?.addressing === 'direct' && replica.number === 1,
   held: Object.fromEntries(
-    containers
+    replica.containers
       .toSorted((a, b) => Date.parse(a.Created) - Date.parse(b.Created))
       .flatMap((container) => Object.entries(addressesOf(container))),
   ),
 })
 
-/** Whether a container of the current version must be replaced because of its networks. */
-export const hasStaleNetworks = (
-  container: ContainerInspect,
-  { spec }: Replica,
-  leased: ContainerAddresses,
+/** The ids of its containers that have the current version, but no longer the right networks. */
+export const findStaleContainers = (
+  { spec, lease, containers }: NetworkedReplica,
   networks: readonly DockerNetwork[],
-): boolean => {
-  const { Config, NetworkSettings, State } = container
-  if (Config.Labels[LABEL.spec] !== spec.version) return false
-  const held = addressesOf(container)
-  return (spec.networking?.attachments ?? []).some(({ network: { name } }) => {
+): string[] => {
+  const isStaleOn = (container: ContainerInspect, name: string): boolean => {
     const current = networks.find(({ Name }) => Name === name)
-    const endpoint = NetworkSettings.Networks[name]
+    const endpoint = container.NetworkSettings.Networks[name]
     // The agent died before it had connected the container. A user's disconnect is respected.
-    if (!endpoint) return current !== undefined && State.Status === 'created'
+    if (!endpoint) return current !== undefined && container.State.Status === 'created'
     // Podman may give the name as the id.
-    const isRecreated = current && ![current.Id, name, ''].includes(endpoint.NetworkID ?? '')
-    const [has, needs] = [held[name], leased[name]]
-    if (isRecreated || !has || !needs) return isRecreated === true
-    const isIpv6Wrong = has.ipv6 && needs.ipv6 && has.ipv6 !== normalizeIp(needs.ipv6)
-    return has.ipv4 !== needs.ipv4 || Boolean(isIpv6Wrong)
-  })
+    if (current && ![current.Id, name, ''].includes(endpoint.NetworkID ?? '')) return true
+    return differ(addressesOf(container)[name], lease?.addresses[name])
+  }
+  const attachments = (lease && spec.networking?.attachments) ?? []
+  return containers
+    .filter(({ Config }) => Config.Labels[LABEL.spec] === spec.version)
+    .filter((container) => attachments.some(({ network }) => isStaleOn(container, network.name)))
+    .map(({ Id }) => Id)
 }
 
-/** `lease` is absent unless the replica is to run its service's current version. */
+const differ = (held?: InterfaceAddresses, leased?: InterfaceAddresses): boolean => {
+  if (!held || !leased) return false
+  const isIpv6Wrong = held.ipv6 && leased.ipv6 && held.ipv6 !== normalizeIp(leased.ipv6)
+  return held.ipv4 !== leased.ipv4 || Boolean(isIpv6Wrong)
+}
+
+/** A running container keeps its addresses until it is replaced. */
+export const reportedAddresses = (
+  { lease }: NetworkedReplica,
+  container: ContainerInspect | undefined,
+): ContainerAddresses => {
+  const held = addressesOf(container)
+  if (!lease || container?.State.Running) return { ...lease?.addresses, ...held }
+  // The scheduler adds an address to the slice if a container has it and no other host does.
+  const stillNeeded = Object.entries(held).filter(([name]) => lease.networks[name])
+  return { ...Object.fromEntries(stillNeeded), ...lease.addresses }
+}
+
+/** Undefined if the replica neither is on a cluster network nor is going to be. */
 export const toReplicaEndpoint = (
-  replica: Replica,
-  { container, isReady = false }: Partial<ObservedReplica>,
-  lease?: { request: LeaseRequest; addresses: ContainerAddresses },
+  replica: NetworkedReplica,
+  { container, isReady }: Partial<ObservedReplica> = {},
 ): ContainerEndpoint | undefined => {
-  const { id, project, service, spec, intent } = replica
-  const isRunning = container?.State.Running === true
-  // A running container keeps its addresses until it is replaced. One that waits for a new address
-  // reports none, which asks for a larger slice.
-  const held = Object.entries(isRunning || !lease ? addressesOf(container) : {}).filter(
-    ([name]) => !lease?.request.networks[name] || lease.addresses[name],
-  )
-  const addresses = { ...lease?.addresses, ...Object.fromEntries(held) }
-  if (Object.keys({ ...addresses, ...lease?.request.networks }).length === 0) return undefined
+  const { id, project, service, spec, intent, lease } = replica
+  const addresses = reportedAddresses(replica, container)
+  if (Object.keys({ ...addresses, ...lease?.networks }).length === 0) return undefined
+  // A legacy container that awaits its replacement has none of these addresses.
+  const isServing = container?.State.Running && ipv4Addresses(addressesOf(container)).length > 0
   const runningState = intent === 'drain' ? 'draining' : isReady ? 'ready' : 'running'
   const { Hostname } = spec.container
   return {
     id,
     service: `${project}/${service}`,
     names: [replicaName(replica), ...(Hostname ? [Hostname] : [])],
-    state: isRunning && held.length > 0 ? runningState : 'reserved',
+    state: isServing ? runningState : 'reserved',
     addresses,
   }
 }

@@ -1,6 +1,6 @@
 // The part of each pass over a host's replicas that concerns their Compose networks: it keeps the
 // Docker networks, leases addresses, holds replicas back until they are routed, and reports their
-// endpoints. The methods are listed in the order of a pass.
+// endpoints.
 import type { ContainerInspect, ContainerSummary } from '../../drivers/docker/container-types.ts'
 import { monotonicNow } from '../../lib/time.ts'
 import type { ContainerEndpoint } from '../../network/topology/topology.ts'
@@ -12,33 +12,23 @@ import type { ObservedReplica, ObservedReplicas } from '../replicas/observed-rep
 import { replicaName } from '../replicas/replica-container.ts'
 import type { Replica } from '../replicas/rollout.ts'
 import { type ContainerNetworks, planContainerNetworks } from './container-networks.ts'
-import { ipv4Addresses, occupiedAddresses } from './held-addresses.ts'
-import { type LeaseRequest, leaseAddresses, NO_LEASES } from './leases.ts'
+import { occupiedAddresses } from './held-addresses.ts'
+import { type ContainerAddresses, type LeaseRequest, leaseAddresses, NO_LEASES } from './leases.ts'
 import {
   createNetworkKeeper,
   type NetworkKeeperOptions,
   type NetworkObservation,
 } from './network-keeper.ts'
 import {
-  addressesOf,
-  hasStaleNetworks,
+  findStaleContainers,
+  type NetworkedReplica,
   toLeaseRequest,
   toReplicaEndpoint,
 } from './replica-addresses.ts'
-import {
-  awaitFreeAddresses,
-  awaitNetworks,
-  awaitRouter,
-  ROUTER_PROBLEM_GRACE_MS,
-  ROUTER_TIMEOUT_MS,
-} from './start-gate.ts'
+import { createStartGate, type RouterReadiness } from './start-gate.ts'
 
 /** What replicas need from the host's router. Wake the supervisor when an answer may have changed. */
-export type Routing = {
-  /** Whether the configuration in effect knows all these IPv4 addresses of local endpoints. */
-  isRouted(addresses: readonly string[]): boolean
-  /** Why the latest configuration is not in effect. */
-  problem(): string | undefined
+export type Routing = RouterReadiness & {
   /** The address through which the node reaches an address of a local endpoint. */
   probeAddress(ipv4: string): string | undefined
   /** The addresses of local endpoints that have open connections. */
@@ -58,7 +48,10 @@ export type ReplicaNetworksOptions = NetworkKeeperOptions & {
 }
 
 /** What its networks add to the task of a replica. */
-export type ReplicaNetworking = { settings?: ContainerNetworks; dependencies: TaskDependency[] }
+export type ReplicaNetworking = {
+  settings?: ContainerNetworks | undefined
+  dependencies: TaskDependency[]
+}
 
 type PassInput = {
   assignments: HostAssignments
@@ -82,95 +75,65 @@ export type NetworkPass = {
 }
 
 export const createReplicaNetworks = (options: ReplicaNetworksOptions) => {
-  const { routing } = options
   const keeper = createNetworkKeeper(options)
+  const gate = createStartGate(options.routing)
   let leases = NO_LEASES
-  /** By replica id: since when its container has been waiting for the router. */
-  let unroutedSince = new Map<string, number>()
 
-  const plan = ({
-    assignments,
-    replicas,
-    containers,
-    inspects,
-    engine,
-  }: PassInput): NetworkPass => {
-    const state = keeper.reconcile(assignments, engine)
-    const containersOf = ({ id }: Replica) =>
-      [...inspects.values()].filter(({ Config }) => Config.Labels[LABEL.replica] === id)
-    const requests = replicas
+  const lease = ({ assignments, replicas, inspects, engine }: PassInput) => {
+    const all = [...inspects.values()]
+    const located = replicas.map((replica) => ({
+      ...replica,
+      containers: all.filter(({ Config }) => Config.Labels[LABEL.replica] === replica.id),
+    }))
+    const requests = located
       .filter(({ intent, spec }) => intent === 'run' && spec.networking)
-      .map((replica) => toLeaseRequest(replica, containersOf(replica), assignments))
+      .map((replica) => toLeaseRequest(replica, assignments))
     const extras = options.extraEndpoints?.(engine.containers, assignments) ?? []
     const occupied = engine.containers.flatMap(({ Labels, NetworkSettings }) =>
       occupiedAddresses(Labels, NetworkSettings.Networks),
     )
     leases = leaseAddresses([...requests, ...extras], new Set(occupied), leases)
-    const leasedTo = (id: string) => leases.addresses.get(id) ?? {}
-    const replicaLeases = new Map(
-      requests.map((request) => [request.id, { request, addresses: leasedTo(request.id) }]),
-    )
-
-    const now = monotonicNow()
-    const earlierWaits = unroutedSince
-    unroutedSince = new Map()
-    const awaitStart = (replica: Replica): TaskDependency[] => {
-      const own = containersOf(replica)
-      if (own.some(({ Id }) => state.evicted.has(Id)))
-        return [{ type: 'external', description: 'its network', blocks: 'every-start' }]
-      const addresses = addressesOf(own.find(({ State }) => !State.Running))
-      const ipv4 = ipv4Addresses(addresses)
-      if (ipv4.length === 0) return []
-      if (routing.isRouted(ipv4)) return awaitFreeAddresses(replica, addresses, engine.containers)
-      const since = earlierWaits.get(replica.id) ?? now
-      unroutedSince.set(replica.id, since)
-      return [awaitRouter(now - since, routing.problem())]
+    const leasedTo = (id: string): ContainerAddresses => leases.addresses.get(id) ?? {}
+    return {
+      replicas: located.map((replica): NetworkedReplica => {
+        const { networks } = requests.find(({ id }) => id === replica.id) ?? {}
+        return {
+          ...replica,
+          ...(networks && { lease: { networks, addresses: leasedTo(replica.id) } }),
+        }
+      }),
+      extraEndpoints: extras.map((extra) => toExtraEndpoint(extra, leasedTo(extra.id))),
     }
+  }
 
-    const stale = new Set<string>()
-    const toNetworking = (replica: Replica): ReplicaNetworking => {
-      const lease = replicaLeases.get(replica.id)
-      if (!lease) return { dependencies: awaitStart(replica) }
-      for (const container of containersOf(replica)) {
-        if (hasStaleNetworks(container, replica, lease.addresses, engine.networks))
-          stale.add(container.Id)
-      }
-      const container = { ...replica, name: replicaName(replica), usesAliases: true }
-      const missing = awaitNetworks(replica, lease, state.pending)
-      return {
-        settings: planContainerNetworks(container, lease.addresses, assignments),
-        dependencies: missing.length > 0 ? missing : awaitStart(replica),
-      }
-    }
-    const networking = new Map(replicas.map((replica) => [replica.id, toNetworking(replica)]))
-
-    const deadlines = [...unroutedSince.values()]
-      .flatMap((since) => [since + ROUTER_PROBLEM_GRACE_MS, since + ROUTER_TIMEOUT_MS])
-      .filter((at) => at > now)
-    const extraEndpoints = extras.map(({ id, service, names, oneOff, state, held }) => {
-      const addresses = { ...leasedTo(id), ...held }
-      return { id, service, names, ...(oneOff && { oneOff }), state, addresses }
+  const plan = (input: PassInput): NetworkPass => {
+    const { assignments, engine } = input
+    const state = keeper.reconcile(assignments, engine)
+    const { replicas, extraEndpoints } = lease(input)
+    const stale = new Set(replicas.flatMap((each) => findStaleContainers(each, engine.networks)))
+    const waits = gate(replicas, {
+      ...state,
+      containers: engine.containers,
+      stale,
+      now: monotonicNow(),
     })
     return {
-      containers: containers.map((container) => ({
+      containers: input.containers.map((container) => ({
         ...container,
-        ...(stale.has(container.id) && { isStale: true }),
-        ...(state.evicted.has(container.id) && { isEvicted: true }),
+        isStale: stale.has(container.id),
+        isEvicted: state.evicted.has(container.id),
       })),
-      replicas: networking,
-      wakeAt: Math.min(state.wakeAt, ...deadlines),
+      replicas: new Map(
+        replicas.map((replica) => {
+          const dependencies = waits.dependencies.get(replica.id) ?? []
+          return [replica.id, { settings: toSettings(replica, assignments), dependencies }]
+        }),
+      ),
+      wakeAt: Math.min(state.wakeAt, waits.wakeAt),
       report: (observed) => ({
-        endpoints: [
-          ...replicas.flatMap(
-            (replica) =>
-              toReplicaEndpoint(
-                replica,
-                observed.get(replica.id) ?? {},
-                replicaLeases.get(replica.id),
-              ) ?? [],
-          ),
-          ...extraEndpoints,
-        ],
+        endpoints: replicas
+          .flatMap((replica) => toReplicaEndpoint(replica, observed.get(replica.id)) ?? [])
+          .concat(extraEndpoints),
         networks: state.kept,
         networkProblems: [...state.pending.values()].filter((problem) => problem !== undefined),
       }),
@@ -179,3 +142,23 @@ export const createReplicaNetworks = (options: ReplicaNetworksOptions) => {
 
   return { observe: keeper.observe, plan }
 }
+
+const toSettings = (
+  replica: NetworkedReplica,
+  assignments: HostAssignments,
+): ContainerNetworks | undefined => {
+  const container = { ...replica, name: replicaName(replica), usesAliases: true }
+  return replica.lease && planContainerNetworks(container, replica.lease.addresses, assignments)
+}
+
+const toExtraEndpoint = (
+  { id, service, names, oneOff, state, held }: ExtraEndpoint,
+  leased: ContainerAddresses,
+): ContainerEndpoint => ({
+  id,
+  service,
+  names,
+  ...(oneOff && { oneOff }),
+  state,
+  addresses: { ...leased, ...held },
+})

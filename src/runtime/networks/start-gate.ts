@@ -1,15 +1,66 @@
-// What a replica's networks must offer before its container is created, and before it starts. Pure.
-import type { ContainerSummary } from '../../drivers/docker/container-types.ts'
+// What a replica's networks must offer before its container is created, and before it starts.
+import type { ContainerInspect, ContainerSummary } from '../../drivers/docker/container-types.ts'
 import { LABEL } from '../labels.ts'
 import type { TaskDependency } from '../reconciler/task.ts'
-import type { Replica } from '../replicas/rollout.ts'
 import { ipv4Addresses, occupiedAddresses } from './held-addresses.ts'
-import type { ContainerAddresses, LeaseRequest } from './leases.ts'
+import type { ContainerAddresses } from './leases.ts'
 import { isAttached, type NetworkPlan } from './plan-networks.ts'
+import { addressesOf, type NetworkedReplica, reportedAddresses } from './replica-addresses.ts'
+
+export type RouterReadiness = {
+  /** Whether the configuration in effect knows all these IPv4 addresses of one local endpoint. */
+  isRouted(addresses: readonly string[]): boolean
+  /** Why the latest configuration is not in effect. */
+  problem(): string | undefined
+}
+
+export type GateInput = Pick<NetworkPlan, 'pending' | 'evicted'> & {
+  /** All containers of the engine. */
+  containers: readonly ContainerSummary[]
+  /** The ids of the containers that must be replaced because of their networks. */
+  stale: ReadonlySet<string>
+  now: number
+}
 
 /** The router may report a problem that is passing, or that has nothing to do with this replica. */
-export const ROUTER_PROBLEM_GRACE_MS = 10_000
-export const ROUTER_TIMEOUT_MS = 60_000
+const ROUTER_PROBLEM_GRACE_MS = 10_000
+const ROUTER_TIMEOUT_MS = 60_000
+
+/** Returns a function that says, for each pass, what each replica waits for. */
+export const createStartGate = (router: RouterReadiness) => {
+  /** By replica id. */
+  let unroutedSince = new Map<string, number>()
+
+  return (replicas: readonly NetworkedReplica[], input: GateInput) => {
+    const { now } = input
+    const waits = new Map<string, number>()
+
+    const awaitRouter = (replica: NetworkedReplica): TaskDependency[] => {
+      const { addresses, blocks } = addressesToRoute(replica, input.stale)
+      const ipv4 = ipv4Addresses(addresses)
+      if (ipv4.length === 0) return []
+      if (router.isRouted(ipv4)) return awaitFreeAddresses(replica, ipv4, input.containers)
+      const since = unroutedSince.get(replica.id) ?? now
+      waits.set(replica.id, since)
+      const problem = router.problem()
+      const isOverdue = now - since >= (problem ? ROUTER_PROBLEM_GRACE_MS : ROUTER_TIMEOUT_MS)
+      const failure = `the router of its host is not ready: ${problem ?? 'see serfnode status'}`
+      return [waitFor('the router', blocks, isOverdue ? failure : undefined)]
+    }
+
+    const dependencies = new Map(
+      replicas.map((replica) => {
+        const missing = awaitNetworks(replica, input)
+        return [replica.id, missing.length > 0 ? missing : awaitRouter(replica)]
+      }),
+    )
+    unroutedSince = waits
+    const deadlines = [...waits.values()]
+      .flatMap((since) => [since + ROUTER_PROBLEM_GRACE_MS, since + ROUTER_TIMEOUT_MS])
+      .filter((at) => at > now)
+    return { dependencies, wakeAt: Math.min(...deadlines) }
+  }
+}
 
 const waitFor = (
   description: string,
@@ -18,35 +69,50 @@ const waitFor = (
 ): TaskDependency => ({ type: 'external', description, blocks, ...(failure && { failure }) })
 
 /** Each of its networks must exist as desired, and have an address for it. */
-export const awaitNetworks = (
-  { spec }: Replica,
-  { request, addresses }: { request: LeaseRequest; addresses: ContainerAddresses },
-  pending: NetworkPlan['pending'],
-): TaskDependency[] =>
-  (spec.networking?.attachments ?? []).flatMap(({ network: { name, scope } }) => {
+const awaitNetworks = (
+  { spec, lease, containers }: NetworkedReplica,
+  { pending, evicted }: GateInput,
+): TaskDependency[] => {
+  const attachments = (lease && spec.networking?.attachments) ?? []
+  const missing = attachments.flatMap(({ network: { name, scope } }) => {
+    const { isUnusable, problem } = lease?.networks[name] ?? {}
+    if (isUnusable) return waitFor(`network ${name}`, 'every-start', problem)
     if (pending.has(name)) return waitFor(`network ${name}`, 'every-start', pending.get(name))
-    if (scope === 'host' || addresses[name]) return []
-    return waitFor(`an address on network ${name}`, 'every-start', request.networks[name]?.problem)
+    if (scope === 'host' || lease?.addresses[name]) return []
+    return waitFor(`an address on network ${name}`, 'every-start', problem)
   })
+  return missing.length === 0 && containers.some(({ Id }) => evicted.has(Id))
+    ? [waitFor('its previous container to leave its network', 'every-start')]
+    : missing
+}
+
+/**
+ * A program that started before the router knew it would find none of its peers' names. A running
+ * container is not even replaced until its successor could start.
+ */
+const addressesToRoute = (
+  replica: NetworkedReplica,
+  stale: ReadonlySet<string>,
+): { addresses: ContainerAddresses; blocks: TaskDependency['blocks'] } => {
+  const { containers, lease, spec } = replica
+  const isOutdated = ({ Id, Config }: ContainerInspect): boolean =>
+    stale.has(Id) || Config.Labels[LABEL.spec] !== spec.version
+  const running = containers.find(({ State }) => State.Running)
+  if (lease && running && isOutdated(running) && ipv4Addresses(lease.addresses).length > 0)
+    return { addresses: reportedAddresses(replica, running), blocks: 'every-start' }
+  return { addresses: addressesOf(containers.find(({ State }) => !State.Running)), blocks: 'start' }
+}
 
 /** A container that is being removed may still have the address that a service has taken over. */
-export const awaitFreeAddresses = (
-  { id }: Replica,
-  addresses: ContainerAddresses,
+const awaitFreeAddresses = (
+  { id }: NetworkedReplica,
+  addresses: readonly string[],
   containers: readonly ContainerSummary[],
 ): TaskDependency[] =>
   containers
-    .filter((other) => isAttached(other) && LABEL.replica in other.Labels)
-    .filter(({ Labels }) => Labels[LABEL.replica] !== id)
+    .filter((other) => isAttached(other) && (other.Labels[LABEL.replica] ?? id) !== id)
     .flatMap(({ Names, Labels, NetworkSettings }) => {
       const taken = occupiedAddresses(Labels, NetworkSettings.Networks)
-      const address = ipv4Addresses(addresses).find((ipv4) => taken.includes(ipv4))
+      const address = addresses.find((ipv4) => taken.includes(ipv4))
       return address ? waitFor(`${Names[0]?.slice(1)} to release ${address}`, 'start') : []
     })
-
-/** A program that started before the router knew it would find none of its peers' names. */
-export const awaitRouter = (waitedMs: number, problem: string | undefined): TaskDependency => {
-  const isOverdue = waitedMs >= (problem ? ROUTER_PROBLEM_GRACE_MS : ROUTER_TIMEOUT_MS)
-  const failure = `the router of its host is not ready: ${problem ?? 'see serfnode status'}`
-  return waitFor('the router', 'start', isOverdue ? failure : undefined)
-}
