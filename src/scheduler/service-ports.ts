@@ -18,12 +18,15 @@ export const toPortFacts = (statuses: ReadonlyMap<string, ServicePorts>): HostFa
 /** `local`: the ports on this host. Another host's failure is among the warnings of that host. */
 export const judgeServicePorts = (
   serviceKey: string,
-  local: ServicePorts,
-  liveHosts: readonly HostRecord[],
+  local: ServicePorts | undefined,
+  liveHosts: readonly (readonly [id: string, host: HostRecord])[],
 ): 'open' | 'opening' | { error: string } => {
+  if (!local) return 'open'
   if (local.error !== undefined) return { error: local.error }
   // A host that knows only the legacy network never opens them.
-  const statuses = liveHosts.flatMap(({ network, ports }) => (network ? [ports[serviceKey]] : []))
+  const statuses = liveHosts.flatMap(([, { network, ports }]) =>
+    network ? [ports[serviceKey]] : [],
+  )
   const isReported = statuses.every((status) => status?.configHash === local.configHash)
   if (!local.isSettled || local.isRerouting || !isReported) return 'opening'
   const address = local.absentAddresses.find((absent) =>

@@ -1,5 +1,6 @@
 // The response of `GET /v1/projects`: the state of each service across all hosts, which `serfnode
 // up` waits on. Field names and the values of `state` are part of the HTTP API.
+import type { OpenPort, ServicePorts } from '../runtime/ports/port-status.ts'
 import type { ProjectPorts } from '../runtime/replicas/published-ports.ts'
 import type { ReplicaFailure } from '../runtime/replicas/replica-report.ts'
 import { diffSpecs } from '../spec/service/diff-specs.ts'
@@ -11,6 +12,7 @@ import { recallReport } from './jobs/run-reports.ts'
 import { hasFailed } from './jobs/run-status.ts'
 import type { LivenessMap } from './liveness.ts'
 import { findFailedReplica } from './rollout.ts'
+import { judgeServicePorts } from './service-ports.ts'
 import {
   currentReport,
   groupByService,
@@ -43,7 +45,7 @@ export type ServiceView = {
   /** Why the service failed, or why its last update was rolled back. */
   trouble?: ReplicaFailure
   /** The ports that this host publishes, each with its address here: `8080`, `127.0.0.1:8080`. */
-  open_at: readonly { port: number; at: string }[]
+  open_at: readonly OpenPort[]
   /** The names of its Compose networks. Absent on the legacy network. */
   networks?: readonly string[]
   /** The services of the same project that it depends on. */
@@ -68,7 +70,8 @@ type StatusContext = {
   liveHosts: readonly (readonly [id: string, host: HostRecord])[]
   /** The keys of the services that have a container which is being removed. */
   releasing: ReadonlySet<string>
-  localPorts: ReadonlyMap<string, ProjectPorts>
+  legacyPorts: ReadonlyMap<string, ProjectPorts>
+  localPorts: ReadonlyMap<string, ServicePorts>
   dependencies: DependencyChecker
 }
 
@@ -83,16 +86,18 @@ type StatusSubject = {
 /** Undefined if the rule does not apply. */
 type StatusRule = (subject: StatusSubject, context: StatusContext) => ServiceStatus | undefined
 
-/** `localPorts`: the ports that this host publishes, by project. */
+/** The ports that this host publishes are in `legacyPorts` by project, and `localPorts` by service. */
 export const toServiceViews = (
   view: ClusterView,
-  localPorts: ReadonlyMap<string, ProjectPorts>,
+  legacyPorts: ReadonlyMap<string, ProjectPorts>,
+  localPorts: ReadonlyMap<string, ServicePorts> = new Map(),
 ): ServiceView[] => {
   const context: StatusContext = {
     view,
     slotsByService: groupByService(view.slots),
     liveHosts: [...view.state.hosts].filter(([id]) => view.liveness.get(id) === 'up'),
     releasing: servicesWithClaims(view, 'releasing'),
+    legacyPorts,
     localPorts,
     dependencies: createDependencyChecker(view),
   }
@@ -126,7 +131,10 @@ const toServiceView = (
     ...(rolloutFailure && { trouble: rolloutFailure }),
     ...determineStatus(serviceKey, service, context),
     ready: reports.filter(({ isReady, serves }) => isReady || serves === 'ready').length,
-    open_at: context.localPorts.get(project)?.at.get(name) ?? [],
+    open_at:
+      context.localPorts.get(serviceKey)?.open ??
+      context.legacyPorts.get(project)?.at.get(name) ??
+      [],
     ...(spec.networking && {
       networks: spec.networking.attachments.map(({ network }) => network.name),
     }),
@@ -240,8 +248,17 @@ const failedReplica: StatusRule = ({ service, unfinished }) => {
 }
 
 const unpublishedPorts: StatusRule = ({ serviceKey, service }, { localPorts, liveHosts }) => {
+  const verdict = judgeServicePorts(serviceKey, localPorts.get(serviceKey), liveHosts)
+  if (verdict === 'open') return undefined
+  return verdict === 'opening' ? { state: 'starting' } : failed(service.spec, verdict.error)
+}
+
+const unpublishedLegacyPorts: StatusRule = (
+  { serviceKey, service },
+  { legacyPorts, liveHosts },
+) => {
   const [project] = splitServiceKey(serviceKey)
-  const local = service.spec.ports.length > 0 ? localPorts.get(project) : undefined
+  const local = service.spec.ports.length > 0 ? legacyPorts.get(project) : undefined
   if (!local) return undefined
   if (local.trouble !== undefined) return failed(service.spec, local.trouble)
   const isOpenEverywhere = liveHosts.every(
@@ -269,6 +286,7 @@ const STATUS_RULES = [
   rollingOut,
   failedReplica,
   unpublishedPorts,
+  unpublishedLegacyPorts,
   startingReplicas,
   removingReplicas,
 ]

@@ -109,7 +109,10 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
   const step = (): number => {
     if (!local) return Number.POSITIVE_INFINITY
     const { members } = catalog.snapshot()
-    const ports = toPortStatuses(observePublishedPorts(desired, observed))
+    const ports = {
+      ...toPortStatuses(observePublishedPorts(desired, observed)),
+      ...network.ports.facts(),
+    }
     const result = schedule({
       facts: {
         ...staticFacts,
@@ -135,7 +138,11 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
     })
     if (!isDeepStrictEqual(next, desired)) replicas.wake()
     desired = next
-    const services = toServiceViews(view, observePublishedPorts(desired, observed))
+    const services = toServiceViews(
+      view,
+      observePublishedPorts(desired, observed),
+      network.ports.statuses(),
+    )
     const syncProblem = options.records.syncProblem(STATE_TABLE)
     if (observed)
       options.onView(view, syncProblem ? failUnfinishedServices(services, syncProblem) : services)
@@ -156,6 +163,7 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
     canConnect: canConnectTcp,
     usedAddresses: readUsedAddresses,
     routing: network.routing,
+    waitForHandover: network.ports.waitForHandover,
     logConfig: () => defaultLogConfig(inspect),
     remoteEngines: () => (view ? engines.remoteEngines(view) : []),
     assignments: (containers, data) => {

@@ -20,6 +20,7 @@ import type { NodeProxy } from '../../network/proxy.ts'
 import type { BootRecord } from '../../node/boot.ts'
 import type { LocalEngine } from '../../node/local-node.ts'
 import { createHostNames } from '../host-names.ts'
+import { createHostPorts } from './host-ports.ts'
 import { openHostRoutes } from './host-routes.ts'
 import { createHostTunnel } from './host-tunnel.ts'
 
@@ -71,6 +72,7 @@ export const openHostNetwork = async (options: HostNetworkOptions) => {
     onError: (error) =>
       log.warn({ error: describeError(error) }, 'could not save the names of services'),
   })
+  const ports = createHostPorts(options)
   let links: LinkAddresses | undefined
   let problems: readonly string[] = []
 
@@ -91,7 +93,8 @@ export const openHostNetwork = async (options: HostNetworkOptions) => {
       ...planRouter(topology, context),
       ...(tunnelConfig && { tunnel: tunnelConfig }),
     })
-    const current = [...nameProblems, ...tunnel.problems()]
+    ports.update({ view, topology, assignments, observed, linkOf: context.links.ofService })
+    const current = [...nameProblems, ...tunnel.problems(), ...ports.problems()]
     if (current.join() !== problems.join()) onChange()
     problems = current
   }
@@ -113,16 +116,23 @@ export const openHostNetwork = async (options: HostNetworkOptions) => {
     isRouted: (addresses) => isRouted(router.status().applied, addresses),
     problem: () => router.status().problem,
     probeAddress: (ipv4) => links?.ofEndpoint(ipv4),
-    // A router that is down carries no connections.
-    usedAddresses: () => router.usedAddresses().catch(() => new Set()),
+    usedAddresses: async () => {
+      // A router that is down carries no connections.
+      const used = await Promise.all([
+        router.usedAddresses().catch(() => []),
+        ports.usedAddresses(),
+      ])
+      return new Set(used.flatMap((addresses) => [...addresses]))
+    },
   }
 
   return {
     update,
     facts,
     routing,
+    ports,
     proxyAddressOf: names.addressOf,
     refreshRoutes: routes.refresh,
-    run: () => Promise.all([router.run(), routes.run(), tunnel.run()]),
+    run: () => Promise.all([router.run(), routes.run(), tunnel.run(), ports.run()]),
   }
 }

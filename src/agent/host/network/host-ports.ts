@@ -1,5 +1,5 @@
 // Connects the published ports of this host to the scheduler.
-import { addressAt } from '../../../lib/ip.ts'
+import { isDeepStrictEqual } from 'node:util'
 import type { Logger } from '../../../lib/log.ts'
 import { renderPortTable } from '../../../network/ports/render-port-table.ts'
 import type { Topology } from '../../../network/topology/topology.ts'
@@ -31,19 +31,24 @@ export const createHostPorts = ({ engine, net, ...options }: HostPortsOptions) =
     ...options,
     docker: engine.docker,
     image: engine.inspect.Image,
-    router: addressAt(net.lower, -1),
+    router: net.router,
     renderTable: renderPortTable,
   })
+  let facts: HostFacts['ports'] = {}
   return {
     ...ports,
-    update: ({ view, topology, ...input }: HostPortsInput): void =>
+    update: ({ view, topology, ...input }: HostPortsInput): void => {
       update({
         ...input,
         isFirstElsewhere: (serviceKey) => isFirstElsewhere(serviceKey, view),
         readyElsewhere: (serviceKey) => countReadyElsewhere(serviceKey, topology),
-      }),
+      })
+      const next = toPortFacts(ports.statuses())
+      if (!isDeepStrictEqual(next, facts)) options.onChange()
+      facts = next
+    },
     /** For the host's record, beside those of legacy projects. */
-    facts: (): HostFacts['ports'] => toPortFacts(ports.statuses()),
+    facts: (): HostFacts['ports'] => facts,
     problems: (): string[] => {
       const reason = tableProblem()
       if (reason === undefined) return []
