@@ -13,7 +13,7 @@ import {
   HOST_VOLUME,
   requireHost,
 } from '../hosts/host-node.ts'
-import { drainAndRemoveHost } from '../hosts/remove-host.ts'
+import { drainAndRemoveHost, removeDeadHost } from '../hosts/remove-host.ts'
 import { ensureSerfnodeImage, SERFNODE_IMAGE } from '../image/base-image.ts'
 import { printable } from '../output/printable.ts'
 import { createProgress } from '../output/progress.ts'
@@ -121,7 +121,7 @@ export const removeDeployedHost = async (
   context: CommandContext,
 ): Promise<boolean> => {
   const hostId = await drainAndRemoveHost(remote, context)
-  if (hostId === undefined) return false
+  if (hostId === undefined) return removeDeadHost(remote, undefined, context)
   const localHost = await findHost(context)
   const deadline = performance.now() + JOIN_TIMEOUT_MS
   for (

@@ -2,8 +2,8 @@ import type { ContainerInspect, Docker } from '../../drivers/docker/client.ts'
 import { removeNode } from '../../runtime/children/remove-node.ts'
 import { removeUnusedFileVolumes } from '../../runtime/files/file-volume.ts'
 import { runPreStop } from '../../runtime/hooks/exec-hooks.ts'
-import { LABEL } from '../../runtime/labels.ts'
-import { toObservedContainer } from '../../runtime/observed-container.ts'
+import { joinedContainers, LABEL } from '../../runtime/labels.ts'
+import { type ObservedContainer, toObservedContainer } from '../../runtime/observed-container.ts'
 import { stopAndRemoveContainer } from '../../runtime/remove-container.ts'
 import { inspectReplicas } from '../../runtime/replicas/observe-engine.ts'
 import { HOST_VOLUME_SCOPE } from '../../runtime/replicas/replica-container.ts'
@@ -12,10 +12,11 @@ import { removeVolumeIfFree } from '../../runtime/volumes/remove-volume.ts'
 import { CliError } from '../cli-error.ts'
 import type { CommandContext } from '../command.ts'
 import { replicaName } from '../output/replica-table.ts'
+import { warn } from '../output/screen.ts'
 import { setHostDrained } from './follow-moves.ts'
 import { createHostClient, type HostClient } from './host-client.ts'
+import { hasHostNetworking, removeHostNetworking } from './host-networking.ts'
 import { findHostNode, HOST_NODE } from './host-node.ts'
-import { removeNetwork } from './remove-network.ts'
 
 /** Whether removing the node would lose nothing: no service, no other host, no stored value. */
 export const isHostIdle = async (host: HostClient): Promise<boolean> => {
@@ -43,27 +44,55 @@ export const removeReplicas = async (
     const slot = parseReplicaId(taskId)
     return slot.project === (project ?? slot.project) && (services?.includes(slot.service) ?? true)
   })
-  await Promise.all(
-    selected.map(async (container) => {
-      await runPreStop(docker, container, { signal: new AbortController().signal }).catch(() => {
-        // As on a node, a hook that fails does not keep its container from being removed.
-      })
-      await stopAndRemoveContainer(docker, container, { scope: HOST_VOLUME_SCOPE })
-    }),
-  )
+  const removals = new Map<string, Promise<void>>()
+  const remove = async (container: ObservedContainer): Promise<void> => {
+    // Those that join its namespaces go first.
+    const joiners = containers.filter(({ labels }) =>
+      joinedContainers(labels).includes(container.id),
+    )
+    await Promise.all(joiners.map(removeOnce))
+    await runPreStop(docker, container, { signal: new AbortController().signal }).catch(() => {
+      // As on a node, a hook that fails does not keep its container from being removed.
+    })
+    await stopAndRemoveContainer(docker, container, { scope: HOST_VOLUME_SCOPE })
+  }
+  const removeOnce = (container: ObservedContainer): Promise<void> => {
+    const removal = removals.get(container.id) ?? remove(container)
+    removals.set(container.id, removal)
+    return removal
+  }
+  await Promise.all(selected.map(removeOnce))
 }
 
-/** Removes a host's node and everything it created, except service data. */
+/** Removes a host's node, if it still has one, and everything it created, except service data. */
 export const removeHost = async (
   docker: Docker,
-  node: ContainerInspect,
+  node: ContainerInspect | undefined,
   { err }: Pick<CommandContext, 'err'>,
 ): Promise<void> => {
-  await removeNode(docker, node.Id, { volumes: false })
+  if (node) await removeNode(docker, node.Id, { volumes: false })
   await removeReplicas(docker)
   await removeUnusedFileVolumes(docker, await docker.listVolumes())
   await removeVolumeIfFree(docker, HOST_NODE)
-  await removeNetwork(docker, err)
+  await removeHostNetworking(docker, err)
+}
+
+/**
+ * Removes what a node has left that is gone or does not stay up. Its replicas cannot be moved first.
+ * Resolves to false if there is nothing.
+ */
+export const removeDeadHost = async (
+  docker: Docker,
+  node: ContainerInspect | undefined,
+  context: Pick<CommandContext, 'err'>,
+): Promise<boolean> => {
+  if (!node && !(await hasHostNetworking(docker))) return false
+  warn(
+    context.err,
+    `the node of this host ${node ? 'does not start' : 'is gone'}, so its replicas are removed without a handover; other hosts take over those without data`,
+  )
+  await removeHost(docker, node, context)
+  return true
 }
 
 /**

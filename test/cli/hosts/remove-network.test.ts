@@ -3,21 +3,22 @@ import { describe, test } from 'node:test'
 import { removeNetwork } from '../../../src/cli/hosts/remove-network.ts'
 import type { DockerNetwork } from '../../../src/drivers/docker/client.ts'
 import { DockerError } from '../../../src/drivers/docker/errors.ts'
-import { LABEL } from '../../../src/runtime/labels.ts'
 
 const IN_USE = new DockerError('bad-request', 'network serfnode id bf41 has active endpoints')
 
 /** What is printed if the engine refuses. A real engine cannot be made to miscount on demand. */
 const printed = async (refusal: DockerError, users: string[]): Promise<string> => {
   const Containers = Object.fromEntries(users.map((Name) => [Name, { Name }]))
-  const network = { Id: 'bf41', Labels: { [LABEL.helper]: 'network' }, Containers }
+  const network = { Id: 'bf41', Name: 'serfnode', Containers }
   const docker = {
-    listNetworks: async () => [network as unknown as DockerNetwork],
     inspectNetwork: async () => network as unknown as DockerNetwork,
     removeNetwork: () => Promise.reject(refusal),
   }
   const lines: string[] = []
-  await removeNetwork(docker, { line: (text) => lines.push(text ?? ''), paint: (_, text) => text })
+  await removeNetwork(docker, network, {
+    line: (text) => lines.push(text ?? ''),
+    paint: (_, text) => text,
+  })
   return lines.join('\n')
 }
 

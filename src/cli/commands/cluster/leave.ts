@@ -1,14 +1,18 @@
+import type { Docker } from '../../../drivers/docker/client.ts'
+import { isDockerError } from '../../../drivers/docker/errors.ts'
+import type { PlacementView } from '../../../scheduler/placement-view.ts'
 import { CliError } from '../../cli-error.ts'
 import { defineCommand } from '../../command.ts'
 import { isHostReachable } from '../../hosts/engines.ts'
-import { requireHost } from '../../hosts/host-node.ts'
-import { drainAndRemoveHost } from '../../hosts/remove-host.ts'
+import { createHostClient } from '../../hosts/host-client.ts'
+import { findHostNode } from '../../hosts/host-node.ts'
+import { drainAndRemoveHost, removeDeadHost } from '../../hosts/remove-host.ts'
 import { printable } from '../../output/printable.ts'
 
 export const leave = defineCommand<object>({
   summary: 'remove this machine from the cluster of hosts',
   description:
-    'Moves its replicas to the other hosts, then removes its node and everything that the node created. Images and service data stay. To do the same over ssh: serfnode deploy --ip HOST --stop',
+    'Moves its replicas to the other hosts, then removes its node and everything that the node created. Images and service data stay. A node that is stopped is started for this; if it is gone or does not start, the replicas are removed without a handover. To do the same over ssh: serfnode deploy --ip HOST --stop',
   arguments: [],
   options: [],
   examples: [['serfnode leave', 'then, on another host: serfnode host rm NAME']],
@@ -19,14 +23,27 @@ export const leave = defineCommand<object>({
         hint: 'on its host: serfnode leave',
       })
     }
-    const host = await requireHost(context)
-    const { self, hosts } = await host.hosts()
+    const docker = await context.docker()
+    const node = await findHostNode(docker)
+    const placement = node && (await reviveNode(docker, node.Id, context.signal))
+    if (!placement) {
+      if (!(await removeDeadHost(docker, node, context))) {
+        throw new CliError('no-node', 'no node runs services on this host', {
+          hint: 'start some with: serfnode up',
+        })
+      }
+      context.err.line(
+        'this host has left; to forget it, run on another host: serfnode host rm NAME',
+      )
+      return 0
+    }
+    const { self, hosts } = placement
     if (!hosts.some((other) => other.id !== self && isHostReachable(other))) {
       throw new CliError('conflict', 'no other host is up that could take over', {
         hint: 'to remove the services instead: serfnode down',
       })
     }
-    await drainAndRemoveHost(host.docker, context)
+    await drainAndRemoveHost(docker, context)
     const name = hosts.find(({ id }) => id === self)?.name ?? self
     context.err.line(
       printable(
@@ -36,3 +53,27 @@ export const leave = defineCommand<object>({
     return 0
   },
 })
+
+/** Starts the node if necessary, and waits until it knows its peers. Undefined if it cannot run. */
+const reviveNode = async (
+  docker: Docker,
+  id: string,
+  signal: AbortSignal,
+): Promise<PlacementView | undefined> => {
+  const host = createHostClient(docker, id, signal)
+  try {
+    await docker.startContainer(id)
+    for (let view = await host.hosts(); ; view = await host.hosts({ watch: view.index })) {
+      if (view.hosts.find((each) => each.id === view.self)?.state !== 'starting') return view
+    }
+  } catch (cause) {
+    signal.throwIfAborted()
+    if (!(cause instanceof CliError || isDockerError(cause))) throw cause
+    const { Name, State } = await docker.inspectContainer(id)
+    if (!State.Running || State.Restarting) return undefined
+    throw new CliError('failed', 'the node of this host does not answer', {
+      cause,
+      hint: `to leave without it: docker rm --force ${Name.slice(1)}, then serfnode leave`,
+    })
+  }
+}

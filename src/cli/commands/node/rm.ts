@@ -10,7 +10,7 @@ import { createProgress } from '../../output/progress.ts'
 
 type RmCommandOptions = { nodes: string[]; volumes?: boolean; force?: boolean }
 
-const HOST_STATE_NOTICE = `the services of this host keep running; to remove those of a project: serfnode down
+const HOST_STATE_NOTICE = `the services of this host keep running; to remove those of a project: serfnode down; to remove all, with their networks: serfnode leave
 the volume ${HOST_NODE} remembers them and the other hosts for the next serfnode up; to forget them: docker volume rm ${HOST_NODE}`
 
 /** The command would die with the node before anything is removed. */

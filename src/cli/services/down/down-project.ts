@@ -1,4 +1,5 @@
 // What `down` and `compose down` share.
+
 import type { Option } from 'commander'
 import type { Docker } from '../../../drivers/docker/client.ts'
 import type { ComposeProject } from '../../../spec/compose/model.ts'
@@ -13,6 +14,7 @@ import { createProgress } from '../../output/progress.ts'
 import { listOneOffs, removeOneOffs } from '../one-off/one-offs.ts'
 import { removeProjectVolumes, type VolumeScope } from '../project-volumes.ts'
 import { listReplicas } from '../replicas.ts'
+import { awaitNetworkRemoval, listProjectNetworks } from './project-networks.ts'
 import { type ImageRemoval, removeImages, selectImages } from './remove-images.ts'
 import { removeServices } from './remove-services.ts'
 
@@ -58,7 +60,11 @@ export const downProject = async (
   // A stopped node would bring the services back at its next start.
   if (node && !node.State.Running) await docker.startContainer(node.Id)
   const host = node && createHostClient(docker, node.Id, context.signal)
-  const names = select?.(await listExistingServices(docker, host, name))
+  const [names, networks] = await Promise.all([
+    select &&
+      listExistingServices(docker, host, name).then((all) => selectServices(all, select, flags)),
+    listProjectNetworks(docker, name),
+  ])
   if (host) {
     const progress = createProgress(context.err)
     await removeServices(name, names, { host, progress, context, timeoutS: flags.timeout })
@@ -70,11 +76,21 @@ export const downProject = async (
     for (const engine of [docker, ...(await connectOtherEngines(host))])
       await cleanEngine(engine, target, flags, context)
   }
-  if (host && node.Config.Labels[STARTED_BY_UP_LABEL] && (await isHostIdle(host))) {
-    await removeHost(docker, node, context)
+  const isIdle = host && node.Config.Labels[STARTED_BY_UP_LABEL] && (await isHostIdle(host))
+  if (isIdle) await removeHost(docker, node, context)
+  await awaitNetworkRemoval(name, networks, { docker, host: isIdle ? undefined : host }, context)
+  if (isIdle) {
     context.err.line(`removed ${HOST_NODE} and its own volumes, since nothing else uses this host`)
   }
 }
+
+/** Undefined for the whole project, which also has the networks of its one-off containers. */
+const selectServices = (
+  existing: readonly string[],
+  select: NonNullable<DownTarget['select']>,
+  { services }: DownFlags,
+): string[] | undefined =>
+  existing.length === 0 && services.length === 0 ? undefined : select(existing)
 
 const listExistingServices = async (
   docker: Docker,

@@ -1,0 +1,91 @@
+// The networks of a project during `down`. Each host's node removes those that nothing needs any
+// more; the command waits for that, and reports each network as Compose does.
+import type { Docker, DockerNetwork } from '../../../drivers/docker/client.ts'
+import { isDockerError } from '../../../drivers/docker/errors.ts'
+import { pause } from '../../../lib/time.ts'
+import { LABEL } from '../../../runtime/labels.ts'
+import { COMPOSE_PROJECT_LABEL } from '../../../runtime/networks/desired-networks.ts'
+import { isAttached } from '../../../runtime/networks/plan-networks.ts'
+import type { CommandContext } from '../../command.ts'
+import type { HostClient } from '../../hosts/host-client.ts'
+import { removeNetwork } from '../../hosts/remove-network.ts'
+import { printable } from '../../output/printable.ts'
+import { toHostEngines } from '../containers/cluster-engines.ts'
+
+/** After this time the command tries by itself, which also shows why the node cannot. */
+const NODE_TIMEOUT_MS = 30_000
+const POLL_MS = 50
+
+export const listProjectNetworks = (docker: Docker, project: string): Promise<DockerNetwork[]> =>
+  docker.listNetworks({ labels: [LABEL.network, `${COMPOSE_PROJECT_LABEL}=${project}`] })
+
+/**
+ * `host` is absent if this engine has no node (any more). `known`: the networks that it had before
+ * the services were removed.
+ */
+export const awaitNetworkRemoval = async (
+  project: string,
+  known: readonly DockerNetwork[],
+  { docker, host }: { docker: Docker; host: HostClient | undefined },
+  context: CommandContext,
+): Promise<void> => {
+  const { engines, needed } = host
+    ? await readCluster(host)
+    : { engines: [docker], needed: new Set<string>() }
+  const isGone = new Map(known.map(({ Name }) => [Name, true]))
+  const settle = async (engine: Docker): Promise<void> => {
+    const deadline = performance.now() + (host ? NODE_TIMEOUT_MS : 0)
+    for (const network of await listProjectNetworks(engine, project)) {
+      const { Name } = network
+      const stays = needed.has(Name) || (await isInUse(engine, network))
+      const hasGone = !stays && (await awaitRemoval(engine, network, deadline, context))
+      isGone.set(Name, hasGone && isGone.get(Name) !== false)
+    }
+  }
+  await Promise.all(engines.map(settle))
+  if (context.err.hidesProgress) return
+  for (const name of [...isGone.keys()].sort()) {
+    const outcome = isGone.get(name) ? 'Removed' : 'Resource is still in use'
+    context.err.line(printable(` Network ${name} ${outcome}`))
+  }
+}
+
+const readCluster = async (host: HostClient) => {
+  const [placement, services] = await Promise.all([host.hosts(), host.services()])
+  const needed = new Set(services.flatMap(({ networks = [] }) => networks))
+  return { engines: toHostEngines(host, placement).map(({ docker }) => docker), needed }
+}
+
+/** A replica that is stopped needs its network too. */
+const isInUse = async (docker: Docker, { Name }: DockerNetwork): Promise<boolean> =>
+  (await listMembers(docker, Name)).some(
+    (member) => LABEL.replica in member.Labels || (isAttached(member) && !isRouter(member)),
+  )
+
+const listMembers = async (docker: Docker, network: string) =>
+  (await docker.listContainers({ all: true })).filter(({ NetworkSettings }) =>
+    Object.hasOwn(NetworkSettings.Networks, network),
+  )
+
+const isRouter = ({ Labels }: { Labels: Record<string, string> }): boolean =>
+  Labels[LABEL.helper] === 'router'
+
+const awaitRemoval = async (
+  docker: Docker,
+  network: DockerNetwork,
+  deadline: number,
+  { err, signal }: CommandContext,
+): Promise<boolean> => {
+  for (; performance.now() < deadline; await pause(POLL_MS, signal)) {
+    signal.throwIfAborted()
+    const listed = await docker.listNetworks({ names: [network.Name] })
+    if (!listed.some(({ Id }) => Id === network.Id)) return true
+  }
+  for (const { Id } of (await listMembers(docker, network.Name)).filter(isRouter)) {
+    await docker.disconnectNetwork(network.Id, Id).catch((error: unknown) => {
+      // The removal says what is in the way.
+      if (!isDockerError(error)) throw error
+    })
+  }
+  return removeNetwork(docker, network, err)
+}
