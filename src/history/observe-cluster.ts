@@ -1,9 +1,11 @@
 // Describes the hosts, services and replicas of a cluster as observations for the timeline.
+
 import { UNREACHABLE } from '../cluster/catalog/display-state.ts'
 import { isDown } from '../scheduler/liveness.ts'
 import { groupByService, isOwnerUp, type Slot } from '../scheduler/slots.ts'
 import { hostName, type ServiceRecord } from '../scheduler/state.ts'
 import type { ClusterView } from '../scheduler/view.ts'
+import { isOneOffSpec } from '../spec/service/service-spec.ts'
 import type { Observation, Observations, StatusLevel } from './timeline.ts'
 
 /** `text` follows the subject's name. Undefined for a transient state. */
@@ -26,6 +28,7 @@ export const observeCluster = (view: ClusterView): Observations => {
   }
   const slotsByService = groupByService(view.slots)
   for (const [serviceKey, service] of view.state.services) {
+    if (isOneOffSpec(service.spec)) continue
     const subject = { name: serviceKey, about: [`service/${serviceKey}`] }
     add(subject, 'version', describeVersion(service))
     if (!service.spec.placement.is_global) add(subject, 'count', describeCount(service))

@@ -19,6 +19,8 @@ export const LABEL = {
   replica: 'io.serfnode.replica',
   /** On a container of `compose run`, in place of `replica`: `project/service`. */
   oneOff: 'io.serfnode.one-off',
+  /** On a one-off container on Compose networks: the id under which its host has its addresses. */
+  reservation: 'io.serfnode.reservation',
   /** The id of the node's container. */
   owner: 'io.serfnode.owner',
   /** The id of the Swarm task, if the node is one. */

@@ -1,12 +1,15 @@
 // A user's edits of the desired state of services: `up`, `scale`, `rollback` and `down`. Each
 // validates first and throws SchedulerError or AddressError before it writes anything.
+
 import { isDeepStrictEqual } from 'node:util'
 import type { Table } from '../cluster/store/table.ts'
 import { SerfnodeError } from '../lib/errors.ts'
+import { leavesOwnersNetwork } from '../spec/service/namespaces.ts'
 import {
   findScalingObstacle,
   hostBoundResources,
   isJob,
+  isOneOffSpec,
   type ProjectSpec,
   type ServiceSpec,
 } from '../spec/service/service-spec.ts'
@@ -43,13 +46,18 @@ export const applyProject = (
     const serviceKey = `${project}/${name}`
     const resolved = resolveSpec(spec, view.state.services.get(serviceKey), options)
     const service = planUpdate(serviceKey, resolved, view.self, view)
-    return [serviceKey, options.rollback === false ? withoutRollbackTarget(service) : service]
+    const mayRollBack = options.rollback !== false && !wouldBypassOwner(service)
+    return [serviceKey, mayRollBack ? service : withoutRollbackTarget(service)]
   })
   assertNoPortConflict(edits, view.state, project)
   const mayRedefine = options.recreate !== false
   const addressed = withNetworks(edits, view.state, { clock: table.now(), mayRedefine })
   writeEdits(table, view.self, bindRuns(addressed, view, table.index()))
 }
+
+/** Only a user takes a service out from behind its VPN. */
+const wouldBypassOwner = ({ spec, rollbackTarget }: DesiredService): boolean =>
+  rollbackTarget !== undefined && leavesOwnersNetwork(spec, rollbackTarget)
 
 /** `serfnode rollback` can still return to that version. */
 const withoutRollbackTarget = (service: DesiredService): DesiredService => {
@@ -123,16 +131,25 @@ export const deleteServices = (
   project: string,
   names?: readonly string[],
 ): void => {
-  const edits = [...state.services]
-    .filter(([serviceKey]) => {
-      const [serviceProject, name] = splitServiceKey(serviceKey)
-      return serviceProject === project && (names?.includes(name) ?? true)
-    })
-    .map(([serviceKey, service]): ServiceEdit => [serviceKey, { ...service, deleting: true }])
+  const edits = [...state.services].flatMap(([serviceKey, service]): ServiceEdit[] => {
+    const [serviceProject, name] = splitServiceKey(serviceKey)
+    const isOneOff = isOneOffSpec(service.spec)
+    if (serviceProject !== project || (names && !names.includes(name) && !isOneOff)) return []
+    const mustStay = isOneOff && hasRunningEndpoint(serviceKey, state)
+    return [
+      [serviceKey, { ...service, ...(mustStay ? { isAbandoned: true } : { deleting: true }) }],
+    ]
+  })
   writeEdits(table, self, edits)
 }
 
-const writeEdits = (table: Table, self: string, edits: readonly ServiceEdit[]): void => {
+/** As in Compose, a one-off container that still runs keeps its networks. */
+const hasRunningEndpoint = (serviceKey: string, { hosts }: ClusterState): boolean =>
+  [...hosts.values()].some(({ network }) =>
+    network?.endpoints.some(({ service, state }) => service === serviceKey && state !== 'reserved'),
+  )
+
+export const writeEdits = (table: Table, self: string, edits: readonly ServiceEdit[]): void => {
   for (const [serviceKey, service] of edits) {
     const counts = readVersionVector(table, serviceKey)
     const versionVector = { ...counts, [self]: (counts[self] ?? 0) + 1 }

@@ -1,10 +1,11 @@
-// Chooses the host of a one-off container (`compose run`). Nothing is claimed or stored: the client
+// Chooses the host of a one-off container (`compose run`). Nothing is claimed: the client
 // creates the container itself, and a volume that it creates appears in that host's record.
+import { namespaceOwners } from '../spec/service/namespaces.ts'
 import { hostBoundResources, type ServiceSpec } from '../spec/service/service-spec.ts'
 import { locateData } from './data-locality.ts'
 import { SchedulerError } from './desired-state.ts'
 import { checkConstraints } from './filters.ts'
-import { type ClusterState, hostName, type ServiceVersion } from './state.ts'
+import { type ClusterState, hostName, type ServiceVersion, siblingServiceKey } from './state.ts'
 import type { ClusterView } from './view.ts'
 
 export type OneOffRequest = {
@@ -19,11 +20,13 @@ export const placeOneOff = (view: ClusterView, request: OneOffRequest): string =
   const { self, state } = view
   const service = { spec: request.spec, home: findHome(request, view) }
   const dataHosts = findDataHosts(request, service, view)
+  const ownerHost = findOwnerHost(request, view)
   const candidates = preferring([service.home, self], dataHosts ?? [...state.hosts.keys()])
   // A replica stays with its data on a drained host, and so does a one-off container.
-  const filterState = dataHosts ? withoutDrains(state) : state
+  const filterState = dataHosts || ownerHost ? withoutDrains(state) : state
   const reject = (hostId: string): string | undefined => {
     if (view.liveness.get(hostId) !== 'up') return 'is unreachable'
+    if (ownerHost && hostId !== ownerHost.id) return `does not run ${ownerHost.service}`
     if (request.usesLocalPath && hostId !== self) return 'lacks the path that --volume mounts'
     return checkConstraints(service, hostId, filterState)
   }
@@ -45,6 +48,20 @@ export const placeOneOff = (view: ClusterView, request: OneOffRequest): string =
 
 const refusal = ({ serviceKey }: OneOffRequest, reason: string): SchedulerError =>
   new SchedulerError('conflict', `cannot run ${serviceKey}: ${reason}`)
+
+/** The host of the replica whose namespaces it joins. */
+const findOwnerHost = (
+  { serviceKey, spec }: OneOffRequest,
+  { self, slots }: ClusterView,
+): { id: string; service: string } | undefined => {
+  const [service] = namespaceOwners(spec)
+  if (service === undefined) return undefined
+  const key = `${siblingServiceKey(serviceKey, service)}/1`
+  // A global service has that replica on each host.
+  const hosts = slots.flatMap((slot) => (slot.key === key && slot.owner?.host) || [])
+  const id = hosts.includes(self) ? self : hosts[0]
+  return id === undefined ? undefined : { id, service }
+}
 
 const isStateful = ({ placement }: ServiceSpec): boolean =>
   !placement.is_global && (placement.volumes.length > 0 || placement.has_folder)

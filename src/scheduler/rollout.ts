@@ -1,7 +1,9 @@
 // Finishes what a user's edit started: completes a rollout, rolls a failed one back, or reduces a
 // deleted service to a tombstone. No host drives a rollout; any host that sees the outcome writes it.
+
 import type { ReplicaFailure } from '../runtime/replicas/replica-report.ts'
 import { isJob } from '../spec/service/service-spec.ts'
+import { findGroupProgress } from './groups/group-rollout.ts'
 import { hasFailed } from './jobs/run-status.ts'
 import { groupByService, isStopped, isUpToDate, type Slot, type SlotsByService } from './slots.ts'
 import {
@@ -21,6 +23,12 @@ type ServiceAmendment = {
 
 export const advanceRollouts = (view: ClusterView): ServiceAmendment[] => {
   const slotsByService = groupByService(view.slots)
+  const findFailure = (
+    { serviceKey, service }: Pick<Slot, 'serviceKey' | 'service'>,
+    slots: readonly Slot[],
+  ): ReplicaFailure | undefined =>
+    findFailedJob(serviceKey, service, view.state, slotsByService) ??
+    findFailedReplica(service, slots)
   return [...view.state.services].flatMap(([serviceKey, service]): ServiceAmendment | [] => {
     if (service.deleting) {
       const hasReplicas = servicesWithClaims(view).has(serviceKey)
@@ -31,12 +39,11 @@ export const advanceRollouts = (view: ClusterView): ServiceAmendment[] => {
       return { serviceKey, record: completeCreation(service), weight: 1 }
     }
     if (service.converged || isJob(service.spec)) return []
-    if (hasConverged(service, slots)) {
-      return { serviceKey, record: completeRollout(service), weight: 1 }
+    const group = findGroupProgress(serviceKey, service, { view, slotsByService, findFailure })
+    if (hasConverged(service, slots) && !group.failure) {
+      return group.isPending ? [] : { serviceKey, record: completeRollout(service), weight: 1 }
     }
-    const failure =
-      findFailedJob(serviceKey, service, view.state, slotsByService) ??
-      findFailedReplica(service, slots)
+    const failure = findFailure({ serviceKey, service }, slots) ?? group.failure
     const record = failure && rollBack(service, failure)
     return record ? { serviceKey, record, weight: 2 } : []
   })

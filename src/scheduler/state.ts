@@ -52,6 +52,8 @@ export type ServiceRecord = {
   networks?: Readonly<Record<string, NetworkMembership>>
   /** For a job: the run that the last `serfnode up` asked for. */
   run?: JobRun
+  /** For the record of one-off containers: `down` found one running, and it ends with the last. */
+  isAbandoned?: boolean
   deleting?: boolean
 }
 

@@ -54,6 +54,7 @@ import {
   toPortStatuses,
 } from './host-facts.ts'
 import { openHostNetwork } from './network/host-network.ts'
+import { createHostOneOffs } from './network/host-one-offs.ts'
 import { createRunLogSaver } from './run-log-saver.ts'
 import type { SharedTables } from './shared-tables.ts'
 
@@ -104,6 +105,19 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
   let observed: ObservedReplicas | undefined
   let view: ClusterView | undefined
   let desired: HostAssignments = {}
+
+  const oneOffs = createHostOneOffs({
+    docker,
+    table,
+    routing: network.routing,
+    current: () => ({ view, observed }),
+    wake: () => {
+      wake.now()
+      replicas.wake()
+    },
+    log,
+    signal,
+  })
 
   /** Runs the scheduler and applies its result. Returns the time at which to run it again. */
   const step = (): number => {
@@ -163,6 +177,7 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
     canConnect: canConnectTcp,
     usedAddresses: readUsedAddresses,
     routing: network.routing,
+    extraEndpoints: oneOffs.endpoints,
     waitForHandover: network.ports.waitForHandover,
     logConfig: () => defaultLogConfig(inspect),
     remoteEngines: () => (view ? engines.remoteEngines(view) : []),
@@ -209,6 +224,7 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
     openEngine: engines.open,
     refreshRoutes: network.refreshRoutes,
     requestReplica: replicas.request,
+    reserveOneOff: oneOffs.reserve,
   }
 }
 

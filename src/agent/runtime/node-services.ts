@@ -49,6 +49,7 @@ type NodeServicesOptions = Omit<HostSchedulingOptions, 'engine' | 'net' | 'onVie
 
 /** How long an API call waits for the host to be ready. */
 const READY_TIMEOUT_MS = 60_000
+const ROUTES_MAX_AGE_MS = 60_000
 
 /** Runs this node as a host, if it is one, and provides the projects API. */
 export const createNodeServices = (options: NodeServicesOptions) => {
@@ -129,6 +130,13 @@ export const createNodeServices = (options: NodeServicesOptions) => {
     return result
   }
 
+  /** A new subnet must not collide with a route that this host has gained. */
+  const learnRoutes = async (): Promise<void> => {
+    const { host } = await awaitHost(true)
+    await host.refreshRoutes(ROUTES_MAX_AGE_MS)
+    host.step()
+  }
+
   const api: ProjectsApi = {
     list: () => serviceViews,
     changes: feed.read,
@@ -142,6 +150,13 @@ export const createNodeServices = (options: NodeServicesOptions) => {
       const { view } = await awaitHost(true)
       const id = placeOneOff(view, request)
       return { id, name: hostName(view.state, id), is_local: id === view.self }
+    },
+    reserve: async (project, { service, spec, name, use_aliases: usesAliases = false }) => {
+      const request = { project: checkProjectName(project), service, name, usesAliases }
+      const parsed = parseServiceSpec(service, spec)
+      await learnRoutes()
+      const { host, view } = await awaitHost(true)
+      return host.reserveOneOff(view, { ...request, spec: parsed })
     },
     scale: (project, replicas) =>
       updateState((table, view) =>

@@ -3,6 +3,7 @@ import {
   ProjectFilesBodySchema,
   ProjectPlaceBodySchema,
   ProjectReplicasBodySchema,
+  ProjectReserveBodySchema,
   ProjectRollbackBodySchema,
   ProjectScaleBodySchema,
   ProjectUpBodySchema,
@@ -99,6 +100,16 @@ export const projectRoutes: readonly Route[] = [
     body: { schema: ProjectPlaceBodySchema, maxBytes: MAX_BODY_BYTES, payloadFields: ['spec'] },
     handle: async (request, body) =>
       json(await requireProjects(request).place(request.params['project'] ?? '', body)),
+  }),
+  routeWithBody({
+    ...describeAction(
+      'reserve',
+      'Prepares the networks of a one-off container on this host, and reserves its addresses for a minute.',
+    ),
+    produces: { [JSON_TYPE]: 'OneOffReservation' },
+    body: { schema: ProjectReserveBodySchema, maxBytes: MAX_BODY_BYTES, payloadFields: ['spec'] },
+    handle: async (request, body) =>
+      json(await requireProjects(request).reserve(request.params['project'] ?? '', body)),
   }),
   routeWithBody({
     ...describeAction('scale', 'Changes the number of replicas of services.'),

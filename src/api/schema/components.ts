@@ -54,6 +54,8 @@ export const components = {
   ProjectRollback: requests.ProjectRollbackBodySchema,
   ProjectPlace: requests.ProjectPlaceBodySchema,
   OneOffHost: projects.OneOffHostSchema,
+  ProjectReserve: requests.ProjectReserveBodySchema,
+  OneOffReservation: projects.OneOffReservationSchema,
   ProjectScale: requests.ProjectScaleBodySchema,
 }
 

@@ -65,6 +65,20 @@ export const OneOffHostSchema = v.strictObject({
   is_local: described(v.boolean(), 'It is the host of the node that answers.'),
 })
 
+export const OneOffReservationSchema = v.strictObject({
+  id: describedString('The value of the label `io.serfnode.reservation` for the container.'),
+  networks: v.array(
+    v.strictObject({
+      name: v.string(),
+      ipv4_address: v.optional(v.string()),
+      ipv6_address: v.optional(v.string()),
+      aliases: v.array(v.string()),
+      links: v.array(v.string()),
+    }),
+  ),
+  dns: v.optional(describedString('Its first DNS server.')),
+})
+
 export const ProjectsSchema = v.strictObject({
   index: IndexSchema,
   services: v.array(ProjectServiceSchema),

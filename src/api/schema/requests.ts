@@ -80,6 +80,13 @@ export const ProjectPlaceBodySchema = v.strictObject({
   uses_local_path: v.optional(described(v.boolean(), 'Only this host has one of its mounts.')),
 })
 
+export const ProjectReserveBodySchema = v.strictObject({
+  service: ShortStringSchema,
+  spec: described(v.looseObject({}), 'A service spec, as in `up`.'),
+  name: described(ShortStringSchema, 'The name of the container.'),
+  use_aliases: v.optional(described(v.boolean(), 'It answers to the names of its service.')),
+})
+
 export const ProjectScaleBodySchema = v.strictObject({
   replicas: v.record(v.string(), CountSchema),
 })

@@ -14,6 +14,11 @@ export type ProjectsApi = {
   up(project: string, services: unknown, options: UpdateOptions): Promise<void>
   /** Chooses the host for a one-off container, and changes nothing. */
   place(project: string, request: ApiBody<'ProjectPlace'>): Promise<ApiBody<'OneOffHost'>>
+  /** Resolves once a one-off container with these addresses can start on this host. */
+  reserve(
+    project: string,
+    request: ApiBody<'ProjectReserve'>,
+  ): Promise<ApiBody<'OneOffReservation'>>
   scale(project: string, replicas: unknown): Promise<void>
   /** Without `only`, removes all services of the project. */
   down(project: string, only?: readonly string[]): Promise<void>

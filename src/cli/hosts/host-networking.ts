@@ -1,20 +1,23 @@
 // What carries a host's traffic, and therefore outlives its node: the router, the holders of ports,
 // and the Docker networks. It is removed only with the host.
+
 import type { ContainerSummary, Docker } from '../../drivers/docker/client.ts'
 import { LABEL } from '../../runtime/labels.ts'
+import { removePublishedPorts } from '../../runtime/ports/remove-ports.ts'
 import { ignoreNotFound } from '../../runtime/remove-container.ts'
 import { HOST_NETWORK_LABEL } from '../../runtime/replicas/host-network.ts'
 import type { CommandContext } from '../command.ts'
 import { removeNetwork } from './remove-network.ts'
 
 /** The values of `LABEL.helper`. */
-const HELPERS = ['tunnel', 'router']
+const HELPERS = ['ports', 'tunnel', 'router']
 
 /** The node must be gone, or it would create them again. */
 export const removeHostNetworking = async (
   docker: Docker,
   err: CommandContext['err'],
 ): Promise<void> => {
+  await removePublishedPorts(docker)
   // One at a time, because Docker 20.10 miscounts containers that leave a network at once.
   for (const { Id } of await listHelpers(docker)) {
     await ignoreNotFound(docker.removeContainer(Id, { force: true, volumes: true }))

@@ -76,7 +76,8 @@ export const withNetworks = (
   networks,
 })
 
-const commonOptions = (attachment: NetworkAttachment): NetworkConnection => {
+/** What is the same on each host. */
+export const commonOptions = (attachment: NetworkAttachment): NetworkConnection => {
   const { network, driver_opts, interface_name } = attachment
   return {
     name: network.name,

@@ -1,6 +1,7 @@
 // The part of each pass over a host's replicas that concerns their Compose networks: it keeps the
 // Docker networks, leases addresses, holds replicas back until they are routed, and reports their
 // endpoints.
+
 import type { ContainerInspect, ContainerSummary } from '../../drivers/docker/container-types.ts'
 import { monotonicNow } from '../../lib/time.ts'
 import type { ContainerEndpoint } from '../../network/topology/topology.ts'
@@ -13,12 +14,13 @@ import { replicaName } from '../replicas/replica-container.ts'
 import type { Replica } from '../replicas/rollout.ts'
 import { type ContainerNetworks, planContainerNetworks } from './container-networks.ts'
 import { occupiedAddresses } from './held-addresses.ts'
-import { type ContainerAddresses, type LeaseRequest, leaseAddresses, NO_LEASES } from './leases.ts'
+import { type ContainerAddresses, leaseAddresses, NO_LEASES } from './leases.ts'
 import {
   createNetworkKeeper,
   type NetworkKeeperOptions,
   type NetworkObservation,
 } from './network-keeper.ts'
+import { type ExtraEndpoint, isFinishedOneOff } from './one-off-endpoints.ts'
 import {
   findStaleContainers,
   type NetworkedReplica,
@@ -34,9 +36,6 @@ export type Routing = RouterReadiness & {
   /** The addresses of local endpoints that have open connections. */
   usedAddresses(): Promise<ReadonlySet<string>>
 }
-
-/** A container that is not a replica, and has or needs addresses. */
-export type ExtraEndpoint = Omit<ContainerEndpoint, 'addresses'> & LeaseRequest
 
 export type ReplicaNetworksOptions = NetworkKeeperOptions & {
   routing: Routing
@@ -89,9 +88,9 @@ export const createReplicaNetworks = (options: ReplicaNetworksOptions) => {
       .filter(({ intent, spec }) => intent === 'run' && spec.networking)
       .map((replica) => toLeaseRequest(replica, assignments))
     const extras = options.extraEndpoints?.(engine.containers, assignments) ?? []
-    const occupied = engine.containers.flatMap(({ Labels, NetworkSettings }) =>
-      occupiedAddresses(Labels, NetworkSettings.Networks),
-    )
+    const occupied = engine.containers
+      .filter((container) => !isFinishedOneOff(container))
+      .flatMap(({ Labels, NetworkSettings }) => occupiedAddresses(Labels, NetworkSettings.Networks))
     leases = leaseAddresses([...requests, ...extras], new Set(occupied), leases)
     const leasedTo = (id: string): ContainerAddresses => leases.addresses.get(id) ?? {}
     return {

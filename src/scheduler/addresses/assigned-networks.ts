@@ -1,5 +1,7 @@
 // The networks of each service as this host's reconciler needs them.
+
 import type { AssignedNetwork, ServiceAssignment } from '../../runtime/replicas/assignments.ts'
+import { isOneOffSpec } from '../../spec/service/service-spec.ts'
 import { replicaService, type ServiceRecord } from '../state.ts'
 import type { ClusterView } from '../view.ts'
 import { clusterNetworks } from './cluster-networks.ts'
@@ -39,9 +41,10 @@ export const createNetworkAssigner = ({ self, state }: ClusterView) => {
     ...Object.keys(host?.claims ?? {}).map(replicaService),
     ...(host?.network?.endpoints ?? []).map(({ service }) => service),
   ])
-  return (serviceKey: string, { home, deleting }: ServiceRecord): NetworkAssignment => {
+  return (serviceKey: string, { spec, home, deleting }: ServiceRecord): NetworkAssignment => {
     const networks = byService.get(serviceKey)
-    if (!networks) return {}
+    // A one-off container has no replica that would bring its networks of host scope.
+    if (!networks) return isOneOffSpec(spec) ? { needsNetworks: home === self } : {}
     return { networks, needsNetworks: present.has(serviceKey) || (home === self && !deleting) }
   }
 }

@@ -148,6 +148,8 @@ export const ServiceSpecSchema = v.object({
   in_place: v.boolean(),
   /** See `isJob`. */
   is_job: v.optional(v.boolean()),
+  /** The name of a service of the project; see `isOneOffSpec`. */
+  one_off_of: v.optional(v.string()),
 })
 
 export type ServiceSpec = v.InferOutput<typeof ServiceSpecSchema>
@@ -173,6 +175,9 @@ export const needsQuorum = ({ placement }: ServiceSpec): boolean => placement.is
 
 /** Other services wait for it to complete, so it runs once for each `serfnode up`. */
 export const isJob = ({ is_job }: Pick<ServiceSpec, 'is_job'>): boolean => is_job === true
+
+/** It is no service of a user, and only holds the networks of one-off containers. */
+export const isOneOffSpec = ({ one_off_of }: ServiceSpec): boolean => one_off_of !== undefined
 
 /** The default, without `restart_unhealthy`: what is to run once is not restarted for its health. */
 export const isRestartedWhenUnhealthy = (spec: ServiceSpec): boolean =>

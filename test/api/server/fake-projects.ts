@@ -33,6 +33,7 @@ export const createFakeProjects = (
     files: [{ path: '/run/secrets/key', uid: 0, gid: 0, mode: 0o444, is_changed: true }],
   }),
   up: async (project) => void actions.push(`up ${project}`),
+  reserve: async () => ({ id: 'shop/one-off.1/2', networks: [] }),
   place: async () => ({ id: 'h1', name: 'h1', is_local: true }),
   scale: async (project) => void actions.push(`scale ${project}`),
   down: async (project) => void actions.push(`down ${project}`),

@@ -27,8 +27,7 @@ export const createOneOff = async (
       hint: 'choose another --name, or remove that container',
     })
   })
-  for (const { name, aliases } of networks)
-    await docker.connectNetwork(name, Id, { aliases: [...aliases] })
+  for (const { name, ...options } of networks) await docker.connectNetwork(name, Id, options)
   return Id
 }
 

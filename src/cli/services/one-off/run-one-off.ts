@@ -1,4 +1,5 @@
 // `compose run`: starts the dependencies of a service, then one container with its settings.
+
 import { randomBytes } from 'node:crypto'
 import { homedir } from 'node:os'
 import { isDockerError } from '../../../drivers/docker/errors.ts'
@@ -13,6 +14,7 @@ import { selectServices } from '../select-services.ts'
 import { refuseCombination, type UpOptions } from '../up/options.ts'
 import { buildServiceSpecs } from '../up/service-specs.ts'
 import { applyUp, prepareUp } from '../up/up-project.ts'
+import { connectOneOff } from './connect-one-off.ts'
 import { type EnvironmentFlags, readEnvironment } from './environment.ts'
 import { holdLease } from './lease.ts'
 import { type OneOff, oneOffContainer } from './one-off-container.ts'
@@ -102,7 +104,8 @@ const runOnHost = async (
   const ended = new AbortController()
   try {
     context.signal.throwIfAborted()
-    const id = await createOneOff(docker, oneOff, oneOffContainer(oneOff, environment))
+    const connections = await connectOneOff(target, oneOff, context.signal)
+    const id = await createOneOff(docker, oneOff, oneOffContainer(oneOff, environment, connections))
     if (detach) {
       await runInBackground(docker, id, oneOff, context.signal)
       context.out.line(id)
