@@ -72,6 +72,8 @@ const toCreateOptions = (
     driver,
     internal,
     options,
+    // The router's answers depend on who asks.
+    ...(layout && { needsDirectDns: true }),
     ...(attachable && { attachable }),
     ...(enable_ipv4 !== undefined && { enableIpv4: enable_ipv4 }),
     ...(enableIpv6 !== undefined && { enableIpv6 }),

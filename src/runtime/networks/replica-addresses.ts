@@ -63,9 +63,15 @@ export const findStaleContainers = (
     return differ(addressesOf(container)[name], lease?.addresses[name])
   }
   const attachments = (lease && spec.networking?.attachments) ?? []
+  const [routed] = routedAttachments(spec.networking)
+  const router = routed && lease?.networks[routed.network.name]?.layout.router
+  const isStale = (container: ContainerInspect): boolean =>
+    attachments.some(({ network }) => isStaleOn(container, network.name)) ||
+    (router !== undefined && (container.HostConfig.Dns?.[0] ?? router) !== router)
   return containers
-    .filter(({ Config }) => Config.Labels[LABEL.spec] === spec.version)
-    .filter((container) => attachments.some(({ network }) => isStaleOn(container, network.name)))
+    .filter(
+      (container) => container.Config.Labels[LABEL.spec] === spec.version && isStale(container),
+    )
     .map(({ Id }) => Id)
 }
 

@@ -106,12 +106,14 @@ export const listed = (
 export const inspected = ({
   version = 'aaaaaaaa',
   status = 'running',
+  dns = assigned().layout.router,
   ...options
-}: ContainerOptions & { version?: string }): ContainerInspect =>
+}: ContainerOptions & { version?: string; dns?: string }): ContainerInspect =>
   ({
     Id: 'web',
     Created: '2025-01-01T00:00:00Z',
     State: { Status: status, Running: status === 'running' },
+    HostConfig: { Dns: [dns] },
     Config: {
       Labels: {
         [LABEL.replica]: 'shop/web/1',

@@ -96,7 +96,8 @@ describe('a container of the current version', () => {
     assert.equal(isStale({ address: ADDRESS, networkId: `id of ${NAME}` }), false)
   })
 
-  test('is replaced if it was renumbered, or its network was recreated', () => {
+  test('is replaced if it or the router was renumbered, or its network was recreated', () => {
+    assert.equal(isStale({ address: ADDRESS, dns: '10.1.0.253' }), true)
     assert.equal(isStale({ address: '10.1.0.99' }), true)
     assert.equal(isStale({ address: ADDRESS, networkId: 'pruned', status: 'exited' }), true)
   })

@@ -10,6 +10,7 @@ import {
   parseResponse,
 } from '../transport/parse-response.ts'
 import { apiPath, encodeFilters, exactNamePattern } from '../transport/path.ts'
+import { PODMAN_API_VERSION, toPodmanNetwork } from './podman-network.ts'
 
 export type IpamConfig = {
   Subnet?: string
@@ -42,6 +43,11 @@ export type NetworkCreateOptions = {
   enableIpv4?: boolean
   enableIpv6?: boolean
   labels?: Record<string, string>
+  /**
+   * A container's own DNS servers must see its address. Docker's resolver asks them from inside the
+   * container. Podman's asks from the host, so there the network gets no resolver.
+   */
+  needsDirectDns?: boolean
   /** The driver's options. */
   options?: Record<string, string>
   /** Without `Config`, the engine chooses the subnet. */
@@ -68,10 +74,13 @@ const NetworkSchema = engineDocument<DockerNetwork>({
   Containers: MapOrEmptySchema,
 })
 
+const PodmanCreatedSchema = engineDocument<{ id: string }>({ id: v.string() })
+
 const NetworkListSchema = engineList(NetworkSchema)
 
 export const createNetworkApi = ({
   json,
+  isPodman,
   writeTimeoutMs: timeoutMs,
 }: EngineConnection): NetworkApi => ({
   async listNetworks({ labels, names } = {}) {
@@ -109,6 +118,11 @@ export const createNetworkApi = ({
       path: '/networks/create',
       json: body,
       timeoutMs,
+    }
+    if (options.needsDirectDns && (await isPodman())) {
+      const path = '/libpod/networks/create'
+      const own = { ...call, path, version: PODMAN_API_VERSION, json: toPodmanNetwork(body) }
+      return parseResponse(operation, PodmanCreatedSchema, await json(own)).id
     }
     return parseResponse(operation, CreatedSchema, await json(call)).Id
   },

@@ -18,6 +18,8 @@ export type EngineCall = {
   operation: string
   method?: 'GET' | 'HEAD' | 'POST' | 'PUT' | 'DELETE'
   path: string
+  /** Replaces the negotiated API version. */
+  version?: string
   /** A list repeats its key. */
   query?: Record<string, string | readonly string[] | number | boolean | undefined>
   headers?: Record<string, string>
@@ -50,6 +52,8 @@ export type EngineConnection = {
   writeTimeoutMs: number
   /** Negotiated at the first call, then cached. */
   apiVersion(): Promise<string>
+  /** Known from the same negotiation. */
+  isPodman(): Promise<boolean>
   /** Negotiates the version again. */
   ping(): Promise<string>
   /** The parsed response; undefined if it has no body (204, 304). */
@@ -61,6 +65,7 @@ export type EngineConnection = {
 
 export const createConnection = (endpoint: EngineEndpoint, timeoutMs: number): EngineConnection => {
   let negotiated: Promise<string> | undefined
+  let isPodman = false
 
   const bytes = (result: EngineResponse, call: EngineCall) =>
     readResponseBytes(result, { operation: call.operation, at: endpoint.at, signal: call.signal })
@@ -92,6 +97,7 @@ export const createConnection = (endpoint: EngineEndpoint, timeoutMs: number): E
     const call: EngineCall = { operation: 'ping the Docker engine', path: '/_ping' }
     const result = await send(call, '')
     await readAll(bytes(result, call), call.operation, MAX_ERROR_BYTES)
+    isPodman = result.response.headers['libpod-api-version'] !== undefined
     const engineVersion = result.response.headers['api-version']
     if (typeof engineVersion === 'string' && /^\d+\.\d+$/.test(engineVersion))
       return minVersion(engineVersion, MAX_API_VERSION)
@@ -116,7 +122,7 @@ export const createConnection = (endpoint: EngineEndpoint, timeoutMs: number): E
   const sendVersioned = async (call: EngineCall, upgrade = false): Promise<EngineResponse> => {
     const version = await unlessAborted(apiVersion(), call.signal)
     try {
-      return await send(call, `/v${version}`, upgrade)
+      return await send(call, `/v${call.version ?? version}`, upgrade)
     } catch (error) {
       if (isDockerError(error, 'unreachable') || isDockerError(error, 'closed'))
         negotiated = undefined
@@ -141,6 +147,7 @@ export const createConnection = (endpoint: EngineEndpoint, timeoutMs: number): E
     timeoutMs,
     writeTimeoutMs: 6 * timeoutMs,
     apiVersion,
+    isPodman: () => apiVersion().then(() => isPodman),
     ping,
     open: (call) => open(call),
     upgrade: (call) => open(call, true),
