@@ -1,5 +1,5 @@
 import type { ServicePorts } from '../runtime/ports/port-status.ts'
-import type { ProjectPorts } from '../runtime/replicas/published-ports.ts'
+import type { ProjectPorts } from '../runtime/replicas/legacy/port-publisher.ts'
 import type { ReplicaFailure } from '../runtime/replicas/replica-report.ts'
 import type { DependencyChecker } from './dependencies.ts'
 import { describeObstacle } from './dependency-obstacles.ts'
@@ -151,7 +151,8 @@ const unpublishedLegacyPorts: StatusRule = (
   { legacyPorts, liveHosts },
 ) => {
   const [project] = splitServiceKey(serviceKey)
-  const local = service.spec.ports.length > 0 ? legacyPorts.get(project) : undefined
+  const { ports, networking } = service.spec
+  const local = ports.length > 0 && !networking ? legacyPorts.get(project) : undefined
   if (!local) return undefined
   if (local.trouble !== undefined) return failed(service.spec, local.trouble)
   const isOpenEverywhere = liveHosts.every(

@@ -2,7 +2,7 @@
 // up` waits on. Field names and the values of `state` are part of the HTTP API.
 
 import type { OpenPort, ServicePorts } from '../runtime/ports/port-status.ts'
-import type { ProjectPorts } from '../runtime/replicas/published-ports.ts'
+import type { ProjectPorts } from '../runtime/replicas/legacy/port-publisher.ts'
 import type { ReplicaFailure } from '../runtime/replicas/replica-report.ts'
 import { diffSpecs } from '../spec/service/diff-specs.ts'
 import { isOneOffSpec } from '../spec/service/service-spec.ts'

@@ -4,6 +4,7 @@ import { writeDnsmasqHosts } from '../../network/dns/write-dnsmasq-hosts.ts'
 import { assignExportAddresses } from '../../network/topology/export-addresses.ts'
 import { assignLinkAddresses, type LinkAddresses } from '../../network/topology/link-addresses.ts'
 import {
+  type LegacyService,
   listProxiedServices,
   listProxyKeys,
   planProxy,
@@ -11,15 +12,9 @@ import {
 } from '../../network/topology/proxy-routes.ts'
 import type { RouterContext } from '../../network/topology/router-context.ts'
 import type { Topology } from '../../network/topology/topology.ts'
-import type { HostAssignments } from '../../runtime/replicas/assignments.ts'
-import type { HostStore } from '../../runtime/replicas/host-store.ts'
-import type { ObservedReplicas } from '../../runtime/replicas/observed-replicas.ts'
+import { type HostStore, wasProxyUsed } from '../../runtime/replicas/host-store.ts'
 import { roleEndpoints, roleKey, roleTargets } from '../../runtime/replicas/role-endpoints.ts'
 import { allocateAddresses, type HostSubnet } from '../../runtime/replicas/service-addresses.ts'
-import {
-  findLegacyServices,
-  type RemoteReplicas,
-} from '../../runtime/replicas/service-endpoints.ts'
 import type { NodeProxy } from '../network/proxy.ts'
 import { DNS_DIR } from '../node/paths.ts'
 
@@ -31,13 +26,18 @@ type HostNamesOptions = {
 }
 
 type HostNamesInput = {
-  assignments: HostAssignments
-  observed: ObservedReplicas | undefined
-  remoteBackends: ReadonlyMap<string, RemoteReplicas[]>
   topology: Topology
+  legacyServices: readonly LegacyService[]
+  /** The local containers have been observed. */
+  isObserved: boolean
+  /** The cluster has no other member. */
+  isAlone: boolean
   /** By name: the ids of the Docker networks that exist on this host. */
   dockerIds: ReadonlyMap<string, string>
 }
+
+/** The role of a host's node without a node file. It has no children to connect to. */
+const PLAIN_HOST_ROLE = 'host'
 
 /**
  * Assigns and saves the addresses that services and roles have on this host only, and points the
@@ -63,15 +63,10 @@ export const createHostNames = ({ net, store, proxy, onError }: HostNamesOptions
 
   /** Returns what `planRouter` needs, and the problems for `status`. */
   const update = (input: HostNamesInput): { context: RouterContext; problems: string[] } => {
-    const { assignments, observed, remoteBackends, topology, dockerIds } = input
+    const { topology, legacyServices, isObserved, isAlone, dockerIds } = input
     const saved = store.current()
-    const { endpoints: roles = new Map() } = proxy.names.snapshot()
-    const legacy = findLegacyServices(assignments, {
-      observed,
-      gateway: net.gateway,
-      remoteBackends,
-    })
-    const services = listProxiedServices(topology, legacy)
+    const { services: nodes, endpoints: roles = new Map() } = proxy.names.snapshot()
+    const services = listProxiedServices(topology, legacyServices)
     const keys = [...listProxyKeys(services), ...[...roles.keys()].map(roleKey)]
     const addresses = allocateAddresses(keys, saved.addresses, net)
     links = assignLinkAddresses(topology, links ?? { services: saved.linkAddresses ?? {} })
@@ -83,16 +78,22 @@ export const createHostNames = ({ net, store, proxy, onError }: HostNamesOptions
       { dockerIds, proxyTargets },
       saved.exportAddresses,
     )
+    // Other nodes use the services' names, and other hosts the proxy's port for their tunnels.
+    const usesProxy =
+      legacyServices.length > 0 || !isAlone || nodes.some(({ role }) => role !== PLAIN_HOST_ROLE)
     save({
       addresses,
+      usesProxy: wasProxyUsed(saved),
       linkAddresses: links.services,
       // The networks and roles are not all known before the first observation.
-      ...(observed && { exportAddresses: exports }),
+      ...(isObserved && { exportAddresses: exports, usesProxy }),
     })
     // The proxy comes before the names, because a program may use a name at once.
-    if (observed) {
+    if (isObserved) {
       const endpoints = [...routes, ...roleEndpoints(roles, addresses)]
-      proxy.serveServices({ address: net.node, endpoints })
+      // A restarted agent may not know the other members yet.
+      const isNeeded = usesProxy || wasProxyUsed(saved)
+      proxy.serveServices({ address: net.node, endpoints, isNeeded })
     }
     const roleNames = ofRoles.map(({ address, names }) => `${address} ${names.join(' ')}\n`)
     enqueue(() => writeNames(hosts, roleNames.join(''))).catch(onError)

@@ -14,17 +14,13 @@ import type { HostAssignments } from '../../runtime/replicas/assignments.ts'
 import { openHostStore } from '../../runtime/replicas/host-store.ts'
 import { defaultLogConfig } from '../../runtime/replicas/log-config.ts'
 import type { ObservedReplicas } from '../../runtime/replicas/observed-replicas.ts'
-import {
-  observePublishedPorts,
-  withPortPublishers,
-} from '../../runtime/replicas/published-ports.ts'
 import { REPLICA_NETWORK } from '../../runtime/replicas/replica-container.ts'
 import { toReplicaReports } from '../../runtime/replicas/replica-report.ts'
 import type { HostSubnet } from '../../runtime/replicas/service-addresses.ts'
 import { superviseReplicas } from '../../runtime/replicas/supervise-replicas.ts'
 import { localAssignments } from '../../scheduler/assignments.ts'
 import type { LocalReplicas } from '../../scheduler/claims.ts'
-import { hostCodec } from '../../scheduler/codec.ts'
+import { createStateDecoder } from '../../scheduler/codec.ts'
 import { createScheduler } from '../../scheduler/scheduler.ts'
 import {
   failUnfinishedServices,
@@ -53,6 +49,7 @@ import {
   toLocalContainers,
   toPortStatuses,
 } from './host-facts.ts'
+import { openHostLegacy } from './network/host-legacy.ts'
 import { openHostNetwork } from './network/host-network.ts'
 import { createHostOneOffs } from './network/host-one-offs.ts'
 import { createRunLogSaver } from './run-log-saver.ts'
@@ -92,11 +89,13 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
   const schedule = createScheduler({ self, table, hasPeer })
   const engines = createHostEngines({ ...options, socketPath })
   const wake = createWaker()
+  const saved = createStateDecoder()(table.all())
+  const legacy = await openHostLegacy({ saved, gateway: net.gateway, onLoaded: wake.now })
   const network = await openHostNetwork({
     ...options,
     self,
     store,
-    savedFacts: hostCodec.decode(table.get(hostCodec.key(self))?.value)?.network,
+    savedFacts: saved.hosts.get(self)?.network,
     onChange: wake.now,
     onRouted: () => replicas.wake(),
   })
@@ -124,7 +123,7 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
     if (!local) return Number.POSITIVE_INFINITY
     const { members } = catalog.snapshot()
     const ports = {
-      ...toPortStatuses(observePublishedPorts(desired, observed)),
+      ...toPortStatuses(legacy.observePorts(desired, observed)),
       ...network.ports.facts(),
     }
     const result = schedule({
@@ -141,12 +140,14 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
       clock: Date.now(),
     })
     view = result.view
+    if (!legacy.prepare(view.state)) return result.wakeAt
     const assignments = localAssignments(view, { containers: local.containers, isSaved })
     const memberAddresses = new Map(
       members.flatMap(({ id, addr, refused }) => (refused ? [] : [[id, addr] as const])),
     )
-    network.update({ view, assignments, observed, memberAddresses })
-    const next = withPortPublishers(assignments, {
+    const input = { view, assignments, observed, memberAddresses }
+    network.update({ ...input, legacyServices: legacy.findServices(input) })
+    const next = legacy.withPortPublishers(assignments, {
       image: inspect.Config.Image,
       addressOf: network.proxyAddressOf,
     })
@@ -154,7 +155,7 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
     desired = next
     const services = toServiceViews(
       view,
-      observePublishedPorts(desired, observed),
+      legacy.observePorts(desired, observed),
       network.ports.statuses(),
     )
     const syncProblem = options.records.syncProblem(STATE_TABLE)

@@ -8,7 +8,7 @@ import { claimServiceSubnet, routeServiceSubnet } from '../../network/proxy/redi
 import { LINK_RANGE } from '../../network/router/router-config.ts'
 import { pendingRoutes } from '../../network/topology/proxy-routes.ts'
 import { ensureHostNetwork, joinHostNetwork } from '../../runtime/replicas/host-network.ts'
-import { openHostStore } from '../../runtime/replicas/host-store.ts'
+import { openHostStore, wasProxyUsed } from '../../runtime/replicas/host-store.ts'
 import type { HostSubnet } from '../../runtime/replicas/service-addresses.ts'
 import type { Settings } from '../../spec/types.ts'
 import { toHelperEngine } from '../network/advertise-context.ts'
@@ -59,10 +59,14 @@ export const createServiceNetwork = (options: ServiceNetworkOptions) => {
     { node }: HostSubnet,
     subnetClaimed: Promise<void>,
   ): Promise<void> => {
-    const { addresses } = (await openHostStore(SERVICES_FILE)).current()
-    if (Object.keys(addresses).length === 0) return
+    const saved = (await openHostStore(SERVICES_FILE)).current()
+    if (!wasProxyUsed(saved)) return
     await subnetClaimed
-    proxy.serveServices({ address: node, endpoints: pendingRoutes(addresses) })
+    proxy.serveServices({
+      address: node,
+      endpoints: pendingRoutes(saved.addresses),
+      isNeeded: true,
+    })
     const deadline = performance.now() + PROXY_READY_TIMEOUT_MS
     const proxyAddress = joinHostPort(node, settings.names_port)
     while (

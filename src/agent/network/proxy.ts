@@ -49,7 +49,7 @@ const LINGER_MS = 600_000
 /** Marks that the redirect rule is installed. Both are gone when the container restarts. */
 const REDIRECT_MARKER_FILE = `${PROXY_DIR}/redirected`
 
-type HostServiceRoutes = { address: string; endpoints: readonly ProxyRoute[] }
+type HostServiceRoutes = { address: string; endpoints: readonly ProxyRoute[]; isNeeded: boolean }
 type PublishedNames = { services: readonly NodeInfo[]; endpoints: ReadonlyMap<string, Endpoint> }
 
 /**
@@ -78,6 +78,7 @@ export const createNodeProxy = (options: NodeProxyOptions) => {
   let unreachable: ReadonlySet<string> = new Set()
   let appliedInputs: unknown[] = []
   let lastNeededAt = Number.NEGATIVE_INFINITY
+  let hostLastNeededAt = Number.NEGATIVE_INFINITY
   let portProblems: ReadonlyMap<string, string> = new Map()
 
   const publish = (services: readonly NodeInfo[], next: readonly Endpoint[]): void => {
@@ -125,7 +126,8 @@ export const createNodeProxy = (options: NodeProxyOptions) => {
   const isProxyNeeded = (endpoints: readonly Endpoint[]): boolean => {
     if (endpoints.some(({ isProxied }) => isProxied)) lastNeededAt = performance.now()
     const isServing = boot.forwarder_port !== undefined && servedPorts.length > 0
-    return isServing || hostRoutes !== undefined || performance.now() - lastNeededAt < LINGER_MS
+    const idleMs = performance.now() - Math.max(lastNeededAt, hostLastNeededAt)
+    return isServing || hostRoutes?.isNeeded === true || idleMs < LINGER_MS
   }
 
   /** Starts, updates or stops the proxy. Returns whether names may resolve to it. */
@@ -217,6 +219,7 @@ export const createNodeProxy = (options: NodeProxyOptions) => {
     /** Sets the routes of this host's services, which other containers also reach through the proxy. */
     serveServices: (next: HostServiceRoutes): void => {
       if (isDeepStrictEqual(next, hostRoutes)) return
+      if (hostRoutes?.isNeeded) hostLastNeededAt = performance.now()
       hostRoutes = next
       wake.now()
     },

@@ -1,7 +1,6 @@
 import type { Docker } from '../../drivers/docker/client.ts'
 import { LABEL } from '../../runtime/labels.ts'
-import { PORT_PUBLISHER } from '../../runtime/replicas/published-ports.ts'
-import { parseReplicaId } from '../../runtime/replicas/rollout.ts'
+import { PORT_PUBLISHER, parseReplicaId } from '../../runtime/replicas/rollout.ts'
 import type { ComposeProject } from '../../spec/compose/model.ts'
 import { CliError } from '../cli-error.ts'
 import type { CommandContext } from '../command.ts'

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util'
 import { contains } from '../../lib/ip.ts'
 import type { RouterConfig, RouterNetwork } from '../router/router-config.ts'
 import { planDnsViews } from './dns-views.ts'
@@ -15,6 +16,18 @@ export const planRouter = (topology: Topology, context: RouterContext): RouterCo
     ),
     virtualAddresses: planVirtualAddresses(topology.services, networks, context),
     views: planDnsViews(topology.services, networks, context),
+  }
+}
+
+/** Like `planRouter`, but plans only when the input has changed. Most passes change nothing. */
+export const createRouterPlanner = (): typeof planRouter => {
+  let last: { input: unknown; config: RouterConfig } | undefined
+  return (topology, context) => {
+    const { services, endpoints } = context.links
+    const input = [topology, { ...context, links: [services, endpoints] }]
+    if (!last || !isDeepStrictEqual(input, last.input))
+      last = { input, config: planRouter(topology, context) }
+    return last.config
   }
 }
 

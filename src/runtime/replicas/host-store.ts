@@ -11,11 +11,16 @@ type HostStoreData = {
   /** By service key. */
   linkAddresses?: Readonly<Record<string, string>>
   exportAddresses?: ExportAddresses
+  usesProxy?: boolean
 }
 
 type HostStoreFile = HostStoreData & { format: 1 }
 
 export class HostStoreError extends SerfnodeError<'newer' | 'unavailable'> {}
+
+/** Older releases save no `usesProxy`, and run the proxy for every address. */
+export const wasProxyUsed = ({ usesProxy, addresses }: HostStoreData): boolean =>
+  usesProxy ?? Object.keys(addresses).length > 0
 
 /** A missing file counts as empty. */
 export const openHostStore = async (path: string) => {

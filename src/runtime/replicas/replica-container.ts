@@ -6,6 +6,7 @@ import type { LocalImageNames } from '../images/find-image.ts'
 import { LABEL } from '../labels.ts'
 import { replicaPortBindings } from '../ports/port-bindings.ts'
 import type { DesiredContainer } from '../reconciler/task.ts'
+import { legacyAliases, legacyDnsSettings } from './legacy/legacy-container.ts'
 import { type Replica, type ReplicaSlot, replicaId } from './rollout.ts'
 
 /** The network of a host's node and its legacy replicas, and the uplink of its router. */
@@ -63,7 +64,9 @@ export const replicaContainer = (
         [LABEL.spec]: spec.version,
         ...toHookLabel(spec.hooks),
       },
-      ...(hasOwnAddress && { NetworkingConfig: networkAliases(project, [service]) }),
+      ...(hasOwnAddress && {
+        NetworkingConfig: legacyAliases(REPLICA_NETWORK, project, [service]),
+      }),
     },
     specHash: spec.version,
     warnings: [],
@@ -85,31 +88,13 @@ const withPorts = (body: ContainerCreate, bindings: PortMap): ContainerCreate =>
   }
 }
 
-/** Makes these names of a project resolve to the container itself, on its own host. */
-export const networkAliases = (
-  project: string,
-  names: readonly string[],
-): NonNullable<ContainerCreate['NetworkingConfig']> => ({
-  EndpointsConfig: {
-    [REPLICA_NETWORK]: { Aliases: names.map((name) => `${name}.${project}.serf`) },
-  },
-})
-
 /** What the replicas of a service and its one-off containers have in common. */
 export const serviceContainerBody = (
   { project, service, spec }: Pick<Replica, 'project' | 'service' | 'spec'>,
   { dns, logConfig, images }: Omit<ReplicaEnvironment, 'takenNames'>,
 ): ContainerCreate => {
   const { host, container } = spec
-  const legacyNetwork: HostConfig = {
-    NetworkMode: REPLICA_NETWORK,
-    Dns: [dns],
-    DnsSearch: [`${project}.serf`, 'serf', ...(host.DnsSearch ?? [])],
-    // With ndots:0, musl (Alpine) does not apply the search domains to a name without a dot.
-    DnsOptions: host.DnsOptions?.some((option) => option.startsWith('ndots:'))
-      ? host.DnsOptions
-      : ['ndots:1', ...(host.DnsOptions ?? [])],
-  }
+  const isOnLegacyNetwork = !spec.networking && host.NetworkMode === undefined
   return {
     ...container,
     Image: images.get(spec.version) ?? spec.image,
@@ -123,7 +108,10 @@ export const serviceContainerBody = (
     HostConfig: {
       ...(logConfig && { LogConfig: logConfig }),
       ...host,
-      ...(!spec.networking && host.NetworkMode === undefined && legacyNetwork),
+      ...(isOnLegacyNetwork && {
+        NetworkMode: REPLICA_NETWORK,
+        ...legacyDnsSettings(project, host, dns),
+      }),
       RestartPolicy: { Name: 'no' },
     },
   }

@@ -10,10 +10,9 @@ import type { ReplicaNetworking } from '../networks/replica-networks.ts'
 import type { DesiredContainer, Task, TaskDependency } from '../reconciler/task.ts'
 import type { HostAssignments } from './assignments.ts'
 import { joinNamespaces, type OwnerContext } from './join-namespaces.ts'
-import { PORT_PUBLISHER } from './published-ports.ts'
 import { type ReplicaEnvironment, replicaContainer, replicaName } from './replica-container.ts'
 import { findImageFetch } from './required-images.ts'
-import type { Replica } from './rollout.ts'
+import { PORT_PUBLISHER, type Replica } from './rollout.ts'
 
 export type ReplicaTaskContext = ReplicaEnvironment & {
   assignments: HostAssignments

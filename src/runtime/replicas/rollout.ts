@@ -13,6 +13,9 @@ import type { HostAssignments, ServiceAssignment } from './assignments.ts'
 /** Identifies one of the replicas of a service. */
 export type ReplicaSlot = { project: string; service: string; number: number }
 
+/** The service name of the container that publishes a legacy project's ports. No real service has it. */
+export const PORT_PUBLISHER = ''
+
 /**
  * A container that must exist. Any container of an assigned project that is not listed is removed.
  */

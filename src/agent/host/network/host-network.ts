@@ -4,7 +4,8 @@ import { describeError } from '../../../lib/errors.ts'
 import type { Logger } from '../../../lib/log.ts'
 import { openRouter } from '../../../network/router/router.ts'
 import type { LinkAddresses } from '../../../network/topology/link-addresses.ts'
-import { isRouted, planRouter } from '../../../network/topology/plan-router.ts'
+import { createRouterPlanner, isRouted } from '../../../network/topology/plan-router.ts'
+import type { LegacyService } from '../../../network/topology/proxy-routes.ts'
 import { LABEL } from '../../../runtime/labels.ts'
 import type { Routing } from '../../../runtime/networks/replica-networks.ts'
 import type { HostAssignments } from '../../../runtime/replicas/assignments.ts'
@@ -13,7 +14,6 @@ import type { ObservedReplicas } from '../../../runtime/replicas/observed-replic
 import { REPLICA_NETWORK } from '../../../runtime/replicas/replica-container.ts'
 import type { HostSubnet } from '../../../runtime/replicas/service-addresses.ts'
 import { toTopology } from '../../../scheduler/addresses/topology.ts'
-import { findRemoteBackends } from '../../../scheduler/remote-backends.ts'
 import type { HostNetworkFacts } from '../../../scheduler/state.ts'
 import { type ClusterView, isSyncing } from '../../../scheduler/view.ts'
 import type { NodeProxy } from '../../network/proxy.ts'
@@ -48,6 +48,7 @@ type HostNetworkInput = {
   observed: ObservedReplicas | undefined
   /** By member name. */
   memberAddresses: ReadonlyMap<string, string>
+  legacyServices: readonly LegacyService[]
 }
 
 export const openHostNetwork = async (options: HostNetworkOptions) => {
@@ -73,15 +74,17 @@ export const openHostNetwork = async (options: HostNetworkOptions) => {
       log.warn({ error: describeError(error) }, 'could not save the names of services'),
   })
   const ports = createHostPorts(options)
+  const planRouter = createRouterPlanner()
   let links: LinkAddresses | undefined
   let problems: readonly string[] = []
 
-  const update = ({ view, assignments, observed, memberAddresses }: HostNetworkInput): void => {
+  const update = (input: HostNetworkInput): void => {
+    const { view, assignments, observed, memberAddresses, legacyServices } = input
     const topology = toTopology(view)
     const { context, problems: nameProblems } = names.update({
-      assignments,
-      observed,
-      remoteBackends: findRemoteBackends(view, memberAddresses),
+      legacyServices,
+      isObserved: observed !== undefined,
+      isAlone: memberAddresses.size <= 1,
       topology,
       dockerIds: observed?.networks ?? new Map(),
     })

@@ -2,8 +2,7 @@
 
 import type { ContainerSummary } from '../../../drivers/docker/client.ts'
 import { LABEL } from '../../../runtime/labels.ts'
-import { PORT_PUBLISHER } from '../../../runtime/replicas/published-ports.ts'
-import { parseReplicaId } from '../../../runtime/replicas/rollout.ts'
+import { PORT_PUBLISHER, parseReplicaId } from '../../../runtime/replicas/rollout.ts'
 import { CliError } from '../../cli-error.ts'
 import type { CommandContext } from '../../command.ts'
 import { primaryContainerName } from '../../engine/nodes.ts'

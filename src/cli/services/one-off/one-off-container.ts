@@ -9,8 +9,9 @@ import {
 import { toPortBindings } from '../../../runtime/ports/port-bindings.ts'
 import type { NetworkConnection } from '../../../runtime/reconciler/task.ts'
 import { withNamespaces } from '../../../runtime/replicas/join-namespaces.ts'
+import { legacyAliases } from '../../../runtime/replicas/legacy/legacy-container.ts'
 import {
-  networkAliases,
+  REPLICA_NETWORK,
   type ReplicaEnvironment,
   serviceContainerBody,
 } from '../../../runtime/replicas/replica-container.ts'
@@ -109,7 +110,9 @@ const onLegacyNetwork = (
   return {
     body: {
       ...body,
-      ...(hasAliases && { NetworkingConfig: networkAliases(project, [service, ...spec.aliases]) }),
+      ...(hasAliases && {
+        NetworkingConfig: legacyAliases(REPLICA_NETWORK, project, [service, ...spec.aliases]),
+      }),
     },
     networks: spec.networks.map(({ name, aliases }) => ({
       name,

@@ -1,14 +1,12 @@
-import type { PortMap } from '../../drivers/docker/container-types.ts'
+import type { PortMap } from '../../../drivers/docker/container-types.ts'
 
-import { stableHash } from '../../lib/hash.ts'
-import { DEFAULT_PLACEMENT, type ServiceSpec } from '../../spec/service/service-spec.ts'
-import { LABEL } from '../labels.ts'
-import type { HostAssignments } from './assignments.ts'
-import type { ObservedReplicas } from './observed-replicas.ts'
-import { REPLICA_NETWORK } from './replica-container.ts'
-
-/** The service name of the container that publishes a project's ports. No real service has it. */
-export const PORT_PUBLISHER = ''
+import { stableHash } from '../../../lib/hash.ts'
+import { DEFAULT_PLACEMENT, type ServiceSpec } from '../../../spec/service/service-spec.ts'
+import { LABEL } from '../../labels.ts'
+import type { HostAssignments } from '../assignments.ts'
+import type { ObservedReplicas } from '../observed-replicas.ts'
+import { REPLICA_NETWORK } from '../replica-container.ts'
+import { PORT_PUBLISHER } from '../rollout.ts'
 
 type ProjectServices = HostAssignments[string]['services']
 type PublisherContext = { image: string; addressOf(project: string, service: string): string }
@@ -24,9 +22,8 @@ export type ProjectPorts = {
 }
 
 /**
- * Adds to each project one container that publishes the ports of all its services on the host. The
- * kernel forwards connections to the service's virtual address, so no traffic passes through a
- * program there.
+ * Adds to each project one container that publishes the ports of all its legacy services on the
+ * host. The kernel forwards connections to the service's address at the node's proxy.
  */
 export const withPortPublishers = (
   assignments: HostAssignments,
@@ -83,7 +80,7 @@ const findHostPorts = (
  */
 const listPorts = (services: ProjectServices) =>
   Object.entries(services).flatMap(([service, { spec, deletion }]) =>
-    deletion ? [] : spec.ports.map((port) => ({ service, ...port })),
+    deletion || spec.networking ? [] : spec.ports.map((port) => ({ service, ...port })),
   )
 
 /**

@@ -1,14 +1,34 @@
-import type { ContainerEndpoint } from '../network/topology/topology.ts'
-import type { RemoteReplicas } from '../runtime/replicas/service-endpoints.ts'
-import { type Claims, replicaService, type ServiceRecord } from './state.ts'
-import type { ClusterView } from './view.ts'
+import type { ContainerEndpoint } from '../../../network/topology/topology.ts'
+import type { ReplicaReport } from '../replica-report.ts'
+import { hasLegacyVersion, type ServiceVersions } from './load.ts'
+
+/**
+ * The proxy of another host that runs legacy replicas of a service, and how many of them are ready.
+ */
+export type RemoteReplicas = { id: string; ip: string; port: number; ready: number }
+
+type Claims = Readonly<Record<string, { phase: string; report?: ReplicaReport }>>
+
+type Host = {
+  member: string
+  proxyPort?: number
+  claims: Claims
+  network?: { endpoints: readonly ContainerEndpoint[] }
+}
+
+/** The part of the scheduler's view that matters here. */
+type Cluster = {
+  self: string
+  state: { hosts: ReadonlyMap<string, Host>; services: ReadonlyMap<string, ServiceVersions> }
+  liveness: ReadonlyMap<string, string>
+}
 
 /**
  * By service key: the proxies of the other hosts that run legacy replicas of it. `addresses` is by
  * member name.
  */
 export const findRemoteBackends = (
-  { self, state, liveness }: ClusterView,
+  { self, state, liveness }: Cluster,
   addresses: ReadonlyMap<string, string>,
 ): Map<string, RemoteReplicas[]> => {
   const backends = new Map<string, RemoteReplicas[]>()
@@ -16,7 +36,8 @@ export const findRemoteBackends = (
     const ip = addresses.get(member)
     if (id === self || liveness.get(id) !== 'up' || !ip || !port) continue
     for (const [serviceKey, ready] of countReadyReplicas(claims)) {
-      if (!hasLegacyVersion(state.services.get(serviceKey))) continue
+      const service = state.services.get(serviceKey)
+      if (!service || !hasLegacyVersion(service)) continue
       if (isMoved(serviceKey, ready, network?.endpoints ?? [])) continue
       const backend = { id: member, ip, port, ready }
       backends.set(serviceKey, [...(backends.get(serviceKey) ?? []), backend])
@@ -24,9 +45,6 @@ export const findRemoteBackends = (
   }
   return backends
 }
-
-const hasLegacyVersion = (service: ServiceRecord | undefined): boolean =>
-  [service?.spec, service?.rollbackTarget].some((spec) => spec && !spec.networking)
 
 /** Whether a host's containers on cluster networks account for all its ready replicas. */
 const isMoved = (
@@ -45,7 +63,7 @@ const countReadyReplicas = (claims: Claims): Map<string, number> => {
   const counts = new Map<string, number>()
   for (const [key, { phase, report }] of Object.entries(claims)) {
     if (phase === 'releasing' || !report?.serves) continue
-    const serviceKey = replicaService(key)
+    const serviceKey = key.slice(0, key.lastIndexOf('/'))
     counts.set(serviceKey, (counts.get(serviceKey) ?? 0) + Number(report.serves === 'ready'))
   }
   return counts

@@ -1,12 +1,8 @@
-import type { BackendCandidate, LegacyService } from '../../network/topology/proxy-routes.ts'
-import type { HostAssignments } from './assignments.ts'
-import type { ObservedReplicas } from './observed-replicas.ts'
-import { REPLICA_NETWORK } from './replica-container.ts'
-
-/**
- * The proxy of another host that runs legacy replicas of a service, and how many of them are ready.
- */
-export type RemoteReplicas = { id: string; ip: string; port: number; ready: number }
+import type { BackendCandidate, LegacyService } from '../../../network/topology/proxy-routes.ts'
+import type { HostAssignments } from '../assignments.ts'
+import type { ObservedReplicas } from '../observed-replicas.ts'
+import { REPLICA_NETWORK } from '../replica-container.ts'
+import type { RemoteReplicas } from './remote-backends.ts'
 
 type LegacyReplicas = {
   observed: ObservedReplicas | undefined
