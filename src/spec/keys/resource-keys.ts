@@ -20,7 +20,9 @@ export const RESOURCE_KEYS = {
     parser: (compose) => compose.deploy,
     convert: convertDeploy,
     parts: {
-      endpoint_mode: ignored('each service has one address, and all replicas share it'),
+      endpoint_mode: partial(
+        "as in Swarm: with `dnsrr` the service's name resolves to the addresses of its replicas",
+      ),
       labels: ignored('a service is not a Docker object here; use `labels`'),
       mode: rejected(
         'use `replicated` or `global`; a job is a service with `restart: "no"`',

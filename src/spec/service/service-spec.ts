@@ -13,7 +13,6 @@ import {
 } from '../../lib/json-schemas.ts'
 import type { RestartPolicy, UnhealthyRestarts } from '../types.ts'
 import { ServiceHooksSchema } from './hooks.ts'
-import { boundHostPorts } from './host-ports.ts'
 import { hasFixedAddress, ServiceNetworkingSchema } from './networking.ts'
 
 /** More than one host can run, and few enough to report in one response. */
@@ -205,7 +204,8 @@ export const findScalingObstacle = ({
   if (container_name !== undefined) return 'a container_name'
   if (!networking) return host.PortBindings ? 'a UDP port' : undefined
   if (networking.attachments.some(hasFixedAddress)) return 'a fixed address'
-  return boundHostPorts(host.PortBindings).length > 0
+  const bindings = Object.values(host.PortBindings ?? {}).flat()
+  return bindings.some((binding) => Number(binding?.HostPort) > 0)
     ? 'a published port, and no network that spans hosts'
     : undefined
 }

@@ -63,7 +63,9 @@ describe('a service needs a newer host', () => {
     const image = { id: 'sha256:1', mark: 'mark', arch: 'amd64', volumes: [], ports: [] }
     const files = [{ path: '/run/secrets/key', content: '', uid: 0, gid: 0, mode: 0o444 }]
     const spec = toServiceSpec({ name: 'shop', services: { web } }, 'web', { image, files })
-    return requiredCapabilities(withCapabilityConstraints(spec))
+    return requiredCapabilities(withCapabilityConstraints(spec)).filter(
+      (name) => name !== 'networks',
+    )
   }
 
   test('for a secret only if a copy would fail or be hidden', () => {

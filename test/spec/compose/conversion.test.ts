@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
+import { toLegacySpec } from '../../../src/spec/compose/networks/legacy-spec.ts'
 import { toServiceSpec } from '../../../src/spec/compose/service-spec.ts'
 import {
   requiredCapabilities,
@@ -8,13 +9,17 @@ import {
 import type { ServiceSpec } from '../../../src/spec/service/service-spec.ts'
 import { IMAGE, loadProject } from './load-project.ts'
 
-const specOf = async (keys: string, image = IMAGE): Promise<ServiceSpec> => {
+const specOf = async (
+  keys: string,
+  image = IMAGE,
+  convert = toServiceSpec,
+): Promise<ServiceSpec> => {
   const text = `
 services:
   web: {image: app, ${keys}}
   db: {image: db, container_name: database}
 volumes: {data: }`
-  return toServiceSpec(await loadProject(text), 'web', { image, files: [] })
+  return convert(await loadProject(text), 'web', { image, files: [] })
 }
 
 describe('the request for a container', () => {
@@ -66,9 +71,12 @@ describe('the request for a container', () => {
   test('needs a recent host only for a mount that an old one would get wrong', async () => {
     const needs = async (mount: string): Promise<string[]> =>
       requiredCapabilities(withCapabilityConstraints(await specOf(`volumes: [${mount}]`)))
-    assert.deepEqual(await needs('"data:/a:z"'), [])
-    assert.deepEqual(await needs('"data:/a:Z"'), ['volume-relabel'])
-    assert.deepEqual(await needs('{type: image, source: a, target: /a}'), ['image-mounts'])
+    assert.deepEqual(await needs('"data:/a:z"'), ['networks'])
+    assert.deepEqual(await needs('"data:/a:Z"'), ['networks', 'volume-relabel'])
+    assert.deepEqual(await needs('{type: image, source: a, target: /a}'), [
+      'networks',
+      'image-mounts',
+    ])
   })
 })
 
@@ -82,10 +90,14 @@ describe('the version of a service', () => {
       '0fc876b928d5b090',
     'devices: [vendor.com/fpga=1], healthcheck: {test: ok, interval: 1.5s}, logging: {}':
       '7f9f7394ad2348e6',
+    'ports: ["80:80", "53:53/udp"], expose: [81], links: ["db:data"]': 'e7ecbc368944b218',
+    'network_mode: host, ports: ["80:80"]': '9a9785015e6764ba',
+    'network_mode: bridge, mac_address: "02:00:00:00:00:01", dns_search: [a.org]':
+      '100f061fd38a6eb4',
   }
   for (const [keys, version] of Object.entries(versions)) {
-    test(`outlasts an upgrade: ${keys}`, async () =>
-      assert.equal((await specOf(keys)).version, version))
+    test(`outlasts an upgrade on the legacy network: ${keys}`, async () =>
+      assert.equal((await specOf(keys, IMAGE, toLegacySpec)).version, version))
   }
 
   test("changes if a name without a value removes one of the image's variables", async () => {

@@ -39,7 +39,9 @@ test('depends_on changes no version', () => {
 
 test('jobs and optional dependencies need hosts that know them, and restart: true does not', () => {
   const capabilities = (dependency: Dependency) =>
-    Object.values(specsOf({}, dependency)).map(requiredCapabilities)
+    Object.values(specsOf({}, dependency)).map((spec) =>
+      requiredCapabilities(spec).filter((name) => name !== 'networks'),
+    )
   assert.deepEqual(capabilities(COMPLETED), [['jobs'], ['jobs']])
   assert.deepEqual(capabilities({ ...STARTED, required: false }), [[], ['optional-dependencies']])
   assert.deepEqual(capabilities({ ...STARTED, restart: true }), [[], []])

@@ -34,9 +34,9 @@ describe('a service of a Compose file', () => {
     })
   })
 
-  test('gets a new version if its image or container changes, but not its replicas or ports', async () => {
+  test('gets a new version if its image or container changes, but not its replicas', async () => {
     const { version } = await loadSpec('{image: app}')
-    const scaled = await loadSpec('{image: app, scale: 3, ports: ["8080:80"], restart: always}')
+    const scaled = await loadSpec('{image: app, scale: 3, restart: always}')
     assert.equal(scaled.version, version)
     assert.notEqual((await loadSpec('{image: app, user: me}')).version, version)
     const image = { ...IMAGE, id: 'sha256:2', mark: 'other' }
@@ -49,7 +49,8 @@ describe('a service of a Compose file', () => {
     assert.equal(await inPlace('{image: app, volumes: ["./a:/a:ro"]}'), false)
     assert.equal(await inPlace('{image: app, volumes: ["data:/a"]}'), true)
     assert.equal(await inPlace('{image: app, volumes: ["./a:/a"]}'), true)
-    assert.equal(await inPlace('{image: app, ports: ["53:53/udp"]}'), true)
+    assert.equal(await inPlace('{image: app, ports: ["53:53/udp"]}'), false)
+    assert.equal(await inPlace('{image: app, ports: ["80:80"], network_mode: bridge}'), true)
     assert.equal(await inPlace('{image: app}', { ...IMAGE, volumes: ['/data'] }), true)
   })
 
@@ -89,15 +90,15 @@ describe('a service of a Compose file', () => {
   test('is rejected for each key that cannot work', async () => {
     const project = await loadProject(`
 services:
-  a: {image: x, network_mode: "service:b", dns: [1.1.1.1]}
+  a: {image: x, network_mode: "container:b", uts: "service:b"}
   b: {image: x, scale: 2, container_name: one}
   c: {image: x, network_mode: host, secrets: [s]}
 secrets: {s: {external: true}}`)
     assert.deepEqual(
       findUnsupported(project).map(({ path }) => path.join('.')),
       [
-        'services.a.dns',
         'services.a.network_mode',
+        'services.a.uts',
         'services.b.container_name',
         'secrets.s.external',
       ],

@@ -69,7 +69,7 @@ describe('an invalid service is refused with the position and the cause:', () =>
     'tmpfs: /a\n    volumes: [/a]': /volumes also has a mount at \/a/,
     'x-serfnode: {on_cut: most}': /^4:26: x-serfnode.on_cut: .*expected both or majority$/,
     'volume_driver: nfs': /unknown key "volume_driver"; set "driver" in the top-level/,
-    'dns: 1.1.1.1': /^4:10: dns: not supported; set the DNS servers on the host/,
+    'pid: container:a': /^4:10: pid: container:a is not supported; use `service:NAME`/,
     'provider: {type: cloud}': /provider: not supported; it needs a plugin of Docker Compose/,
   }
   for (const [keys, expected] of Object.entries(cases)) {

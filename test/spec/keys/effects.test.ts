@@ -95,7 +95,6 @@ describe('the keys of a service that work', () => {
       create: body,
       name,
       spec,
-      dbSpec: toServiceSpec(project, 'db', { image: IMAGE, files: [] }),
       image: mainImage(project, 'web', {}),
       build: build && toBuildOptions(build),
       disabled: project.source.disabledServices,

@@ -5,7 +5,7 @@ import type { ComposeProject, ComposeService } from '../model.ts'
 import { type Finding, findIf, under } from '../parse/context.ts'
 import { replicaCount } from '../placement.ts'
 import { checkAddresses, checkMacAddress, findAttachmentProblems } from './check-attachments.ts'
-import { findSubnetProblems } from './check-subnets.ts'
+import { findSubnetProblems, findUnusedRanges } from './check-subnets.ts'
 import type { ExistingNetworks } from './network-definition.ts'
 import { portPublisher, toAttachments, toNamespaces } from './networking.ts'
 
@@ -40,7 +40,9 @@ const MAX_DNS_SERVERS = 2
 export const findNetworkWarnings = (
   project: ComposeProject,
   existing: ExistingNetworks,
-): Finding[] =>
+): Finding[] => [...findServiceWarnings(project, existing), ...findUnusedRanges(project, existing)]
+
+const findServiceWarnings = (project: ComposeProject, existing: ExistingNetworks): Finding[] =>
   inEachService(project, (service) => {
     const { dns = [], network_mode: mode } = service
     const attachments = toAttachments(project, service, existing)

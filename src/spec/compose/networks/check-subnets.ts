@@ -3,7 +3,7 @@ import { contains, ipFamily, isAddress, isCidr, overlaps, prefixLength } from '.
 import { IPV4_PREFIX_LIMITS } from '../../service/network-layout.ts'
 import type { ComposeNetwork, ComposeProject } from '../model.ts'
 import { type Finding, findIf, under } from '../parse/context.ts'
-import { canSpanHosts, engineDriver } from './network-definition.ts'
+import { canSpanHosts, type ExistingNetworks, engineDriver } from './network-definition.ts'
 
 type Pool = NonNullable<NonNullable<ComposeNetwork['ipam']>['config']>[number]
 
@@ -27,6 +27,22 @@ export const findSubnetProblems = ({ networks = {} }: ComposeProject): Finding[]
   ]
 }
 
+export const findUnusedRanges = (
+  { networks = {} }: ComposeProject,
+  existing: ExistingNetworks,
+): Finding[] =>
+  Object.entries(networks)
+    .filter(([, network]) => canSpanHosts(network) && !existing.has(network.name))
+    .flatMap(([key, network]) =>
+      poolsOf(network).flatMap(({ ip_range }, index) =>
+        findIf(
+          ip_range && ipFamily(ip_range) === 6 && network.enable_ipv6,
+          [...poolPath(key, index), 'ip_range'],
+          'has no effect for IPv6: containers get their addresses from the end of the subnet',
+        ),
+      ),
+    )
+
 /** The `ipam` of an external network has no effect. */
 export const poolsOf = ({ external, ipam }: ComposeNetwork): readonly Pool[] =>
   external ? [] : (ipam?.config ?? [])
@@ -40,6 +56,11 @@ const poolPath = (key: string, index: number): string[] => [
 ]
 
 const checkName = ({ name, external }: ComposeNetwork): Finding[] => [
+  ...findIf(
+    !external && !/^[a-zA-Z0-9][\w.-]*$/.test(name),
+    ['name'],
+    `"${name}" cannot name a network; use letters, digits, "_", "." and "-", beginning with a letter or digit`,
+  ),
   ...findIf(
     ['bridge', 'host', 'none'].includes(name),
     ['name'],
