@@ -13,7 +13,7 @@ import {
   type ProjectSpec,
   type ServiceSpec,
 } from '../spec/service/service-spec.ts'
-import { withNetworks } from './addresses/plan-edits.ts'
+import { canRollBack, withNetworks } from './addresses/plan-edits.ts'
 import { putRecord, readVersionVector, serviceCodec } from './codec.ts'
 import { checkDataLoss } from './data-locality.ts'
 import { bindRuns } from './jobs/bind-runs.ts'
@@ -51,7 +51,12 @@ export const applyProject = (
   })
   assertNoPortConflict(edits, view.state, project)
   const mayRedefine = options.recreate !== false
-  const addressed = withNetworks(edits, view.state, { clock: table.now(), mayRedefine })
+  const addressed = withNetworks(edits, view.state, { clock: table.now(), mayRedefine }).map(
+    ([serviceKey, service]): ServiceEdit => [
+      serviceKey,
+      canRollBack(service) ? service : withoutRollbackTarget(service),
+    ],
+  )
   writeEdits(table, view.self, bindRuns(addressed, view, table.index()))
 }
 

@@ -1,5 +1,7 @@
+import { isDeepStrictEqual } from 'node:util'
 import type { TableEntry } from '../../src/cluster/store/entry.ts'
 import { createTable } from '../../src/cluster/store/table.ts'
+import type { ContainerEndpoint } from '../../src/network/topology/topology.ts'
 import type { ReplicaReport } from '../../src/runtime/replicas/replica-report.ts'
 import { localAssignments } from '../../src/scheduler/assignments.ts'
 import type { LocalContainer } from '../../src/scheduler/claims.ts'
@@ -8,6 +10,7 @@ import type { ObservedMember } from '../../src/scheduler/liveness.ts'
 import { createScheduler } from '../../src/scheduler/scheduler.ts'
 import type { ClusterView } from '../../src/scheduler/view.ts'
 import { isJob, type ServiceSpec } from '../../src/spec/service/service-spec.ts'
+import { leaseAddresses, type SimulatedAddresses, toEndpoints } from './simulated-network.ts'
 import {
   isRunning,
   type SimulatedRun,
@@ -29,6 +32,7 @@ type SimulatedContainer = {
   createdAt: number
   upAt?: number | undefined
   run?: SimulatedRun
+  addresses?: SimulatedAddresses
 }
 
 export const isUp = ({ spec, upAt }: SimulatedContainer, now: number): boolean =>
@@ -138,9 +142,8 @@ export const createSimulatedHost = (
     const assignments = localAssignments(view, { containers: local, isSaved })
     const desired = new Set<string>()
     for (const [project, { services }] of Object.entries(assignments)) {
-      for (const [name, { spec, numbers, updateUpTo, waitingFor, deletion }] of Object.entries(
-        services,
-      )) {
+      for (const [name, assignment] of Object.entries(services)) {
+        const { spec, numbers, updateUpTo, waitingFor, deletion } = assignment
         if (deletion === 'later') desired.add(`${project}/${name}/1`)
         for (const number of numbers) {
           const key = `${project}/${name}/${number}`
@@ -150,10 +153,15 @@ export const createSimulatedHost = (
             continue
           }
           const existing = containers.get(key)
-          const isUpToDate = existing?.upAt !== undefined && existing.spec.version === spec.version
+          const addresses = leaseAddresses(key, assignment, containers)
+          if (!addresses) continue
+          const isUpToDate =
+            existing?.upAt !== undefined &&
+            existing.spec.version === spec.version &&
+            isDeepStrictEqual(existing.addresses ?? {}, addresses)
           const awaitsTurn = existing && isUp(existing, time.now) && number > (updateUpTo ?? number)
           if (isUpToDate || awaitsTurn || waitingFor?.[number]?.length) continue
-          containers.set(key, { spec, createdAt: clock(), upAt: time.now + START_MS })
+          containers.set(key, { spec, createdAt: clock(), upAt: time.now + START_MS, addresses })
           for (const volume of spec.placement.volumes) host.data.add(volume)
           host.wakeAt = 0
           onStart(key, spec.version)
@@ -177,6 +185,9 @@ export const createSimulatedHost = (
     ...startNode([]),
     containers: new Map<string, SimulatedContainer>(),
     data: new Set<string>(),
+    routes: [] as string[],
+    /** Besides those of its replicas. */
+    endpoints: [] as ContainerEndpoint[],
     view: undefined as ClusterView | undefined,
     step: (): void => {
       const { now } = time
@@ -195,6 +206,11 @@ export const createSimulatedHost = (
           data: [...host.data],
           fetching: [],
           ports: {},
+          network: {
+            routes: host.routes,
+            endpoints: [...toEndpoints(host.containers), ...host.endpoints],
+            problems: [],
+          },
         },
         local: {
           containers: local,

@@ -125,8 +125,8 @@ export const createSimulation = (count: number, seed = 1) => {
     partition: (next: typeof partition): void => {
       partition = next
     },
-    up: (id: string, services: Record<string, ServiceSpec>): void =>
-      on(id, (table, view) => applyProject(table, view, 'shop', { services })),
+    up: (id: string, services: Record<string, ServiceSpec>, project = 'shop'): void =>
+      on(id, (table, view) => applyProject(table, view, project, { services })),
     /** The hosts on which a replica such as `web/1`, or any replica of a service, is ready. */
     where: (name: string): string[] =>
       hosts.flatMap(({ id, containers }) =>

@@ -80,8 +80,18 @@ const toInterval = (range: string): Interval => {
   return { first, end: first + rangeSize(range) }
 }
 
-const toNumber = (address: string): number =>
-  address.split('.').reduce((sum, part) => sum * 256 + Number(part), 0)
+const [DOT, ZERO] = ['.'.charCodeAt(0), '0'.charCodeAt(0)]
+
+/** Splitting the text would be most of the cost of a pass. */
+const toNumber = (address: string): number => {
+  let [value, octet] = [0, 0]
+  for (let index = 0; index < address.length; index++) {
+    const code = address.charCodeAt(index)
+    if (code === DOT) value = (value + octet) * 256
+    octet = code === DOT ? 0 : octet * 10 + code - ZERO
+  }
+  return value + octet
+}
 
 const toAddress = (value: number): string =>
   [24, 16, 8, 0].map((shift) => (value >>> shift) & 255).join('.')

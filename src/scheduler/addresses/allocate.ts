@@ -15,6 +15,7 @@ import {
 } from './cluster-networks.ts'
 import { byName, subnetConfig } from './definition.ts'
 import { AddressError } from './errors.ts'
+import { heldAddresses } from './host-usage.ts'
 import { checkIpam, divideSubnet } from './layout.ts'
 import { NETWORK_NAME_PATTERN } from './stored-networks.ts'
 import {
@@ -129,10 +130,7 @@ const createAllocator = (network: ClusterNetwork, hosts: ClusterState['hosts']) 
     const slice = byName(host.slices, name)
     if (slice) used.add(slice.transit)
     for (const address of slice?.addresses ?? []) inSlices.add(address)
-    for (const endpoint of host.network?.endpoints ?? []) {
-      const held = byName(endpoint.addresses, name)
-      if (held) used.add(held.ipv4)
-    }
+    for (const address of heldAddresses(host, name).keys()) used.add(address)
   }
   return (serviceKey: string): string | undefined => {
     const position = quickHash(serviceKey) / 2 ** 32

@@ -32,12 +32,23 @@ export type ClusterNetwork = NetworkPlan & {
   collision?: string
 }
 
-const cache = new WeakMap<Services, ReadonlyMap<string, ClusterNetwork>>()
+type Networks = ReadonlyMap<string, ClusterNetwork>
 
-/** By name, in order of precedence. */
-export const clusterNetworks = (services: Services): ReadonlyMap<string, ClusterNetwork> => {
-  const networks = cache.get(services) ?? resolveNetworks(services)
-  cache.set(services, networks)
+const byServices = new WeakMap<Services, Networks>()
+/** Each pass decodes into a new map, but unchanged records keep their identity. */
+const byFirstRecord = new WeakMap<DesiredService, Services>()
+
+/** By name, in order of precedence. The same object for as long as no service changes. */
+export const clusterNetworks = (services: Services): Networks => {
+  const known = byServices.get(services)
+  if (known) return known
+  const [first] = services.values()
+  const last = first && byFirstRecord.get(first)
+  const isUnchanged =
+    last?.size === services.size && [...services].every(([key, each]) => last.get(key) === each)
+  const networks = (isUnchanged && byServices.get(last)) || resolveNetworks(services)
+  byServices.set(services, networks)
+  if (first) byFirstRecord.set(first, services)
   return networks
 }
 

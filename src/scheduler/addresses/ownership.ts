@@ -3,18 +3,13 @@
 import type { ClusterState, HostRecord, Slice } from '../state.ts'
 import type { ClusterNetwork } from './cluster-networks.ts'
 import { byName } from './definition.ts'
+import { heldAddresses } from './host-usage.ts'
 
 /** The host's slice, unless it is of an earlier subnet of the network. */
 export const sliceOf = (host: HostRecord | undefined, { name, layout }: ClusterNetwork) => {
   const slice = byName(host?.slices, name)
   return slice?.subnet === layout.subnet ? slice : undefined
 }
-
-/** The IPv4 addresses that the host's containers have on the network. */
-export const heldAddresses = (host: HostRecord | undefined, network: string): Set<string> =>
-  new Set(
-    host?.network?.endpoints.flatMap(({ addresses }) => byName(addresses, network)?.ipv4 ?? []),
-  )
 
 /**
  * Host ids by IPv4 address. A service beats every host, since clients remember its address and a

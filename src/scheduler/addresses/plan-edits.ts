@@ -2,8 +2,10 @@
 // services their addresses. Other users of a changed network follow through `repair.ts`.
 import { isDeepStrictEqual } from 'node:util'
 import { type NetworkDefinition, routedAttachments } from '../../spec/service/networking.ts'
+import type { ServiceSpec } from '../../spec/service/service-spec.ts'
 import {
   type ClusterState,
+  type DesiredService,
   type NetworkMembership,
   type NetworkPlan,
   type ServiceEdit,
@@ -12,12 +14,14 @@ import {
 import { type AllocationContext, assignMemberships, isSameLayout, layOut } from './allocate.ts'
 import {
   type ClusterNetwork,
+  checkFixed,
   clusterNetworks,
+  fixedAddresses,
   groupUsers,
   type NetworkUser,
   toClusterNetwork,
 } from './cluster-networks.ts'
-import { isSameNetwork, owningProject, subnetConfig } from './definition.ts'
+import { byName, isSameNetwork, owningProject, subnetConfig } from './definition.ts'
 import { demandOf, explainFull } from './demand.ts'
 import { AddressError } from './errors.ts'
 import { subnetsOf } from './subnets.ts'
@@ -77,6 +81,25 @@ export const withNetworks = (
     return [serviceKey, { ...service, ...(Object.keys(networks).length > 0 && { networks }) }]
   })
 }
+
+/** Whether these specs may give a network a new subnet, which the hosts' routes have a say in. */
+export const needsSubnet = (specs: readonly ServiceSpec[], { services }: ClusterState): boolean =>
+  specs
+    .flatMap(({ networking }) => routedAttachments(networking))
+    .some(({ network: wanted }) => {
+      if (wanted.external) return false
+      const current = clusterNetworks(services).get(wanted.name)?.definition
+      return (
+        !current || !isSameNetwork(wanted, current) || wanted.subnet_pool !== current.subnet_pool
+      )
+    })
+
+/** False if `rollbackTarget` fixes an address that its network no longer has. */
+export const canRollBack = ({ rollbackTarget, networks }: DesiredService): boolean =>
+  routedAttachments(rollbackTarget?.networking).every((attachment) => {
+    const plan = byName(networks, attachment.network.name)
+    return !plan || fixedAddresses({ attachment }).every((address) => !checkFixed(address, plan))
+  })
 
 const findRequests = (
   edits: readonly ServiceEdit[],

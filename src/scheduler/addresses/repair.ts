@@ -15,6 +15,7 @@ import {
 } from './cluster-networks.ts'
 import { byName, isSameNetwork } from './definition.ts'
 import { AddressError } from './errors.ts'
+import { endpointsOf } from './host-usage.ts'
 import { namedAddresses } from './layout.ts'
 
 export type AddressRepair = {
@@ -24,7 +25,28 @@ export type AddressRepair = {
   notice?: string
 }
 
+/** Results of `clusterNetworks` that need no repair, whatever the hosts report. */
+const sound = new WeakSet<object>()
+
 export const repairAddresses = (state: ClusterState, clock: number): AddressRepair[] => {
+  const networks = clusterNetworks(state.services)
+  if (sound.has(networks)) return []
+  const repairs = findRepairs(state, clock)
+  if (repairs.length === 0 && !dependsOnHosts(state)) sound.add(networks)
+  return repairs
+}
+
+/** Something waits for a container to go, or for a subnet or an address to become free. */
+const dependsOnHosts = ({ services }: ClusterState): boolean =>
+  [...groupUsers(services)].some(([name, users]) => {
+    const network = clusterNetworks(services).get(name)
+    if (!network || network.collision) return true
+    return users.some(
+      ({ serviceKey, attachment }) => !attachment || !network.addresses.has(serviceKey),
+    )
+  })
+
+const findRepairs = (state: ClusterState, clock: number): AddressRepair[] => {
   const context = { hosts: state.hosts, clock }
   const networks = settleNetworks(state, context)
   const assigned = networks.map((network) => ({
@@ -109,9 +131,7 @@ const tryToPlan = (
 /** The replicas of an earlier version use a network until they are replaced. */
 const hasContainerOn = (network: string, serviceKey: string, { hosts }: ClusterState): boolean =>
   [...hosts.values()].some((host) =>
-    host.network?.endpoints.some(
-      ({ service, addresses }) => service === serviceKey && byName(addresses, network),
-    ),
+    endpointsOf(host, serviceKey).some(({ addresses }) => byName(addresses, network)),
   )
 
 /** Says nothing about what follows from a user's own edit. */

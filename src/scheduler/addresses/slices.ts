@@ -1,12 +1,13 @@
 // Keeps this host's slice of each network: its own address, and as many for containers as its
 // claims need. A host writes only its own record, so it can start replicas during a partition.
-import { type ClusterState, type HostRecord, replicaService, type Slice } from '../state.ts'
+import type { ClusterState, HostRecord, Slice } from '../state.ts'
 import { findAddress } from './address-space.ts'
 import { type ClusterNetwork, clusterNetworks } from './cluster-networks.ts'
 import { byName } from './definition.ts'
 import { demandOf, isDirect } from './demand.ts'
 import { findRouteCollision } from './host-fit.ts'
-import { findOwners, heldAddresses, sliceOf } from './ownership.ts'
+import { claimCount, endpointsOf, heldAddresses } from './host-usage.ts'
+import { findOwners, sliceOf } from './ownership.ts'
 
 /** For one-off containers, so that they need not wait for the slice to grow. */
 const SPARE_ADDRESSES = 2
@@ -46,25 +47,22 @@ export const advanceSlices = (state: ClusterState, self: string, clock: number):
 
 export const localDemand = (network: ClusterNetwork, host: HostRecord): LocalDemand => {
   const { name, users } = network
-  const specs = new Map(
-    users.flatMap(({ serviceKey, service, attachment }) =>
-      attachment ? [[serviceKey, service.spec] as const] : [],
-    ),
-  )
   let [replicas, oneOffs, containers, isUsed] = [0, 0, 0, false]
-  for (const [key, { phase }] of Object.entries(host.claims)) {
-    const spec = specs.get(replicaService(key))
-    if (!spec || phase === 'releasing') continue
-    isUsed = true
-    if (!isDirect(spec) || !key.endsWith('/1')) replicas++
-  }
-  for (const { service, oneOff, addresses } of host.network?.endpoints ?? []) {
-    const address = byName(addresses, name)?.ipv4
-    if (!address && !specs.has(service)) continue
-    isUsed = true
-    if (address && address === network.addresses.get(service)?.ipv4) continue
-    containers++
-    if (oneOff) oneOffs++
+  for (const { serviceKey, service, attachment } of users) {
+    const claims = attachment ? claimCount(host, serviceKey) : 0
+    const endpoints = endpointsOf(host, serviceKey).filter(
+      ({ addresses }) => attachment || byName(addresses, name),
+    )
+    const serviceAddress = network.addresses.get(serviceKey)?.ipv4
+    const inSlice = endpoints.filter(
+      ({ addresses }) => !serviceAddress || byName(addresses, name)?.ipv4 !== serviceAddress,
+    )
+    const { phase = 'releasing' } = host.claims[`${serviceKey}/1`] ?? {}
+    const hasDirect = claims > 0 && isDirect(service.spec) && phase !== 'releasing'
+    isUsed ||= claims > 0 || endpoints.length > 0
+    replicas += claims - Number(hasDirect)
+    containers += inSlice.length
+    oneOffs += inSlice.filter(({ oneOff }) => oneOff).length
   }
   return { replicas, needed: Math.max(replicas + oneOffs, containers), isUsed }
 }
@@ -79,19 +77,22 @@ const nextSlice = (network: ClusterNetwork, context: SliceContext): Slice | unde
 
   const owners = findOwners(network, hosts)
   const held = heldAddresses(host, name)
-  const taken = new Set([...owners.keys(), ...[...network.addresses.values()].map((a) => a.ipv4)])
+  const ofServices = new Set([...network.addresses.values()].map(({ ipv4 }) => ipv4))
   const isOwn = (address: string): boolean => owners.get(address) === self
+  const isUnowned = (address: string): boolean => !owners.has(address) && !ofServices.has(address)
+  // A container that has lost its address goes on using it until it is replaced.
+  const isFree = (address: string): boolean =>
+    isUnowned(address) &&
+    ![...hosts.values()].some((each) => heldAddresses(each, name).has(address))
   // Containers have addresses outside the slice after this host has lost its records.
-  const adopted = [...held].filter((address) => space.dynamic.has(address) && !taken.has(address))
-  for (const other of hosts.values()) for (const each of heldAddresses(other, name)) taken.add(each)
+  const adopted = [...held.keys()].filter((each) => isUnowned(each) && space.dynamic.has(each))
 
   const position = startPosition(self, hosts)
   const transit =
     current && isOwn(current.transit) && space.transit.has(current.transit)
       ? current.transit
-      : findAddress(space.transit, position, (address) => !taken.has(address))
+      : findAddress(space.transit, position, isFree)
   if (!transit) return undefined
-  taken.add(transit)
 
   const kept = (current?.addresses ?? []).filter(
     (address) => isOwn(address) && address !== transit && space.dynamic.has(address),
@@ -99,7 +100,7 @@ const nextSlice = (network: ClusterNetwork, context: SliceContext): Slice | unde
   const size = desiredSize(network, demand, context)
   const addresses = shrink([...new Set([...kept, ...adopted])], size, held)
   for (const address of addresses.length < size ? space.dynamic.from(position) : []) {
-    if (!taken.has(address) && addresses.push(address) >= size) break
+    if (address !== transit && isFree(address) && addresses.push(address) >= size) break
   }
   const createdAt = current?.createdAt ?? creationTime(network, hosts, clock)
   return { subnet: layout.subnet, createdAt, transit, addresses }
@@ -133,20 +134,22 @@ const desiredSize = (
 }
 
 /** Gives up the last addresses that no container has. */
-const shrink = (addresses: string[], size: number, held: ReadonlySet<string>): string[] => {
+const shrink = (
+  addresses: string[],
+  size: number,
+  held: ReadonlyMap<string, unknown>,
+): string[] => {
   let spare = size - addresses.filter((address) => held.has(address)).length
   return addresses.filter((address) => held.has(address) || spare-- > 0)
 }
 
 const findLosses = (network: ClusterNetwork, host: HostRecord, next: Slice) => {
   const kept = new Set(next.addresses)
-  const lost = new Set(sliceOf(host, network)?.addresses.filter((address) => !kept.has(address)))
-  return (lost.size > 0 ? (host.network?.endpoints ?? []) : []).flatMap(
-    ({ service, addresses }) => {
-      const address = byName(addresses, network.name)?.ipv4
-      if (!address || !lost.has(address)) return []
-      const text = `a container of ${service} on ${host.name} gets a new address, because ${address} on the network ${network.name} was also given out elsewhere`
-      return [[service, text] as const]
-    },
-  )
+  const held = heldAddresses(host, network.name)
+  return (sliceOf(host, network)?.addresses ?? []).flatMap((address) => {
+    const service = kept.has(address) ? undefined : held.get(address)?.service
+    if (!service) return []
+    const text = `a container of ${service} on ${host.name} gets a new address, because ${address} on the network ${network.name} was also given out elsewhere`
+    return [[service, text] as const]
+  })
 }

@@ -15,7 +15,7 @@ import { subnetConfig, subnetSetting } from './definition.ts'
 import { AddressError } from './errors.ts'
 
 /** A range that is in use. `description` completes "the subnet overlaps ...". */
-export type UsedRange = { range: string; description: string }
+export type UsedRange = { range: string; description: string; remedy?: string }
 
 /** In order of preference. The later ones are for hosts with a route such as 10.0.0.0/8. */
 const DEFAULT_POOLS = {
@@ -37,6 +37,7 @@ export const rangesOfHost = (host: HostRecord, network: string): UsedRange[] => 
   ...(host.network?.routes ?? []).map((range) => ({
     range,
     description: `the route ${range} of ${host.name}`,
+    remedy: `remove the route and restart the node on ${host.name}`,
   })),
   ...(host.network?.dockerNetworks ?? [])
     .filter(({ name }) => name !== network)
@@ -57,8 +58,12 @@ export const findCollision = (
 ): string | undefined => {
   for (const subnet of subnets) {
     const other = used.find(({ range }) => overlaps(range, subnet))
-    const setting = other && subnetSetting(definition, ipFamily(subnet))
-    if (other) return `its subnet ${subnet} overlaps ${other.description}; set another ${setting}`
+    if (!other) continue
+    const remedies = [
+      `set another ${subnetSetting(definition, ipFamily(subnet))}`,
+      other.remedy ?? [],
+    ]
+    return `its subnet ${subnet} overlaps ${other.description}; ${remedies.flat().join(', or ')}`
   }
   return undefined
 }

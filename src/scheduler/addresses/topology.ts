@@ -11,11 +11,18 @@ import type {
 } from '../../network/topology/topology.ts'
 import { type NetworkLayout, withIpv6 } from '../../spec/service/network-layout.ts'
 import { isDown } from '../liveness.ts'
-import { type Claim, type ClaimPhase, type ServiceRecord, splitServiceKey } from '../state.ts'
+import {
+  type Claim,
+  type ClaimPhase,
+  type HostRecord,
+  type ServiceRecord,
+  splitServiceKey,
+} from '../state.ts'
 import type { ClusterView } from '../view.ts'
 import { attachmentsOf, type ClusterNetwork, clusterNetworks } from './cluster-networks.ts'
 import { isDirect } from './demand.ts'
 import { findObstacle } from './host-fit.ts'
+import { heldAddresses } from './host-usage.ts'
 import { findOwners, sliceOf } from './ownership.ts'
 
 /** `owners`: host ids by the IPv4 addresses of slices. */
@@ -24,7 +31,7 @@ type OwnedNetwork = ClusterNetwork & { owners: ReadonlyMap<string, string> }
 type TopologyContext = {
   view: ClusterView
   networks: ReadonlyMap<string, OwnedNetwork>
-  /** By service key: the host to which the address of a `direct` service is routed. */
+  /** By service key: the host whose replica has the service's address. */
   holders: ReadonlyMap<string, string>
 }
 
@@ -37,7 +44,7 @@ export const toTopology = (view: ClusterView): Topology => {
     if (!host || findObstacle(network, host)) continue
     networks.set(name, { ...network, owners: findOwners(network, state.hosts) })
   }
-  const context = { view, networks, holders: findHolders(view) }
+  const context = { view, networks, holders: findHolders(view, networks) }
   const endpoints = collectEndpoints(context)
   return {
     networks: [...networks.values()]
@@ -71,7 +78,7 @@ const toService = (
   serviceKey: string,
   service: ServiceRecord,
   endpoints: readonly TopologyEndpoint[],
-  { networks }: TopologyContext,
+  { networks, holders }: TopologyContext,
 ): TopologyService | undefined => {
   const wanted = attachmentsOf(service)
   const names = new Set([...wanted.keys(), ...Object.keys(service.networks ?? {})])
@@ -87,7 +94,7 @@ const toService = (
   return {
     project,
     name,
-    addressing: spec.networking?.addressing ?? 'virtual',
+    addressing: holders.has(serviceKey) ? 'direct' : (spec.networking?.addressing ?? 'virtual'),
     attachments,
     links: networking?.links ?? [],
     externalLinks: networking?.external_links,
@@ -107,7 +114,10 @@ const PHASE_RANKS: Record<ClaimPhase, number> = {
 }
 
 /** The route follows the claim, so it is there before the container, and stays if the host is lost. */
-const findHolders = ({ self, state, liveness }: ClusterView): Map<string, string> => {
+const findHolders = (
+  { self, state, liveness }: ClusterView,
+  networks: TopologyContext['networks'],
+): Map<string, string> => {
   const rank = (id: string, { phase, claimedAt }: Claim): number[] => [
     // A container on this host's own bridge has the address, whatever the routes say.
     Number(id !== self || (phase !== 'active' && phase !== 'releasing')),
@@ -116,11 +126,19 @@ const findHolders = ({ self, state, liveness }: ClusterView): Map<string, string
     claimedAt,
   ]
   const holders = new Map<string, string>()
-  for (const [serviceKey, { spec }] of state.services) {
-    if (!isDirect(spec)) continue
+  const holdsAddress = (host: HostRecord, serviceKey: string, { networks: own }: ServiceRecord) =>
+    Object.keys(own ?? {}).some((name) => {
+      const address = networks.get(name)?.addresses.get(serviceKey)
+      return address && heldAddresses(host, name).get(address.ipv4)?.service === serviceKey
+    })
+  for (const [serviceKey, service] of state.services) {
+    // After an update from `direct`, the address becomes virtual only when the old container is gone.
+    const mayHold = (id: string, host: HostRecord): boolean =>
+      isDirect(service.spec) ||
+      (!isDown(liveness.get(id)) && holdsAddress(host, serviceKey, service))
     const [first] = [...state.hosts]
-      .flatMap(([id, { claims }]) => {
-        const claim = claims[`${serviceKey}/1`]
+      .flatMap(([id, host]) => {
+        const claim = mayHold(id, host) && host.claims[`${serviceKey}/1`]
         return claim ? { id, rank: rank(id, claim) } : []
       })
       .sort((a, b) => compareRanks(a.rank, b.rank) || (a.id < b.id ? -1 : 1))
@@ -173,7 +191,7 @@ const toPeers = ({ view, networks, holders }: TopologyContext): TopologyPeer[] =
     if (id !== undefined) routed.get(id)?.push(...(ipv6 ? [ipv4, ipv6] : [ipv4]))
   }
   for (const { layout, owners, addresses } of networks.values()) {
-    for (const [address, id] of owners) route(id, bothFamilies(layout, address))
+    for (const [address, id] of owners) if (id !== self) route(id, bothFamilies(layout, address))
     for (const [serviceKey, address] of addresses) route(holders.get(serviceKey), address)
   }
   return [...state.hosts].flatMap(([id, { name, member, network }]) => {
