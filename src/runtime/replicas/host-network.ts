@@ -20,7 +20,9 @@ export const ensureHostNetwork = async (docker: NetworkDocker): Promise<HostSubn
   const network = (await findNetwork(docker)) ?? (await createNetwork(docker))
   const [{ Subnet = '', IPRange } = {}] = network.IPAM.Config
   const net = splitSubnet(Subnet)
-  if (net && IPRange === net.lower && network.Labels[LABEL.helper] !== undefined) return net
+  // Podman does not report the range.
+  if (net && (IPRange || net.lower) === net.lower && network.Labels[LABEL.helper] !== undefined)
+    return net
   const hint = 'remove or rename it: docker network rm serfnode'
   throw new HostNetworkError(
     'taken',
