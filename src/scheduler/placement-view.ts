@@ -99,11 +99,16 @@ const toHostView = (id: string, host: HostRecord, view: ClusterView): HostView =
     state: toHostState(id, host, view),
     replicas: isUp ? Object.keys(host.claims).length : 0,
     fetching: isUp ? host.fetching : [],
-    warnings: Object.entries(isUp ? host.ports : {}).flatMap(([project, { error }]) =>
-      error === undefined ? [] : `the ports of ${project} are not open: ${error}`,
-    ),
+    warnings: isUp ? listWarnings(host) : [],
   }
 }
+
+const listWarnings = ({ ports, network }: HostRecord): string[] => [
+  ...Object.entries(ports).flatMap(([project, { error }]) =>
+    error === undefined ? [] : `the ports of ${project} are not open: ${error}`,
+  ),
+  ...(network?.problems ?? []),
+]
 
 const toHostState = (id: string, host: HostRecord, view: ClusterView): HostView['state'] => {
   const liveness = view.liveness.get(id)

@@ -5,7 +5,7 @@ import { createTimeline } from '../../history/timeline.ts'
 import { createFeed } from '../../lib/feed.ts'
 import { pause, untilAborted } from '../../lib/time.ts'
 import { HostStoreError } from '../../runtime/replicas/host-store.ts'
-import { findAddressProblems } from '../../scheduler/addresses/problems.ts'
+import { networksToLayOut } from '../../scheduler/addresses/plan-edits.ts'
 import {
   applyProject,
   deleteServices,
@@ -28,6 +28,7 @@ import {
   parseReplicaCounts,
   parseServiceSpec,
 } from '../../spec/service/schema.ts'
+import type { ServiceSpec } from '../../spec/service/service-spec.ts'
 import type { TaskStatus } from '../../spec/task/status.ts'
 import type { Settings } from '../../spec/types.ts'
 import {
@@ -49,7 +50,6 @@ type NodeServicesOptions = Omit<HostSchedulingOptions, 'engine' | 'net' | 'onVie
 
 /** How long an API call waits for the host to be ready. */
 const READY_TIMEOUT_MS = 60_000
-const ROUTES_MAX_AGE_MS = 60_000
 
 /** Runs this node as a host, if it is one, and provides the projects API. */
 export const createNodeServices = (options: NodeServicesOptions) => {
@@ -68,8 +68,7 @@ export const createNodeServices = (options: NodeServicesOptions) => {
     const notices = currentNotices(next, Date.now()).map(({ text }) => text)
     options.onProblem('notices', notices.join('; ') || undefined)
     const { problems = [] } = next.state.hosts.get(next.self)?.network ?? {}
-    const networkProblems = new Set([...findAddressProblems(next), ...problems])
-    options.onProblem('networks', [...networkProblems].join('; ') || undefined)
+    options.onProblem('networks', problems.join('; ') || undefined)
     // Changes that arrive during the initial sync happened long ago, so they stay out of the
     // timeline.
     if (!isSyncing(next)) timeline.record(observeCluster(next), Date.now())
@@ -131,9 +130,11 @@ export const createNodeServices = (options: NodeServicesOptions) => {
   }
 
   /** A new subnet must not collide with a route that this host has gained. */
-  const learnRoutes = async (): Promise<void> => {
-    const { host } = await awaitHost(true)
-    await host.refreshRoutes(ROUTES_MAX_AGE_MS)
+  const learnRoutes = async (specs: readonly ServiceSpec[]): Promise<void> => {
+    const { host, view } = await awaitHost(true)
+    const networks = networksToLayOut(specs, view.state)
+    if (networks.length === 0) return
+    await host.refreshRoutes(networks)
     host.step()
   }
 
@@ -142,6 +143,7 @@ export const createNodeServices = (options: NodeServicesOptions) => {
     changes: feed.read,
     up: async (project, services, update) => {
       const [name, spec] = [checkProjectName(project), parseProjectSpec(services)]
+      await learnRoutes(Object.values(spec.services))
       await updateState((table, view) => applyProject(table, view, name, spec, update))
     },
     place: async (project, { service, spec, uses_local_path: usesLocalPath = false }) => {
@@ -154,7 +156,7 @@ export const createNodeServices = (options: NodeServicesOptions) => {
     reserve: async (project, { service, spec, name, use_aliases: usesAliases = false }) => {
       const request = { project: checkProjectName(project), service, name, usesAliases }
       const parsed = parseServiceSpec(service, spec)
-      await learnRoutes()
+      await learnRoutes([parsed])
       const { host, view } = await awaitHost(true)
       return host.reserveOneOff(view, { ...request, spec: parsed })
     },

@@ -35,13 +35,14 @@ export const printNodesAndServices = async (
   if (placement.hosts.length === 1 && placement.replicas.every(({ stuck }) => !stuck)) {
     return out.write(renderNodes(nodes, out, Date.now()))
   }
-  // The replicas and notices of the host's node appear in the tables below.
+  // The replicas, notices and network problems of the host's node appear in the tables below.
   const notices = placement.notices.map(({ text }) => text).join('; ')
-  const trimmed = nodes.map((node) =>
-    placement.hosts.some(({ member }) => member === node.id)
-      ? { ...node, children: [], warnings: node.warnings.filter((text) => text !== notices) }
-      : node,
-  )
+  const trimmed = nodes.map((node) => {
+    const below = placement.hosts.find(({ member }) => member === node.id)?.warnings.join('; ')
+    if (below === undefined) return node
+    const warnings = node.warnings.filter((text) => text !== notices && !below.includes(text))
+    return { ...node, children: [], warnings }
+  })
   out.write(
     `${renderNodes(trimmed, out, Date.now())}\n${renderPlacement(placement, machines, out)}`,
   )

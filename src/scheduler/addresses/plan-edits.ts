@@ -82,11 +82,15 @@ export const withNetworks = (
   })
 }
 
-/** Whether these specs may give a network a new subnet, which the hosts' routes have a say in. */
-export const needsSubnet = (specs: readonly ServiceSpec[], { services }: ClusterState): boolean =>
+/** The networks to which these specs may give a new subnet, in which the hosts' routes have a say. */
+export const networksToLayOut = (
+  specs: readonly ServiceSpec[],
+  { services }: ClusterState,
+): NetworkDefinition[] =>
   specs
     .flatMap(({ networking }) => routedAttachments(networking))
-    .some(({ network: wanted }) => {
+    .map(({ network }) => network)
+    .filter((wanted) => {
       if (wanted.external) return false
       const current = clusterNetworks(services).get(wanted.name)?.definition
       return (

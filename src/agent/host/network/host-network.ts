@@ -13,6 +13,7 @@ import type { HostStore } from '../../../runtime/replicas/host-store.ts'
 import type { ObservedReplicas } from '../../../runtime/replicas/observed-replicas.ts'
 import { REPLICA_NETWORK } from '../../../runtime/replicas/replica-container.ts'
 import type { HostSubnet } from '../../../runtime/replicas/service-addresses.ts'
+import { findAddressProblems } from '../../../scheduler/addresses/problems.ts'
 import { toTopology } from '../../../scheduler/addresses/topology.ts'
 import type { HostNetworkFacts } from '../../../scheduler/state.ts'
 import { type ClusterView, isSyncing } from '../../../scheduler/view.ts'
@@ -97,7 +98,13 @@ export const openHostNetwork = async (options: HostNetworkOptions) => {
       ...(tunnelConfig && { tunnel: tunnelConfig }),
     })
     ports.update({ view, topology, assignments, observed, linkOf: context.links.ofService })
-    const current = [...nameProblems, ...tunnel.problems(), ...ports.problems()]
+    routes.follow(topology.networks.map(({ subnet }) => subnet))
+    const current = [
+      ...findAddressProblems(view),
+      ...nameProblems,
+      ...tunnel.problems(),
+      ...ports.problems(),
+    ]
     if (current.join() !== problems.join()) onChange()
     problems = current
   }
@@ -111,7 +118,11 @@ export const openHostNetwork = async (options: HostNetworkOptions) => {
       ...routes.facts(),
       ...(observed && { endpoints: observed.endpoints }),
       ...(identity && { tunnel: identity }),
-      problems: [router.status().problem ?? [], observed?.networkProblems ?? [], problems].flat(),
+      problems: [
+        ...new Set(
+          [router.status().problem ?? [], observed?.networkProblems ?? [], problems].flat(),
+        ),
+      ],
     }
   }
 

@@ -12,6 +12,7 @@ import type { HelperContext } from '../../../network/helper-container.ts'
 import { readHostRoutes, withoutBridges } from '../../../network/host-routes.ts'
 import { LABEL } from '../../../runtime/labels.ts'
 import type { HostNetworkFacts } from '../../../scheduler/state.ts'
+import type { NetworkDefinition } from '../../../spec/service/networking.ts'
 import { toHelperEngine } from '../../network/advertise-context.ts'
 import type { BootRecord } from '../../node/boot.ts'
 import type { LocalEngine } from '../../node/local-node.ts'
@@ -24,7 +25,10 @@ type HostRoutesOptions = {
   signal: AbortSignal
 }
 
-export type HostRouteFacts = Pick<HostNetworkFacts, 'routes' | 'dockerNetworks'>
+type HostRouteFacts = Pick<HostNetworkFacts, 'routes' | 'dockerNetworks'>
+
+/** A range that a user has chosen is far likelier to collide, and is checked against fresh routes. */
+const MAX_AGE_MS = 60_000
 
 /** Starts to read at once. The facts have no `routes` until that has ended. */
 export const openHostRoutes = ({ engine, boot, onChange, log, signal }: HostRoutesOptions) => {
@@ -33,6 +37,7 @@ export const openHostRoutes = ({ engine, boot, onChange, log, signal }: HostRout
   const helper: HelperContext = { docker, node, labels: labels.hostAddress, signal }
   let facts: HostRouteFacts = {}
   let readAt = Number.NEGATIVE_INFINITY
+  let knownSubnets: readonly string[] = []
   let queue = Promise.resolve()
 
   const update = (changes: HostRouteFacts): void => {
@@ -67,14 +72,20 @@ export const openHostRoutes = ({ engine, boot, onChange, log, signal }: HostRout
     return queue
   }
 
-  /** Reads the routes again if they are older than `maxAgeMs`. Never rejects. */
   const refresh = (maxAgeMs: number): Promise<void> =>
     enqueue(() => (monotonicNow() - readAt >= maxAgeMs ? readRoutes() : readNetworks()))
 
   void refresh(0)
   return {
     facts: (): HostRouteFacts => facts,
-    refresh,
+    /** Call before these networks get their subnets. Never rejects. */
+    refresh: (networks: readonly NetworkDefinition[]): Promise<void> =>
+      refresh(networks.some(({ ipam, subnet_pool }) => ipam ?? subnet_pool) ? 0 : MAX_AGE_MS),
+    /** Checks the routes against networks that other hosts have laid out since the last call. */
+    follow: (subnets: readonly string[]): void => {
+      if (subnets.some((subnet) => !knownSubnets.includes(subnet))) void refresh(MAX_AGE_MS)
+      knownSubnets = subnets
+    },
     /** Follows Docker's networks until the signal aborts. */
     run: (): Promise<void> => {
       const wake = { now: () => void enqueue(readNetworks) }
@@ -82,8 +93,6 @@ export const openHostRoutes = ({ engine, boot, onChange, log, signal }: HostRout
     },
   }
 }
-
-export type HostRoutes = ReturnType<typeof openHostRoutes>
 
 /** A network of ours with another driver, such as macvlan, is not a cluster network. */
 const toDockerNetworks = (networks: Awaited<ReturnType<Docker['listNetworks']>>) =>
