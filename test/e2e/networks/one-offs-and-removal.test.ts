@@ -34,7 +34,10 @@ const SHOP = {
       depends_on: { api: { condition: 'service_healthy' }, db: { condition: 'service_healthy' } },
       volumes: ['/shared'],
       pre_start: [
-        { image: BASE, command: ['sh', '-c', 'perl -e "$$0" db api > /shared/seen', ASK.replaceAll('$', '$$$$')] },
+        {
+          image: BASE,
+          command: ['sh', '-c', 'perl -e "$$0" db api > /shared/seen', ASK.replaceAll('$', '$$$$')],
+        },
       ],
       deploy: on('h2'),
     },
@@ -48,7 +51,10 @@ const SHOP = {
   },
   networks: { back: { internal: true, ipam: { config: [{ subnet: '10.77.0.0/24' }] } } },
 }
-const BLOG = { name: 'blog', services: { page: { image: IMAGE, entrypoint: ['sleep', '1d'], tmpfs: ['/serfnode'], ...quick } } }
+const BLOG = {
+  name: 'blog',
+  services: { page: { image: IMAGE, entrypoint: ['sleep', '1d'], tmpfs: ['/serfnode'], ...quick } },
+}
 const BLOG_FILE = '/srv/blog/compose.yaml'
 
 /** Everything that Serfnode could leave on a host, without the counters of the rules. */
@@ -106,14 +112,29 @@ describe('one-off containers, down and leave on two hosts', { skip: noLab() }, (
   test('only with --use-aliases it answers to the names of its service', async () => {
     await compose('run', '-d', '--name', 'plain', '-e', 'TEXT=plain', 'tool')
     await untilEqual(() => askFromApi('plain', 'tool', 'helper'), 'plain unknown unknown')
-    await compose('run', '-d', '--use-aliases', '-p', '9090:80', '-p', '9053:53/udp', '--name', 'named', 'tool')
+    await compose(
+      'run',
+      '-d',
+      '--use-aliases',
+      '-p',
+      '9090:80',
+      '-p',
+      '9053:53/udp',
+      '--name',
+      'named',
+      'tool',
+    )
     await untilEqual(() => askFromApi('named', 'tool', 'helper'), 'tool tool tool')
-    assert.match(await h2.exec(['curl', '-sS', '--noproxy', '*', 'http://127.0.0.1:9090']), /^tool /)
+    assert.match(
+      await h2.exec(['curl', '-sS', '--noproxy', '*', 'http://127.0.0.1:9090']),
+      /^tool /,
+    )
     assert.match(await h2.docker('port', 'named', '53/udp'), /:9053$/m)
   })
 
   test('it keeps its names when its node restarts, and loses them when it exits', async () => {
-    const router = () => h2.docker('inspect', '-f', '{{.Id}} {{.State.StartedAt}}', 'serfnode-router')
+    const router = () =>
+      h2.docker('inspect', '-f', '{{.Id}} {{.State.StartedAt}}', 'serfnode-router')
     const before = await router()
     await h2.docker('restart', 'serfnode-host')
     await untilSettled(h2, 2)
@@ -124,7 +145,10 @@ describe('one-off containers, down and leave on two hosts', { skip: noLab() }, (
 
   test('down keeps the network of a one-off container that runs, and removes all other traces', async () => {
     const { stderr } = await commandOn(h1, ['compose', '-f', SHOP_FILE, 'down'])
-    assert.match(stderr, /^ Network shop_back Removed\n Network shop_default Resource is still in use$/m)
+    assert.match(
+      stderr,
+      /^ Network shop_back Removed\n Network shop_default Resource is still in use$/m,
+    )
     assert.doesNotMatch(await snapshot(h1), /shop|8080|10\.77\./)
     assert.match(await h2.docker('exec', 'plain', 'getent', 'hosts', 'plain'), /plain/)
 
@@ -134,7 +158,12 @@ describe('one-off containers, down and leave on two hosts', { skip: noLab() }, (
   })
 
   test('leave restores a host whose node is stopped', async () => {
-    const published = { ...serving('page'), ...quick, ports: ['8081:80'], deploy: { mode: 'global' } }
+    const published = {
+      ...serving('page'),
+      ...quick,
+      ports: ['8081:80'],
+      deploy: { mode: 'global' },
+    }
     await h1.write(BLOG_FILE, JSON.stringify({ ...BLOG, services: { page: published } }))
     await run(h1, 'up', '-f', BLOG_FILE)
     await untilMatch(() => snapshot(h2), /table \w+ serfnode/)

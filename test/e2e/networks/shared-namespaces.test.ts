@@ -101,12 +101,16 @@ describe('services that share namespaces', { skip: noLab() }, () => {
   test("the joiner's other queries go to the owner's DNS server, and the router refuses them", async () => {
     assert.match(await inside('app', ['getent', 'hosts', 'tracker.example']), /^192\.0\.2\.7 /)
     const router = await h1.docker('inspect', '-f', '{{index .HostConfig.Dns 0}}', 'shop-vpn-1')
-    assert.equal(await inside('app', ['node', '-e', ASK_SERVER, router, 'tracker.example']), 'EREFUSED')
+    assert.equal(
+      await inside('app', ['node', '-e', ASK_SERVER, router, 'tracker.example']),
+      'EREFUSED',
+    )
   })
 
   test('the router is no way out of the namespace', async () => {
     const router = await h1.docker('inspect', '-f', '{{index .HostConfig.Dns 0}}', 'shop-vpn-1')
-    const connect = () => inside('app', ['perl', '-MIO::Socket', '-e', CONNECT, `${h2.address}:8080`])
+    const connect = () =>
+      inside('app', ['perl', '-MIO::Socket', '-e', CONNECT, `${h2.address}:8080`])
     assert.equal(await connect(), 'open')
     await inside('vpn', ['ip', 'route', 'replace', 'default', 'via', router])
     assert.equal(await connect(), 'closed')
@@ -128,7 +132,10 @@ describe('services that share namespaces', { skip: noLab() }, () => {
     await run(h1, 'compose', '-f', SHOP_FILE, 'stop', 'vpn')
     await untilEqual(() => inspect('{{.State.Running}}'), 'false\nfalse\nfalse')
     const alone = ['compose', '-f', SHOP_FILE, 'run', '--rm', '--no-deps', 'probe']
-    assert.match((await commandOn(h1, alone)).stderr, /joins a namespace of app, which does not run/)
+    assert.match(
+      (await commandOn(h1, alone)).stderr,
+      /joins a namespace of app, which does not run/,
+    )
     await run(h1, 'up', '-f', SHOP_FILE)
     assert.equal(await inspect('{{.State.Running}}'), 'true\ntrue\ntrue')
   })
@@ -140,7 +147,14 @@ describe('services that share namespaces', { skip: noLab() }, () => {
     assert.equal(await inspect('{{.State.Running}}'), 'true\ntrue\ntrue')
     await untilJoined()
     const range = ['--since', since, '--until', String(Date.now() / 1000)]
-    const events = await h1.docker('events', ...range, '-f', 'event=die', '--format', '{{.Actor.ID}}')
+    const events = await h1.docker(
+      'events',
+      ...range,
+      '-f',
+      'event=die',
+      '--format',
+      '{{.Actor.ID}}',
+    )
     const exits = events.split('\n').filter((id) => old.includes(id))
     assert.deepEqual(exits, old.toReversed())
   })
@@ -161,7 +175,16 @@ describe('services that share namespaces', { skip: noLab() }, () => {
     await untilJoined(h2)
     await untilMatch(() => fetchShop(h1), /^one /)
     const readlink = ['--entrypoint', 'readlink', 'app', '/proc/self/ns/net']
-    const oneOff = await run(h1, 'compose', '-f', SHOP_FILE, 'run', '--rm', '--no-deps', ...readlink)
+    const oneOff = await run(
+      h1,
+      'compose',
+      '-f',
+      SHOP_FILE,
+      'run',
+      '--rm',
+      '--no-deps',
+      ...readlink,
+    )
     assert.equal(oneOff, (await namespaces('net', h2))[0])
   })
 })

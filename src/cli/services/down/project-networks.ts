@@ -1,16 +1,20 @@
-// The networks of a project during `down`. Each host's node removes those that nothing needs any
-// more; the command waits for that, and reports each network as Compose does.
+// The networks and published ports of a project during `down`. Each host's node removes those that
+// nothing needs any more; the command waits for that, and reports each network as Compose does.
+
 import type { Docker, DockerNetwork } from '../../../drivers/docker/client.ts'
 import { isDockerError } from '../../../drivers/docker/errors.ts'
 import { pause } from '../../../lib/time.ts'
 import { LABEL } from '../../../runtime/labels.ts'
 import { COMPOSE_PROJECT_LABEL } from '../../../runtime/networks/desired-networks.ts'
 import { isAttached } from '../../../runtime/networks/plan-networks.ts'
+import { findHolders, HOLDER_LABEL } from '../../../runtime/ports/holder-container.ts'
+import { ignoreNotFound } from '../../../runtime/remove-container.ts'
 import type { CommandContext } from '../../command.ts'
 import type { HostClient } from '../../hosts/host-client.ts'
 import { removeNetwork } from '../../hosts/remove-network.ts'
 import { printable } from '../../output/printable.ts'
 import { toHostEngines } from '../containers/cluster-engines.ts'
+import { listReplicas } from '../replicas.ts'
 
 /** After this time the command tries by itself, which also shows why the node cannot. */
 const NODE_TIMEOUT_MS = 30_000
@@ -29,12 +33,14 @@ export const awaitNetworkRemoval = async (
   { docker, host }: { docker: Docker; host: HostClient | undefined },
   context: CommandContext,
 ): Promise<void> => {
-  const { engines, needed } = host
+  const { engines, needed, remaining } = host
     ? await readCluster(host)
-    : { engines: [docker], needed: new Set<string>() }
+    : { engines: [docker], needed: new Set<string>(), remaining: await listLocalServices(docker) }
   const isGone = new Map(known.map(({ Name }) => [Name, true]))
   const settle = async (engine: Docker): Promise<void> => {
     const deadline = performance.now() + (host ? NODE_TIMEOUT_MS : 0)
+    const isRemoved = (key: string): boolean => key.startsWith(`${project}/`) && !remaining.has(key)
+    await awaitClosedPorts(engine, isRemoved, deadline, context.signal)
     for (const network of await listProjectNetworks(engine, project)) {
       const { Name } = network
       const stays = needed.has(Name) || (await isInUse(engine, network))
@@ -53,7 +59,31 @@ export const awaitNetworkRemoval = async (
 const readCluster = async (host: HostClient) => {
   const [placement, services] = await Promise.all([host.hosts(), host.services()])
   const needed = new Set(services.flatMap(({ networks = [] }) => networks))
-  return { engines: toHostEngines(host, placement).map(({ docker }) => docker), needed }
+  const remaining = new Set(services.map(({ project, name }) => `${project}/${name}`))
+  return { engines: toHostEngines(host, placement).map(({ docker }) => docker), needed, remaining }
+}
+
+const listLocalServices = async (docker: Docker): Promise<Set<string>> =>
+  new Set((await listReplicas(docker)).map(({ project, service }) => `${project}/${service}`))
+
+const awaitClosedPorts = async (
+  docker: Docker,
+  isRemoved: (serviceKey: string) => boolean,
+  deadline: number,
+  signal: AbortSignal,
+): Promise<void> => {
+  const listHolders = async () =>
+    findHolders(await docker.listContainers({ all: true, labels: [HOLDER_LABEL] })).filter(
+      ({ service }) => isRemoved(service),
+    )
+  let holders = await listHolders()
+  for (; holders.length > 0 && performance.now() < deadline; holders = await listHolders()) {
+    await pause(POLL_MS, signal)
+    signal.throwIfAborted()
+  }
+  for (const { container } of holders) {
+    await ignoreNotFound(docker.removeContainer(container.Id, { force: true }))
+  }
 }
 
 /** A replica that is stopped needs its network too. */
