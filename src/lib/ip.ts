@@ -49,6 +49,20 @@ export const overlaps = (a: string, b: string): boolean => {
 export const contains = (cidr: string, inner: string): boolean =>
   overlaps(cidr, inner) && parseRange(inner).size <= parseRange(cidr).size
 
+/** Finds the first item whose range contains an address or a range. It parses each item only once. */
+export const createRangeLookup = <T>(
+  items: readonly T[],
+  rangeOf: (item: T) => string,
+): ((inner: string) => T | undefined) => {
+  const ranges = items.map((item) => parseRange(rangeOf(item)))
+  return (inner) => {
+    const { family, first, size } = parseRange(inner)
+    const isAround = (range: Range): boolean =>
+      range.family === family && range.first <= first && first + size <= range.first + range.size
+    return items[ranges.findIndex(isAround)]
+  }
+}
+
 /** The canonical spelling of an address, or of a range without its host bits. */
 export const normalizeIp = (text: string): string =>
   text.includes('/') ? `${addressAt(text, 0)}/${prefixLength(text)}` : addressAt(text, 0)

@@ -25,12 +25,13 @@ const firstMark = (backendCount: number): number =>
 export const renderBalancing = (layout: RouterLayout): string[] => [
   `map first_attempts { typeof ${SYN} : ct mark; ${REMEMBERED} }`,
   `set second_attempts { typeof ${SYN}; ${REMEMBERED} }`,
-  ...chain('translate', [
-    ...ruleForEachFamily(
+  ...chain(
+    'translate',
+    ruleForEachFamily(
       renderChoices(layout),
       (header, map) => `dnat ${header} to ${header} daddr . ct mark map ${map}`,
     ),
-  ]),
+  ),
   ...chain('retry', [
     `ct mark & ${hex(TWO_LEFT)} == ${hex(TWO_LEFT)} ${SYN} != @second_attempts add @second_attempts { ${SYN} } ct mark set ct mark & ${hex(ONE_LEFT | INDEX_MASK)} goto translate`,
     `ct mark set ct mark & ${hex(INDEX_MASK)} goto translate`,

@@ -4,7 +4,7 @@
 // So they hold only the overrides. The records of a `DnsView` are a response policy zone (RPZ), which
 // Unbound consults next, and which applies to the clients with its tag.
 import { stableHash } from '../../lib/hash.ts'
-import { contains, ipFamily, isAddress, normalizeIp } from '../../lib/ip.ts'
+import { createRangeLookup, ipFamily, isAddress, normalizeIp } from '../../lib/ip.ts'
 import { toReverseZones, toZoneFileName } from './dns-names.ts'
 import type { DnsOverride, DnsRecord, DnsView } from './router-config.ts'
 import { type RouterLayout, validRanges } from './router-layout.ts'
@@ -67,6 +67,7 @@ const renderClients = (view: DnsView, index: number, subnets: readonly string[])
   const { overrides = [], otherNames } = view
   const overridden = new Set(overrides.flatMap(({ clients }) => clients))
   const rest = { clients: view.clients.filter((client) => !overridden.has(client)), records: [] }
+  const findSubnet = createRangeLookup(subnets, String)
   const tags = otherNames === 'nxdomain' ? `${tagOf(index)} ${CLOSED_TAG}` : tagOf(index)
   return [rest, ...overrides].flatMap((group, number) => {
     const [name, ranges] = [`${tagOf(index)}-${number}`, clientRanges(group)]
@@ -82,9 +83,9 @@ const renderClients = (view: DnsView, index: number, subnets: readonly string[])
       '  view-first: yes',
       // In a transparent zone a name with records has no others, and the names around it are untouched.
       '  local-zone: "." transparent',
-      ...subnets
-        .filter((cidr) => ranges.some((range) => contains(cidr, range)))
-        .map((cidr) => `  response-ip: ${cidr} always_transparent`),
+      ...[...new Set(ranges.flatMap((range) => findSubnet(range) ?? []))].map(
+        (cidr) => `  response-ip: ${cidr} always_transparent`,
+      ),
       ...group.records.flatMap(renderRecord).map((record) => `  local-data: "${record}"`),
     ]
   })

@@ -50,7 +50,7 @@ export type DnsView = {
   pointers: readonly { address: string; name: string }[]
   /**
    * What happens to a query for any other name.
-   * - `forward`: it goes to the host's resolvers, or below `.serf` to the node.
+   * - `forward`: it goes to the host's resolvers, unless it is below `.serf`.
    * - `refuse`: the client then asks its next server.
    * - `nxdomain`: the name does not exist.
    */

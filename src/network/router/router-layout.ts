@@ -1,6 +1,13 @@
 // A `RouterConfig` by subnet and family, as the renderers need it. Addresses come from other hosts,
 // so whatever is not one, or is not where it belongs, is left out.
-import { contains, ipFamily, isAddress, isCidr, normalizeIp } from '../../lib/ip.ts'
+import {
+  contains,
+  createRangeLookup,
+  ipFamily,
+  isAddress,
+  isCidr,
+  normalizeIp,
+} from '../../lib/ip.ts'
 import { LINK_RANGE, type RouterConfig, type RouterNetwork } from './router-config.ts'
 
 /** The network through which the router reaches the node, the outside and other hosts. */
@@ -23,21 +30,23 @@ export type Subnet = {
   hostLocal: string[]
 }
 
-export type PlacedAddress = { address: string; subnet: Subnet }
-
 export type RouterLayout = {
   uplink: Subnet
   subnets: Subnet[]
   /** `subnet` is absent in `LINK_RANGE`. */
   virtual: { address: string; subnet?: Subnet | undefined; backends: string[] }[]
   /** `peer` is the public key of the host that has the address. */
-  remote: (PlacedAddress & { peer: string })[]
+  remote: { address: string; subnet: Subnet; peer: string }[]
 }
 
 export const toRouterLayout = (config: RouterConfig, uplink: RouterUplink): RouterLayout => {
   const subnets = config.networks.flatMap(toSubnets)
   const { address: router, subnet: cidr } = uplink
-  const findSubnet = (address: string) => subnets.find(({ cidr }) => contains(cidr, address))
+  const findSubnet = createRangeLookup(subnets, (subnet) => subnet.cidr)
+  const findHostLocal = createRangeLookup(
+    subnets.flatMap(({ hostLocal }) => hostLocal),
+    String,
+  )
 
   const virtual = config.virtualAddresses.flatMap(({ address: text, backends }) =>
     validAddresses([text]).flatMap((address) => {
@@ -49,7 +58,7 @@ export const toRouterLayout = (config: RouterConfig, uplink: RouterUplink): Rout
   const remote = (config.tunnel?.peers ?? []).flatMap(({ publicKey, addresses }) =>
     validAddresses(addresses).flatMap((address) => {
       const subnet = findSubnet(address)
-      if (!subnet || subnet.hostLocal.some((range) => contains(range, address))) return []
+      if (!subnet || findHostLocal(address) !== undefined) return []
       return { address, subnet, peer: publicKey }
     }),
   )
