@@ -37,8 +37,8 @@ export const joinHostNetwork = async (
   { node }: HostSubnet,
 ): Promise<void> => {
   await docker.connectNetwork(REPLICA_NETWORK, nodeId, { address: node }).catch((error) => {
-    // A restarted container is already connected.
-    if (!/already exists in network/.test(String(error))) throw error
+    // A restarted container is already connected. Docker and Podman word that differently.
+    if (!/already exists in network|is already connected/.test(String(error))) throw error
   })
 }
 
