@@ -58,6 +58,7 @@ describe('names and isolation on two hosts', { skip: noLab() }, () => {
   let lab: Lab
   let h1: LabHost
   let h2: LabHost
+  let ranProxyAlone: boolean
   const hostOf = (container: string): LabHost => (/-app-|^cache/.test(container) ? h1 : h2)
   const inside = (container: string, ...command: string[]): Promise<string> =>
     hostOf(container).docker('exec', container, ...command)
@@ -76,11 +77,17 @@ describe('names and isolation on two hosts', { skip: noLab() }, () => {
       services: { app: { ...SHOP.services.app, links: [] } },
       networks: SHOP.networks,
     })
+    ranProxyAlone = await runsProxy(h1)
     await joinHosts(h1, [h2])
     await h2.write('/srv/blog/compose.yaml', JSON.stringify(BLOG))
     await Promise.all([up(h1, SHOP), run(h2, 'up', '-f', '/srv/blog/compose.yaml')])
   })
   after(() => lab?.close())
+
+  test("the node's proxy starts only when the cluster has another member", async () => {
+    assert.equal(ranProxyAlone, false)
+    await untilEqual(() => runsProxy(h1), true)
+  })
 
   test('a service on another host is reached by each of its names', async () => {
     await untilEqual(() => call('shop-app-1', 'db'), 'db')
@@ -116,10 +123,9 @@ describe('names and isolation on two hosts', { skip: noLab() }, () => {
     assert.deepEqual(await dig('shop-vault-1', 'db', 'example.com'), ['ENOTFOUND', 'ENOTFOUND'])
   })
 
-  test('another project reaches a service on a default network, without a proxy', async () => {
+  test('another project reaches a service on a default network', async () => {
     await untilEqual(() => call('blog-reader-1', 'app.shop.serf'), 'app')
     assert.equal(await call('blog-reader-1', 'db.shop'), 'db')
-    assert.deepEqual([await runsProxy(h1), await runsProxy(h2)], [false, false])
   })
 
   test('services and nodes reach each other by name, except on an internal network', async () => {
