@@ -1,7 +1,7 @@
 // The one exception to isolation: roles and services on a default network have an address in the
 // `exportRange` of every other network, which the router translates.
 import { type AddressesByKey, assignAddresses } from './assign-addresses.ts'
-import type { ProxyTarget, RouterContext } from './router-context.ts'
+import type { ExportAddresses, ProxyTarget, RouterContext } from './router-context.ts'
 import {
   findAttachment,
   findExportedAttachment,
@@ -9,9 +9,6 @@ import {
   serviceKeyOf,
 } from './services.ts'
 import type { Topology, TopologyNetwork } from './topology.ts'
-
-/** By network name, then by the key of a service or of a proxy target. */
-export type ExportAddresses = Readonly<Record<string, AddressesByKey>>
 
 /** `problems` names each network that has too few addresses. */
 export const assignExportAddresses = (

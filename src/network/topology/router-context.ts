@@ -1,5 +1,5 @@
 // What `planRouter` must know about this host, besides the topology.
-import type { ExportAddresses } from './export-addresses.ts'
+import type { AddressesByKey } from './assign-addresses.ts'
 import type { LinkAddresses } from './link-addresses.ts'
 
 /** A role, or a service on the legacy network. Its connections go through the node's proxy. */
@@ -16,6 +16,9 @@ export type ProxyTarget = {
 
 /** The address on the uplink that leads to the legacy replicas of a service, and to no others. */
 export type LegacyBackend = { address: string; isReady: boolean }
+
+/** By network name, then by the key of a service or of a proxy target. */
+export type ExportAddresses = Readonly<Record<string, AddressesByKey>>
 
 export type RouterContext = {
   /** By name: the ids of the Docker networks that exist on this host. */

@@ -1,7 +1,7 @@
 import { createSerialQueue } from '../../lib/async.ts'
 import { SerfnodeError } from '../../lib/errors.ts'
 import { readFileIfExists, writeDurable } from '../../lib/files.ts'
-import type { ExportAddresses } from '../../network/topology/export-addresses.ts'
+import type { ExportAddresses } from '../../network/topology/router-context.ts'
 
 /** What a host saves for itself: its id in the cluster, and the addresses that it has assigned. */
 type HostStoreData = {
