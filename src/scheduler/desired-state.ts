@@ -4,6 +4,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { Table } from '../cluster/store/table.ts'
 import { SerfnodeError } from '../lib/errors.ts'
+import { formatHostPort, type HostPort, portsCollide, portsOnEveryHost } from '../spec/service/host-ports.ts'
 import { leavesOwnersNetwork } from '../spec/service/namespaces.ts'
 import {
   findScalingObstacle,
@@ -223,16 +224,16 @@ const assertNoPortConflict = (
 ): void => {
   const isInProject = (serviceKey: string): boolean => splitServiceKey(serviceKey)[0] === project
   const services = new Map<string, DesiredService>([...state.services, ...edits])
-  const publishers = new Map<string, string>()
+  const publishers = new Map<number, { serviceKey: string; port: HostPort }[]>()
   for (const [serviceKey, { spec, deleting }] of services) {
-    for (const { published = '', address = '' } of deleting ? [] : spec.ports) {
-      const other = publishers.get(`${address}:${published}`)
-      publishers.set(`${address}:${published}`, serviceKey)
-      const isFixedPort = /^[1-9]\d*$/.test(published)
-      if (other && isFixedPort && (isInProject(serviceKey) || isInProject(other))) {
+    for (const port of deleting ? [] : portsOnEveryHost(spec)) {
+      const earlier = publishers.get(port.port) ?? []
+      publishers.set(port.port, [...earlier, { serviceKey, port }])
+      const other = earlier.find((entry) => portsCollide(port, entry.port))?.serviceKey
+      if (other && (isInProject(serviceKey) || isInProject(other))) {
         throw new SchedulerError(
           'conflict',
-          `${serviceKey} and ${other} both publish port ${published}; change the port of one, or add --remove-orphans if one is no longer in the file`,
+          `${serviceKey} and ${other} both publish port ${formatHostPort({ ...port, address: undefined })}; change the port of one, or add --remove-orphans if one is no longer in the file`,
         )
       }
     }

@@ -31,6 +31,7 @@ export const ProjectServiceSchema = v.strictObject({
     v.strictObject({
       port: CountSchema,
       at: describedString('Where the host publishes the port: `8080`, `127.0.0.1:8080`.'),
+      protocol: v.optional(describedString('`udp` or `sctp`. Absent for TCP.')),
     }),
   ),
   networks: v.optional(

@@ -80,8 +80,9 @@ export const publishedAddresses = (
   { open_at }: Pick<ServiceView, 'open_at'>,
   host: string,
 ): string[] =>
-  open_at.map(({ port, at }) => {
+  open_at.map(({ port, at, protocol }) => {
     const address = at.includes(':') ? at : joinHostPort(host, Number(at))
+    if (protocol) return `${address}/${protocol}`
     if (NON_WEB_PORTS.has(port)) return address
     return `${port === 443 || port === 8443 ? 'https' : 'http'}://${address}`
   })

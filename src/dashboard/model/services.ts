@@ -49,8 +49,9 @@ export const serviceItems = (
 }
 
 const portLinks = ({ open_at }: ServiceView, machine: string | undefined): PortLink[] =>
-  open_at.map(({ port, at }) => ({
-    label: `port ${port}`,
+  open_at.map(({ port, at, protocol }) => ({
+    label: protocol ? `port ${port}/${protocol}` : `port ${port}`,
+    ...(protocol && { protocol }),
     ...(at.includes(':') ? splitHostPort(at) : { host: machine, port: Number(at) }),
   }))
 

@@ -45,7 +45,7 @@ export const boundHostPorts = (bindings: ServiceSpec['host']['PortBindings']): H
 
 /** The fixed ports that a service takes on every host. */
 export const portsOnEveryHost = (spec: ServiceSpec): HostPort[] =>
-  [...spec.ports, ...clusterPorts(spec)].flatMap(toHostPorts)
+  (spec.networking ? clusterPorts(spec) : spec.ports).flatMap(toHostPorts)
 
 export const isWildcard = (address: string): boolean =>
   isAddress(address) && ['0.0.0.0', '::'].includes(normalizeIp(address))

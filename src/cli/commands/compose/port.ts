@@ -29,7 +29,7 @@ const parsePort = (text: string): number => {
 export const composePort = defineComposeCommand<PortOptions>({
   summary: 'print the published address of a port',
   description:
-    'A TCP port is published on every host and leads to all replicas, so the address is the one on this host. A warning tells if a port is open only on another host.',
+    'A port is published on every host, so the address is the one on this host. A warning tells if a port is open only on another host.',
   arguments: [
     argument('<service>', 'the service'),
     argument('<port>', 'the port in the container').argParser(parsePort),

@@ -1,4 +1,4 @@
-// The ports of a container as Compose reports them, including those that the proxy holds for it.
+// The ports of a container as Compose reports them, including those that the host holds for it.
 
 import type { ServiceView } from '../../../scheduler/service-view.ts'
 import type { ProjectContainer } from './project-containers.ts'
@@ -17,18 +17,18 @@ export const proxiedPublishers = (
   services: readonly ProxiedService[],
 ): Publisher[] => {
   const view = services.find((other) => other.project === project && other.name === service)
-  return (view && isUp && !isOneOff ? view.open_at : []).map(({ port, at }) => {
+  return (view && isUp && !isOneOff ? view.open_at : []).map(({ port, at, protocol = 'tcp' }) => {
     const colon = at.lastIndexOf(':')
     return {
       URL: colon < 0 ? '0.0.0.0' : at.slice(0, colon),
       TargetPort: port,
       PublishedPort: Number(at.slice(colon + 1)),
-      Protocol: 'tcp',
+      Protocol: protocol,
     }
   })
 }
 
-/** The proxy's ports and the container's own, by container port. */
+/** The host's ports and the container's own, by container port. */
 export const listPublishers = (
   container: PortOwner,
   services: readonly ProxiedService[],
@@ -40,12 +40,23 @@ export const listPublishers = (
     PublishedPort: PublicPort,
     Protocol: Type,
   }))
-  const isProxied = ({ TargetPort, Protocol, PublishedPort }: Publisher): boolean =>
-    PublishedPort === 0 && Protocol === 'tcp' && proxied.some((p) => p.TargetPort === TargetPort)
-  return [...proxied, ...own.filter((publisher) => !isProxied(publisher))].sort(
+  // A replica behind a holder also has a port on the loopback, which is not the user's.
+  const kept = own.filter(
+    (port) =>
+      !proxied.some((other) => isSameTarget(port, other)) ||
+      proxied.some((other) => isSameMapping(port, other)),
+  )
+  const added = proxied.filter((port) => !kept.some((other) => isSameMapping(port, other)))
+  return [...added, ...kept].sort(
     (a, b) => a.TargetPort - b.TargetPort || Number(isIpv6(a)) - Number(isIpv6(b)),
   )
 }
+
+const isSameTarget = (a: Publisher, b: Publisher): boolean =>
+  a.TargetPort === b.TargetPort && a.Protocol === b.Protocol
+
+const isSameMapping = (a: Publisher, b: Publisher): boolean =>
+  isSameTarget(a, b) && a.PublishedPort === b.PublishedPort
 
 const isIpv6 = ({ URL }: Publisher): boolean => URL.includes(':')
 

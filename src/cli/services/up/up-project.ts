@@ -30,6 +30,7 @@ import {
   type SpecConverter,
 } from './choose-networks.ts'
 import type { UpOptions } from './options.ts'
+import { checkPorts } from './ports/check-ports.ts'
 import { disownAnonymousVolumes } from './renew-volumes.ts'
 import { buildServiceSpecs } from './service-specs.ts'
 
@@ -90,6 +91,7 @@ export const prepareUp = async (
     host,
   )
   await checkCapabilities(host, cluster, project.name, specs)
+  await checkPorts(project, specs, host, cluster)
   const deps = { host, progress, context, timeoutS: options.timeout }
   const orphans = createOrphanRemover(project, options, deps)
   // Orphans go first: a renamed service needs the ports and volumes of its old name.
