@@ -6,7 +6,13 @@ import type { UsageMinute } from '../history/usage.ts'
 export type ActionVerb = 'restart' | 'scale' | 'rollback' | 'drain' | 'undrain'
 
 /** Without `host`, the port is on the machine that serves the dashboard. */
-export type PortLink = { label: string; host?: string | undefined; port: number }
+export type PortLink = {
+  label: string
+  host?: string | undefined
+  port: number
+  /** Absent for TCP. */
+  protocol?: string
+}
 
 /** Anything that has its own detail page. Other items are referred to by id. */
 export type DashboardItem = {

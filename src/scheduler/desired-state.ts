@@ -4,7 +4,12 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { Table } from '../cluster/store/table.ts'
 import { SerfnodeError } from '../lib/errors.ts'
-import { formatHostPort, type HostPort, portsCollide, portsOnEveryHost } from '../spec/service/host-ports.ts'
+import {
+  formatHostPort,
+  type HostPort,
+  portsCollide,
+  portsOnEveryHost,
+} from '../spec/service/host-ports.ts'
 import { leavesOwnersNetwork } from '../spec/service/namespaces.ts'
 import {
   findScalingObstacle,

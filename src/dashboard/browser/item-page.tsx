@@ -19,8 +19,9 @@ const PARTS_TITLES: Partial<Record<DashboardItem['kind'], string>> = {
   node: 'Children',
 }
 
-const Port = ({ label, host = location.hostname, port }: PortLink) => {
+const Port = ({ label, host = location.hostname, port, protocol }: PortLink) => {
   const address = `${/^[^[]*:/.test(host) ? `[${host}]` : host}:${port}`
+  if (protocol) return <span class="chip">{`${label} at ${address}`}</span>
   return (
     <a
       class="chip"

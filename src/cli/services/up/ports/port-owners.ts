@@ -42,7 +42,8 @@ export const indexByPort = <Taker>(
     for (const port of portsOf(taker))
       byNumber.set(port.port, [...(byNumber.get(port.port) ?? []), { port, taker }])
   }
-  return (wanted) => byNumber.get(wanted.port)?.find(({ port }) => portsCollide(wanted, port))?.taker
+  return (wanted) =>
+    byNumber.get(wanted.port)?.find(({ port }) => portsCollide(wanted, port))?.taker
 }
 
 /** The wanted ports that no service of the project has yet. Its services hand theirs over. */
