@@ -1,4 +1,5 @@
 import type { ContainerInspect, Docker } from '../../drivers/docker/client.ts'
+import { isDockerError } from '../../drivers/docker/errors.ts'
 import { describeError } from '../../lib/errors.ts'
 import type { RouterConfig, RouterNetwork } from './router-config.ts'
 
@@ -28,8 +29,10 @@ export const connectRouter = async (
   const wanted = config.networks.filter(({ dockerId }) => dockerId !== undefined)
   const kept = new Set([uplinkNetwork, ...wanted.filter(isConnected).map(({ name }) => name)])
 
-  const disconnect = (id: string): Promise<unknown> =>
-    docker.disconnectNetwork(id, router.Id).catch((error) => problems.push(describeError(error)))
+  const disconnect = (id: string): Promise<void> =>
+    docker.disconnectNetwork(id, router.Id).catch((error) => {
+      if (!isDisconnected(error)) problems.push(describeError(error))
+    })
 
   const connect = async (network: RouterNetwork): Promise<void> => {
     const { name, dockerId = name, address } = network
@@ -57,3 +60,7 @@ export const connectRouter = async (
   })
   return { config: { ...config, networks }, problems }
 }
+
+/** After a failed connect, Docker lists the network although the container is not on it. */
+const isDisconnected = (error: unknown): boolean =>
+  isDockerError(error, 'not-found') || /is not connected/.test(describeError(error))

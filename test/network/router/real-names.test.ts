@@ -193,6 +193,9 @@ describe('a real router', () => {
     await untilMatch(() => `${node.router.status().problem}`, /cannot join the network .*-back/)
     assert.equal(node.router.status().applied?.networks[1]?.dockerId, undefined)
     assert.deepEqual(await lookUp('client', 'web'), [PUBLIC])
+    const stillWanted = { ...config(), networks: [lab.front, lab.back] }
+    await node.apply({ ...stillWanted, networks: [lab.front] })
+    node.router.apply({ virtualAddresses: [], views: [], ...stillWanted })
     await docker('rm', '-f', lab.named('squatter'))
     await untilEqual(() => lookUp('db', 'web'), [back(100)])
   })
