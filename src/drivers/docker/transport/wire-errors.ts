@@ -55,10 +55,13 @@ const toErrorCode = (status: number): DockerErrorCode => {
   return status >= 400 ? 'bad-request' : 'malformed'
 }
 
+/** Podman reports a taken container name with status 500. */
+const NAME_IN_USE = /the container name "[^"]+" is already in use/
+
 /** Converts an error response: the engine's `{"message": ...}`, or the text that a proxy sent instead. */
 export const toResponseError = (operation: string, status: number, body: string): DockerError => {
   const message = parseErrorMessage(body) ?? (body.trim().slice(0, 500) || `HTTP status ${status}`)
-  const code = toErrorCode(status)
+  const code = NAME_IN_USE.test(message) ? 'conflict' : toErrorCode(status)
   return new DockerError(code, `${operation}: ${message}`, {
     retryable: code === 'server' && status !== 501,
     facts: { status, message },
