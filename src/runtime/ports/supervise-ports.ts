@@ -126,8 +126,8 @@ export const supervisePorts = (options: SupervisePortsOptions) => {
     for (let failures = 0; !signal.aborted; ) {
       let nextAt = Number.POSITIVE_INFINITY
       try {
-        if (desired && (hasHolders !== false || desired.some(needsHolders)))
-          nextAt = await pass(desired)
+        const hasLeftovers = hasHolders !== false || Number.isFinite(table.retryAt())
+        if (desired && (hasLeftovers || desired.some(needsHolders))) nextAt = await pass(desired)
         failures = 0
       } catch (error) {
         if (failures === 0 && !signal.aborted)

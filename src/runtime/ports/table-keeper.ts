@@ -1,6 +1,7 @@
 // Keeps the host's port table equal to the planned routes, and knows which replicas it still serves.
 import { isDeepStrictEqual } from 'node:util'
 import type { Docker } from '../../drivers/docker/client.ts'
+import { isDockerError } from '../../drivers/docker/errors.ts'
 import { describeError } from '../../lib/errors.ts'
 import { backoffMs, monotonicNow } from '../../lib/time.ts'
 import type { PortRoute } from '../../network/ports/port-route.ts'
@@ -20,6 +21,8 @@ export const createTableKeeper = ({ docker, image, renderTable }: TableKeeperOpt
   const helper = createTableHelper(docker, image)
   /** Undefined while it is unknown what an earlier node has left. */
   let applied: readonly PortRoute[] | undefined
+  /** The engine has not told whether the last change took effect. */
+  let isUncertain = false
   let wanted: readonly PortRoute[] = []
   let failure: { reason: string; count: number; retryAt: number } | undefined
   let engine: { obstacle: string | undefined } | undefined
@@ -53,9 +56,11 @@ export const createTableKeeper = ({ docker, image, renderTable }: TableKeeperOpt
       if (isWaiting && isDeepStrictEqual(routes, wanted)) return
       wanted = routes
       try {
-        if (failure || !isDeepStrictEqual(routes, applied)) await apply(routes)
+        if (isUncertain || !isDeepStrictEqual(routes, applied)) await apply(routes)
+        isUncertain = false
         failure = undefined
       } catch (error) {
+        isUncertain ||= isDockerError(error) && error.retryable
         const count = failure?.count ?? 0
         const retryAt = monotonicNow() + backoffMs(count, RETRY)
         failure = { reason: describeError(error), count: count + 1, retryAt }
@@ -80,7 +85,11 @@ export const createTableKeeper = ({ docker, image, renderTable }: TableKeeperOpt
       if (monotonicNow() - retiredAt > RETIRED_MS) return routed
       return [...routed, ...(await helper.listConnected().catch(() => []))]
     },
-    close: helper.close,
+    /** For when no port is left, or the node stops. */
+    close: (): Promise<void> => {
+      retiredAt = Number.NEGATIVE_INFINITY
+      return helper.close()
+    },
   }
 }
 

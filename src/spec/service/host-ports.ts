@@ -6,16 +6,15 @@ import type { ServiceSpec } from './service-spec.ts'
 /** A port of a host. Without an address it is taken on all addresses of both families. */
 export type HostPort = { port: number; protocol: string; address?: string | undefined }
 
-/**
- * The ports that are open on every host for a service on cluster networks. As in Docker, there are
- * none unless one of its networks is a bridge that leads outside.
- */
-export const clusterPorts = ({
-  networking,
-}: Pick<ServiceSpec, 'networking'>): readonly PublishedPort[] =>
-  networking?.attachments.some(({ network }) => !network.internal && network.driver === 'bridge')
-    ? networking.ports
-    : []
+/** Docker publishes a container's ports only on a bridge that leads outside. */
+export const canPublish = ({ networking, host }: Pick<ServiceSpec, 'networking' | 'host'>): boolean =>
+  networking?.attachments.length
+    ? networking.attachments.some(({ network }) => !network.internal && network.driver === 'bridge')
+    : host.NetworkMode !== 'host' && host.NetworkMode !== 'none'
+
+/** The ports that are open on every host for a service on cluster networks. */
+export const clusterPorts = (spec: ServiceSpec): readonly PublishedPort[] =>
+  canPublish(spec) ? (spec.networking?.ports ?? []) : []
 
 /** Undefined if Docker chooses the number. */
 export const fixedPort = (published: string | undefined): number | undefined =>
@@ -46,6 +45,10 @@ export const boundHostPorts = (bindings: ServiceSpec['host']['PortBindings']): H
 /** The fixed ports that a service takes on every host. */
 export const portsOnEveryHost = (spec: ServiceSpec): HostPort[] =>
   (spec.networking ? clusterPorts(spec) : spec.ports).flatMap(toHostPorts)
+
+/** The fixed ports that a service takes only on the host of its container. */
+export const portsOnOwnHost = (spec: ServiceSpec): HostPort[] =>
+  canPublish(spec) ? boundHostPorts(spec.host.PortBindings) : []
 
 export const isWildcard = (address: string): boolean =>
   isAddress(address) && ['0.0.0.0', '::'].includes(normalizeIp(address))

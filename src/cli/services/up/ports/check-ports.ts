@@ -3,7 +3,7 @@ import type { PlacementView } from '../../../../scheduler/placement-view.ts'
 import type { LoadedProject } from '../../../../spec/compose/load/open-project.ts'
 import { locateFinding } from '../../../../spec/compose/parse/context.ts'
 import {
-  boundHostPorts,
+  portsOnOwnHost,
   formatHostPort,
   type HostPort,
   portsOnEveryHost,
@@ -35,7 +35,7 @@ export const checkPorts = async (
     )
   const everywhere = listPorts(portsOnEveryHost)
   const here = listPorts((spec, service) =>
-    runsElsewhere(project.name, service, cluster) ? [] : boundHostPorts(spec.host.PortBindings),
+    runsElsewhere(project.name, service, cluster) ? [] : portsOnOwnHost(spec),
   )
   if (everywhere.length + here.length === 0) return
   const owners = toPortOwners(await node.docker.listContainers({ all: true }))

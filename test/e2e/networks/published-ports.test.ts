@@ -1,0 +1,194 @@
+// @test tier=slow needs=docker
+
+import assert from 'node:assert/strict'
+import { after, before, describe, test } from 'node:test'
+import { eventually, untilEqual, untilMatch } from '../../support/eventually.ts'
+import { IMAGE } from '../../support/images.ts'
+import { commandOn } from '../../support/lab/command.ts'
+import type { LabHost } from '../../support/lab/host.ts'
+import { type Lab, openLab } from '../../support/lab/lab.ts'
+import { noLab } from '../../support/lab/requirements.ts'
+import { joinHosts, run, SHOP_FILE, up } from '../../support/lab/shop.ts'
+
+/** Answers each message on 80/tcp and 53/udp with its text and the client's address. */
+const SERVER = `const answer = (client) => process.env.TEXT + ' ' + client.replace('::ffff:', '')
+  require('net').createServer((c) => c.on('data', () => c.write(answer(c.remoteAddress))).on('error', () => {})).listen(80)
+  const udp = require('dgram').createSocket('udp4').bind(53)
+  udp.on('message', (_, { address, port }) => udp.send(answer(address), port, address))`
+
+/** Defines `ask`, which resolves with the answer on a new connection or with the error's code. */
+const PRELUDE = `const [host, port, protocol] = process.argv[1].split(/[:/]/)
+  const open = () => {
+    if (!protocol) return require('net').connect(+port, host)
+    const udp = require('dgram').createSocket('udp4')
+    udp.connect(+port, host)
+    return Object.assign(udp, { write: udp.send, destroy: udp.close })
+  }
+  const onAnswer = (socket, then) => socket.on('data', then).on('message', then).on('error', (error) => then(error.code))
+  const ask = () => new Promise((resolve) => {
+    const socket = open().on('connect', () => socket.write('?'))
+    const timer = setTimeout(resolve, 10000, 'timeout')
+    onAnswer(socket, (text) => { clearTimeout(timer); socket.destroy(); resolve(String(text)) })
+  })
+  const repeat = (action) => {
+    const timer = setInterval(() => require('fs').existsSync(process.argv[2]) ? clearInterval(timer) : action(), 50)
+    require('fs').writeFileSync(process.argv[2] + '.started', '')
+  }
+`
+const ASK = `${PRELUDE} ask().then((text) => { console.log(text); process.exit() })`
+const ON_NEW_CONNECTIONS = `${PRELUDE} repeat(() => ask().then(console.log))`
+const ON_ONE_CONNECTION = `${PRELUDE} const socket = open().unref()
+  onAnswer(socket, (text) => console.log(String(text))).on('end', () => console.log('closed'))
+  socket.on('connect', () => repeat(() => socket.write('?')))`
+
+const service = (text: string, ports: string[], options: object = {}) => ({
+  image: IMAGE,
+  entrypoint: ['node', '-e', SERVER],
+  environment: { TEXT: text },
+  ports,
+  tmpfs: ['/serfnode'],
+  stop_signal: 'SIGKILL',
+  healthcheck: { disable: true },
+  deploy: { placement: { constraints: ['node.hostname == h1'] } },
+  ...options,
+})
+
+const shop = ({ text = 'web', webPort = 8080, dbPort = 5000, more = [] as string[] } = {}) => ({
+  services: {
+    web: service(text, [`${webPort}:80`, '8053:53/udp', '127.0.0.1:8090:80', ...more], {
+      deploy: { replicas: 2, placement: { constraints: ['node.hostname == h1'] } },
+    }),
+    db: service('db', [`${dbPort}:80`, '5053:53/udp'], { volumes: ['data:/data'] }),
+    chat: service('chat', ['7000:80', '7100-7103:60-63/udp']),
+  },
+  volumes: { data: {} },
+})
+
+describe('published ports on two hosts', { skip: noLab() }, () => {
+  let lab: Lab
+  let h1: LabHost
+  let h2: LabHost
+  /** The client is always h2, so a call to h1 comes from outside. */
+  const ask = (host: LabHost, port: number | string): Promise<string> =>
+    h2.exec(['node', '-e', ASK, `${host.address}:${port}`])
+  const listTables = (host: LabHost): Promise<string> =>
+    host.docker(
+      ...['run', '--rm', '--network=host', '--cap-add=NET_ADMIN', '--entrypoint=nft'],
+      ...[IMAGE, 'list', 'tables'],
+    )
+  const listHolders = async (host: LabHost): Promise<string[]> => {
+    const filter = '--filter=label=io.serfnode.helper=ports'
+    const names = await host.docker('ps', '-a', filter, '--format={{.Names}}')
+    return (names.match(/(?<=port_)\d+/g) ?? []).sort()
+  }
+  let clients = 0
+  /** The lines that a client prints while `work` runs. */
+  const during = async (script: string, target: string, work: () => Promise<unknown>) => {
+    const file = `/run/client-${++clients}`
+    const client = h2.exec(['node', '-e', script, target, file], { timeoutMs: 600_000 })
+    await eventually(() => h2.exec(['test', '-e', `${file}.started`]))
+    await work().finally(() => h2.exec(['touch', file]))
+    return (await client).split('\n')
+  }
+
+  before(async () => {
+    lab = await openLab({ hosts: 2 })
+    ;[h1, h2] = [lab.host('h1'), lab.host('h2')]
+    await up(h1, shop())
+    await joinHosts(h1, [h2])
+  })
+  after(() => lab?.close())
+
+  test("a replica on the host that was called sees the client's address, by TCP and UDP", async () => {
+    assert.deepEqual(
+      await Promise.all([8080, '8053/udp', 5000, '5053/udp'].map((port) => ask(h1, port))),
+      ['web', 'web', 'db', 'db'].map((text) => `${text} ${h2.address}`),
+    )
+    assert.equal(await ask(h1, 8090), 'ECONNREFUSED')
+    assert.match(await h1.exec(['node', '-e', ASK, '127.0.0.1:8090']), /^web /)
+  })
+
+  test('a host without a replica forwards each port, and has one holder for a range', async () => {
+    await untilMatch(() => ask(h2, 8080), /^web /)
+    await untilMatch(() => ask(h2, '8053/udp'), /^web /)
+    await untilMatch(() => ask(h2, 5000), /^db /)
+    await untilMatch(() => ask(h2, '5053/udp'), /^db /)
+    assert.deepEqual(await listHolders(h1), ['7000', '7100', '8053', '8080', '8090'])
+    assert.doesNotMatch(await listTables(h2), /serfnode/)
+  })
+
+  test('compose ps shows the ports of the file, and no others', async () => {
+    const lines = await run(h1, 'compose', '-f', SHOP_FILE, 'ps', 'web')
+    assert.deepEqual(
+      new Set(lines.match(/\S+->\w+\/\w+/g)),
+      new Set(['0.0.0.0:8053->53/udp', '0.0.0.0:8080->80/tcp', '127.0.0.1:8090->80/tcp']),
+    )
+  })
+
+  test('a port that is taken on any host fails up before anything changes', async () => {
+    const listIds = () => h1.docker('ps', '-aq', '--filter=label=io.serfnode.replica')
+    const before = await listIds()
+    const bind = `require('dgram').createSocket('udp4').bind(+process.argv[1], () => console.log('bound'))`
+    const holdPort = async (host: LabHost, name: string, port: string, option: string) => {
+      await host.docker('run', '-d', `--name=${name}`, option, '--entrypoint=node', IMAGE, '-e', bind, port)
+      await untilEqual(() => host.docker('logs', name), 'bound')
+    }
+    await Promise.all([
+      holdPort(h1, 'here', '9001', '--network=host'),
+      holdPort(h2, 'there', '9002', '--network=host'),
+      holdPort(h2, 'squatter', '9003', '--publish=9003:9003/udp'),
+    ])
+    const causes = {
+      9001: /compose.yaml:1:\d+: services.web.ports: port 9001\/udp is taken on this host by the program \w+/,
+      9002: /port 9002\/udp is taken on the host h2 by a program/,
+      9003: /port 9003\/udp is taken on the host h2 by the container squatter/,
+      5053: /shop\/(db|web) and shop\/(web|db) both publish port 5053\/udp/,
+    }
+    for (const [port, cause] of Object.entries(causes)) {
+      await h1.write(SHOP_FILE, JSON.stringify(shop({ more: [`${port}:53/udp`] })))
+      const { code, stderr } = await commandOn(h1, ['up', '-f', SHOP_FILE], { HOME: '/srv' })
+      assert.match(stderr, cause)
+      assert.equal(code, 1)
+    }
+    assert.equal(await listIds(), before)
+  })
+
+  test('two services swap their ports in one up, which cuts no connection of a third', async () => {
+    const answers = await during(ON_ONE_CONNECTION, `${h2.address}:7000`, () =>
+      up(h1, shop({ webPort: 5000, dbPort: 8080 })),
+    )
+    assert.deepEqual([...new Set(answers.map((text) => text.split(' ')[0]))], ['chat'])
+    for (const host of [h1, h2]) {
+      assert.match(await ask(host, 5000), /^web /)
+      assert.match(await ask(host, 8080), /^db /)
+    }
+  })
+
+  test('an update loses no request, and a UDP flow moves to a new replica', async () => {
+    let requests: string[] = []
+    const flow = await during(ON_ONE_CONNECTION, `${h1.address}:8053/udp`, async () => {
+      requests = await during(ON_NEW_CONNECTIONS, `${h1.address}:5000`, () =>
+        up(h1, shop({ text: 'next', webPort: 5000, dbPort: 8080 })),
+      )
+    })
+    const expected = ['web', 'next'].map((text) => `${text} ${h2.address}`)
+    assert.deepEqual([...new Set(requests)], expected)
+    assert.deepEqual([flow[0], flow.at(-1)], expected)
+  })
+
+  test('while the node is stopped, a connection that meets a dead replica goes to the other', async () => {
+    await h1.docker('stop', 'serfnode-host')
+    await h1.docker('kill', 'shop-web-1')
+    const answers = await Promise.all([1, 2, 3, 4].map(() => ask(h1, 5000)))
+    assert.deepEqual([...new Set(answers)], [`next ${h2.address}`])
+    await h1.docker('start', 'serfnode-host')
+  })
+
+  test('down leaves no holder and no table', async () => {
+    assert.match(await listTables(h1), /inet serfnode_/)
+    await run(h1, 'down', '-f', SHOP_FILE)
+    assert.deepEqual(await listHolders(h1), [])
+    assert.doesNotMatch(await listTables(h1), /serfnode/)
+    await untilEqual(() => listHolders(h2), [])
+  })
+})

@@ -1,0 +1,92 @@
+import assert from 'node:assert/strict'
+import { describe, test } from 'node:test'
+import type { ContainerSummary } from '../../../src/drivers/docker/container-types.ts'
+import { LABEL } from '../../../src/runtime/labels.ts'
+import type { DesiredPorts } from '../../../src/runtime/ports/desired-ports.ts'
+import type { Holder } from '../../../src/runtime/ports/holder-container.ts'
+import { explainFailure } from '../../../src/runtime/ports/open-holder.ts'
+import { planHolders } from '../../../src/runtime/ports/plan-holders.ts'
+import { listed } from '../networks/fixtures.ts'
+import { desired, holder, port, ROUTER, range, running } from './fixtures.ts'
+
+/** Each holder as `FIRST+COUNT`. */
+const plan = (
+  changes: Partial<DesiredPorts>,
+  containers: ContainerSummary[] = [],
+  refused: number[] = [],
+) => {
+  const context = { containers, projects: ['shop'], router: ROUTER, refused: new Set(refused) }
+  const { kept, obsolete, missing } = planHolders([desired(changes)], context)
+  const format = (holders: readonly Holder[]): string =>
+    holders.map(({ run }) => `${run.published ?? 'any'}+${run.count}`).join(' ')
+  return { kept: format(kept), obsolete: format(obsolete), missing: format(missing) }
+}
+
+describe('the holders of a service', () => {
+  const existing = [running(holder(port(8080, 80)))]
+
+  test('are one for a range, and one each for a few neighbors', () => {
+    const ports = [...range(80, 2), ...range(10_000, 1_000)]
+    assert.equal(plan({ ports }).missing, '80+1 81+1 10000+1000')
+  })
+
+  test('are one for a range whose host ports Docker chooses', () => {
+    const ports = range(80, 10).map(({ published: _, ...rest }) => rest)
+    assert.equal(plan({ ports }).missing, 'any+10')
+  })
+
+  test('stay when their range grows, and are replaced when it shrinks', () => {
+    const held = [running(holder(port(100), 10))]
+    assert.deepEqual(plan({ ports: range(100, 11) }, held), {
+      kept: '100+10',
+      obsolete: '',
+      missing: '110+1',
+    })
+    assert.deepEqual(plan({ ports: range(100, 9) }, held), {
+      kept: '',
+      obsolete: '100+10',
+      missing: '100+9',
+    })
+  })
+
+  test('leave out of a range the one port that is taken', () => {
+    assert.equal(plan({ ports: range(100, 11) }, [], [105]).missing, '100+5 105+1 106+5')
+  })
+
+  test('stay through an update, but not when they have stopped or lead elsewhere', () => {
+    assert.equal(plan({ version: 'v2' }, existing).kept, '8080+1')
+    const replaced = { kept: '', obsolete: '8080+1', missing: '8080+1' }
+    assert.deepEqual(plan({ link: '240.77.0.2' }, existing), replaced)
+    const stopped = existing.map((container) => ({ ...container, State: 'exited' as const }))
+    assert.deepEqual(plan({}, stopped), replaced)
+  })
+
+  test('give way to a replica that publishes its own ports only once its container exists', () => {
+    const replica = (version: string) =>
+      listed('web', { [LABEL.replica]: 'shop/web/1', [LABEL.spec]: version })
+    assert.equal(plan({ owner: 'replica' }).missing, '')
+    assert.equal(plan({ owner: 'replica' }, [...existing, replica('v0')]).kept, '8080+1')
+    assert.equal(plan({ owner: 'replica' }, [...existing, replica('v1')]).obsolete, '8080+1')
+  })
+
+  test('are left alone if the host does not know their project', () => {
+    const other = running({ ...holder(port(9090)), service: 'blog/web' })
+    assert.equal(plan({}, [other]).obsolete, '')
+  })
+})
+
+describe('a holder that does not start', () => {
+  test('names the port of its range that is taken', () => {
+    const message = 'Error starting userland proxy: listen tcp4 0.0.0.0:105: bind: address already in use'
+    assert.deepEqual(explainFailure(message, holder(port(100), 10)), {
+      reason: 'port 105 is taken by another program',
+      port: 105,
+    })
+  })
+
+  test('names the address that its host lacks', () => {
+    const message = 'listen tcp4 192.0.2.1:80: bind: cannot assign requested address'
+    const failure = explainFailure(message, holder(port(80, 80, { address: '192.0.2.1' })))
+    assert.equal(failure.absentAddress, '192.0.2.1')
+  })
+})
