@@ -47,6 +47,9 @@ describe('the ports of a service', () => {
   })
 
   test('do not wait for a host of an older release', () => {
-    assert.equal(judgeServicePorts('shop/web', status(), [['h1', { ports: {} } as HostRecord]]), 'open')
+    assert.equal(
+      judgeServicePorts('shop/web', status(), [['h1', { ports: {} } as HostRecord]]),
+      'open',
+    )
   })
 })

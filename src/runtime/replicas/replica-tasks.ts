@@ -1,7 +1,7 @@
 // Turns the replicas of a rollout plan into tasks for the reconciler.
 
 import { DEFAULT_UNHEALTHY_RESTARTS } from '../../spec/container/restart.ts'
-import { boundHostPorts, type HostPort } from '../../spec/service/host-ports.ts'
+import { boundHostPorts, canPublish, type HostPort } from '../../spec/service/host-ports.ts'
 import { isJob, isRestartedWhenUnhealthy } from '../../spec/service/service-spec.ts'
 import type { UnhealthyRestarts } from '../../spec/types.ts'
 import type { ImageFetchProgress } from '../images/image-fetcher.ts'
@@ -41,7 +41,7 @@ export const toReplicaTask = (replica: Replica, context: ReplicaTaskContext): Ta
     // The image fetcher gets the exact image that the spec pins.
     pull: 'never',
     desired,
-    waitForPorts: toPortWait(desired, context),
+    waitForPorts: canPublish(spec) ? toPortWait(desired, context) : undefined,
     dependencies: [
       ...(intent === 'run' ? toDependencies(replica, context) : toKeptDependencies(replica)),
       ...(context.networking?.get(id)?.dependencies ?? []),

@@ -7,7 +7,10 @@ import type { ServiceSpec } from './service-spec.ts'
 export type HostPort = { port: number; protocol: string; address?: string | undefined }
 
 /** Docker publishes a container's ports only on a bridge that leads outside. */
-export const canPublish = ({ networking, host }: Pick<ServiceSpec, 'networking' | 'host'>): boolean =>
+export const canPublish = ({
+  networking,
+  host,
+}: Pick<ServiceSpec, 'networking' | 'host'>): boolean =>
   networking?.attachments.length
     ? networking.attachments.some(({ network }) => !network.internal && network.driver === 'bridge')
     : host.NetworkMode !== 'host' && host.NetworkMode !== 'none'

@@ -130,7 +130,17 @@ describe('published ports on two hosts', { skip: noLab() }, () => {
     const before = await listIds()
     const bind = `require('dgram').createSocket('udp4').bind(+process.argv[1], () => console.log('bound'))`
     const holdPort = async (host: LabHost, name: string, port: string, option: string) => {
-      await host.docker('run', '-d', `--name=${name}`, option, '--entrypoint=node', IMAGE, '-e', bind, port)
+      await host.docker(
+        'run',
+        '-d',
+        `--name=${name}`,
+        option,
+        '--entrypoint=node',
+        IMAGE,
+        '-e',
+        bind,
+        port,
+      )
       await untilEqual(() => host.docker('logs', name), 'bound')
     }
     await Promise.all([

@@ -77,7 +77,8 @@ describe('the holders of a service', () => {
 
 describe('a holder that does not start', () => {
   test('names the port of its range that is taken', () => {
-    const message = 'Error starting userland proxy: listen tcp4 0.0.0.0:105: bind: address already in use'
+    const message =
+      'Error starting userland proxy: listen tcp4 0.0.0.0:105: bind: address already in use'
     assert.deepEqual(explainFailure(message, holder(port(100), 10)), {
       reason: 'port 105 is taken by another program',
       port: 105,

@@ -91,7 +91,9 @@ describe('the routes of the port table', () => {
 
   test('keep to the host_ip, and leave the loopback to Docker', () => {
     const at = (address: string) => holder(port(8080, 80, { address }))
-    assert.deepEqual(route(at('192.0.2.1'), at('127.0.0.1'), at('::1')), ['192.0.2.1 8080 10.1.0.2'])
+    assert.deepEqual(route(at('192.0.2.1'), at('127.0.0.1'), at('::1')), [
+      '192.0.2.1 8080 10.1.0.2',
+    ])
   })
 
   test('omit a port that no holder has, or that the replica does not publish', () => {

@@ -3,10 +3,10 @@ import type { PlacementView } from '../../../../scheduler/placement-view.ts'
 import type { LoadedProject } from '../../../../spec/compose/load/open-project.ts'
 import { locateFinding } from '../../../../spec/compose/parse/context.ts'
 import {
-  portsOnOwnHost,
   formatHostPort,
   type HostPort,
   portsOnEveryHost,
+  portsOnOwnHost,
 } from '../../../../spec/service/host-ports.ts'
 import type { ServiceSpec } from '../../../../spec/service/service-spec.ts'
 import { formatProblem } from '../../../../spec/yaml/config-error.ts'
