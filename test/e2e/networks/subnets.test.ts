@@ -24,7 +24,14 @@ describe('the subnets of Compose networks', { skip: noLab() }, () => {
   let h1: LabHost
   let h2: LabHost
   const addLan = (host: LabHost, subnet: string) =>
-    host.exec(['sh', '-ec', 'ip link add "$1" type bridge; ip addr add "$2" dev "$1"; ip link set "$1" up', '-', `lan${subnet.split('.')[1]}`, subnet])
+    host.exec([
+      'sh',
+      '-ec',
+      'ip link add "$1" type bridge; ip addr add "$2" dev "$1"; ip link set "$1" up',
+      '-',
+      `lan${subnet.split('.')[1]}`,
+      subnet,
+    ])
   const subnetOf = (network: string): Promise<string> =>
     h1.docker('network', 'inspect', '-f', '{{(index .IPAM.Config 0).Subnet}}', network)
   const refusal = async (file: object): Promise<string> => {
