@@ -1,5 +1,6 @@
 import { joinHostPort } from '../../lib/net.ts'
 import type { TunnelConfig, TunnelPeer } from '../router/router-config.ts'
+import { ROUTER_NAME } from '../router/router-container.ts'
 import type { TopologyPeer, TunnelIdentity } from '../topology/topology.ts'
 import type { KnownPeers } from './known-peers.ts'
 import type { LinkState } from './peer-link.ts'
@@ -65,7 +66,7 @@ const toTunnelPeer = (
 }
 
 const describeClone = ({ name }: KeyedPeer): string =>
-  `${name} has the same WireGuard key, as after cloning a machine, so its services are unreachable; on one of the two, run: docker rm -f serfnode_router`
+  `${name} has the same WireGuard key, as after cloning a machine, so its services are unreachable; on one of the two, run: docker rm -f ${ROUTER_NAME}`
 
 const describeBlocked = (
   { name, address, identity: { port } }: KeyedPeer,

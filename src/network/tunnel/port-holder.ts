@@ -15,7 +15,7 @@ import { NetworkError } from '../errors.ts'
 import type { HelperDocker } from '../helper-container.ts'
 import { WIREGUARD_PORT } from './wireguard-config.ts'
 
-export const PORT_HOLDER_NAME = 'serfnode_tunnel'
+export const PORT_HOLDER_NAME = 'serfnode-tunnel'
 const HELPER_LABEL = 'io.serfnode.helper'
 const PURPOSE = 'tunnel'
 export const PORT_HOLDER_FILTER = `${HELPER_LABEL}=${PURPOSE}`
