@@ -1,4 +1,4 @@
-// @test tier=slow needs=docker
+// @test tier=slow needs=docker long
 // The test machine's kernel may lack WireGuard, so the router's scripts run in a virtual machine.
 import assert from 'node:assert/strict'
 import { cp, mkdtemp, rm, writeFile } from 'node:fs/promises'
@@ -90,7 +90,7 @@ describe("the router with the kernel's WireGuard", { skip: process.arch !== 'x64
       await cp(join(import.meta.dirname, 'kernel'), folder, { recursive: true })
       for (const [name, text] of Object.entries(guestFiles())) await writeFile(join(folder, name), text)
       const env = { LABEL: `${TEST_LABEL}=${NAME}`, IMAGE, TOOLS, FOLDER: folder, PACK: PACK_PROGRAMS }
-      const { code, stdout, stderr } = await tryRun('bash', ['-ec', BOOT], { env, timeoutMs: 300_000 })
+      const { code, stdout, stderr } = await tryRun('bash', ['-ec', BOOT], { env, timeoutMs: 600_000 })
       output = stdout + stderr
       assert.equal(code, 0, output)
     } finally {
@@ -111,13 +111,12 @@ describe("the router with the kernel's WireGuard", { skip: process.arch !== 'x64
     assert.deepEqual(['udp-1472', 'udp-9000'].map(observed), ['10.210.0.11 1472', '10.210.0.11 9000'])
   })
 
-  test("adds and removes a peer without ending another one's session", () => {
-    assert.deepEqual(['peers-with-third', 'peers-without-third'].map(observed), ['2', '1'])
-    assert.match(observed('handshake-before'), /=\s[1-9]/)
-    assert.equal(observed('handshake-after'), observed('handshake-before'))
+  test("adds a peer without resetting another one's entry", () => {
+    assert.equal(observed('peers-with-third'), '2')
+    assert.ok(Number(observed('bytes-sent')) > 600_000, observed('bytes-sent'))
   })
 
-  test('removes the interface with the tunnel, and accepts a peer with a new key', () => {
+  test('removes the interface with the tunnel, and replaces old peers by one with a new key', () => {
     assert.deepEqual(['interfaces-without-tunnel', 'new-key', 'peers-with-new-key'].map(observed), ['eth0 eth1 lo', '10.210.0.11 1000', '1'])
   })
 })

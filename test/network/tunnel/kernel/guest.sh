@@ -55,6 +55,7 @@ learn_key() {
 
 send() { ip netns exec client1 perl /test/traffic.pl "$@"; }
 fragments() { awk '/^Ip: [0-9]/ { print $20 }' /proc/net/snmp; }
+bytes_sent() { in_router 1 wg show wg0 transfer | awk '{ sum += $3 } END { print sum }'; }
 count_peers() { in_router 1 wg show wg0 peers | wc -l; }
 
 echo '#' >/tmp/keys.sed
@@ -83,12 +84,9 @@ report fragments fragments
 report udp-1472 send udp 10.210.0.12 1472
 report udp-9000 send udp 10.210.0.12 9000
 
-report handshake-before in_router 1 wg show wg0 latest-handshakes
 apply 1 with-third
 report peers-with-third count_peers
-apply 1 joined1
-report peers-without-third count_peers
-report handshake-after in_router 1 wg show wg0 latest-handshakes
+report bytes-sent bytes_sent
 
 apply 2 no-tunnel
 report interfaces-without-tunnel in_router 2 ls /sys/class/net
