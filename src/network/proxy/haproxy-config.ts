@@ -81,6 +81,7 @@ const SERVICE_ROUTING_LINES = [
   '  use_backend here-%[ssl_fc_sni,field(2,-.)]',
 ]
 
+/** Runtime updates leave alone the backends whose names begin with `own_`. */
 const hostsFrontendLines = ({ served, certificate, serviceAddress }: ProxySpec): string[] => {
   if (!served || !certificate || (served.ports.length === 0 && !serviceAddress)) return []
   const { host, port, address, ports, tunnelSocket } = served
@@ -91,9 +92,9 @@ const hostsFrontendLines = ({ served, certificate, serviceAddress }: ProxySpec):
     ...ports.map(
       (target) => `  use_backend own_${target} if { ssl_fc_sni ${target}${SNI_SUFFIX} }`,
     ),
-    ...(tunnelSocket ? [`  use_backend tunnel if { ssl_fc_sni ${TUNNEL_SNI} }`] : []),
+    ...(tunnelSocket ? [`  use_backend own_tunnel if { ssl_fc_sni ${TUNNEL_SNI} }`] : []),
     ...(serviceAddress ? SERVICE_ROUTING_LINES : []),
-    ...(tunnelSocket ? ['backend tunnel', `  server s unix@${tunnelSocket}`] : []),
+    ...(tunnelSocket ? ['backend own_tunnel', `  server s unix@${tunnelSocket}`] : []),
     ...ports.flatMap((target) => [`backend own_${target}`, `  server s ${address}:${target}`]),
   ]
 }

@@ -31,6 +31,8 @@ const onAllInterfaces = (family: string, settings: Record<string, string>) =>
 const SYSCTLS = {
   'net.ipv4.ip_forward': '1',
   'net.ipv4.ip_unprivileged_port_start': '0',
+  // Otherwise wireguard-go forbids fragmentation, and loses packets where ICMP is filtered.
+  'net.ipv4.ip_no_pmtu_disc': '1',
   // A refusal of UDP is an ICMP message.
   'net.ipv4.icmp_ratelimit': '0',
   // The rules check sources. ARP is answered only on the network that has the address.

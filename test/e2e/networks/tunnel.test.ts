@@ -52,8 +52,10 @@ const MEGABYTE = 1_000_000
 
 const shell = (host: LabHost, script: string) => host.exec(['sh', '-ec', script])
 const status = (host: LabHost) => run(host, 'status')
-const inRouter = (host: LabHost, script: string) => host.docker('exec', ROUTER_NAME, 'sh', '-ec', script)
-const startOf = (host: LabHost, name: string) => host.docker('inspect', '-f', '{{.Id}} {{.State.StartedAt}}', name)
+const inRouter = (host: LabHost, script: string) =>
+  host.docker('exec', ROUTER_NAME, 'sh', '-ec', script)
+const startOf = (host: LabHost, name: string) =>
+  host.docker('inspect', '-f', '{{.Id}} {{.State.StartedAt}}', name)
 
 describe('the tunnel between two hosts', { skip: noLab() }, () => {
   let lab: Lab
@@ -64,10 +66,18 @@ describe('the tunnel between two hosts', { skip: noLab() }, () => {
   /** Sends from the service on `from` to the other one, and checks what that has seen. */
   const send = async (from: LabHost, protocol: 'tcp' | 'udp', bytes: number, seconds = 90) => {
     const args = [protocol, from === h1 ? 'on-h2' : 'on-h1', `${bytes}`, `${seconds}`]
-    const answer = await from.docker('exec', `shop-on-${from.name}-1`, 'perl', '-e', CLIENT, ...args)
+    const answer = await from.docker(
+      'exec',
+      `shop-on-${from.name}-1`,
+      'perl',
+      '-e',
+      CLIENT,
+      ...args,
+    )
     assert.equal(answer, `${addresses.get(from)} ${bytes}`)
   }
-  const untilConnected = () => Promise.all([h1, h2].map((host) => eventually(() => send(host, 'udp', 1, 1))))
+  const untilConnected = () =>
+    Promise.all([h1, h2].map((host) => eventually(() => send(host, 'udp', 1, 1))))
 
   /** Sends a megabyte from h1, and tells how it arrived at h2's interface. */
   const transfer = async () => {
@@ -79,7 +89,9 @@ describe('the tunnel between two hosts', { skip: noLab() }, () => {
   }
   const over = (via: string) => ({ via, readable: 0 })
   const untilOverUdp = async (): Promise<void> => {
-    await eventually(async () => assert.doesNotMatch(`${await status(h1)}${await status(h2)}`, /7840\/udp/))
+    await eventually(async () =>
+      assert.doesNotMatch(`${await status(h1)}${await status(h2)}`, /7840\/udp/),
+    )
     await untilEqual(transfer, over('udp'))
   }
 
@@ -99,7 +111,10 @@ describe('the tunnel between two hosts', { skip: noLab() }, () => {
   test('a host without peers has no tunnel, and gains it without a new router', async () => {
     await up(h1, project('h1'))
     assert.doesNotMatch(await h1.docker('ps', '-a'), new RegExp(PORT_HOLDER_NAME))
-    assert.doesNotMatch(await inRouter(h1, 'ip link; cat /proc/[0-9]*/comm || true'), /wg0|wireguard/)
+    assert.doesNotMatch(
+      await inRouter(h1, 'ip link; cat /proc/[0-9]*/comm || true'),
+      /wg0|wireguard/,
+    )
     const router = await startOf(h1, ROUTER_NAME)
 
     await h2.exec(['sh', '-c', 'setsid node -e "$0" >/dev/null 2>&1 &', HOLD_PORT])
@@ -128,7 +143,10 @@ describe('the tunnel between two hosts', { skip: noLab() }, () => {
 
   test('while UDP is blocked in one direction, `status` names the port and TCP takes over', async () => {
     await shell(h2, `iptables -w -t raw -I ${BLOCK_UDP}`)
-    await untilMatch(() => status(h1), new RegExp(`open 7840/udp on h2 \\(${h2.address}\\)`))
+    await untilMatch(
+      () => status(h1),
+      new RegExp(`UDP does not reach h2.* open 7840/udp on h2 \\(${h2.address}\\)`),
+    )
     await untilConnected()
     assert.deepEqual(await transfer(), over('tcp'))
     await send(h2, 'tcp', MEGABYTE)
@@ -137,11 +155,11 @@ describe('the tunnel between two hosts', { skip: noLab() }, () => {
   })
 
   test('a link of 1280 bytes that filters ICMP carries transfers and large datagrams', async () => {
-    const mtu = (host: LabHost) => inRouter(host, 'cat /sys/class/net/wg0/mtu')
+    const mtu = (host: LabHost) => inRouter(host, 'cat /run/tunnel/mtu')
     await untilEqual(() => mtu(h1), '1440')
     const shrink = 'iptables -w -t raw -A OUTPUT -p icmp -j DROP; ip link set eth0 mtu 1280'
     await Promise.all([h1, h2].map((host) => shell(host, shrink)))
-    await untilEqual(() => Promise.all([h1, h2].map(mtu)), ['1280', '1280'])
+    await untilEqual(() => Promise.all([h1, h2].map(mtu)), ['1216', '1216'])
     assert.deepEqual(await transfer(), over('udp'))
     await Promise.all([send(h1, 'udp', 1472), send(h2, 'udp', 9000)])
   })
@@ -154,7 +172,10 @@ describe('the tunnel between two hosts', { skip: noLab() }, () => {
     assert.deepEqual(await transfer(), over('udp'))
     await h1.docker('stop', '-t', '60', 'serfnode-host')
     // A kernel with WireGuard has no such process.
-    await inRouter(h1, `for pid in $(grep -slx wireguard-go /proc/[0-9]*/comm | cut -d/ -f3); do kill -9 $pid; done`)
+    await inRouter(
+      h1,
+      `for pid in $(grep -slx wireguard-go /proc/[0-9]*/comm | cut -d/ -f3); do kill -9 $pid; done`,
+    )
     assert.deepEqual(await transfer(), over('udp'))
     await Promise.all([h1, h2].map((host) => host.docker('start', 'serfnode-host')))
     await untilMatch(() => h1.docker('port', 'serfnode-host_relay'), /7840\/tcp -> 0\.0\.0\.0:7840/)
@@ -165,7 +186,10 @@ describe('the tunnel between two hosts', { skip: noLab() }, () => {
     await h2.docker('rm', '-f', ROUTER_NAME, PORT_HOLDER_NAME)
     await untilConnected()
     const address = await lab.readdress('h2')
-    await untilMatch(() => inRouter(h1, 'cat /var/lib/router/wg0.conf'), new RegExp(`Endpoint = ${address}:7840`))
+    await untilMatch(
+      () => inRouter(h1, 'cat /var/lib/router/wg0.conf'),
+      new RegExp(`Endpoint = ${address}:7840`),
+    )
     await untilConnected()
     await untilOverUdp()
   })
@@ -175,7 +199,10 @@ describe('the tunnel between two hosts', { skip: noLab() }, () => {
     await eventually(() => run(h1, 'host', 'rm', 'h2', '--yes'))
     await eventually(async () => {
       assert.doesNotMatch(await h1.docker('ps', '-a'), new RegExp(PORT_HOLDER_NAME))
-      assert.doesNotMatch(await inRouter(h1, 'ip link; cat /proc/[0-9]*/comm || true'), /wg0|wireguard/)
+      assert.doesNotMatch(
+        await inRouter(h1, 'ip link; cat /proc/[0-9]*/comm || true'),
+        /wg0|wireguard/,
+      )
     })
   })
 })

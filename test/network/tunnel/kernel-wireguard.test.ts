@@ -53,7 +53,9 @@ const guestFiles = (): Record<string, string> => {
   const spec = { image: IMAGE, uplink: uplink(1), labels: {} }
   const { Sysctls = {} } = routerContainerConfig(spec, { tun: false, ipv6: true }).HostConfig ?? {}
   return {
-    sysctls: Object.entries(Sysctls ?? {}).map(([name, value]) => `${name}=${value}\n`).join(''),
+    sysctls: Object.entries(Sysctls ?? {})
+      .map(([name, value]) => `${name}=${value}\n`)
+      .join(''),
     placeholder1: key(1),
     placeholder2: key(2),
     alone1: routerInput(1, []),
@@ -81,16 +83,27 @@ tar -C "$FOLDER" -cf - . | docker run --rm -i --network none --label "$LABEL" "$
 describe("the router with the kernel's WireGuard", { skip: process.arch !== 'x64' }, () => {
   let output = ''
   const observed = (name: string): string =>
-    new RegExp(`@${name} (.*)`).exec(output)?.[1]?.trim() ?? assert.fail(`no ${name} in:\n${output}`)
+    new RegExp(`@${name} (.*)`).exec(output)?.[1]?.trim() ??
+    assert.fail(`no ${name} in:\n${output}`)
 
   before(async () => {
     await buildTools(TOOLS, join(import.meta.dirname, '../../support/kernel-tools'))
     const folder = await mkdtemp(join(tmpdir(), NAME))
     try {
       await cp(join(import.meta.dirname, 'kernel'), folder, { recursive: true })
-      for (const [name, text] of Object.entries(guestFiles())) await writeFile(join(folder, name), text)
-      const env = { LABEL: `${TEST_LABEL}=${NAME}`, IMAGE, TOOLS, FOLDER: folder, PACK: PACK_PROGRAMS }
-      const { code, stdout, stderr } = await tryRun('bash', ['-ec', BOOT], { env, timeoutMs: 600_000 })
+      for (const [name, text] of Object.entries(guestFiles()))
+        await writeFile(join(folder, name), text)
+      const env = {
+        LABEL: `${TEST_LABEL}=${NAME}`,
+        IMAGE,
+        TOOLS,
+        FOLDER: folder,
+        PACK: PACK_PROGRAMS,
+      }
+      const { code, stdout, stderr } = await tryRun('bash', ['-ec', BOOT], {
+        env,
+        timeoutMs: 600_000,
+      })
       output = stdout + stderr
       assert.equal(code, 0, output)
     } finally {
@@ -100,15 +113,27 @@ describe("the router with the kernel's WireGuard", { skip: process.arch !== 'x64
   after(() => sweep(NAME))
 
   test('says what to do on a host that has neither the module nor /dev/net/tun', () => {
-    assert.match(observed('without-module'), /^tunnel-problem the kernel has no WireGuard.*modprobe wireguard/)
+    assert.match(
+      observed('without-module'),
+      /^tunnel-problem the kernel has no WireGuard.*modprobe wireguard/,
+    )
   })
 
   test("carries TCP with the sender's own address, in packets that fit a link of 1280 bytes", () => {
-    assert.deepEqual(['kind', 'tcp4', 'tcp6', 'fragments'].map(observed), ['wireguard', '10.210.0.11 300000', 'fd00::11 300000', '0'])
+    assert.deepEqual(['kind', 'tcp4', 'tcp6', 'fragments'].map(observed), [
+      'wireguard',
+      '10.210.0.11 300000',
+      'fd00::11 300000',
+      '0',
+    ])
   })
 
   test('delivers the first large datagram, although ICMP is filtered', () => {
-    assert.deepEqual(['udp-1472', 'udp-9000'].map(observed), ['10.210.0.11 1472', '10.210.0.11 9000'])
+    assert.deepEqual(['udp-1472', 'udp-9000', 'udp6-9000'].map(observed), [
+      '10.210.0.11 1472',
+      '10.210.0.11 9000',
+      'fd00::11 9000',
+    ])
   })
 
   test("adds a peer without resetting another one's entry", () => {
@@ -117,6 +142,10 @@ describe("the router with the kernel's WireGuard", { skip: process.arch !== 'x64
   })
 
   test('removes the interface with the tunnel, and replaces old peers by one with a new key', () => {
-    assert.deepEqual(['interfaces-without-tunnel', 'new-key', 'peers-with-new-key'].map(observed), ['eth0 eth1 lo', '10.210.0.11 1000', '1'])
+    assert.deepEqual(['interfaces-without-tunnel', 'new-key', 'peers-with-new-key'].map(observed), [
+      'eth0 eth1 lo',
+      '10.210.0.11 1000',
+      '1',
+    ])
   })
 })

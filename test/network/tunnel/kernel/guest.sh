@@ -80,9 +80,10 @@ ip route replace 172.22.0.0/24 dev host2 mtu lock 1280
 nft 'table ip link { chain output { type filter hook output priority 0; ip protocol icmp drop; }; }'
 report tcp4 send tcp 10.210.0.12 300000
 report tcp6 send tcp fd00::12 300000
+report udp-9000 send udp 10.210.0.12 9000
 report fragments fragments
 report udp-1472 send udp 10.210.0.12 1472
-report udp-9000 send udp 10.210.0.12 9000
+report udp6-9000 send udp fd00::12 9000
 
 apply 1 with-third
 report peers-with-third count_peers

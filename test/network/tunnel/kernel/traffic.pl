@@ -8,7 +8,7 @@ sub describe { ($_[0]->peerhost =~ s/^::ffff://r) . " $_[1]" }
 
 if ($mode eq 'serve') {
   my $tcp = IO::Socket::IP->new(LocalHost => '::', LocalPort => 7, V6Only => 0, Listen => 8) or die $@;
-  my $udp = IO::Socket::IP->new(LocalHost => '0.0.0.0', LocalPort => 7, Proto => 'udp') or die $@;
+  my $udp = IO::Socket::IP->new(LocalHost => '::', LocalPort => 7, V6Only => 0, Proto => 'udp') or die $@;
   exit if fork;
   if (fork) {
     while (my $client = $tcp->accept) { local $/; print $client describe($client, length <$client>) }
