@@ -44,9 +44,11 @@ export const joinNamespaces = (task: Task, replica: Replica, context = NO_OWNERS
   const names = namespaceOwners(replica.spec)
   if (names.length === 0 || replica.intent !== 'run') return task
   const owners = findOwners(replica, context)
+  // `serfnode create` starts no owner, and needs only their containers.
+  const awaited = names.filter((name) => task.desiredState !== 'created' || !owners.has(name))
   const dependencies = [
     ...task.dependencies,
-    ...names.flatMap((name) => awaitOwner(replica.spec, name, owners.get(name), context)),
+    ...awaited.flatMap((name) => awaitOwner(replica.spec, name, owners.get(name), context)),
   ]
   if (owners.size < names.length) return { ...task, dependencies, joins: [], desired: undefined }
   const ids = new Map([...owners].map(([name, { id }]) => [name, id]))
