@@ -15,7 +15,7 @@ import { noLab } from '../../support/lab/requirements.ts'
 const PROJECTS = join(import.meta.dirname, 'projects')
 
 /** The number of containers of each project that every supported engine can create. */
-const PORTABLE_PROJECTS = { values: 12, limits: 10, mounts: 7 }
+const PORTABLE_PROJECTS = { values: 12, limits: 10, mounts: 7, networks: 10 }
 
 const assertAgreement = async (run: RunProgram, folder: string, containers: number) => {
   const withBase: RunProgram = (line) => run(['env', `BASE=${BASE}`, ...line])

@@ -9,9 +9,6 @@ import { ROOT } from '../../support/docs.ts'
 
 const PROJECTS = join(import.meta.dirname, 'projects')
 
-/** All services share one network, so these differ by design. */
-const NETWORK_KEYS = ['dns_opt', 'dns_search', 'links', 'mac_address', 'networks', 'ports']
-
 /** The engines of the tests refuse these: they need a real-time kernel, or XFS with quotas. */
 const KEYS_THAT_NO_ENGINE_RUNS = ['cpu_rt_period', 'cpu_rt_runtime', 'storage_opt']
 
@@ -31,7 +28,7 @@ describe('the comparison with Docker Compose', () => {
           support.level !== 'ignored' && (support.level !== 'rejected' || support.findRejected),
       )
       .map(({ key }) => key)
-    assert.deepEqual(unused.sort(), [...NETWORK_KEYS, ...KEYS_THAT_NO_ENGINE_RUNS].sort())
+    assert.deepEqual(unused.sort(), KEYS_THAT_NO_ENGINE_RUNS)
   })
 
   test('allows only the differences that the migration page explains', () => {

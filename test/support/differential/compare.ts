@@ -1,5 +1,5 @@
-// Lets the real Docker Compose and Serfnode each create the containers of a project on one engine, and
-// compares them. No container of the project is started.
+// Lets the real Docker Compose and Serfnode each create the containers and networks of a project on one
+// engine, and compares them. No container of the project is started.
 import { join } from 'node:path'
 import { DIST } from '../../../scripts/setup/paths.ts'
 import type { ProcessResult } from '../../../scripts/setup/run.ts'
@@ -42,12 +42,13 @@ export const compareWithCompose = async (
   run: RunProgram,
   location: ProjectLocation,
 ): Promise<Comparison> => {
-  const { name, services } = await readWithCompose(run, location)
+  const project = await readWithCompose(run, location)
+  const { name } = project
   const compose = await createAndInspect(run, inProject(location, [await realCompose()]), name)
   const serfnode = await createAndInspect(run, inProject(location, SERFNODE), name)
   return {
     containers: [...compose.keys()].filter((object) => object.startsWith('container ')).length,
-    differences: findDifferences({ compose, serfnode }, services),
+    differences: findDifferences({ compose, serfnode }, project),
   }
 }
 
@@ -65,7 +66,11 @@ const createAndInspect = async (
   }
   try {
     await output(run, [...tool, 'create'])
-    return toSnapshot(await inspect('container', 'ls', '-a'), await inspect('volume', 'ls'))
+    return toSnapshot(
+      await inspect('container', 'ls', '-a'),
+      await inspect('volume', 'ls'),
+      await inspect('network', 'ls'),
+    )
   } finally {
     await run([...tool, 'down', '-v'])
   }

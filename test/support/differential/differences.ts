@@ -1,16 +1,11 @@
 // Compares two snapshots, except for the differences that docs/migrate/from-compose.md explains.
 import { isDeepStrictEqual } from 'node:util'
-import type { ComposeService } from '../../../src/spec/compose/model.ts'
+import type { ComposeProject, ComposeService } from '../../../src/spec/compose/model.ts'
+import type { Difference, KnownDifference } from './known-difference.ts'
+import { NETWORK_DIFFERENCES } from './network-differences.ts'
 import type { Fields, Snapshot } from './snapshot.ts'
 
-export type Difference = { object: string; field: string; compose: unknown; serfnode: unknown }
-
-type KnownDifference = {
-  /** How the page names it. */
-  name: string
-  /** `service` is the container's service as Compose reads it. */
-  covers(difference: Difference, service: ComposeService): boolean
-}
+export type { Difference }
 
 const fieldMatches =
   (pattern: RegExp): KnownDifference['covers'] =>
@@ -47,36 +42,22 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
       (field === 'HostConfig.VolumesFrom' ||
         (/^Mounts\..*\.RW$/.test(field) && serfnode === false)),
   },
-  {
-    name: 'NetworkMode',
-    covers: ({ field, compose }) =>
-      /^HostConfig\.(Links|DnsSearch|DnsOptions|Dns)$/.test(field) ||
-      (field === 'HostConfig.NetworkMode' && compose !== 'host' && compose !== 'none'),
-  },
-  {
-    name: 'PortBindings',
-    covers: ({ field }, { ports = [] }) =>
-      field.startsWith('HostConfig.PortBindings.') ||
-      ports.some(({ target, protocol }) => field === `Config.ExposedPorts.${target}/${protocol}`),
-  },
+  ...NETWORK_DIFFERENCES,
 ]
-
-/** Part of the difference `PortBindings`. */
-const PORT_PUBLISHER = /^container .+_ports$/
 
 export const findDifferences = (
   snapshots: { compose: Snapshot; serfnode: Snapshot },
-  services: Readonly<Record<string, ComposeService>>,
+  project: ComposeProject,
 ): Difference[] =>
   allKeys(snapshots.compose, snapshots.serfnode).flatMap((object) => {
     const [compose, serfnode] = [snapshots.compose.get(object), snapshots.serfnode.get(object)]
-    if (!compose && PORT_PUBLISHER.test(object)) return []
     if (!compose || !serfnode) {
       return { object, field: 'exists', compose: Boolean(compose), serfnode: Boolean(serfnode) }
     }
-    const service = services[String(compose.get('Config.Labels.com.docker.compose.service'))] ?? {}
+    const service =
+      project.services[String(compose.get('Config.Labels.com.docker.compose.service'))] ?? {}
     return compareFields(object, compose, serfnode).filter(
-      (difference) => !KNOWN_DIFFERENCES.some(({ covers }) => covers(difference, service)),
+      (difference) => !KNOWN_DIFFERENCES.some(({ covers }) => covers(difference, service, project)),
     )
   })
 

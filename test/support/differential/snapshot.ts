@@ -4,7 +4,7 @@
 /** Values by dotted path. Empty values are absent. */
 export type Fields = Map<string, unknown>
 
-/** Fields by container or volume. */
+/** Fields by container, volume or network. */
 export type Snapshot = Map<string, Fields>
 
 type Json = Record<string, unknown>
@@ -26,6 +26,7 @@ export type InspectedContainer = {
     Mounts?: (Json & { Target: string })[]
   }
   Mounts: InspectedMount[]
+  NetworkSettings: { Networks: Record<string, Json & { Aliases?: string[] | null }> }
 }
 
 export type InspectedVolume = {
@@ -35,14 +36,18 @@ export type InspectedVolume = {
   Options: Json | null
 }
 
+export type InspectedNetwork = Json & { Name: string; IPAM: Json & { Config: Json[] | null } }
+
 /** Lists whose order means nothing. Compose builds some from maps, in random order. */
-const SETS = /^HostConfig\.(Ulimits|ExtraHosts|CapAdd|CapDrop|DeviceRequests|VolumesFrom)$/
+const SETS =
+  /^HostConfig\.(Ulimits|ExtraHosts|CapAdd|CapDrop|DeviceRequests|VolumesFrom)$|\.(Aliases|Links)$/
 
 const RANDOM_VOLUME_NAME = /[0-9a-f]{64}/g
 
 export const toSnapshot = (
   containers: readonly InspectedContainer[],
   volumes: readonly InspectedVolume[],
+  networks: readonly InspectedNetwork[],
 ): Snapshot => {
   const withoutIds = (container: InspectedContainer): InspectedContainer => {
     let text = JSON.stringify({ ...container, Image: container.Image.slice(0, 19) })
@@ -62,8 +67,45 @@ export const toSnapshot = (
       ({ Name, Driver, Labels, Options }) =>
         [`volume ${Name}`, flatten({ Driver, Labels, Options })] as const,
     ),
+    ...networks.map(
+      (network) => [`network ${network.Name}`, flatten(describeNetwork(network))] as const,
+    ),
   ])
 }
+
+const describeNetwork = (network: InspectedNetwork): Json => {
+  const { Driver, Scope, Internal, Attachable, EnableIPv6, Options, Labels, IPAM } = network
+  const pools = (IPAM.Config ?? []).map((pool) => [
+    String(pool['Subnet']).includes(':') ? 'v6' : 'v4',
+    pool,
+  ])
+  return {
+    ...{ Driver, Scope, Internal, Attachable, EnableIPv6, Options, Labels },
+    IPAM: { ...IPAM, Config: Object.fromEntries(pools) },
+  }
+}
+
+/**
+ * What was asked for; the rest is empty until the container starts. `containerMac` is the older way
+ * to ask for the MAC address of the primary endpoint.
+ */
+const describeEndpoint = (
+  {
+    Aliases,
+    IPAMConfig,
+    Links,
+    DriverOpts,
+    MacAddress,
+    GwPriority,
+  }: InspectedContainer['NetworkSettings']['Networks'][string],
+  containerMac: unknown,
+): Json => ({
+  IsConnected: true,
+  // The engine adds the container's id at times.
+  Aliases: [...new Set(Aliases)].filter((alias) => !alias.startsWith('id of ')),
+  MacAddress: MacAddress || containerMac || undefined,
+  ...{ IPAMConfig, Links, DriverOpts, GwPriority },
+})
 
 const describeContainer = (container: InspectedContainer): Json => {
   const { Image, Path, Args, Config, HostConfig } = container
@@ -73,7 +115,7 @@ const describeContainer = (container: InspectedContainer): Json => {
     Image,
     Path,
     Args,
-    Config: { ...Config, Env: Object.fromEntries(variables) },
+    Config: { ...Config, MacAddress: undefined, Env: Object.fromEntries(variables) },
     HostConfig: {
       ...hostConfig,
       // The engine treats these spellings alike.
@@ -84,6 +126,12 @@ const describeContainer = (container: InspectedContainer): Json => {
         Object.fromEntries(flatten(request)),
       ),
     },
+    Networks: Object.fromEntries(
+      Object.entries(container.NetworkSettings.Networks).map(([name, endpoint]) => [
+        name,
+        describeEndpoint(endpoint, name === HostConfig['NetworkMode'] && Config['MacAddress']),
+      ]),
+    ),
     Mounts: Object.fromEntries(
       container.Mounts.map((mount) => [mount.Destination, describeMount(mount, HostConfig)]),
     ),
