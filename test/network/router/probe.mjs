@@ -1,4 +1,5 @@
 // The servers and clients of the router's tests. It runs in containers, and prints JSON.
+import { spawnSync } from 'node:child_process'
 import { createSocket } from 'node:dgram'
 import { Resolver } from 'node:dns/promises'
 import { once } from 'node:events'
@@ -45,14 +46,17 @@ const commands = {
   hold: async (host, count) => {
     const sockets = []
     const openMore = async () => {
-      while (sockets.length < Number(count)) await sockets[sockets.push(open(host, 80)) - 1]
+      while (sockets.length < Number(count)) {
+        const opening = open(host, 80, 600_000)
+        sockets.push(opening)
+        await opening
+      }
     }
-    await Promise.all(Array.from({ length: 50 }, openMore))
+    await Promise.all(Array.from({ length: 500 }, openMore))
     console.log('"open"')
     await once(process.stdin, 'data')
-    let working = 0
-    for (const { socket } of await Promise.all(sockets)) if (await echoes(socket)) working++
-    return working
+    const results = await Promise.all(sockets.map(async (opened) => echoes((await opened).socket)))
+    return results.filter(Boolean).length
   },
   /** Always from the same port, so that each call continues the same flow. */
   udp: (host) =>
@@ -62,8 +66,7 @@ const commands = {
       socket.bind(4000, () => socket.connect(80, host, () => socket.send('x')))
       setTimeout(resolve, 5000, 'silence')
     }),
-  ping: async (host) => {
-    const { spawnSync } = await import('node:child_process')
+  ping: (host) => {
     const program = `use Socket; socket(S, AF_INET, SOCK_RAW, 1); alarm 20;
       connect(S, pack_sockaddr_in(0, inet_aton(shift))); send(S, pack('H*', '0800f7ff00000000'), 0);
       recv(S, $_, 99, 0); exit ord substr $_, 20`
