@@ -3,6 +3,7 @@ import { describe, test } from 'node:test'
 import {
   addressAt,
   contains,
+  createRangeLookup,
   isAddress,
   isCidr,
   normalizeIp,
@@ -48,4 +49,11 @@ describe('IP arithmetic', () => {
     assert.equal(normalizeIp('64:ff9b::10.0.0.1'), '64:ff9b::a00:1')
     assert.equal(normalizeIp('10.0.0.7/24'), '10.0.0.0/24')
   })
+})
+
+test('a range lookup finds the first range that holds all of an address or a range', () => {
+  const find = createRangeLookup(['10.0.1.0/24', '10.0.0.0/16', '::/64'], String)
+  assert.equal(find('10.0.1.255'), '10.0.1.0/24')
+  assert.equal(find('10.0.0.0/23'), '10.0.0.0/16')
+  assert.equal(find('10.1.0.0'), undefined)
 })

@@ -106,7 +106,7 @@ export const openFixture = async (id: string, octet: number) => {
       ...['run', '-d', '--name', named(name), ...label, '--label', 'io.serfnode.helper=test'],
       ...['--network', named(place), '--ip', at(place, host)],
       ...(place === 'front' ? ['--ip6', at6(host)] : []),
-      ...['--cap-add', 'NET_ADMIN', '--device', '/dev/net/tun', '--ulimit', 'nofile=20000'],
+      ...['--cap-add', 'NET_ADMIN', '--device', '/dev/net/tun'],
       ...['--sysctl', 'net.ipv6.conf.all.disable_ipv6=0', '--tmpfs', '/serfnode'],
       ...['-v', `${join(import.meta.dirname, 'probe.mjs')}:/probe.mjs:ro`],
       ...['--entrypoint', 'env', IMAGE, ...command],

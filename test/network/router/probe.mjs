@@ -30,7 +30,7 @@ const commands = {
     createServer((socket) => {
       socket.on('error', () => {}).write(`${name} ${plain(socket.remoteAddress)}`)
       socket.pipe(socket)
-    }).listen({ port: 80, backlog: 4096 })
+    }).listen(80)
     for (const address of addresses) {
       const udp = createSocket(isIPv6(address) ? 'udp6' : 'udp4')
       udp.on('message', (_, from) => udp.send(`${name} ${from.address}`, from.port, from.address))
@@ -44,18 +44,10 @@ const commands = {
     Promise.all(Array.from({ length: Number(count) }, async () => (await open(host, 80)).answer)),
   /** Opens connections, and after a line on stdin counts those that still work. */
   hold: async (host, count) => {
-    const sockets = []
-    const openMore = async () => {
-      while (sockets.length < Number(count)) {
-        const opening = open(host, 80, 600_000)
-        sockets.push(opening)
-        await opening
-      }
-    }
-    await Promise.all(Array.from({ length: 500 }, openMore))
+    const opened = await Promise.all(Array.from({ length: Number(count) }, () => open(host, 80, 0)))
     console.log('"open"')
     await once(process.stdin, 'data')
-    const results = await Promise.all(sockets.map(async (opened) => echoes((await opened).socket)))
+    const results = await Promise.all(opened.map(({ socket }) => echoes(socket)))
     return results.filter(Boolean).length
   },
   /** Always from the same port, so that each call continues the same flow. */
@@ -76,6 +68,16 @@ const commands = {
     const resolver = new Resolver({ timeout: 10_000, tries: 1 })
     resolver.setServers([server])
     return resolver.resolve(name, type).catch(({ code }) => code)
+  },
+  /** The response code and the number of questions in the answer to an EDNS query for `name`. */
+  dnsHeader: async (server, name) => {
+    const labels = name.split('.').map((label) => String.fromCharCode(label.length) + label)
+    const question = Buffer.from(labels.join('')).toString('hex')
+    const query = `000101000001000000000001${question}00000100010000290400000000000000`
+    const socket = createSocket('udp4')
+    socket.send(Buffer.from(query, 'hex'), 53, server)
+    const [answer] = await once(socket, 'message')
+    return { code: answer[3] & 15, questions: answer.readUInt16BE(4) }
   },
   /** Asks until a line arrives on stdin, and returns the distinct results. */
   keepAsking: async (server, name) => {

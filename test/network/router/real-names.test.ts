@@ -12,6 +12,7 @@ describe('a real router', () => {
   const front = (host: number): string => lab.at('front', host)
   const back = (host: number): string => lab.at('back', host)
   const PUBLIC = '192.0.2.7'
+  const REFUSED = { code: 5, questions: 1 }
 
   const lookUp = (client: string, name: string, type = 'A'): Promise<unknown> =>
     lab.ask(client, 'dns', client === 'db' ? back(2) : front(2), type, name)
@@ -88,14 +89,14 @@ describe('a real router', () => {
     assert.deepEqual(await lookUp('client', 'WEB'), [front(100)])
     assert.deepEqual(await lookUp('web', 'web'), [front(11)])
     assert.deepEqual(await lookUp('db', 'web'), [back(100)])
-    assert.equal(await lookUp('stranger', 'web'), 'EREFUSED')
+    assert.deepEqual(await lab.ask('stranger', 'dnsHeader', front(2), 'web'), REFUSED)
     assert.deepEqual(await lookUp('client', `60.1.232.10.in-addr.arpa`, 'PTR'), ['far'])
   })
 
   test('has no data of another type for a known name, whatever happens to other names', async () => {
     assert.equal(await lookUp('client', 'v6.example.com'), 'ENODATA')
     for (const client of ['web', 'db']) assert.equal(await lookUp(client, 'web', 'AAAA'), 'ENODATA')
-    assert.equal(await lookUp('web', 'example.com'), 'EREFUSED')
+    assert.deepEqual(await lab.ask('web', 'dnsHeader', front(2), 'example.com'), REFUSED)
     assert.equal(await lookUp('db', 'other.test'), 'ENOTFOUND')
   })
 

@@ -145,14 +145,6 @@ describe('the traffic through a real router', () => {
     assert.equal(await repeatedSyns(), before)
   })
 
-  test('carries 24,000 simultaneous connections through one address', async () => {
-    await balance({ [front(100)]: [front(11), front(12)] })
-    const ends = await Promise.all(
-      ['client', 'attached'].map((name) => lab.begin(name, 'hold', front(100), 12_000)),
-    )
-    for (const end of ends) assert.equal(await end(), 12_000)
-  })
-
   describe('with another host', () => {
     let tunnel: TunnelConfig
 

@@ -10,7 +10,7 @@ import {
 } from '../../../src/network/router/router-container.ts'
 
 /** The hash of each version. Change an entry only while no release has that version. */
-const HASHES: Record<string, string> = { 1: 'HASH' }
+const HASHES: Record<string, string> = { 1: 'b18eca85cf0e6244' }
 
 test("the router's version changes with its scripts and its container's settings", () => {
   const folder = join(import.meta.dirname, '../../../image/rootfs', ROUTER_SCRIPTS)
@@ -18,7 +18,10 @@ test("the router's version changes with its scripts and its container's settings
     readFileSync(join(folder, name), 'utf8'),
   )
   const uplink = { network: 'n', address: 'a', gateway: 'g', subnet: 's', node: 'o' }
-  const settings = routerContainerConfig({ image: 'i', uplink, labels: {} }, { tun: true, ipv6: true })
+  const settings = routerContainerConfig(
+    { image: 'i', uplink, labels: {} },
+    { tun: true, ipv6: true },
+  )
   const hash = stableHash({ scripts, settings })
   assert.equal(
     hash,
