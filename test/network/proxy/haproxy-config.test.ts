@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import type { ProxySpec } from '../../../src/network/proxy/haproxy-backends.ts'
 import { renderHaproxyConfig } from '../../../src/network/proxy/haproxy-config.ts'
+import { planRuntimeCommands } from '../../../src/network/proxy/haproxy-runtime-api.ts'
 import { fakeEndpoint } from './fake-endpoint.ts'
 
 const render = (spec: Partial<ProxySpec>): string => {
@@ -56,5 +57,14 @@ describe('the HAProxy configuration', () => {
     assert.equal(text.match(/use_backend/g)?.length, 1)
     assert.match(text, /server s 172\.17\.0\.2:5432/)
     assert.doesNotMatch(render({ served }), /7840/)
+  })
+
+  test("passes the tunnel's TCP fallback to the agent, also after a runtime update", () => {
+    const served = { host: '::', port: 7840, address: '', ports: [], tunnelSocket: '/t.sock' }
+    const text = render({ served, certificate: '/c.pem', serviceAddress: '172.18.255.254' })
+    const [, backend = ''] = /use_backend (\S+) if { ssl_fc_sni tunnel\./.exec(text) ?? []
+    assert.match(text, new RegExp(`^backend ${backend}\n  server s unix@/t.sock$`, 'm'))
+    const servers = new Map([['s', { isEnabled: true, address: '-:0' }]])
+    assert.deepEqual(planRuntimeCommands([], new Map([[backend, servers]])), [])
   })
 })
