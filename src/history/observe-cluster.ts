@@ -5,7 +5,6 @@ import { isDown } from '../scheduler/liveness.ts'
 import { groupByService, isOwnerUp, type Slot } from '../scheduler/slots.ts'
 import { hostName, type ServiceRecord } from '../scheduler/state.ts'
 import type { ClusterView } from '../scheduler/view.ts'
-import { isOneOffSpec } from '../spec/service/service-spec.ts'
 import type { Observation, Observations, StatusLevel } from './timeline.ts'
 
 /** `text` follows the subject's name. Undefined for a transient state. */
@@ -28,7 +27,7 @@ export const observeCluster = (view: ClusterView): Observations => {
   }
   const slotsByService = groupByService(view.slots)
   for (const [serviceKey, service] of view.state.services) {
-    if (isOneOffSpec(service.spec)) continue
+    if (service.spec.one_off_of !== undefined) continue
     const subject = { name: serviceKey, about: [`service/${serviceKey}`] }
     add(subject, 'version', describeVersion(service))
     if (!service.spec.placement.is_global) add(subject, 'count', describeCount(service))
