@@ -24,7 +24,7 @@ const SHOP = {
     db: {
       ...serving('db'),
       ...quick,
-      networks: { back: { ipv4_address: '10.77.0.10' } },
+      networks: { back: { ipv4_address: '10.99.7.10' } },
       deploy: on('h1'),
     },
     web: {
@@ -49,7 +49,7 @@ const SHOP = {
       deploy: on('h2'),
     },
   },
-  networks: { back: { internal: true, ipam: { config: [{ subnet: '10.77.0.0/24' }] } } },
+  networks: { back: { internal: true, ipam: { config: [{ subnet: '10.99.7.0/24' }] } } },
 }
 const BLOG = {
   name: 'blog',
@@ -88,7 +88,7 @@ describe('one-off containers, down and leave on two hosts', { skip: noLab() }, (
       compose('run', '--rm', '--no-deps', '--entrypoint', 'hostname', 'db', '-i'),
       run(h1, 'up', '-f', BLOG_FILE),
     ])
-    assert.match(address, /^10\.77\.0\.\d+$/)
+    assert.match(address, /^10\.99\.7\.\d+$/)
     const networks = await h1.docker('network', 'ls', '-f', 'type=custom', '--format', '{{.Name}}')
     assert.deepEqual(networks.split('\n').sort(), ['blog_default', 'serfnode', 'shop_back'])
     assert.equal(await run(h1, 'compose', 'ls', '-q'), 'blog')
@@ -106,7 +106,7 @@ describe('one-off containers, down and leave on two hosts', { skip: noLab() }, (
   })
 
   test('a one-off container does not take the fixed address of its service', async () => {
-    assert.equal(await ask('db', '10.77.0.10', 'db', 'web', 'api'), 'db db web unknown')
+    assert.equal(await ask('db', '10.99.7.10', 'db', 'web', 'api'), 'db db web unknown')
   })
 
   test('only with --use-aliases it answers to the names of its service', async () => {
@@ -149,12 +149,12 @@ describe('one-off containers, down and leave on two hosts', { skip: noLab() }, (
       stderr,
       /^ Network shop_back Removed\n Network shop_default Resource is still in use$/m,
     )
-    assert.doesNotMatch(await snapshot(h1), /shop|8080|10\.77\./)
+    assert.doesNotMatch(await snapshot(h1), /shop|8080|10\.99\./)
     assert.match(await h2.docker('exec', 'plain', 'getent', 'hosts', 'plain'), /plain/)
 
     const second = await commandOn(h1, ['compose', '-f', SHOP_FILE, 'down', '--remove-orphans'])
     assert.match(second.stderr, /^ Network shop_default Removed$/m)
-    assert.doesNotMatch(await snapshot(h2), /shop|8080|10\.77\.|plain|named/)
+    assert.doesNotMatch(await snapshot(h2), /shop|8080|10\.99\.|plain|named/)
   })
 
   test('leave restores a host whose node is stopped', async () => {

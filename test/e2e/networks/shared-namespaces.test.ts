@@ -20,9 +20,11 @@ const RESOLVER = `use IO::Socket;
       . ($isA ? pack('n3NnC4', 0xc00c, 1, 1, 0, 4, 192, 0, 2, 7) : ''));
   }`
 
-const ASK_SERVER = `const resolver = new (require('dns/promises').Resolver)({ timeout: 5000, tries: 1 })
-  resolver.setServers([process.argv[1]])
-  resolver.resolve4(process.argv[2]).then(String, (error) => error.code).then(console.log)`
+/** Prints the code with which a DNS server answers a query for tracker.example. */
+const ASK_SERVER = `$s = IO::Socket::INET->new(PeerAddr => "$ARGV[0]:53", Proto => 'udp'); alarm 20;
+  $s->send(pack('n6 (C/a)3 n2', 1, 0x100, 1, 0, 0, 0, 'tracker', 'example', '', 1, 1));
+  $s->recv($answer, 512); print unpack('x3 C', $answer) & 15`
+const REFUSED = '5'
 
 const CONNECT = `print IO::Socket::INET->new(PeerAddr => $ARGV[0], Timeout => 2) ? 'open' : 'closed'`
 
@@ -101,10 +103,7 @@ describe('services that share namespaces', { skip: noLab() }, () => {
   test("the joiner's other queries go to the owner's DNS server, and the router refuses them", async () => {
     assert.match(await inside('app', ['getent', 'hosts', 'tracker.example']), /^192\.0\.2\.7 /)
     const router = await h1.docker('inspect', '-f', '{{index .HostConfig.Dns 0}}', 'shop-vpn-1')
-    assert.equal(
-      await inside('app', ['node', '-e', ASK_SERVER, router, 'tracker.example']),
-      'EREFUSED',
-    )
+    assert.equal(await inside('app', ['perl', '-MIO::Socket', '-e', ASK_SERVER, router]), REFUSED)
   })
 
   test('the router is no way out of the namespace', async () => {
