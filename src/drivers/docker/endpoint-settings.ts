@@ -1,5 +1,6 @@
 // A container's settings on one network, for a create request and for `connectNetwork`.
 import type { ContainerCreate, EndpointSettings } from './container-types.ts'
+import { DockerError } from './errors.ts'
 import type { EngineConnection } from './transport/connection.ts'
 
 export type EndpointOptions = {
@@ -10,7 +11,7 @@ export type EndpointOptions = {
   aliases?: readonly string[] | undefined
   /** `CONTAINER:ALIAS`. */
   links?: readonly string[] | undefined
-  /** Before API 1.44 it takes effect only on the network with which the container is created. */
+  /** Before API 1.44 it is possible only on the network with which the container is created. */
   macAddress?: string | undefined
   driverOptions?: Readonly<Record<string, string>> | undefined
   /** The network with the highest one gets the default route. Ignored before API 1.48. */
@@ -19,6 +20,9 @@ export type EndpointOptions = {
 
 /** Docker 25 moved the MAC address from the container to its endpoints. */
 const ENDPOINT_MAC_API_MINOR = 44
+const INTERFACE_NAME_API_MINOR = 48
+
+export const INTERFACE_NAME_OPTION = 'com.docker.network.endpoint.ifname'
 
 export const toEndpointSettings = (options: EndpointOptions): EndpointSettings => {
   const { address, address6, linkLocalAddresses, aliases, links } = options
@@ -38,13 +42,47 @@ export const toEndpointSettings = (options: EndpointOptions): EndpointSettings =
   }
 }
 
-/** Repeats the MAC address of the first network where an older engine looks for it. */
-export const placeMacAddress = async (
+/** Checks the first network's settings, and repeats its MAC address where an older engine looks. */
+export const prepareEndpoint = async (
   engine: Pick<EngineConnection, 'apiVersion'>,
+  operation: string,
   body: ContainerCreate,
 ): Promise<ContainerCreate> => {
-  const MacAddress = Object.values(body.NetworkingConfig?.EndpointsConfig ?? {})[0]?.MacAddress
-  if (!MacAddress) return body
-  const minor = Number((await engine.apiVersion()).split('.')[1])
-  return minor < ENDPOINT_MAC_API_MINOR ? { ...body, MacAddress } : body
+  const [{ MacAddress, DriverOpts } = {}] = Object.values(
+    body.NetworkingConfig?.EndpointsConfig ?? {},
+  )
+  await checkInterfaceName(engine, operation, DriverOpts)
+  const isOnContainer = MacAddress && (await apiMinor(engine)) < ENDPOINT_MAC_API_MINOR
+  return isOnContainer ? { ...body, MacAddress } : body
 }
+
+/** Rejects if the engine would ignore one of the settings for a further network. */
+export const checkConnection = async (
+  engine: Pick<EngineConnection, 'apiVersion' | 'isPodman'>,
+  operation: string,
+  { macAddress, driverOptions }: EndpointOptions,
+): Promise<void> => {
+  await checkInterfaceName(engine, operation, driverOptions)
+  if (!macAddress || (await engine.isPodman())) return
+  if ((await apiMinor(engine)) >= ENDPOINT_MAC_API_MINOR) return
+  throw new DockerError(
+    'bad-request',
+    `${operation}: before Docker 25, only the first network of a container can have a mac_address; give this network the highest priority`,
+  )
+}
+
+const checkInterfaceName = async (
+  engine: Pick<EngineConnection, 'apiVersion'>,
+  operation: string,
+  driverOptions: EndpointOptions['driverOptions'] | null,
+): Promise<void> => {
+  if (!driverOptions?.[INTERFACE_NAME_OPTION]) return
+  if ((await apiMinor(engine)) >= INTERFACE_NAME_API_MINOR) return
+  throw new DockerError(
+    'bad-request',
+    `${operation}: interface_name needs Docker 28 or later; remove it, or upgrade the engine`,
+  )
+}
+
+const apiMinor = async (engine: Pick<EngineConnection, 'apiVersion'>): Promise<number> =>
+  Number((await engine.apiVersion()).split('.')[1])

@@ -1,7 +1,10 @@
 // The network settings of a service's container, as Compose makes them, but with the addresses that
 // the host has leased and with its router as the DNS server. Pure.
 import type { ContainerCreate } from '../../drivers/docker/container-types.ts'
-import { toEndpointSettings } from '../../drivers/docker/endpoint-settings.ts'
+import {
+  INTERFACE_NAME_OPTION,
+  toEndpointSettings,
+} from '../../drivers/docker/endpoint-settings.ts'
 import type { NetworkAttachment } from '../../spec/service/networking.ts'
 import type { ServiceSpec } from '../../spec/service/service-spec.ts'
 import { LABEL } from '../labels.ts'
@@ -29,8 +32,6 @@ export type ServiceContainer = {
   /** Whether it answers to the names of its service. */
   usesAliases: boolean
 }
-
-const INTERFACE_NAME_OPTION = 'com.docker.network.endpoint.ifname'
 
 export const planContainerNetworks = (
   container: ServiceContainer,

@@ -38,7 +38,7 @@ const node = (script: string) => ({
 })
 const idle = { image: BASE, command: 'sleep 1d', stop_signal: 'SIGKILL' }
 
-const shopFile = ({ text = 'one', mtu = 1400, networks = {} } = {}) => ({
+const shopFile = ({ text = 'one', mtu = 1400, caches = 1, networks = {} } = {}) => ({
   services: {
     web: { ...serving(text), restart: 'always' },
     client: {
@@ -58,6 +58,8 @@ const shopFile = ({ text = 'one', mtu = 1400, networks = {} } = {}) => ({
       volumes: ['/data'],
       networks: { back: { ipv4_address: '172.31.7.10', ipv6_address: 'fd00:7::10' } },
     },
+    // It holds its service's address while it has one replica, and gets a virtual one with two.
+    cache: { ...serving('cache'), restart: 'always', volumes: ['/data'], scale: caches },
     printer: {
       ...idle,
       restart: 'always',
@@ -166,6 +168,18 @@ describe('the Docker networks of a project', { skip: noLab() }, () => {
     const requests: TimedRequest[] = (await load).split('\n').map((line) => JSON.parse(line))
     assert.deepEqual(lostRequests(requests), [])
     assert.deepEqual([...new Set(requests.map(({ text }) => text?.split(' ')[0]))], ['one', 'two'])
+  })
+
+  test('a service keeps its address and its data when it is scaled up and back', async () => {
+    const address = () => inside('client', 'getent', 'hosts', 'cache')
+    const before = await address()
+    await inside('cache', 'sh', '-c', 'echo kept > /data/file')
+    for (const caches of [2, 1]) {
+      await up(host, shopFile({ text: 'two', caches }))
+      assert.equal(await address(), before)
+      assert.match(await get('http://cache'), /^cache /)
+      assert.equal(await inside('cache', 'cat', '/data/file'), 'kept')
+    }
   })
 
   test('a change of a network is refused while a container of the user is on it', async () => {

@@ -1,6 +1,6 @@
 import * as v from 'valibot'
 import type { ContainerCreate, ContainerInspect, ContainerSummary } from '../container-types.ts'
-import { placeMacAddress } from '../endpoint-settings.ts'
+import { prepareEndpoint } from '../endpoint-settings.ts'
 import type { EngineCall, EngineConnection } from '../transport/connection.ts'
 import {
   engineDocument,
@@ -125,7 +125,11 @@ export const createContainerApi = (engine: EngineConnection): ContainerApi => {
         method: 'POST',
         path,
         query,
-        json: await prepareMounts(engine, operation, await placeMacAddress(engine, body)),
+        json: await prepareMounts(
+          engine,
+          operation,
+          await prepareEndpoint(engine, operation, body),
+        ),
         timeoutMs: writeTimeoutMs,
       })
       return parseResponse(operation, CreatedContainerSchema, response)

@@ -1,5 +1,5 @@
 import * as v from 'valibot'
-import { type EndpointOptions, toEndpointSettings } from '../endpoint-settings.ts'
+import { checkConnection, type EndpointOptions, toEndpointSettings } from '../endpoint-settings.ts'
 import type { EngineConnection } from '../transport/connection.ts'
 import {
   CreatedSchema,
@@ -80,6 +80,7 @@ const NetworkListSchema = engineList(NetworkSchema)
 
 export const createNetworkApi = ({
   json,
+  apiVersion,
   isPodman,
   writeTimeoutMs: timeoutMs,
 }: EngineConnection): NetworkApi => ({
@@ -131,6 +132,7 @@ export const createNetworkApi = ({
     const body = { Container: container, EndpointConfig: toEndpointSettings(options) }
     const path = apiPath('networks', id, 'connect')
     const operation = `connect container ${container} to network ${id}`
+    await checkConnection({ apiVersion, isPodman }, operation, options)
     await json({ operation, method: 'POST', path, json: body, timeoutMs })
   },
 
