@@ -3,7 +3,8 @@
 //
 // The table must cope with a dead replica by itself, because the node may be away. A connection's
 // first SYN is tracked for only a second, so the client's repeated SYN passes the NAT chains again.
-// It is recognized by its sequence number, and goes to the next replica, or else to the holder.
+// It is recognized by its sequence number, and goes to the next replica. If there is none, or that
+// one is silent too, it goes to the holder.
 import { type IpFamily, ipFamily, normalizeIp } from '../../lib/ip.ts'
 import type { PortRoute } from './port-route.ts'
 
@@ -11,8 +12,7 @@ const FAMILIES = [4, 6] as const
 const IP = { 4: 'ip', 6: 'ip6' } as const
 const ICMP = { 4: 'icmp', 6: 'icmpv6' } as const
 
-/** One less than `dstnat`, a name that older kernels' tools refuse in the output hook. */
-const NAT_PRIORITY = -101
+const NAT_PRIORITY = 'dstnat - 1'
 const SYN = 'tcp sport . tcp sequence'
 /** Only the entry of a first SYN expires this soon. */
 const IS_FIRST_TRY = 'ct status dnat ct status & assured == 0 ct expiration <= 1s'
@@ -34,8 +34,9 @@ export const renderPortTable = (
   const synSets = ['retried', ...Array.from({ length: mostBackends }, (_, i) => `tried${i}`)]
   return [
     block('ct timeout first_try', ['protocol tcp', 'policy = { syn_sent: 1 }']),
+    block('ct timeout second_try', ['protocol tcp', 'policy = { syn_sent: 2 }']),
     ...synSets.map((name) =>
-      block(`set ${name}`, [`typeof ${SYN}`, 'flags dynamic, timeout', 'timeout 4s', 'size 65535']),
+      block(`set ${name}`, [`typeof ${SYN}`, 'flags dynamic, timeout', 'timeout 8s', 'size 65535']),
     ),
     ...FAMILIES.flatMap((family) => backendSets(routes, family)),
     ...routes.flatMap(routeObjects),
@@ -127,7 +128,7 @@ const retries = (targets: readonly string[]): string[] =>
         `${SYN} @retried return`,
         ...targets.map(
           (_, turn) =>
-            `${SYN} @tried${turn} add @retried { ${SYN} } ${targets[(turn + 1) % targets.length]}`,
+            `${SYN} @tried${turn} add @retried { ${SYN} } ct timeout set "second_try" ${targets[(turn + 1) % targets.length]}`,
         ),
       ]
 
