@@ -1,6 +1,5 @@
 // Opens the holders that a host lacks, each independently of the others, and remembers failures.
 import type { ContainerSummary } from '../../drivers/docker/container-types.ts'
-import { describeError } from '../../lib/errors.ts'
 import type { Logger } from '../../lib/log.ts'
 import { backoffMs, monotonicNow } from '../../lib/time.ts'
 import { type Holder, holderName } from './holder-container.ts'
@@ -16,6 +15,8 @@ type HolderOpenerOptions = { docker: HolderDocker; image: string; onDone(): void
 type Attempts = { failure: HolderFailure; count: number; retryAt: number }
 
 const RETRY = { firstMs: 1_000, maxMs: 30_000 }
+/** Until then the port counts as being opened, so a busy engine does not fail `up`. */
+const MAX_TRANSIENT_FAILURES = 3
 
 export const createHolderOpener = ({ docker, image, onDone, log }: HolderOpenerOptions) => {
   /** By container name. */
@@ -36,10 +37,7 @@ export const createHolderOpener = ({ docker, image, onDone, log }: HolderOpenerO
 
   const attempt = async (holder: Holder, containers: readonly ContainerSummary[]) => {
     const [collision] = containers.flatMap((other) => explainCollision(holder, other) ?? [])
-    const failure =
-      collision ??
-      (await openHolder(docker, holder, image).catch((error) => ({ reason: describeError(error) })))
-    record(holder, failure)
+    record(holder, collision ?? (await openHolder(docker, holder, image)))
   }
 
   return {
@@ -60,8 +58,10 @@ export const createHolderOpener = ({ docker, image, onDone, log }: HolderOpenerO
       if (names.size === 0) refused.clear()
     },
     opening: (): Holder[] => [...opening.values()].map(({ holder }) => holder),
-    failureOf: (holder: Holder): HolderFailure | undefined =>
-      failed.get(holderName(holder))?.failure,
+    failureOf: (holder: Holder): HolderFailure | undefined => {
+      const { failure, count = 0 } = failed.get(holderName(holder)) ?? {}
+      return failure?.isTransient && count < MAX_TRANSIENT_FAILURES ? undefined : failure
+    },
     refused: refused as ReadonlySet<number>,
     retryAt: (): number =>
       Math.min(...[...failed].flatMap(([name, { retryAt }]) => (opening.has(name) ? [] : retryAt))),

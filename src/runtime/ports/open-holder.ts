@@ -1,9 +1,9 @@
 import type { Docker } from '../../drivers/docker/client.ts'
 import type { ContainerSummary } from '../../drivers/docker/container-types.ts'
+import { isDockerError } from '../../drivers/docker/errors.ts'
 import { readFirstLogLine } from '../../drivers/docker/first-log-line.ts'
 import { describeError } from '../../lib/errors.ts'
 import { formatHostPort } from '../../spec/service/host-ports.ts'
-import { ignoreNotFound } from '../remove-container.ts'
 import { type Holder, holderContainer, holderName } from './holder-container.ts'
 import { heldPorts } from './plan-holders.ts'
 import { boundPorts, findCollision } from './taken-ports.ts'
@@ -14,6 +14,8 @@ export type HolderFailure = {
   port?: number
   /** The `host_ip`, if this host does not have it. */
   absentAddress?: string
+  /** The engine was too slow or unreachable. */
+  isTransient?: boolean
 }
 
 export type HolderDocker = Pick<
@@ -34,10 +36,19 @@ export const openHolder = async (
     await docker.createContainer(name, holderContainer(holder, image))
     await docker.startContainer(name)
     const line = await readFirstLogLine(docker, name, AbortSignal.timeout(READY_TIMEOUT_MS))
-    return line === 'ready' ? undefined : { reason: `${name}: ${line ?? 'it did not start'}` }
+    return line === 'ready'
+      ? undefined
+      : { reason: `${name}: ${line ?? 'it did not start'}`, isTransient: line === undefined }
   }
-  const failure = await open().catch((error) => explainFailure(describeError(error), holder))
-  if (failure) await ignoreNotFound(docker.removeContainer(name, { force: true }))
+  const failure = await open().catch((error) => ({
+    ...explainFailure(describeError(error), holder),
+    isTransient: isDockerError(error, 'timeout') || isDockerError(error, 'unreachable'),
+  }))
+  if (failure) {
+    await docker.removeContainer(name, { force: true }).catch(() => {
+      // It is gone, or the next pass finds it.
+    })
+  }
   return failure
 }
 
