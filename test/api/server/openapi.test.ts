@@ -102,6 +102,12 @@ const CASES: Record<
   post_projects_project_place: [
     { path: '/v1/projects/shop/place', request: { body: { service: 'web', spec: {} } } },
   ],
+  post_projects_project_reserve: [
+    {
+      path: '/v1/projects/shop/reserve',
+      request: { body: { service: 'web', spec: {}, name: 'shop-web-run-1' } },
+    },
+  ],
   post_projects_project_replicas: [
     {
       path: '/v1/projects/shop/replicas',
