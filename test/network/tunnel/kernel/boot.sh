@@ -19,4 +19,4 @@ depmod --basedir . "$version" 2>/dev/null
 find . | cpio --create --format newc --quiet >/tmp/initramfs
 exec timeout 580 qemu-system-x86_64 -accel tcg -m 512 -nographic -no-reboot -nic none \
   -kernel "/boot/vmlinuz-$version" -initrd /tmp/initramfs \
-  -append 'console=ttyS0 quiet panic=-1 mitigations=off cryptomgr.notests rdinit=/test/guest.sh'
+  -append 'console=ttyS0 quiet no_timer_check panic=-1 mitigations=off cryptomgr.notests rdinit=/test/guest.sh'
