@@ -200,7 +200,7 @@ describe('the traffic through a real router', () => {
     })
 
     test('tries a backend on another host when a host is dead', async () => {
-      await docker('pause', lab.named('far'))
+      await shell('far', 'ip link set eth0 down')
       const [peer] = tunnel.peers
       assert.ok(peer)
       const peers = [{ ...peer, addresses: [front(60), front(61)] }]
