@@ -30,7 +30,7 @@ services:
     mac_address: "02:00:00:00:00:01"
     networks:
       addressed:
-        ipv4_address: 172.28.5.10
+        ipv4_address: 10.98.5.10
         ipv6_address: fd00:28::10
         link_local_ips: [169.254.8.8]
         driver_opts: {com.example.option: a}
@@ -46,7 +46,7 @@ services:
     networks:
       separate:
         aliases: [here]
-        ipv4_address: 172.29.0.10
+        ipv4_address: 10.99.0.10
   neighbour:
     <<: *base
     external_links: ["fixed-name:other"]
@@ -79,16 +79,16 @@ networks:
     enable_ipv6: true
     ipam:
       config:
-        - subnet: 172.28.0.0/16
-          ip_range: 172.28.5.0/24
-          gateway: 172.28.5.254
-          aux_addresses: {printer: 172.28.1.5}
+        - subnet: 10.98.0.0/16
+          ip_range: 10.98.5.0/24
+          gateway: 10.98.5.254
+          aux_addresses: {printer: 10.98.1.5}
         - subnet: fd00:28::/64
   separate:
     driver_opts: {com.docker.network.bridge.enable_icc: "false"}
     ipam:
       config:
-        - subnet: 172.29.0.0/24
+        - subnet: 10.99.0.0/24
 
 volumes:
   data:
