@@ -36,11 +36,27 @@ export const joinHostNetwork = async (
   nodeId: string,
   { node }: HostSubnet,
 ): Promise<void> => {
-  await docker.connectNetwork(REPLICA_NETWORK, nodeId, { address: node }).catch((error) => {
+  const connect = (macAddress?: string) =>
+    docker.connectNetwork(REPLICA_NETWORK, nodeId, { address: node, macAddress })
+  try {
+    // An engine that is too old for the option derives the same MAC address by itself.
+    await connect(toMacAddress(node)).catch((error) =>
+      isDockerError(error, 'bad-request') ? connect() : Promise.reject(error),
+    )
+  } catch (error) {
     // A restarted container is already connected. Docker and Podman word that differently.
     if (!/already exists in network|is already connected/.test(String(error))) throw error
-  })
+  }
 }
+
+/**
+ * The node answers for many addresses. With the random MAC address of Docker 28, their clients
+ * would send to its predecessor for half a minute.
+ */
+const toMacAddress = (ipv4: string): string =>
+  `02:42:${Buffer.from(ipv4.split('.').map(Number))
+    .toString('hex')
+    .replace(/..(?!$)/g, '$&:')}`
 
 /**
  * An engine before API 1.44 lets concurrent requests create two networks of one name, and then
@@ -64,6 +80,9 @@ const LABELS = { [LABEL.helper]: 'network' }
 /** Selects the network `serfnode`, and any trial network that a killed process has left. */
 export const HOST_NETWORK_LABEL = `${LABEL.helper}=network`
 
+/** It is reserved, so it takes no subnet that a Compose file may name, such as 172.18.0.0/16. */
+const PREFERRED_SUBNET = '240.78.0.0/16'
+
 /** Another process may be creating the network at the same time. */
 const RETRY_MS = 200
 const MAX_ATTEMPTS = 20
@@ -71,7 +90,9 @@ const MAX_ATTEMPTS = 20
 const createNetwork = async (docker: NetworkDocker): Promise<DockerNetwork> => {
   for (let attempt = 1; ; attempt++) {
     try {
-      const addresses = await chooseAddresses(docker)
+      const addresses = toIpamConfig(
+        attempt === 1 ? [PREFERRED_SUBNET] : await chooseSubnets(docker),
+      )
       const id = await docker.createNetwork(REPLICA_NETWORK, {
         labels: LABELS,
         ipam: { Config: [addresses] },
@@ -87,12 +108,12 @@ const createNetwork = async (docker: NetworkDocker): Promise<DockerNetwork> => {
   }
 }
 
-/** Lets the engine choose a subnet for a trial network. Containers get only its lower half. */
-const chooseAddresses = async (docker: NetworkDocker) => {
+/** Lets the engine choose the subnets of a trial network. */
+const chooseSubnets = async (docker: NetworkDocker): Promise<string[]> => {
   const name = `${REPLICA_NETWORK}-trial-${randomBytes(4).toString('hex')}`
   const id = await docker.createNetwork(name, { labels: LABELS })
   const { IPAM } = await docker.inspectNetwork(id).finally(() => docker.removeNetwork(id))
-  return toIpamConfig(IPAM)
+  return IPAM.Config.flatMap(({ Subnet }) => Subnet ?? [])
 }
 
 /** Whoever sees a second network gives way, because its creator may already rely on it. */
@@ -103,12 +124,12 @@ const keepIfUnique = async (docker: NetworkDocker, id: string): Promise<boolean>
   return false
 }
 
-const toIpamConfig = ({ Config }: DockerNetwork['IPAM']) => {
-  const [net] = Config.flatMap(({ Subnet = '' }) => splitSubnet(Subnet) ?? [])
+/** Containers get only the lower half. */
+const toIpamConfig = (subnets: readonly string[]) => {
+  const [net] = subnets.flatMap((subnet) => splitSubnet(subnet) ?? [])
   if (net) return { Subnet: net.subnet, Gateway: net.gateway, IPRange: net.lower }
-  const subnets = Config.map(({ Subnet }) => Subnet).join(', ')
   throw new HostNetworkError(
     'small',
-    `the Docker engine allocates subnets that are too small: ${subnets}`,
+    `the Docker engine allocates subnets that are too small: ${subnets.join(', ')}`,
   )
 }
