@@ -14,17 +14,21 @@ import { NetworkError } from './errors.ts'
 import { type HelperContext, runHelper } from './helper-container.ts'
 
 /**
- * Prints `routes`, the destinations in all tables, and a full stop, as one line. That line may be
- * cut off, so single addresses come last.
+ * Prints `routes`, the destinations, and a full stop, as one line. That line may be cut off, so
+ * single addresses come last. Docker gives a bridge two routes to its IPv6 subnet; they count as one.
  */
-const SCRIPT = `set -o pipefail
-{ ip -o -4 route show table all && { ip -o -6 route show table all 2>/dev/null || true; }; } | awk '
+export const ROUTES_AWK = `
   $1 ~ /^(broadcast|multicast|anycast|unreachable|prohibit|throw)$/ { next }
   { to = ($1 == "local" || $1 == "blackhole") ? $2 : $1 }
+  { device = ""; for (i = 2; i < NF; i++) if ($i == "dev") device = $(i + 1) }
+  seen[to, device]++ { next }
   to ~ /^(fe80:|127\\.)/ { next }
   to ~ /\\// { ranges = ranges " " to; next }
   { addresses = addresses " " to }
-  END { print "routes" ranges addresses " ." }'`
+  END { print "routes" ranges addresses " ." }`
+
+const SCRIPT = `set -o pipefail
+{ ip -o -4 route show table all && { ip -o -6 route show table all 2>/dev/null || true; }; } | awk '${ROUTES_AWK}'`
 
 /** A wider route, such as a VPN's 0.0.0.0/1, stands for the default route. */
 const MIN_PREFIX = { 4: 8, 6: 16 }
@@ -32,7 +36,7 @@ const MIN_PREFIX = { 4: 8, 6: 16 }
 /** No network gets its subnet from these. */
 const IRRELEVANT = ['127.0.0.0/8', '224.0.0.0/3', '::1/128', 'fe80::/10', 'ff00::/8']
 
-/** A range is listed once for each route to it. Throws NetworkError, or the engine's error. */
+/** A range is listed once for each device that leads to it. Throws NetworkError, or the engine's error. */
 export const readHostRoutes = async (context: HelperContext): Promise<string[]> => {
   const line = await runHelper(context, 'host-routes', {
     Entrypoint: ['/bin/bash', '-c', SCRIPT],

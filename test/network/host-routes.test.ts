@@ -1,12 +1,24 @@
 import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
 import { describe, test } from 'node:test'
-import { parseRoutes, withoutBridges } from '../../src/network/host-routes.ts'
+import { parseRoutes, ROUTES_AWK, withoutBridges } from '../../src/network/host-routes.ts'
 
 describe("the host's routes", () => {
   test('leave out default routes, the catch-alls of a VPN, and what no network can collide with', () => {
     const line =
       'routes 0.0.0.0/1 128.0.0.0/1 2000::/3 10.0.0.0/8 fd00:1::/64 ff00::/8 default ::1 192.168.1.5 .'
     assert.deepEqual(parseRoutes(line), ['10.0.0.0/8', 'fd00:1::/64', '192.168.1.5/32'])
+  })
+
+  test('list a range once for each device, although Docker gives a bridge two IPv6 routes', () => {
+    const input = [
+      'fd00:1::/64 dev br-1 proto kernel metric 256 pref medium',
+      'fd00:1::/64 dev br-1 metric 1024 pref medium',
+      '10.5.0.0/24 dev br-1 proto kernel scope link src 10.5.0.1',
+      '10.5.0.0/24 via 192.168.1.1 dev eth0',
+    ].join('\n')
+    const line = execFileSync('awk', [ROUTES_AWK], { input, encoding: 'utf8' }).trim()
+    assert.deepEqual(parseRoutes(line), ['fd00:1::/64', '10.5.0.0/24', '10.5.0.0/24'])
   })
 
   test('leave out the last word of a line that was cut off', () => {
