@@ -4,6 +4,7 @@ import type { DockerNetwork, IpamConfig } from '../../drivers/docker/api/network
 import type { ContainerSummary } from '../../drivers/docker/container-types.ts'
 import { isCidr, overlaps } from '../../lib/ip.ts'
 import { LABEL } from '../labels.ts'
+import { parseReplicaId } from '../replicas/rollout.ts'
 import { COMPOSE_PROJECT_LABEL, type DesiredNetwork } from './desired-networks.ts'
 
 export type EngineNetworks = {
@@ -34,24 +35,31 @@ export const planNetworks = (
 ): NetworkPlan => {
   const plan: NetworkPlan = { steps: [], pending: new Map(), kept: new Map(), evicted: new Set() }
   const byName = new Map(desired.map((network) => [network.name, network]))
-  const unwanted = engine.networks.filter(
+  const obsolete = engine.networks.filter(
     (network) =>
       isOurs(network) &&
-      !byName.has(network.Name) &&
+      !desired.some((each) => isAsDesired(network, each)) &&
       isKnownProject(network.Labels[COMPOSE_PROJECT_LABEL] ?? ''),
   )
-  const leaving = new Set(unwanted.filter((network) => !hasServiceContainers(network, engine)))
+  const leaving = new Set(
+    obsolete.filter((network) => !byName.has(network.Name) && !hasServiceContainers(network, engine)),
+  )
+  // Helpers, such as the router, leave when we ask them to. So do replicas, unless they are left alone.
+  const willLeave = ({ Labels }: ContainerSummary): boolean => {
+    const replicaId = Labels[LABEL.replica]
+    return replicaId ? isKnownProject(parseReplicaId(replicaId).project) : LABEL.helper in Labels
+  }
 
   for (const [name, last] of byName) {
     // While its services disagree, a network stays as any of them wants it.
     const variants = desired.filter((each) => each.name === name)
-    if (variants.some((each) => exists(each, engine))) continue
+    if (variants.some((each) => engine.networks.some((network) => isAsDesired(network, each)))) continue
     const wanted = variants.find(({ problem }) => problem === undefined) ?? last
     const obstacles = [
       ...engine.networks.filter(({ Name }) => Name === name),
-      ...unwanted.filter((network) => sharesAddresses(network, wanted)),
+      ...obsolete.filter((network) => sharesAddresses(network, wanted)),
     ]
-    const [problem] = obstacles.flatMap((network) => whyItMustStay(network, wanted, engine) ?? [])
+    const [problem] = obstacles.flatMap((network) => whyItMustStay(network, wanted, membersOf(network, engine), willLeave) ?? [])
     plan.pending.set(name, wanted.problem ?? problem)
     if (plan.pending.get(name) !== undefined) continue
     for (const network of obstacles) leaving.add(network)
@@ -83,20 +91,25 @@ export const sharesAddresses = ({ IPAM }: DockerNetwork, { options }: DesiredNet
 const subnetsOf = (configs: readonly IpamConfig[] = []): string[] =>
   configs.flatMap(({ Subnet = '' }) => (isCidr(Subnet) ? Subnet : []))
 
-const exists = ({ name, configHash }: DesiredNetwork, { networks }: EngineNetworks): boolean =>
-  networks.some(({ Name, Labels }) => Name === name && Labels[LABEL.network] === configHash)
+const isAsDesired = ({ Name, Labels }: DockerNetwork, { name, configHash }: DesiredNetwork): boolean =>
+  Name === name && Labels[LABEL.network] === configHash
 
 /** Undefined if we may remove a network that is in the way of `wanted`. */
 const whyItMustStay = (
   network: DockerNetwork,
   wanted: DesiredNetwork,
-  engine: EngineNetworks,
+  members: readonly ContainerSummary[],
+  willLeave: (member: ContainerSummary) => boolean,
 ): string | undefined => {
   const { Name: name, Labels } = network
   if (!isOurs(network) && Labels['com.docker.compose.network'] === undefined)
     return `a network named ${name} exists that neither Serfnode nor Compose has created; declare it with external: true, or remove it: docker network rm ${name}`
-  const users = membersOf(network, engine)
-    .filter((member) => isAttached(member) && !(isOurs(network) && isManaged(member)))
+  const users = members
+    .filter((member) =>
+      isAttached(member)
+        ? !(isOurs(network) && willLeave(member))
+        : isReplica(member) && !willLeave(member),
+    )
     .map(({ Names }) => Names[0]?.replace(/^\//, ''))
   if (users.length === 0) return undefined
   if (!isOurs(network))
@@ -117,10 +130,6 @@ const membersOf = ({ Name }: DockerNetwork, { containers }: EngineNetworks): Con
   containers.filter(({ NetworkSettings }) => Object.hasOwn(NetworkSettings.Networks, Name))
 
 const isReplica = ({ Labels }: ContainerSummary): boolean => LABEL.replica in Labels
-
-/** Replicas and helpers, such as the router, leave a network when we ask them to. */
-const isManaged = (container: ContainerSummary): boolean =>
-  isReplica(container) || LABEL.helper in container.Labels
 
 /** Only a container with a process keeps the engine from removing its network. */
 export const isAttached = ({ State }: Pick<ContainerSummary, 'State'>): boolean =>

@@ -29,12 +29,13 @@ const plan = (
   containers: ContainerSummary[] = [],
   isKnown = true,
 ) => {
-  const result = planNetworks(desire(...services), { networks, containers }, () => isKnown)
+  const isKnownProject = (project: string): boolean => isKnown && project === 'shop'
+  const result = planNetworks(desire(...services), { networks, containers }, isKnownProject)
   return {
     steps: result.steps.map(({ type, name }) => `${type} ${name}`),
     kept: [...result.kept.keys()],
     evicted: [...result.evicted],
-    problem: [...result.pending.values()].join(),
+    problem: [...result.pending.values()].join(''),
   }
 }
 const IDLE = { steps: [], kept: [], evicted: [], problem: '' }
@@ -50,6 +51,16 @@ describe('the desired networks', () => {
         AuxiliaryAddresses: { nas: '10.1.0.5' },
       },
     ])
+  })
+
+  test('keep their hash, since an upgrade would otherwise replace every container on them', () => {
+    const ipam = { config: [{ subnet: '10.1.0.0/24', aux_addresses: { nas: '10.1.0.5' } }] }
+    const changes = { ipam, internal: true, attachable: true, labels: { a: 'b' } }
+    const networks = desire(assignment(), on(changes), on({ ...changes, scope: 'host' }))
+    assert.deepEqual(
+      networks.map(({ configHash }) => configHash),
+      ['4c53e5000d1394a6', 'f7a47c911ff92d01', '610a222fbe6efd75'],
+    )
   })
 
   test('exclude external networks of the host, and those of services that are elsewhere or deleted', () => {
@@ -104,6 +115,21 @@ describe('the plan for Docker networks', () => {
   test('empties an unwanted network whose subnet a renamed one needs', () => {
     const renamed = [on({ name: 'shop_front' })]
     assert.deepEqual(plan(renamed, EXISTING, [REPLICA]), { ...IDLE, evicted: ['web'] })
+  })
+
+  test('creates no network on the subnet that a changed one has yet to give up', () => {
+    const layout = { ...assigned().layout, subnet: '10.2.0.0/24' }
+    const moved = assignment({}, { networks: { [NAME]: assigned({ layout }) } })
+    const services = [moved, on({ name: 'shop_front' })]
+    assert.deepEqual(plan(services, EXISTING, [REPLICA]), { ...IDLE, evicted: ['web'] })
+    assert.deepEqual(plan(services, []).steps, [`create ${NAME}`, 'create shop_front'])
+  })
+
+  test('stops nothing for a change that a replica of an unknown project prevents', () => {
+    const stray = listed('stray', { [LABEL.replica]: 'blog/web/1' })
+    const { problem, ...rest } = plan([on({ internal: true })], EXISTING, [REPLICA, stray])
+    assert.match(problem, /is in use by stray/)
+    assert.deepEqual(rest, { steps: [], kept: [NAME], evicted: [] })
   })
 
   test('stops nothing for a change that a container of the user prevents', () => {
