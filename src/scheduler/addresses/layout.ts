@@ -12,7 +12,7 @@ import {
 } from '../../lib/ip.ts'
 import { IPV4_PREFIX_LIMITS, type NetworkLayout } from '../../spec/service/network-layout.ts'
 import type { NetworkDefinition } from '../../spec/service/networking.ts'
-import { type SubnetConfig, subnetConfig, subnetSetting } from './definition.ts'
+import { subnetConfig, subnetSetting } from './definition.ts'
 import { AddressError } from './errors.ts'
 import { IPV6_EXTRA_BITS } from './subnets.ts'
 
@@ -60,10 +60,10 @@ export const divideSubnet = (request: LayoutRequest): Omit<NetworkLayout, 'creat
   const { definition, subnet, subnet6, fixed, previous } = request
   assertUsableSize(request)
   const config = subnetConfig(definition, 4)
-  const gateway = chooseGateway(subnet, config)
+  const gateway = chooseGateway(definition, subnet)
   const ipv6 = subnet6 && {
     subnet: subnet6,
-    gateway: chooseGateway(subnet6, subnetConfig(definition, 6)),
+    gateway: chooseGateway(definition, subnet6),
   }
   const area = infrastructureRange(definition, subnet)
   const taken = [
@@ -134,11 +134,16 @@ const assertUsableSize = ({ definition, subnet, subnet6 }: LayoutRequest): void 
 }
 
 /** Like Docker: the first address of `ip_range` or of the subnet that can be used. */
-const chooseGateway = (subnet: string, config: SubnetConfig | undefined): string => {
+const chooseGateway = (definition: NetworkDefinition, subnet: string): string => {
+  const config = subnetConfig(definition, ipFamily(subnet))
   if (config?.gateway) return config.gateway
   const taken = [addressAt(subnet, 0), ...(config?.auxAddresses ?? [])]
   for (let offset = 0; ; offset++) {
     const address = addressAt(config?.ipRange ?? subnet, offset)
+    if (!contains(subnet, address)) {
+      const reason = 'its ip_range has no address for the gateway; set ipam.config.gateway'
+      throw new AddressError(definition.name, reason)
+    }
     if (!taken.includes(address)) return address
   }
 }

@@ -156,6 +156,9 @@ describe("a file's subnet", () => {
     assertRefused(sim, other('10.6.0.0/30'), /between \/8 and \/29/)
     assertRefused(sim, fixing('10.5.0.9'), /shop\/db cannot have .* which shop\/web has/)
     assertRefused(sim, fixing('10.5.0.1'), /gateway/)
+    const last = { ip_range: '10.6.0.255/32', aux_addresses: { nas: '10.6.0.255' } }
+    const crowded = on(withSubnet('10.6.0.0/24', last, 'shop_crowded'))
+    assertRefused(sim, { db: crowded }, /no address for the gateway/)
     assertRefused(sim, fixing('10.6.0.9'), /outside the subnet/)
     assertRefused(sim, { db: on(network({ name: 'a"b' })) }, /a name has only/)
     sim.up('h1', other('10.6.0.0/28'))
