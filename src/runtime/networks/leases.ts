@@ -1,4 +1,5 @@
 // Gives each container its address on each cluster network, before the container is created. Pure.
+import { contains } from '../../lib/ip.ts'
 import { type InterfaceAddresses, withIpv6 } from '../../spec/service/network-layout.ts'
 import type { AssignedNetwork } from '../replicas/assignments.ts'
 
@@ -40,23 +41,29 @@ export const leaseAddresses = (
   const isFree = (ipv4: string): boolean => !leased.has(ipv4) && !occupied.has(ipv4)
   const lastUse = new Map(previous.history.map((ipv4, index) => [ipv4, index]))
 
-  type Rule = (request: LeaseRequest, name: string, slice: readonly string[]) => string | undefined
-  const keepHeld: Rule = ({ held }, name, slice) =>
+  type Rule = (request: LeaseRequest, name: string, network: AssignedNetwork) => string | undefined
+  const keepHeld: Rule = ({ held }, name, { slice }) =>
     slice.find((ipv4) => ipv4 === held[name]?.ipv4 && !leased.has(ipv4))
-  const keepLeased: Rule = ({ id }, name, slice) =>
+  // A node that has lost its records learns its slices from the containers, which takes a pass.
+  const keepUndisputed: Rule = ({ id, held }, name, network) => {
+    const ipv4 = held[name]?.ipv4
+    if (ipv4 === undefined || leased.has(ipv4) || !mayJoinSlice(ipv4, network)) return undefined
+    return (previous.addresses.get(id)?.[name]?.ipv4 ?? ipv4) === ipv4 ? ipv4 : undefined
+  }
+  const keepLeased: Rule = ({ id }, name, { slice }) =>
     slice.find((ipv4) => ipv4 === previous.addresses.get(id)?.[name]?.ipv4 && isFree(ipv4))
   // Other hosts and DNS caches take a moment to learn that an address has a new holder.
-  const takeLongestUnused: Rule = (_request, _name, slice) =>
+  const takeLongestUnused: Rule = (_request, _name, { slice }) =>
     slice.filter(isFree).sort((a, b) => (lastUse.get(a) ?? -1) - (lastUse.get(b) ?? -1))[0]
 
-  for (const rule of [keepHeld, keepLeased, takeLongestUnused]) {
+  for (const rule of [keepHeld, keepUndisputed, keepLeased, takeLongestUnused]) {
     for (const request of requests) {
       const own = addresses.get(request.id) ?? {}
-      for (const [name, { layout, slice, serviceAddress }] of Object.entries(request.networks)) {
-        if (request.holdsServiceAddress) own[name] = serviceAddress
-        const ipv4 = Object.hasOwn(own, name) ? undefined : rule(request, name, slice)
+      for (const [name, network] of Object.entries(request.networks)) {
+        if (request.holdsServiceAddress) own[name] = network.serviceAddress
+        const ipv4 = Object.hasOwn(own, name) ? undefined : rule(request, name, network)
         if (ipv4 === undefined) continue
-        own[name] = withIpv6(layout, ipv4)
+        own[name] = withIpv6(network.layout, ipv4)
         leased.add(ipv4)
       }
     }
@@ -64,3 +71,9 @@ export const leaseAddresses = (
   const history = [...previous.history.filter(isFree), ...new Set([...occupied, ...leased])]
   return { addresses, history: history.slice(-MAX_HISTORY) }
 }
+
+const mayJoinSlice = (
+  ipv4: string,
+  { layout, serviceAddress, lostAddresses = [] }: AssignedNetwork,
+): boolean =>
+  contains(layout.subnet, ipv4) && ipv4 !== serviceAddress.ipv4 && !lostAddresses.includes(ipv4)

@@ -42,7 +42,9 @@ export const planNetworks = (
       isKnownProject(network.Labels[COMPOSE_PROJECT_LABEL] ?? ''),
   )
   const leaving = new Set(
-    obsolete.filter((network) => !byName.has(network.Name) && !hasServiceContainers(network, engine)),
+    obsolete.filter(
+      (network) => !byName.has(network.Name) && !hasServiceContainers(network, engine),
+    ),
   )
   // Helpers, such as the router, leave when we ask them to. So do replicas, unless they are left alone.
   const willLeave = ({ Labels }: ContainerSummary): boolean => {
@@ -53,13 +55,16 @@ export const planNetworks = (
   for (const [name, last] of byName) {
     // While its services disagree, a network stays as any of them wants it.
     const variants = desired.filter((each) => each.name === name)
-    if (variants.some((each) => engine.networks.some((network) => isAsDesired(network, each)))) continue
+    if (variants.some((each) => engine.networks.some((network) => isAsDesired(network, each))))
+      continue
     const wanted = variants.find(({ problem }) => problem === undefined) ?? last
     const obstacles = [
       ...engine.networks.filter(({ Name }) => Name === name),
       ...obsolete.filter((network) => sharesAddresses(network, wanted)),
     ]
-    const [problem] = obstacles.flatMap((network) => whyItMustStay(network, wanted, membersOf(network, engine), willLeave) ?? [])
+    const [problem] = obstacles.flatMap(
+      (network) => whyItMustStay(network, wanted, membersOf(network, engine), willLeave) ?? [],
+    )
     plan.pending.set(name, wanted.problem ?? problem)
     if (plan.pending.get(name) !== undefined) continue
     for (const network of obstacles) leaving.add(network)
@@ -91,8 +96,10 @@ export const sharesAddresses = ({ IPAM }: DockerNetwork, { options }: DesiredNet
 const subnetsOf = (configs: readonly IpamConfig[] = []): string[] =>
   configs.flatMap(({ Subnet = '' }) => (isCidr(Subnet) ? Subnet : []))
 
-const isAsDesired = ({ Name, Labels }: DockerNetwork, { name, configHash }: DesiredNetwork): boolean =>
-  Name === name && Labels[LABEL.network] === configHash
+const isAsDesired = (
+  { Name, Labels }: DockerNetwork,
+  { name, configHash }: DesiredNetwork,
+): boolean => Name === name && Labels[LABEL.network] === configHash
 
 /** Undefined if we may remove a network that is in the way of `wanted`. */
 const whyItMustStay = (

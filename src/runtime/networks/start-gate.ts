@@ -88,7 +88,8 @@ const awaitNetworks = (
 
 /**
  * A program that started before the router knew it would find none of its peers' names. A running
- * container is not even replaced until its successor could start.
+ * container is not even replaced until its successor could start. The router never learns an
+ * address that the container has lost, nor that of a stopped container that is to be replaced.
  */
 const addressesToRoute = (
   replica: NetworkedReplica,
@@ -96,11 +97,17 @@ const addressesToRoute = (
 ): { addresses: ContainerAddresses; blocks: TaskDependency['blocks'] } => {
   const { containers, lease, spec } = replica
   const isOutdated = ({ Id, Config }: ContainerInspect): boolean =>
-    stale.has(Id) || Config.Labels[LABEL.spec] !== spec.version
+    lease !== undefined && (stale.has(Id) || Config.Labels[LABEL.spec] !== spec.version)
   const running = containers.find(({ State }) => State.Running)
-  if (lease && running && isOutdated(running) && ipv4Addresses(lease.addresses).length > 0)
-    return { addresses: reportedAddresses(replica, running), blocks: 'every-start' }
-  return { addresses: addressesOf(containers.find(({ State }) => !State.Running)), blocks: 'start' }
+  if (lease && running && isOutdated(running) && ipv4Addresses(lease.addresses).length > 0) {
+    const routable = Object.entries(reportedAddresses(replica, running)).filter(
+      ([name, { ipv4 }]) =>
+        lease.addresses[name] && !lease.networks[name]?.lostAddresses?.includes(ipv4),
+    )
+    return { addresses: Object.fromEntries(routable), blocks: 'every-start' }
+  }
+  const next = containers.find((each) => !each.State.Running && !isOutdated(each))
+  return { addresses: addressesOf(next), blocks: 'start' }
 }
 
 /** A container that is being removed may still have the address that a service has taken over. */

@@ -10,6 +10,8 @@ export type AssignedNetwork = {
   serviceAddress: InterfaceAddresses
   /** The IPv4 addresses that this host may give to containers, of this service or any other. */
   slice: readonly string[]
+  /** The IPv4 addresses that the service's containers on this host have, but must give up. */
+  lostAddresses?: readonly string[]
   /** Why the network cannot be used on this host, or why the slice cannot grow. */
   problem?: string
   /** The service must not be put on the network on this host. `problem` says why. */

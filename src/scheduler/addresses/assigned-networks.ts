@@ -2,11 +2,13 @@
 
 import type { AssignedNetwork, ServiceAssignment } from '../../runtime/replicas/assignments.ts'
 import { isOneOffSpec } from '../../spec/service/service-spec.ts'
-import { replicaService, type ServiceRecord } from '../state.ts'
+import { type HostRecord, replicaService, type ServiceRecord } from '../state.ts'
 import type { ClusterView } from '../view.ts'
-import { clusterNetworks } from './cluster-networks.ts'
+import { type ClusterNetwork, clusterNetworks } from './cluster-networks.ts'
+import { byName } from './definition.ts'
 import { findObstacle } from './host-fit.ts'
-import { sliceOf } from './ownership.ts'
+import { endpointsOf } from './host-usage.ts'
+import { isSliceCurrent, sliceOf } from './ownership.ts'
 import { findShortage } from './problems.ts'
 
 type NetworkAssignment = Pick<ServiceAssignment, 'networks' | 'needsNetworks'>
@@ -26,11 +28,13 @@ export const createNetworkAssigner = ({ self, state }: ClusterView) => {
       if (!serviceAddress) continue
       const blocker = obstacle ?? refusal
       const problem = blocker ?? shortage
+      const lostAddresses = host ? findLostAddresses(network, host, serviceKey) : []
       const assigned: AssignedNetwork = {
         definition,
         layout,
         serviceAddress,
         slice,
+        ...(lostAddresses.length > 0 && { lostAddresses }),
         ...(problem && { problem: `network ${name}: ${problem}` }),
         ...(blocker && { isUnusable: true }),
       }
@@ -47,4 +51,18 @@ export const createNetworkAssigner = ({ self, state }: ClusterView) => {
     if (!networks) return isOneOffSpec(spec) ? { needsNetworks: home === self } : {}
     return { networks, needsNetworks: present.has(serviceKey) || (home === self && !deleting) }
   }
+}
+
+/** The slice adopts every address of a container that it can, so any other one is lost. */
+const findLostAddresses = (
+  network: ClusterNetwork,
+  host: HostRecord,
+  serviceKey: string,
+): string[] => {
+  const endpoints = isSliceCurrent(host) ? endpointsOf(host, serviceKey) : []
+  if (endpoints.length === 0) return []
+  const owned = new Set(sliceOf(host, network)?.addresses)
+  return endpoints
+    .flatMap(({ addresses }) => byName(addresses, network.name)?.ipv4 ?? [])
+    .filter((ipv4) => !owned.has(ipv4) && ipv4 !== network.addresses.get(serviceKey)?.ipv4)
 }

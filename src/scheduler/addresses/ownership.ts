@@ -11,6 +11,10 @@ export const sliceOf = (host: HostRecord | undefined, { name, layout }: ClusterN
   return slice?.subnet === layout.subnet ? slice : undefined
 }
 
+/** A host takes and adopts addresses only once it knows its peers' records and its own routes. */
+export const isSliceCurrent = ({ isSyncing, network }: HostRecord): boolean =>
+  !isSyncing && network?.routes !== undefined
+
 /**
  * Host ids by IPv4 address. A service beats every host, since clients remember its address and a
  * container is easily replaced. Then an address in use beats a spare one, and the older slice wins.

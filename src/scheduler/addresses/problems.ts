@@ -4,7 +4,7 @@ import type { ClusterView } from '../view.ts'
 import { type ClusterNetwork, clusterNetworks, groupUsers } from './cluster-networks.ts'
 import { explainFull } from './demand.ts'
 import { findRouteCollision } from './host-fit.ts'
-import { sliceOf } from './ownership.ts'
+import { isSliceCurrent, sliceOf } from './ownership.ts'
 import { localDemand } from './slices.ts'
 
 export const findAddressProblems = ({ self, state }: ClusterView): string[] => {
@@ -33,8 +33,7 @@ const describeCollision = (network: ClusterNetwork, host: HostRecord): string | 
 
 /** Why the host's slice is smaller than its containers need. */
 export const findShortage = (network: ClusterNetwork, host: HostRecord): string | undefined => {
-  // Such a host has not tried to take a slice yet.
-  if (host.isSyncing || !host.network?.routes) return undefined
+  if (!isSliceCurrent(host)) return undefined
   const slice = sliceOf(host, network)
   if (!slice) return explainFull(network, `no address is left for ${host.name}`)
   const { needed } = localDemand(network, host)

@@ -56,7 +56,25 @@ describe('address leases', () => {
     assert.deepEqual(ipv4(leases), { a: '10.1.0.12', b: undefined })
   })
 
-  test('an address outside the slice, or one that two containers have, is replaced', () => {
+  test('an address outside the slice stays until the scheduler finds it lost', () => {
+    const holding = (lostAddresses: string[]) => [
+      request('a', '10.1.0.99', { networks: { [NAME]: assigned({ lostAddresses }) } }),
+    ]
+    const kept = lease(holding([]))
+    const moved = lease(holding(['10.1.0.99']), kept)
+    // A stopped container's endpoint has the new address, so the old one is no longer listed.
+    const later = lease(holding([]), moved)
+    assert.deepEqual(
+      [kept, moved, later].map((leases) => ipv4(leases)['a']),
+      ['10.1.0.99', '10.1.0.10', '10.1.0.10'],
+    )
+  })
+
+  test("an earlier subnet's address is replaced", () => {
+    assert.deepEqual(ipv4(lease([request('a', '10.2.0.10')])), { a: '10.1.0.10' })
+  })
+
+  test("the service's address, or one that two containers have, is replaced", () => {
     const requests = [
       request('a', '10.1.0.2'),
       request('b', '10.1.0.10'),

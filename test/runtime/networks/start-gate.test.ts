@@ -61,6 +61,22 @@ describe('the start gate', () => {
     assert.deepEqual(openGate(true)(legacy), [])
   })
 
+  test('does not wait for a route to an address that a running container has lost', () => {
+    const container = inspected({ address: '10.1.0.99' })
+    const stale = new Set([container.Id])
+    const holding = (lostAddresses: string[]) => {
+      const networks = { [NAME]: assigned({ lostAddresses }) }
+      return replica(container, { lease: { networks, addresses: { [NAME]: { ipv4: ADDRESS } } } })
+    }
+    assert.deepEqual(openGate(false)(holding(['10.1.0.99']), { stale }), [])
+    assert.deepEqual(openGate(false)(holding([]), { stale }), ['every-start', 'the router'])
+  })
+
+  test('does not wait for a route to a stopped container that is to be replaced', () => {
+    const old = inspected({ version: 'bbbbbbbb', status: 'exited', address: '10.1.0.99' })
+    assert.deepEqual(openGate(false)(replica(old)), [])
+  })
+
   test('fails with the problem of the router, unless that passes', () => {
     const gate = openGate(false, 'nft is missing')
     assert.equal(gate(unstarted, { now: 1_000 })?.[2], undefined)

@@ -102,6 +102,20 @@ describe('a slice', () => {
     assert.deepEqual([large.length, small.length, small.at(-1)], [22, 4, large.at(-1)])
   })
 
+  test('adopts the address of a container, or else tells the reconciler that it is lost', () => {
+    const ranged = withSubnet('10.5.0.0/24', { ip_range: '10.5.0.128/25' })
+    const sim = deploy({ web: on(ranged, {}, { ipv4_address: '10.5.0.9' }) }, 1)
+    const held = ['10.5.0.8', '10.5.0.9', '10.5.0.200']
+    report(
+      sim,
+      'h1',
+      held.map((ipv4) => ({ addresses: { [NET]: { ipv4 } } })),
+    )
+    const local = { containers: new Map(), isSaved: () => true }
+    const { web } = localAssignments(sim.host('h1').view!, local)['shop']!.services
+    assert.deepEqual(web?.networks?.[NET]?.lostAddresses, ['10.5.0.8'])
+  })
+
   test('lets 1000 replicas run in a subnet from the pool', () => {
     const sim = deploy({ web: on(network(), { replicas: 1_000 }) }, 3)
     assert.equal(sim.where('web').length, 1_000)
