@@ -196,13 +196,14 @@ describe('the Docker networks of a project', { skip: noLab() }, () => {
       '1d',
     )
     const output = await failingUp(shopFile({ text: 'two', mtu: 1300 }))
-    await host.docker('rm', '-f', 'visitor')
     assert.match(output, /docker network disconnect shop_back visitor/)
     assert.equal(await host.docker('inspect', '-f', '{{.State.StartedAt}}', 'shop-db-1'), before)
   })
 
   test('a changed network is recreated, and its containers keep their anonymous volumes', async () => {
     await inside('db', 'sh', '-c', 'echo kept > /data/file')
+    // The host may begin with the change as soon as this container is gone.
+    await host.docker('rm', '-f', 'visitor')
     await up(host, shopFile({ text: 'two', mtu: 1300 }))
     assert.equal(await inside('db', 'cat', '/sys/class/net/eth0/mtu', '/data/file'), '1300\nkept')
     assert.equal(await get('http://db'), 'db')
