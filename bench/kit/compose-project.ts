@@ -3,8 +3,9 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { get } from 'node:http'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { ROOT } from '../../scripts/setup/paths.ts'
+import { DIST } from '../../scripts/setup/paths.ts'
 import { IMAGE } from '../../test/support/images.ts'
+import { realCompose } from '../../test/support/real-compose.ts'
 import { until } from './until.ts'
 
 const run = promisify(execFile)
@@ -74,12 +75,8 @@ export const composeProject = (
   return {
     name,
     port,
-    serfnode: (...argv) => inFolder(process.execPath, [join(ROOT, 'bin/serfnode.mjs'), ...argv]),
-    compose: (...argv) =>
-      inFolder('docker-compose', argv).catch((cause: Error & { code?: unknown }) => {
-        if (cause.code !== 'ENOENT') throw cause
-        throw new Error('Docker Compose is missing: apt-get install docker-compose', { cause })
-      }),
+    serfnode: (...argv) => inFolder(process.execPath, [join(DIST, 'cli.cjs'), ...argv]),
+    compose: async (...argv) => inFolder(await realCompose(), argv),
     untilResponds: () =>
       until('the web service responds', () => probe(port), {
         signal,

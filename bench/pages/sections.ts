@@ -53,13 +53,19 @@ export const SECTIONS: readonly FigureSection[] = [
       '[`serfnode up`](../docs/guides/compose-apps.md) and Docker Compose start the same file on one host.',
   },
   {
+    title: 'Compose networks',
+    scenarios: ['networks'],
+    about:
+      'Both ends of each transfer, and both ends of the tunnel, share the CPUs of one machine. Its kernel has no WireGuard, so the tunnel is `wireguard-go`.',
+  },
+  {
     title: 'Compose services on several hosts',
     scenarios: ['takeover', 'takeover-two', 'host-cost', 'hundred-hosts'],
     about:
       'Docker Swarm runs the same file as [Serfnode](../docs/guides/adding-hosts.md) in a second lab, with its default timeouts and `endpoint_mode: dnsrr`. All hosts share the CPUs of one machine.',
   },
   {
-    title: 'Traffic between hosts',
+    title: 'Traffic between nodes on different hosts',
     scenarios: ['relay', 'shared'],
     about:
       'The [proxy](../docs/nodes/discovery.md#ports-across-hosts) carries encrypted connections to ports that no host publishes. The [relay](../docs/operate/networking.md#the-relay) publishes the ports of a node that is already running. Both are compared with a port that Docker publishes. `all.ROLE` balances connections over all members of a role.',

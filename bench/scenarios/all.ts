@@ -19,6 +19,7 @@ import { keys } from './keys.ts'
 import { largeCluster } from './large-cluster.ts'
 import { longPartition } from './long-partition.ts'
 import { loss } from './loss.ts'
+import { networks } from './networks.ts'
 import { partitions } from './partitions.ts'
 import { query } from './query.ts'
 import { reads } from './reads.ts'
@@ -55,6 +56,7 @@ export const SCENARIOS: readonly Scenario[] = [
   longPartition,
   address,
   services,
+  networks,
   takeover,
   takeoverTwoHosts,
   hostCost,

@@ -1,4 +1,3 @@
-import { join } from 'node:path'
 import { pause } from '../../src/lib/time.ts'
 import { docker } from '../../test/support/docker.ts'
 import { IMAGE } from '../../test/support/images.ts'
@@ -8,18 +7,16 @@ import {
   httpService,
   requestSucceeds,
 } from '../kit/compose-project.ts'
-import { bundleProgram } from '../kit/fake-serf.ts'
 import { createCpuMeter, listProcesses, readMemory } from '../kit/processes.ts'
 import type { Scenario, ScenarioContext } from '../kit/scenario.ts'
 import { type Figure, overhead } from '../report/figure.ts'
-import type { TrafficResult } from '../traffic/main.ts'
 
-const HOST = 'serfnode-host'
+const [HOST, ROUTER] = ['serfnode-host', 'serfnode-router']
 const NODE = '/usr/local/bin/node'
-const [STREAMS, IDLE_SERVICES] = [4, 20]
+const IDLE_SERVICES = 20
 const PAIR = 18_084
 const SETTLE_S = 30
-const COMPOSE = 'docker-compose up -d'
+const COMPOSE = 'docker compose up -d'
 
 /** Seconds from calling `act` until `end`. Resolves when both are done. */
 const timed = async (act: () => Promise<unknown>, end?: () => Promise<number>): Promise<number> => {
@@ -64,7 +61,7 @@ const measureStarts = async (
   }
   return [
     onNew,
-    overhead(onNew, 'extra time on a new host', { of: 'median', atMost: 1.5 }),
+    overhead(onNew, 'extra time on a new host', { of: 'median', atMost: 1 }),
     onHost,
     overhead(onHost, 'extra time where the node runs', { of: 'median', atMost: 0.3 }),
     {
@@ -73,52 +70,6 @@ const measureStarts = async (
       unit: 's',
       samples: again,
       target: { of: 'median', atMost: 0.6 },
-    },
-  ]
-}
-
-/** Compares traffic to a service by its name with traffic to its container's address. */
-const traffic = async (context: ScenarioContext, project: ComposeProject): Promise<Figure[]> => {
-  const [client, server] = [`${project.name}-client-1`, `${project.name}-server-1`]
-  const format = '{{.NetworkSettings.Networks.serfnode.IPAddress}}'
-  const own = await docker('inspect', '-f', format, server)
-  const load = async (host: string): Promise<TrafficResult> => {
-    const [mb, requests] = [context.amount(1_000, 100), context.amount(5_000, 500)]
-    const line = [host, 80, STREAMS, mb, requests].map(String)
-    return JSON.parse(await docker('exec', client, NODE, '/traffic', 'load', ...line))
-  }
-  const results = { name: [] as TrafficResult[], own: [] as TrafficResult[] }
-  for (let run = 1; run <= context.runs(10); run += 1) {
-    context.note(`traffic, run ${run}`)
-    results.name.push(await load('server'))
-    results.own.push(await load(own))
-  }
-  const lost = (field: 'downMbPerS' | 'upMbPerS'): number[] =>
-    results.name.map(
-      (result, index) => 100 * (1 - result[field] / (results.own[index]?.[field] ?? 1)),
-    )
-  const what = "the container's own address"
-  return [
-    {
-      name: 'a large transfer from a service by its name',
-      measured: `megabytes a second between two containers of one host, ${STREAMS} TCP streams; both ends are Node programs`,
-      unit: 'MB/s',
-      samples: results.name.map(({ downMbPerS }) => downMbPerS),
-      plain: { what, samples: results.own.map(({ downMbPerS }) => downMbPerS) },
-    },
-    {
-      name: 'throughput loss by service name',
-      measured: 'how much slower that is, run by run, in both directions',
-      unit: '%',
-      samples: [...lost('downMbPerS'), ...lost('upMbPerS')],
-      target: { of: 'median', atMost: 20 },
-    },
-    {
-      name: 'extra time of a request by service name',
-      measured: 'median of requests of 100 bytes, sent sequentially over one connection',
-      unit: 'µs',
-      samples: results.name.map((result, index) => result.p50Us - (results.own[index]?.p50Us ?? 0)),
-      target: { of: 'median', atMost: 150 },
     },
   ]
 }
@@ -173,11 +124,13 @@ const measureIdleHost = async ({ amount, note, signal }: ScenarioContext): Promi
   note('idle')
   await pause(amount(SETTLE_S, 3) * 1000, signal)
   const processes = await listProcesses(HOST)
-  const cpu = createCpuMeter(processes)
-  const memory: number[] = []
+  const router = await listProcesses(ROUTER)
+  const cpu = createCpuMeter([...processes, ...router])
+  const [memory, routerMemory]: [number[], number[]] = [[], []]
   for (let round = 0; round < amount(30, 2); round += 1) {
     await pause(2_000, signal)
     memory.push(readMemory(processes).rss)
+    routerMemory.push(readMemory(router).rss)
   }
   return [
     {
@@ -188,7 +141,13 @@ const measureIdleHost = async ({ amount, note, signal }: ScenarioContext): Promi
       target: { of: 'median', atMost: 120 },
     },
     {
-      name: `CPU of the node of a host with ${IDLE_SERVICES} services`,
+      name: 'memory of its router (RSS)',
+      measured: 'the same sum for the router, which has no tunnel on a single host',
+      unit: 'MB',
+      samples: routerMemory,
+    },
+    {
+      name: `CPU of the node and router of a host with ${IDLE_SERVICES} services`,
       measured: 'user and system time of these processes, in percent of one core',
       unit: '%',
       samples: [cpu()],
@@ -203,19 +162,16 @@ export const services: Scenario = {
   title: 'the services of a Compose file',
   run: async (context) => {
     const { cluster, signal } = context
-    const program = await bundleProgram('traffic/main.ts', join(cluster.folder, 'traffic'))
     const project = (name: string, port: number, more?: Record<string, object>) =>
       composeProject(cluster.folder, { name, port, ...(more && { more }) }, signal)
     const [first, second] = [project('sntest-one', 18_081), project('sntest-two', 18_082)]
-    const app = { image: IMAGE, stop_signal: 'SIGKILL', volumes: [`${program}:/traffic:ro`] }
+    const app = { image: IMAGE, stop_signal: 'SIGKILL' }
     const idleService = { ...app, entrypoint: [NODE, '-e', 'setInterval(() => {}, 1e6)'] }
-    const others = Array.from({ length: IDLE_SERVICES - 6 }, (_, index) => [
+    const others = Array.from({ length: IDLE_SERVICES - 4 }, (_, index) => [
       `idle${index}`,
       idleService,
     ])
     const many = project('sntest-many', 18_083, {
-      server: { ...app, entrypoint: [NODE, '/traffic', 'serve', '80'] },
-      client: idleService,
       pair: { ...httpService, scale: 2, ports: [`${PAIR}:80`] },
       ...Object.fromEntries(others),
     })
@@ -227,7 +183,6 @@ export const services: Scenario = {
     await many.serfnode('up')
     return [
       ...figures,
-      ...(await traffic(context, many)),
       ...(await measureKill(context, { ...many, port: PAIR })),
       ...(await measureIdleHost(context)),
     ]

@@ -1,8 +1,10 @@
+import { execFileSync } from 'node:child_process'
 import { once } from 'node:events'
 import { connect, createServer, type Socket } from 'node:net'
 
 // `traffic serve PORT` sends, receives or echoes data, as the client's first byte selects.
 // `traffic load HOST PORT STREAMS MB REQUESTS` prints a TrafficResult as JSON.
+// `traffic hold PORT COUNT HOST...` opens COUNT connections to each host, and prints how many answer.
 
 /** A MB is 10^6 bytes. Each direction is measured separately, summed over all streams. */
 export type TrafficResult = {
@@ -49,7 +51,7 @@ const serve = (port: number): void => {
       if (mode === MODES.echo) socket.write(rest)
       else if (mode === MODES.up) receive(rest.length)
     })
-  }).listen(port)
+  }).listen({ port, backlog: 4_096 })
 }
 
 type ServerAddress = { host: string; port: number }
@@ -139,8 +141,44 @@ const load = async (target: ServerAddress, streams: number, mb: number, requests
   console.log(JSON.stringify(result))
 }
 
+const CONCURRENT_CONNECTS = 200
+const ECHO_TIMEOUT_MS = 10_000
+
+const echoes = async (socket: Socket, text: string): Promise<boolean> => {
+  socket.write(text)
+  return once(socket, 'data', { signal: AbortSignal.timeout(ECHO_TIMEOUT_MS) }).then(
+    () => true,
+    () => false,
+  )
+}
+
+/** Each host gets a process of its own, because of the limit on open files. */
+const hold = async (args: readonly string[]): Promise<void> => {
+  const [port = '', count = '', host = '', ...otherHosts] = args
+  const target = { host, port: Number(port) }
+  const openShare = async (): Promise<Socket[]> => {
+    const sockets: Socket[] = []
+    while (sockets.length < Number(count) / CONCURRENT_CONNECTS) {
+      const socket = connect(target).on('error', () => {})
+      if (!(await echoes(socket, `${MODES.echo}0\n.`))) break
+      sockets.push(socket)
+    }
+    return sockets
+  }
+  const shares = await Promise.all(Array.from({ length: CONCURRENT_CONNECTS }, openShare))
+  const next = [process.argv[1]!, 'hold', port, count, ...otherHosts]
+  let working = otherHosts.length > 0 ? Number(execFileSync(process.execPath, next)) : 0
+  for (const share of shares)
+    working += (await Promise.all(share.map((socket) => echoes(socket, '.')))).filter(
+      Boolean,
+    ).length
+  console.log(working)
+  process.exit()
+}
+
 const [command, ...rest] = process.argv.slice(2)
 if (command === 'serve') serve(Number(rest[0]))
+if (command === 'hold') void hold(rest)
 if (command === 'load') {
   const [host = '', port, streams, mb, requests] = rest
   void load({ host, port: Number(port) }, Number(streams), Number(mb), Number(requests))
