@@ -186,6 +186,19 @@ describe('published ports on two hosts', { skip: noLab() }, () => {
     assert.deepEqual([flow[0], flow.at(-1)], expected)
   })
 
+  test('a single replica with only UDP ports publishes them itself, and takes them to another host', async () => {
+    const file = '/srv/stats/compose.yaml'
+    for (const host of [h1, h2, h1]) {
+      const deploy = { placement: { constraints: [`node.hostname == ${host.name}`] } }
+      const stats = service('stats', ['8125:53/udp'], { deploy })
+      await h1.write(file, JSON.stringify({ services: { stats } }))
+      await run(h1, 'up', '-f', file)
+      await untilMatch(() => host.docker('port', 'stats-stats-1'), /^53\/udp -> .*:8125$/m)
+      for (const called of [h1, h2]) await untilMatch(() => ask(called, '8125/udp'), /^stats /)
+    }
+    await run(h1, 'down', '-f', file)
+  })
+
   test('while the node is stopped, a connection that meets a dead replica goes to the other', async () => {
     await h1.docker('stop', 'serfnode-host')
     await h1.docker('kill', 'shop-web-1')

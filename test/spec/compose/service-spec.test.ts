@@ -49,7 +49,7 @@ describe('a service of a Compose file', () => {
     assert.equal(await inPlace('{image: app, volumes: ["./a:/a:ro"]}'), false)
     assert.equal(await inPlace('{image: app, volumes: ["data:/a"]}'), true)
     assert.equal(await inPlace('{image: app, volumes: ["./a:/a"]}'), true)
-    assert.equal(await inPlace('{image: app, ports: ["53:53/udp"]}'), false)
+    assert.equal(await inPlace('{image: app, ports: ["53:53/udp"]}'), true)
     assert.equal(await inPlace('{image: app, ports: ["80:80"], network_mode: bridge}'), true)
     assert.equal(await inPlace('{image: app}', { ...IMAGE, volumes: ['/data'] }), true)
   })

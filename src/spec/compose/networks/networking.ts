@@ -78,19 +78,26 @@ const chooseAddressing = (
   if (attachments.some(hasFixedAddress)) return 'direct'
   if (endpoint_mode === 'dnsrr') return 'dnsrr'
   if (replicaCount(service) > 1 || mode === 'global') return 'virtual'
-  return holdsData || hidesVirtualAddress(name, service, attachments) ? 'direct' : 'virtual'
+  if (holdsData) return 'direct'
+  if (service.deploy?.update_config?.order === 'start-first') return 'virtual'
+  return publishesOnlyUdp(service) || hidesVirtualAddress(name, service, attachments)
+    ? 'direct'
+    : 'virtual'
 }
+
+/** Datagrams are neither retried nor drained, so one replica gains nothing from a virtual address. */
+const publishesOnlyUdp = ({ ports = [] }: ComposeService): boolean =>
+  ports.length > 0 && ports.every(({ protocol }) => protocol === 'udp')
 
 /**
  * Docker answers a container's name itself. If that is also a name of the service, clients get the
- * container's address, which therefore has to outlast an update, unless the file wants start-first.
+ * container's address, which therefore has to outlast an update.
  */
 const hidesVirtualAddress = (
   name: string,
-  { container_name, deploy }: ComposeService,
+  { container_name }: ComposeService,
   attachments: readonly NetworkAttachment[],
 ): boolean =>
-  deploy?.update_config?.order !== 'start-first' &&
   [name, ...attachments.flatMap(({ aliases }) => aliases)].some(
     (other) => other.toLowerCase() === container_name?.toLowerCase(),
   )
