@@ -7,6 +7,7 @@ import { DIST } from '../../../scripts/setup/paths.ts'
 import type { HostView } from '../../../src/scheduler/placement-view.ts'
 import { untilEqual, untilMatch } from '../../support/eventually.ts'
 import { BASE, IMAGE, SOCKET } from '../../support/images.ts'
+import { commandOn } from '../../support/lab/command.ts'
 import type { LabHost } from '../../support/lab/host.ts'
 import { type Lab, openLab } from '../../support/lab/lab.ts'
 import { noLab } from '../../support/lab/requirements.ts'
@@ -85,6 +86,12 @@ describe(`a project on two hosts of release ${RELEASES.hosts}`, { skip: noLab() 
     }
   }
 
+  const replicaNetworks = async (): Promise<string[]> => {
+    const list = ['ps', '--format', '{{.Networks}}', '-f', 'name=shop-']
+    const perHost = await Promise.all(hosts.map((host) => host.docker(...list)))
+    return [...new Set(perHost.join('\n').split('\n').filter(Boolean))]
+  }
+
   before(async () => {
     release = await buildRelease(RELEASES.hosts, OLD_IMAGE)
     lab = await openLab({ hosts: 3, images: [IMAGE, OLD_IMAGE, BASE] })
@@ -123,6 +130,13 @@ describe(`a project on two hosts of release ${RELEASES.hosts}`, { skip: noLab() 
     assert.notEqual(await nodeImage(h2), newImageId)
     await untilServing('two')
     assert.deepEqual(await replicasOn(hosts), replicas)
+  })
+
+  test('stays on the legacy network while a host is old, and warns about it', async () => {
+    const { code, stderr } = await commandOn(h1, ['up', '-f', SHOP_FILE])
+    assert.equal(code, 0, stderr)
+    assert.match(stderr, /^warning: .*\bh2\b/m)
+    assert.deepEqual(await replicaNetworks(), ['serfnode'])
   })
 
   test('shares values between the old host and the new one', async () => {
@@ -204,16 +218,50 @@ describe(`a project on two hosts of release ${RELEASES.hosts}`, { skip: noLab() 
     await untilEqual(() => h2.docker('exec', 'shop-db-1', 'cat', '/rows/table'), 'row')
   })
 
-  test('keeps a new kind of service off an old host that joins later', async () => {
-    const deploy = { mode: 'global' }
-    await upOtherProject({ hooked: { ...withHook, deploy }, plain: { ...idle, deploy } })
+  test('fails over in the version that the old release deployed', async () => {
+    await lab.kill('h1')
+    await untilMatch(() => h2.docker('ps', '-q', '-f', 'name=shop-web'), /^\w+\n\w+$/)
+    await untilMatch(() => fetchShop(h2, '/db'), /^data /)
+    await lab.boot('h1')
+    await untilSettled(h1, 2)
+    await command(NEW_CLI, h1)('rebalance')
+    await untilServing('one')
+    assert.deepEqual(await replicaNetworks(), ['serfnode'])
+  })
+
+  test('moves to its own network at the next up, with its data', async () => {
+    await up(NEW_CLI, 'three')
+    await untilServing('three')
+    await untilEqual(replicaNetworks, ['shop_default'])
+    assert.equal(await h2.docker('exec', 'shop-db-1', 'cat', '/rows/table'), 'row')
+  })
+
+  test('can take one service back to the legacy network, where it reaches the other', async () => {
+    await command(NEW_CLI, h1)('rollback', 'shop/web')
+    await untilServing('one')
+    await command(NEW_CLI, h1)('rollback', 'shop/web')
+    await untilServing('three')
+  })
+
+  test('reaches a service on the legacy network from one on its own', async () => {
+    await command(NEW_CLI, h1)('rollback', 'shop/db')
+    await untilServing('three')
+    assert.equal(
+      await h2.docker('ps', '--format', '{{.Networks}}', '-f', 'name=shop-db'),
+      'serfnode',
+    )
+    await up(NEW_CLI, 'three')
+    assert.equal(await h2.docker('exec', 'shop-db-1', 'cat', '/rows/table'), 'row')
+  })
+
+  test('keeps its replicas off an old host that joins later, which still serves its port', async () => {
+    await upOtherProject({ plain: { ...idle, deploy: { mode: 'global' } } })
     const h3 = lab.host('h3')
     const settings = ['-e', 'SERFNODE_HOST=1', '-e', `PEER=${await command(NEW_CLI, h1)('token')}`]
     await h3.docker('run', '-d', '--name', 'serfnode-host', ...SOCKET, ...settings, OLD_IMAGE)
-    const services = ['--format', '{{.Label "com.docker.compose.service"}}', '-f', 'name=other-']
-    await untilEqual(() => h3.docker('ps', ...services), 'plain')
+    await untilMatch(() => fetchShop(h3), /^three /)
     await untilSettled(h1, 3)
-    assert.equal(await h3.docker('ps', '-a', ...services), 'plain')
-    assert.match(await command(NEW_CLI, h1)('explain', 'other/hooked'), /h3.* too old/)
+    assert.equal(await h3.docker('ps', '-aq', '-f', 'name=other-'), '')
+    assert.match(await command(NEW_CLI, h1)('explain', 'other/plain'), /h3.* too old/)
   })
 })
