@@ -20,6 +20,7 @@ import { BASE, IMAGE, SOCKET } from '../../support/images.ts'
 import { inside } from '../../support/inside.ts'
 import { noLab } from '../../support/lab/requirements.ts'
 import { untilChild } from '../../support/node.ts'
+import { describeComposeProject } from './other-engines-project.ts'
 
 /** `npm run engines` names one engine. The default is the local engine and that of Debian 13. */
 const selectedEngine = process.env['SERFNODE_TEST_ENGINE']
@@ -151,5 +152,8 @@ for (const name of engineNames) {
         assert.doesNotMatch(stdout, new RegExp(`${one}|${two}`))
       })
     })
+
+    // A host's node is unique on its engine, and the local one is shared with other tests.
+    if (name !== undefined) describeComposeProject(() => engine!)
   })
 }

@@ -33,6 +33,7 @@ const podman = (socket: string): string[] => {
 }
 
 export const ENGINES = {
+  'debian-12': { title: 'Docker', suite: 'bookworm', packages: DOCKER, serve: dockerd() },
   'debian-13': { title: 'Docker', suite: 'trixie', packages: DOCKER, serve: dockerd() },
   docker: { title: 'Docker', suite: 'sid', packages: DOCKER, serve: dockerd() },
   'docker-containerd': {

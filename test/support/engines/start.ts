@@ -32,6 +32,8 @@ export type OtherEngine = {
   /** For DOCKER_HOST. */
   host: string
   version: string
+  /** Where this machine reaches the ports that it publishes. */
+  address: string
   /** Has the same path inside the engine's container, so tests can mount files from it. */
   folder: string
   close(): Promise<void>
@@ -106,7 +108,8 @@ export const startOtherEngine = async (
     await docker('save', '-o', archive, ...images)
     await docker('-H', host, 'load', '-i', archive)
     rmSync(archive)
-    return { host, version, folder, close }
+    const address = await docker('inspect', '-f', '{{.NetworkSettings.IPAddress}}', container)
+    return { host, version, address, folder, close }
   } catch (error) {
     await close()
     throw error
