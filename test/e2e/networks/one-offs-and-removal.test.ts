@@ -58,8 +58,9 @@ const BLOG = {
 const BLOG_FILE = '/srv/blog/compose.yaml'
 
 /** Everything that Serfnode could leave on a host, without the counters of the rules. */
-const SNAPSHOT = `ip route; ip -6 route | grep -v fe80; ip rule; ip -br link | cut -d' ' -f1
-  nft -s list ruleset; iptables-save | grep '^-'
+const SNAPSHOT = `ip route; ip -6 route | sed /fe80/d; ip rule; ip -br link | cut -d' ' -f1
+  docker run --rm --network=host --cap-add=NET_ADMIN --entrypoint=nft ${IMAGE} -s list ruleset
+  iptables-save | grep '^-'
   docker network ls --format '{{.Name}}'; docker ps -a --format '{{.Names}}'; docker volume ls -q`
 
 describe('one-off containers, down and leave on two hosts', { skip: noLab() }, () => {
@@ -67,7 +68,7 @@ describe('one-off containers, down and leave on two hosts', { skip: noLab() }, (
   let h1: LabHost
   let h2: LabHost
   let clean: string[]
-  const snapshot = (host: LabHost): Promise<string> => host.exec(['sh', '-c', SNAPSHOT])
+  const snapshot = (host: LabHost): Promise<string> => host.exec(['sh', '-ec', SNAPSHOT])
   const compose = (...args: string[]) => run(h1, 'compose', '-f', SHOP_FILE, ...args)
   const ask = (service: string, ...names: string[]): Promise<string> =>
     compose('run', '--rm', '--no-deps', '--entrypoint', 'perl', service, '-e', ASK, ...names)
@@ -152,7 +153,14 @@ describe('one-off containers, down and leave on two hosts', { skip: noLab() }, (
     assert.doesNotMatch(await snapshot(h1), /shop|8080|10\.99\./)
     assert.match(await h2.docker('exec', 'plain', 'getent', 'hosts', 'plain'), /plain/)
 
-    const second = await commandOn(h1, ['compose', '-f', SHOP_FILE, 'down', '--remove-orphans'])
+    const second = await commandOn(h1, [
+      'compose',
+      '-f',
+      SHOP_FILE,
+      'down',
+      '-v',
+      '--remove-orphans',
+    ])
     assert.match(second.stderr, /^ Network shop_default Removed$/m)
     assert.doesNotMatch(await snapshot(h2), /shop|8080|10\.99\.|plain|named/)
   })

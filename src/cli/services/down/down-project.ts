@@ -15,7 +15,7 @@ import { createProgress } from '../../output/progress.ts'
 import { listOneOffs, removeOneOffs } from '../one-off/one-offs.ts'
 import { removeProjectVolumes, type VolumeScope } from '../project-volumes.ts'
 import { listReplicas } from '../replicas.ts'
-import { awaitNetworkRemoval, listProjectNetworks } from './project-networks.ts'
+import { awaitNetworkRemoval, listClusterNetworks } from './project-networks.ts'
 import { type ImageRemoval, removeImages, selectImages } from './remove-images.ts'
 import { removeServices } from './remove-services.ts'
 
@@ -64,7 +64,7 @@ export const downProject = async (
   const [names, networks] = await Promise.all([
     select &&
       listExistingServices(docker, host, name).then((all) => selectServices(all, select, flags)),
-    listProjectNetworks(docker, name),
+    listClusterNetworks(name, { docker, host }),
   ])
   if (host) {
     const progress = createProgress(context.err)

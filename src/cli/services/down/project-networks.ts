@@ -3,6 +3,7 @@
 
 import type { Docker, DockerNetwork } from '../../../drivers/docker/client.ts'
 import { isDockerError } from '../../../drivers/docker/errors.ts'
+import { describeError } from '../../../lib/errors.ts'
 import { pause } from '../../../lib/time.ts'
 import { LABEL } from '../../../runtime/labels.ts'
 import { COMPOSE_PROJECT_LABEL } from '../../../runtime/networks/desired-networks.ts'
@@ -10,9 +11,11 @@ import { isAttached } from '../../../runtime/networks/plan-networks.ts'
 import { findHolders, HOLDER_LABEL } from '../../../runtime/ports/holder-container.ts'
 import { ignoreNotFound } from '../../../runtime/remove-container.ts'
 import type { CommandContext } from '../../command.ts'
+import { connectOtherEngines } from '../../hosts/engines.ts'
 import type { HostClient } from '../../hosts/host-client.ts'
 import { removeNetwork } from '../../hosts/remove-network.ts'
 import { printable } from '../../output/printable.ts'
+import { warn } from '../../output/screen.ts'
 import { toHostEngines } from '../containers/cluster-engines.ts'
 import { listReplicas } from '../replicas.ts'
 
@@ -20,17 +23,31 @@ import { listReplicas } from '../replicas.ts'
 const NODE_TIMEOUT_MS = 30_000
 const POLL_MS = 50
 
-export const listProjectNetworks = (docker: Docker, project: string): Promise<DockerNetwork[]> =>
+type LocalEngine = { docker: Docker; host: HostClient | undefined }
+
+/** Those of all reachable hosts, each of which has only the networks that it needs. */
+export const listClusterNetworks = async (
+  project: string,
+  { docker, host }: LocalEngine,
+): Promise<DockerNetwork[]> => {
+  const others = (await connectOtherEngines(host)).map((engine) =>
+    // A host that has just failed must not keep the others from removing the project.
+    listProjectNetworks(engine, project).catch(() => []),
+  )
+  return (await Promise.all([listProjectNetworks(docker, project), ...others])).flat()
+}
+
+const listProjectNetworks = (docker: Docker, project: string): Promise<DockerNetwork[]> =>
   docker.listNetworks({ labels: [LABEL.network, `${COMPOSE_PROJECT_LABEL}=${project}`] })
 
 /**
- * `host` is absent if this engine has no node (any more). `known`: the networks that it had before
+ * `host` is absent if this engine has no node (any more). `known`: the project's networks before
  * the services were removed.
  */
 export const awaitNetworkRemoval = async (
   project: string,
   known: readonly DockerNetwork[],
-  { docker, host }: { docker: Docker; host: HostClient | undefined },
+  { docker, host }: LocalEngine,
   context: CommandContext,
 ): Promise<void> => {
   const { engines, needed, remaining } = host
@@ -48,7 +65,14 @@ export const awaitNetworkRemoval = async (
       isGone.set(Name, hasGone && isGone.get(Name) !== false)
     }
   }
-  await Promise.all(engines.map(settle))
+  await Promise.all(
+    engines.map((engine) =>
+      settle(engine).catch((error: unknown) => {
+        if (engine === docker || context.signal.aborted) throw error
+        warn(context.err, printable(`could not check another host: ${describeError(error)}`))
+      }),
+    ),
+  )
   if (context.err.hidesProgress) return
   for (const name of [...isGone.keys()].sort()) {
     const outcome = isGone.get(name) ? 'Removed' : 'Resource is still in use'
