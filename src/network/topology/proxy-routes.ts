@@ -106,7 +106,7 @@ export const planProxy = (
         service: { id: stableHash(proxyKey(service)) },
       })),
     ],
-    hosts: served.map(({ address, names }) => `${address} ${names.join(' ')}\n`).join(''),
+    hosts: served.map(toHostsLine).join(''),
     proxyTargets: served
       .filter(({ routed }) => !routed)
       .map(({ key, project, names, address }) => ({ key, project, names, address })),
@@ -118,6 +118,10 @@ export const planProxy = (
     ),
   }
 }
+
+/** An alias may be any text, and a hosts file has no escapes. */
+const toHostsLine = ({ address, names }: { address: string; names: readonly string[] }): string =>
+  `${address} ${names.filter((name) => /^[\w.-]+$/.test(name)).join(' ')}\n`
 
 /** The routes before the first observation, which make connections to every address wait. */
 export const pendingRoutes = (addresses: Readonly<Record<string, string>>): ProxyRoute[] =>

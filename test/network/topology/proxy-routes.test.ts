@@ -44,6 +44,13 @@ describe("the node's proxy", () => {
     assert.deepEqual(ips(route?.service?.localBackends), [links.ofEndpoint('10.1.0.100')])
   })
 
+  test('leaves out of its hosts file an alias that would be more than one name there', () => {
+    const aliases = ['sql.v2', 'x\n192.0.2.1 example.com y', 'a b', '#']
+    const attachments = db.attachments.map((attachment) => ({ ...attachment, aliases }))
+    const { hosts } = planFor([{ ...db, attachments }])
+    assert.equal(hosts, '172.18.200.1 db.shop.serf sql.v2.shop.serf\n')
+  })
+
   test('serves other services only while their own project has legacy replicas', () => {
     assert.match(planFor([store], [legacyService('shop', 'old')]).hosts, /store\.shop\.serf/)
     assert.doesNotMatch(planFor([store], [legacyService('blog', 'old')]).hosts, /store/)
