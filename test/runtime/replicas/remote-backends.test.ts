@@ -28,6 +28,12 @@ describe("another host's proxy", () => {
     assert.equal(isBackend(moving, ['ready', 'ready']), false)
   })
 
+  test('is one during a move that may not be rolled back, and not afterwards', () => {
+    const moving = { spec: ROUTED, lastStable: { spec: LEGACY } }
+    assert.equal(isBackend(moving, []), true)
+    assert.equal(isBackend({ ...moving, converged: true }, []), false)
+  })
+
   test('is never one of a service without a legacy version, which would open its project', () => {
     assert.equal(isBackend({ spec: ROUTED }, []), false)
     assert.equal(isBackend({ spec: LEGACY }, []), true)

@@ -2,13 +2,21 @@
 // their connections. Most clusters have none, so the code that runs them is loaded on demand.
 import type { ServiceSpec } from '../../../spec/service/service-spec.ts'
 
-export type ServiceVersions = { spec: ServiceSpec; rollbackTarget?: ServiceSpec }
+export type ServiceVersions = {
+  spec: ServiceSpec
+  converged?: boolean
+  rollbackTarget?: ServiceSpec
+  lastStable?: { spec: ServiceSpec }
+}
 
 export type LegacyPath = Awaited<ReturnType<typeof loadLegacyPath>>
 
 /** Whether the service runs on the legacy network, or is being moved off it. */
-export const hasLegacyVersion = ({ spec, rollbackTarget = spec }: ServiceVersions): boolean =>
-  !spec.networking || !rollbackTarget.networking
+export const hasLegacyVersion = ({ spec, converged, rollbackTarget, lastStable }: ServiceVersions): boolean => {
+  // An update that may not be rolled back has the version that it replaces in `lastStable`.
+  const replaced = rollbackTarget ?? (converged ? undefined : lastStable?.spec) ?? spec
+  return !spec.networking || !replaced.networking
+}
 
 export const loadLegacyPath = async () => ({
   ...(await import('./legacy-services.ts')),
