@@ -24,7 +24,8 @@ const liveHostWins: PrecedenceRule = (a, b, { liveness }) =>
 const evictedHostLoses: PrecedenceRule = (a, b) =>
   Number(a.evictionReason !== undefined) - Number(b.evictionReason !== undefined)
 
-const PHASE_RANKS: Record<ClaimPhase, number> = {
+/** The strongest phase has the lowest rank. */
+export const PHASE_RANKS: Record<ClaimPhase, number> = {
   active: 0,
   pending: 1,
   suspended: 2,

@@ -10,14 +10,9 @@ import type {
   TopologyService,
 } from '../../network/topology/topology.ts'
 import { type NetworkLayout, withIpv6 } from '../../spec/service/network-layout.ts'
+import { PHASE_RANKS } from '../claim-precedence.ts'
 import { isDown } from '../liveness.ts'
-import {
-  type Claim,
-  type ClaimPhase,
-  type HostRecord,
-  type ServiceRecord,
-  splitServiceKey,
-} from '../state.ts'
+import { type Claim, type HostRecord, type ServiceRecord, splitServiceKey } from '../state.ts'
 import type { ClusterView } from '../view.ts'
 import { attachmentsOf, type ClusterNetwork, clusterNetworks } from './cluster-networks.ts'
 import { isDirect } from './demand.ts'
@@ -104,13 +99,6 @@ const toService = (
     ),
     endpoints,
   }
-}
-
-const PHASE_RANKS: Record<ClaimPhase, number> = {
-  active: 0,
-  pending: 1,
-  suspended: 2,
-  releasing: 3,
 }
 
 /** The route follows the claim, so it is there before the container, and stays if the host is lost. */

@@ -49,7 +49,7 @@ export const createHostTunnel = async (options: HostTunnelOptions) => {
   const { self, boot, engine, net, onChange, log, signal } = options
   const addresses = {
     holder: addressAt(net.lower, -2),
-    router: addressAt(net.lower, -1),
+    router: net.router,
     node: net.node,
   }
   /** The router may still send to a fallback of the previous agent. */

@@ -12,7 +12,12 @@ export type ServiceVersions = {
 export type LegacyPath = Awaited<ReturnType<typeof loadLegacyPath>>
 
 /** Whether the service runs on the legacy network, or is being moved off it. */
-export const hasLegacyVersion = ({ spec, converged, rollbackTarget, lastStable }: ServiceVersions): boolean => {
+export const hasLegacyVersion = ({
+  spec,
+  converged,
+  rollbackTarget,
+  lastStable,
+}: ServiceVersions): boolean => {
   // An update that may not be rolled back has the version that it replaces in `lastStable`.
   const replaced = rollbackTarget ?? (converged ? undefined : lastStable?.spec) ?? spec
   return !spec.networking || !replaced.networking
