@@ -7,7 +7,6 @@ import type { ClusterView } from '../view.ts'
 import { type ClusterNetwork, clusterNetworks } from './cluster-networks.ts'
 import { byName } from './definition.ts'
 import { findObstacle } from './host-fit.ts'
-import { endpointsOf } from './host-usage.ts'
 import { isSliceCurrent, sliceOf } from './ownership.ts'
 import { findShortage } from './problems.ts'
 
@@ -22,13 +21,16 @@ export const createNetworkAssigner = ({ self, state }: ClusterView) => {
     const slice = sliceOf(host, network)?.addresses ?? []
     const obstacle = host && findObstacle(network, host)
     const shortage = host && findShortage(network, host)
+    const lost = findLostAddresses(network, host)
     for (const { serviceKey, membership } of users) {
       const refusal = refusals.get(serviceKey)
       const serviceAddress = addresses.get(serviceKey) ?? (refusal && membership?.address)
       if (!serviceAddress) continue
       const blocker = obstacle ?? refusal
       const problem = blocker ?? shortage
-      const lostAddresses = host ? findLostAddresses(network, host, serviceKey) : []
+      const lostAddresses = lost.flatMap(({ service, ipv4 }) =>
+        service === serviceKey ? ipv4 : [],
+      )
       const assigned: AssignedNetwork = {
         definition,
         layout,
@@ -56,13 +58,13 @@ export const createNetworkAssigner = ({ self, state }: ClusterView) => {
 /** The slice adopts every address of a container that it can, so any other one is lost. */
 const findLostAddresses = (
   network: ClusterNetwork,
-  host: HostRecord,
-  serviceKey: string,
-): string[] => {
-  const endpoints = isSliceCurrent(host) ? endpointsOf(host, serviceKey) : []
-  if (endpoints.length === 0) return []
+  host: HostRecord | undefined,
+): { service: string; ipv4: string }[] => {
+  if (!host || !isSliceCurrent(host)) return []
   const owned = new Set(sliceOf(host, network)?.addresses)
-  return endpoints
-    .flatMap(({ addresses }) => byName(addresses, network.name)?.ipv4 ?? [])
-    .filter((ipv4) => !owned.has(ipv4) && ipv4 !== network.addresses.get(serviceKey)?.ipv4)
+  return (host.network?.endpoints ?? []).flatMap(({ service, addresses }) => {
+    const ipv4 = byName(addresses, network.name)?.ipv4
+    const isOwned = !ipv4 || owned.has(ipv4) || ipv4 === network.addresses.get(service)?.ipv4
+    return isOwned ? [] : { service, ipv4 }
+  })
 }
