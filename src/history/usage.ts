@@ -8,6 +8,8 @@ export type UsageReading = {
   memory: number
   /** Connections that the proxy has sent to the container, by proxy counter. */
   connections: ReadonlyMap<string, number>
+  /** Connections that it has accepted through the router since the previous readings. */
+  routedConnections?: number
 }
 
 /** `at`: the minute's start in Unix ms. `cpu`: percent of one core. `memory`: the peak in bytes. */
@@ -75,6 +77,7 @@ export const createUsageHistory = () => {
           const previous = baseline.readings.get(current.id)
           memory += current.memory
           bucket.cpuMs += increase(current.cpuMs, previous?.cpuMs)
+          bucket.connections += current.routedConnections ?? 0
           for (const [counter, count] of current.connections) {
             bucket.connections += increase(count, previous?.connections.get(counter))
           }

@@ -23,6 +23,14 @@ describe('the usage history', () => {
     assert.deepEqual(usage.snapshot(), { web: [{ at: 0, cpu: 20, memory: 20, connections: 10 }] })
   })
 
+  test('adds the connections through the router to those through the proxy', () => {
+    const usage = createUsageHistory()
+    usage.add([reading('web', 0, 500)], 0)
+    usage.add([{ ...reading('web', 0, 501), routedConnections: 4 }], 10_000)
+    usage.add([{ ...reading('web', 0, 501), routedConnections: 4 }], 20_000)
+    assert.equal(usage.snapshot()['web']?.[0]?.connections, 9)
+  })
+
   test('keeps at most one hour and 200 names', () => {
     const usage = createUsageHistory()
     for (let minute = 0; minute < 100; minute++) {

@@ -8,8 +8,13 @@ import {
 } from '../../history/usage.ts'
 import { createSerialQueue } from '../../lib/async.ts'
 import { describeError } from '../../lib/errors.ts'
+import { contains, isAddress } from '../../lib/ip.ts'
 import type { Logger } from '../../lib/log.ts'
 import { pause } from '../../lib/time.ts'
+import { createConnectionCounter } from '../../network/router/connection-counts.ts'
+import { LINK_RANGE } from '../../network/router/router-config.ts'
+import { ROUTER_NAME } from '../../network/router/router-container.ts'
+import { execInRouter } from '../../network/router/router-exec.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import { PORT_PUBLISHER, parseReplicaId, replicaKey } from '../../runtime/replicas/rollout.ts'
 import { readConnectionCounts } from '../network/proxy-service.ts'
@@ -32,11 +37,33 @@ const usageName = ({ Labels }: ContainerSummary): string | undefined => {
   return slot.service === PORT_PUBLISHER ? undefined : replicaKey(slot)
 }
 
+const addressesOf = ({ NetworkSettings }: ContainerSummary): string[] =>
+  Object.values(NetworkSettings.Networks).flatMap(({ IPAddress, GlobalIPv6Address }) =>
+    [IPAddress, GlobalIPv6Address].flatMap((address) => address || []),
+  )
+
+const leadsToRouter = (ip: string): boolean => isAddress(ip) && contains(LINK_RANGE, ip)
+
 /** Samples the resource usage of the node and its containers: once a minute, and on request. */
 export const createUsageSampler = ({ engine, isHost, log, signal }: UsageSamplerOptions) => {
   const usage = createUsageHistory()
   const enqueue = createSerialQueue()
   let sampledAt = Number.NEGATIVE_INFINITY
+
+  const countRouted =
+    engine &&
+    createConnectionCounter((command) =>
+      execInRouter(engine.docker, ROUTER_NAME, { command, signal }),
+    )
+
+  /** By address. The router is not asked while no container is behind it. */
+  const readRouted = async (containers: readonly ContainerSummary[]) => {
+    if (!containers.some(({ Labels }) => Labels[LABEL.addresses])) return undefined
+    return countRouted?.().catch((error) => {
+      log.debug({ error: describeError(error) }, "could not read the router's connection counts")
+      return undefined
+    })
+  }
 
   const readAll = async ({ docker, inspect }: LocalEngine): Promise<UsageReading[]> => {
     const labels = [isHost ? LABEL.replica : `${LABEL.owner}=${inspect.Id}`]
@@ -44,28 +71,37 @@ export const createUsageSampler = ({ engine, isHost, log, signal }: UsageSampler
       docker.listContainers({ labels }),
       readConnectionCounts(),
     ])
-    const readContainer = async (
-      id: string,
-      name: string,
-      counters: typeof allCounters,
-    ): Promise<UsageReading> => {
-      const connections = new Map(counters.map(({ counter, count }) => [counter, count]))
-      return { id, name, connections, ...(await docker.stats(id)) }
-    }
-    const readings = containers.slice(0, MAX_USAGE_NAMES - 1).flatMap((container) => {
+    const sources = containers.slice(0, MAX_USAGE_NAMES - 1).flatMap((container) => {
       const name = usageName(container)
-      const ips = Object.values(container.NetworkSettings.Networks).map(
-        ({ IPAddress }) => IPAddress,
-      )
-      return name
-        ? readContainer(
-            container.Id,
-            name,
-            allCounters.filter(({ ip }) => ips.includes(ip)),
-          )
-        : []
+      if (!name) return []
+      const ips = addressesOf(container)
+      return {
+        id: container.Id,
+        name,
+        ips,
+        counters: allCounters.filter(({ ip }) => ips.includes(ip)),
+      }
     })
-    return Promise.all([readContainer(inspect.Id, '', allCounters), ...readings])
+    // The node's connections include those of its containers, each once.
+    const node = {
+      id: inspect.Id,
+      name: '',
+      ips: sources.flatMap(({ ips }) => ips),
+      counters: allCounters.filter(({ ip }) => !leadsToRouter(ip)),
+    }
+    const readings = await Promise.all(
+      [node, ...sources].map(async ({ counters, ...source }) => ({
+        ...source,
+        connections: new Map(counters.map(({ counter, count }) => [counter, count])),
+        ...(await docker.stats(source.id)),
+      })),
+    )
+    // This comes last, because its counts would be lost if a later read failed.
+    const routed = await readRouted(containers)
+    return readings.map(({ ips, ...reading }) => ({
+      ...reading,
+      routedConnections: ips.reduce((sum, ip) => sum + (routed?.get(ip) ?? 0), 0),
+    }))
   }
 
   const sample = (): Promise<void> =>

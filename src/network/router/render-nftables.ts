@@ -1,3 +1,4 @@
+import { COUNTER_RULES, COUNTER_SETS } from './connection-counts.ts'
 import { chain, ip, ruleForEachFamily } from './nft-syntax.ts'
 import { renderBalancing } from './render-balancing.ts'
 import { LINK_RANGE } from './router-config.ts'
@@ -15,6 +16,7 @@ export const renderNftables = (layout: RouterLayout): string[] => [
   'flush table inet router',
   'table inet router {',
   ...[
+    ...COUNTER_SETS,
     ...renderIsolation(layout),
     ...renderBalancing(layout),
     ...renderInput(layout),
@@ -51,6 +53,7 @@ const renderIsolation = ({ uplink, subnets }: RouterLayout): string[] => [
     'type filter hook forward priority filter',
     `iifname ${TUNNEL} oifname ${TUNNEL} drop`,
     `${NEIGHBOR_DISCOVERY} drop`,
+    ...COUNTER_RULES.map((rule) => `iifname != ${TUNNEL} ${rule}`),
   ]),
 ]
 

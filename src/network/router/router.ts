@@ -6,7 +6,6 @@ import { createWaker } from '../../lib/async.ts'
 import { describeError } from '../../lib/errors.ts'
 import type { Logger } from '../../lib/log.ts'
 import { backoffMs } from '../../lib/time.ts'
-import { NetworkError } from '../errors.ts'
 import { type ConnectRouterDocker, connectRouter } from './connect-router.ts'
 import { type EnsureRouterDocker, ensureRouter, findRouter } from './ensure-router.ts'
 import type { RouterConfig, RouterStatus } from './router-config.ts'
@@ -16,6 +15,7 @@ import {
   ROUTER_VERSION_LABEL,
   type RouterSpec,
 } from './router-container.ts'
+import { execInRouter } from './router-exec.ts'
 import { packChangedFiles, type RouterFiles, renderRouterFiles } from './router-files.ts'
 
 export type RouterOptions = RouterSpec & {
@@ -61,13 +61,8 @@ export const openRouter = (options: RouterOptions): Router => {
     if (!isDeepStrictEqual(next, previous)) options.onChange()
   }
 
-  const exec = async (command: readonly string[], stdin?: string): Promise<string> => {
-    const call = { cmd: [...command], signal, ...(stdin !== undefined && { stdin }) }
-    const { exitCode, stdout, stderr } = await docker.exec(name, call)
-    if (exitCode === 0) return stdout
-    const [reason] = (stderr.trim() || stdout.trim() || `exit code ${exitCode}`).split('\n')
-    throw new NetworkError('router', `run ${command[0]} in ${name}: ${reason}`, { retryable: true })
-  }
+  const exec = (command: readonly string[], stdin?: string): Promise<string> =>
+    execInRouter(docker, name, { command, stdin, signal })
 
   const configure = async (router: ContainerInspect, wanted: RouterConfig): Promise<void> => {
     const { config, problems } = await connectRouter(docker, router, uplink.network, wanted)

@@ -142,6 +142,11 @@ describe('the dashboard of two hosts, in a browser on a third machine', { skip: 
     assert.deepEqual(await findViolations(page), [])
   })
 
+  test('shows no zero for a replica with no counted connections', async () => {
+    await visit('Hosts', /^shop\/db\.1 /)
+    assert.doesNotMatch(await untilRegion('Last hour', /none counted/), /\b0 (this|a) minute/)
+  })
+
   test('escapes logs, labels and events, and searches a log by keyboard', async () => {
     await run(h1, 'label', 'h2', `note=${MARKUP}`)
     await run(h1, 'event', 'note', MARKUP)

@@ -1,6 +1,7 @@
 // @test tier=slow needs=docker
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
+import { createConnectionCounter } from '../../../src/network/router/connection-counts.ts'
 import type { TunnelConfig } from '../../../src/network/router/router-config.ts'
 import { docker } from '../../support/docker.ts'
 import { untilEqual } from '../../support/eventually.ts'
@@ -35,6 +36,14 @@ describe('the traffic through a real router', () => {
       .split('\n')
       .map((line) => line.split(' '))
     return Number(values[names.indexOf('TCPSynRetrans')])
+  }
+
+  /** The connections that the router counts during `work`, by address. */
+  const countDuring = async (work: () => Promise<unknown>): Promise<Record<string, number>> => {
+    const count = createConnectionCounter(node.router.exec)
+    await count()
+    await work()
+    return Object.fromEntries([...(await count())].filter(([, added]) => added > 0))
   }
 
   before(async () => {
@@ -89,6 +98,17 @@ describe('the traffic through a real router', () => {
     await balance({ [front(100)]: [front(241), front(20), front(11)] })
     assert.deepEqual(await serversOf(front(100), 3), ['a', 'a', 'a'])
     assert.equal(await lab.ask('client', 'tcp', front(100), 81), 'ECONNREFUSED')
+  })
+
+  test('counts the connections that each backend accepts, across a change of its rules', async () => {
+    await balance({ [front(100)]: [front(11), front(12)] })
+    const counts = await countDuring(async () => {
+      await serversOf(front(100), 4)
+      await balance({ [front(100)]: [front(241), front(11)], [lab.at6(100)]: [lab.at6(12)] })
+      await serversOf(front(100), 2)
+      await lab.ask('client', 'tcp', lab.at6(100), 80)
+    })
+    assert.deepEqual(counts, { [front(11)]: 4, [front(12)]: 2, [lab.at6(12)]: 1 })
   })
 
   test('moves a UDP flow off a removed backend, and only then', async () => {
@@ -151,7 +171,7 @@ describe('the traffic through a real router', () => {
     // The other host is a container with a tunnel of its own, which has the remote addresses itself.
     before(async () => {
       await balance({}, { peers: [] })
-      const ours = [front(3), front(20), lab.at6(20), back(3)]
+      const ours = [front(3), front(11), front(20), lab.at6(20), back(3)]
       const theirs = [front(60), lab.at6(60), back(60)]
       await lab.serve('far', 'uplink', 60)
       const config = [
@@ -184,6 +204,14 @@ describe('the traffic through a real router', () => {
       assert.equal(await lab.ask('attached', 'tcp', front(60), 80), `far ${front(3)}`)
       assert.equal(await lab.ask('client', 'tcp', front(101), 80), `far ${back(3)}`)
       assert.equal(await lab.ask('node', 'tcp', LINK, 80), `far ${front(3)}`)
+    })
+
+    test('counts a connection between hosts only where it ends', async () => {
+      const counts = await countDuring(async () => {
+        assert.match(`${await lab.ask('client', 'tcp', front(100), 80)}`, /^far /)
+        assert.match(`${await lab.ask('far', 'tcp', front(11), 80)}`, /^a /)
+      })
+      assert.deepEqual(counts, { [front(11)]: 1 })
     })
 
     test('answers ARP without delay, and only for the addresses of the other host', async () => {

@@ -1,0 +1,58 @@
+// Counts the TCP connections that each container of this host has accepted through the router.
+
+const SETS = [
+  { name: 'accepted4', header: 'ip', type: 'ipv4_addr' },
+  { name: 'accepted6', header: 'ip6', type: 'ipv6_addr' },
+]
+
+/** An address is forgotten when it has had no connection for this long. */
+const IDLE_TIMEOUT = '90m'
+
+export const COUNTER_SETS = SETS.map(
+  ({ name, type }) =>
+    `set ${name} { type ${type}; flags dynamic, timeout; timeout ${IDLE_TIMEOUT}; size 65535; }`,
+)
+
+/** For forwarded packets. Only a SYN-ACK counts, so a failed attempt does not. */
+export const COUNTER_RULES = SETS.map(
+  ({ name, header }) =>
+    `tcp flags & (syn | ack) == syn | ack update @${name} { ${header} saddr counter }`,
+)
+
+/** One `nft` process finds only one of the sets that it is asked to list. */
+const LIST_COUNTERS = [
+  'sh',
+  '-ec',
+  SETS.map(({ name }) => `nft list set inet router ${name}`).join('; '),
+]
+
+type CountsByAddress = ReadonlyMap<string, number>
+
+/**
+ * Returns a function that reads the connections since its last successful call; the first one has
+ * none. A total would not do, because an address passes from one container to the next.
+ */
+export const createConnectionCounter = (
+  runInRouter: (command: readonly string[]) => Promise<string>,
+): (() => Promise<CountsByAddress>) => {
+  let previous: CountsByAddress | undefined
+  return async () => {
+    const totals = parseTotals(await runInRouter(LIST_COUNTERS))
+    const baseline = previous ?? totals
+    previous = totals
+    return new Map(
+      [...totals].map(([address, total]) => {
+        const before = baseline.get(address) ?? 0
+        // A router that has restarted counts from zero.
+        return [address, total < before ? total : total - before]
+      }),
+    )
+  }
+}
+
+const parseTotals = (listing: string): CountsByAddress =>
+  new Map(
+    [...listing.matchAll(/\s([\da-f]*[.:][\da-f.:]+) [^,}]*?counter packets (\d+)/g)].map(
+      ([, address = '', packets]) => [address, Number(packets)],
+    ),
+  )
