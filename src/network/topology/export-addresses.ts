@@ -20,9 +20,10 @@ export const assignExportAddresses = (
   const assigned = topology.networks
     .filter(({ name }) => dockerIds.has(name))
     .map((network) => {
-      const { name, exportRange } = network
+      const { name, exportRange, isInternal } = network
       const keys = listExports(network, { topology, networks, proxyTargets })
-      const addresses = exportRange ? assignInRange(keys, exportRange, known[name]) : {}
+      const assign = isInternal ? assignAddresses : assignKeepingRoles
+      const addresses = exportRange ? assign(keys, exportRange, known[name]) : {}
       return { network, addresses, missing: keys.filter((key) => addresses[key] === undefined) }
     })
   return {
@@ -36,7 +37,7 @@ export const assignExportAddresses = (
 }
 
 /** A role has no name while its only member restarts. It keeps its address unless that is needed. */
-const assignInRange = (
+const assignKeepingRoles = (
   keys: readonly string[],
   range: string,
   known: AddressesByKey = {},

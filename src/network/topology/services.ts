@@ -29,10 +29,14 @@ export const findExportedAttachment = (
     ({ network, isDefault }) => isDefault && networks.get(network)?.isInternal === false,
   )
 
-/** `db.shop.serf`, and the same for each alias. */
-export const serviceZoneNames = (project: string, names: readonly string[]): string[] => [
-  ...new Set(names.map((name) => `${name}.${project}.serf`.toLowerCase())),
-]
+/** An alias may hold any text, but these names also go into a hosts file, which has no quoting. */
+const PLAIN_NAME = /^[\w.-]+$/
+
+/** `db.shop.serf`, and the same for each alias that is a plain name. */
+export const serviceZoneNames = (project: string, names: readonly string[]): string[] =>
+  [...new Set(names.map((name) => `${name}.${project}.serf`.toLowerCase()))].filter((name) =>
+    PLAIN_NAME.test(name),
+  )
 
 export const zoneNamesOf = ({ project, name, attachments }: TopologyService): string[] =>
   serviceZoneNames(project, [name, ...attachments.flatMap(({ aliases }) => aliases)])

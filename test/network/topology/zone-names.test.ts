@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { assignAddresses } from '../../../src/network/topology/assign-addresses.ts'
 import { assignExportAddresses } from '../../../src/network/topology/export-addresses.ts'
+import { zoneNamesOf } from '../../../src/network/topology/services.ts'
 import { ALL_LOCAL, plan, service, topologyOf } from './topologies.ts'
 
 const [STRANGER, FRONT, HIDDEN, APP] = ['10.2.0.200', '10.4.0.201', '10.3.0.202', '10.1.0.203']
@@ -35,6 +36,12 @@ describe('the names in the zone serf', () => {
       assert.deepEqual(reached(STRANGER, name), ['10.1.0.100'], name)
     }
     assert.equal(resolve(FRONT, 'db'), undefined)
+  })
+
+  test('leave out an alias that would add other names to a hosts file', () => {
+    const aliases = ['_pg.eu', 'a example.com b', 'a\n192.0.2.1 example.com #']
+    const names = zoneNamesOf(service('shop/db', 10, { on: { shop_default: { aliases } } }))
+    assert.deepEqual(names, ['db.shop.serf', '_pg.eu.shop.serf'])
   })
 
   test('give the ordinary address on a common network', () => {
@@ -118,6 +125,12 @@ describe('addresses that exist on one host', () => {
       'role web',
       'shop/db',
     ])
+  })
+
+  test('are not kept for a role on a network that has become internal', () => {
+    const context = { dockerIds: ALL_LOCAL, proxyTargets: [role] }
+    const known = { inner: { [role.key]: '10.3.255.1' } }
+    assert.deepEqual(assignExportAddresses(topologyOf([]), context, known).exports['inner'], {})
   })
 
   test('that run out are reported, with the setting that helps', () => {
