@@ -1,6 +1,7 @@
 import type { ContainerInspect, Docker } from '../../drivers/docker/client.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
 import { describeError } from '../../lib/errors.ts'
+import { NetworkError } from '../errors.ts'
 import {
   type HostFeatures,
   ROUTER_VERSION,
@@ -28,6 +29,8 @@ export const ensureRouter = async (
   spec: RouterSpec,
   existing: ContainerInspect | undefined,
 ): Promise<ContainerInspect> => {
+  if (existing && !(ROUTER_VERSION_LABEL in existing.Config.Labels))
+    throw new NetworkError('router', `another container has the name ${name}; rename or remove it`)
   if (existing && isCurrent(existing, spec)) {
     if (existing.State.Running) return existing
     if (await tryStart(docker, existing.Id)) return docker.inspectContainer(existing.Id)
