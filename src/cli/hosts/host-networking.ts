@@ -3,6 +3,8 @@
 
 import type { ContainerSummary, Docker } from '../../drivers/docker/client.ts'
 import { LABEL } from '../../runtime/labels.ts'
+import { isAttached } from '../../runtime/networks/plan-networks.ts'
+import { findHolders } from '../../runtime/ports/holder-container.ts'
 import { removePublishedPorts } from '../../runtime/ports/remove-ports.ts'
 import { ignoreNotFound } from '../../runtime/remove-container.ts'
 import { HOST_NETWORK_LABEL } from '../../runtime/replicas/host-network.ts'
@@ -27,6 +29,20 @@ export const removeHostNetworking = async (
 
 export const hasHostNetworking = async (docker: Docker): Promise<boolean> =>
   (await Promise.all([listHelpers(docker), listNetworks(docker)])).flat().length > 0
+
+/** Another project may have only its published ports on this host, and its replicas on others. */
+export const needsHostNetworking = async (
+  docker: Pick<Docker, 'listContainers'>,
+  removedProject: string,
+): Promise<boolean> => {
+  const containers = await docker.listContainers({ all: true })
+  const isUser = (container: ContainerSummary): boolean =>
+    LABEL.replica in container.Labels || (LABEL.oneOff in container.Labels && isAttached(container))
+  return (
+    containers.some(isUser) ||
+    findHolders(containers).some(({ service }) => !service.startsWith(`${removedProject}/`))
+  )
+}
 
 const listHelpers = async (docker: Docker): Promise<ContainerSummary[]> =>
   (await docker.listContainers({ all: true, labels: [LABEL.helper] })).filter(({ Labels }) =>

@@ -38,7 +38,7 @@ export type ObservedHolder = Holder & { container: ContainerSummary }
 
 export const holderName = (holder: Holder): string => {
   const { published, target } = holder.run
-  return `serfnode_port_${fixedPort(published) ?? target}_${stableHash(holder).slice(0, 6)}`
+  return `serfnode-port-${fixedPort(published) ?? target}-${stableHash(holder).slice(0, 6)}`
 }
 
 export const holderContainer = (holder: Holder, image: string): ContainerCreate => {

@@ -8,15 +8,28 @@ import {
   type TableHelperDocker,
 } from './table-helper.ts'
 
+type RemovePortsDocker = TableHelperDocker & Pick<Docker, 'listContainers' | 'version' | 'info'>
+
 /**
  * Removes the port table and the holders of an engine whose node is gone. The network `serfnode`
  * must still exist.
  */
-export const removePublishedPorts = async (
-  docker: TableHelperDocker & Pick<Docker, 'listContainers' | 'version' | 'info'>,
-): Promise<void> => {
+export const removePublishedPorts = async (docker: RemovePortsDocker): Promise<void> => {
   const holders = await docker.listContainers({ all: true, labels: [HOLDER_LABEL] })
-  const image = holders[0]?.ImageID
+  await removePortTable(docker, holders[0]?.ImageID)
+  await Promise.all(
+    holders.map(({ Id }) => ignoreNotFound(docker.removeContainer(Id, { force: true }))),
+  )
+}
+
+/**
+ * Must precede the removal of a holder while no node runs, or the table would go on taking its ports.
+ * The other holders serve without the table. `image` is that of a holder, if there is one.
+ */
+export const removePortTable = async (
+  docker: RemovePortsDocker,
+  image: string | undefined,
+): Promise<void> => {
   if (image !== undefined && !(await findTableObstacle(docker))) {
     await createTableHelper(docker, image)
       .set('')
@@ -24,9 +37,5 @@ export const removePublishedPorts = async (
         // Where the helper cannot work, it has set no table either.
       })
   }
-  await Promise.all(
-    [TABLE_HELPER_NAME, ...holders.map(({ Id }) => Id)].map((id) =>
-      ignoreNotFound(docker.removeContainer(id, { force: true })),
-    ),
-  )
+  await ignoreNotFound(docker.removeContainer(TABLE_HELPER_NAME, { force: true }))
 }

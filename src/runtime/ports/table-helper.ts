@@ -19,7 +19,7 @@ export type TableHelperDocker = Pick<
 
 export type TableHelper = ReturnType<typeof createTableHelper>
 
-export const TABLE_HELPER_NAME = 'serfnode_port_table'
+export const TABLE_HELPER_NAME = 'serfnode-port-table'
 const IDLE_MS = 5_000
 /** It exits and is removed after this time even if its node is killed. */
 const LIFETIME_S = 60

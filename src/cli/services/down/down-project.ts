@@ -6,7 +6,7 @@ import type { ComposeProject } from '../../../spec/compose/model.ts'
 import { type CommandContext, option } from '../../command.ts'
 import { connectOtherEngines, isHostReachable } from '../../hosts/engines.ts'
 import { createHostClient, type HostClient } from '../../hosts/host-client.ts'
-import { removeHostNetworking } from '../../hosts/host-networking.ts'
+import { needsHostNetworking, removeHostNetworking } from '../../hosts/host-networking.ts'
 import { findHostNode, HOST_NODE, STARTED_BY_UP_LABEL } from '../../hosts/host-node.ts'
 import { isHostIdle, removeHost, removeReplicas } from '../../hosts/remove-host.ts'
 import { secondsOption } from '../../input/duration.ts'
@@ -80,7 +80,7 @@ export const downProject = async (
   const isIdle = host && node.Config.Labels[STARTED_BY_UP_LABEL] && (await isHostIdle(host))
   if (isIdle) await removeHost(docker, node, context)
   // The next node sets up again whatever it needs.
-  if (!node && networks.length > 0 && (await listReplicas(docker)).length === 0) {
+  if (!node && networks.length > 0 && !(await needsHostNetworking(docker, name))) {
     await removeHostNetworking(docker, context.err)
   }
   await awaitNetworkRemoval(name, networks, { docker, host: isIdle ? undefined : host }, context)

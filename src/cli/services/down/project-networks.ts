@@ -1,7 +1,7 @@
 // The networks and published ports of a project during `down`. Each host's node removes those that
 // nothing needs any more; the command waits for that, and reports each network as Compose does.
 
-import type { Docker, DockerNetwork } from '../../../drivers/docker/client.ts'
+import type { ContainerSummary, Docker, DockerNetwork } from '../../../drivers/docker/client.ts'
 import { isDockerError } from '../../../drivers/docker/errors.ts'
 import { describeError } from '../../../lib/errors.ts'
 import { pause } from '../../../lib/time.ts'
@@ -9,6 +9,7 @@ import { LABEL } from '../../../runtime/labels.ts'
 import { COMPOSE_PROJECT_LABEL } from '../../../runtime/networks/desired-networks.ts'
 import { isAttached } from '../../../runtime/networks/plan-networks.ts'
 import { findHolders, HOLDER_LABEL } from '../../../runtime/ports/holder-container.ts'
+import { removePortTable } from '../../../runtime/ports/remove-ports.ts'
 import { ignoreNotFound } from '../../../runtime/remove-container.ts'
 import type { CommandContext } from '../../command.ts'
 import { connectOtherEngines } from '../../hosts/engines.ts'
@@ -57,7 +58,9 @@ export const awaitNetworkRemoval = async (
   const settle = async (engine: Docker): Promise<void> => {
     const deadline = performance.now() + (host ? NODE_TIMEOUT_MS : 0)
     const isRemoved = (key: string): boolean => key.startsWith(`${project}/`) && !remaining.has(key)
-    await awaitClosedPorts(engine, isRemoved, deadline, context.signal)
+    const holders = await awaitClosedPorts(engine, isRemoved, deadline, context.signal)
+    if (!host && holders[0]) await removePortTable(engine, holders[0].ImageID)
+    for (const { Id } of holders) await ignoreNotFound(engine.removeContainer(Id, { force: true }))
     for (const network of await listProjectNetworks(engine, project)) {
       const { Name } = network
       const stays = needed.has(Name) || (await isInUse(engine, network))
@@ -90,12 +93,13 @@ const readCluster = async (host: HostClient) => {
 const listLocalServices = async (docker: Docker): Promise<Set<string>> =>
   new Set((await listReplicas(docker)).map(({ project, service }) => `${project}/${service}`))
 
+/** Returns the holders that are left at the deadline. */
 const awaitClosedPorts = async (
   docker: Docker,
   isRemoved: (serviceKey: string) => boolean,
   deadline: number,
   signal: AbortSignal,
-): Promise<void> => {
+): Promise<ContainerSummary[]> => {
   const listHolders = async () =>
     findHolders(await docker.listContainers({ all: true, labels: [HOLDER_LABEL] })).filter(
       ({ service }) => isRemoved(service),
@@ -105,9 +109,7 @@ const awaitClosedPorts = async (
     await pause(POLL_MS, signal)
     signal.throwIfAborted()
   }
-  for (const { container } of holders) {
-    await ignoreNotFound(docker.removeContainer(container.Id, { force: true }))
-  }
+  return holders.map(({ container }) => container)
 }
 
 /** A replica that is stopped needs its network too. */
