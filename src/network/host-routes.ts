@@ -1,4 +1,5 @@
-// Reads the routes and addresses of the engine's host, through a helper container in its network.
+// Reads the routes, addresses and DNS options of the engine's host, through a helper container in its
+// network.
 import type { DockerNetwork } from '../drivers/docker/client.ts'
 import {
   contains,
@@ -13,9 +14,14 @@ import {
 import { NetworkError } from './errors.ts'
 import { type HelperContext, runHelper } from './helper-container.ts'
 
+/** Prints the options of a resolv.conf as one word, such as `options=ndots:5,edns0,`. */
+export const OPTIONS_AWK = `
+  BEGIN { printf "options=" }
+  $1 == "options" { for (i = 2; i <= NF; i++) printf "%s,", $i }`
+
 /**
- * Prints `routes`, the destinations, and a full stop, as one line. That line may be cut off, so
- * single addresses come last. Docker gives a bridge two routes to its IPv6 subnet; they count as one.
+ * Prints `routes`, the options, the destinations, and a full stop, as one line. That line may be cut
+ * off, so single addresses come last. Docker gives a bridge two routes to its IPv6 subnet; they count as one.
  */
 export const ROUTES_AWK = `
   $1 ~ /^(broadcast|multicast|anycast|unreachable|prohibit|throw)$/ { next }
@@ -25,9 +31,10 @@ export const ROUTES_AWK = `
   to ~ /^(fe80:|127\\.)/ { next }
   to ~ /\\// { ranges = ranges " " to; next }
   { addresses = addresses " " to }
-  END { print "routes" ranges addresses " ." }`
+  END { print "routes " ENVIRON["options"] ranges addresses " ." }`
 
 const SCRIPT = `set -o pipefail
+export options=$(awk '${OPTIONS_AWK}' /etc/resolv.conf 2>/dev/null)
 { ip -o -4 route show table all && { ip -o -6 route show table all 2>/dev/null || true; }; } | awk '${ROUTES_AWK}'`
 
 /** A wider route, such as a VPN's 0.0.0.0/1, stands for the default route. */
@@ -36,14 +43,22 @@ const MIN_PREFIX = { 4: 8, 6: 16 }
 /** No network gets its subnet from these. */
 const IRRELEVANT = ['127.0.0.0/8', '224.0.0.0/3', '::1/128', 'fe80::/10', 'ff00::/8']
 
-/** A range is listed once for each device that leads to it. Throws NetworkError, or the engine's error. */
-export const readHostRoutes = async (context: HelperContext): Promise<string[]> => {
+type HostRoutes = {
+  /** A range is listed once for each device that leads to it. */
+  routes: string[]
+  /** Those that a container without options of its own gets from the engine. */
+  dnsOptions: string[]
+}
+
+/** Throws NetworkError, or the engine's error. */
+export const readHostRoutes = async (context: HelperContext): Promise<HostRoutes> => {
   const line = await runHelper(context, 'host-routes', {
     Entrypoint: ['/bin/bash', '-c', SCRIPT],
     Cmd: [],
     HostConfig: { NetworkMode: 'host' },
   })
-  if (line?.startsWith('routes ')) return parseRoutes(line)
+  if (line?.startsWith('routes '))
+    return { routes: parseRoutes(line), dnsOptions: parseDnsOptions(line) }
   const reason = line?.slice(0, 200) ?? 'the helper container printed nothing'
   throw new NetworkError('host-address', `read the routes of the host: ${reason}`, {
     retryable: true,
@@ -59,6 +74,9 @@ export const parseRoutes = (line: string): string[] =>
     .filter((range) => isCidr(range) && prefixLength(range) >= MIN_PREFIX[ipFamily(range)])
     .filter((range) => !IRRELEVANT.some((other) => overlaps(other, range)))
     .map(normalizeIp)
+
+export const parseDnsOptions = (line: string): string[] =>
+  (/ options=(\S*)/.exec(line)?.[1] ?? '').split(',').filter((word) => /^[\w:-]+$/.test(word))
 
 const toHostRange = (address: string): string => `${address}/${ipFamily(address) === 4 ? 32 : 128}`
 

@@ -1,8 +1,9 @@
 // The response of `GET /v1/hosts`: which replica runs where, and why. Field names and the values of
 // `state` are part of the HTTP API.
 import { advertisedCapabilities } from '../spec/service/capabilities.ts'
+import { HOST_BINDING_OPTION } from '../spec/service/host-ports.ts'
 import type { TaskStatus } from '../spec/task/status.ts'
-import { clusterNetworks } from './addresses/cluster-networks.ts'
+import { type ClusterNetwork, clusterNetworks } from './addresses/cluster-networks.ts'
 import { checkGroupConstraints, isHeldByData } from './groups/namespace-groups.ts'
 import type { RunState, RunStatus } from './jobs/run-status.ts'
 import { isDown } from './liveness.ts'
@@ -50,7 +51,12 @@ export type ReplicaView = {
 }
 
 /** A Compose network that spans the hosts. */
-export type NetworkView = { name: string; subnet: string; internal: boolean }
+export type NetworkView = {
+  name: string
+  subnet: string
+  internal: boolean
+  host_binding_ipv4?: string
+}
 
 export type PlacementView = {
   self: string
@@ -70,13 +76,7 @@ export const toPlacementView = (view: ClusterView, clock: number): PlacementView
     .map(([id, host]) => toHostView(id, host, view))
     .sort((a, b) => (a.name < b.name ? -1 : 1)),
   replicas: view.slots.map((slot) => toReplicaView(slot, view)),
-  networks: [...clusterNetworks(view.state.services).values()].map(
-    ({ name, layout, definition }) => ({
-      name,
-      subnet: layout.subnet,
-      internal: definition.internal,
-    }),
-  ),
+  networks: [...clusterNetworks(view.state.services).values()].map(toNetworkView),
   notices: currentNotices(view, clock),
 })
 
@@ -177,4 +177,14 @@ const explainHeldByData = (
     ? 'its data'
     : 'the data of a service that it shares namespaces with'
   return `stays with ${data}, though ${hostName(state, owner.host)} ${unfit[owner.host]}`
+}
+
+const toNetworkView = ({ name, layout, definition }: ClusterNetwork): NetworkView => {
+  const binding = definition.options[HOST_BINDING_OPTION]
+  return {
+    name,
+    subnet: layout.subnet,
+    internal: definition.internal,
+    ...(binding !== undefined && { host_binding_ipv4: binding }),
+  }
 }

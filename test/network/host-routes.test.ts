@@ -1,7 +1,13 @@
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { describe, test } from 'node:test'
-import { parseRoutes, ROUTES_AWK, withoutBridges } from '../../src/network/host-routes.ts'
+import {
+  OPTIONS_AWK,
+  parseDnsOptions,
+  parseRoutes,
+  ROUTES_AWK,
+  withoutBridges,
+} from '../../src/network/host-routes.ts'
 
 describe("the host's routes", () => {
   test('leave out default routes, the catch-alls of a VPN, and what no network can collide with', () => {
@@ -19,6 +25,16 @@ describe("the host's routes", () => {
     ].join('\n')
     const line = execFileSync('awk', [ROUTES_AWK], { input, encoding: 'utf8' }).trim()
     assert.deepEqual(parseRoutes(line), ['fd00:1::/64', '10.5.0.0/24', '10.5.0.0/24'])
+  })
+
+  test('come in one line with its DNS options', () => {
+    const resolvConf = 'nameserver 10.0.0.2\n# options debug\noptions ndots:5 edns0\noptions rotate'
+    const options = execFileSync('awk', [OPTIONS_AWK], { input: resolvConf, encoding: 'utf8' })
+    const env = { ...process.env, options }
+    const input = '10.5.0.0/24 dev eth0'
+    const line = execFileSync('awk', [ROUTES_AWK], { input, env, encoding: 'utf8' }).trim()
+    assert.deepEqual(parseDnsOptions(line), ['ndots:5', 'edns0', 'rotate'])
+    assert.deepEqual(parseRoutes(line), ['10.5.0.0/24'])
   })
 
   test('leave out the last word of a line that was cut off', () => {

@@ -78,6 +78,9 @@ export const OneOffReservationSchema = v.strictObject({
     }),
   ),
   dns: v.optional(describedString('Its first DNS server.')),
+  host_dns_options: v.optional(
+    described(v.array(v.string()), "The options in the host's resolv.conf."),
+  ),
 })
 
 export const ProjectsSchema = v.strictObject({
@@ -147,7 +150,14 @@ export const HostsSchema = v.strictObject({
   replicas: v.array(ReplicaSchema),
   networks: v.optional(
     described(
-      v.array(v.strictObject({ name: v.string(), subnet: v.string(), internal: v.boolean() })),
+      v.array(
+        v.strictObject({
+          name: v.string(),
+          subnet: v.string(),
+          internal: v.boolean(),
+          host_binding_ipv4: v.optional(v.string()),
+        }),
+      ),
       'The Compose networks that span the hosts.',
     ),
   ),

@@ -1,6 +1,6 @@
 // The network settings of a service's container, as Compose makes them, but with the addresses that
 // the host has leased and with its router as the DNS server. Pure.
-import type { ContainerCreate } from '../../drivers/docker/container-types.ts'
+import type { ContainerCreate, HostConfig } from '../../drivers/docker/container-types.ts'
 import {
   INTERFACE_NAME_OPTION,
   toEndpointSettings,
@@ -21,6 +21,8 @@ export type ContainerNetworks = {
   addresses: ContainerAddresses
   /** The router on the first cluster network. Absent if the container is on none. */
   dns?: string | undefined
+  /** The options in the host's resolv.conf. */
+  hostDnsOptions?: readonly string[] | undefined
 }
 
 export type ServiceContainer = {
@@ -60,7 +62,7 @@ export const planContainerNetworks = (
 /** Puts the container on its primary network. It must be connected to `networks` before it starts. */
 export const withNetworks = (
   body: ContainerCreate,
-  { connections: [primary, ...networks], addresses, dns }: ContainerNetworks,
+  { connections: [primary, ...networks], addresses, dns, hostDnsOptions }: ContainerNetworks,
 ): { body: ContainerCreate; networks: NetworkConnection[] } => ({
   body: {
     ...body,
@@ -68,7 +70,7 @@ export const withNetworks = (
     HostConfig: {
       ...body.HostConfig,
       ...(primary && { NetworkMode: primary.name }),
-      ...(dns !== undefined && { Dns: [dns, ...(body.HostConfig?.Dns ?? [])] }),
+      ...(dns !== undefined && askRouterFirst(dns, body.HostConfig, hostDnsOptions)),
     },
     ...(primary && {
       NetworkingConfig: { EndpointsConfig: { [primary.name]: toEndpointSettings(primary) } },
@@ -76,6 +78,28 @@ export const withNetworks = (
   },
   networks,
 })
+
+/** The default of all resolvers. Any option keeps Docker from copying those of the host. */
+const NEUTRAL_DNS_OPTION = 'attempts:2'
+
+/**
+ * If the file or the host sets `ndots`, even to 0, Docker's resolver passes on no name without a dot,
+ * and so would hide the names of services that only the router has.
+ */
+const askRouterFirst = (
+  router: string,
+  { Dns = [], DnsOptions = [] }: HostConfig = {},
+  hostOptions: readonly string[] = [],
+): HostConfig => {
+  const options = DnsOptions.length > 0 ? DnsOptions : hostOptions
+  const kept = options.filter((option) => !option.includes('ndots'))
+  return {
+    Dns: [router, ...Dns],
+    ...(kept.length < options.length && {
+      DnsOptions: kept.length > 0 ? kept : [NEUTRAL_DNS_OPTION],
+    }),
+  }
+}
 
 /** What is the same on each host. */
 export const commonOptions = (attachment: NetworkAttachment): NetworkConnection => {

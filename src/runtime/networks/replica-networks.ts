@@ -31,6 +31,8 @@ import { createStartGate, type RouterReadiness } from './start-gate.ts'
 
 /** What replicas need from the host's router. Wake the supervisor when an answer may have changed. */
 export type Routing = RouterReadiness & {
+  /** The options in the host's resolv.conf. */
+  hostDnsOptions(): readonly string[]
   /** The address through which the node reaches an address of a local endpoint. */
   probeAddress(ipv4: string): string | undefined
   /** The addresses of local endpoints that have open connections. */
@@ -125,7 +127,8 @@ export const createReplicaNetworks = (options: ReplicaNetworksOptions) => {
       replicas: new Map(
         replicas.map((replica) => {
           const dependencies = waits.dependencies.get(replica.id) ?? []
-          return [replica.id, { settings: toSettings(replica, assignments), dependencies }]
+          const settings = toSettings(replica, assignments, options.routing.hostDnsOptions())
+          return [replica.id, { settings, dependencies }]
         }),
       ),
       wakeAt: Math.min(state.wakeAt, waits.wakeAt),
@@ -145,9 +148,14 @@ export const createReplicaNetworks = (options: ReplicaNetworksOptions) => {
 const toSettings = (
   replica: NetworkedReplica,
   assignments: HostAssignments,
+  hostDnsOptions: readonly string[],
 ): ContainerNetworks | undefined => {
+  if (!replica.lease) return undefined
   const container = { ...replica, name: replicaName(replica), usesAliases: true }
-  return replica.lease && planContainerNetworks(container, replica.lease.addresses, assignments)
+  return {
+    ...planContainerNetworks(container, replica.lease.addresses, assignments),
+    hostDnsOptions,
+  }
 }
 
 const toExtraEndpoint = (

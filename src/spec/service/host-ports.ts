@@ -6,6 +6,9 @@ import type { ServiceSpec } from './service-spec.ts'
 /** A port of a host. Without an address it is taken on all addresses of both families. */
 export type HostPort = { port: number; protocol: string; address?: string | undefined }
 
+/** The option of a network that is the default `host_ip` of the ports that are published on it. */
+export const HOST_BINDING_OPTION = 'com.docker.network.bridge.host_binding_ipv4'
+
 /** Docker publishes a container's ports only on a bridge that leads outside. */
 export const canPublish = ({
   networking,

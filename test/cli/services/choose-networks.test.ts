@@ -18,14 +18,19 @@ const replica = (more: Partial<ReplicaView>): ReplicaView => ({
 
 const OLD = hostView('h2', { capabilities: [] })
 
-/** What `up` makes of the service `web` on an engine without networks. */
-const choose = async (keys: string, state: Partial<PlacementView>, services: object[] = []) => {
+/** What `up` makes of the service `web` on an engine with the networks `local`. */
+const choose = async (
+  keys: string,
+  state: Partial<PlacementView>,
+  services: object[] = [],
+  local: object[] = [],
+) => {
   const project = await loadProject(
     `services:\n  web: {image: app, ${keys}}\n  db: {image: db}\nnetworks: {edge: {external: true}}`,
   )
   const cluster = { self: 'h1', hosts: [hostView('h1')], replicas: [], notices: [], ...state }
   const host = {
-    docker: { listNetworks: async () => [] },
+    docker: { listNetworks: async () => local },
     get: async () => ({ members: [{ id: 'h2', addr: '10.0.0.2' }] }),
     services: async () => services,
   } as unknown as HostClient
@@ -83,6 +88,34 @@ describe('up', () => {
     const { scope, internal } = web.networking?.attachments[0]?.network ?? {}
     assert.deepEqual([scope, internal, web.placement.of_home], ['cluster', true, []])
     await assert.rejects(choose('networks: [edge]', {}), /there is no network edge/)
+  })
+
+  const onLocalEdge = async (keys: string, edge: object) =>
+    (await choose(keys, {}, [], [{ Name: 'edge', Labels: {}, Internal: false, ...edge }])).web
+
+  test('knows that an external network of the engine is internal', async () => {
+    const web = await onLocalEdge('networks: [edge]', { Internal: true })
+    assert.equal(web.networking?.attachments[0]?.network.internal, true)
+  })
+
+  test('publishes at the host_binding_ipv4 of an external network that is the gateway', async () => {
+    const Options = { 'com.docker.network.bridge.host_binding_ipv4': '127.0.0.1' }
+    const addressOn = async (networks: string) =>
+      (await onLocalEdge(`ports: ["80:80"], networks: ${networks}`, { Options })).networking
+        ?.ports[0]?.address
+    assert.equal(await addressOn('[default, edge]'), '127.0.0.1')
+    assert.equal(await addressOn('{default: {gw_priority: 1}, edge: {}}'), undefined)
+
+    const edge = { name: 'edge', subnet: '10.210.0.0/24', internal: false }
+    const networks = [{ ...edge, host_binding_ipv4: '127.0.0.1' }]
+    const { web } = await choose('ports: ["80:80"], networks: [edge]', { networks })
+    assert.equal(web.networking?.ports[0]?.address, '127.0.0.1')
+  })
+
+  test('warns that ndots has no effect, unless it is 0', async () => {
+    assert.equal((await choose('dns_opt: ["ndots:0"]', {})).warnings, '')
+    const { warnings } = await choose('dns_opt: [rotate, "ndots:2"]', {})
+    assert.match(warnings, /compose.yaml:2:\d+: services.web.dns_opt: .*RES_OPTIONS=ndots:2/)
   })
 
   test('refuses several replicas with a port that Docker publishes', () =>

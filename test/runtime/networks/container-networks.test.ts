@@ -41,6 +41,19 @@ describe('the network settings of a container', () => {
     )
   })
 
+  test('have no ndots, with which Docker would not ask the router for a bare name', () => {
+    const optionsOf = (DnsOptions: string[], hostDnsOptions: string[], dns = '10.1.0.254') =>
+      withNetworks(
+        { Image: 'app', HostConfig: { DnsOptions } },
+        { connections: [], addresses: {}, dns: dns || undefined, hostDnsOptions },
+      ).body.HostConfig?.DnsOptions
+    assert.deepEqual(optionsOf(['ndots:0', 'rotate'], ['edns0']), ['rotate'])
+    assert.deepEqual(optionsOf([], ['ndots:5', 'edns0']), ['edns0'])
+    assert.deepEqual(optionsOf([], ['ndots:5']), ['attempts:2'])
+    assert.deepEqual(optionsOf([], ['edns0']), [])
+    assert.deepEqual(optionsOf(['ndots:2'], [], ''), ['ndots:2'])
+  })
+
   test('leave DNS and links to Docker without a cluster network', () => {
     const links = [{ service: 'db', alias: 'database' }]
     const { body } = settingsOf(assignment({ attachments: [LAN], links }), { db: assignment() })

@@ -129,6 +129,7 @@ export const openHostNetwork = async (options: HostNetworkOptions) => {
   const routing: Routing = {
     isRouted: (addresses) => isRouted(router.status().applied, addresses),
     problem: () => router.status().problem,
+    hostDnsOptions: routes.dnsOptions,
     probeAddress: (ipv4) => links?.ofEndpoint(ipv4),
     usedAddresses: async () => {
       // A router that is down carries no connections.

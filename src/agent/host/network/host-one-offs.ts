@@ -34,7 +34,7 @@ import type { ClusterView } from '../../../scheduler/view.ts'
 type HostOneOffsOptions = {
   docker: Pick<Docker, 'events' | 'listNetworks'>
   table: Table
-  routing: Pick<Routing, 'isRouted' | 'problem'>
+  routing: Pick<Routing, 'isRouted' | 'problem' | 'hostDnsOptions'>
   current(): { view: ClusterView | undefined; observed: ObservedReplicas | undefined }
   /** Requests a pass of the scheduler, and one over the replicas. */
   wake(): void
@@ -132,7 +132,8 @@ export const createHostOneOffs = (options: HostOneOffsOptions) => {
       try {
         const addresses = await awaitAddresses(id, request)
         setTimeout(() => release(id), RESERVATION_TTL_MS).unref()
-        return toResponse(id, request, addresses, assignments)
+        const response = toResponse(id, request, addresses, assignments)
+        return { ...response, host_dns_options: [...routing.hostDnsOptions()] }
       } catch (error) {
         release(id)
         throw error
@@ -162,7 +163,7 @@ const toResponse = (
   { project, name, usesAliases }: OneOffRequest,
   addresses: ContainerAddresses,
   assignments: HostAssignments,
-): ApiBody<'OneOffReservation'> => {
+): Omit<ApiBody<'OneOffReservation'>, 'host_dns_options'> => {
   const record = id.split('/')[1] ?? ''
   const spec = assignments[project]?.services[record]?.spec
   if (!spec) throw new SchedulerError('conflict', `the project ${project} was taken down meanwhile`)

@@ -36,6 +36,7 @@ export const openHostRoutes = ({ engine, boot, onChange, log, signal }: HostRout
   const { node, labels } = toHelperEngine(engine, boot)
   const helper: HelperContext = { docker, node, labels: labels.hostAddress, signal }
   let facts: HostRouteFacts = {}
+  let dnsOptions: readonly string[] = []
   let readAt = Number.NEGATIVE_INFINITY
   let knownSubnets: readonly string[] = []
   let queue = Promise.resolve()
@@ -53,11 +54,12 @@ export const openHostRoutes = ({ engine, boot, onChange, log, signal }: HostRout
   const readRoutes = async (): Promise<void> => {
     // A bridge may come or go while the helper runs, so both lists count.
     const before = await docker.listNetworks()
-    const routes = await readHostRoutes(helper)
+    const host = await readHostRoutes(helper)
     const after = await docker.listNetworks()
     readAt = monotonicNow()
+    dnsOptions = host.dnsOptions
     update({
-      routes: withoutBridges(routes, [...before, ...after]),
+      routes: withoutBridges(host.routes, [...before, ...after]),
       dockerNetworks: toDockerNetworks(after),
     })
   }
@@ -78,6 +80,7 @@ export const openHostRoutes = ({ engine, boot, onChange, log, signal }: HostRout
   void refresh(0)
   return {
     facts: (): HostRouteFacts => facts,
+    dnsOptions: (): readonly string[] => dnsOptions,
     /** Call before these networks get their subnets. Never rejects. */
     refresh: (networks: readonly NetworkDefinition[]): Promise<void> =>
       refresh(networks.some(({ ipam, subnet_pool }) => ipam ?? subnet_pool) ? 0 : MAX_AGE_MS),

@@ -3,6 +3,7 @@ import { isDockerError } from '../../../drivers/docker/errors.ts'
 import type { PlacementView } from '../../../scheduler/placement-view.ts'
 import { CliError } from '../../cli-error.ts'
 import { defineCommand } from '../../command.ts'
+import { awaitCluster } from '../../hosts/await-cluster.ts'
 import { isHostReachable } from '../../hosts/engines.ts'
 import { createHostClient } from '../../hosts/host-client.ts'
 import { findHostNode } from '../../hosts/host-node.ts'
@@ -63,9 +64,7 @@ const reviveNode = async (
   const host = createHostClient(docker, id, signal)
   try {
     await docker.startContainer(id)
-    for (let view = await host.hosts(); ; view = await host.hosts({ watch: view.index })) {
-      if (view.hosts.find((each) => each.id === view.self)?.state !== 'starting') return view
-    }
+    return await awaitCluster(host)
   } catch (cause) {
     signal.throwIfAborted()
     if (!(cause instanceof CliError || isDockerError(cause))) throw cause

@@ -85,7 +85,7 @@ export const oneOffContainer = (
 /** The host decides on addresses and names, and the Compose file on the rest. */
 const toContainerNetworks = (
   { spec }: OneOff,
-  { networks, dns }: ApiBody<'OneOffReservation'>,
+  { networks, dns, host_dns_options: hostDnsOptions }: ApiBody<'OneOffReservation'>,
 ): ContainerNetworks => {
   const attachments = spec.networking?.attachments ?? []
   const connections = attachments.map((attachment) => {
@@ -99,7 +99,7 @@ const toContainerNetworks = (
   const addresses = connections.flatMap(({ name, address: ipv4, address6: ipv6 }) =>
     ipv4 === undefined ? [] : [[name, { ipv4, ...(ipv6 && { ipv6 }) }] as const],
   )
-  return { connections, addresses: Object.fromEntries(addresses), dns }
+  return { connections, addresses: Object.fromEntries(addresses), dns, hostDnsOptions }
 }
 
 const onLegacyNetwork = (

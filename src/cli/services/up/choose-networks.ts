@@ -17,6 +17,7 @@ import type {
 import { locateFinding } from '../../../spec/compose/parse/context.ts'
 import { toServiceSpec } from '../../../spec/compose/service-spec.ts'
 import { NETWORKS_CAPABILITY } from '../../../spec/service/capabilities.ts'
+import { HOST_BINDING_OPTION } from '../../../spec/service/host-ports.ts'
 import type { ServiceSpec } from '../../../spec/service/service-spec.ts'
 import { formatProblem } from '../../../spec/yaml/config-error.ts'
 import { findHostsWithout } from '../../hosts/check-capabilities.ts'
@@ -31,14 +32,6 @@ export type SpecConverter = (
 ) => ServiceSpec
 
 export type NetworkChoice = { convert: SpecConverter; warnings: readonly string[] }
-
-/** A node that has just started knows the other hosts only once it has their records. */
-export const readCluster = async (host: Pick<HostClient, 'hosts'>): Promise<PlacementView> => {
-  for (let view = await host.hosts(); ; view = await host.hosts({ watch: view.index })) {
-    const { self, hosts } = view
-    if (hosts.some(({ id, state }) => id === self && state !== 'starting')) return view
-  }
-}
 
 /** Fails before a node is started whose cluster would be empty, and so could have no network. */
 export const checkNetworksWithoutNode = async (
@@ -97,7 +90,7 @@ const describeForeign = (name: string): string =>
 type NetworkReader = Pick<Docker, 'listNetworks' | 'listContainers'>
 
 /** `isTaken`: Serfnode did not make it, and it is not just left over from Docker Compose. */
-type LocalNetwork = { name: string; isTaken: boolean }
+type LocalNetwork = Omit<ExistingNetwork, 'scope'> & { name: string; isTaken: boolean }
 
 /** The project's networks that this engine has. An external one may be named by its id. */
 const readLocalNetworks = async (
@@ -115,7 +108,10 @@ const readLocalNetworks = async (
   const found = await Promise.all(
     Object.values(networks).map(async ({ name, external }) => {
       const network = listed.find(({ Name, Id }) => Name === name || (external && Id === name))
-      return network ? { name, isTaken: !external && (await isTaken(network)) } : []
+      if (!network) return []
+      const { Internal: internal, Options } = network
+      const hostBinding = Options?.[HOST_BINDING_OPTION]
+      return { name, internal, hostBinding, isTaken: !external && (await isTaken(network)) }
     }),
   )
   return found.flat()
@@ -130,9 +126,11 @@ const findExistingNetworks = (
   new Map(
     Object.values(networks).flatMap(({ name, external }): [string, ExistingNetwork][] => {
       const inCluster = shared.find((network) => network.name === name)
-      if (inCluster)
-        return external ? [[name, { scope: 'cluster', internal: inCluster.internal }]] : []
-      const isTaken = local.some((network) => network.name === name && network.isTaken)
-      return isTaken ? [[name, { scope: 'host', internal: false }]] : []
+      if (inCluster) {
+        const { internal, host_binding_ipv4: hostBinding } = inCluster
+        return external ? [[name, { scope: 'cluster', internal, hostBinding }]] : []
+      }
+      const here = local.find((network) => network.name === name)
+      return here && (external || here.isTaken) ? [[name, { ...here, scope: 'host' }]] : []
     }),
   )

@@ -9,6 +9,7 @@ import { withCapabilityConstraints } from '../../../spec/service/capabilities.ts
 import { isJob } from '../../../spec/service/service-spec.ts'
 import type { CliError } from '../../cli-error.ts'
 import type { CommandContext } from '../../command.ts'
+import { awaitCluster } from '../../hosts/await-cluster.ts'
 import { checkCapabilities } from '../../hosts/check-capabilities.ts'
 import { createHostClient, type HostClient } from '../../hosts/host-client.ts'
 import { ensureHostNode } from '../../hosts/host-node.ts'
@@ -26,7 +27,6 @@ import {
   checkNetworksWithoutNode,
   chooseNetworks,
   type NetworkChoice,
-  readCluster,
   type SpecConverter,
 } from './choose-networks.ts'
 import type { UpOptions } from './options.ts'
@@ -113,7 +113,7 @@ const connect = async (
 ): Promise<{ host: HostClient; cluster: PlacementView } & NetworkChoice> => {
   const node = await ensureHostNode(docker, context, progress)
   const host = createHostClient(docker, node.Id, context.signal)
-  const cluster = await readCluster(host)
+  const cluster = await awaitCluster(host)
   return { host, cluster, ...(await chooseNetworks(project, cluster, host)) }
 }
 

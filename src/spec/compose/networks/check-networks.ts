@@ -15,6 +15,7 @@ export const findNetworkProblems = (project: ComposeProject): Finding[] => [
   ...inEachService(project, (service) => [
     ...checkMacAddress(service),
     ...checkAddresses('dns', service.dns),
+    ...findScopedHostIps(service),
     ...findModeConflicts(service),
     ...findUnfitOwners(service, project),
   ]),
@@ -44,14 +45,21 @@ export const findNetworkWarnings = (
 
 const findServiceWarnings = (project: ComposeProject, existing: ExistingNetworks): Finding[] =>
   inEachService(project, (service) => {
-    const { dns = [], network_mode: mode } = service
+    const { dns = [], dns_opt = [], network_mode: mode } = service
     const attachments = toAttachments(project, service, existing)
+    const isRouted = attachments.some(({ network }) => network.scope === 'cluster')
     const unused = dns.slice(MAX_DNS_SERVERS).join(', ')
+    const ndots = dns_opt.find((option) => /^ndots:0*[1-9]/.test(option))
     return [
       ...findIf(
-        unused && attachments.some(({ network }) => network.scope === 'cluster'),
+        unused && isRouted,
         ['dns'],
         `only the first ${MAX_DNS_SERVERS} servers are asked, and not ${unused}`,
+      ),
+      ...findIf(
+        ndots && isRouted,
+        ['dns_opt'],
+        `${ndots} is left out, because Docker would then not resolve the names of services; programs that use glibc also take it from the variable RES_OPTIONS=${ndots}`,
       ),
       ...LINK_KEYS.flatMap((key) =>
         findIf(
@@ -81,6 +89,15 @@ const OWNER_KEYS = [
   'ports',
   ...LINK_KEYS,
 ] as const
+
+const findScopedHostIps = ({ ports = [] }: ComposeService): Finding[] =>
+  [...new Set(ports.map(({ host_ip }) => host_ip))].flatMap((address) =>
+    findIf(
+      address?.includes('%'),
+      ['ports'],
+      `found "${address}", expected an IP address without an interface`,
+    ),
+  )
 
 const findModeConflicts = (service: ComposeService): Finding[] => {
   const { network_mode: mode, mac_address } = service

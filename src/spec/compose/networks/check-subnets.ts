@@ -1,7 +1,7 @@
 // Checks the top-level `networks` for what Docker or the cluster would refuse only later.
 import { contains, ipFamily, isAddress, isCidr, overlaps, prefixLength } from '../../../lib/ip.ts'
 import { IPV4_PREFIX_LIMITS } from '../../service/network-layout.ts'
-import type { ComposeNetwork, ComposeProject } from '../model.ts'
+import type { ComposeNetwork, ComposeProject, SubnetPoolSetting } from '../model.ts'
 import { type Finding, findIf, under } from '../parse/context.ts'
 import { canSpanHosts, type ExistingNetworks, engineDriver } from './network-definition.ts'
 
@@ -9,19 +9,27 @@ type Pool = NonNullable<NonNullable<ComposeNetwork['ipam']>['config']>[number]
 
 type Subnet = { key: string; index: number; network: ComposeNetwork; subnet: string }
 
-export const findSubnetProblems = ({ networks = {} }: ComposeProject): Finding[] => {
+/** The router's `LINK_RANGE`. A network within it would reach the services of all others. */
+export const RESERVED_RANGE = '240.77.0.0/16'
+
+export const findSubnetProblems = (project: ComposeProject): Finding[] => {
+  const { networks = {} } = project
   const subnets = Object.entries(networks).flatMap(([key, network]) =>
     poolsOf(network).flatMap(({ subnet = '' }, index) =>
       isCidr(subnet) ? { key, index, network, subnet } : [],
     ),
   )
   return [
+    ...checkSubnetPool(project),
     ...Object.entries(networks).flatMap(([key, network]) => [
-      ...under(['networks', key], checkName(network)),
+      ...under(['networks', key], [...checkName(network), ...checkSubnetPool(network)]),
       ...poolsOf(network).flatMap((pool, index) => under(poolPath(key, index), checkPool(pool))),
     ]),
     ...subnets.flatMap((entry, position) => {
-      const message = checkSize(entry) ?? findConflict(entry, subnets.slice(0, position))
+      const message =
+        checkSize(entry) ??
+        checkReserved(entry.subnet) ??
+        findConflict(entry, subnets.slice(0, position))
       return message ? { path: [...poolPath(entry.key, entry.index), 'subnet'], message } : []
     }),
   ]
@@ -92,6 +100,17 @@ const checkPool = ({ subnet, ip_range, gateway, aux_addresses = {} }: Pool): Fin
     ...Object.entries(aux_addresses).flatMap(([host, ip]) => check(['aux_addresses', host], ip)),
   ]
 }
+
+const checkSubnetPool = (owner: { 'x-serfnode'?: SubnetPoolSetting }): Finding[] => {
+  const pool = owner['x-serfnode']?.subnet_pool
+  const message = pool && checkReserved(pool)
+  return message ? [{ path: ['x-serfnode', 'subnet_pool'], message }] : []
+}
+
+const checkReserved = (range: string): string | undefined =>
+  overlaps(range, RESERVED_RANGE)
+    ? `${range} overlaps ${RESERVED_RANGE}, which Serfnode uses on each host; choose another range`
+    : undefined
 
 const checkSize = ({ network, subnet }: Subnet): string | undefined => {
   if (!canSpanHosts(network) || ipFamily(subnet) === 6) return undefined

@@ -1,5 +1,6 @@
 // Converts an entry of the top-level `networks` to the definition that hosts create it from.
 import { normalizeIp } from '../../../lib/ip.ts'
+import { HOST_BINDING_OPTION } from '../../service/host-ports.ts'
 import type { NetworkDefinition } from '../../service/networking.ts'
 import type { ComposeNetwork, ComposeProject } from '../model.ts'
 
@@ -9,7 +10,10 @@ import type { ComposeNetwork, ComposeProject } from '../model.ts'
  */
 export type ExistingNetworks = ReadonlyMap<string, ExistingNetwork>
 
-export type ExistingNetwork = Pick<NetworkDefinition, 'scope' | 'internal'>
+export type ExistingNetwork = Pick<NetworkDefinition, 'scope' | 'internal'> & {
+  /** Its `host_binding_ipv4`. */
+  hostBinding?: string | undefined
+}
 
 export const toNetworkDefinition = (
   project: ComposeProject,
@@ -19,8 +23,11 @@ export const toNetworkDefinition = (
   const network = project.networks?.[key] ?? { name: `${project.name}_${key}` }
   const { name, attachable, enable_ipv4, enable_ipv6, ipam = {} } = network
   if (network.external || existing.has(name)) {
-    const { scope = 'host', internal = false } = existing.get(name) ?? {}
-    return { name, scope, external: true, driver: 'bridge', internal, labels: {}, options: {} }
+    const { scope = 'host', internal = false, hostBinding } = existing.get(name) ?? {}
+    const options: Record<string, string> = hostBinding
+      ? { [HOST_BINDING_OPTION]: hostBinding }
+      : {}
+    return { name, scope, external: true, driver: 'bridge', internal, labels: {}, options }
   }
   const pool = network['x-serfnode']?.subnet_pool ?? project['x-serfnode']?.subnet_pool
   return {

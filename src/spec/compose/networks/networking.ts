@@ -1,6 +1,7 @@
 // Converts the network keys of a Compose service: its networks, ports, links and shared namespaces.
 import { isAddress, normalizeIp } from '../../../lib/ip.ts'
 import { sharedService } from '../../keys/key.ts'
+import { HOST_BINDING_OPTION } from '../../service/host-ports.ts'
 import {
   hasFixedAddress,
   type NetworkAttachment,
@@ -106,8 +107,7 @@ const toPublishedPort = (
   { target, protocol, published, host_ip }: ComposePort,
   attachments: readonly NetworkAttachment[],
 ): PublishedPort => {
-  const { options } = attachments.find(({ network }) => !network.internal)?.network ?? {}
-  const address = host_ip ?? options?.['com.docker.network.bridge.host_binding_ipv4']
+  const address = host_ip ?? findGateway(attachments)?.network.options[HOST_BINDING_OPTION]
   return {
     target,
     protocol: protocol as PublishedPort['protocol'],
@@ -115,6 +115,17 @@ const toPublishedPort = (
     ...(address !== undefined && isAddress(address) && { address }),
   }
 }
+
+/** Docker publishes ports on the network that has the container's default route. */
+const findGateway = (attachments: readonly NetworkAttachment[]): NetworkAttachment | undefined =>
+  attachments
+    .filter(({ network }) => !network.internal)
+    .sort(
+      (a, b) =>
+        (b.gw_priority ?? 0) - (a.gw_priority ?? 0) ||
+        Number(b.network.enable_ipv6 ?? false) - Number(a.network.enable_ipv6 ?? false) ||
+        (a.network.name < b.network.name ? -1 : 1),
+    )[0]
 
 const splitLink = (link: string): [target: string, alias: string] => {
   const [target = '', alias] = link.split(':')

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { checkProject } from '../../../../src/cli/services/up/checks.ts'
+import { LINK_RANGE } from '../../../../src/network/router/router-config.ts'
+import { RESERVED_RANGE } from '../../../../src/spec/compose/networks/check-subnets.ts'
 import { ConfigError } from '../../../../src/spec/yaml/config-error.ts'
 import { loadProject } from '../load-project.ts'
 
@@ -36,6 +38,10 @@ describe('network keys that cannot work are refused with their line:', () => {
     [{ n: pools('subnet: 172.28.0.0') }, /^5 .*subnet: found "172.28.0.0", expected a range/],
     [{ n: pools('subnet: 172.28.0.0/30') }, /^5 .*no room .* a \/28 holds/],
     [{ n: pools('subnet: 10.0.0.0/7') }, /^5 .*use a \/8 at most/],
+    [{ n: pools('subnet: 240.77.1.0/24') }, /^5 .*subnet: .*overlaps 240.77.0.0\/16/],
+    [{ n: 'x-serfnode: {subnet_pool: 240.0.0.0/8}' }, /^5 .*subnet_pool: .*overlaps 240.77/],
+    [{ more: 'x-serfnode: {subnet_pool: 240.0.0.0/8}' }, /^6 .*subnet_pool: .*overlaps 240.77/],
+    [{ web: 'ports: ["[fe80::1%eth0]:80:80"]' }, /^2 .*ports: .*fe80::1%eth0.* interface/],
     [{ n: pools('gateway: 172.28.0.1') }, /^5 .*gateway: needs a subnet/],
     [{ n: pools(`${SUBNET}, ip_range: 172.28.0.0/16`) }, /^5 .*ip_range: .* is outside/],
     [{ n: pools(`${SUBNET}, aux_addresses: {a: x}`) }, /^5 .*aux_addresses.a: found "x"/],
@@ -70,6 +76,8 @@ describe('network keys that cannot work are refused with their line:', () => {
     })
   }
 })
+
+test("the reserved range is the router's", () => assert.equal(RESERVED_RANGE, LINK_RANGE))
 
 describe('network keys that work are accepted:', () => {
   const cases: File[] = [
