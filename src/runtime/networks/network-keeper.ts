@@ -15,6 +15,7 @@ import {
   type NetworkPlan,
   type NetworkStep,
   planNetworks,
+  type StartBlocker,
   sharesAddresses,
 } from './plan-networks.ts'
 
@@ -100,11 +101,16 @@ export const createNetworkKeeper = ({ docker, wake, log, signal }: NetworkKeeper
     },
 
     /** Starts the steps that are due. */
-    reconcile(assignments: HostAssignments, observation: NetworkObservation): NetworkState {
+    reconcile(
+      assignments: HostAssignments,
+      observation: NetworkObservation,
+      findStartBlocker: (replicaId: string) => StartBlocker | undefined,
+    ): NetworkState {
       const { steps, ...plan } = planNetworks(
         desiredNetworks(assignments),
         observation,
         (project) => Object.hasOwn(assignments, project),
+        findStartBlocker,
       )
       const keys = new Set(steps.map(stepKey))
       for (const key of failures.keys()) if (!keys.has(key)) failures.delete(key)
@@ -113,7 +119,8 @@ export const createNetworkKeeper = ({ docker, wake, log, signal }: NetworkKeeper
         const failure = failures.get(stepKey(step))
         // A removal may fail once because a container is just leaving.
         const isReported = failure && (step.type === 'create' || failure.count > 2)
-        if (isReported && plan.pending.has(step.name)) plan.pending.set(step.name, failure.reason)
+        const waiting = step.type === 'create' ? step.name : step.successor
+        if (isReported && waiting) plan.pending.set(waiting, failure.reason)
         if (running.has(step.name) || observation.busy.has(step.name)) continue
         if (failure && failure.retryAt > monotonicNow()) wakeAt = Math.min(wakeAt, failure.retryAt)
         else void execute(step, observation)

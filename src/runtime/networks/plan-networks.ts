@@ -15,12 +15,18 @@ export type EngineNetworks = {
 
 export type NetworkStep =
   | { type: 'create'; name: string; desired: DesiredNetwork }
-  | { type: 'remove'; name: string; id: string }
+  /** `successor`: the name of the desired network that waits for this. */
+  | { type: 'remove'; name: string; id: string; successor?: string | undefined }
+
+/** What a replica's next container would wait for, besides the network that is being replaced. */
+export type StartBlocker = 'image' | 'network' | 'router'
 
 export type NetworkPlan = {
   steps: NetworkStep[]
   /** The desired networks that do not exist as desired, each with what prevents that, if anything. */
   pending: Map<string, string | undefined>
+  /** Those of `pending` that wait for the router to work, or to leave an old network. */
+  awaitsRouter: Set<string>
   /** By name: the ids of our networks that stay. The router must leave all others. */
   kept: Map<string, string>
   /** The ids of the replicas' containers that must go, because their network is being replaced. */
@@ -32,8 +38,16 @@ export const planNetworks = (
   engine: EngineNetworks,
   /** Whether the cluster state has arrived that says what this project needs. */
   isKnownProject: (project: string) => boolean,
+  findStartBlocker: (replicaId: string) => StartBlocker | undefined,
 ): NetworkPlan => {
-  const plan: NetworkPlan = { steps: [], pending: new Map(), kept: new Map(), evicted: new Set() }
+  const plan: NetworkPlan = {
+    steps: [],
+    pending: new Map(),
+    awaitsRouter: new Set(),
+    kept: new Map(),
+    evicted: new Set(),
+  }
+  const successors = new Map<DockerNetwork, string>()
   const byName = new Map(desired.map((network) => [network.name, network]))
   const obsolete = engine.networks.filter(
     (network) =>
@@ -67,7 +81,17 @@ export const planNetworks = (
     )
     plan.pending.set(name, wanted.problem ?? problem)
     if (plan.pending.get(name) !== undefined) continue
-    for (const network of obstacles) leaving.add(network)
+    const members = obstacles.flatMap((network) => membersOf(network, engine))
+    const replicaIds = members.flatMap(({ Labels }) => Labels[LABEL.replica] ?? [])
+    const blockers = replicaIds.flatMap((id) => findStartBlocker(id) ?? [])
+    const isRouterLast = replicaIds.length === 0 && members.some(isAttached)
+    if (isRouterLast || blockers.includes('router')) plan.awaitsRouter.add(name)
+    // An evicted replica is down until its successor starts.
+    if (blockers.length > 0) continue
+    for (const network of obstacles) {
+      leaving.add(network)
+      successors.set(network, name)
+    }
     if (obstacles.length === 0) plan.steps.push({ type: 'create', name, desired: wanted })
   }
 
@@ -80,7 +104,7 @@ export const planNetworks = (
     const members = membersOf(network, engine)
     for (const { Id } of members.filter(isReplica)) plan.evicted.add(Id)
     if (!members.some((member) => isReplica(member) || isAttached(member)))
-      plan.steps.push({ type: 'remove', name, id })
+      plan.steps.push({ type: 'remove', name, id, successor: successors.get(network) })
   }
   return plan
 }

@@ -5,13 +5,15 @@
 import type { ContainerInspect, ContainerSummary } from '../../drivers/docker/container-types.ts'
 import { monotonicNow } from '../../lib/time.ts'
 import type { ContainerEndpoint } from '../../network/topology/topology.ts'
+import type { ImageFetchProgress } from '../images/image-fetcher.ts'
 import { LABEL } from '../labels.ts'
 import type { ObservedContainer } from '../observed-container.ts'
 import type { TaskDependency } from '../reconciler/task.ts'
 import type { HostAssignments } from '../replicas/assignments.ts'
 import type { ObservedReplica, ObservedReplicas } from '../replicas/observed-replicas.ts'
 import { replicaName } from '../replicas/replica-container.ts'
-import type { Replica } from '../replicas/rollout.ts'
+import { findImageFetch } from '../replicas/required-images.ts'
+import { parseReplicaId, type Replica } from '../replicas/rollout.ts'
 import { type ContainerNetworks, planContainerNetworks } from './container-networks.ts'
 import { occupiedAddresses } from './held-addresses.ts'
 import { type ContainerAddresses, leaseAddresses, NO_LEASES } from './leases.ts'
@@ -21,7 +23,9 @@ import {
   type NetworkObservation,
 } from './network-keeper.ts'
 import { type ExtraEndpoint, isFinishedOneOff } from './one-off-endpoints.ts'
+import type { StartBlocker } from './plan-networks.ts'
 import {
+  assignedNetworks,
   findStaleContainers,
   type NetworkedReplica,
   toLeaseRequest,
@@ -61,6 +65,8 @@ type PassInput = {
   /** By container id. */
   inspects: ReadonlyMap<string, ContainerInspect>
   engine: NetworkObservation
+  /** The images that are being fetched, by image id. */
+  fetching: ReadonlyMap<string, ImageFetchProgress>
 }
 
 export type NetworkPass = {
@@ -109,7 +115,9 @@ export const createReplicaNetworks = (options: ReplicaNetworksOptions) => {
 
   const plan = (input: PassInput): NetworkPass => {
     const { assignments, engine } = input
-    const state = keeper.reconcile(assignments, engine)
+    const state = keeper.reconcile(assignments, engine, (id) =>
+      findStartBlocker(id, input, options.routing),
+    )
     const { replicas, extraEndpoints } = lease(input)
     const stale = new Set(replicas.flatMap((each) => findStaleContainers(each, engine.networks)))
     const waits = gate(replicas, {
@@ -143,6 +151,21 @@ export const createReplicaNetworks = (options: ReplicaNetworksOptions) => {
   }
 
   return { observe: keeper.observe, plan }
+}
+
+/** Undefined also if the replica gets no successor on this host. */
+const findStartBlocker = (
+  replicaId: string,
+  { assignments, fetching }: PassInput,
+  router: RouterReadiness,
+): StartBlocker | undefined => {
+  const slot = parseReplicaId(replicaId)
+  const assignment = assignments[slot.project]?.services[slot.service]
+  if (!assignment?.numbers.includes(slot.number)) return undefined
+  const networks = Object.values(assignedNetworks(slot, assignments))
+  if (networks.length > 0 && !router.isConfigured()) return 'router'
+  if (networks.some(({ isUnusable }) => isUnusable)) return 'network'
+  return findImageFetch(assignment.spec, fetching) && 'image'
 }
 
 const toSettings = (

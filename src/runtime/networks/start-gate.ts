@@ -10,11 +10,13 @@ import { addressesOf, type NetworkedReplica, reportedAddresses } from './replica
 export type RouterReadiness = {
   /** Whether the configuration in effect knows all these IPv4 addresses of one local endpoint. */
   isRouted(addresses: readonly string[]): boolean
+  /** Whether it runs and has taken a configuration, even if only in part. */
+  isConfigured(): boolean
   /** Why the latest configuration is not in effect. */
   problem(): string | undefined
 }
 
-export type GateInput = Pick<NetworkPlan, 'pending' | 'evicted'> & {
+export type GateInput = Pick<NetworkPlan, 'pending' | 'awaitsRouter' | 'evicted'> & {
   /** All containers of the engine. */
   containers: readonly ContainerSummary[]
   /** The ids of the containers that must be replaced because of their networks. */
@@ -35,22 +37,29 @@ export const createStartGate = (router: RouterReadiness) => {
     const { now } = input
     const waits = new Map<string, number>()
 
+    const waitForRouter = ({ id }: NetworkedReplica, blocks: TaskDependency['blocks']) => {
+      const since = unroutedSince.get(id) ?? now
+      waits.set(id, since)
+      const problem = router.problem()
+      const isOverdue = now - since >= (problem ? ROUTER_PROBLEM_GRACE_MS : ROUTER_TIMEOUT_MS)
+      const failure = `the router of its host is not ready: ${problem ?? 'see serfnode status'}`
+      return waitFor('the router', blocks, isOverdue ? failure : undefined)
+    }
+
     const awaitRouter = (replica: NetworkedReplica): TaskDependency[] => {
       const { addresses, blocks } = addressesToRoute(replica, input.stale)
       const ipv4 = ipv4Addresses(addresses)
       if (ipv4.length === 0) return []
       if (router.isRouted(ipv4)) return awaitFreeAddresses(replica, ipv4, input.containers)
-      const since = unroutedSince.get(replica.id) ?? now
-      waits.set(replica.id, since)
-      const problem = router.problem()
-      const isOverdue = now - since >= (problem ? ROUTER_PROBLEM_GRACE_MS : ROUTER_TIMEOUT_MS)
-      const failure = `the router of its host is not ready: ${problem ?? 'see serfnode status'}`
-      return [waitFor('the router', blocks, isOverdue ? failure : undefined)]
+      return [waitForRouter(replica, blocks)]
     }
 
     const dependencies = new Map(
       replicas.map((replica) => {
         const missing = awaitNetworks(replica, input)
+        const attachments = (replica.lease && replica.spec.networking?.attachments) ?? []
+        if (attachments.some(({ network }) => input.awaitsRouter.has(network.name)))
+          missing.push(waitForRouter(replica, 'every-start'))
         return [replica.id, missing.length > 0 ? missing : awaitRouter(replica)]
       }),
     )

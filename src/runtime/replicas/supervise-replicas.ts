@@ -200,7 +200,7 @@ const createReplicaSource = (
     const { containers, inspects, assignments, images } = observation
     const fetching = fetchMissingImages(observation)
     const rollout = advanceRollout(observation)
-    const network = networks.plan({ ...observation, replicas: rollout.replicas })
+    const network = networks.plan({ ...observation, replicas: rollout.replicas, fetching })
     const takenNames = new Set(containers.map(({ name }) => name))
     const context = {
       assignments,

@@ -30,7 +30,12 @@ const plan = (
   isKnown = true,
 ) => {
   const isKnownProject = (project: string): boolean => isKnown && project === 'shop'
-  const result = planNetworks(desire(...services), { networks, containers }, isKnownProject)
+  const result = planNetworks(
+    desire(...services),
+    { networks, containers },
+    isKnownProject,
+    () => undefined,
+  )
   return {
     steps: result.steps.map(({ type, name }) => `${type} ${name}`),
     kept: [...result.kept.keys()],

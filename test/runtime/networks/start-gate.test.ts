@@ -30,9 +30,14 @@ const replica = (
 })
 
 const openGate = (isRouted: boolean, problem?: string) => {
-  const gate = createStartGate({ isRouted: () => isRouted, problem: () => problem })
+  const gate = createStartGate({
+    isRouted: () => isRouted,
+    isConfigured: () => true,
+    problem: () => problem,
+  })
   const idle = {
     pending: new Map(),
+    awaitsRouter: new Set<string>(),
     evicted: new Set<string>(),
     stale: new Set<string>(),
     containers: [],

@@ -128,6 +128,7 @@ export const openHostNetwork = async (options: HostNetworkOptions) => {
 
   const routing: Routing = {
     isRouted: (addresses) => isRouted(router.status().applied, addresses),
+    isConfigured: () => router.status().applied !== undefined,
     problem: () => router.status().problem,
     hostDnsOptions: routes.dnsOptions,
     probeAddress: (ipv4) => links?.ofEndpoint(ipv4),
