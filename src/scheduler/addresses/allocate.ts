@@ -14,8 +14,9 @@ import {
   toServiceAddress,
 } from './cluster-networks.ts'
 import { byName, subnetConfig } from './definition.ts'
+import { isDirect } from './demand.ts'
 import { AddressError } from './errors.ts'
-import { heldAddresses } from './host-usage.ts'
+import { endpointsOf, heldAddresses } from './host-usage.ts'
 import { checkIpam, divideSubnet } from './layout.ts'
 import { NETWORK_NAME_PATTERN } from './stored-networks.ts'
 import {
@@ -38,11 +39,15 @@ type LayoutInput = {
   current: NetworkPlan | undefined
   /** The networks whose subnets it must avoid. */
   others: readonly NetworkPlan[]
+  /** What the hosts use of a network that has lost its plan. */
+  inUse?: SubnetsInUse | undefined
 }
+
+export type SubnetsInUse = Pick<NetworkLayout, 'createdAt' | 'subnet'> & { subnet6?: string }
 
 /** Throws AddressError. */
 export const layOut = (input: LayoutInput, { hosts, clock }: AllocationContext): NetworkLayout => {
-  const { definition, users, current, others } = input
+  const { definition, users, current, others, inUse } = input
   const fault = checkName(definition) ?? checkIpam(definition)
   if (fault) throw new AddressError(definition.name, fault)
   const networkRanges = others.flatMap((each) => rangesOfNetwork(each.definition.name, each.layout))
@@ -57,11 +62,13 @@ export const layOut = (input: LayoutInput, { hosts, clock }: AllocationContext):
       !findCollision(definition, [former], networkRanges)
     return stays ? former : chooseSubnet(definition, family, [...networkRanges, ...hostRanges])
   }
-  const subnet = settle(4, current?.layout.subnet)
-  const subnet6 = definition.enable_ipv6 ? settle(6, current?.layout.ipv6?.subnet) : undefined
+  const subnet = settle(4, current?.layout.subnet ?? inUse?.subnet)
+  const former6 = current?.layout.ipv6?.subnet ?? inUse?.subnet6
+  const subnet6 = definition.enable_ipv6 ? settle(6, former6) : undefined
   const previous = current?.layout.subnet === subnet ? current.layout : undefined
   const fixed = users.flatMap(fixedAddresses)
-  const createdAt = previous?.createdAt ?? after(clock, others, ({ layout }) => layout.createdAt)
+  const kept = inUse?.subnet === subnet ? inUse : previous
+  const createdAt = kept?.createdAt ?? after(clock, others, ({ layout }) => layout.createdAt)
   return { createdAt, ...divideSubnet({ definition, subnet, subnet6, fixed, previous }) }
 }
 
@@ -104,7 +111,7 @@ export const assignMemberships = (
     let address = addresses.get(serviceKey)
     if (!address && !refusals.has(serviceKey) && !service.deleting) {
       allocate ??= createAllocator(network, hosts)
-      const ipv4 = allocate(serviceKey)
+      const ipv4 = allocate(user)
       address = ipv4 === undefined ? undefined : toServiceAddress(network, user, ipv4)
     }
     if (!address) continue
@@ -124,7 +131,8 @@ export const assignMemberships = (
 /** Takes from a host's spare addresses only if no other is free. The host then gives that one up. */
 const createAllocator = (network: ClusterNetwork, hosts: ClusterState['hosts']) => {
   const { name, space, addresses } = network
-  const used = new Set([...addresses.values()].map(({ ipv4 }) => ipv4))
+  const ofServices = new Set([...addresses.values()].map(({ ipv4 }) => ipv4))
+  const used = new Set(ofServices)
   const inSlices = new Set<string>()
   for (const host of hosts.values()) {
     const slice = byName(host.slices, name)
@@ -132,12 +140,22 @@ const createAllocator = (network: ClusterNetwork, hosts: ClusterState['hosts']) 
     for (const address of slice?.addresses ?? []) inSlices.add(address)
     for (const address of heldAddresses(host, name).keys()) used.add(address)
   }
-  return (serviceKey: string): string | undefined => {
-    const position = quickHash(serviceKey) / 2 ** 32
+  /** The address of a `direct` service whose record has lost it. */
+  const findInUse = ({ serviceKey, service, membership }: NetworkUser): string | undefined => {
+    if (membership || !isDirect(service.spec)) return undefined
+    return [...hosts.values()]
+      .flatMap((host) => endpointsOf(host, serviceKey))
+      .filter(({ id }) => id.split('/')[2] === '1')
+      .flatMap((endpoint) => byName(endpoint.addresses, name)?.ipv4 ?? [])
+      .find((address) => space.dynamic.has(address) && !ofServices.has(address))
+  }
+  return (user: NetworkUser): string | undefined => {
+    const position = quickHash(user.serviceKey) / 2 ** 32
     const address =
+      findInUse(user) ??
       findAddress(space.dynamic, position, (each) => !used.has(each) && !inSlices.has(each)) ??
       findAddress(space.dynamic, position, (each) => !used.has(each))
-    if (address) used.add(address)
+    if (address) for (const set of [used, ofServices]) set.add(address)
     return address
   }
 }

@@ -2,9 +2,15 @@
 // restores what an old release has dropped, and frees what is no longer used. Any host that sees
 // the need writes the result, as an amendment.
 import { isDeepStrictEqual } from 'node:util'
-import { overlaps } from '../../lib/ip.ts'
+import { overlaps, subnetAt } from '../../lib/ip.ts'
 import type { ClusterState, NetworkMembership, NetworkPlan, ServiceRecord } from '../state.ts'
-import { type AllocationContext, assignMemberships, isSameLayout, layOut } from './allocate.ts'
+import {
+  type AllocationContext,
+  assignMemberships,
+  isSameLayout,
+  layOut,
+  type SubnetsInUse,
+} from './allocate.ts'
 import {
   type ClusterNetwork,
   clusterNetworks,
@@ -15,7 +21,7 @@ import {
 } from './cluster-networks.ts'
 import { byName, isSameNetwork } from './definition.ts'
 import { AddressError } from './errors.ts'
-import { endpointsOf } from './host-usage.ts'
+import { endpointsOf, heldAddresses } from './host-usage.ts'
 import { namedAddresses } from './layout.ts'
 
 export type AddressRepair = {
@@ -117,8 +123,9 @@ const tryToPlan = (
     current?.definition ??
     users.map(({ attachment }) => attachment?.network).find((each) => each && !each.external)
   if (!definition) return undefined
+  const inUse = current ? undefined : findSubnetsInUse(definition.name, context.hosts)
   try {
-    const layout = layOut({ definition, users, current, others }, context)
+    const layout = layOut({ definition, users, current, others, inUse }, context)
     if (!current) return { definition, layout }
     if (isSameLayout(layout, current.layout)) return undefined
     return { definition, layout, revision: (current.revision ?? 0) + 1 }
@@ -126,6 +133,25 @@ const tryToPlan = (
     if (error instanceof AddressError) return undefined
     throw error
   }
+}
+
+/** The newest slice counts, because a lost host may have one of an earlier subnet. */
+const findSubnetsInUse = (name: string, hosts: ClusterState['hosts']): SubnetsInUse | undefined => {
+  const slices = [...hosts.values()]
+    .flatMap((host) => {
+      const slice = byName(host.slices, name)
+      return slice ? { ...slice, endpoints: [...heldAddresses(host, name).values()] } : []
+    })
+    .sort((a, b) => a.createdAt - b.createdAt)
+  const current = slices.filter(({ subnet }) => subnet === slices.at(-1)?.subnet)
+  const [oldest] = current
+  if (!oldest) return undefined
+  const [ipv6] = current
+    .flatMap(({ endpoints }) => endpoints)
+    .flatMap(({ addresses }) => byName(addresses, name)?.ipv6 ?? [])
+  const { subnet, createdAt } = oldest
+  // A subnet from a pool is a /64, or else the whole pool.
+  return { subnet, createdAt, ...(ipv6 && { subnet6: subnetAt(`${ipv6}/64`, 64, 0) }) }
 }
 
 /** The replicas of an earlier version use a network until they are replaced. */
