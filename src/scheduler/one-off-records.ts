@@ -7,7 +7,7 @@ import type { NetworkAttachment } from '../spec/service/networking.ts'
 import { DEFAULT_PLACEMENT, isOneOffSpec, type ServiceSpec } from '../spec/service/service-spec.ts'
 import { clusterNetworks } from './addresses/cluster-networks.ts'
 import { withNetworks } from './addresses/plan-edits.ts'
-import { writeEdits } from './desired-state.ts'
+import { SchedulerError, writeEdits } from './desired-state.ts'
 import type { ServiceEdit } from './state.ts'
 import type { ClusterView } from './view.ts'
 
@@ -18,15 +18,25 @@ export type OneOffSettings = {
   usesAliases: boolean
 }
 
-/** Stores the record unless it exists, and returns its service name. Throws AddressError. */
+/**
+ * Stores the record unless it exists, and returns its service name. Throws SchedulerError or
+ * AddressError.
+ */
 export const storeOneOffRecord = (
   table: Table,
-  { self, state }: ClusterView,
+  { self, state, unknownProjects }: ClusterView,
   settings: OneOffSettings,
 ): string => {
+  const { project, service } = settings
+  // With this record the project would be known, and every replica without a record be removed.
+  if (unknownProjects?.includes(project)) {
+    const reason = `this host has containers of ${project}, but its node has no record of them`
+    const message = `cannot run ${project}/${service}: ${reason}; run serfnode up first`
+    throw new SchedulerError('conflict', message)
+  }
   const spec = toRecordSpec(settings)
   const name = `one-off.${stableHash([self, spec.version]).slice(0, 12)}`
-  const serviceKey = `${settings.project}/${name}`
+  const serviceKey = `${project}/${name}`
   const current = state.services.get(serviceKey)
   if (current && !current.deleting) return name
   const edit: ServiceEdit = [serviceKey, { spec, home: self, converged: true }]

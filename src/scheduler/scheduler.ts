@@ -33,6 +33,7 @@ import {
   type HostFacts,
   type HostRecord,
   hostName,
+  splitServiceKey,
 } from './state.ts'
 import type { ClusterView } from './view.ts'
 
@@ -97,7 +98,11 @@ export const createScheduler = ({ self, table, hasPeer }: SchedulerOptions) => {
     const state = { ...stored, hosts: new Map(stored.hosts).set(self, record) }
     const { liveness, isSyncing, wakeAt } = trackLiveness(state, members, now)
     record.isSyncing = isSyncing
-    const view: ClusterView = { self, state, liveness, slots: placeReplicas(state, liveness) }
+    const unknownProjects = [...local.containers.keys()]
+      .map((key) => splitServiceKey(key)[0])
+      .filter((project) => !state.projects.has(project))
+    const slots = placeReplicas(state, liveness)
+    const view: ClusterView = { self, state, liveness, slots, unknownProjects }
     return { view, record, wakeAt }
   }
 
@@ -166,7 +171,8 @@ export const createScheduler = ({ self, table, hasPeer }: SchedulerOptions) => {
     // Both amend the records of this view, so the second would undo the first.
     const servicesChanged =
       !record.isSyncing && (updateAddresses(view, input) || updateRollouts(view))
-    const slicesChanged = !record.isSyncing && updateSlices(view, input)
+    // The slices wait for the next pass, because this view may lack a network that was just restored.
+    const slicesChanged = !record.isSyncing && !servicesChanged && updateSlices(view, input)
     const runsChanged = updateRuns(view, input)
     const isStable = !claimsChanged && !runsChanged && !servicesChanged && !slicesChanged
     const nextDeadline = Math.min(wakeAt, settleTimers.nextDeadline(input.now))

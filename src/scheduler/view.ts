@@ -9,6 +9,8 @@ export type ClusterView = {
   state: ClusterState
   liveness: LivenessMap
   slots: readonly Slot[]
+  /** The projects that have replicas on this host, but no record. Those are left alone. */
+  unknownProjects?: readonly string[]
 }
 
 /** Whether this host has just started and still waits for its peers' records. */
@@ -35,3 +37,7 @@ export const servicesWithClaims = (
   }
   return serviceKeys
 }
+
+/** Whether this host has no record of any service, though services may be running. */
+export const lacksRecords = (view: ClusterView): boolean =>
+  view.state.projects.size === 0 && (isSyncing(view) || Boolean(view.unknownProjects?.length))

@@ -3,6 +3,7 @@ import { describe, test } from 'node:test'
 import { deleteServices } from '../../src/scheduler/desired-state.ts'
 import { dropOneOffRecords, storeOneOffRecord } from '../../src/scheduler/one-off-records.ts'
 import { toServiceViews } from '../../src/scheduler/service-view.ts'
+import { lacksRecords } from '../../src/scheduler/view.ts'
 import type { ServiceSpec } from '../../src/spec/service/service-spec.ts'
 import { spec } from '../runtime/replicas/fixtures.ts'
 import { createSimulation, type Simulation } from './simulation.ts'
@@ -73,5 +74,40 @@ describe('the record of a one-off container', () => {
     assert.deepEqual([...records(sim).keys()], [key])
     sim.on('h1', (table, view) => deleteServices(table, view, 'shop'))
     assert.deepEqual([...records(sim).keys()], [])
+  })
+})
+
+describe('a lone host that has lost its records', () => {
+  const loseRecords = (): Simulation => {
+    const sim = createSimulation(1)
+    sim.up('h1', { db })
+    sim.run(3_000)
+    sim.host('h1').boot([])
+    sim.run(30_000)
+    return sim
+  }
+
+  test('refuses a one-off container, whose record would have the replicas removed', () => {
+    const sim = loseRecords()
+    assert.throws(() => store(sim), { code: 'conflict', message: /run serfnode up first$/ })
+    sim.run(3_000)
+    assert.deepEqual([...sim.host('h1').containers.keys()], ['shop/db/1'])
+    sim.up('h1', { db })
+    const key = store(sim)
+    assert.ok(records(sim).has(key))
+  })
+
+  test('leaves its router as it is until up, but not after down or without replicas', () => {
+    const sim = loseRecords()
+    const isLeftAlone = (): boolean => lacksRecords(sim.host('h1').view!)
+    assert.equal(isLeftAlone(), true)
+    sim.up('h1', { db })
+    assert.equal(isLeftAlone(), false)
+    sim.on('h1', (table, view) => deleteServices(table, view, 'shop'))
+    sim.run(3_000)
+    assert.equal(isLeftAlone(), false)
+    sim.host('h1').boot([])
+    sim.run(30_000)
+    assert.equal(isLeftAlone(), false)
   })
 })

@@ -16,7 +16,7 @@ import type { HostSubnet } from '../../../runtime/replicas/service-addresses.ts'
 import { findAddressProblems } from '../../../scheduler/addresses/problems.ts'
 import { toTopology } from '../../../scheduler/addresses/topology.ts'
 import type { HostNetworkFacts } from '../../../scheduler/state.ts'
-import { type ClusterView, isSyncing } from '../../../scheduler/view.ts'
+import { type ClusterView, lacksRecords } from '../../../scheduler/view.ts'
 import type { NodeProxy } from '../../network/proxy.ts'
 import type { BootRecord } from '../../node/boot.ts'
 import type { LocalEngine } from '../../node/local-node.ts'
@@ -91,7 +91,7 @@ export const openHostNetwork = async (options: HostNetworkOptions) => {
     })
     links = context.links
     // A router that outlived the previous node keeps its configuration until this one knows as much.
-    if (!observed || (isSyncing(view) && view.state.projects.size === 0)) return
+    if (!observed || lacksRecords(view)) return
     const tunnelConfig = tunnel.update(topology.peers, memberAddresses)
     router.apply({
       ...planRouter(topology, context),
