@@ -215,7 +215,7 @@ export const UsageSchema = v.strictObject({
           memory: CountSchema,
           connections: CountSchema,
         }),
-        'One minute: its start in Unix ms, percent of a core, bytes, and new connections through the proxy.',
+        'One minute: its start in Unix ms, percent of a core, bytes, and new TCP connections through the router or the proxy. Direct connections are not counted.',
       ),
     ),
   ),
