@@ -84,6 +84,30 @@ describe("the router's files", () => {
     assert.doesNotMatch(Object.values(files).join(''), /INJECTED|#end|include:/)
   })
 
+  test('accept from a network only what stays within its subnet', () => {
+    const rules = (render({})['rules.nft'] ?? '').split('\n').map((line) => line.trim())
+    assert.deepEqual(
+      rules.filter((rule) => rule.startsWith('iifname "@10.210.0.2@"')),
+      [
+        'iifname "@10.210.0.2@" ip saddr 10.210.0.0/24 ip daddr 10.210.0.0/24 accept',
+        'iifname "@10.210.0.2@" ip6 saddr fd00::/64 ip6 daddr fd00::/64 accept',
+      ],
+    )
+  })
+
+  test('deny all other names only to the clients of a view that asks for it', () => {
+    const views = (['forward', 'refuse', 'nxdomain'] as const).map((otherNames, index) => ({
+      clients: [`10.210.0.1${index}`],
+      records: [],
+      pointers: [],
+      otherNames,
+    }))
+    const closed = render({ views })['views.conf']?.match(
+      /(?<=access-control-tag: )\S+(?=.*closed)/g,
+    )
+    assert.deepEqual(closed, ['10.210.0.12/32'])
+  })
+
   test('are sent only if they changed', () => {
     const input = packChangedFiles({ a: '1\n', b: '2\n', c: '' }, { a: '1\n', b: '1\n' })
     assert.equal(input, '#file b\n2\n#file c\n#end\n')

@@ -61,6 +61,11 @@ describe('the holders of a service', () => {
     assert.deepEqual(plan({}, stopped), replaced)
   })
 
+  test('are replaced when the router has another address', () => {
+    const stale = running({ ...holder(port(8080, 80)), router: '172.30.127.255' })
+    assert.deepEqual(plan({}, [stale]), { kept: '', obsolete: '8080+1', missing: '8080+1' })
+  })
+
   test('give way to a replica that publishes its own ports only once its container exists', () => {
     const replica = (version: string) =>
       listed('web', { [LABEL.replica]: 'shop/web/1', [LABEL.spec]: version })

@@ -82,6 +82,7 @@ test("the reserved range is the router's", () => assert.equal(RESERVED_RANGE, LI
 describe('network keys that work are accepted:', () => {
   const cases: File[] = [
     { n: 'external: true', web: at('192.168.1.5') },
+    { n: pools('subnet: 172.28.0.0/29') },
     { n: pools(`${SUBNET}, gateway: 172.28.0.254`), web: at('172.28.0.1') },
     { n: `enable_ipv6: true, ${pools(SUBNET, 'subnet: "fd00::/64"')}` },
     { n: `driver: macvlan, ${pools('subnet: 192.168.1.0/30', SUBNET)}` },
