@@ -140,9 +140,6 @@ describe('the dashboard of two hosts, in a browser on a third machine', { skip: 
       { every: 500 },
     )
     assert.deepEqual(await findViolations(page), [])
-  })
-
-  test('shows no zero for a replica with no counted connections', async () => {
     await visit('Hosts', /^shop\/db\.1 /)
     assert.doesNotMatch(await untilRegion('Last hour', /none counted/), /\b0 (this|a) minute/)
   })
