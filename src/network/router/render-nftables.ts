@@ -21,6 +21,7 @@ export const renderNftables = (layout: RouterLayout): string[] => [
     ...renderBalancing(layout),
     ...renderInput(layout),
     ...renderSourceNat(layout),
+    ...renderErrorSource(layout),
   ].map((line) => `  ${line}`),
   '}',
 ]
@@ -103,3 +104,19 @@ const renderTransit = ({ cidr, transit, hostLocal }: Subnet): string[] => {
     (source) => `${header} daddr ${cidr} ${header} saddr ${source} snat ${header} to ${transit}`,
   )
 }
+
+/**
+ * The other host accepts the router's "host unreachable" only from the transit address. Without it,
+ * a call to a container that has exited would hang for minutes. NAT skips ICMP errors.
+ */
+const renderErrorSource = ({ subnets, remote }: RouterLayout): string[] =>
+  chain('error_source', [
+    'type filter hook output priority filter',
+    ...subnets.flatMap((subnet) => {
+      const { cidr, transit } = subnet
+      if (transit === undefined || !remote.some((each) => each.subnet === subnet)) return []
+      const header = ip(cidr)
+      const isError = `${header === 'ip' ? 'icmp' : 'icmpv6'} type destination-unreachable`
+      return `oifname ${TUNNEL} ${header} daddr ${cidr} ${isError} ${header} saddr set ${transit}`
+    }),
+  ])

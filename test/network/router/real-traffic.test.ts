@@ -171,7 +171,7 @@ describe('the traffic through a real router', () => {
     // The other host is a container with a tunnel of its own, which has the remote addresses itself.
     before(async () => {
       await balance({}, { peers: [] })
-      const ours = [front(3), front(11), front(20), lab.at6(20), back(3)]
+      const ours = [...[3, 20, 99].flatMap((n) => [front(n), lab.at6(n)]), front(11), back(3)]
       const theirs = [front(60), lab.at6(60), back(60)]
       await lab.serve('far', 'uplink', 60)
       const config = [
@@ -220,6 +220,11 @@ describe('the traffic through a real router', () => {
       for (const address of [front(61), back(60)]) assert.doesNotMatch(await ask(address), /reply/)
       const tables = await node.router.exec(['ip', '-o', 'ntable', 'show', 'name', 'arp_cache'])
       assert.equal(tables.match(/dev eth\d.* proxy_delay 0 /g)?.length, 3)
+    })
+
+    test('tells the other host that no container has an address', async () => {
+      const answers = [front(99), lab.at6(99)].map((to) => lab.ask('far', 'tcp', to, 80))
+      assert.deepEqual(await Promise.all(answers), ['EHOSTUNREACH', 'EHOSTUNREACH'])
     })
 
     test('keeps the other host within each subnet', async () => {
