@@ -1,5 +1,12 @@
+import { describeError } from '../../lib/errors.ts'
 import { NetworkError } from '../errors.ts'
 import { type HelperContext, runHelper } from '../helper-container.ts'
+
+/**
+ * TCP starts with small segments and tries larger ones, so it needs no ICMP on a link with a small
+ * MTU. With `1` it would do so only after a stall of 3 s, longer than a TLS handshake may take.
+ */
+const MTU_PROBING = { 'net.ipv4.tcp_mtu_probing': '2' }
 
 /**
  * Redirects TCP connections to `net` to `port` on the node's loopback. The rule applies only in the
@@ -13,12 +20,20 @@ export const redirectToProxy = (
 
 /**
  * Like `redirectToProxy`, for connections from other containers: the node takes all addresses of
- * `net`. Its own one, `address`, keeps its ports.
+ * `net`. Its own one, `address`, keeps its ports. This helper runs at each start of a host's node, so
+ * it also turns on MTU probing there, unless the engine refuses that.
  */
 export const claimServiceSubnet = (
   helper: HelperContext,
   { net, address, port }: { net: string; address: string; port: number },
-): Promise<void> => runNetworkScript(helper, 'take-services', [net, address, String(port)])
+): Promise<void> => {
+  const claim = (sysctls?: Record<string, string>): Promise<void> =>
+    runNetworkScript(helper, 'take-services', [net, address, String(port)], sysctls)
+  return claim(MTU_PROBING).catch((error) => {
+    if (!/sysctl|tcp_mtu_probing/i.test(describeError(error))) throw error
+    return claim()
+  })
+}
 
 /** Routes the node's traffic for `net` through the container at `via`. */
 export const routeServiceSubnet = (
@@ -30,6 +45,7 @@ const runNetworkScript = async (
   helper: HelperContext,
   script: string,
   args: string[],
+  sysctls?: Record<string, string>,
 ): Promise<void> => {
   const line = await runHelper(helper, script, {
     Entrypoint: [`/usr/lib/serfnode/${script}`],
@@ -37,6 +53,8 @@ const runNetworkScript = async (
     HostConfig: {
       NetworkMode: `container:${helper.node.id}`,
       CapAdd: ['NET_ADMIN', 'NET_RAW'],
+      // /proc/sys is read-only in a container, so the engine has to set these.
+      ...(sysctls && { Sysctls: sysctls }),
       Tmpfs: { '/run': 'size=64k', '/serfnode': 'size=4k' },
     },
   })

@@ -162,8 +162,6 @@ describe('the tunnel between two hosts', { skip: noLab() }, () => {
     await untilEqual(() => Promise.all([h1, h2].map(mtu)), ['1216', '1216'])
     assert.deepEqual(await transfer(), over('udp'))
     await Promise.all([send(h1, 'udp', 1472), send(h2, 'udp', 9000)])
-    // The nodes' own TCP connections, like any other on these hosts, need ICMP on such a link.
-    await Promise.all([h1, h2].map((host) => shell(host, 'iptables -w -t raw -F OUTPUT')))
   })
 
   test('it works while both nodes are stopped, also after a crash of wireguard-go', async () => {
@@ -184,6 +182,7 @@ describe('the tunnel between two hosts', { skip: noLab() }, () => {
     assert.equal(await startOf(h1, PORT_HOLDER_NAME), holder)
   })
 
+  // The link is still small and filters ICMP, and the new key travels over the nodes' own TCP.
   test('it heals after a router with a new key, a new port holder, and a changed address', async () => {
     await h2.docker('rm', '-f', ROUTER_NAME, PORT_HOLDER_NAME)
     await untilConnected()
