@@ -5,10 +5,11 @@ import { after, before, describe, test } from 'node:test'
 import { snippet } from '../../support/docs.ts'
 import { eventually, untilEqual, untilMatch } from '../../support/eventually.ts'
 import { IMAGE } from '../../support/images.ts'
+import { commandOn } from '../../support/lab/command.ts'
 import type { LabHost } from '../../support/lab/host.ts'
 import { type Lab, openLab } from '../../support/lab/lab.ts'
 import { noLab } from '../../support/lab/requirements.ts'
-import { fetchShop, joinHosts, run, untilSettled, up } from '../../support/lab/shop.ts'
+import { fetchShop, run, untilSettled, up } from '../../support/lab/shop.ts'
 import { buildNetworkPrograms, NETWORK_PROGRAMS } from '../../support/network-programs.ts'
 import { GUIDE_IMAGES, PROGRAMS_PROJECT, ZONES } from './real-programs-project.ts'
 
@@ -28,6 +29,13 @@ describe('real programs on the networks of a Compose file', { skip: noLab() }, (
     await h1.write(`/srv/${project}/compose.yaml`, text)
     await run(h1, 'up', '-f', `/srv/${project}/compose.yaml`)
   }
+  /** Starts or upgrades the host's node, with a project that keeps it after the others are down. */
+  const ensureNode = async (host: LabHost, env: Record<string, string> = {}): Promise<void> => {
+    const file = `/srv/idle-${host.name}/compose.yaml`
+    await host.write(file, JSON.stringify({ services: { none: { image: IMAGE, scale: 0 } } }))
+    const { code, stderr } = await commandOn(host, ['up', '-f', file], env)
+    assert.equal(code, 0, stderr)
+  }
 
   before(async () => {
     await buildNetworkPrograms()
@@ -35,8 +43,7 @@ describe('real programs on the networks of a Compose file', { skip: noLab() }, (
     ;[h1, visitor] = [lab.host('h1'), lab.host('h4')]
     for (const [image, dockerfile] of Object.entries(GUIDE_IMAGES))
       await build(h1, image, dockerfile)
-    // This keeps the host's node between the two parts.
-    await upFile('idle', JSON.stringify({ services: { none: { image: IMAGE, scale: 0 } } }))
+    await ensureNode(h1)
   })
   after(() => lab?.close())
 
@@ -54,7 +61,11 @@ describe('real programs on the networks of a Compose file', { skip: noLab() }, (
 
       before(async () => {
         hosts = lab.hosts.slice(0, count)
-        if (count > 1) await joinHosts(h1, hosts.slice(1))
+        if (count > 1) {
+          const PEER = await run(h1, 'token')
+          await Promise.all(hosts.slice(1).map((host) => ensureNode(host, { PEER })))
+          await untilSettled(h1, count)
+        }
         for (const host of hosts) {
           const labels = ZONES.map((zone) => `${zone}=${zoneHost(zone) === host ? 'yes' : 'no'}`)
           await run(h1, 'label', host.name, ...labels)
@@ -107,8 +118,9 @@ describe('real programs on the networks of a Compose file', { skip: noLab() }, (
         await upFile('edge', snippet(GUIDE, 'The proxy', 'yaml'))
         for (const app of APPS)
           await upFile(app, snippet(GUIDE, 'An app', 'yaml').replace('blog', app))
-        const { replicas } = await untilSettled(h1, count)
-        const caddy = lab.host(replicas.find(({ service }) => service === 'caddy')!.host!)
+        const { replicas, hosts: views } = await untilSettled(h1, count)
+        const hostId = replicas.find(({ service }) => service === 'caddy')?.host
+        const caddy = lab.host(views.find(({ id }) => id === hostId)!.name)
         const rootFile = '/data/caddy/pki/authorities/local/root.crt'
         const root = await eventually(() => caddy.docker('exec', 'edge-caddy-1', 'cat', rootFile))
         await visitor.write('/srv/root.crt', root)
@@ -147,11 +159,7 @@ describe('real programs on the networks of a Compose file', { skip: noLab() }, (
           const oldNode = await nodeId()
           await build(host, NEXT_IMAGE, `FROM ${IMAGE}\nLABEL next=${count}`)
           await host.docker('tag', NEXT_IMAGE, IMAGE)
-          await host.write(
-            '/srv/idle/compose.yaml',
-            await h1.exec(['cat', '/srv/idle/compose.yaml']),
-          )
-          await run(host, 'up', '-f', '/srv/idle/compose.yaml')
+          await ensureNode(host)
           assert.notEqual(await nodeId(), oldNode)
         }
         await untilSettled(h1, count)

@@ -88,10 +88,9 @@ describe('the subnets of Compose networks', { skip: noLab() }, () => {
   test('stay off a host that joins with a colliding LAN, and status says so', async () => {
     await addLan(h2, `${addressAt(SMALL, 1)}/24`)
     await joinHosts(h1, [h2])
-    await untilMatch(
-      () => run(h1, 'status'),
-      /blog_default: h2 runs none of its services, .* route 10.66.0.0\/24 of h2/,
-    )
+    const problem = /blog_default: h2 runs none of its services, .* route 10.66.0.0\/24 of h2/
+    await untilMatch(() => run(h2, 'status'), problem)
+    await untilMatch(() => run(h1, 'ps', '--services', '--json'), problem)
     await run(h1, 'scale', '-f', '/srv/blog/compose.yaml', 'app=3')
     const onH2 = await h2.docker('ps', '-aq', '-f', 'name=blog')
     assert.deepEqual([onH2, await h2.docker('network', 'ls', '-qf', 'name=blog')], ['', ''])
