@@ -160,8 +160,8 @@ describe('serfnode up', () => {
   })
 
   test('keeps services running while their node restarts, and supervises them again afterwards', async () => {
-    // Wait for the last update to finish: two for web, one for db, and one that publishes the port.
-    await untilEqual(async () => (await containers()).length, 4)
+    // Wait for the last update to finish: two for web, and one for db.
+    await untilEqual(async () => (await containers()).length, 3)
     const before = await containers()
     await docker('restart', 'serfnode-host')
     assert.deepEqual(await containers(), before)
@@ -184,12 +184,16 @@ describe('serfnode up', () => {
     assert.match(await text(socket), /three$/)
   })
 
-  test('holds a connection until a stopped service is started again', async () => {
+  test('accepts no connection for a stopped service, and does once it is started again', async () => {
     const [db = ''] = await containers()
     await docker('stop', db.split(' ')[0] ?? '')
-    const answer = request('/db')
+    const connects = "exit !IO::Socket::INET->new(PeerAddr => 'db:5432', Timeout => 5)"
+    const command = ['exec', `${PROJECT}-web-1`, 'perl', '-MIO::Socket', '-e', connects]
+    const { code, stderr } = await tryDocker(command)
+    assert.deepEqual([code, stderr], [1, ''])
     await run('start', 'db')
-    assert.equal(await answer, 'data')
+    await untilEqual(async () => (await tryDocker(command)).code, 0)
+    assert.equal(await request('/db'), 'data')
   })
 
   test('lets services and nodes of the cluster reach each other by name', async () => {
