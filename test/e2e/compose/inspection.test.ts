@@ -29,6 +29,8 @@ const FILE = {
     far: {
       ...onH2('echo one; echo two; echo three; exec sleep 1d'),
       healthcheck: { test: 'true', interval: '2s' },
+      // Docker publishes its port then, on that host only.
+      network_mode: 'bridge',
       expose: ['53/udp'],
       ports: ['5353:53/udp'],
       volumes: ['data:/data'],
@@ -94,7 +96,7 @@ describe('serfnode compose on two hosts', { skip: noLab() }, () => {
   })
   after(() => lab?.close())
 
-  test('ps lists the containers of all hosts, with health and the ports of the proxy', async () => {
+  test('ps lists the containers of all hosts, with health and the published ports', async () => {
     const lines = (await compose('ps', '--format', 'json')).split('\n')
     const records = lines.map((line) => JSON.parse(line))
     assert.deepEqual(
