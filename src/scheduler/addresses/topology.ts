@@ -12,6 +12,7 @@ import type {
 import { type NetworkLayout, withIpv6 } from '../../spec/service/network-layout.ts'
 import { PHASE_RANKS } from '../claim-precedence.ts'
 import { isDown } from '../liveness.ts'
+import { isOwnerUp } from '../slots.ts'
 import { type Claim, type HostRecord, type ServiceRecord, splitServiceKey } from '../state.ts'
 import type { ClusterView } from '../view.ts'
 import { attachmentsOf, type ClusterNetwork, clusterNetworks } from './cluster-networks.ts'
@@ -142,17 +143,37 @@ const compareRanks = (a: readonly number[], b: readonly number[]): number =>
 const collectEndpoints = (context: TopologyContext): Map<string, TopologyEndpoint[]> => {
   const { self, state, liveness } = context.view
   const groups = new Map<string, TopologyEndpoint[]>()
+  const readyOwners = findReadyOwners(context.view)
   for (const [id, host] of state.hosts) {
     const remote = isDown(liveness.get(id)) ? 'lost' : 'remote'
     const location = id === self ? 'local' : remote
     for (const endpoint of host.network?.endpoints ?? []) {
       const group = groups.get(endpoint.service) ?? []
-      group.push({ ...endpoint, addresses: ownedAddresses(endpoint, id, context), location })
+      // Its host is about to stop a replica that lost its claim, and may do so before we hear of it.
+      const isSuperseded =
+        endpoint.state !== 'reserved' &&
+        (readyOwners.get(endpoint.id.split('/', 3).join('/')) ?? id) !== id
+      group.push({
+        ...endpoint,
+        ...(isSuperseded && { state: 'draining' }),
+        addresses: ownedAddresses(endpoint, id, context),
+        location,
+      })
       groups.set(endpoint.service, group)
     }
   }
   return groups
 }
+
+/** By replica key: the host that owns the replica, if it is up and the replica is ready there. */
+const findReadyOwners = ({ slots, liveness }: ClusterView): Map<string, string> =>
+  new Map(
+    slots.flatMap((slot) => {
+      const { key, owner, globalHost } = slot
+      const isServing = isOwnerUp(slot, liveness) && owner?.claim.report?.serves === 'ready'
+      return isServing && globalHost === undefined ? [[key, owner.host]] : []
+    }),
+  )
 
 const ownedAddresses = (
   { service, addresses }: ContainerEndpoint,
