@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { before, describe, test } from 'node:test'
 import { DIST } from '../../../scripts/setup/paths.ts'
 import { tryRun } from '../../../scripts/setup/run.ts'
-import { docker } from '../../support/docker.ts'
+import { docker, tryDocker } from '../../support/docker.ts'
 import type { OtherEngine } from '../../support/engines/start.ts'
 import { eventually, untilEqual } from '../../support/eventually.ts'
 import { IMAGE } from '../../support/images.ts'
@@ -53,7 +53,7 @@ const ask = async (socket: Socket): Promise<string> => {
 }
 
 /** The part of the engine story that runs a Compose file. DOCKER_HOST names the engine. */
-export const describeComposeProject = (engine: () => OtherEngine): void => {
+export const describeComposeProject = (engine: () => OtherEngine, isPodman: boolean): void => {
   describe('a Compose project', () => {
     const serfnode = async (...argv: string[]): Promise<void> => {
       const options = { cwd: engine().folder, timeoutMs: 300_000 }
@@ -78,15 +78,22 @@ export const describeComposeProject = (engine: () => OtherEngine): void => {
       for (const target of ['db', dbAddress]) assert.equal(await call('web', target), 'unreachable')
     })
 
-    test("publishes TCP and UDP ports with the client's address", async (t) => {
+    test(`publishes TCP and UDP ports, and ${isPodman ? 'says that it hides' : 'keeps'} the client's address`, async (t) => {
       const [tcp, udp] = [connectToWeb(), createSocket('udp4')]
       t.after(() => [tcp.destroy(), udp.close()])
-      assert.equal(await ask(tcp), `web ${tcp.localAddress}`)
+      const tcpAnswer = await ask(tcp)
+      const routerAddress = '{{.NetworkSettings.Networks.shop_front.IPAddress}}'
+      const client = isPodman
+        ? await docker('inspect', '-f', routerAddress, 'serfnode-router')
+        : tcp.localAddress
+      assert.equal(tcpAnswer, `web ${client}`)
       const answer = await eventually(() => {
         udp.send('?', 7001, engine().address)
         return once(udp, 'message', { signal: AbortSignal.timeout(1_000) })
       })
-      assert.equal(String(answer[0]), `web ${tcp.localAddress}`)
+      assert.equal(String(answer[0]), `web ${client}`)
+      const { stdout } = await tryDocker(['exec', 'serfnode-host', 'serfnode', 'status'])
+      assert.equal(/addresses are hidden/.test(stdout), isPodman, stdout)
     })
 
     test('keeps connections, names and ports while the node is stopped', async (t) => {

@@ -154,6 +154,6 @@ for (const name of engineNames) {
     })
 
     // A host's node is unique on its engine, and the local one is shared with other tests.
-    if (name !== undefined) describeComposeProject(() => engine!)
+    if (name !== undefined) describeComposeProject(() => engine!, name.startsWith('podman'))
   })
 }
