@@ -32,9 +32,11 @@ export const renderBalancing = (layout: RouterLayout): string[] => [
       (header, map) => `dnat ${header} to ${header} daddr . ct mark map ${map}`,
     ),
   ),
+  // Backends may have been removed since the first SYN, and with them its mark. Mark 0 remains.
+  ...chain('translate_again', ['jump translate', 'ct mark set 0 goto translate']),
   ...chain('retry', [
-    `ct mark & ${hex(TWO_LEFT)} == ${hex(TWO_LEFT)} ${SYN} != @second_attempts add @second_attempts { ${SYN} } ct mark set ct mark & ${hex(ONE_LEFT | INDEX_MASK)} goto translate`,
-    `ct mark set ct mark & ${hex(INDEX_MASK)} goto translate`,
+    `ct mark & ${hex(TWO_LEFT)} == ${hex(TWO_LEFT)} ${SYN} != @second_attempts add @second_attempts { ${SYN} } ct mark set ct mark & ${hex(ONE_LEFT | INDEX_MASK)} goto translate_again`,
+    `ct mark set ct mark & ${hex(INDEX_MASK)} goto translate_again`,
   ]),
   ...chain('balance', [
     'type nat hook prerouting priority dstnat',

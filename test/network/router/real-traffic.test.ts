@@ -94,6 +94,21 @@ describe('the traffic through a real router', () => {
     }
   })
 
+  test('retries a connection whose backend was removed after its first SYN', async () => {
+    const silent = [front(96), front(97)]
+    const swallow = `for to; do ip neighbor replace $to lladdr 02:00:00:00:00:01 dev $(ip -o route get $to | cut -d' ' -f3); done`
+    await balance({ [front(100)]: silent })
+    await node.router.exec(['sh', '-ec', swallow, '-', ...silent])
+    const answers = serversOf(front(100), 2)
+    const untilAttempted = `until conntrack -L --reply-src ${silent[1]} 2>&1 | grep -q SYN_SENT; do :; done`
+    await node.router.exec(['sh', '-c', untilAttempted])
+    await balance({ [front(100)]: [front(11)] })
+    const before = await repeatedSyns()
+    assert.deepEqual(await answers, ['a', 'a'])
+    const repeated = (await repeatedSyns()) - before
+    assert.ok(repeated <= 2, `${repeated} more SYNs for two connections`)
+  })
+
   test('tries a third backend, and refuses when all do', async () => {
     await balance({ [front(100)]: [front(241), front(20), front(11)] })
     assert.deepEqual(await serversOf(front(100), 3), ['a', 'a', 'a'])
