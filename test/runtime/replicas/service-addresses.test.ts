@@ -10,7 +10,7 @@ describe('the network of a host', () => {
       lower: '172.18.0.0/17',
       upper: '172.18.128.0/17',
       node: '172.18.255.254',
-      router: '172.18.127.254',
+      router: '172.18.127.255',
     })
     assert.equal(splitSubnet('192.168.4.0/24')?.node, '192.168.4.254')
   })
