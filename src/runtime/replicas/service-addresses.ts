@@ -1,4 +1,5 @@
 import { quickHash } from '../../lib/hash.ts'
+import { addressAt, isCidr, prefixLength, rangeSize, subnetAt } from '../../lib/ip.ts'
 
 /**
  * The subnet of a host's replicas. Containers get addresses in the lower half, services in the
@@ -16,26 +17,18 @@ export type HostSubnet = {
   router: string
 }
 
-const toNumber = (ip: string): number =>
-  ip.split('.').reduce((sum, part) => sum * 256 + Number(part), 0)
-
-const toIp = (number: number): string =>
-  [24, 16, 8, 0].map((shift) => Math.floor(number / 2 ** shift) % 256).join('.')
-
 /** Splits a subnet such as `172.18.0.0/16`. Undefined if it is too small or not IPv4. */
 export const splitSubnet = (subnet: string): HostSubnet | undefined => {
-  const [, ip = '', bits = ''] = /^(\d+(?:\.\d+){3})\/(\d+)$/.exec(subnet) ?? []
-  const length = Number(bits)
-  if (ip === '' || length > 27) return undefined
-  const first = toNumber(ip)
-  const half = 2 ** (31 - length)
+  const length = prefixLength(subnet)
+  if (!isCidr(subnet, 4) || length > 27) return undefined
+  const lower = subnetAt(subnet, length + 1, 0)
   return {
     subnet,
-    gateway: toIp(first + 1),
-    lower: `${ip}/${length + 1}`,
-    upper: `${toIp(first + half)}/${length + 1}`,
-    node: toIp(first + 2 * half - 2),
-    router: toIp(first + half - 1),
+    gateway: addressAt(subnet, 1),
+    lower,
+    upper: subnetAt(subnet, length + 1, 1),
+    node: addressAt(subnet, -2),
+    router: addressAt(lower, -1),
   }
 }
 
@@ -48,19 +41,17 @@ export const allocateAddresses = (
   known: Readonly<Record<string, string>>,
   { upper, node }: Pick<HostSubnet, 'upper' | 'node'>,
 ): Record<string, string> => {
-  const [ip = '', bits] = upper.split('/')
-  const first = toNumber(ip)
   // Excludes the first address, which looks like a network address, the node's, and the broadcast
   // address.
-  const capacity = 2 ** (32 - Number(bits)) - 3
+  const capacity = rangeSize(upper) - 3
   const addresses = { ...known }
   const taken = new Set(Object.values(known))
   for (const name of new Set(names)) {
     if (addresses[name] !== undefined) continue
     if (taken.size >= capacity) break
     let offset = quickHash(name) % capacity
-    while (taken.has(toIp(first + 1 + offset))) offset = (offset + 1) % capacity
-    const address = toIp(first + 1 + offset)
+    while (taken.has(addressAt(upper, 1 + offset))) offset = (offset + 1) % capacity
+    const address = addressAt(upper, 1 + offset)
     if (address === node) continue
     addresses[name] = address
     taken.add(address)
