@@ -2,6 +2,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { Logger } from '../../../lib/log.ts'
 import { renderPortTable } from '../../../network/ports/render-port-table.ts'
+import { serviceKeyOf } from '../../../network/topology/services.ts'
 import type { Topology } from '../../../network/topology/topology.ts'
 import type { PortsInput } from '../../../runtime/ports/desired-ports.ts'
 import { supervisePorts } from '../../../runtime/ports/supervise-ports.ts'
@@ -72,7 +73,7 @@ const isFirstElsewhere = (serviceKey: string, { slots, self }: ClusterView): boo
 
 const countReadyElsewhere = (serviceKey: string, { services }: Topology): number =>
   services
-    .filter(({ project, name }) => `${project}/${name}` === serviceKey)
+    .filter((service) => serviceKeyOf(service) === serviceKey)
     .flatMap(({ endpoints }) => endpoints)
     .filter(({ location, state, oneOff }) => location !== 'local' && state === 'ready' && !oneOff)
     .length
