@@ -43,7 +43,7 @@ const SYSCTLS = {
     arp_ignore: '1',
     arp_announce: '2',
   }),
-  // A repeated SYN is then balanced anew.
+  // A repeated SYN then counts as a new connection, and can go to another backend.
   'net.netfilter.nf_conntrack_tcp_timeout_syn_sent': '1',
   // A packet that counts as invalid is not translated.
   'net.netfilter.nf_conntrack_tcp_be_liberal': '1',

@@ -11,7 +11,7 @@ import {
 } from './services.ts'
 import type { TopologyNetwork, TopologyService } from './topology.ts'
 
-/** Who asks. A container that a user has attached belongs to no project. */
+/** The DNS client. A container that a user has attached belongs to no project. */
 export type DnsClient = {
   project?: string
   /** In order of precedence. */

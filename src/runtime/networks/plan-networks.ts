@@ -1,5 +1,5 @@
 // Compares the desired Docker networks with the engine's, and decides which to create and which to
-// remove. A network cannot be changed, so an outdated one is emptied, removed and created anew. Pure.
+// remove. A network cannot be changed, so an outdated one is emptied and recreated. Pure.
 import type { DockerNetwork, IpamConfig } from '../../drivers/docker/api/networks.ts'
 import type { ContainerSummary } from '../../drivers/docker/container-types.ts'
 import { isCidr, overlaps } from '../../lib/ip.ts'

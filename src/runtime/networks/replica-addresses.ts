@@ -1,5 +1,5 @@
 // Relates a replica to its addresses: which it needs, whether its container still has the right
-// ones, and what the cluster is told about them. Pure.
+// ones, and the endpoints that the host reports for them. Pure.
 import type { DockerNetwork } from '../../drivers/docker/api/networks.ts'
 import type { ContainerInspect } from '../../drivers/docker/container-types.ts'
 import { normalizeIp } from '../../lib/ip.ts'

@@ -24,7 +24,7 @@ export type DesiredPorts = {
   ports: readonly PublishedPort[]
   link: string | undefined
   /**
-   * Who has the host's ports.
+   * Which container binds the host's ports.
    * - `holders`.
    * - `replica`: replica 1, from when its container exists. Until then holders may stay.
    * - `holders-first`: likewise, but until then an older replica serves, and needs holders.

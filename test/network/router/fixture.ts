@@ -14,7 +14,7 @@ import { inside } from '../../support/inside.ts'
 
 const PROBE = ['node', '/probe.mjs']
 
-type Place = 'uplink' | 'front' | 'back'
+type NetworkName = 'uplink' | 'front' | 'back'
 
 /** `id` names the containers, and `octet` makes the subnets differ from those of other files. */
 export const openFixture = async (id: string, octet: number) => {
@@ -22,14 +22,15 @@ export const openFixture = async (id: string, octet: number) => {
   const label = ['--label', `${TEST_LABEL}=${cluster}`]
   const named = (name: string): string => `${cluster}-${name}`
   const thirdOctet = { uplink: 0, front: 1, back: 2 }
-  const at = (place: Place, host: number): string => `10.${octet}.${thirdOctet[place]}.${host}`
+  const at = (network: NetworkName, host: number): string =>
+    `10.${octet}.${thirdOctet[network]}.${host}`
   const at6 = (host: number): string => `fd00:${octet}::${host}`
-  const subnet = (place: Place): string => `${at(place, 0)}/24`
+  const subnet = (network: NetworkName): string => `${at(network, 0)}/24`
   const subnet6 = `fd00:${octet}::/64`
   sweep(cluster)
 
-  const createNetwork = (place: Place, ...flags: string[]): Promise<string> =>
-    docker('network', 'create', ...label, '--subnet', subnet(place), ...flags, named(place))
+  const createNetwork = (network: NetworkName, ...flags: string[]): Promise<string> =>
+    docker('network', 'create', ...label, '--subnet', subnet(network), ...flags, named(network))
   await createNetwork('uplink')
   const front: RouterNetwork = {
     name: named('front'),
@@ -101,11 +102,16 @@ export const openFixture = async (id: string, octet: number) => {
   const ask = async (name: string, ...args: (string | number)[]): Promise<unknown> =>
     JSON.parse(await inside(named(name), ...PROBE, ...args.map(String)))
 
-  const run = (name: string, place: Place, host: number, ...command: string[]): Promise<string> =>
+  const run = (
+    name: string,
+    network: NetworkName,
+    host: number,
+    ...command: string[]
+  ): Promise<string> =>
     docker(
       ...['run', '-d', '--name', named(name), ...label, '--label', 'io.serfnode.helper=test'],
-      ...['--network', named(place), '--ip', at(place, host)],
-      ...(place === 'front' ? ['--ip6', at6(host)] : []),
+      ...['--network', named(network), '--ip', at(network, host)],
+      ...(network === 'front' ? ['--ip6', at6(host)] : []),
       ...['--cap-add', 'NET_ADMIN', '--device', '/dev/net/tun'],
       ...['--sysctl', 'net.ipv6.conf.all.disable_ipv6=0', '--tmpfs', '/serfnode'],
       ...['-v', `${join(import.meta.dirname, 'probe.mjs')}:/probe.mjs:ro`],
@@ -115,8 +121,8 @@ export const openFixture = async (id: string, octet: number) => {
   return {
     ...{ named, at, at6, front, back, engine, startNode, ask, run },
     /** Starts a container that listens on port 80. */
-    serve: async (name: string, place: Place, host: number): Promise<void> => {
-      await run(name, place, host, ...PROBE, 'serve', name, at(place, host))
+    serve: async (name: string, network: NetworkName, host: number): Promise<void> => {
+      await run(name, network, host, ...PROBE, 'serve', name, at(network, host))
       await eventually(async () => assert.match(`${await ask(name, 'tcp', '127.0.0.1', 80)}`, / /))
     },
     /** Starts a client that keeps going. The returned function ends it, and has its result. */

@@ -109,7 +109,7 @@ export const openHostNetwork = async (options: HostNetworkOptions) => {
     problems = current
   }
 
-  /** Other hosts route by these, so each saved fact stays until it is observed anew. */
+  /** Other hosts route by these facts, so a saved one is kept until there is a current one. */
   const facts = (observed: ObservedReplicas | undefined): HostNetworkFacts => {
     const identity = tunnel.identity()
     return {
