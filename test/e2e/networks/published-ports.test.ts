@@ -79,7 +79,7 @@ describe('published ports on two hosts', { skip: noLab() }, () => {
   const listHolders = async (host: LabHost): Promise<string[]> => {
     const filter = '--filter=label=io.serfnode.helper=ports'
     const names = await host.docker('ps', '-a', filter, '--format={{.Names}}')
-    return (names.match(/(?<=port_)\d+/g) ?? []).sort()
+    return (names.match(/(?<=serfnode-port-)\d+/g) ?? []).sort()
   }
   let clients = 0
   /** The lines that a client prints while `work` runs. */

@@ -119,7 +119,7 @@ export const openFixture = async (id: string, octet: number) => {
     )
 
   return {
-    ...{ named, at, at6, front, back, engine, startNode, ask, run },
+    ...{ named, label, at, at6, front, back, engine, startNode, ask, run },
     /** Starts a container that listens on port 80. */
     serve: async (name: string, network: NetworkName, host: number): Promise<void> => {
       await run(name, network, host, ...PROBE, 'serve', name, at(network, host))

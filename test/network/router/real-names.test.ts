@@ -2,8 +2,10 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import type { DnsView, RouterConfig } from '../../../src/network/router/router-config.ts'
+import { ROUTER_VERSION_LABEL } from '../../../src/network/router/router-container.ts'
 import { docker, inspect } from '../../support/docker.ts'
 import { eventually, untilEqual, untilMatch } from '../../support/eventually.ts'
+import { IMAGE } from '../../support/images.ts'
 import { type Fixture, type FixtureNode, openFixture } from './fixture.ts'
 
 describe('a real router', () => {
@@ -204,7 +206,11 @@ describe('a real router', () => {
   test('is replaced by another version, and starts on a host without /dev/net/tun', async () => {
     await node.stop()
     await docker('rm', '-f', lab.named('router'))
-    await lab.run('router', 'uplink', 2, 'sleep', 'infinity')
+    await docker(
+      ...['run', '-d', '--name', lab.named('router'), '--label', `${ROUTER_VERSION_LABEL}=0`],
+      ...['--network', lab.named('uplink'), '--ip', lab.at('uplink', 2), '--tmpfs', '/serfnode'],
+      ...[...lab.label, '--entrypoint', 'sleep', IMAGE, 'infinity'],
+    )
     node = lab.startNode({
       ...lab.engine,
       createContainer: (name, body) => {
