@@ -6,6 +6,7 @@ import { createWaker } from '../../lib/async.ts'
 import { describeError } from '../../lib/errors.ts'
 import type { Logger } from '../../lib/log.ts'
 import { backoffMs } from '../../lib/time.ts'
+import { createApplySession } from './apply-session.ts'
 import { type ConnectRouterDocker, connectRouter } from './connect-router.ts'
 import { type EnsureRouterDocker, ensureRouter, findRouter } from './ensure-router.ts'
 import type { RouterConfig, RouterStatus } from './router-config.ts'
@@ -19,7 +20,7 @@ import { execInRouter } from './router-exec.ts'
 import { packChangedFiles, type RouterFiles, renderRouterFiles } from './router-files.ts'
 
 export type RouterOptions = RouterSpec & {
-  docker: EnsureRouterDocker & ConnectRouterDocker & Pick<Docker, 'exec' | 'events'>
+  docker: EnsureRouterDocker & ConnectRouterDocker & Pick<Docker, 'exec' | 'execStream' | 'events'>
   /** Of the container. Default: `ROUTER_NAME`. */
   name?: string
   log: Logger
@@ -47,6 +48,7 @@ const IDLE_MS = 2 ** 31 - 1
 export const openRouter = (options: RouterOptions): Router => {
   const { docker, name = ROUTER_NAME, uplink, log, signal } = options
   const wake = createWaker()
+  const session = createApplySession(docker, name, signal)
   let desired: RouterConfig | undefined
   let status: RouterStatus = {}
   /** What the router has received since it last started. */
@@ -61,8 +63,8 @@ export const openRouter = (options: RouterOptions): Router => {
     if (!isDeepStrictEqual(next, previous)) options.onChange()
   }
 
-  const exec = (command: readonly string[], stdin?: string): Promise<string> =>
-    execInRouter(docker, name, { command, stdin, signal })
+  const exec = (command: readonly string[]): Promise<string> =>
+    execInRouter(docker, name, command, signal)
 
   const configure = async (router: ContainerInspect, wanted: RouterConfig): Promise<void> => {
     const { config, problems } = await connectRouter(docker, router, uplink.network, wanted)
@@ -70,7 +72,7 @@ export const openRouter = (options: RouterOptions): Router => {
     const input = packChangedFiles(files, sent?.files ?? {})
     // If this call fails, it is unknown which files the router has.
     sent = { start: startOf(router), files: {} }
-    const output = await exec([`${ROUTER_SCRIPTS}/apply`], input)
+    const output = await session.apply(input)
     sent.files = files
     const publicKey = /^key (.+)$/m.exec(output)?.[1]
     const tunnelProblem = /^tunnel-problem (.*)$/m.exec(output)?.[1]
@@ -86,6 +88,7 @@ export const openRouter = (options: RouterOptions): Router => {
     const existing = await findRouter(docker, name)
     if (sent && !(existing?.State.Status === 'running' && startOf(existing) === sent.start)) {
       sent = undefined
+      session.close()
       const { applied: _, ...rest } = status
       setStatus(rest)
     }
@@ -117,7 +120,7 @@ export const openRouter = (options: RouterOptions): Router => {
     status: () => status,
     usedAddresses: async () =>
       new Set((await exec([`${ROUTER_SCRIPTS}/used-addresses`])).split('\n').filter(Boolean)),
-    exec: (command) => exec(command),
+    exec,
     run,
   }
 }

@@ -185,6 +185,13 @@ describe('a real router', () => {
     assert.ok(route.includes(`via ${lab.at('uplink', 1)} `), route)
   })
 
+  test('keeps no process for its configuration', async () => {
+    await node.apply(config([PUBLIC]))
+    await eventually(async () =>
+      assert.doesNotMatch(await docker('top', lab.named('router')), /apply/),
+    )
+  })
+
   test('applies the rest when it cannot join a network, and joins once it can', async () => {
     await lab.run('squatter', 'back', 2, 'sleep', 'infinity')
     node.router.apply({
