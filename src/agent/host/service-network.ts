@@ -4,7 +4,7 @@ import { describeError } from '../../lib/errors.ts'
 import { writeAtomic } from '../../lib/files.ts'
 import { canConnectTcp, joinHostPort } from '../../lib/net.ts'
 import { backoffMs, pause } from '../../lib/time.ts'
-import { claimServiceSubnet, routeServiceSubnet } from '../../network/proxy/redirect.ts'
+import { claimServiceSubnet, type Route, routeServiceSubnet } from '../../network/proxy/redirect.ts'
 import { LINK_RANGE } from '../../network/router/router-config.ts'
 import { pendingRoutes } from '../../network/topology/proxy-routes.ts'
 import { ensureHostNetwork, joinHostNetwork } from '../../runtime/replicas/host-network.ts'
@@ -49,19 +49,20 @@ export const createServiceNetwork = (options: ServiceNetworkOptions) => {
   const { node, labels } = toHelperEngine(engine, boot)
   const helper = { docker: engine.docker, node, labels: labels.redirect, signal }
 
-  const claimSubnet = async ({ upper, node: address }: HostSubnet): Promise<void> => {
-    await claimServiceSubnet(helper, { net: upper, address, port: settings.names_port })
+  const claimSubnet = async (
+    { upper, node: address }: HostSubnet,
+    route?: Route,
+  ): Promise<void> => {
+    await claimServiceSubnet(helper, { net: upper, address, port: settings.names_port }, route)
     await writeFile(SUBNET_CLAIMED_FILE, '')
   }
 
   /** Connections that arrive with the node's address are held until the containers have been observed. */
-  const holdConnections = async (
-    { node }: HostSubnet,
-    subnetClaimed: Promise<void>,
-  ): Promise<void> => {
+  const holdConnections = async (net: HostSubnet): Promise<void> => {
+    const { node } = net
     const saved = (await openHostStore(SERVICES_FILE)).current()
     if (!wasProxyUsed(saved)) return
-    await subnetClaimed
+    await claimSubnet(net)
     proxy.serveServices({
       address: node,
       endpoints: pendingRoutes(saved.addresses),
@@ -83,17 +84,14 @@ export const createServiceNetwork = (options: ServiceNetworkOptions) => {
     await mkdir(PROXY_DIR, { recursive: true, mode: 0o700 })
     await writeAtomic(`${DNS_DIR}/services-at`, `${net.node}\n`)
     // After a restart of the agent alone, the subnet is already claimed and the proxy still runs.
-    const isClaimed = existsSync(SUBNET_CLAIMED_FILE)
-    const subnetClaimed = isClaimed ? Promise.resolve() : claimSubnet(net)
-    subnetClaimed.catch(() => {
-      // `routesSet` passes the error on.
-    })
-    if (!isClaimed) await holdConnections(net, subnetClaimed)
+    if (!existsSync(SUBNET_CLAIMED_FILE)) await holdConnections(net)
     // This comes last, because a node that this one replaces holds the address until then.
     await joinHostNetwork(engine.docker, engine.inspect.Id, net)
     await controlService('dns-services', ['-u'])
-    const linked = routeServiceSubnet(helper, { net: LINK_RANGE, via: net.router })
-    const routesSet = Promise.all([subnetClaimed, linked])
+    const route = { net: LINK_RANGE, via: net.router }
+    const routesSet = existsSync(SUBNET_CLAIMED_FILE)
+      ? routeServiceSubnet(helper, route)
+      : claimSubnet(net, route)
     routesSet.catch(() => {
       // The caller that awaits `routesSet` gets the error.
     })

@@ -2,6 +2,9 @@ import { describeError } from '../../lib/errors.ts'
 import { NetworkError } from '../errors.ts'
 import { type HelperContext, runHelper } from '../helper-container.ts'
 
+/** Sends the node's traffic for `net` through the container at `via`. */
+export type Route = { net: string; via: string }
+
 /**
  * TCP starts with small segments and tries larger ones, so it needs no ICMP on a link with a small
  * MTU. With `1` it would do so only after a stall of 3 s, longer than a TLS handshake may take.
@@ -21,25 +24,24 @@ export const redirectToProxy = (
 /**
  * Like `redirectToProxy`, for connections from other containers: the node takes all addresses of
  * `net`. Its own one, `address`, keeps its ports. This helper runs at each start of a host's node, so
- * it also turns on MTU probing there, unless the engine refuses that.
+ * it also turns on MTU probing there, unless the engine refuses that, and adds `route`.
  */
 export const claimServiceSubnet = (
   helper: HelperContext,
   { net, address, port }: { net: string; address: string; port: number },
+  route?: Route,
 ): Promise<void> => {
+  const args = [net, address, String(port), ...(route ? [route.net, route.via] : [])]
   const claim = (sysctls?: Record<string, string>): Promise<void> =>
-    runNetworkScript(helper, 'take-services', [net, address, String(port)], sysctls)
+    runNetworkScript(helper, 'take-services', args, sysctls)
   return claim(MTU_PROBING).catch((error) => {
     if (!/sysctl|tcp_mtu_probing/i.test(describeError(error))) throw error
     return claim()
   })
 }
 
-/** Routes the node's traffic for `net` through the container at `via`. */
-export const routeServiceSubnet = (
-  helper: HelperContext,
-  { net, via }: { net: string; via: string },
-): Promise<void> => runNetworkScript(helper, 'route-services', [net, via])
+export const routeServiceSubnet = (helper: HelperContext, { net, via }: Route): Promise<void> =>
+  runNetworkScript(helper, 'route-services', [net, via])
 
 const runNetworkScript = async (
   helper: HelperContext,
