@@ -32,9 +32,10 @@ export const needsResume = (
 export const prepareResume = async (
   project: string,
   specs: Specs,
+  { hasReplicas }: { hasReplicas: boolean },
   { host, progress, context }: { host: HostClient; progress: Progress; context: CommandContext },
 ): Promise<(settled: readonly ServiceView[]) => Promise<boolean>> => {
-  const before = (await host.services())
+  const before = (hasReplicas ? await host.services() : [])
     .filter((service) => service.project === project)
     .flatMap(({ replicas }) => replicas)
   const isDue = (service: string, status: TaskStatus | undefined): boolean =>

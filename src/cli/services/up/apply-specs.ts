@@ -12,11 +12,13 @@ import { prepareDependentRestarts } from './restart-dependents.ts'
 
 export type ApplyOptions = Pick<UpOptions, 'start' | 'scale' | 'waitTimeout'> & UpdateOptions
 
+type StoreOptions = ApplyOptions & { hasReplicas: boolean }
+
 /** Stores the specs, waits until the project has settled, and returns all its services. */
 export const applySpecs = async (
   project: string,
   specs: Specs,
-  options: ApplyOptions,
+  options: StoreOptions,
   deps: ServiceDeps,
 ): Promise<readonly ServiceView[]> => {
   const { waitTimeout = 0 } = options
@@ -41,7 +43,7 @@ export const applySpecs = async (
 const storeAndStart = async (
   project: string,
   specs: Specs,
-  options: ApplyOptions,
+  options: StoreOptions,
   { host, progress, context }: ServiceDeps,
 ): Promise<readonly ServiceView[]> => {
   const send = (action: string, body: object) => {
@@ -56,7 +58,7 @@ const storeAndStart = async (
   const resume =
     options.start === false
       ? undefined
-      : await prepareResume(project, specs, { host, progress, context })
+      : await prepareResume(project, specs, options, { host, progress, context })
   // An older node refuses fields that it does not know, so the defaults are left out.
   let services = await send('up', {
     services: specs,

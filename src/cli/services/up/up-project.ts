@@ -41,6 +41,8 @@ export type PreparedUp = {
   /** For further services of the project. */
   convert: SpecConverter
   orphans: ReturnType<typeof createOrphanRemover>
+  /** Whether the cluster has replicas of the project already. */
+  hasReplicas: boolean
 }
 
 /** The requested services as they ended up, and the error if one of them did not get ready. */
@@ -101,7 +103,8 @@ export const prepareUp = async (
     await disownAnonymousVolumes(project.name, Object.fromEntries(renewed), deps)
   }
   progress.done()
-  return { project, host, specs, convert, orphans }
+  const hasReplicas = cluster.replicas.some((replica) => replica.project === project.name)
+  return { project, host, specs, convert, orphans, hasReplicas }
 }
 
 /** Starts the host's node if need be, and asks it what the project's networks depend on. */
@@ -154,12 +157,13 @@ const applyFlags = async (
 }
 
 export const applyUp = async (
-  { project, host, specs, orphans }: PreparedUp,
+  { project, host, specs, orphans, hasReplicas }: PreparedUp,
   options: ApplyOptions,
   context: CommandContext,
 ): Promise<UpResult> => {
   const progress = createProgress(context.err)
-  const services = await applySpecs(project.name, specs, options, { host, progress, context })
+  const deps = { host, progress, context }
+  const services = await applySpecs(project.name, specs, { ...options, hasReplicas }, deps)
   await orphans.removeAmong(services)
   const requestedVersions = new Map(
     Object.entries(specs).map(([name, { version }]) => [name, version]),
