@@ -1,3 +1,4 @@
+import { THE_ROUTER } from '../../runtime/networks/start-gate.ts'
 import type { ServiceView } from '../../scheduler/service-view.ts'
 import type { CommandContext } from '../command.ts'
 import type { ProjectProgress } from '../hosts/host-client.ts'
@@ -30,7 +31,10 @@ export const describeServiceState = (service: ServiceView): string => {
     return done ? 'done' : wanted === 1 ? 'ready' : `ready (${wanted})`
   }
   if (['stopping', 'stopped', 'failed'].includes(state)) return state
-  const waiting = replicas.find((replica) => replica.waiting_for)?.waiting_for ?? []
+  // Each start includes a short wait for the router, and a long one fails with its cause.
+  const waiting = (replicas.find((replica) => replica.waiting_for)?.waiting_for ?? []).filter(
+    (what) => what !== THE_ROUTER,
+  )
   if (waiting.length > 0) return `waits for ${waiting.join(', ')}`
   if (service.run !== undefined) return describeRun(service)
   return `${trouble ? 'rolling back' : state}${wanted > 1 ? `, ${describeProgress(service)}` : ''}`

@@ -24,6 +24,9 @@ export type GateInput = Pick<NetworkPlan, 'pending' | 'awaitsRouter' | 'evicted'
   now: number
 }
 
+/** What a replica waits for until the router knows it. */
+export const THE_ROUTER = 'the router'
+
 /** The router may report a problem that is passing, or that has nothing to do with this replica. */
 const ROUTER_PROBLEM_GRACE_MS = 10_000
 const ROUTER_TIMEOUT_MS = 60_000
@@ -43,7 +46,7 @@ export const createStartGate = (router: RouterReadiness) => {
       const problem = router.problem()
       const isOverdue = now - since >= (problem ? ROUTER_PROBLEM_GRACE_MS : ROUTER_TIMEOUT_MS)
       const failure = `the router of its host is not ready: ${problem ?? 'see serfnode status'}`
-      return waitFor('the router', blocks, isOverdue ? failure : undefined)
+      return waitFor(THE_ROUTER, blocks, isOverdue ? failure : undefined)
     }
 
     const awaitRouter = (replica: NetworkedReplica): TaskDependency[] => {

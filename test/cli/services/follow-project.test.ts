@@ -21,6 +21,15 @@ test('an update counts the replicas that run the new version', () => {
   )
 })
 
+test('the wait for the router is part of starting, unlike that for a dependency', () => {
+  const starting = (...waiting_for: string[]) =>
+    describeServiceState({ state: 'starting', wanted: 1, replicas: [{ waiting_for }] } as never)
+  assert.deepEqual(
+    [starting('the router'), starting('db', 'the router')],
+    ['starting', 'waits for db'],
+  )
+})
+
 test('with an older node, an update counts the ready replicas', () => {
   assert.equal(
     describeServiceState(updating([undefined, undefined, undefined])),

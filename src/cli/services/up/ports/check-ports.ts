@@ -104,6 +104,6 @@ const toError = ({ source }: LoadedProject, { port, takenBy, host }: Conflict): 
   }
   const search = takenBy === 'a program' ? '; to find the program: sudo ss -ltnup' : ''
   return new CliError('conflict', printable(formatProblem(locateFinding(finding, source.locate))), {
-    hint: `nothing was changed; publish another port, or free this one${search}`,
+    hint: `no service was changed; publish another port, or free this one${search}`,
   })
 }
