@@ -155,6 +155,13 @@ describe('the Docker networks of a project', { skip: noLab() }, () => {
     assert.match(await lookUp('outside', 'ipp'), / ipp$/)
   })
 
+  test("a container of the user's resolves all names with the router as its DNS server", async () => {
+    const format = '{{.NetworkSettings.Networks.shop_default.IPAddress}}'
+    const router = await host.docker('inspect', '-f', format, 'serfnode-router')
+    const guest = ['run', '--rm', '--network=shop_default', `--dns=${router}`, '--entrypoint=node']
+    assert.match(await host.docker(...guest, IMAGE, '-e', GET, 'http://web'), /^one /)
+  })
+
   test('a start-first update loses no request', async () => {
     const load = inside('client', 'node', '-e', CLIENT, 'http://web', '/tmp/stop', '5000')
     await up(host, shopFile({ text: 'two' }))

@@ -22,6 +22,8 @@ const server = (text: string, name: string): string[] => [
 const CALL = `inet_aton($ARGV[0]) or print 'unknown' and exit;
   $s = IO::Socket::INET->new(PeerAddr => "$ARGV[0]:80", Timeout => 2); print $s ? <$s> : 'unreachable'`
 
+const CONNECT = `print IO::Socket::INET->new(PeerAddr => $ARGV[0], Timeout => 2) ? 'open' : 'unreachable'`
+
 /** Asks Docker's resolver directly, without search domains, as nginx does. */
 const DIG = `const resolver = new (require('dns/promises').Resolver)({ timeout: 5000, tries: 1 })
   resolver.setServers(['127.0.0.11'])
@@ -52,7 +54,15 @@ const SHOP = {
   },
   networks: { back: { internal: true } },
 }
-const BLOG = { name: 'blog', services: { reader: service('reader', 'h2') } }
+const feed = service('feed', 'h2')
+const BLOG = {
+  name: 'blog',
+  services: {
+    reader: service('reader', 'h2'),
+    feed: { ...feed, deploy: { ...feed.deploy, endpoint_mode: 'dnsrr' } },
+  },
+  networks: { default: { driver: 'overlay' } },
+}
 
 describe('names and isolation on two hosts', { skip: noLab() }, () => {
   let lab: Lab
@@ -113,7 +123,10 @@ describe('names and isolation on two hosts', { skip: noLab() }, () => {
 
   test('without a common network, neither the name nor the address of a service works', async () => {
     const [virtual = ''] = await dig('shop-app-1', 'vault')
-    const targets = [virtual, await addressOf('shop-vault-1'), await addressOf('shop-db-1')]
+    const [onOtherHost = ''] = await dig('shop-app-1', 'app')
+    assert.equal(await call('shop-db-1', onOtherHost), 'app')
+    const onSameHost = await Promise.all(['shop-vault-1', 'shop-db-1'].map(addressOf))
+    const targets = [virtual, onOtherHost, ...onSameHost]
     assert.deepEqual(
       await Promise.all(targets.map((target) => call('blog-reader-1', target))),
       targets.map(() => 'unreachable'),
@@ -121,6 +134,17 @@ describe('names and isolation on two hosts', { skip: noLab() }, () => {
     for (const container of ['shop-db-1', 'blog-reader-1'])
       assert.deepEqual(await dig(container, 'vault.shop.serf'), ['ENOTFOUND'])
     assert.deepEqual(await dig('shop-vault-1', 'db', 'example.com'), ['ENOTFOUND', 'ENOTFOUND'])
+  })
+
+  test('an internal network has no way out', async () => {
+    const connect = (container: string): Promise<string> =>
+      inside(container, 'perl', '-MIO::Socket', '-e', CONNECT, `${h1.address}:7840`)
+    const results = await Promise.all(['shop-db-1', 'shop-vault-1'].map(connect))
+    assert.deepEqual(results, ['open', 'unreachable'])
+  })
+
+  test('with endpoint_mode dnsrr the name is that of the replica', async () => {
+    assert.deepEqual(await dig('blog-reader-1', 'feed'), [await addressOf('blog-feed-1')])
   })
 
   test('another project reaches a service on a default network', async () => {
@@ -151,5 +175,10 @@ describe('names and isolation on two hosts', { skip: noLab() }, () => {
     await untilEqual(() => call('cache', 'db.shop.serf'), 'db')
     assert.equal(await call('cache', 'vault.shop.serf'), 'unknown')
     assert.deepEqual(await dig('shop-vault-1', 'cache', 'db.shop.serf'), ['ENOTFOUND', 'ENOTFOUND'])
+  })
+
+  test('names between projects work while the node is stopped', async () => {
+    await h2.docker('stop', 'serfnode-host')
+    assert.equal(await call('blog-reader-1', 'app.shop.serf'), 'app')
   })
 })

@@ -39,7 +39,10 @@ const ASK = `${PRELUDE} ask().then((text) => { console.log(text); process.exit()
 const ON_NEW_CONNECTIONS = `${PRELUDE} repeat(() => ask().then(console.log))`
 const ON_ONE_CONNECTION = `${PRELUDE} const socket = open().unref()
   onAnswer(socket, (text) => console.log(String(text))).on('end', () => console.log('closed'))
-  socket.on('connect', () => repeat(() => socket.write('?')))`
+  let unanswered = 0
+  onAnswer(socket, () => { unanswered = 0 })
+  process.on('exit', () => unanswered > 100 && console.log('silent'))
+  socket.on('connect', () => repeat(() => { unanswered++; socket.write('?') }))`
 
 const service = (text: string, ports: string[], options: object = {}) => ({
   image: IMAGE,
@@ -59,7 +62,7 @@ const shop = ({ text = 'web', webPort = 8080, dbPort = 5000, more = [] as string
       deploy: { replicas: 2, placement: { constraints: ['node.hostname == h1'] } },
     }),
     db: service('db', [`${dbPort}:80`, '5053:53/udp'], { volumes: ['data:/data'] }),
-    chat: service('chat', ['7000:80', '7100-7103:60-63/udp']),
+    chat: service('chat', ['7000:80', '7100-7103:50-53/udp']),
   },
   volumes: { data: {} },
 })
@@ -71,11 +74,12 @@ describe('published ports on two hosts', { skip: noLab() }, () => {
   /** The client is always h2, so a call to h1 comes from outside. */
   const ask = (host: LabHost, port: number | string): Promise<string> =>
     h2.exec(['node', '-e', ASK, `${host.address}:${port}`])
-  const listTables = (host: LabHost): Promise<string> =>
+  const nft = (host: LabHost, command: string): Promise<string> =>
     host.docker(
       ...['run', '--rm', '--network=host', '--cap-add=NET_ADMIN', '--entrypoint=nft'],
-      ...[IMAGE, 'list', 'tables'],
+      ...[IMAGE, command],
     )
+  const listTables = (host: LabHost): Promise<string> => nft(host, 'list tables')
   const listHolders = async (host: LabHost): Promise<string[]> => {
     const filter = '--filter=label=io.serfnode.helper=ports'
     const names = await host.docker('ps', '-a', filter, '--format={{.Names}}')
@@ -101,8 +105,10 @@ describe('published ports on two hosts', { skip: noLab() }, () => {
 
   test("a replica on the host that was called sees the client's address, by TCP and UDP", async () => {
     assert.deepEqual(
-      await Promise.all([8080, '8053/udp', 5000, '5053/udp'].map((port) => ask(h1, port))),
-      ['web', 'web', 'db', 'db'].map((text) => `${text} ${h2.address}`),
+      await Promise.all(
+        [8080, '8053/udp', 5000, '5053/udp', '7103/udp'].map((port) => ask(h1, port)),
+      ),
+      ['web', 'web', 'db', 'db', 'chat'].map((text) => `${text} ${h2.address}`),
     )
     assert.equal(await ask(h1, 8090), 'ECONNREFUSED')
     assert.match(await h1.exec(['node', '-e', ASK, '127.0.0.1:8090']), /^web /)
@@ -113,6 +119,7 @@ describe('published ports on two hosts', { skip: noLab() }, () => {
     await untilMatch(() => ask(h2, '8053/udp'), /^web /)
     await untilMatch(() => ask(h2, 5000), /^db /)
     await untilMatch(() => ask(h2, '5053/udp'), /^db /)
+    await untilMatch(() => ask(h2, '7103/udp'), /^chat /)
     assert.deepEqual(await listHolders(h1), ['7000', '7100', '8053', '8080', '8090'])
     assert.doesNotMatch(await listTables(h2), /serfnode/)
   })
@@ -175,15 +182,21 @@ describe('published ports on two hosts', { skip: noLab() }, () => {
   })
 
   test('an update loses no request, and a UDP flow moves to a new replica', async () => {
+    const more = [`${h2.address}:8091:80`]
     let requests: string[] = []
     const flow = await during(ON_ONE_CONNECTION, `${h1.address}:8053/udp`, async () => {
       requests = await during(ON_NEW_CONNECTIONS, `${h1.address}:5000`, () =>
-        up(h1, shop({ text: 'next', webPort: 5000, dbPort: 8080 })),
+        up(h1, shop({ text: 'next', webPort: 5000, dbPort: 8080, more })),
       )
     })
     const expected = ['web', 'next'].map((text) => `${text} ${h2.address}`)
     assert.deepEqual([...new Set(requests)], expected)
     assert.deepEqual([flow[0], flow.at(-1)], expected)
+  })
+
+  test('a port with a host_ip is open only on the host that has the address', async () => {
+    await untilMatch(() => ask(h2, 8091), /^next /)
+    assert.equal(await ask(h1, 8091), 'ECONNREFUSED')
   })
 
   test('a single replica with only UDP ports publishes them itself, and takes them to another host', async () => {
@@ -204,7 +217,14 @@ describe('published ports on two hosts', { skip: noLab() }, () => {
     await h1.docker('kill', 'shop-web-1')
     const answers = await Promise.all([1, 2, 3, 4].map(() => ask(h1, 5000)))
     assert.deepEqual([...new Set(answers)], [`next ${h2.address}`])
+  })
+
+  test('a node that starts restores a table that was deleted', async () => {
+    const [table] = (await listTables(h1)).match(/inet serfnode_\S+/) ?? []
+    await nft(h1, `delete table ${table}`)
+    assert.notEqual(await ask(h1, 5000), `next ${h2.address}`)
     await h1.docker('start', 'serfnode-host')
+    await untilEqual(() => ask(h1, 5000), `next ${h2.address}`)
   })
 
   test('down leaves no holder and no table', async () => {

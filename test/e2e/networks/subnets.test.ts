@@ -76,8 +76,10 @@ describe('the subnets of Compose networks', { skip: noLab() }, () => {
     await up(h1, shop(SMALL, 6))
     assert.deepEqual([await subnetOf('shop_default'), (await replicasOn([h1])).length], [SMALL, 6])
     assert.match(await addresses('shop'), /^10\.66\.0\.\d+$/)
-    await h1.write('/srv/keep/compose.yaml', JSON.stringify({ services: { app: idle } }))
+    const keep = { services: { app: idle }, 'x-serfnode': { subnet_pool: '10.99.0.0/16' } }
+    await h1.write('/srv/keep/compose.yaml', JSON.stringify(keep))
     await run(h1, 'up', '-f', '/srv/keep/compose.yaml')
+    assert.match(await subnetOf('keep_default'), /^10\.99\.\d+\.0\/21$/)
     await run(h1, 'down', '-f', SHOP_FILE)
     await h1.write('/srv/blog/compose.yaml', JSON.stringify(shop(SMALL, 2)))
     await run(h1, 'up', '-f', '/srv/blog/compose.yaml')

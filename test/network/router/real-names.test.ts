@@ -185,13 +185,6 @@ describe('a real router', () => {
     assert.ok(route.includes(`via ${lab.at('uplink', 1)} `), route)
   })
 
-  test('keeps no process for its configuration', async () => {
-    await node.apply(config([PUBLIC]))
-    await eventually(async () =>
-      assert.doesNotMatch(await docker('top', lab.named('router')), /apply/),
-    )
-  })
-
   test('applies the rest when it cannot join a network, and joins once it can', async () => {
     await lab.run('squatter', 'back', 2, 'sleep', 'infinity')
     node.router.apply({
@@ -208,6 +201,13 @@ describe('a real router', () => {
     node.router.apply({ virtualAddresses: [], views: [], ...stillWanted })
     await docker('rm', '-f', lab.named('squatter'))
     await untilEqual(() => lookUp('db', 'web'), [back(100)])
+  })
+
+  test('keeps no process for its configuration', async () => {
+    await node.apply(config([PUBLIC]))
+    await eventually(async () =>
+      assert.doesNotMatch(await docker('top', lab.named('router')), /apply/),
+    )
   })
 
   test('is replaced by another version, and starts on a host without /dev/net/tun', async () => {
