@@ -124,7 +124,8 @@ const measureConnections = async (
 const countOwnProcesses = async (host: LabHost): Promise<number> => {
   const script = `docker ps --format '{{.Names}}' | grep -v '^shop-' | xargs -n1 docker top | grep -vc ^UID`
   const counts: number[] = []
-  for (const _ of [1, 2, 3]) counts.push(Number(await host.exec(['sh', '-c', script])))
+  for (const _ of [1, 2, 3])
+    counts.push(Number(await host.exec(['sh', '-c', `sleep 2; ${script}`])))
   return Math.min(...counts)
 }
 
