@@ -79,7 +79,7 @@ export const toObservedContainer = (inspect: ContainerInspect): ObservedContaine
 }
 
 const toContainerHealth = ({ Health }: ContainerState): ContainerHealth | undefined => {
-  if (!Health || Health.Status === 'none') return undefined
+  if (!Health?.Status || Health.Status === 'none') return undefined
   const lastCheck = Health.Log?.at(-1)
   return {
     status: Health.Status,

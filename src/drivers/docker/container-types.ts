@@ -46,7 +46,8 @@ export type ContainerState = {
   StartedAt: string
   FinishedAt: string
   Health?: {
-    Status: 'none' | 'starting' | 'healthy' | 'unhealthy'
+    /** Without a check, Podman 4 reports ''. */
+    Status: '' | 'none' | 'starting' | 'healthy' | 'unhealthy'
     FailingStreak: number
     /** The last five checks. */
     Log?: { Start: string; End: string; ExitCode: number; Output: string }[] | null
