@@ -52,9 +52,7 @@ export const createUsageSampler = ({ engine, isHost, log, signal }: UsageSampler
 
   const countRouted =
     engine &&
-    createConnectionCounter((command) =>
-      execInRouter(engine.docker, ROUTER_NAME, { command, signal }),
-    )
+    createConnectionCounter((command) => execInRouter(engine.docker, ROUTER_NAME, command, signal))
 
   /** By address. The router is not asked while no container is behind it. */
   const readRouted = async (containers: readonly ContainerSummary[]) => {

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import type { Readable } from 'node:stream'
 import { test } from 'node:test'
 import { createApplySession } from '../../../src/network/router/apply-session.ts'
 
@@ -6,7 +7,10 @@ import { createApplySession } from '../../../src/network/router/apply-session.ts
 const openSession = (...responses: string[][]) => {
   const execs: { input: string; signal: AbortSignal }[] = []
   const docker = {
-    execStream: async (_name, { stdin, signal }) => {
+    execStream: async (
+      _name: string,
+      { stdin, signal }: { stdin: Readable; signal: AbortSignal },
+    ) => {
       const exec = { input: '', signal }
       execs.push(exec)
       const output = async function* () {
@@ -20,7 +24,10 @@ const openSession = (...responses: string[][]) => {
       return { output: output() }
     },
   }
-  return { execs, session: createApplySession(docker, 'router', new AbortController().signal) }
+  return {
+    execs,
+    session: createApplySession(docker as never, 'router', new AbortController().signal),
+  }
 }
 
 const OK = ['\n#exit 0\n']
@@ -31,9 +38,9 @@ test('changes that follow each other share an exec, which ends after 3 s', async
   assert.equal(await session.apply('ä\n'), 'key abc\n')
   mock.timers.tick(2_900)
   await session.apply('b\n')
-  assert.deepEqual([execs.length, execs[0].input], [1, '3\nä\n2\nb\n'])
+  assert.deepEqual([execs.length, execs[0]?.input], [1, '3\nä\n2\nb\n'])
   mock.timers.tick(3_000)
-  assert.equal(execs[0].signal.aborted, true)
+  assert.equal(execs[0]?.signal.aborted, true)
   await session.apply('c\n')
   assert.equal(execs.length, 2)
 })
