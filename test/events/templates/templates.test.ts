@@ -126,6 +126,7 @@ describe('a file rendered from a template', () => {
   test('changes at most once per interval while many members join', async () => {
     const delivered: string[] = []
     const { catalog, templates } = start(500, async (text) => void delivered.push(text))
+    const startedAt = performance.now()
     await templates.renderFiles('proxy')
     const many = Array.from({ length: 50 }, (_, i) => listedMember(i + 1, 'web'))
     for (const i of many.keys()) {
@@ -133,7 +134,11 @@ describe('a file rendered from a template', () => {
       await pause(2)
     }
     await untilEqual(() => delivered.at(-1)?.split(' ').length, 51)
-    assert.ok(delivered.length <= 3, `${delivered.length} changes`)
+    const intervals = Math.ceil((performance.now() - startedAt) / 500)
+    assert.ok(
+      delivered.length <= intervals + 1,
+      `${delivered.length} changes in ${intervals} intervals`,
+    )
   })
 
   test('is delivered again after the child rejected it', async () => {
