@@ -23,7 +23,8 @@ const buildImages = async (steps: Steps, signal: AbortSignal): Promise<string[]>
 export const up: LabCommand = {
   name: 'up',
   usage: '[HOSTS] [--image NAME]... [--no-image]',
-  about: 'create a lab, with 3 hosts by default; every engine gets serfnode and its base image',
+  about:
+    'create a lab, with 3 hosts by default; every engine gets the named images, or else serfnode and its base image',
   run: async (id, args) => {
     const { values, positionals } = parseArgs({ args, options, allowPositionals: true })
     if (positionals.length > 1) throw new TypeError(`one argument too many: ${positionals[1]}`)
