@@ -13,7 +13,10 @@ export type ContainerEndpoint = {
   names: readonly string[]
   /** A one-off container answers for its service only if it was run with `--use-aliases`. */
   oneOff?: { usesAliases: boolean }
-  /** `reserved`: it has its addresses but does not run. `draining`: it gets no new connections. */
+  /**
+   * `reserved`: it has its addresses, but does not run or is being removed. `draining`: it gets no
+   * new connections.
+   */
   state: 'reserved' | 'running' | 'ready' | 'draining'
   /** By network name. A network is missing while the container waits for an address there. */
   addresses: Readonly<Record<string, Addresses>>

@@ -10,7 +10,7 @@ import { LABEL } from '../labels.ts'
 import type { AssignedNetwork, HostAssignments } from '../replicas/assignments.ts'
 import type { ObservedReplica } from '../replicas/observed-replicas.ts'
 import { replicaName } from '../replicas/replica-container.ts'
-import type { Replica } from '../replicas/rollout.ts'
+import { parseReplicaId, type Replica } from '../replicas/rollout.ts'
 import { ipv4Addresses, leasedAddresses } from './held-addresses.ts'
 import type { ContainerAddresses, LeaseRequest } from './leases.ts'
 
@@ -112,4 +112,24 @@ export const toReplicaEndpoint = (
     state: isServing ? runningState : 'reserved',
     addresses,
   }
+}
+
+/**
+ * The containers that still run although they are no replicas any more. They get no connections, but
+ * their `pre_stop` hooks and their shutdown need names and routes.
+ */
+export const findStoppingEndpoints = (
+  containers: readonly ContainerInspect[],
+  replicas: readonly Replica[],
+  assignments: HostAssignments,
+): ContainerEndpoint[] => {
+  const ids = new Set(replicas.map(({ id }) => id))
+  return containers.flatMap((container): ContainerEndpoint[] => {
+    const id = container.Config.Labels[LABEL.replica]
+    if (id === undefined || ids.has(id) || !container.State.Running) return []
+    const { project, service } = parseReplicaId(id)
+    const addresses = addressesOf(container)
+    if (!assignments[project]?.services[service] || Object.keys(addresses).length === 0) return []
+    return [{ id, service: `${project}/${service}`, names: [], state: 'reserved', addresses }]
+  })
 }

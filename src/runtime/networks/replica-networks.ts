@@ -27,6 +27,7 @@ import type { StartBlocker } from './plan-networks.ts'
 import {
   assignedNetworks,
   findStaleContainers,
+  findStoppingEndpoints,
   type NetworkedReplica,
   toLeaseRequest,
   toReplicaEndpoint,
@@ -109,7 +110,10 @@ export const createReplicaNetworks = (options: ReplicaNetworksOptions) => {
           ...(networks && { lease: { networks, addresses: leasedTo(replica.id) } }),
         }
       }),
-      extraEndpoints: extras.map((extra) => toExtraEndpoint(extra, leasedTo(extra.id))),
+      extraEndpoints: [
+        ...extras.map((extra) => toExtraEndpoint(extra, leasedTo(extra.id))),
+        ...findStoppingEndpoints(all, replicas, assignments),
+      ],
     }
   }
 

@@ -37,7 +37,8 @@ const web = (version: string, replicas = 1) => ({
   deploy: { replicas },
   pre_start: [report('shared $VERSION'), { ...report('each $VERSION'), per_replica: true }],
   post_start: [report('started $VERSION')],
-  pre_stop: [report(`stopping ${version}`)],
+  // The pause lets the routers learn that it is going, which must not cut it off.
+  pre_stop: [{ command: 'sleep 2' }, report(`stopping ${version}`)],
 })
 
 describe('the lifecycle hooks of services', { skip: noLab() }, () => {
