@@ -104,6 +104,10 @@ export const createExecutor = (options: {
       updateHistory(memory, taskId, (history) => recordStepStart(history, step))
       await executeStep(step, createContext(step, owner, stopped))
       updateHistory(memory, taskId, (history) => recordStepSuccess(history, step))
+      // Otherwise the task's next container would mark its volumes again, even if a user has
+      // disowned them meanwhile.
+      if (step.type === 'remove' && memory.lastContainers.get(taskId)?.id === step.container.id)
+        memory.lastContainers.delete(taskId)
       const message = describeSuccess(step)
       if (message) log.info({ child: taskId, step: step.type }, message)
     } catch (error) {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { DockerError } from '../../../src/drivers/docker/errors.ts'
+import { SILENT_LOG } from '../../../src/lib/log.ts'
 import { createExecutor } from '../../../src/runtime/reconciler/executor.ts'
 import { newMemory } from '../../../src/runtime/reconciler/memory.ts'
 import { recordingLogger } from '../../support/recording-logger.ts'
@@ -54,4 +55,25 @@ describe('the image of a child whose create fails', () => {
     const answers = [refusal('server'), refusal('not-found'), true as const]
     assert.deepEqual(await create(answers), ['pull', 'create', 'create', 'pull', 'create'])
   })
+})
+
+test("a container that was removed is forgotten at once, and its task's other one is not", async (t) => {
+  const container = (id: string, taskId: string) =>
+    ({ id, taskId, labels: {}, mounts: [], ownedVolumes: [], borrowedVolumes: [] }) as never
+  const memory = newMemory()
+  memory.lastContainers.set('db', container('1', 'db')).set('web', container('3', 'web'))
+  const succeed = async () => {}
+  const executor = createExecutor({
+    docker: { stopContainer: succeed, removeContainer: succeed } as never,
+    memory,
+    log: SILENT_LOG,
+    now: Date.now,
+    signal: t.signal,
+    preStop: succeed,
+    onProgress: () => {},
+  })
+  for (const removed of [container('1', 'db'), container('2', 'web')])
+    executor.start({ type: 'remove', container: removed }, {} as never)
+  await executor.settled()
+  assert.deepEqual([...memory.lastContainers.keys()], ['web'])
 })
