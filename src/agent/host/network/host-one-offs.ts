@@ -1,5 +1,6 @@
 // Prepares this host for a one-off container, which the CLI creates: its networks exist, it has an
 // address on each, and the router knows it before it starts.
+
 import { randomBytes } from 'node:crypto'
 import type { ApiBody } from '../../../api/schema/components.ts'
 import type { Table } from '../../../cluster/store/table.ts'
@@ -21,6 +22,7 @@ import {
 import { isAttached } from '../../../runtime/networks/plan-networks.ts'
 import { assignedNetworks } from '../../../runtime/networks/replica-addresses.ts'
 import type { Routing } from '../../../runtime/networks/replica-networks.ts'
+import { THE_ROUTER } from '../../../runtime/networks/start-gate.ts'
 import type { HostAssignments } from '../../../runtime/replicas/assignments.ts'
 import type { ObservedReplicas } from '../../../runtime/replicas/observed-replicas.ts'
 import { SchedulerError } from '../../../scheduler/desired-state.ts'
@@ -96,7 +98,7 @@ export const createHostOneOffs = (options: HostOneOffsOptions) => {
     }
     const ipv4 = ipv4Addresses(addresses)
     if (ipv4.length === 0 || routing.isRouted(ipv4)) return { addresses }
-    return { waitsFor: 'the router', problem: routing.problem() }
+    return { waitsFor: THE_ROUTER, problem: routing.problem() }
   }
 
   const awaitAddresses = async (
