@@ -1,19 +1,11 @@
 // Converts between the records that hosts store and replicate and the in-memory types of
 // `state.ts`. Hosts of different releases share one table, so the stored format is fixed, and
-// fields that this release does not know pass through unchanged. No other file knows stored names.
+// fields that this release does not know pass through unchanged. Only this file and
+// `stored-records.ts` know stored names.
 import * as v from 'valibot'
 import type { TableEntry } from '../cluster/store/entry.ts'
 import type { Table } from '../cluster/store/table.ts'
-import {
-  dictionary,
-  FiniteNumberSchema,
-  IntegerSchema,
-  nonArrayObject,
-  StringListSchema,
-} from '../lib/json-schemas.ts'
 import { isServiceKey } from '../spec/service/schema.ts'
-import { ServiceSpecSchema } from '../spec/service/service-spec.ts'
-import { TolerantTaskStatusSchema } from '../spec/task/status.ts'
 import { withValidHostNetwork, withValidMemberships } from './addresses/stored-networks.ts'
 import {
   type Claim,
@@ -30,6 +22,15 @@ import {
   splitServiceKey,
   type VersionVector,
 } from './state.ts'
+import {
+  STORED_PHASES,
+  StoredHostSchema,
+  StoredHostSpecSchema,
+  StoredMoveSchema,
+  StoredNoticeSchema,
+  StoredRunLogSchema,
+  StoredServiceSchema,
+} from './stored-records.ts'
 
 /** Maps in-memory names to stored names. */
 type StoredNames<Name extends string> = Partial<Record<Name, string>>
@@ -69,8 +70,6 @@ const convertService = fieldSwapper<ServiceRecord>({
   deleting: 'isGoing',
 })
 
-const STORED_PHASES = { pending: 'new', active: 'held', suspended: 'asleep', releasing: 'going' }
-
 const swapPhase = nameSwapper<ClaimPhase>(STORED_PHASES)
 
 const swapClaimFields = fieldSwapper<Claim>({
@@ -101,95 +100,6 @@ const convertHost = (host: Fields): Fields =>
 const convertHostSpec = fieldSwapper<HostSpec>({ forgottenUntil: 'forgotten' })
 
 const convertMove = fieldSwapper<MoveRequest>({ claimedAt: 'born' })
-
-const StoredFailureSchema = v.object({
-  version: v.string(),
-  reason: v.string(),
-  lines: StringListSchema,
-})
-
-const StoredRunSchema = v.object({
-  id: ServiceSpecSchema.entries.version,
-  bindings: v.array(
-    v.object({ number: IntegerSchema, host: v.optional(v.string()), reason: v.string() }),
-  ),
-})
-
-const StoredServiceSchema = v.object({
-  spec: ServiceSpecSchema,
-  wishes: dictionary(FiniteNumberSchema),
-  home: v.string(),
-  before: v.optional(ServiceSpecSchema),
-  refused: v.optional(StoredFailureSchema),
-  previous: v.optional(v.object({ spec: ServiceSpecSchema, home: v.string() })),
-  run: v.optional(StoredRunSchema),
-})
-
-const StoredClaimSchema = v.object({
-  phase: v.picklist(Object.values(STORED_PHASES)),
-  born: FiniteNumberSchema,
-  why: v.string(),
-  wish: FiniteNumberSchema,
-  copy: v.optional(
-    v.object({
-      version: v.string(),
-      // The omitted fields are only displayed, and no reason to ignore a whole host.
-      status: v.omit(TolerantTaskStatusSchema, ['restarts', 'last_reason', 'next_try']),
-      trouble: v.optional(StoredFailureSchema),
-    }),
-  ),
-})
-
-const StoredHostSchema = v.object({
-  name: v.string(),
-  member: v.string(),
-  forwarder: v.optional(v.pipe(IntegerSchema, v.minValue(1), v.maxValue(65_535))),
-  arch: v.string(),
-  memory: FiniteNumberSchema,
-  cpus: FiniteNumberSchema,
-  engineLabels: dictionary(v.string()),
-  data: StringListSchema,
-  fetching: StringListSchema,
-  ports: dictionary(
-    v.object({
-      of: v.string(),
-      trouble: v.optional(v.string()),
-      absentAddresses: v.optional(StringListSchema),
-    }),
-  ),
-  used: dictionary(FiniteNumberSchema),
-  claims: dictionary(StoredClaimSchema),
-})
-
-const StoredHostSpecSchema = nonArrayObject({
-  isDrained: v.optional(v.boolean()),
-  labels: v.optional(dictionary(v.string())),
-})
-
-const StoredMoveSchema = v.object({ born: FiniteNumberSchema, to: v.string() })
-
-/** Within the range of a `Date`. */
-const MAX_TIME_MS = 8e15
-
-const TimeSchema = v.pipe(v.number(), v.gtValue(-MAX_TIME_MS), v.ltValue(MAX_TIME_MS))
-
-const StoredNoticeSchema = v.object({ text: v.string(), at: TimeSchema })
-
-const StoredRunLogSchema = v.object({
-  runs: v.array(
-    v.object({
-      id: v.string(),
-      version: v.string(),
-      state: v.picklist(['running', 'succeeded', 'failed', 'interrupted']),
-      member: v.string(),
-      startedAt: TimeSchema,
-      endedAt: v.optional(TimeSchema),
-      exitCode: v.optional(IntegerSchema),
-      reason: v.optional(v.string()),
-      lines: v.optional(StringListSchema),
-    }),
-  ),
-})
 
 /** One kind of record. `name` is the record's key without the prefix. */
 export type RecordCodec<Decoded, Encodable = Decoded> = {

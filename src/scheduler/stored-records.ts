@@ -1,0 +1,107 @@
+// What a stored record must look like, in its stored names, for this host to use it.
+import * as v from 'valibot'
+import {
+  dictionary,
+  FiniteNumberSchema,
+  IntegerSchema,
+  nonArrayObject,
+  StringListSchema,
+} from '../lib/json-schemas.ts'
+import { ServiceSpecSchema } from '../spec/service/service-spec.ts'
+import { TolerantTaskStatusSchema } from '../spec/task/status.ts'
+
+export const STORED_PHASES = {
+  pending: 'new',
+  active: 'held',
+  suspended: 'asleep',
+  releasing: 'going',
+}
+
+const StoredFailureSchema = v.object({
+  version: v.string(),
+  reason: v.string(),
+  lines: StringListSchema,
+})
+
+const StoredRunSchema = v.object({
+  id: ServiceSpecSchema.entries.version,
+  bindings: v.array(
+    v.object({ number: IntegerSchema, host: v.optional(v.string()), reason: v.string() }),
+  ),
+})
+
+export const StoredServiceSchema = v.object({
+  spec: ServiceSpecSchema,
+  wishes: dictionary(FiniteNumberSchema),
+  home: v.string(),
+  before: v.optional(ServiceSpecSchema),
+  refused: v.optional(StoredFailureSchema),
+  previous: v.optional(v.object({ spec: ServiceSpecSchema, home: v.string() })),
+  run: v.optional(StoredRunSchema),
+})
+
+const StoredClaimSchema = v.object({
+  phase: v.picklist(Object.values(STORED_PHASES)),
+  born: FiniteNumberSchema,
+  why: v.string(),
+  wish: FiniteNumberSchema,
+  copy: v.optional(
+    v.object({
+      version: v.string(),
+      // The omitted fields are only displayed, and no reason to ignore a whole host.
+      status: v.omit(TolerantTaskStatusSchema, ['restarts', 'last_reason', 'next_try']),
+      trouble: v.optional(StoredFailureSchema),
+    }),
+  ),
+})
+
+export const StoredHostSchema = v.object({
+  name: v.string(),
+  member: v.string(),
+  forwarder: v.optional(v.pipe(IntegerSchema, v.minValue(1), v.maxValue(65_535))),
+  arch: v.string(),
+  memory: FiniteNumberSchema,
+  cpus: FiniteNumberSchema,
+  engineLabels: dictionary(v.string()),
+  data: StringListSchema,
+  fetching: StringListSchema,
+  ports: dictionary(
+    v.object({
+      of: v.string(),
+      trouble: v.optional(v.string()),
+      absentAddresses: v.optional(StringListSchema),
+    }),
+  ),
+  used: dictionary(FiniteNumberSchema),
+  claims: dictionary(StoredClaimSchema),
+})
+
+export const StoredHostSpecSchema = nonArrayObject({
+  isDrained: v.optional(v.boolean()),
+  labels: v.optional(dictionary(v.string())),
+})
+
+export const StoredMoveSchema = v.object({ born: FiniteNumberSchema, to: v.string() })
+
+/** Within the range of a `Date`. */
+const MAX_TIME_MS = 8e15
+
+const TimeSchema = v.pipe(v.number(), v.gtValue(-MAX_TIME_MS), v.ltValue(MAX_TIME_MS))
+
+export const StoredNoticeSchema = v.object({ text: v.string(), at: TimeSchema })
+
+export const StoredRunLogSchema = v.object({
+  runs: v.array(
+    v.object({
+      id: v.string(),
+      version: v.string(),
+      state: v.picklist(['running', 'succeeded', 'failed', 'interrupted']),
+      member: v.string(),
+      startedAt: TimeSchema,
+      endedAt: v.optional(TimeSchema),
+      exitCode: v.optional(IntegerSchema),
+      reason: v.optional(v.string()),
+      lines: v.optional(StringListSchema),
+    }),
+  ),
+})
