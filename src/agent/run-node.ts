@@ -24,6 +24,7 @@ import { createComponents } from './components.ts'
 import { createAgentEvents } from './events/events.ts'
 import { createNodeHandlers } from './events/handlers.ts'
 import { createNodeTemplates } from './events/templates.ts'
+import type { PeerScreen } from './host/peer-screen.ts'
 import { createSharedTables } from './host/shared-tables.ts'
 import { keepRunning } from './keep-running.ts'
 import { createNodeDns } from './network/dns.ts'
@@ -219,6 +220,7 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
   const records = await createSharedTables({
     ...common,
     channel,
+    screen: (): PeerScreen => services.screen(),
     onTables: (tables) => void republish(localNode.update({ tables })),
   })
   const templates = createNodeTemplates({ ...common, proxy, kv: records.kv })
@@ -239,6 +241,7 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
     probes: partition.probes,
     stop,
     onChildren: children.setReplicas,
+    leave: membership.leave,
   })
   const components = createComponents({
     ...common,

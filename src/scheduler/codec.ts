@@ -186,11 +186,14 @@ export const createStateDecoder = () => {
     const services = sorted.filter(
       ({ key }) => key.startsWith(prefix) && isServiceKey(key.slice(prefix.length)),
     )
+    const hostSpecs = decodeAll(sorted, hostSpecCodec)
+    // A host that had not heard of a removal may have passed on a newer record of the removed one.
+    const hosts = [...decodeAll(sorted, hostCodec)].filter(([id]) => !hostSpecs.get(id)?.removed)
     return {
       services: decodeAll(services, serviceCodec),
       projects: new Set(services.map(({ key }) => splitServiceKey(key.slice(prefix.length))[0])),
-      hosts: decodeAll(sorted, hostCodec),
-      hostSpecs: decodeAll(sorted, hostSpecCodec),
+      hosts: new Map(hosts),
+      hostSpecs,
       moves: decodeAll(sorted, moveCodec),
       notices: decodeAll(sorted, noticeCodec),
       runLogs: decodeAll(sorted, runLogCodec),

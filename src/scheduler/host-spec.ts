@@ -4,6 +4,7 @@ import type { Table } from '../cluster/store/table.ts'
 import { dictionary, nonArrayObject } from '../lib/json-schemas.ts'
 import { hostCodec, hostSpecCodec, putRecord } from './codec.ts'
 import { SchedulerError } from './desired-state.ts'
+import { canShutOut } from './host-removal.ts'
 import type { ClusterView } from './view.ts'
 
 const HostUpdateSchema = nonArrayObject({
@@ -42,9 +43,10 @@ export const updateHostSpec = (
 }
 
 const forgetHost = (table: Table, { state }: ClusterView, id: string): void => {
-  const claims = Object.values(state.hosts.get(id)?.claims ?? {})
-  const forgottenUntil = Math.max(0, ...claims.map(({ claimedAt }) => claimedAt))
-  putRecord(table, hostSpecCodec, id, { forgottenUntil })
+  const { claims = {}, member = '' } = state.hosts.get(id) ?? {}
+  const forgottenUntil = Math.max(0, ...Object.values(claims).map(({ claimedAt }) => claimedAt))
+  const removal = canShutOut(state, id) && { removed: { member, at: table.now() } }
+  putRecord(table, hostSpecCodec, id, { forgottenUntil, ...removal })
   table.put(hostCodec.key(id), undefined)
 }
 

@@ -5,6 +5,7 @@ import { HOST_BINDING_OPTION } from '../spec/service/host-ports.ts'
 import type { TaskStatus } from '../spec/task/status.ts'
 import { type ClusterNetwork, clusterNetworks } from './addresses/cluster-networks.ts'
 import { checkGroupConstraints, isHeldByData } from './groups/namespace-groups.ts'
+import { isRemovedHost, REMOVED_HOST_MESSAGE } from './host-removal.ts'
 import type { RunState, RunStatus } from './jobs/run-status.ts'
 import { isDown } from './liveness.ts'
 import { type Slot, trustedReport } from './slots.ts'
@@ -60,6 +61,8 @@ export type NetworkView = {
 
 export type PlacementView = {
   self: string
+  /** Why this node does not act as a host of its cluster. */
+  excluded?: string
   hosts: readonly HostView[]
   replicas: readonly ReplicaView[]
   /** Absent in the response of an older node. */
@@ -72,6 +75,7 @@ const NOTICE_TTL_MS = 24 * 3_600_000
 /** `clock` is in Unix ms. */
 export const toPlacementView = (view: ClusterView, clock: number): PlacementView => ({
   self: view.self,
+  ...(isRemovedHost(view.state, view.self) && { excluded: REMOVED_HOST_MESSAGE }),
   hosts: [...view.state.hosts]
     .map(([id, host]) => toHostView(id, host, view))
     .sort((a, b) => (a.name < b.name ? -1 : 1)),
@@ -99,7 +103,11 @@ const toHostView = (id: string, host: HostRecord, view: ClusterView): HostView =
     state: toHostState(id, host, view),
     replicas: isUp ? Object.keys(host.claims).length : 0,
     fetching: isUp ? host.fetching : [],
-    warnings: isUp ? listWarnings(host) : [],
+    warnings: isRemovedHost(view.state, id)
+      ? [REMOVED_HOST_MESSAGE]
+      : isUp
+        ? listWarnings(host)
+        : [],
   }
 }
 

@@ -23,6 +23,7 @@ import {
 } from './codec.ts'
 import { recordDataUse } from './data-locality.ts'
 import { findLostEdits } from './desired-state.ts'
+import { isRemovedHost, isRemovedMember, withoutCluster } from './host-removal.ts'
 import { advanceRunLogs } from './jobs/run-log.ts'
 import { withRunOutcomes } from './jobs/run-reports.ts'
 import { createLivenessTracker, type ObservedMember } from './liveness.ts'
@@ -80,7 +81,7 @@ export const createScheduler = ({ self, table, hasPeer }: SchedulerOptions) => {
       publishNotice(`overruled/${serviceKey}`, text, clock)
     }
     lastState = state
-    return state
+    return isRemovedHost(state, self) ? withoutCluster(state) : state
   }
 
   /** The view has this host's current record in place of the one in the table. */
@@ -96,8 +97,9 @@ export const createScheduler = ({ self, table, hasPeer }: SchedulerOptions) => {
       claims: syncWithContainers(claims, { ...local, reports }, stored),
     }
     const state = { ...stored, hosts: new Map(stored.hosts).set(self, record) }
-    const { liveness, isSyncing, wakeAt } = trackLiveness(state, members, now)
-    record.isSyncing = isSyncing
+    const peers = members.filter((member) => !isRemovedMember(state, member))
+    const { liveness, isSyncing, wakeAt } = trackLiveness(state, peers, now)
+    record.isSyncing = isSyncing && !isRemovedHost(state, self)
     const unknownProjects = [...local.containers.keys()]
       .map((key) => splitServiceKey(key)[0])
       .filter((project) => !state.projects.has(project))

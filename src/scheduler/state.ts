@@ -187,6 +187,8 @@ export type HostSpec = {
   labels?: Readonly<Record<string, string>>
   /** Set by `serfnode host rm`. If the host returns, claims it made up to this time lose to all others. */
   forgottenUntil?: number
+  /** Also set by `serfnode host rm`, if all other hosts can shut it out. `at` is in Unix ms. */
+  removed?: { member: string; at: number }
 }
 
 /** `move/PROJECT/SERVICE/NUMBER`: the claim made at `claimedAt` must yield to the host `to`. */

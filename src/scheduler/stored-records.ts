@@ -79,6 +79,7 @@ export const StoredHostSchema = v.object({
 export const StoredHostSpecSchema = nonArrayObject({
   isDrained: v.optional(v.boolean()),
   labels: v.optional(dictionary(v.string())),
+  removed: v.optional(v.object({ member: v.string(), at: FiniteNumberSchema })),
 })
 
 export const StoredMoveSchema = v.object({ born: FiniteNumberSchema, to: v.string() })

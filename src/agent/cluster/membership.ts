@@ -20,6 +20,7 @@ import {
   identifyListener,
   killSerf,
   startSerf,
+  stopSerf,
   writeKeys,
   writeSerfFiles,
 } from '../serf/serf-service.ts'
@@ -66,6 +67,7 @@ export const createMembership = (options: MembershipOptions) => {
   const { settings, boot, catalog, engineNodes, log, signal } = options
   let keys: readonly string[] | undefined
   let isFounder = false
+  let hasLeft = false
   const up = deferred()
 
   // Serialised, because all writes use the same temporary file.
@@ -106,11 +108,11 @@ export const createMembership = (options: MembershipOptions) => {
     onLogLine: options.onSerfLine,
     onLost: () => {
       catalog.markStale()
-      options.onDown()
+      if (!hasLeft) options.onDown()
     },
     identifyListener,
     killSerf,
-    isLeaving: () => existsSync(STOPPING_FILE),
+    isLeaving: () => hasLeft || existsSync(STOPPING_FILE),
     log,
     signal,
   })
@@ -163,6 +165,12 @@ export const createMembership = (options: MembershipOptions) => {
       return serializeWrite(() => writeKeys(next))
     },
     joinNow: joiner.now,
+    /** Leaves the cluster until the agent starts again. */
+    leave: async (): Promise<void> => {
+      await up.promise
+      hasLeft = true
+      await stopSerf()
+    },
     /** Each runs until the signal aborts, and may be restarted after a failure. */
     components: {
       serf: async (): Promise<void> => {

@@ -27,7 +27,7 @@ import {
   type ServiceView,
   toServiceViews,
 } from '../../scheduler/service-view.ts'
-import type { ClusterView } from '../../scheduler/view.ts'
+import { type ClusterView, isSyncing } from '../../scheduler/view.ts'
 import type { Settings } from '../../spec/types.ts'
 import type { PeerChannel } from '../cluster/peer-channel.ts'
 import type { NodeProxy } from '../network/proxy.ts'
@@ -52,10 +52,12 @@ import {
 import { openHostLegacy } from './network/host-legacy.ts'
 import { openHostNetwork } from './network/host-network.ts'
 import { createHostOneOffs } from './network/host-one-offs.ts'
+import { createPeerScreen } from './peer-screen.ts'
+import { createRemovalWatcher, type RemovalActions } from './removal-watcher.ts'
 import { createRunLogSaver } from './run-log-saver.ts'
 import type { SharedTables } from './shared-tables.ts'
 
-export type HostSchedulingOptions = {
+export type HostSchedulingOptions = RemovalActions & {
   settings: Pick<Settings, 'drain' | 'peers' | 'token'>
   boot: BootRecord
   engine: LocalEngine
@@ -63,7 +65,7 @@ export type HostSchedulingOptions = {
   catalog: Catalog
   probes: ProbeResults
   channel: Pick<PeerChannel, 'tunnel'>
-  records: Pick<SharedTables, 'share' | 'syncProblem'>
+  records: Pick<SharedTables, 'share' | 'syncProblem' | 'onScreenChange'>
   /** Supplies the endpoints of other nodes' roles, and proxies connections to services. */
   proxy: Pick<NodeProxy, 'names' | 'serveServices'>
   onView(view: ClusterView, services: readonly ServiceView[]): void
@@ -78,6 +80,7 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
   const { settings, boot, engine, net, catalog, probes, proxy, log, signal } = options
   const { docker, inspect, socketPath } = engine
   const store = await openHostStore(SERVICES_FILE)
+  const watchRemoval = createRemovalWatcher({ ...options, store, isNew: !store.current().id })
   // The network's id is a stable fallback: it outlives a node without a volume, and a cloned machine has another.
   const self = store.current().id ?? (await docker.inspectNetwork(REPLICA_NETWORK)).Id.slice(0, 12)
   const [table, staticFacts] = await Promise.all([
@@ -139,6 +142,7 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
       now: monotonicNow(),
       clock: Date.now(),
     })
+    if (!watchRemoval(result.view)) return result.wakeAt
     view = result.view
     if (!legacy.prepare(view.state)) return result.wakeAt
     const assignments = localAssignments(view, { containers: local.containers, isSaved })
@@ -220,6 +224,12 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
   }
   return {
     table,
+    screen: createPeerScreen({
+      self,
+      table,
+      catalog,
+      isSyncing: () => !table.hasSynced() && (!view || isSyncing(view)),
+    }),
     step,
     run,
     openEngine: engines.open,

@@ -4,15 +4,18 @@ import { followPeers, peersToFollow } from '../../cluster/store/replication.ts'
 import { openTable, type PersistedTable } from '../../cluster/store/table-file.ts'
 import { runOnEachChange } from '../../lib/async.ts'
 import { describeError } from '../../lib/errors.ts'
+import { createNotifier } from '../../lib/feed.ts'
 import { pause } from '../../lib/time.ts'
 import type { PeerChannel } from '../cluster/peer-channel.ts'
 import type { BootRecord } from '../node/boot.ts'
 import { KV_FILE } from '../node/paths.ts'
+import { type PeerScreen, screenTable } from './peer-screen.ts'
 
 type SharedTablesOptions = {
   boot: BootRecord
   catalog: Catalog
   channel: Pick<PeerChannel, 'fetch'>
+  screen(): PeerScreen
   /** Publishes the member tags that tell peers which tables this node has. */
   onTables(tags: Readonly<Record<string, string>>): void
   onProblem(topic: string, problem: string | undefined): void
@@ -28,6 +31,7 @@ export const createSharedTables = async (options: SharedTablesOptions) => {
   const { boot, catalog, channel, onProblem } = options
   const tables = new Map<string, PersistedTable>()
   const syncProblems = new Map<string, string>()
+  const screenChanges = createNotifier()
   let tags: Record<string, string> = {}
 
   /** Replicates a table with all members that have the tag `name`, and saves it, until the signal aborts. */
@@ -62,7 +66,7 @@ export const createSharedTables = async (options: SharedTablesOptions) => {
       signal,
     })
     const advertiseAndSave = async (): Promise<void> => {
-      if (tags[name] === undefined && table.all().length > 0) {
+      if (tags[name] !== tag && table.all().length > 0) {
         tags = { ...tags, [name]: tag }
         options.onTables(tags)
       }
@@ -71,20 +75,30 @@ export const createSharedTables = async (options: SharedTablesOptions) => {
       if (tags[name] !== undefined) await pause(SAVE_INTERVAL_MS, signal)
     }
     const updatePeers = (): void => {
-      const ids = peers().map(({ id }) => id)
+      const ids = options
+        .screen()
+        .sources(name, peers())
+        .map(({ id }) => id)
       follow(peersToFollow(boot.id, ids))
     }
     await Promise.all([
       runOnEachChange(table.changes(signal), advertiseAndSave),
       runOnEachChange(catalog.changes(signal), updatePeers),
+      runOnEachChange(screenChanges.changes(signal), updatePeers),
     ])
   }
 
   const kv = await openTable(KV_FILE, boot.name)
   return {
     kv: createKv(kv),
-    table: (name: string): PersistedTable | undefined => tables.get(name),
+    table: (name: string, peer?: string) => {
+      const table = tables.get(name)
+      if (!table || peer === undefined) return table
+      return screenTable(table, () => options.screen().standing(name, peer))
+    },
     share,
+    /** Chooses again which peers to follow. */
+    onScreenChange: screenChanges.notify,
     /** Why the table does not receive the changes of some live member. */
     syncProblem: (name: string): string | undefined =>
       [...syncProblems].find(([key]) => key.startsWith(`${name} `))?.[1],

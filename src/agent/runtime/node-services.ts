@@ -14,6 +14,7 @@ import {
   SchedulerError,
   scaleServices,
 } from '../../scheduler/desired-state.ts'
+import { isRemovedHost, REMOVED_HOST_MESSAGE } from '../../scheduler/host-removal.ts'
 import { updateHostSpec } from '../../scheduler/host-spec.ts'
 import { placeOneOff } from '../../scheduler/place-one-off.ts'
 import { currentNotices, toPlacementView } from '../../scheduler/placement-view.ts'
@@ -36,14 +37,14 @@ import {
   type HostSchedulingOptions,
   openHostScheduling,
 } from '../host/host-scheduling.ts'
+import { CLOSED_SCREEN, OPEN_SCREEN, type PeerScreen } from '../host/peer-screen.ts'
 import { createServiceNetwork } from '../host/service-network.ts'
 import type { LocalEngine } from '../node/local-node.ts'
 
-type NodeServicesOptions = Omit<HostSchedulingOptions, 'engine' | 'net' | 'onView'> & {
+type NodeServicesOptions = Omit<HostSchedulingOptions, 'engine' | 'net' | 'onView' | 'reopen'> & {
   settings: Settings
   engine: LocalEngine | undefined
   onChildren(children: readonly TaskStatus[]): void
-  onProblem(topic: string, problem: string | undefined): void
   /** Aborts when the node stops. Its replicas keep running, and another node may adopt them. */
   stop: AbortSignal
 }
@@ -72,15 +73,18 @@ export const createNodeServices = (options: NodeServicesOptions) => {
     // Changes that arrive during the initial sync happened long ago, so they stay out of the
     // timeline.
     if (!isSyncing(next)) timeline.record(observeCluster(next), Date.now())
+    options.records.onScreenChange()
     feed.publish(['changed'])
   }
 
   const onProblem = (reason: string | undefined): void => {
     problem = reason
+    options.records.onScreenChange()
     options.onProblem('services', reason && `no services run here: ${reason}`)
   }
 
-  const run = async (localEngine: LocalEngine): Promise<void> => {
+  /** Resolves to true if the host has asked to be opened again. */
+  const run = async (localEngine: LocalEngine): Promise<boolean> => {
     // After a failure the caller starts everything again, so nothing may be left running.
     const cleanup = new AbortController()
     const signal = AbortSignal.any([options.signal, options.stop, cleanup.signal])
@@ -91,7 +95,7 @@ export const createNodeServices = (options: NodeServicesOptions) => {
         signal,
         onProblem,
       }).open()
-      if (!opened) return
+      if (!opened) return false
       // Only now: until the network is ours, a node that is being replaced still writes the same
       // files.
       host = await openHostScheduling({
@@ -99,9 +103,11 @@ export const createNodeServices = (options: NodeServicesOptions) => {
         engine: localEngine,
         net: opened.net,
         onView,
+        reopen: () => cleanup.abort(),
         signal,
       })
       await Promise.all([opened.routesSet, host.run()])
+      return cleanup.signal.aborted
     } finally {
       cleanup.abort()
     }
@@ -123,6 +129,8 @@ export const createNodeServices = (options: NodeServicesOptions) => {
     write: (table: Table, view: ClusterView) => Result,
   ): Promise<Result> => {
     const { host, view } = await awaitHost(true)
+    if (isRemovedHost(view.state, view.self))
+      throw new SchedulerError('conflict', REMOVED_HOST_MESSAGE)
     const result = write(host.table, view)
     host.step()
     await host.table.save()
@@ -198,11 +206,13 @@ export const createNodeServices = (options: NodeServicesOptions) => {
 
   return {
     run: async (): Promise<void> => {
-      if (settings.host && engine) await run(engine)
+      if (settings.host && engine) while (await run(engine));
       else if (settings.host) onProblem('its node has no Docker socket')
       await untilAborted(options.signal)
     },
     api: settings.host && engine ? api : undefined,
+    screen: (): PeerScreen =>
+      host?.screen ?? (settings.host && !problem ? CLOSED_SCREEN : OPEN_SCREEN),
   }
 }
 

@@ -57,8 +57,8 @@ export const recordRoutes: readonly Route[] = [
     },
     produces: { [JSON_TYPE]: { type: 'object' } },
     statuses: { 404: 'This node has no such table.' },
-    handle: async ({ api, params, query: { since }, signal }) => {
-      const table = api.table(params['table'] ?? '')
+    handle: async ({ api, params, query: { since }, peer, signal }) => {
+      const table = api.table(params['table'] ?? '', peer)
       if (!table) throw new HttpError('no-route', 'this node has no such table')
       await waitForChange(table, () => table.index() !== since, TABLE_POLL_MS, signal)
       return json(table.since(since))

@@ -146,6 +146,7 @@ export const ReplicaSchema = v.strictObject({
 export const HostsSchema = v.strictObject({
   index: IndexSchema,
   self: describedString('The id of this host.'),
+  excluded: v.optional(describedString('Why this node does not act as a host of its cluster.')),
   hosts: v.array(HostSchema),
   replicas: v.array(ReplicaSchema),
   networks: v.optional(

@@ -2,6 +2,7 @@
 // query and body, the route's handler, and the conversion of errors to problem details.
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { MEMBER_HEADER } from '../../cluster/rpc/peer-client.ts'
+import { callerOf } from '../../cluster/rpc/tls.ts'
 import { describeError, SerfnodeError } from '../../lib/errors.ts'
 import type { Logger } from '../../lib/log.ts'
 import type { ConcurrencyLimiter } from './concurrency-limits.ts'
@@ -65,6 +66,7 @@ export const createDispatcher = (
       query,
       search,
       right,
+      peer: callerOf(request.socket),
       header: (name) => headers[name]?.toString(),
       rawBody: route.body && (await readJson(request, route.body.maxBytes, onLargeBody)),
       signal,

@@ -72,8 +72,8 @@ export type NodeApi = {
   projects: ProjectsApi | undefined
   usage(): Promise<UsageHistory>
   kv: Kv
-  /** A replicated table, by name. */
-  table(name: string): Table | undefined
+  /** A replicated table, by name. With `peer`: as that member may read it. */
+  table(name: string, peer?: string): Pick<Table, 'index' | 'since' | 'changes'> | undefined
   handlers(): readonly HandlerReport[]
   names(): ApiBody<'Names'>['names']
 }

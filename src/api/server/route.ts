@@ -28,6 +28,8 @@ export type RouteRequest = {
   /** The raw query string. */
   search: string
   right: GrantedRight
+  /** On the peer channel: the member id of the caller. */
+  peer?: string | undefined
   /** `name` must be in lower case. */
   header(name: string): string | undefined
   /** The JSON body before validation. Handlers get the validated one from `routeWithBody`. */

@@ -2,6 +2,7 @@ import type { Docker } from '../../drivers/docker/client.ts'
 import { CliError } from '../cli-error.ts'
 import type { CommandContext } from '../command.ts'
 import { findNodes } from '../engine/nodes.ts'
+import { awaitCluster } from '../hosts/await-cluster.ts'
 import { isHostReachable } from '../hosts/engines.ts'
 import { hostPath } from '../hosts/follow-moves.ts'
 import { createHostClient, type HostClient } from '../hosts/host-client.ts'
@@ -13,7 +14,7 @@ import {
   HOST_VOLUME,
   requireHost,
 } from '../hosts/host-node.ts'
-import { drainAndRemoveHost, removeDeadHost } from '../hosts/remove-host.ts'
+import { drainAndRemoveHost, removeDeadHost, removeHost } from '../hosts/remove-host.ts'
 import { ensureSerfnodeImage, SERFNODE_IMAGE } from '../image/base-image.ts'
 import { printable } from '../output/printable.ts'
 import { createProgress } from '../output/progress.ts'
@@ -61,8 +62,14 @@ export const deployHost = async (
     env: [...HOST_ENV, ...(options.env ?? [])],
     volume: [HOST_VOLUME, ...(options.volume ?? [])],
   }
-  const address = await deploy(target, local, nodeOptions, context)
   const added = createHostClient(target.docker, HOST_NODE, context.signal)
+  let address = await deploy(target, local, nodeOptions, context)
+  // Only a node that runs can learn that it is shut out.
+  if ((await awaitCluster(added)).excluded !== undefined) {
+    context.err.line('that machine was shut out of the cluster, so it joins as a new host')
+    await removeHost(target.docker, await findHostNode(target.docker), context)
+    address = await deploy(target, local, nodeOptions, context)
+  }
   if (localHost) await waitUntilReady(localHost, (await added.hosts()).self, context)
   return address
 }

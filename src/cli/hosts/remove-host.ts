@@ -13,6 +13,7 @@ import { CliError } from '../cli-error.ts'
 import type { CommandContext } from '../command.ts'
 import { replicaName } from '../output/replica-table.ts'
 import { warn } from '../output/screen.ts'
+import { awaitCluster } from './await-cluster.ts'
 import { setHostDrained } from './follow-moves.ts'
 import { createHostClient, type HostClient } from './host-client.ts'
 import { hasHostNetworking, removeHostNetworking } from './host-networking.ts'
@@ -107,8 +108,8 @@ export const drainAndRemoveHost = async (
   if (!node) return undefined
   await docker.startContainer(node.Id)
   const leaving = createHostClient(docker, node.Id, context.signal)
-  const { self } = await leaving.hosts()
-  const { replicas } = await setHostDrained(leaving, self, true, context)
+  const { self, excluded } = await awaitCluster(leaving)
+  const { replicas = [] } = excluded ? {} : await setHostDrained(leaving, self, true, context)
   const pinned = replicas.filter(({ host, stuck }) => host === self && stuck !== undefined)
   if (pinned.length > 0) {
     throw new CliError(

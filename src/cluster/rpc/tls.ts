@@ -1,4 +1,5 @@
 import { constants } from 'node:crypto'
+import type { Socket } from 'node:net'
 import { createSecureContext, type SecureContextOptions, type TlsOptions } from 'node:tls'
 
 /** This node's identity on the peer channel, and the pre-shared key that authenticates it. */
@@ -32,14 +33,24 @@ export const parseIdentity = (text: string): { cluster: string; member: string }
 
 export const formatIdentity = (cluster: string, member: string): string => `${cluster}/${member}`
 
+const callers = new WeakMap<Socket, string>()
+
+/** The member id that the client of a peer connection gave. Any holder of the key may give any. */
+export const callerOf = (socket: Socket): string | undefined => callers.get(socket)
+
 /** TLS options for the listening side, which admits only members of the same cluster. */
 export const serverTls = ({ key, identity }: PeerCredentials): TlsOptions => {
   const localCluster = parseIdentity(identity)?.cluster
   return {
     ...SUITE,
     handshakeTimeout: 3_000,
-    // Reject at once an identity that is malformed or names another cluster.
-    pskCallback: (_socket, text) => (parseIdentity(text)?.cluster === localCluster ? key : null),
+    pskCallback: (socket, text) => {
+      const caller = parseIdentity(text)
+      // Reject at once an identity that is malformed or names another cluster.
+      if (!caller || caller.cluster !== localCluster) return null
+      callers.set(socket, caller.member)
+      return key
+    },
   }
 }
 

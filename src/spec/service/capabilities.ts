@@ -18,6 +18,9 @@ export const OUTCOMES_CAPABILITY = 'outcomes'
 /** The host runs Compose networks. Without it, a host has only the legacy network. */
 export const NETWORKS_CAPABILITY = 'networks'
 
+/** The host keeps out those that `serfnode host rm` has removed. */
+export const REMOVAL_CAPABILITY = 'removal'
+
 /** The names are stored and sent to other hosts. Add an entry for each feature that hosts must understand. */
 const CAPABILITIES: Readonly<Record<string, Capability>> = {
   [OUTCOMES_CAPABILITY]: {
@@ -28,6 +31,7 @@ const CAPABILITIES: Readonly<Record<string, Capability>> = {
     feature: 'Compose networks',
     isNeededBy: (spec) => spec.networking !== undefined,
   },
+  [REMOVAL_CAPABILITY]: { feature: 'shutting out a removed host', isNeededBy: () => false },
   hooks: {
     feature: 'pre_start, post_start or pre_stop',
     isNeededBy: (spec) => spec.hooks !== undefined,

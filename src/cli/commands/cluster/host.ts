@@ -1,5 +1,6 @@
 // `serfnode host ...`: the machines that share the services of Compose files.
 
+import { REMOVAL_CAPABILITY } from '../../../spec/service/capabilities.ts'
 import { CliError } from '../../cli-error.ts'
 import { argument, defineCommand, jsonOption, option } from '../../command.ts'
 import { isHostReachable } from '../../hosts/engines.ts'
@@ -8,6 +9,7 @@ import { requireHost } from '../../hosts/host-node.ts'
 import { confirm } from '../../input/confirm.ts'
 import { printable } from '../../output/printable.ts'
 import { renderHosts, replicaName } from '../../output/replica-table.ts'
+import { warn } from '../../output/screen.ts'
 
 export const hostLs = defineCommand<{ json?: boolean }>({
   summary: 'list the hosts of the cluster',
@@ -29,7 +31,7 @@ export const hostLs = defineCommand<{ json?: boolean }>({
 export const hostRm = defineCommand<{ name: string; yes?: boolean }>({
   summary: 'remove a host that will not come back',
   description:
-    'Services whose data is on that host start on another one, with empty volumes. A host that is still up is refused: first run serfnode leave there.',
+    'Services whose data is on that host start on another one, with empty volumes. If the machine comes back, it stays out until it is added again. A host that is still up is refused: first run serfnode leave there.',
   arguments: [argument('<name>', 'the host')],
   options: [option('-y, --yes', 'do not ask for confirmation')],
   examples: [['serfnode host rm h2', 'after its disk has died']],
@@ -55,6 +57,16 @@ export const hostRm = defineCommand<{ name: string; yes?: boolean }>({
     }
     await followMoves(host, hostPath(name), { forget: true }, context)
     context.err.line(printable(`removed host ${name}`))
+    const outdated = hosts.filter(
+      (other) => other !== lost && !other.capabilities?.includes(REMOVAL_CAPABILITY),
+    )
+    if (outdated.length > 0) {
+      const names = outdated.map((other) => other.name).join(', ')
+      warn(
+        context.err,
+        printable(`${name} rejoins if it comes back, because an older Serfnode runs on ${names}`),
+      )
+    }
     return 0
   },
 })

@@ -7,7 +7,7 @@ import { awaitCluster } from '../../hosts/await-cluster.ts'
 import { isHostReachable } from '../../hosts/engines.ts'
 import { createHostClient } from '../../hosts/host-client.ts'
 import { findHostNode } from '../../hosts/host-node.ts'
-import { drainAndRemoveHost, removeDeadHost } from '../../hosts/remove-host.ts'
+import { drainAndRemoveHost, removeDeadHost, removeHost } from '../../hosts/remove-host.ts'
 import { printable } from '../../output/printable.ts'
 
 export const leave = defineCommand<object>({
@@ -38,7 +38,12 @@ export const leave = defineCommand<object>({
       )
       return 0
     }
-    const { self, hosts } = placement
+    const { self, hosts, excluded } = placement
+    if (excluded !== undefined) {
+      await removeHost(docker, node, context)
+      context.err.line('this host has left; its images and service data stay')
+      return 0
+    }
     if (!hosts.some((other) => other.id !== self && isHostReachable(other))) {
       throw new CliError('conflict', 'no other host is up that could take over', {
         hint: 'to remove the services instead: serfnode down',

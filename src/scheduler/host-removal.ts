@@ -1,0 +1,43 @@
+// A host that `serfnode host rm` has removed stays out. Its id never returns: a machine that is added
+// again gets a new one.
+import { stableHash } from '../lib/hash.ts'
+import { advertisedCapabilities, REMOVAL_CAPABILITY } from '../spec/service/capabilities.ts'
+import type { ObservedMember } from './liveness.ts'
+import type { ClusterState } from './state.ts'
+
+type HostSpecs = Pick<ClusterState, 'hostSpecs'>
+
+export const REMOVED_HOST_MESSAGE =
+  'this host was removed from its cluster and runs no services; to add it again, run on a host of the cluster: serfnode host add ADDRESS, or here: serfnode leave, and start a node with the token'
+
+export const isRemovedHost = ({ hostSpecs }: HostSpecs, id: string): boolean =>
+  hostSpecs.get(id)?.removed !== undefined
+
+export const isRemovedMember = (
+  state: HostSpecs,
+  { id, host }: Pick<ObservedMember, 'id' | 'host'>,
+): boolean =>
+  host === undefined
+    ? [...state.hostSpecs.values()].some(({ removed }) => removed?.member === id)
+    : isRemovedHost(state, host)
+
+/** An older host would let the removed one back in, and the two releases would then schedule differently. */
+export const canShutOut = ({ hosts }: ClusterState, id: string): boolean =>
+  [...hosts].every(
+    ([other, { engineLabels }]) =>
+      other === id || advertisedCapabilities(engineLabels).includes(REMOVAL_CAPABILITY),
+  )
+
+/** What a removed host schedules from. Its projects stay known, so their replicas are removed. */
+export const withoutCluster = ({ projects, hostSpecs }: ClusterState): ClusterState => ({
+  projects,
+  hostSpecs,
+  services: new Map(),
+  hosts: new Map(),
+  moves: new Map(),
+  notices: new Map(),
+  runLogs: new Map(),
+})
+
+/** Derived from the removed id, so that a node without a volume gets the same one at each start. */
+export const successorId = (id: string): string => stableHash(id).slice(0, 12)
