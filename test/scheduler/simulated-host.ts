@@ -182,6 +182,8 @@ export const createSimulatedHost = (
     skewMs: 0,
     busyMs: 0,
     memory: 1e9,
+    /** Without capabilities, it counts as a host of an older release. */
+    engineLabels: {} as Record<string, string>,
     ...startNode([]),
     containers: new Map<string, SimulatedContainer>(),
     data: new Set<string>(),
@@ -202,7 +204,7 @@ export const createSimulatedHost = (
           arch: 'amd64',
           memory: host.memory,
           cpus: 2,
-          engineLabels: {},
+          engineLabels: host.engineLabels,
           data: [...host.data],
           fetching: [],
           ports: {},

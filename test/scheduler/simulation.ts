@@ -4,6 +4,7 @@ import { applyProject } from '../../src/scheduler/desired-state.ts'
 import type { ClusterView } from '../../src/scheduler/view.ts'
 import type { ServiceSpec } from '../../src/spec/service/service-spec.ts'
 import { createSimulatedHost, isUp, type SimulatedHost } from './simulated-host.ts'
+import { pollThroughScreens } from './simulated-screen.ts'
 
 export const TICK_MS = 100
 
@@ -77,7 +78,9 @@ export const createSimulation = (count: number, seed = 1) => {
       const key = `${to.member} ${from.member}`
       if (inFlight.has(key) || indexes.get(key) === from.table.index() || !canReceive(to, from))
         continue
-      const { index, records } = from.table.since(indexes.get(key))
+      const response = pollThroughScreens(to, from, indexes.get(key))
+      if (!response) continue
+      const { index, records } = response
       const { table } = to
       inFlight.add(key)
       const arrive = (): void => {
