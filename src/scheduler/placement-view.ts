@@ -8,6 +8,8 @@ import { checkGroupConstraints, isHeldByData } from './groups/namespace-groups.t
 import { isRemovedHost, REMOVED_HOST_MESSAGE } from './host-removal.ts'
 import type { RunState, RunStatus } from './jobs/run-status.ts'
 import { isDown } from './liveness.ts'
+import { type ReplicaDetails, toReplicaDetails } from './replica-details.ts'
+import type { ServiceView } from './service-view.ts'
 import { type Slot, trustedReport } from './slots.ts'
 import { type ClusterState, type HostRecord, hostName, splitServiceKey } from './state.ts'
 import type { ClusterView } from './view.ts'
@@ -28,7 +30,7 @@ export type HostView = {
   warnings: readonly string[]
 }
 
-export type ReplicaView = {
+export type ReplicaView = ReplicaDetails & {
   project: string
   service: string
   number: number
@@ -46,6 +48,7 @@ export type ReplicaView = {
   stuck?: string
   /** By host id: why that host cannot run the replica. */
   unfit: Readonly<Record<string, string>>
+  /** Of its newest container. */
   status?: TaskStatus
   /** For a job: the run that the last `serfnode up` asked for. */
   run?: { id: string; state: RunState; exit_code?: number }
@@ -72,14 +75,18 @@ export type PlacementView = {
 
 const NOTICE_TTL_MS = 24 * 3_600_000
 
-/** `clock` is in Unix ms. */
-export const toPlacementView = (view: ClusterView, clock: number): PlacementView => ({
+/** `clock` is in Unix ms. `services` supplies the ports that are open on this host. */
+export const toPlacementView = (
+  view: ClusterView,
+  clock: number,
+  services: readonly ServiceView[] = [],
+): PlacementView => ({
   self: view.self,
   ...(isRemovedHost(view.state, view.self) && { excluded: REMOVED_HOST_MESSAGE }),
   hosts: [...view.state.hosts]
     .map(([id, host]) => toHostView(id, host, view))
     .sort((a, b) => (a.name < b.name ? -1 : 1)),
-  replicas: view.slots.map((slot) => toReplicaView(slot, view)),
+  replicas: view.slots.map((slot) => toReplicaView(slot, view, services)),
   networks: [...clusterNetworks(view.state.services).values()].map(toNetworkView),
   notices: currentNotices(view, clock),
 })
@@ -125,7 +132,11 @@ const toHostState = (id: string, host: HostRecord, view: ClusterView): HostView[
   return host.isSyncing ? 'starting' : 'up'
 }
 
-const toReplicaView = (slot: Slot, { state, liveness }: ClusterView): ReplicaView => {
+const toReplicaView = (
+  slot: Slot,
+  { state, liveness }: ClusterView,
+  services: readonly ServiceView[],
+): ReplicaView => {
   const { serviceKey, number, globalHost, owner, target, claimants, run } = slot
   const [project, service] = splitServiceKey(serviceKey)
   const report = target ? undefined : trustedReport(slot, liveness)
@@ -133,6 +144,8 @@ const toReplicaView = (slot: Slot, { state, liveness }: ClusterView): ReplicaVie
   const stuck = slot.blocked ?? (run ? undefined : explainHeldByData(slot, unfit, state))
   const isHandover = claimants.filter(({ host }) => liveness.get(host) === 'up').length > 1
   const isPlaced = owner?.claim.phase === 'active' && owner.evictionReason === undefined
+  const { open_at: openPorts = [] } =
+    services.find((each) => each.project === project && each.name === service) ?? {}
   return {
     project,
     service,
@@ -145,6 +158,7 @@ const toReplicaView = (slot: Slot, { state, liveness }: ClusterView): ReplicaVie
     ...(stuck !== undefined && { stuck }),
     ...(report && { status: report.status }),
     ...(run && { run: toRunView(run) }),
+    ...toReplicaDetails(slot, report, { liveness, openPorts }),
   }
 }
 

@@ -40,6 +40,9 @@ export const StoredServiceSchema = v.object({
   run: v.optional(StoredRunSchema),
 })
 
+/** The omitted fields are only displayed, and no reason to ignore a whole host. */
+const StoredStatusSchema = v.omit(TolerantTaskStatusSchema, ['restarts', 'last_reason', 'next_try'])
+
 const StoredClaimSchema = v.object({
   phase: v.picklist(Object.values(STORED_PHASES)),
   born: FiniteNumberSchema,
@@ -48,8 +51,8 @@ const StoredClaimSchema = v.object({
   copy: v.optional(
     v.object({
       version: v.string(),
-      // The omitted fields are only displayed, and no reason to ignore a whole host.
-      status: v.omit(TolerantTaskStatusSchema, ['restarts', 'last_reason', 'next_try']),
+      status: StoredStatusSchema,
+      predecessor: v.optional(v.object({ version: v.string(), status: StoredStatusSchema })),
       trouble: v.optional(StoredFailureSchema),
     }),
   ),

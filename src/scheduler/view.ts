@@ -1,3 +1,4 @@
+import type { ReplicaReport } from '../runtime/replicas/replica-report.ts'
 import type { TaskStatus } from '../spec/task/status.ts'
 import type { LivenessMap } from './liveness.ts'
 import type { Slot } from './slots.ts'
@@ -20,8 +21,15 @@ export const isSyncing = ({ self, state }: ClusterView): boolean =>
 /** The status of each replica on this host, except those that it is giving up. */
 export const localTaskStatuses = ({ self, state }: ClusterView): TaskStatus[] =>
   Object.values(state.hosts.get(self)?.claims ?? {}).flatMap(({ phase, report }) =>
-    phase !== 'releasing' && report ? report.status : [],
+    phase !== 'releasing' && report ? containerStatus(report) : [],
   )
+
+/** A new version that waits has no container, so the one that serves describes the replica. */
+const containerStatus = ({ status, predecessor }: ReplicaReport): TaskStatus => {
+  if (!predecessor || status.state !== 'waiting') return status
+  const warning = `its update waits for ${status.waiting_for?.join(', ')}`
+  return { ...predecessor.status, warnings: [...predecessor.status.warnings, warning] }
+}
 
 /** The keys of the services on which a host that is up has a claim, optionally in one phase only. */
 export const servicesWithClaims = (

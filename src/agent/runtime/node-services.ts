@@ -191,7 +191,7 @@ export const createNodeServices = (options: NodeServicesOptions) => {
       host.step()
     },
     hosts: async (hypothesis) =>
-      toPlacementView(simulate((await awaitHost()).view, hypothesis), Date.now()),
+      toPlacementView(simulate((await awaitHost()).view, hypothesis), Date.now(), serviceViews),
     timeline: timeline.list,
     updateHost: (name, changes) =>
       updateState((table, view) => updateHostSpec(table, view, name, changes)),

@@ -46,6 +46,8 @@ export type Child = HandlerChild & {
     | 'done'
     | 'failed'
   readonly since: string
+  /** Present while it keeps crashing, also when it runs between two crashes. */
+  readonly crash_loop?: { readonly crashes: number; readonly last_exit_at: string }
   readonly next_try?: string
   readonly waiting_for?: readonly string[]
   /** The last lines that the child logged before it failed. */

@@ -110,6 +110,12 @@ export const HostSchema = v.strictObject({
   fetching: v.array(describedString('An image that the host is fetching.')),
 })
 
+const VersionSchema = v.strictObject({
+  image: v.string(),
+  version: v.string(),
+  release: v.optional(CountSchema),
+})
+
 export const ReplicaSchema = v.strictObject({
   project: v.string(),
   service: v.string(),
@@ -123,6 +129,17 @@ export const ReplicaSchema = v.strictObject({
   stuck: v.optional(describedString('Why it cannot be scheduled, or cannot leave its host.')),
   unfit: v.record(v.string(), describedString('Why the host with this id cannot run it.')),
   status: v.optional(TaskStatusSchema),
+  image: v.optional(describedString('The image that it runs, or will run first.')),
+  version: v.optional(describedString('The version that it runs, or will run first.')),
+  release: v.optional(described(CountSchema, 'The release of that version.')),
+  pending: v.optional(described(VersionSchema, 'The version that it is to be updated to.')),
+  predecessor: v.optional(
+    described(
+      v.strictObject({ host: v.string(), status: TaskStatusSchema }),
+      'During an update or a move: the container that does its work until the one in `status` is ready.',
+    ),
+  ),
+  ports: v.optional(v.array(describedString('As this host publishes it: `8080->80`.'))),
   run: v.optional(
     described(
       v.strictObject({

@@ -1,9 +1,10 @@
 import { memberDisplayState, UNREACHABLE } from '../../cluster/catalog/display-state.ts'
+import { taskState } from '../../diagnosis/task-state.ts'
 import type { NodeReport, ProcessReport } from '../local/collect-report.ts'
 import type { ReportedChild } from '../node-status.ts'
 import { formatAge, formatList, formatPorts } from './format.ts'
 import { asMachine, displayName, type Machines, NO_MACHINES } from './machines.ts'
-import { childState, formatChildReason, formatImage, stateStyle } from './node-table.ts'
+import { formatChildReason, formatImage, stateStyle } from './node-table.ts'
 import { printable } from './printable.ts'
 import type { Screen, Style } from './screen.ts'
 import { type Column, renderTable } from './table.ts'
@@ -25,8 +26,8 @@ const childColumns = (nowMs: number): Column<ReportedChild>[] => [
   { title: 'CHILD', value: ({ name }) => name, rank: 0, minWidth: 12 },
   {
     title: 'STATE',
-    value: childState,
-    style: (child) => stateStyle(childState(child)),
+    value: taskState,
+    style: (child) => stateStyle(taskState(child)),
     rank: 1,
     overflow: 'never',
   },

@@ -1,4 +1,5 @@
 import { memberDisplayState, UNREACHABLE } from '../../cluster/catalog/display-state.ts'
+import { CRASH_LOOP, taskState } from '../../diagnosis/task-state.ts'
 import type { EngineNodeView } from '../engine/node-views.ts'
 import type { ReportedChild } from '../node-status.ts'
 import { formatAge } from './format.ts'
@@ -17,12 +18,14 @@ const STATE_STYLES: Record<string, Style> = {
   up: 'green',
   done: 'green',
   backoff: 'red',
+  [CRASH_LOOP]: 'red',
   unhealthy: 'red',
   dead: 'red',
   removed: 'red',
   failed: 'red',
   [UNREACHABLE]: 'red',
   waiting: 'yellow',
+  unknown: 'yellow',
   joining: 'yellow',
   drained: 'yellow',
   pulling: 'yellow',
@@ -42,14 +45,7 @@ export const NO_NODE = 'no node on this Docker engine; to start one: serfnode ru
 export const stateStyle = (state: string): Style => STATE_STYLES[state] ?? 'dim'
 
 export const rowState = ({ node, child }: NodeRow<TableNode>): string =>
-  child ? childState(child) : (node.phase ?? NODE_STATE_WORDS.get(node.state) ?? node.state)
-
-/**
- * One word for a child's state. A running child that gets no connections is `starting` or
- * `unhealthy`.
- */
-export const childState = ({ state, health }: Pick<ReportedChild, 'state' | 'health'>): string =>
-  state === 'running' && health && health.status !== 'healthy' ? health.status : state
+  child ? taskState(child) : (node.phase ?? NODE_STATE_WORDS.get(node.state) ?? node.state)
 
 // Docker shows an image by its id once its tag has moved to another image.
 export const formatImage = (image: string): string =>
@@ -57,19 +53,29 @@ export const formatImage = (image: string): string =>
 
 /** Why a child is in its state, and when it will be retried. */
 export const formatChildReason = (child: ReportedChild, nowMs: number): string => {
-  const { state, restarts, next_try, waiting_for, warnings, health } = child
-  const reason = withLastLine(child)
+  const { next_try, waiting_for, warnings, health } = child
   const retryInMs = next_try === undefined ? Number.NaN : Date.parse(next_try) - nowMs
   const parts = [
     waiting_for && waiting_for.length > 0 ? `waits for ${waiting_for.join(', ')}` : '',
-    // A running child that never exited has nothing to explain.
-    state !== 'running' ? reason : restarts > 0 && reason ? `before: ${reason}` : '',
+    formatLastExit(child, nowMs),
     health?.status === 'unhealthy' ? formatUnhealthy(health, nowMs) : '',
     health?.status === 'starting' ? 'its health check has not succeeded yet' : '',
     retryInMs > 0 ? `next try in ${formatAge(retryInMs)}` : '',
     ...warnings,
   ]
   return parts.filter(Boolean).join('; ')
+}
+
+const formatLastExit = (child: ReportedChild, nowMs: number): string => {
+  const { state, restarts, crash_loop } = child
+  const reason = withLastLine(child)
+  if (crash_loop) {
+    const age = formatAge(nowMs - Date.parse(crash_loop.last_exit_at))
+    return `crashed ${crash_loop.crashes} times, last ${age} ago${reason && `: ${reason}`}`
+  }
+  if (state !== 'running') return reason
+  // A running child that never exited has nothing to explain.
+  return restarts > 0 && reason ? `before: ${reason}` : ''
 }
 
 const withLastLine = ({ state, last_reason = '', last_lines = [] }: ReportedChild): string => {

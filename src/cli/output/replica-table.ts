@@ -1,21 +1,18 @@
 import type { HostView, PlacementView, ReplicaView } from '../../scheduler/placement-view.ts'
+import { formatAge } from './format.ts'
 import { hostState, type Machines } from './machines.ts'
-import { childState, formatChildReason, stateStyle } from './node-table.ts'
+import { formatChildReason, formatImage, stateStyle } from './node-table.ts'
 import { printable } from './printable.ts'
+import { type ReplicaRow, toReplicaRow } from './replica-rows.ts'
 import type { Screen } from './screen.ts'
 import { type Column, renderTable } from './table.ts'
 
-export const replicaName = ({ project, service, number }: ReplicaView): string =>
-  `${project}/${service}.${number}`
+export { replicaName } from './replica-rows.ts'
+
+const NONE = '-'
 
 export const replicaHostName = ({ hosts }: PlacementView, { host }: ReplicaView): string =>
   hosts.find(({ id }) => id === host)?.name ?? '-'
-
-export const replicaState = ({ status, stuck, run }: ReplicaView): string => {
-  if (run?.state === 'unknown') return run.state
-  if (status) return childState(status)
-  return stuck === undefined && !run ? 'moving' : 'waiting'
-}
 
 export const replicaReason = ({ status, stuck }: ReplicaView): string =>
   [stuck, status && formatChildReason(status, Date.now())].filter(Boolean).join('; ')
@@ -49,18 +46,34 @@ const hostColumns = (machines: Machines): Column<HostView>[] => [
   },
 ]
 
-const replicaColumns = (placement: PlacementView): Column<ReplicaView>[] => [
-  { title: 'REPLICA', value: replicaName, rank: 0, minWidth: 16 },
-  { title: 'HOST', value: (replica) => replicaHostName(placement, replica), rank: 1 },
+/** No cell is empty and only the note has spaces, so a script can split a line into fields. */
+const replicaColumns = (nowMs: number): Column<ReplicaRow>[] => [
+  { title: 'REPLICA', value: ({ name }) => name, rank: 0, minWidth: 18 },
+  { title: 'IMAGE', value: ({ image = NONE }) => formatImage(image), rank: 6, minWidth: 12 },
+  { title: 'RELEASE', value: ({ release }) => `${release ?? NONE}`, rank: 5, overflow: 'never' },
   {
     title: 'STATE',
-    value: replicaState,
-    style: (replica) => stateStyle(replicaState(replica)),
-    rank: 2,
+    value: ({ state }) => state,
+    style: ({ state }) => stateStyle(state),
+    rank: 1,
     overflow: 'never',
   },
-  { title: 'PLACEMENT', value: ({ why = '' }) => why, rank: 4, overflow: 'end', minWidth: 30 },
-  { title: 'REASON', value: replicaReason, rank: 3, overflow: 'below', optional: true },
+  { title: 'RESTARTS', value: ({ restarts }) => `${restarts ?? NONE}`, rank: 3, overflow: 'never' },
+  {
+    title: 'AGE',
+    value: ({ since }) => (since ? formatAge(nowMs - Date.parse(since)) : NONE),
+    rank: 4,
+    overflow: 'never',
+  },
+  { title: 'HOST', value: ({ host = NONE }) => host, rank: 2, minWidth: 10 },
+  {
+    title: 'PORTS',
+    value: ({ ports }) => ports.join(',') || NONE,
+    rank: 7,
+    minWidth: 9,
+    overflow: 'end',
+  },
+  { title: 'NOTE', value: ({ note = '' }) => note, rank: 8, overflow: 'below', optional: true },
 ]
 
 export const renderHosts = (machines: Machines, screen: Screen): string =>
@@ -71,11 +84,13 @@ export const renderPlacement = (
   placement: PlacementView,
   machines: Machines,
   screen: Screen,
+  nowMs: number,
 ): string => {
   const { replicas, notices } = placement
+  const rows = replicas.map((replica) => toReplicaRow(replica, machines, nowMs))
   return [
     renderHosts(machines, screen),
-    replicas.length > 0 && renderTable(replicaColumns(placement), replicas, screen),
+    rows.length > 0 && renderTable(replicaColumns(nowMs), rows, screen),
     notices.map(({ time, text }) => `${time.slice(0, 19)}Z  ${printable(text)}\n`).join(''),
   ]
     .filter(Boolean)

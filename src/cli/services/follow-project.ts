@@ -1,8 +1,8 @@
+import { taskState } from '../../diagnosis/task-state.ts'
 import { THE_ROUTER } from '../../runtime/networks/start-gate.ts'
 import type { ServiceView } from '../../scheduler/service-view.ts'
 import type { CommandContext } from '../command.ts'
 import type { ProjectProgress } from '../hosts/host-client.ts'
-import { childState } from '../output/node-table.ts'
 import { printable } from '../output/printable.ts'
 import type { Progress } from '../output/progress.ts'
 
@@ -12,7 +12,7 @@ const describeProgress = (service: ServiceView): string => {
   if (state !== 'updating' || trouble || replicas.every((replica) => !replica.version))
     return `${ready} of ${wanted} replicas ready`
   const updated = replicas.filter(
-    (replica) => replica.version === version && childState(replica) === 'running',
+    (replica) => replica.version === version && taskState(replica) === 'running',
   )
   return `${updated.length} of ${wanted} replicas on the new version`
 }

@@ -1,9 +1,13 @@
+import type { PlacementView } from '../../scheduler/placement-view.ts'
 import type { CommandContext } from '../command.ts'
 import type { EngineNodeView } from '../engine/node-views.ts'
 import { findHost, requireHost } from '../hosts/host-node.ts'
-import { withMachines } from '../output/machines.ts'
+import { type Machines, withMachines } from '../output/machines.ts'
 import { renderNodes } from '../output/node-table.ts'
+import { toReplicaRow } from '../output/replica-rows.ts'
 import { renderPlacement } from '../output/replica-table.ts'
+
+type Cluster = { placement: PlacementView; machines: Machines }
 
 const RESPONSE_TIMEOUT_MS = 15_000
 
@@ -16,34 +20,77 @@ export const printServices = async (
   const host = await requireHost(context)
   const { index: _, ...placement } = await host.hosts()
   if (json) out.line(JSON.stringify(placement, null, 2))
-  else out.write(renderPlacement(placement, await host.machines(placement.hosts), out))
+  else out.write(renderPlacement(placement, await host.machines(placement.hosts), out, Date.now()))
   return 0
 }
 
-/** The nodes of an engine, then the replicas of all hosts unless all of them are on this one. */
+/** `ps` on a host: the other nodes of its engine, then all hosts and their replicas. */
 export const printNodesAndServices = async (
-  views: readonly EngineNodeView[],
+  nodes: readonly EngineNodeView[],
+  json: boolean | undefined,
   context: CommandContext,
 ): Promise<void> => {
   const { out } = context
+  const cluster = await fetchCluster(context)
+  const nowMs = Date.now()
+  if (json) {
+    out.line(JSON.stringify(cluster ? withReplicas(nodes, cluster, nowMs) : nodes, null, 2))
+  } else if (cluster) {
+    const others = withMachines(cluster.machines, withoutHostNode(nodes, cluster.placement))
+    if (others.length > 0) out.write(`${renderNodes(others, out, nowMs)}\n`)
+    out.write(renderPlacement(cluster.placement, withNodeWarnings(nodes, cluster), out, nowMs))
+  } else out.write(renderNodes(nodes, out, nowMs))
+}
+
+/** Undefined if the node cannot run services. Its warnings then say why. */
+const fetchCluster = async (context: CommandContext): Promise<Cluster | undefined> => {
   const host = await findHost({ ...context, signal: AbortSignal.timeout(RESPONSE_TIMEOUT_MS) })
-  // If the node cannot run services, its row in the table says why.
   const placement = await host?.hosts().catch(() => undefined)
-  if (!host || !placement) return out.write(renderNodes(views, out, Date.now()))
-  const machines = await host.machines(placement.hosts)
-  const nodes = withMachines(machines, views)
-  if (placement.hosts.length === 1 && placement.replicas.every(({ stuck }) => !stuck)) {
-    return out.write(renderNodes(nodes, out, Date.now()))
-  }
-  // The replicas, notices and network problems of the host's node appear in the tables below.
-  const notices = placement.notices.map(({ text }) => text).join('; ')
-  const trimmed = nodes.map((node) => {
-    const below = placement.hosts.find(({ member }) => member === node.id)?.warnings.join('; ')
-    if (below === undefined) return node
-    const warnings = node.warnings.filter((text) => text !== notices && !below.includes(text))
-    return { ...node, children: [], warnings }
-  })
-  out.write(
-    `${renderNodes(trimmed, out, Date.now())}\n${renderPlacement(placement, machines, out)}`,
+  return host && placement && { placement, machines: await host.machines(placement.hosts) }
+}
+
+const isHostNode = ({ id }: EngineNodeView, { self, hosts }: PlacementView): boolean =>
+  hosts.some((host) => host.id === self && host.member === id)
+
+const withReplicas = (
+  nodes: readonly EngineNodeView[],
+  { placement, machines }: Cluster,
+  nowMs: number,
+): object[] => {
+  const replicas = placement.replicas.map((replica) => toReplicaRow(replica, machines, nowMs))
+  return nodes.map((node) => (isHostNode(node, placement) ? { ...node, replicas } : node))
+}
+
+/** The host's node is in the table of hosts, so it is listed only if it has children of its own. */
+const withoutHostNode = (
+  nodes: readonly EngineNodeView[],
+  placement: PlacementView,
+): EngineNodeView[] => {
+  const replicaNames = new Set(
+    placement.replicas.flatMap(({ status, predecessor }) => [
+      status?.name,
+      predecessor?.status.name,
+    ]),
   )
+  return nodes.flatMap((node) => {
+    if (!isHostNode(node, placement)) return node
+    const children = node.children.filter(({ name }) => !replicaNames.has(name))
+    return children.length > 0 ? { ...node, children, warnings: [] } : []
+  })
+}
+
+/** Gives this host those warnings of its node that no table or notice has yet. */
+const withNodeWarnings = (
+  nodes: readonly EngineNodeView[],
+  { placement, machines }: Cluster,
+): Machines => {
+  const { warnings = [] } = nodes.find((node) => isHostNode(node, placement)) ?? {}
+  const notices = placement.notices.map(({ text }) => text).join('; ')
+  const hosts = machines.hosts.map((host) => {
+    if (host.id !== placement.self) return host
+    const shown = host.warnings.join('; ')
+    const added = warnings.filter((text) => text !== notices && !shown.includes(text))
+    return { ...host, warnings: [...host.warnings, ...added] }
+  })
+  return { ...machines, hosts }
 }

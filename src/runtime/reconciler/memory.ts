@@ -7,6 +7,7 @@ import type { LastLines } from './last-lines.ts'
 import type { ManualAction } from './manual-actions.ts'
 import type { ReconcileInput } from './plan-types.ts'
 import { type ExitContext, type FinalStates, isCompletion } from './restart-policy.ts'
+import { type RestartRecords, restoreHistory } from './restart-records.ts'
 import { findNamespaceLoss } from './shared-namespaces.ts'
 import type { Task } from './task.ts'
 import {
@@ -17,6 +18,7 @@ import {
   recordImageReady,
   recordJoins,
   recordRunning,
+  recordVersion,
   type TaskHistory,
 } from './task-history.ts'
 import { type ActiveStep, isUpToDate, primaryContainer, type TrackedTask } from './tracked-task.ts'
@@ -33,6 +35,7 @@ export type ReconcilerMemory = {
   /** By task id: its container as it was last observed. */
   lastContainers: Map<string, ObservedContainer>
   finalStates: FinalStates
+  restartRecords: RestartRecords
   lastLines: LastLines
   /** By run key. */
   hookRecords: Map<string, HookRecord>
@@ -55,6 +58,7 @@ export const newMemory = (): ReconcilerMemory => ({
   exitEvents: new Map(),
   lastContainers: new Map(),
   finalStates: new Map(),
+  restartRecords: new Map(),
   lastLines: new Map(),
   hookRecords: new Map(),
 })
@@ -108,16 +112,18 @@ const trackTask = (
   memory: ReconcilerMemory,
   context: TrackContext,
 ): TrackedTask => {
+  const own = containers.filter(({ taskId, isEvicted }) => taskId === task.id && !isEvicted)
+  const container = primaryContainer({ task, containers: own })
   const tracked: TrackedTask = {
     task,
-    containers: containers.filter(({ taskId, isEvicted }) => taskId === task.id && !isEvicted),
-    history: getHistory(memory, task.id),
+    containers: own,
+    history: memory.histories.get(task.id) ?? restoreHistory(memory.restartRecords, container?.id),
     activeStep: memory.activeSteps.get(task.id),
   }
   if (hasImageAppeared(tracked)) tracked.history = recordImageReady(tracked.history)
   if (task.joins) tracked.history = recordJoins(tracked.history, task.joins)
-  const container = primaryContainer(tracked)
   if (container) {
+    tracked.history = recordVersion(tracked.history, container)
     memory.lastContainers.set(task.id, container)
     tracked.hookRecord = memory.hookRecords.get(runKey(container))
     tracked.namespaceLoss = findNamespaceLoss(task, container, containers, context.now)

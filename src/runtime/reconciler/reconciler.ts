@@ -23,6 +23,7 @@ import {
 } from './memory.ts'
 import { plan } from './plan.ts'
 import type { PlannedTask } from './plan-types.ts'
+import { nextRestartRecords } from './restart-records.ts'
 import { createStartupProbes } from './startup-probes.ts'
 import type { TaskOwner } from './task.ts'
 import { recordProbeSuccess } from './task-history.ts'
@@ -133,6 +134,11 @@ export const createReconciler = (options: ReconcilerOptions) => {
     probes.sync(tasks)
     hooks.sync(tasks, desired.containers)
     const hasFinalStatesChanged = await persistFinalStates(tasks)
+    memory.restartRecords = nextRestartRecords(
+      memory.restartRecords,
+      tasks,
+      new Set(desired.containers.map(({ id }) => id)),
+    )
 
     // Report first: a container must be out of service before a step stops it.
     const sourceWakeAt = source.report(desired, {

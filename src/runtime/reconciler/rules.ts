@@ -14,7 +14,7 @@ import { unhealthyRestartAt } from './health-policy.ts'
 import type { TaskDecision } from './plan-types.ts'
 import { findFinalState } from './restart-policy.ts'
 import { OWNER_EXIT_LAG_MS } from './shared-namespaces.ts'
-import { STABLE_MS } from './task-history.ts'
+import { crashesEndAt, STABLE_MS } from './task-history.ts'
 import { isUpToDate, primaryContainer, type TrackedTask } from './tracked-task.ts'
 
 type RuleContext = TrackedTask & DependencyContext
@@ -125,13 +125,14 @@ const awaitPostStart: ContainerRule = (context, container) =>
     ? { ...keepRunning(context, container), state: 'running', waitingFor: [RUNS_POST_START] }
     : undefined
 
-/** Wakes up when the run has settled, when it has become stable, or when an unhealthy restart is due. */
+/** Wakes up when the run has settled, when it has become stable or recovered, or when an unhealthy restart is due. */
 const keepRunning: ContainerRule = ({ task, history, input }, container) => {
   if (!isUp(container)) return undefined
   if (!history.run) return { state: 'running' }
   const stableAt = history.failures > 0 ? history.run.since + STABLE_MS : 0
   const restartAt = unhealthyRestartAt(history.health, task.restartUnhealthy)
-  const wakeAt = Math.min(...[history.run.upAt, stableAt, restartAt].filter((at) => at > input.now))
+  const deadlines = [history.run.upAt, stableAt, restartAt, crashesEndAt(history)]
+  const wakeAt = Math.min(...deadlines.filter((at) => at > input.now))
   return { state: 'running', ...(wakeAt < Number.POSITIVE_INFINITY && { wakeAt }) }
 }
 

@@ -2,6 +2,7 @@
 // The `record` functions are pure and return the next history.
 import { backoffMs } from '../../lib/time.ts'
 import { exitReason, type ObservedContainer, runKey } from '../observed-container.ts'
+import { type CrashStreak, recordCrash, recoveryMs } from './crash-loop.ts'
 import { type HealthHistory, updateHealthHistory } from './health-policy.ts'
 import type { ManualAction } from './manual-actions.ts'
 
@@ -21,8 +22,13 @@ export type TaskHistory = {
   hasStarted: boolean
   /** Consecutive exits and failed starts. */
   failures: number
-  /** Starts by this agent after the first. */
+  /** Starts after the first, in this version. */
   restarts: number
+  crashes?: CrashStreak | undefined
+  /** The spec hash of the container that `restarts` and `crashes` describe. */
+  specHash?: string
+  /** That container replaces another version and has not started yet. */
+  isNewVersion?: boolean
   /** The length of the last backoff. */
   delayMs: number
   notBefore: number
@@ -75,11 +81,26 @@ export const recordRunning = (
   const history = recordHealth(previous, container, now)
   const key = runKey(container)
   if (history.run?.key === key) {
-    const hasRecovered = history.failures > 0 && now - history.run.since >= STABLE_MS
-    return hasRecovered ? { ...history, failures: 0, delayMs: 0 } : history
+    const isStable = history.failures > 0 && now - history.run.since >= STABLE_MS
+    const current = now >= crashesEndAt(history) ? { ...history, crashes: undefined } : history
+    return isStable ? { ...current, failures: 0, delayMs: 0 } : current
   }
   const settleMs = history.isStartRequested ? clamp(history.delayMs, MIN_SETTLE_MS, STABLE_MS) : 0
   return { ...recordStart(history), run: { key, since: now, upAt: now + settleMs } }
+}
+
+/** When the current run will have ended the streak of crashes. Infinity without one of the two. */
+export const crashesEndAt = ({ run, crashes }: TaskHistory): number =>
+  run && crashes ? run.since + recoveryMs(crashes) : Number.POSITIVE_INFINITY
+
+/** An update is no restart, and the crashes of one version say nothing about the next. */
+export const recordVersion = (
+  history: TaskHistory,
+  { specHash }: ObservedContainer,
+): TaskHistory => {
+  if (history.specHash === specHash) return history
+  if (history.specHash === undefined) return { ...history, specHash }
+  return { ...history, specHash, restarts: 0, crashes: undefined, isNewVersion: true }
 }
 
 const recordHealth = (
@@ -113,7 +134,8 @@ export const recordExit = (
   const isExpected = container.finishedAt <= downtimeEndedAt || manualAction === 'stopped'
   if (history.lastExit === lastExit || isExpected) return exited
   const wasStable = container.finishedAt - container.startedAt >= STABLE_MS
-  const counted = { ...recordStart(exited), lastExit, ...(wasStable && { failures: 0 }) }
+  const crashes = recordCrash(history.crashes, container)
+  const counted = { ...recordStart(exited), lastExit, crashes, ...(wasStable && { failures: 0 }) }
   const minDelayMs = waitForStopEventMs(history, manualAction)
   return recordFailure(counted, exitReason(container), { now, random, minDelayMs })
 }
@@ -131,6 +153,7 @@ export const recordCompletion = (
 ): TaskHistory => ({
   ...recordStart(withoutRun(history)),
   failures: 0,
+  crashes: undefined,
   lastExit: exitKey(container),
   reason: exitReason(container),
 })
@@ -192,12 +215,11 @@ export const hasSettled = ({ run }: TaskHistory, now: number): boolean =>
   run !== undefined && now >= run.upAt
 
 /** The container has started, if only for a moment. */
-const recordStart = (history: TaskHistory): TaskHistory => ({
-  ...history,
-  hasStarted: true,
-  isStartRequested: false,
-  restarts: history.restarts + (history.isStartRequested && history.hasStarted ? 1 : 0),
-})
+const recordStart = ({ isNewVersion, ...history }: TaskHistory): TaskHistory => {
+  const isRestart = history.isStartRequested && history.hasStarted && !isNewVersion
+  const restarts = history.restarts + (isRestart ? 1 : 0)
+  return { ...history, hasStarted: true, isStartRequested: false, restarts }
+}
 
 const exitKey = ({ id, finishedAt }: ObservedContainer): string => `${id} ${finishedAt}`
 

@@ -3,6 +3,7 @@ import type { Logger } from '../../lib/log.ts'
 import { isFinalState, type TaskStatus } from '../../spec/task/status.ts'
 import { findHookFailure } from '../hooks/hook-state.ts'
 import { exitReason, type ObservedContainer } from '../observed-container.ts'
+import { isCrashLoop } from './crash-loop.ts'
 import { isHealthy } from './health-policy.ts'
 import type { PlannedTask, TaskDecision } from './plan-types.ts'
 import { type LoggedStatus, logStatusChange } from './status-log.ts'
@@ -49,6 +50,7 @@ export const toTaskStatus = (
   const lastLines = hookFailure?.lines ?? result.lastLines
   const health = toHealthStatus(result)
   const exited = findFinalExit(decision)
+  const crashLoop = toCrashLoop(result)
   return {
     name: task.name,
     container: decision.container?.name ?? task.containerName,
@@ -56,6 +58,7 @@ export const toTaskStatus = (
     state: decision.state,
     since: exited ? toIso(exited.finishedAt) : stateSince(decision, now, previous),
     restarts: history.restarts,
+    ...(crashLoop && { crash_loop: crashLoop }),
     ...(reason !== undefined && { last_reason: reason }),
     ...(exited && { exit_code: exited.exitCode }),
     ...(lastLines?.length && { last_lines: [...lastLines] }),
@@ -65,6 +68,15 @@ export const toTaskStatus = (
     warnings: [...(task.desired?.warnings ?? []), ...warnings],
   }
 }
+
+/** A task that waits, is paused or has ended is not being restarted, whatever it did before. */
+const toCrashLoop = ({
+  history: { crashes },
+  decision: { state },
+}: PlannedTask): TaskStatus['crash_loop'] =>
+  crashes && isCrashLoop(crashes) && ['running', 'starting', 'backoff'].includes(state)
+    ? { crashes: crashes.count, last_exit_at: toIso(crashes.lastExitAt) }
+    : undefined
 
 /** The task's container, if it has exited for good. */
 const findFinalExit = ({ state, container }: TaskDecision): ObservedContainer | undefined =>

@@ -59,7 +59,7 @@ export const toObservedReplica = (
 ): ObservedReplica => {
   const failure = image?.isStuck ? `could not get ${image.description}` : findFailure(result)
   return {
-    status: result.status,
+    status: withActualImage(result, container),
     hasRun: hasRun(result),
     isReady: isReady && !isLeftBehind(result),
     ...(awaitsName && { awaitsName }),
@@ -67,6 +67,15 @@ export const toObservedReplica = (
     ...(container && { container }),
   }
 }
+
+/** A task names the image that it is to run, but its container may be of an older version. */
+const withActualImage = (
+  { task, decision, status }: PlannedTask & { status: TaskStatus },
+  container: ContainerInspect | undefined,
+): TaskStatus =>
+  container && decision.container?.specHash !== task.desired?.specHash
+    ? { ...status, image: container.Config.Image }
+    : status
 
 /** It runs in the namespaces of an owner that has stopped, or that is being replaced. */
 const isLeftBehind = ({ task, namespaceLoss, decision: { container } }: PlannedTask): boolean =>

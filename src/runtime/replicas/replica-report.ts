@@ -1,4 +1,4 @@
-import type { TaskStatus } from '../../spec/task/status.ts'
+import { isFinalState, type TaskStatus } from '../../spec/task/status.ts'
 import { LABEL } from '../labels.ts'
 import type { ObservedReplicas } from './observed-replicas.ts'
 import { replicaKey } from './rollout.ts'
@@ -22,6 +22,8 @@ export type ReplicaReport = {
   status: TaskStatus
   /** The best that any of its containers can offer for connections. */
   serves?: 'ready' | 'runs'
+  /** The container of an older version that does the work until this one is ready. */
+  predecessor?: { version: string; status: TaskStatus }
   trouble?: ReplicaFailure
   /** A user starts it again, so it waits for its jobs although it has run before. */
   awaitsDependencies?: boolean
@@ -41,8 +43,10 @@ export const toReplicaReports = ({
     if (!observed) continue
     const { status, container, isReady, awaitsName, hasRun, failure } = observed
     const lines = status.last_lines ?? []
-    const report = reports.get(replicaKey(replica)) ?? {
-      version: observed.version ?? container?.Config.Labels[LABEL.spec] ?? '',
+    const version = observed.version ?? container?.Config.Labels[LABEL.spec] ?? ''
+    const successor = reports.get(replicaKey(replica))
+    const report: ReplicaReport = successor ?? {
+      version,
       hasRun,
       // `up` returns when this is true, and by then the name must mean the new container.
       isReady: isReady && !awaitsName,
@@ -52,6 +56,10 @@ export const toReplicaReports = ({
         failure !== undefined && {
           trouble: { version: replica.spec.version, reason: failure, lines },
         }),
+    }
+    const isAtWork = replica.intent === 'keep' && container && !isFinalState(status.state)
+    if (successor && successor.serves !== 'ready' && isAtWork) {
+      successor.predecessor = { version, status }
     }
     if (container?.State.Running && replica.intent !== 'drain' && report.serves !== 'ready') {
       report.serves = isReady ? 'ready' : 'runs'

@@ -32,6 +32,11 @@ const healthEntries = {
   output: v.optional(v.pipe(v.string(), v.description('Output of the last failed health check.'))),
 }
 
+const crashLoopEntries = {
+  crashes: v.pipe(v.number(), v.description('How often it has crashed without recovering.')),
+  last_exit_at: timestamp,
+}
+
 const statusEntries = {
   name: v.string(),
   container: v.pipe(v.string(), v.description('The name of its container.')),
@@ -42,7 +47,13 @@ const statusEntries = {
     v.number(),
     v.integer(),
     v.minValue(0),
-    v.description('Restarts by this agent.'),
+    v.description('Restarts by its node since its last update.'),
+  ),
+  crash_loop: v.optional(
+    v.pipe(
+      v.strictObject(crashLoopEntries),
+      v.description('Present while it keeps crashing, also when it runs between two crashes.'),
+    ),
   ),
   last_reason: v.optional(
     v.pipe(
@@ -97,6 +108,7 @@ export const TolerantTaskStatusSchema = v.looseObject({
   state: v.string(),
   since: v.string(),
   restarts: v.optional(v.number()),
+  crash_loop: v.optional(v.looseObject({ ...crashLoopEntries, last_exit_at: v.string() })),
   health: v.optional(v.looseObject({ ...healthEntries, status: v.string(), since: v.string() })),
   next_try: v.optional(v.string()),
 })

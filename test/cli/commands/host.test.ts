@@ -118,16 +118,18 @@ describe('serfnode host', () => {
 })
 
 describe('serfnode ps on a host', () => {
-  test("uses the host's name and state for its node, and the words of host ls", async () => {
+  test("begins with the table of host ls, which stands for the host's node", async () => {
     const { stdout } = await run('ps')
-    assert.match(stdout, /^NODE .*\nh1 +drained /)
-    assert.ok(stdout.includes((await run('host', 'ls')).stdout))
+    assert.ok(stdout.startsWith((await run('host', 'ls')).stdout))
+    assert.equal(stdout, (await run('ps', '--services')).stdout)
     assert.doesNotMatch(stdout, /host-h1|gone|missing/)
   })
 
   test('keeps the names and states of the API in JSON', async () => {
-    const [{ node, phase }] = JSON.parse((await run('ps', '--json')).stdout)
-    assert.deepEqual([node, phase], ['host-h1', 'up'])
+    const [{ node, phase, replicas }, ...others] = JSON.parse((await run('ps', '--json')).stdout)
+    assert.deepEqual([node, phase, others], ['host-h1', 'up', []])
+    const [{ name, host, state }] = replicas
+    assert.deepEqual([name, host, state], ['shop/db.1', 'h3', 'unknown'])
     assert.deepEqual(JSON.parse((await run('ps', '--services', '--json')).stdout).hosts, HOSTS)
   })
 })

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { childState, formatChildReason } from '../../../src/cli/output/node-table.ts'
+import { formatChildReason } from '../../../src/cli/output/node-table.ts'
+import { taskState } from '../../../src/diagnosis/task-state.ts'
 import { toTaskStatus } from '../../../src/runtime/reconciler/task-status.ts'
 import { container } from '../../runtime/fixtures.ts'
 import { child, NOW, RUN } from '../../runtime/reconcile-input.ts'
@@ -21,13 +22,13 @@ const uncheckedChild = (hasPassedProbe: boolean) => {
 
 test('a child whose health check has not succeeded yet is shown as starting', () => {
   const status = uncheckedChild(false)
-  assert.equal(childState(status), 'starting')
+  assert.equal(taskState(status), 'starting')
   assert.match(formatChildReason(status, NOW), /health check has not succeeded yet/)
 })
 
 test('a child is shown as running as soon as it gets connections', () => {
   const status = uncheckedChild(true)
-  assert.deepEqual([childState(status), formatChildReason(status, NOW)], ['running', ''])
+  assert.deepEqual([taskState(status), formatChildReason(status, NOW)], ['running', ''])
 })
 
 test('the last line of a stopped child is not shown as the reason', () => {

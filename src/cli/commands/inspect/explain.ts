@@ -1,17 +1,29 @@
+import type { ReplicaView } from '../../../scheduler/placement-view.ts'
 import { CliError } from '../../cli-error.ts'
 import { argument, defineCommand, jsonOption } from '../../command.ts'
 import { requireHost } from '../../hosts/host-node.ts'
 import { formatAge } from '../../output/format.ts'
+import type { Machines } from '../../output/machines.ts'
 import { printable } from '../../output/printable.ts'
-import {
-  replicaHostName,
-  replicaName,
-  replicaReason,
-  replicaState,
-} from '../../output/replica-table.ts'
+import { toReplicaRow } from '../../output/replica-rows.ts'
 import { currentProjectName, matchReplicas } from '../../services/replicas.ts'
 
 type ExplainCommandOptions = { replica: string; json?: boolean }
+
+const explainReplica = (replica: ReplicaView, machines: Machines, nowMs: number): string[] => {
+  const { name, state, host, note } = toReplicaRow(replica, machines, nowMs)
+  const where = host === undefined ? '' : ` on ${host}`
+  const since = replica.since ? `, placed ${formatAge(nowMs - Date.parse(replica.since))} ago` : ''
+  const details = [
+    replica.why && `placement: ${replica.why}`,
+    note,
+    ...machines.hosts.map(({ id, name }) => replica.unfit[id] && `${name} ${replica.unfit[id]}`),
+  ]
+  return [
+    `${name}: ${state}${where}${since}`,
+    ...details.filter(Boolean).map((line) => `  ${line}`),
+  ]
+}
 
 export const explain = defineCommand<ExplainCommandOptions>({
   summary: 'show why a replica runs where it does',
@@ -22,7 +34,8 @@ export const explain = defineCommand<ExplainCommandOptions>({
   ],
   runsIn: 'anywhere',
   run: async ({ replica: name, json }, context) => {
-    const placement = await (await requireHost(context)).hosts()
+    const host = await requireHost(context)
+    const placement = await host.hosts()
     const replicas = matchReplicas(placement.replicas, name, await currentProjectName({}, context))
     if (replicas.length === 0) {
       throw new CliError('not-found', `there is no replica ${name}`, {
@@ -30,22 +43,10 @@ export const explain = defineCommand<ExplainCommandOptions>({
       })
     }
     if (json) context.out.line(JSON.stringify(replicas, null, 2))
-    for (const replica of json ? [] : replicas) {
-      const since = replica.since
-        ? `, placed ${formatAge(Date.now() - Date.parse(replica.since))} ago`
-        : ''
-      const lines = [
-        replica.why && `placement: ${replica.why}`,
-        replicaReason(replica),
-        ...placement.hosts.map(
-          ({ id, name }) => replica.unfit[id] && `${name} ${replica.unfit[id]}`,
-        ),
-      ]
-      const where = replica.host ? ` on ${replicaHostName(placement, replica)}` : ''
-      context.out.line(
-        printable(`${replicaName(replica)}: ${replicaState(replica)}${where}${since}`),
-      )
-      for (const line of lines) if (line) context.out.line(`  ${printable(line)}`)
+    else {
+      const machines = await host.machines(placement.hosts)
+      const lines = replicas.flatMap((replica) => explainReplica(replica, machines, Date.now()))
+      for (const line of lines) context.out.line(printable(line))
     }
     return 0
   },

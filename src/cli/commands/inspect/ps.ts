@@ -120,7 +120,7 @@ const printCluster = async (
 export const ps = defineCommand<PsCommandOptions>({
   summary: 'list the nodes of this engine, their children, and the replicas of services',
   description:
-    'Includes stopped nodes and children that are not created yet. If hosts share the services of Compose files, lists their replicas on all hosts. Inside a node, lists only that node. With --node, lists one node on any host of the cluster. With --cluster, lists all nodes of the cluster on all hosts, with the ports that they advertise; a node that does not answer within 5 s is listed with the reason.',
+    'Includes stopped nodes and children that are not created yet. On a host, lists all hosts and the replicas of Compose files, with the image and release that each one runs; with --json, the node of the host has them as replicas. Inside a node, lists only that node. With --node, lists one node on any host of the cluster. With --cluster, lists all nodes of the cluster on all hosts, with the ports that they advertise; a node that does not answer within 5 s is listed with the reason.',
   arguments: [],
   options: [
     anyNodeOption(),
@@ -139,8 +139,8 @@ export const ps = defineCommand<PsCommandOptions>({
     ['serfnode ps', 'all nodes and children, and why some do not run'],
     ['serfnode ps --cluster', 'the same for all hosts of the cluster'],
     [
-      `serfnode ps --json | jq '.[].children[] | select(.state == "backoff")'`,
-      'the children that keep failing',
+      `serfnode ps --json | jq '.[].replicas[]? | select(.state != "running")'`,
+      'the replicas on all hosts that do not run',
     ],
   ],
   runsIn: 'anywhere',
@@ -153,15 +153,13 @@ export const ps = defineCommand<PsCommandOptions>({
     if (nodes === undefined) {
       return runInNode(context.argv, { node, stdin: false, allowsRemoteNode: true }, context)
     }
-    if (json) context.out.line(JSON.stringify(nodes, null, 2))
+    const isHost = nodes.some(({ role, phase }) => role === HOST_ROLE && phase === 'up')
+    if (isHost && node === undefined) {
+      const { printNodesAndServices } = await import('../../services/print-services.ts')
+      await printNodesAndServices(nodes, json, context)
+    } else if (json) context.out.line(JSON.stringify(nodes, null, 2))
     else if (nodes.length === 0) context.err.line(NO_NODE)
-    else if (
-      node === undefined &&
-      nodes.some(({ role, phase }) => role === HOST_ROLE && phase === 'up')
-    ) {
-      await (await import('../../services/print-services.ts')).printNodesAndServices(nodes, context)
-    } else
-      context.out.write(renderNodes(await nameMachines(nodes, context), context.out, Date.now()))
+    else context.out.write(renderNodes(await nameMachines(nodes, context), context.out, Date.now()))
     return 0
   },
 })

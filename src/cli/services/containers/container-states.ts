@@ -1,10 +1,11 @@
 // What `compose ps` and `ls` list: the containers, and the replicas that have none which can be
 // seen, each with its state in Docker's words.
 
+import { taskState } from '../../../diagnosis/task-state.ts'
 import type { PlacementView, ReplicaView } from '../../../scheduler/placement-view.ts'
 import { isFinalState, type TaskStatus } from '../../../spec/task/status.ts'
 import { isHostReachable } from '../../hosts/engines.ts'
-import { replicaReason, replicaState } from '../../output/replica-table.ts'
+import { replicaReason } from '../../output/replica-table.ts'
 import { type ContainerSelection, isSelected, type ProjectContainer } from './project-containers.ts'
 
 /** Docker's states, and `unknown` for a replica on a host that cannot be asked. */
@@ -102,7 +103,7 @@ const missingContainerState = (
     return { state: 'unknown', status, exitCode: 0 }
   }
   if (task?.state === 'stopped') return { state: 'created', status: 'Created', exitCode: 0 }
-  const word = replicaState(replica)
+  const word = task ? taskState(task) : replica.stuck === undefined && !run ? 'moving' : 'waiting'
   const status = [`${word.charAt(0).toUpperCase()}${word.slice(1)}`, replicaReason(replica)]
     .filter(Boolean)
     .join(': ')
@@ -124,8 +125,11 @@ export const listContainerStates = (
 ): ListedContainer[] => {
   const existing = containers.map((container): ListedContainer => {
     const { project, service, host, summary } = container
-    const { status } = replicas.find((replica) => belongsTo(container, replica)) ?? {}
-    const task = status?.container === container.container ? status : undefined
+    const { predecessor, status } = replicas.find((replica) => belongsTo(container, replica)) ?? {}
+    // A successor that has no container yet goes by the name of its predecessor.
+    const task = [predecessor?.status, status].find(
+      (each) => each?.container === container.container,
+    )
     const health = containerHealth(container, task)
     const facts = containerState(container, task)
     return {

@@ -1,0 +1,104 @@
+import {
+  diagnoseReplica,
+  type ReplicaDiagnosis,
+  UNKNOWN,
+} from '../../diagnosis/replica-diagnosis.ts'
+import { taskState } from '../../diagnosis/task-state.ts'
+import type { ReplicaView } from '../../scheduler/placement-view.ts'
+import type { VersionView } from '../../scheduler/replica-details.ts'
+import { hostState, type Machines } from './machines.ts'
+import { formatChildReason, formatImage } from './node-table.ts'
+
+/** A replica as `ps` lists it, in the table and in JSON. What is not known is absent. */
+export type ReplicaRow = Partial<VersionView> & {
+  /** `shop/web.2`. */
+  name: string
+  project: string
+  service: string
+  number: number
+  state: string
+  container?: string
+  restarts?: number
+  /** When it entered its state. For one that runs, that is its last start. */
+  since?: string
+  /** The name of its host. */
+  host?: string
+  ports: readonly string[]
+  pending?: VersionView
+  /** Why it is in that state, and what is about to change. */
+  note?: string
+}
+
+export const replicaName = ({ project, service, number }: ReplicaView): string =>
+  `${project}/${service}.${number}`
+
+export const toReplicaRow = (
+  replica: ReplicaView,
+  machines: Machines,
+  nowMs: number,
+): ReplicaRow => {
+  const { project, service, number, version, release, pending, ports = [] } = replica
+  const diagnosis = diagnoseReplica(replica, machines.hosts)
+  const { state, host, status } = diagnosis
+  const image = replica.image || status?.image
+  const note = [
+    describeAbsence(replica, diagnosis, machines),
+    replica.stuck,
+    status && formatChildReason(status, nowMs),
+    describeSuccessor(replica, diagnosis, nowMs),
+  ]
+    .filter(Boolean)
+    .join('; ')
+  return {
+    name: replicaName(replica),
+    project,
+    service,
+    number,
+    state,
+    ...(image && { image }),
+    ...(version !== undefined && { version }),
+    ...(release !== undefined && { release }),
+    ...(status && { container: status.container, restarts: status.restarts, since: status.since }),
+    ...(host && { host: host.name }),
+    ports,
+    ...(pending && { pending }),
+    ...(note !== '' && { note }),
+  }
+}
+
+const describeAbsence = (
+  { stuck }: ReplicaView,
+  { state, host }: ReplicaDiagnosis,
+  machines: Machines,
+): string | undefined =>
+  state === UNKNOWN && host && stuck === undefined
+    ? `its host is ${hostState(machines, host)}`
+    : undefined
+
+const describeSuccessor = (
+  { pending, image }: ReplicaView,
+  { host, successor }: ReplicaDiagnosis,
+  nowMs: number,
+): string | undefined => {
+  if (!successor) return undefined
+  const changes = [
+    pending && `update to ${formatVersion(pending, image)}`,
+    successor.host && successor.host !== host && `move to ${successor.host.name}`,
+  ]
+  const { status } = successor
+  const progress = status && (formatChildReason(status, nowMs) || describeStart(taskState(status)))
+  const change = changes.filter(Boolean).join(' and ') || 'update'
+  return `pending ${change}${progress ? `: ${progress}` : ''}`
+}
+
+/** A successor that runs has not taken over yet. */
+const describeStart = (state: string): string => (state === 'running' ? 'starting' : state)
+
+/** Names the image only if it is not `currentImage`. */
+const formatVersion = (
+  { image, version, release }: VersionView,
+  currentImage: string | undefined,
+): string => {
+  const name = release === undefined ? `version ${version.slice(0, 6)}` : `release ${release}`
+  return image === currentImage ? name : `${name} (${formatImage(image)})`
+}

@@ -1,0 +1,97 @@
+// What a replica is doing, from the response of `GET /v1/hosts`. `ps`, `explain` and the dashboard
+// all show this diagnosis. The response may come from a node of an older release.
+import type { HostView, ReplicaView } from '../scheduler/placement-view.ts'
+import type { TaskStatus } from '../spec/task/status.ts'
+import { taskState } from './task-state.ts'
+
+export type ReplicaDiagnosis = {
+  /** A word of `taskState`, or `unknown`. */
+  state: string
+  /** Where its container is, or is going to be. */
+  host?: HostView | undefined
+  /** The container that `state` describes. Absent if there is none, or nothing is known of it. */
+  status?: TaskStatus | undefined
+  /** What is to take over from that container. It has no status before its host has begun. */
+  successor?: { host?: HostView | undefined; status?: TaskStatus | undefined }
+}
+
+type HostLookup = (id: string | undefined) => HostView | undefined
+
+/** Undefined if the rule does not apply. */
+type DiagnosisRule = (replica: ReplicaView, findHost: HostLookup) => ReplicaDiagnosis | undefined
+
+export const UNKNOWN = 'unknown'
+
+export const diagnoseReplica = (
+  replica: ReplicaView,
+  hosts: readonly HostView[],
+): ReplicaDiagnosis => {
+  const findHost: HostLookup = (id) => hosts.find((host) => host.id === id)
+  for (const rule of DIAGNOSIS_RULES) {
+    const diagnosis = rule(replica, findHost)
+    if (diagnosis) return diagnosis
+  }
+  const host = findHost(replica.host)
+  return { state: host && replica.stuck === undefined ? 'starting' : 'waiting', host }
+}
+
+/** Whether the host's reports about its replicas are current. */
+export const isHostReporting = ({ state }: HostView): boolean =>
+  state !== 'missing' && state !== 'gone'
+
+const servedByPredecessor: DiagnosisRule = ({ predecessor, host, status }, findHost) =>
+  predecessor && {
+    state: taskState(predecessor.status),
+    host: findHost(predecessor.host),
+    status: predecessor.status,
+    successor: { host: findHost(host), status },
+  }
+
+/** Only how a replica has ended stays true while its host is away. */
+const outOfSight: DiagnosisRule = ({ host: id, status, run }, findHost) => {
+  const host = findHost(id)
+  const hasEnded = status?.state === 'done' || status?.state === 'failed'
+  const isUnknown = run?.state === UNKNOWN || (host && !isHostReporting(host) && !hasEnded)
+  return isUnknown ? { state: UNKNOWN, host } : undefined
+}
+
+/** An older host reports that a container serves, but describes only the one that is to replace it. */
+const servedByUnreported: DiagnosisRule = ({ host: id, status, ready }, findHost) => {
+  if (!ready || !status || status.state === 'running' || status.state === 'done') return undefined
+  const host = findHost(id)
+  return { state: 'running', host, successor: { host, status } }
+}
+
+/** An update that stops the old container first has one status, which says what the new one waits for. */
+const awaitingUpdate: DiagnosisRule = (replica, findHost) => {
+  if (!replica.pending || !replica.status) return undefined
+  const { waiting_for, ...status } = replica.status
+  const host = findHost(replica.host)
+  const waiting: TaskStatus | undefined = waiting_for && {
+    ...status,
+    state: 'waiting',
+    waiting_for,
+    last_reason: undefined,
+    health: undefined,
+    crash_loop: undefined,
+    warnings: [],
+  }
+  return { state: taskState(status), host, status, successor: { host, status: waiting } }
+}
+
+/** A job need not listen on any port. */
+const reported: DiagnosisRule = ({ host, status, ready, run }, findHost) => {
+  if (!status) return undefined
+  const state = taskState(status)
+  const isStarting = state === 'running' && !ready && !run
+  return { state: isStarting ? 'starting' : state, host: findHost(host), status }
+}
+
+/** The first rule that applies decides. If none does, the replica has no container yet. */
+const DIAGNOSIS_RULES = [
+  servedByPredecessor,
+  outOfSight,
+  servedByUnreported,
+  awaitingUpdate,
+  reported,
+]
