@@ -9,6 +9,7 @@ import {
   formatDependency,
 } from './dependencies.ts'
 import { checkConstraints, DRAINED } from './filters.ts'
+import { canRunStable, findStableService } from './held-update.ts'
 import { type LocalRuns, toJobAssignment } from './jobs/job-assignment.ts'
 import { findSharedHookRoles } from './pre-start.ts'
 import {
@@ -60,6 +61,8 @@ const toAssignment = (
       deletion: hasDeletingDependents(serviceKey, view) ? 'later' : 'now',
     }
   }
+  const stable = findStableService(service, slots, context)
+  if (stable) return toHeldAssignment(serviceKey, service, stable, slots, context)
   const hooks = hasSharedInitHooks(spec.hooks) && {
     sharedHookRoles: findSharedHookRoles(slots, view),
   }
@@ -79,6 +82,25 @@ const toAssignment = (
     ...hooks,
     isStandby: slots.length > 0 && mayFailOverHere(service, view),
   }
+}
+
+/** The replicas that cannot run the stable version wait for what the update waits for. */
+const toHeldAssignment = (
+  serviceKey: string,
+  { spec: nextSpec }: ServiceRecord,
+  stable: ServiceRecord,
+  slots: readonly Slot[],
+  context: AssignmentContext,
+): ServiceAssignment => {
+  const stableSlots = slots.map((slot) => ({ ...slot, service: stable }))
+  const assignment = toAssignment(serviceKey, stable, stableSlots, context)
+  const waitingFor = { ...assignment.waitingFor }
+  for (const slot of slots) {
+    if (!waitingFor[slot.number] || canRunStable(slot, stable, context)) continue
+    const unmet = context.dependencies.unmet(slot).map(formatDependency)
+    waitingFor[slot.number] = unmet.length > 0 ? unmet : ['its update']
+  }
+  return { ...assignment, waitingFor, nextSpec }
 }
 
 /** Services are removed in the reverse order of their dependencies. */

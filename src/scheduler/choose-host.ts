@@ -23,6 +23,7 @@ import {
 import { buildSlots, type Slot } from './slots.ts'
 import { type ClusterState, hostName } from './state.ts'
 
+export const NO_QUORUM = 'needs more than half of the hosts to be reachable (on_cut: majority)'
 const MOVING_DATA_HINT = 'see "Moving a service with its data" in docs/guides/data.md'
 const MAX_LISTED_REJECTIONS = 5
 
@@ -60,9 +61,7 @@ const placeSingle = (slot: Slot, context: PlacementContext): void => {
 const chooseHost = (unit: PlacementUnit, context: PlacementContext): HostChoice => {
   const { slot, members, currentHosts } = unit
   const { state, liveness, loads } = context
-  if (lacksQuorum(slot, context)) {
-    return { blocked: 'needs more than half of the hosts to be reachable (on_cut: majority)' }
-  }
+  if (lacksQuorum(slot, context)) return { blocked: NO_QUORUM }
 
   const dataParts = members.flatMap((member) => locateData(member, context))
   const dataHosts = intersect(dataParts)

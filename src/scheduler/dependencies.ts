@@ -3,7 +3,7 @@
 import { isJob, type ServiceDependency } from '../spec/service/service-spec.ts'
 import { isFinalState } from '../spec/task/status.ts'
 import { findObstacle, type Obstacle } from './dependency-obstacles.ts'
-import type { LivenessMap } from './liveness.ts'
+import { isDown, type LivenessMap } from './liveness.ts'
 import {
   currentReport,
   groupByService,
@@ -12,7 +12,7 @@ import {
   type Slot,
   trustedReport,
 } from './slots.ts'
-import { type ServiceRecord, siblingServiceKey } from './state.ts'
+import { type Claim, type ServiceRecord, serviceRevision, siblingServiceKey } from './state.ts'
 import type { ClusterView } from './view.ts'
 
 export type DependencyCheck = ServiceDependency & {
@@ -44,18 +44,20 @@ export const formatDependency = ({ service, condition }: ServiceDependency): str
 export const createDependencyChecker = (view: ClusterView): DependencyChecker => {
   const { state, liveness } = view
   const slotsByService = groupByService(view.slots)
-  const results = new Map<string, DependencyCheck[]>()
+  const results = new Map<ServiceRecord, DependencyCheck[]>()
   /** Services from two Compose files may depend on each other. */
   const inProgress = new Set<string>()
 
-  const checkAll = (serviceKey: string): DependencyCheck[] => {
-    const dependent = state.services.get(serviceKey)
-    const known = results.get(serviceKey)
+  const checkAll = (
+    serviceKey: string,
+    dependent = state.services.get(serviceKey),
+  ): DependencyCheck[] => {
+    const known = dependent && results.get(dependent)
     if (known || !dependent) return known ?? []
     inProgress.add(serviceKey)
     const checks = dependent.spec.needs.map((need) => check(serviceKey, dependent, need))
     inProgress.delete(serviceKey)
-    results.set(serviceKey, checks)
+    results.set(dependent, checks)
     return checks
   }
 
@@ -73,7 +75,8 @@ export const createDependencyChecker = (view: ClusterView): DependencyChecker =>
     }
     const missing = slots.filter((slot) => !isMetFor(dependent, slot, need, liveness))
     if (missing.length === 0) return need
-    const blocks = findBlockedReplicas(dependent, need, slots, liveness)
+    const isProven = hasRunBefore(dependent, slotsByService.get(serviceKey) ?? [])
+    const blocks = isProven ? findBlockedReplicas(need, slots, liveness) : 'all'
     const isOptional = need.required === false
     if (!blocks && !isOptional) return need
     const obstacle =
@@ -93,9 +96,9 @@ export const createDependencyChecker = (view: ClusterView): DependencyChecker =>
   }
 
   const unmet = (slot: Slot): DependencyCheck[] =>
-    checkAll(slot.serviceKey).filter(
-      ({ blocks }) => blocks === 'all' || (blocks === 'resumed' && mayBeResumed(slot)),
-    )
+    checkAll(slot.serviceKey, slot.service)
+      .filter(({ blocks }) => blocks === 'all' || (blocks === 'resumed' && mayBeResumed(slot)))
+      .filter(({ obstacle }) => !(obstacle && isFailingOver(slot, liveness)))
 
   return {
     unmet,
@@ -120,14 +123,31 @@ const isMetFor = (
 ): boolean =>
   meetsCondition(slot, condition) && (!isJob(spec) || trustedReport(slot, liveness) !== undefined)
 
+/** A version need not have converged: some of its replicas may have no host. */
+const hasRunBefore = (service: ServiceRecord, slots: readonly Slot[]): boolean => {
+  if (isJob(service.spec)) return false
+  if (service.converged || service.isRollback) return true
+  return slots.some(({ claimants }) => claimants.some(({ claim }) => hasServed(claim, service)))
+}
+
+/** The claim of a host that has missed an edit may be from before a `down`. */
+const hasServed = ({ phase, revision, report }: Claim, service: ServiceRecord): boolean =>
+  phase === 'active' &&
+  revision === serviceRevision(service) &&
+  report?.version === service.spec.version &&
+  report.isReady
+
+/** It served on a host that is now down, so it does not wait for what only a user can repair. */
+const isFailingOver = ({ claimants, service, run }: Slot, liveness: LivenessMap): boolean =>
+  !run &&
+  claimants.some(({ host, claim }) => isDown(liveness.get(host)) && hasServed(claim, service))
+
 /** A version that has run before fails over without a later run of its job, and without lost hosts. */
 const findBlockedReplicas = (
-  { spec, converged, isRollback }: ServiceRecord,
   { condition }: ServiceDependency,
   slots: readonly Slot[],
   liveness: LivenessMap,
 ): DependencyCheck['blocks'] => {
-  if (isJob(spec) || !(converged || isRollback)) return 'all'
   if (slots.some(({ run }) => run)) return 'resumed'
   const canDoWithout =
     slots.some((slot) => meetsCondition(slot, condition)) ||

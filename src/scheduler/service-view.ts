@@ -7,10 +7,10 @@ import type { ReplicaFailure } from '../runtime/replicas/replica-report.ts'
 import { diffSpecs } from '../spec/service/diff-specs.ts'
 import { isOneOffSpec } from '../spec/service/service-spec.ts'
 import type { TaskStatus } from '../spec/task/status.ts'
-import { createDependencyChecker } from './dependencies.ts'
+import { createDependencyChecker, formatDependency } from './dependencies.ts'
 import { describeObstacle } from './dependency-obstacles.ts'
 import { determineStatus, failed, type ServiceState, type StatusContext } from './service-status.ts'
-import { groupByService, trustedReport } from './slots.ts'
+import { groupByService, type Slot, trustedReport } from './slots.ts'
 import { previousVersion, type ServiceRecord, splitServiceKey } from './state.ts'
 import { type ClusterView, servicesWithClaims } from './view.ts'
 
@@ -106,7 +106,23 @@ const toServiceView = (
     }),
     ...describeDependencies(serviceKey, service, context),
     ...(service.run && { run: service.run.id }),
-    replicas: reports.map(({ status, version }) => ({ ...status, ...(version && { version }) })),
+    replicas: slots.flatMap((slot) => describeReplica(slot, context) ?? []),
+  }
+}
+
+const describeReplica = (
+  slot: Slot,
+  { view, dependencies }: StatusContext,
+): ServiceView['replicas'][number] | undefined => {
+  const report = trustedReport(slot, view.liveness)
+  if (!report) return undefined
+  const { status, version } = report
+  // Its host runs the stable version while the update is held, and reports no wait.
+  const unmet = version === slot.service.rollbackTarget?.version ? dependencies.unmet(slot) : []
+  return {
+    ...status,
+    ...(version && { version }),
+    ...(unmet.length > 0 && { waiting_for: unmet.map(formatDependency) }),
   }
 }
 

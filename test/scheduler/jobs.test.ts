@@ -115,11 +115,16 @@ describe('a job', () => {
     assert.deepEqual([startsOf(sim, 'migrate'), sim.where('web').length], [[own], 1])
   })
 
-  test('goes to another host only with another up', () => {
+  test('goes to another host only with another up, once its own is removed', () => {
     const sim = deployed({ migrate: job('slow') })
     const [own, other] = hostsOf(sim)
     sim.host(own).kill()
     sim.run(15_000)
+    sim.up(other, { migrate: job('slow') })
+    sim.run(5_000)
+    sim.on(other, (table, view) => updateHostSpec(table, view, own, { forget: true }))
+    sim.run(5_000)
+    assert.deepEqual(startsOf(sim, 'migrate'), [own])
     sim.up(other, { migrate: job('slow') })
     sim.run(5_000)
     sim.host(own).boot()

@@ -21,6 +21,8 @@ export type AssignedNetwork = {
 /** What the scheduler has assigned to this host for one service. */
 export type ServiceAssignment = {
   spec: ServiceSpec
+  /** The version that follows `spec` once its dependencies are met. Its image is fetched in advance. */
+  nextSpec?: ServiceSpec
   /** The numbers of its replicas on this host. */
   numbers: readonly number[]
   /** Replicas up to this number may be updated. Absent: all of them. */

@@ -31,7 +31,8 @@ export const assignedImages = (assignments: HostAssignments): RequiredImage[] =>
   Object.values(assignments)
     .flatMap(({ services }) => Object.values(services))
     .filter(({ numbers, isStandby }) => numbers.length > 0 || isStandby)
-    .flatMap(({ spec }) => requiredImages(spec))
+    .flatMap(({ spec, nextSpec }) => (nextSpec ? [spec, nextSpec] : [spec]))
+    .flatMap((spec) => requiredImages(spec))
 
 /**
  * Reads volumes and images at most once a second, unless a container is gone or an image is

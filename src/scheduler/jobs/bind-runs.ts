@@ -2,9 +2,10 @@
 // so no failover, drain, rebalance or rollback can start a job.
 import { stableHash } from '../../lib/hash.ts'
 import { isJob, type ServiceSpec } from '../../spec/service/service-spec.ts'
-import { placeReplicas } from '../choose-host.ts'
+import { NO_QUORUM, placeReplicas } from '../choose-host.ts'
 import { DRAINED } from '../filters.ts'
-import { isDown, type LivenessMap } from '../liveness.ts'
+import { isBoundByQuorum } from '../groups/namespace-groups.ts'
+import { isDown, type LivenessMap, quorumMargin } from '../liveness.ts'
 import type { Slot } from '../slots.ts'
 import { type ClusterState, hostName, type RunBinding, type ServiceEdit } from '../state.ts'
 import type { ClusterView } from '../view.ts'
@@ -28,7 +29,7 @@ export const bindRuns = (
     if (!isJob(service.spec) || service.run) return [serviceKey, service]
     const bindings = slots
       .filter((slot) => slot.serviceKey === serviceKey)
-      .map((slot) => toBinding(slot, state, view.liveness))
+      .map((slot) => findUnknownBinding(slot, view) ?? toBinding(slot, state, view.liveness))
     const id = stableHash([view.self, nonce, serviceKey])
     return [serviceKey, { ...service, run: { id, bindings } }]
   })
@@ -36,13 +37,15 @@ export const bindRuns = (
 
 /** As in Compose, `up` waits for an unchanged job that is running, and `create` leaves one alone. */
 const joinCurrentRun = (edit: ServiceEdit, { state, slots }: ClusterView): ServiceEdit => {
+  const mayBeRunning = (slot: Slot): boolean =>
+    slot.run?.state === 'running' || isOnUnreachableHost(slot, state)
   const [serviceKey, service] = edit
   const { no_start, ...spec } = service.spec
   const run = state.services.get(serviceKey)?.run
   const current = slots.filter((slot) => slot.serviceKey === serviceKey)
   const joins =
     isUnchangedJob(spec, current) &&
-    current.every((slot) => (no_start ? slot.run?.record : slot.run?.state === 'running'))
+    current.every((slot) => (no_start ? slot.run?.record : mayBeRunning(slot)))
   return run && joins ? [serviceKey, { ...service, spec, run }] : edit
 }
 
@@ -51,8 +54,26 @@ const isUnchangedJob = (spec: ServiceSpec, current: readonly Slot[]): boolean =>
   current[0]?.service.spec.version === spec.version &&
   (spec.placement.is_global || current.length === spec.replicas)
 
+/** The run may have begun there, whether or not this host has heard of it. */
+const isOnUnreachableHost = ({ run, globalHost }: Slot, { hosts }: ClusterState): boolean =>
+  run?.state === 'unknown' && !globalHost && hosts.has(run.host ?? '')
+
+/** The next run goes to the host that may still have the last one, which ends that one first. */
+const findUnknownBinding = (
+  { key }: Slot,
+  { state, slots }: ClusterView,
+): RunBinding | undefined => {
+  const { run } = slots.find((slot) => slot.key === key && isOnUnreachableHost(slot, state)) ?? {}
+  if (!run?.host) return undefined
+  return { number: run.number, host: run.host, reason: 'its last run may not have ended there' }
+}
+
 const toBinding = (slot: Slot, state: ClusterState, liveness: LivenessMap): RunBinding => {
   const { number, target, owner, blocked } = slot
+  // A bound run is not given up with the quorum, and the larger side may start its own.
+  if (isBoundByQuorum(slot) && !slot.globalHost && quorumMargin(liveness) < 0) {
+    return { number, reason: NO_QUORUM }
+  }
   if (target) return { number, ...target }
   if (!owner) return { number, reason: blocked ?? 'no host that fits was ready' }
   if (isDown(liveness.get(owner.host))) {

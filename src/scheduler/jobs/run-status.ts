@@ -48,6 +48,7 @@ export const explainStalledRun = (run: RunStatus, { hosts }: ClusterState): stri
   if (run.state === 'unplaced') return `was not run: ${run.reason}`
   if (run.state !== 'unknown') return undefined
   const name = hosts.get(run.host ?? '')?.name
-  const cause = name === undefined ? 'its host was removed' : `${name} is unreachable`
-  return `outcome unknown: ${cause}; only serfnode up runs it again`
+  return name === undefined
+    ? 'outcome unknown: its host was removed; only serfnode up runs it again'
+    : `outcome unknown: ${name} is unreachable, and may still run it; wait for ${name}, or if it is gone for good: serfnode host rm ${name}`
 }
