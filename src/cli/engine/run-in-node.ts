@@ -10,6 +10,7 @@ import {
   type NodeOnEngine,
   selectRunningNode,
 } from './nodes.ts'
+import { watchedExec } from './watched-exec.ts'
 
 export const CLI_PATH = '/usr/local/bin/serfnode'
 const CAPTURE_TIMEOUT_MS = 10_000
@@ -94,7 +95,7 @@ export const runInNode = async (
   const { stdin } = options
   const docker = await context.docker()
   const { containerId, isRemote } = await chooseContainer(docker, argv, options)
-  const stream = await docker.execStream(containerId, {
+  const stream = await watchedExec(docker, containerId, {
     cmd: [CLI_PATH, ...(isRemote ? argv : stripNodeOption(argv))],
     env: [...terminalEnv(context), ...(stdin ? [] : [ENDS_WITH_STDIN])],
     ...(stdin ? { stdin: await readStdin(context.stdin) } : { holdsStdin: true }),

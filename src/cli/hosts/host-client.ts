@@ -7,6 +7,7 @@ import type { Docker } from '../../drivers/docker/client.ts'
 import type { HostView, PlacementView } from '../../scheduler/placement-view.ts'
 import type { ServiceView } from '../../scheduler/service-view.ts'
 import { CliError } from '../cli-error.ts'
+import { watchedExec } from '../engine/watched-exec.ts'
 import type { Machines } from '../output/machines.ts'
 
 const CALL_PATH = '/usr/lib/serfnode/call'
@@ -28,7 +29,7 @@ async function* callHost<Line = ProjectProgress>(
     signal,
   }: { method: 'GET' | 'POST'; path: string; body?: object; signal: AbortSignal },
 ): AsyncGenerator<Line, void, undefined> {
-  const { output, exitCode } = await docker.execStream(id, {
+  const { output, exitCode } = await watchedExec(docker, id, {
     cmd: [CALL_PATH, method, path, ...(body ? ['body'] : [])],
     ...(body ? { stdin: JSON.stringify(body) } : { holdsStdin: true }),
     signal,

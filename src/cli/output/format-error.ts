@@ -8,7 +8,8 @@ const HINTS_BY_CODE: Record<string, string> = {
   'DockerError unreachable':
     'start Docker, or choose another engine with DOCKER_HOST or: serfnode --host ssh://USER@HOST',
   'DockerError denied': 'run this as root, or let the user use Docker: usermod -aG docker USER',
-  'DockerError timeout': 'the Docker engine is busy or hangs; check it with: docker info',
+  'DockerError timeout':
+    'the Docker engine is busy or hangs; check it with: docker info; in a cluster, serfnode ps on another host shows what still runs here',
 }
 
 const findHint = (error: unknown): string | undefined => {

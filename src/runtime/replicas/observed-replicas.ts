@@ -1,6 +1,7 @@
 import type { ContainerInspect } from '../../drivers/docker/container-types.ts'
 import type { ContainerEndpoint } from '../../network/topology/topology.ts'
 import type { TaskStatus } from '../../spec/task/status.ts'
+import { findHostFault, type HostFault } from '../health/host-fault.ts'
 import { awaitsPostStart, findHookFailure } from '../hooks/hook-state.ts'
 import type { ImageFetchProgress } from '../images/image-fetcher.ts'
 import type { PlannedTask } from '../reconciler/plan-types.ts'
@@ -21,6 +22,8 @@ export type ObservedReplica = {
   awaitsDependencies?: boolean
   /** Why it will not become ready without help. */
   failure?: string
+  /** Present if the cause of `failure` is this host's. */
+  hostFault?: HostFault | undefined
   container?: ContainerInspect
 }
 
@@ -38,6 +41,8 @@ export type ObservedReplicas = {
   /** Why a network cannot be created on this host. */
   networkProblems: readonly string[]
 }
+
+type Failure = Pick<ObservedReplica, 'failure' | 'hostFault'>
 
 /** After this many consecutive failures a replica is not expected to recover by itself. */
 const MAX_FAILURES = 3
@@ -57,13 +62,14 @@ export const toObservedReplica = (
     image: ImageFetchProgress | undefined
   },
 ): ObservedReplica => {
-  const failure = image?.isStuck ? `could not get ${image.description}` : findFailure(result)
+  const failure =
+    findMissingImage(result, image) ?? findStartFailure(result) ?? findRunFailure(result)
   return {
     status: withActualImage(result, container),
     hasRun: hasRun(result),
     isReady: isReady && !isLeftBehind(result),
     ...(awaitsName && { awaitsName }),
-    ...(failure !== undefined && { failure }),
+    ...failure,
     ...(container && { container }),
   }
 }
@@ -88,25 +94,47 @@ const hasRun = ({ history, hookRecord, decision: { container } }: PlannedTask): 
   container?.status !== 'created' &&
   !(container && awaitsPostStart(container, hookRecord))
 
+const findMissingImage = (
+  { history }: PlannedTask,
+  fetch: ImageFetchProgress | undefined,
+): Failure | undefined => {
+  const missing = history.image.failures > 0 ? history.image.reason : undefined
+  const failure = fetch?.isStuck ? `could not get ${fetch.description}` : missing
+  return failure === undefined ? undefined : { failure, hostFault: 'image' }
+}
+
 /** Undefined if the replica is running, or may be soon. */
-const findFailure = (planned: PlannedTask): string | undefined => {
-  const { task, history, decision } = planned
-  const { state, container } = decision
-  const { reason, failures, image } = history
-  if (image.failures > 0) return image.reason
-  const blocked = findDependencyFailure(planned)
-  if (blocked !== undefined) return blocked
-  if (state === 'failed' || failures >= MAX_FAILURES) return reason
+const findStartFailure = (planned: PlannedTask): Failure | undefined => {
+  const failure = findDependencyFailure(planned) ?? findRepeatedFailure(planned)
+  if (failure === undefined) return undefined
+  const hostFault = findHostFault(failure)
+  if (!hostFault) return { failure }
+  // Unlike a crash, a fault of the host is over as soon as the container runs.
+  return isCurrent(planned) && planned.decision.container?.status === 'running'
+    ? undefined
+    : { failure, hostFault }
+}
+
+const findRepeatedFailure = ({ history, decision }: PlannedTask): string | undefined => {
+  const { reason, failures } = history
+  if (decision.state === 'failed' || failures >= MAX_FAILURES) return reason
   // Retrying does not free a port.
-  if (failures > 0 && PORT_CONFLICT.test(reason ?? '')) return reason
-  // The health of a container that is about to be replaced says nothing about its successor.
-  if (container?.specHash !== task.desired?.specHash) return undefined
+  return failures > 0 && PORT_CONFLICT.test(reason ?? '') ? reason : undefined
+}
+
+/** The health of a container that is about to be replaced says nothing about its successor. */
+const findRunFailure = (planned: PlannedTask): Failure | undefined => {
+  if (!isCurrent(planned)) return undefined
+  const { state, container } = planned.decision
   const hookFailure = findHookFailure(planned)
-  if (hookFailure) return hookFailure.reason
+  if (hookFailure) return { failure: hookFailure.reason }
   if (state !== 'running' || container?.health?.status !== 'unhealthy') return undefined
   const lastLine = container.health.output.split('\n').at(-1)
-  return `is unhealthy${lastLine ? `: ${lastLine}` : ''}`
+  return { failure: `is unhealthy${lastLine ? `: ${lastLine}` : ''}` }
 }
+
+const isCurrent = ({ task, decision }: PlannedTask): boolean =>
+  decision.container?.specHash === task.desired?.specHash
 
 /** While the old container of an update runs on, the status does not show that its task waits. */
 const findDependencyFailure = ({ task, decision }: PlannedTask): string | undefined => {

@@ -25,6 +25,8 @@ export type ReplicaReport = {
   /** The container of an older version that does the work until this one is ready. */
   predecessor?: { version: string; status: TaskStatus }
   trouble?: ReplicaFailure
+  /** A `HostFault`, if another host may not have that trouble. */
+  hostFault?: string
   /** A user starts it again, so it waits for its jobs although it has run before. */
   awaitsDependencies?: boolean
   /** For a job: the id of the run that it describes. The scheduler sets it. */
@@ -41,7 +43,7 @@ export const toReplicaReports = ({
   for (const replica of rollout.replicas) {
     const observed = replicas.get(replica.id)
     if (!observed) continue
-    const { status, container, isReady, awaitsName, hasRun, failure } = observed
+    const { status, container, isReady, awaitsName, hasRun, failure, hostFault } = observed
     const lines = status.last_lines ?? []
     const version = observed.version ?? container?.Config.Labels[LABEL.spec] ?? ''
     const successor = reports.get(replicaKey(replica))
@@ -55,6 +57,7 @@ export const toReplicaReports = ({
       ...(replica.intent === 'run' &&
         failure !== undefined && {
           trouble: { version: replica.spec.version, reason: failure, lines },
+          ...(hostFault && { hostFault }),
         }),
     }
     const isAtWork = replica.intent === 'keep' && container && !isFinalState(status.state)

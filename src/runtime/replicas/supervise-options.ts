@@ -37,6 +37,7 @@ export type SuperviseReplicasOptions = Pick<
   hookJournalFile: string
   canConnect(address: string, timeoutMs: number, signal: AbortSignal): Promise<boolean>
   onObserved(observed: ObservedReplicas): void
+  onPassFailed?(error: string): void
   log: Logger
   signal: AbortSignal
 }

@@ -292,6 +292,7 @@ const createReplicaSource = (
       if (await names.handOver(due)) wake()
     },
     onPassFailed: (error, earlierFailures) => {
+      options.onPassFailed?.(error)
       if (earlierFailures === 0) log.warn({ error }, 'could not reconcile the services; retrying')
     },
   }

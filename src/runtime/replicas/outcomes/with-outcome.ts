@@ -8,7 +8,7 @@ export const withOutcome = (
 ): ObservedReplica => {
   if (!outcome) return observed
   const { state, since, reason, exitCode } = outcome
-  const { failure: _, ...rest } = observed
+  const { failure: _, hostFault: _fault, ...rest } = observed
   const known = { version: outcome.version, hasRun: exitCode !== undefined }
   if (outcome.isResuming) {
     // The scheduler applies `depends_on` to a replica that has not run.
