@@ -126,8 +126,7 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
     advertisement: localNode.advertisement,
     isAgentRestart,
     remembered: isAgentRestart ? remembered.length : 0,
-    filterMember: partition.filterMember,
-    lost: partition.lost,
+    partition,
     onSecret: async (secret) => {
       releasePorts()
       channel.useSecret(secret?.secret)

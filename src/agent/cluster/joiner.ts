@@ -22,6 +22,8 @@ type JoinerOptions = {
   join(addresses: string[]): Promise<number>
   /** Members that disappeared without leaving. */
   lost(): readonly LostMember[]
+  /** The addresses of hosts that are gone for good, which are no seeds any more. */
+  departedAddresses(): readonly string[]
   /** Called when a peer cannot be joined, and with undefined once it can. */
   onProblem(peer: string, problem: string | undefined): void
   log: Logger
@@ -34,9 +36,10 @@ export const createJoiner = (options: JoinerOptions) => {
   const wake = createWaker()
   const tokenSeeds = configuredTokens(settings).flatMap((token) => decodeToken(token).seeds)
   let seeds: readonly Seed[] = tokenSeeds
+  const isExpected = (address: string): boolean => !options.departedAddresses().includes(address)
   return {
     /** The latest known seeds, those of the tokens first. */
-    seeds: (): readonly Seed[] => seeds,
+    seeds: (): readonly Seed[] => seeds.filter(({ address }) => isExpected(address)),
     /** Triggers an immediate join, for example because a missing member has answered. */
     now: wake.now,
     /** Runs until the signal aborts. */
@@ -64,7 +67,11 @@ export const createJoiner = (options: JoinerOptions) => {
             lookup: cachedLookup,
           })
           seeds = [...tokenSeeds, ...resolved.addresses.map((address) => ({ address }))]
-          return resolved
+          return {
+            ...resolved,
+            addresses: resolved.addresses.filter(isExpected),
+            remembered: resolved.remembered.filter(isExpected),
+          }
         },
         hasPeer: hasExplicitPeer(settings),
         wait: (ms, until) => wake.next(ms, until),

@@ -1,7 +1,6 @@
 import { existsSync } from 'node:fs'
-import type { Catalog, ListedMember } from '../../cluster/catalog/catalog.ts'
+import type { Catalog } from '../../cluster/catalog/catalog.ts'
 import { encodeTags, type NodeAdvertisement } from '../../cluster/catalog/tags.ts'
-import type { LostMember } from '../../cluster/join/join-targets.ts'
 import { fetchPorts } from '../../cluster/membership/fetch-ports.ts'
 import type { SerfUserMessage } from '../../cluster/membership/follow-serf.ts'
 import { queryMember } from '../../cluster/membership/query-member.ts'
@@ -27,6 +26,7 @@ import {
 import { createSerfSession } from '../serf/serf-session.ts'
 import type { EngineNodes } from './engine-nodes.ts'
 import { createJoiner } from './joiner.ts'
+import type { NodePartition } from './partition.ts'
 
 type MembershipOptions = {
   settings: Settings
@@ -38,10 +38,7 @@ type MembershipOptions = {
   isAgentRestart: boolean
   /** How many members the previous agent knew, or 0 if the node has just started. */
   remembered: number
-  /** Adjusts a listed member before it enters the catalog. */
-  filterMember(listed: ListedMember): ListedMember
-  /** Members that disappeared without leaving. */
-  lost(): readonly LostMember[]
+  partition: Pick<NodePartition, 'filterMember' | 'lost' | 'departedAddresses'>
   /** Called with the cluster secret as soon as it is known, or with undefined in insecure mode. */
   onSecret(secret: ClusterSecret | undefined): Promise<void>
   onWaiting(message: string): void
@@ -64,7 +61,7 @@ type MembershipOptions = {
 
 /** Makes this node a member: gets the secret, starts Serf, joins, and publishes tags and ports. */
 export const createMembership = (options: MembershipOptions) => {
-  const { settings, boot, catalog, engineNodes, log, signal } = options
+  const { settings, boot, catalog, engineNodes, partition, log, signal } = options
   let keys: readonly string[] | undefined
   let isFounder = false
   let hasLeft = false
@@ -91,8 +88,8 @@ export const createMembership = (options: MembershipOptions) => {
     isAgentRestart: options.isAgentRestart,
     isFounder: () => isFounder,
     started: () => Number(options.advertisement().timestamp),
-    apply: (members) => catalog.apply(members.map(options.filterMember)),
-    update: (names, members) => catalog.update(names, members.map(options.filterMember)),
+    apply: (members) => catalog.apply(members.map(partition.filterMember)),
+    update: (names, members) => catalog.update(names, members.map(partition.filterMember)),
     // A restarted agent knows no members yet, and Serf may have died along with the previous agent.
     othersAlive: () =>
       catalog.snapshot().version === 0 ? options.remembered : countOtherAlive(catalog, boot.id),
@@ -130,7 +127,8 @@ export const createMembership = (options: MembershipOptions) => {
     signal,
     up: up.promise,
     join: (addresses) => session.join(addresses),
-    lost: options.lost,
+    lost: partition.lost,
+    departedAddresses: partition.departedAddresses,
     onProblem: options.onPeerProblem,
   })
   const fetchAllPorts = (): Promise<void> =>
@@ -165,6 +163,9 @@ export const createMembership = (options: MembershipOptions) => {
       return serializeWrite(() => writeKeys(next))
     },
     joinNow: joiner.now,
+    /** Makes Serf list a failed member as left, on all nodes. */
+    forceLeave: (id: string): Promise<void> =>
+      session.withConnection((serf) => serf.forceLeave(id)),
     /** Leaves the cluster until the agent starts again. */
     leave: async (): Promise<void> => {
       await up.promise

@@ -1,5 +1,6 @@
 import type { Catalog } from '../../cluster/catalog/catalog.ts'
 import type { LostMember } from '../../cluster/join/join-targets.ts'
+import type { DepartureTest } from '../../cluster/partition/departed-members.ts'
 import { createFlapFilter } from '../../cluster/partition/flap-filter.ts'
 import type { KnownMember } from '../../cluster/partition/known-members.ts'
 import { createMemberTracker } from '../../cluster/partition/member-tracker.ts'
@@ -78,6 +79,11 @@ export const createNodePartition = (options: NodePartitionOptions) => {
     known: (): Iterable<KnownMember> => tracker.known().values(),
     /** Members that disappeared without leaving. */
     lost: (): LostMember[] => tracker.lost(),
+    departedAddresses: tracker.departedAddresses,
+    /** Keeps the members that pass the test out of partitions, joins and key rotations. */
+    setDeparted: (hasDeparted: DepartureTest): void => {
+      if (tracker.setDeparted(hasDeparted)) watcher.wake()
+    },
     onSerfLine: watcher.onSerfLine,
     /** Like the catalog's `markDead`: the local engine saw the nodes at these addresses exit. */
     markDead: (addresses: readonly string[], diedAt: number): void => {

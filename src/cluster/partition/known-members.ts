@@ -14,6 +14,8 @@ export type KnownMember = Readonly<
      * down.
      */
     isWitnessed: boolean
+    /** Its host is gone for good. Such a member is saved, but is not among the known members. */
+    hasDeparted?: boolean
   }
 >
 

@@ -4,7 +4,8 @@ import type { Logger } from '../../lib/log.ts'
 import { monotonicNow } from '../../lib/time.ts'
 import { matchesAddress } from '../catalog/address.ts'
 import type { Catalog, CatalogSnapshot, Member } from '../catalog/catalog.ts'
-import type { LostMember } from '../join/join-targets.ts'
+import { gossipAddress, type LostMember } from '../join/join-targets.ts'
+import { type DepartureTest, updateDepartedMembers } from './departed-members.ts'
 import {
   type KnownMember,
   type KnownMembers,
@@ -36,7 +37,10 @@ export const createMemberTracker = (options: MemberTrackerOptions) => {
   const saveWaker = createWaker()
   const deaths: { addresses: readonly string[]; diedAt: number }[] = []
   const startedAt = monotonicNow()
-  let known = restoreKnownMembers(options.remembered, { ...options, now: startedAt })
+  const expected = options.remembered.filter((member) => !member.hasDeparted)
+  let known = restoreKnownMembers(expected, { ...options, now: startedAt })
+  let departed = options.remembered.filter((member) => member.hasDeparted)
+  let hasDeparted: DepartureTest | undefined
   let lastSnapshot: CatalogSnapshot | undefined
 
   const isDead = ({ tags, ...address }: Pick<Member, 'addr' | 'port' | 'tags'>): boolean =>
@@ -50,14 +54,20 @@ export const createMemberTracker = (options: MemberTrackerOptions) => {
     // There is nothing to learn before the first member list or while Serf is down.
     if (snapshot === lastSnapshot || snapshot.version === 0 || snapshot.stale) return known
     lastSnapshot = snapshot
-    known = updateKnownMembers(known, snapshot.members, {
-      self,
-      startedAt,
-      isDead,
-      now: monotonicNow(),
-    })
+    const now = monotonicNow()
+    known = updateKnownMembers(known, snapshot.members, { self, startedAt, isDead, now })
+    dropDeparted()
     saveWaker.now()
     return known
+  }
+  /** Returns whether a member has newly departed. */
+  const dropDeparted = (): boolean => {
+    const before = new Set(departed.map(({ id }) => id))
+    const { members } = catalog.snapshot()
+    departed = updateDepartedMembers(departed, { known, members, hasDeparted, now: monotonicNow() })
+    const ids = new Set(departed.map(({ id }) => id))
+    if (ids.size > 0) known = new Map([...known].filter(([id]) => !ids.has(id)))
+    return [...ids].some((id) => !before.has(id))
   }
 
   return {
@@ -74,6 +84,15 @@ export const createMemberTracker = (options: MemberTrackerOptions) => {
       [...refresh().values()].flatMap(({ addr, port, lostAt }) =>
         lostAt === undefined ? [] : [{ addr, port, lostAt }],
       ),
+    /** The gossip addresses of the members whose hosts are gone for good. */
+    departedAddresses: (): string[] => departed.map(gossipAddress),
+    /** Returns whether a member has newly departed. */
+    setDeparted: (test: DepartureTest): boolean => {
+      hasDeparted = test
+      const hasChanged = dropDeparted()
+      if (hasChanged) saveWaker.now()
+      return hasChanged
+    },
     /** Like the catalog's `markDead`: the local engine saw the nodes at these addresses exit. */
     markDead: (addresses: readonly string[], diedAt: number): void => {
       deaths.push({ addresses, diedAt })
@@ -83,8 +102,9 @@ export const createMemberTracker = (options: MemberTrackerOptions) => {
     /** Saves the members for the next start, until the signal aborts. Never saves an empty list. */
     persist: async (): Promise<void> => {
       for (let saved = ''; !signal.aborted; await saveWaker.next(SAVE_INTERVAL_MS, signal)) {
-        const text = serializePeers(refresh().values())
-        if (known.size === 0 || text === saved) continue
+        const members = [...refresh().values(), ...departed]
+        const text = serializePeers(members)
+        if (members.length === 0 || text === saved) continue
         try {
           await options.save(text)
           saved = text
