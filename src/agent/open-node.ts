@@ -8,9 +8,10 @@ import { makeReachableAtStartup } from '../network/advertise/make-reachable.ts'
 import { relayName } from '../network/advertise/relay/relay-container.ts'
 import type { Settings } from '../spec/types.ts'
 import { toAdvertiseOptions, toHelperEngine } from './network/advertise-context.ts'
-import { connectLocalEngine, loadBoot, NO_SOCKET } from './node/local-node.ts'
+import { connectLocalEngine, describeMachine, loadBoot, NO_SOCKET } from './node/local-node.ts'
 import { SHARED_DIR } from './node/paths.ts'
-import { readSavedRole } from './node/saved-role.ts'
+import { readSavedRole, resumeRole } from './node/saved-role.ts'
+import { DAMAGE_TOPIC, watchDamagedFiles } from './node/state-files.ts'
 import { createStatusFile } from './node/status.ts'
 
 type OpenNodeOptions = {
@@ -23,6 +24,7 @@ type OpenNodeOptions = {
 
 /** The first step of startup: finds the engine, loads the node's identity and creates its status. */
 export const openNode = async ({ settings, warnings, log, signal }: OpenNodeOptions) => {
+  const damagedFiles = watchDamagedFiles(log)
   const containerId = await getSelfContainerId()
   const engine = await connectLocalEngine(settings, containerId, { log, signal })
   const { boot, isAgentRestart, ...advertised } = await loadBoot(settings, {
@@ -41,7 +43,8 @@ export const openNode = async ({ settings, warnings, log, signal }: OpenNodeOpti
     reach: (name) =>
       makeReachableAtStartup(toAdvertiseOptions({ settings, engine, name, log, signal })),
   })
-  const savedRole = await readSavedRole()
+  const machine = await describeMachine(boot)
+  const savedRole = resumeRole(await readSavedRole(), machine)
   const localNode = createLocalNodeState(settings, { ...boot, ...savedRole })
   const needs = [...new Set(settings.children.flatMap((child) => [...child.needs, ...child.wants]))]
   const status = createStatusFile(
@@ -63,6 +66,10 @@ export const openNode = async ({ settings, warnings, log, signal }: OpenNodeOpti
   // Set by topic, because these warnings can be resolved while the node runs.
   status.setWarning('networks', advertised.warnings.join('; ') || undefined)
   for (const warning of status.current().warnings) log.warn({}, warning)
+  void damagedFiles.run(
+    (current) => status.setWarning(DAMAGE_TOPIC, current.join('; ') || undefined),
+    signal,
+  )
   await mkdir(SHARED_DIR, { recursive: true })
   return {
     engine,

@@ -43,6 +43,15 @@ export const StoredServiceSchema = v.object({
 /** The omitted fields are only displayed, and no reason to ignore a whole host. */
 const StoredStatusSchema = v.omit(TolerantTaskStatusSchema, ['restarts', 'last_reason', 'next_try'])
 
+const StoredServiceTombstoneSchema = v.object({
+  wishes: StoredServiceSchema.entries.wishes,
+  spec: v.optional(v.never()),
+  home: v.optional(v.never()),
+})
+
+export const isServiceTombstone = (stored: unknown): boolean =>
+  v.is(StoredServiceTombstoneSchema, stored)
+
 const StoredClaimSchema = v.object({
   phase: v.picklist(Object.values(STORED_PHASES)),
   born: FiniteNumberSchema,

@@ -4,7 +4,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { Catalog } from '../../cluster/catalog/catalog.ts'
 import type { ProbeResults } from '../../cluster/rpc/prober.ts'
-import { openTable } from '../../cluster/store/table-file.ts'
+import { openTable, readTableFile } from '../../cluster/store/table-file.ts'
 import { wakeOnDockerEvent } from '../../drivers/docker/wake-on-event.ts'
 import { createWaker } from '../../lib/async.ts'
 import type { Logger } from '../../lib/log.ts'
@@ -27,6 +27,8 @@ import {
   type ServiceView,
   toServiceViews,
 } from '../../scheduler/service-view.ts'
+import { SCHEDULER_RETENTION } from '../../scheduler/storage/retention.ts'
+import { keepUsableEntries } from '../../scheduler/storage/usable-entries.ts'
 import { type ClusterView, isSyncing } from '../../scheduler/view.ts'
 import type { Settings } from '../../spec/types.ts'
 import type { PeerChannel } from '../cluster/peer-channel.ts'
@@ -84,7 +86,9 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
   // The network's id is a stable fallback: it outlives a node without a volume, and a cloned machine has another.
   const self = store.current().id ?? (await docker.inspectNetwork(REPLICA_NETWORK)).Id.slice(0, 12)
   const [table, staticFacts] = await Promise.all([
-    openTable(CLUSTER_STATE_FILE, self),
+    readTableFile(CLUSTER_STATE_FILE, keepUsableEntries).then((file) =>
+      openTable(file, self, { retention: SCHEDULER_RETENTION }),
+    ),
     readStaticFacts(docker, boot),
     store.change({ id: self }),
   ])
@@ -92,7 +96,7 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
   const schedule = createScheduler({ self, table, hasPeer })
   const engines = createHostEngines({ ...options, socketPath })
   const wake = createWaker()
-  const saved = createStateDecoder()(table.all())
+  const saved = createStateDecoder()(table.records())
   const legacy = await openHostLegacy({ saved, gateway: net.gateway, onLoaded: wake.now })
   const network = await openHostNetwork({
     ...options,

@@ -35,7 +35,7 @@ export const CLOSED_SCREEN: PeerScreen = { ...OPEN_SCREEN, sources: () => [] }
 
 type PeerScreenOptions = {
   self: string
-  table: Pick<Table, 'all' | 'get'>
+  table: Pick<Table, 'records' | 'get'>
   catalog: Pick<Catalog, 'snapshot'>
   /** Whether this host still waits for the first records from a peer. */
   isSyncing(): boolean
@@ -50,7 +50,7 @@ export const createPeerScreen = ({
   const decodeState = createStateDecoder()
   // Not the scheduler's view: a removal and the secrets set after it may arrive in one response.
   const readHostSpecs = () =>
-    decodeState(table.all().filter(({ key }) => key.startsWith(hostSpecCodec.prefix)))
+    decodeState(table.records().filter(({ key }) => key.startsWith(hostSpecCodec.prefix)))
 
   return {
     sources: (tableName, members) => {

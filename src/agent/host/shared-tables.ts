@@ -1,7 +1,7 @@
 import type { Catalog } from '../../cluster/catalog/catalog.ts'
 import { createKv } from '../../cluster/store/kv.ts'
 import { followPeers, peersToFollow } from '../../cluster/store/replication.ts'
-import { openTable, type PersistedTable } from '../../cluster/store/table-file.ts'
+import { openTable, type PersistedTable, readTableFile } from '../../cluster/store/table-file.ts'
 import { runOnEachChange } from '../../lib/async.ts'
 import { describeError } from '../../lib/errors.ts'
 import { createNotifier } from '../../lib/feed.ts'
@@ -24,6 +24,7 @@ type SharedTablesOptions = {
 
 /** Each save slows the engine, which uses the same disk. A user's change is saved at once, elsewhere. */
 const SAVE_INTERVAL_MS = 1_000
+const PURGE_INTERVAL_MS = 3_600_000
 const MAX_RESPONSE_BYTES = 128 * 1024 * 1024
 
 /** The tables that this node replicates. A table that nobody has written to costs nothing. */
@@ -65,13 +66,23 @@ export const createSharedTables = async (options: SharedTablesOptions) => {
       table,
       signal,
     })
+    const reportSaving = async (saving: Promise<void>): Promise<void> => {
+      const problem = await saving.then(() => undefined, describeError)
+      onProblem(name, problem && `cannot save records: ${problem}`)
+    }
+    const purgeRegularly = async (): Promise<void> => {
+      for (;;) {
+        await pause(PURGE_INTERVAL_MS, signal)
+        if (signal.aborted) return
+        await reportSaving(table.purge())
+      }
+    }
     const advertiseAndSave = async (): Promise<void> => {
-      if (tags[name] !== tag && table.all().length > 0) {
+      if (tags[name] !== tag && !table.isEmpty()) {
         tags = { ...tags, [name]: tag }
         options.onTables(tags)
       }
-      const problem = await table.save().then(() => undefined, describeError)
-      onProblem(name, problem && `cannot save records: ${problem}`)
+      await reportSaving(table.save())
       if (tags[name] !== undefined) await pause(SAVE_INTERVAL_MS, signal)
     }
     const updatePeers = (): void => {
@@ -82,13 +93,14 @@ export const createSharedTables = async (options: SharedTablesOptions) => {
       follow(peersToFollow(boot.id, ids))
     }
     await Promise.all([
+      purgeRegularly(),
       runOnEachChange(table.changes(signal), advertiseAndSave),
       runOnEachChange(catalog.changes(signal), updatePeers),
       runOnEachChange(screenChanges.changes(signal), updatePeers),
     ])
   }
 
-  const kv = await openTable(KV_FILE, boot.name)
+  const kv = await openTable(await readTableFile(KV_FILE), boot.name)
   return {
     kv: createKv(kv),
     table: (name: string, peer?: string) => {

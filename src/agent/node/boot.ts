@@ -1,8 +1,11 @@
 import { randomBytes } from 'node:crypto'
 import { uptime } from 'node:os'
+import * as v from 'valibot'
 import { newMemberId } from '../../cluster/membership/member-name.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
-import { readFileIfExists, saveJson } from '../../lib/files.ts'
+import { saveJson } from '../../lib/files.ts'
+import { partlyChecked } from '../../lib/json-schemas.ts'
+import { readStateFile, type StateFile, salvageWhole } from '../../lib/state-file.ts'
 import type { Advertisement } from '../../network/advertise/advertisement.ts'
 import { BOOT_FILE } from './paths.ts'
 
@@ -27,10 +30,15 @@ export type BootRecord = Advertisement & {
   isRenamed?: boolean
 }
 
-export const readBoot = async (): Promise<BootRecord | undefined> => {
-  const text = await readFileIfExists(BOOT_FILE)
-  return text === undefined ? undefined : (JSON.parse(text) as BootRecord)
-}
+const BootSchema = partlyChecked<BootRecord>(
+  v.object({
+    ...v.entriesFromList(['id', 'name', 'cluster', 'role', 'rpcAuth', 'serf_ip'], v.string()),
+    ...v.entriesFromList(['serf_port', 'bind_port', 'rpc_port', 'peer_port'], v.number()),
+  }),
+)
+
+export const readBoot = (path = BOOT_FILE): Promise<StateFile<BootRecord>> =>
+  readStateFile(path, salvageWhole(BootSchema))
 
 /** Reads the boot record of the node in another container. Rejects if it cannot be read now. */
 export const readContainerBoot = async (

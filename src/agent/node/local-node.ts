@@ -1,4 +1,5 @@
-import { access, constants } from 'node:fs/promises'
+import { access, constants, rm } from 'node:fs/promises'
+import * as v from 'valibot'
 import { defaultNodeName, expandHostPlaceholder } from '../../cluster/membership/member-name.ts'
 import { connectDocker, type Docker } from '../../drivers/docker/client.ts'
 import type { ContainerInspect } from '../../drivers/docker/container-types.ts'
@@ -7,15 +8,19 @@ import { isDockerError } from '../../drivers/docker/errors.ts'
 import { inspectWithNetwork } from '../../drivers/docker/inspect.ts'
 import { getSelfContainerId } from '../../drivers/docker/self-container.ts'
 import { describeError, SerfnodeError } from '../../lib/errors.ts'
-import { readFileIfExists, writeAtomic } from '../../lib/files.ts'
+import { writeAtomic } from '../../lib/files.ts'
+import { partlyChecked } from '../../lib/json-schemas.ts'
 import type { Logger } from '../../lib/log.ts'
+import { type Machine, readHardwareId } from '../../lib/machine.ts'
+import { readStateFile, salvageWhole } from '../../lib/state-file.ts'
 import { pause } from '../../lib/time.ts'
 import type { AdvertiseResult } from '../../network/advertise/advertisement.ts'
 import type { LocalDnsNode } from '../../network/dns/local-names.ts'
 import { swarmTaskSlot } from '../../runtime/swarm-task.ts'
 import type { Settings } from '../../spec/types.ts'
+import { stopSerf } from '../serf/serf-service.ts'
 import { type BootRecord, createBoot, readBoot, saveBoot } from './boot.ts'
-import { LOGIN_FILES, OWN_INSPECT_FILE } from './paths.ts'
+import { LOGIN_FILES, OWN_INSPECT_FILE, SERF_CONFIG_FILE } from './paths.ts'
 
 class NodeError extends SerfnodeError<'no-address'> {}
 
@@ -75,13 +80,25 @@ export const connectLocalEngine = async (
       }
       if (!hasWarned)
         log.warn({ error: describeError(error) }, 'the Docker engine does not answer, trying again')
-      const saved = await readFileIfExists(OWN_INSPECT_FILE)
-      if (saved !== undefined) return { docker, socketPath, inspect: JSON.parse(saved) }
+      const saved = await readOwnInspect()
+      if (saved) return { docker, socketPath, inspect: saved }
       await pause(1_000, signal)
       signal.throwIfAborted()
     }
   }
 }
+
+const InspectSchema = partlyChecked<ContainerInspect>(
+  v.object({
+    Id: v.string(),
+    ...v.entriesFromList(['Config', 'HostConfig', 'NetworkSettings', 'State'], v.object({})),
+  }),
+)
+
+export const readOwnInspect = async (
+  path = OWN_INSPECT_FILE,
+): Promise<ContainerInspect | undefined> =>
+  (await readStateFile(path, salvageWhole(InspectSchema))).content
 
 /** Drops the environment, which may hold secrets. */
 const inspectWithoutEnv = async (docker: Docker, id: string): Promise<ContainerInspect> => {
@@ -104,6 +121,13 @@ export const describeLocalNode = (
   if (service_ip !== undefined || !address) return { name, address: service_ip ?? serf_ip }
   return { id, name, address }
 }
+
+/** Only an address at which other hosts reach the node belongs to the machine. */
+export const describeMachine = async ({ host, reach, serf_ip }: BootRecord): Promise<Machine> => ({
+  hardware: await readHardwareId(),
+  name: host,
+  address: reach === 'hosts' ? serf_ip : undefined,
+})
 
 /** Inspects this node's container again. */
 export const refreshLocalEngine = async (engine: LocalEngine): Promise<LocalEngine> => ({
@@ -136,9 +160,14 @@ export const loadBoot = async (
   /** Releases the ports that are reserved for Serf and the peer channel until they listen. */
   releasePorts(): void
 }> => {
-  const existing = await readBoot()
+  const { content: existing, isDamaged } = await readBoot()
   if (existing)
     return { boot: existing, isAgentRestart: true, warnings: [], releasePorts: () => {} }
+  if (isDamaged) {
+    // Serf still runs as the member whose name and RPC key are lost.
+    await stopSerf()
+    await rm(SERF_CONFIG_FILE, { force: true })
+  }
   const startedAt = now()
   const hostName = await host()
   const { node_name, cluster, role } = settings
@@ -160,6 +189,7 @@ export const loadBoot = async (
     role,
     serf_ip,
     ...(hostName && { host: hostName }),
+    ...(isDamaged && { isRenamed: true }),
   }
   const boot = createBoot(fields, startedAt)
   await saveBoot(boot)

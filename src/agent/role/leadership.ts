@@ -35,7 +35,7 @@ export const createLeadership = (options: LeadershipOptions) => {
 
   const claim = async (epoch: number | undefined): Promise<void> => {
     claimedEpoch = epoch
-    await saveRole({ lead: epoch }).catch((error: unknown) => {
+    await saveRole({ lead: epoch, machine: savedRole.machine }).catch((error: unknown) => {
       log.warn(
         { error: describeError(error) },
         'could not save the leader claim: a restart of this node will forget it',

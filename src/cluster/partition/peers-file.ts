@@ -1,13 +1,14 @@
 import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import * as v from 'valibot'
-import { readFileIfExists, writeDurable } from '../../lib/files.ts'
+import { writeDurable } from '../../lib/files.ts'
+import { readStateFile, salvageItems } from '../../lib/state-file.ts'
 import { isNodeAddress } from '../catalog/address.ts'
 import { isMemberName } from '../catalog/fields.ts'
 import { STATE_DIR } from '../secret/secret-file.ts'
 import { type KnownMember, MAX_LOST_MEMBERS } from './known-members.ts'
 
-const PEERS_FILE = 'peers.json'
+export const PEERS_FILE = 'peers.json'
 
 /** The tags that are needed to reach a member's peer channel. */
 const SAVED_TAGS = ['name', 'timestamp', 'peer_port']
@@ -35,19 +36,12 @@ const SavedPeerSchema = v.object({
   isWitnessed: v.fallback(v.boolean(), false),
 })
 
-/** Reads the last known members. A damaged file counts as empty, and a damaged entry is skipped. */
+const isSavedPeer = (entry: unknown): entry is object => v.is(SavedPeerSchema, entry)
+
+/** Reads the last known members. Without them, the seeds and the engine still lead to the cluster. */
 export const readPeers = async (dir = STATE_DIR): Promise<KnownMember[]> => {
-  try {
-    const entries: unknown = JSON.parse((await readFileIfExists(join(dir, PEERS_FILE))) ?? '[]')
-    if (!Array.isArray(entries)) return []
-    return entries.slice(0, MAX_LOST_MEMBERS).flatMap((entry) => {
-      const result = v.safeParse(SavedPeerSchema, entry)
-      return result.success ? [result.output] : []
-    })
-  } catch {
-    // The file only helps to find the cluster again. The seeds and the engine still work without it.
-    return []
-  }
+  const { content = [] } = await readStateFile(join(dir, PEERS_FILE), salvageItems(isSavedPeer))
+  return content.slice(0, MAX_LOST_MEMBERS).map((entry) => v.parse(SavedPeerSchema, entry))
 }
 
 /** Renders peers.json. The output is stable, so comparing it detects changes worth saving. */

@@ -12,10 +12,10 @@ const MAX_VALUE_BYTES = 64 * 1024
 const [MAX_KEYS, MAX_TOTAL_BYTES] = [10_000, 8 * 1024 * 1024]
 
 /** The key-value store for users: string values in a replicated table. */
-export const createKv = (table: PersistedTable) => {
+export const createKv = (table: Omit<PersistedTable, 'purge'>) => {
   const list = (prefix = ''): KvItem[] =>
     table
-      .all()
+      .records()
       .flatMap(({ key, value, epoch, by }) =>
         typeof value === 'string' && key.startsWith(prefix) ? { key, value, epoch, by } : [],
       )

@@ -1,37 +1,80 @@
 import { randomBytes } from 'node:crypto'
 import { createSerialQueue } from '../../lib/async.ts'
-import { SerfnodeError } from '../../lib/errors.ts'
-import { readFileIfExists, writeDurable } from '../../lib/files.ts'
-import { isTableEntry, type TableEntry } from './entry.ts'
+import { readStateFile, STATE_FORMAT, writeStateFile } from '../../lib/state-file.ts'
+import type { TableEntry } from './entry.ts'
+import { isTombstone, KEEP_VALUES, type Retention } from './retention.ts'
+import { type EntryFilter, type StoredTable, salvageRecords } from './stored-table.ts'
 import { createTable, type Table } from './table.ts'
+import { openTombstoneArchive, SEGMENT_SIZE } from './tombstone-archive.ts'
 
-class TableError extends SerfnodeError<'newer'> {}
+export type PersistedTable = Table & {
+  /** Resolves once the table's current contents are on disk. */
+  save(): Promise<void>
+  /** Drops what has expired, from memory and from the disk. */
+  purge(): Promise<void>
+}
 
-/** `save` resolves once the table's current contents are on disk. */
-export type PersistedTable = Table & { save(): Promise<void> }
+type TableFileOptions = { retention?: Retention; now?: () => number }
 
-/** A node that is offline for longer may bring back keys that were removed meanwhile. */
-const TOMBSTONE_TTL_MS = 90 * 24 * 3_600_000
+export type TableFile = Awaited<ReturnType<typeof readTableFile>>
 
-/** Loads the table from the file at `path`, or starts an empty one if there is no such file. */
-export const openTable = async (path: string, by: string): Promise<PersistedTable> => {
-  const text = (await readFileIfExists(path)) ?? '{"format":1,"records":[]}'
-  const file = JSON.parse(text) as { format: number; records: unknown[] }
-  if (file.format !== 1) {
-    throw new TableError('newer', `${path} was written by a newer version of Serfnode; install it`)
+/** Reads a table from the disk. A missing file counts as empty. */
+export const readTableFile = async (path: string, filter?: EntryFilter) => {
+  const { content, isDamaged } = await readStateFile(path, salvageRecords(filter))
+  const archive = await openTombstoneArchive(path)
+  return {
+    path,
+    archive,
+    isDamaged,
+    records: content?.records ?? [],
+    // Without the records that came after them, tombstones would make a project look deleted.
+    archived: content && !isDamaged ? archive.entries() : [],
+    /** The id of the node that saved it. */
+    writer: typeof content?.by === 'string' ? content.by : undefined,
   }
-  const isUnexpired = ({ value, epoch }: TableEntry) =>
-    value !== undefined || epoch > Date.now() - TOMBSTONE_TTL_MS
-  const records = file.records.filter(isTableEntry).filter(isUnexpired)
+}
+
+export const openTable = async (
+  file: TableFile,
+  by: string,
+  { retention = KEEP_VALUES, now = Date.now }: TableFileOptions = {},
+): Promise<PersistedTable> => {
+  const { path, archive } = file
   const incarnation = randomBytes(4).toString('hex')
-  const table = createTable({ by, incarnation, now: Date.now, records })
+  const records = [...file.archived, ...file.records]
+  const table = createTable({ by, incarnation, now, records, retention })
+  const isCurrent = (entry: TableEntry): boolean => table.get(entry.key) === entry
   const enqueue = createSerialQueue()
-  let savedIndex = table.index()
+  /** The tombstones that are not in the archive, as of `seenIndex`. */
+  let recent = file.records.filter((entry) => isTombstone(entry, retention))
+  let seenIndex = table.index()
+  let isSaved = recent.length < SEGMENT_SIZE && file.records.every(isCurrent)
+
   const save = async (): Promise<void> => {
-    const index = table.index()
-    if (index === savedIndex) return
-    await writeDurable(path, JSON.stringify({ format: 1, records: table.all() }), 0o600)
-    savedIndex = index
+    const changes = table.since(seenIndex)
+    if (isSaved && changes.index === seenIndex) return
+    const added = changes.records.filter((entry) => isTombstone(entry, retention))
+    const live = table.records()
+    recent = [...recent, ...added].filter(isCurrent)
+    seenIndex = changes.index
+    isSaved = false
+    if (recent.length >= SEGMENT_SIZE) {
+      await archive.add(recent)
+      recent = []
+    }
+    const stored: StoredTable = { format: STATE_FORMAT, by, records: [...live, ...recent] }
+    await writeStateFile(path, stored)
+    isSaved = true
   }
-  return { ...table, save: () => enqueue(save) }
+
+  const purge = async (): Promise<void> => {
+    if (table.dropExpired()) isSaved = false
+    await save()
+    await archive.retain(isCurrent)
+  }
+
+  await purge().catch(() => {
+    // The node works from memory, and its next save reports the problem.
+  })
+  return { ...table, save: () => enqueue(save), purge: () => enqueue(purge) }
 }

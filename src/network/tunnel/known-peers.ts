@@ -1,6 +1,6 @@
 import * as v from 'valibot'
-import { readFileIfExists } from '../../lib/files.ts'
 import { isAddress } from '../../lib/ip.ts'
+import { readStateFile, salvageEntries } from '../../lib/state-file.ts'
 import type { TopologyPeer } from '../topology/topology.ts'
 import { isPort, isPublicKey } from './wireguard-config.ts'
 
@@ -9,22 +9,19 @@ const IdentitySchema = v.object({
   port: v.pipe(v.number(), v.check(isPort)),
 })
 
-const KnownPeersSchema = v.record(
-  v.string(),
-  v.object({
-    address: v.optional(
-      v.pipe(
-        v.string(),
-        v.check((text) => isAddress(text)),
-      ),
+const KnownPeerSchema = v.object({
+  address: v.optional(
+    v.pipe(
+      v.string(),
+      v.check((text) => isAddress(text)),
     ),
-    identity: v.optional(IdentitySchema),
-    pathMtu: v.optional(v.pipe(v.number(), v.integer(), v.minValue(576), v.maxValue(1500))),
-  }),
-)
+  ),
+  identity: v.optional(IdentitySchema),
+  pathMtu: v.optional(v.pipe(v.number(), v.integer(), v.minValue(576), v.maxValue(1500))),
+})
 
 /** By host id: what was last known of each other host. It is saved, so the field names are fixed. */
-export type KnownPeers = Readonly<v.InferOutput<typeof KnownPeersSchema>>
+export type KnownPeers = Readonly<Record<string, v.InferOutput<typeof KnownPeerSchema>>>
 
 type Observations = {
   /** By member name. */
@@ -55,9 +52,6 @@ export const rememberPeers = (
     }),
   )
 
-/** A missing or damaged file counts as empty: the records and the members fill it again. */
-export const loadKnownPeers = async (path: string): Promise<KnownPeers> => {
-  const schema = v.pipe(v.string(), v.parseJson(), KnownPeersSchema)
-  const result = v.safeParse(schema, await readFileIfExists(path))
-  return result.success ? result.output : {}
-}
+/** The records and the members fill in what is missing. */
+export const loadKnownPeers = async (path: string): Promise<KnownPeers> =>
+  (await readStateFile(path, salvageEntries(KnownPeerSchema))).content ?? {}

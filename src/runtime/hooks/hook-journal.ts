@@ -2,8 +2,8 @@
 // the next agent neither repeats one nor skips one.
 import * as v from 'valibot'
 import { createSerialQueue } from '../../lib/async.ts'
-import { readFileIfExists, saveJson } from '../../lib/files.ts'
-import { dictionary, IntegerSchema, StringListSchema } from '../../lib/json-schemas.ts'
+import { IntegerSchema, StringListSchema } from '../../lib/json-schemas.ts'
+import { readStateFile, salvageEntries, writeStateFile } from '../../lib/state-file.ts'
 
 const HookProgressSchema = v.object({
   /** The index of the first hook that has not succeeded. */
@@ -41,17 +41,14 @@ export const createHookJournal = (
 ) => {
   const enqueue = createSerialQueue()
   const save = async (): Promise<void> => {
-    if (path) await enqueue(() => saveJson(path, Object.fromEntries(records))).catch(onSaveError)
+    if (path)
+      await enqueue(() => writeStateFile(path, Object.fromEntries(records))).catch(onSaveError)
   }
   return {
     load: async (): Promise<void> => {
-      try {
-        const saved = JSON.parse((path && (await readFileIfExists(path))) ?? '{}')
-        const entries = Object.entries(v.parse(dictionary(HookRecordSchema), saved))
-        for (const [key, record] of entries) records.set(key, record)
-      } catch {
-        // The hooks of running containers then run again.
-      }
+      if (!path) return
+      const { content = {} } = await readStateFile(path, salvageEntries(HookRecordSchema))
+      for (const [key, record] of Object.entries(content)) records.set(key, record)
     },
     records: (): ReadonlyMap<string, HookRecord> => records,
     update: (key: string, changes: HookRecord): Promise<void> => {

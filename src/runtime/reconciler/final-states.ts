@@ -1,6 +1,8 @@
 // Saves the final states that outlast a restart of the node, as `{ [containerId]: { state,
 // finishedAt } }`.
-import { readFileIfExists, saveJson } from '../../lib/files.ts'
+import * as v from 'valibot'
+import { FiniteNumberSchema } from '../../lib/json-schemas.ts'
+import { readStateFile, salvageEntries, writeStateFile } from '../../lib/state-file.ts'
 import { type FinalState, isFinalState } from '../../spec/task/status.ts'
 import type { PlannedTask } from './plan-types.ts'
 import type { FinalStates } from './restart-policy.ts'
@@ -29,22 +31,15 @@ const outlastsNodeRestart = (
   (state === 'failed' && policy === 'no') ||
   (state === 'stopped' && (policy === 'unless-stopped' || persistsManualStop))
 
-/** An unreadable file or entry counts as absent, so that its containers start again. */
+const SavedStateSchema = v.object({
+  state: v.picklist(['done', 'failed', 'stopped']),
+  finishedAt: FiniteNumberSchema,
+})
+
 export const readFinalStates = async (path: string): Promise<FinalStates> => {
-  try {
-    const entries = Object.entries(JSON.parse((await readFileIfExists(path)) ?? '{}'))
-    return new Map(
-      entries.flatMap(([id, entry]) => {
-        const { state, finishedAt } = entry as { state: string; finishedAt: number }
-        return isFinalState(state) && Number.isFinite(finishedAt)
-          ? [[id, { state, finishedAt }] as const]
-          : []
-      }),
-    )
-  } catch {
-    return new Map()
-  }
+  const { content = {} } = await readStateFile(path, salvageEntries(SavedStateSchema))
+  return new Map(Object.entries(content))
 }
 
 export const saveFinalStates = (path: string, states: FinalStates): Promise<void> =>
-  saveJson(path, Object.fromEntries(states))
+  writeStateFile(path, Object.fromEntries(states))

@@ -1,22 +1,35 @@
+import * as v from 'valibot'
 import { createSerialQueue } from '../../lib/async.ts'
 import { SerfnodeError } from '../../lib/errors.ts'
-import { readFileIfExists, writeDurable } from '../../lib/files.ts'
+import { dictionary, IntegerSchema, partlyChecked } from '../../lib/json-schemas.ts'
+import { MachineSchema } from '../../lib/machine.ts'
+import { readStateFile, STATE_FORMAT, salvageWhole, writeStateFile } from '../../lib/state-file.ts'
 import type { ExportAddresses } from '../../network/topology/router-context.ts'
 
-/** What a host saves for itself: its id in the cluster, and the addresses that it has assigned. */
-type HostStoreData = {
-  id?: string
+const HostStoreSchema = v.object({
+  format: v.literal(STATE_FORMAT),
+  id: v.optional(v.pipe(v.string(), v.regex(/^[\w.-]{1,64}$/))),
+  /** The machine on which the host ran last. */
+  machine: v.optional(MachineSchema),
+  /** Rises each time the host has moved to another machine. */
+  generation: v.optional(v.pipe(IntegerSchema, v.minValue(0))),
+  /**
+   * - `unconfirmed`: the machine has changed, and the earlier one may still be a member.
+   * - `clone`: it is.
+   */
+  standing: v.optional(v.picklist(['unconfirmed', 'clone'])),
   /** At the node's proxy, by service or role. */
-  addresses: Readonly<Record<string, string>>
+  addresses: dictionary(v.string()),
   /** By service key. */
-  linkAddresses?: Readonly<Record<string, string>>
-  exportAddresses?: ExportAddresses
-  usesProxy?: boolean
-}
+  linkAddresses: v.optional(dictionary(v.string())),
+  exportAddresses: v.optional(partlyChecked<ExportAddresses>(dictionary(dictionary(v.unknown())))),
+  usesProxy: v.optional(v.boolean()),
+})
 
-type HostStoreFile = HostStoreData & { format: 1 }
+/** What a host saves for itself: its identity in the cluster, and the addresses that it has assigned. */
+type HostStoreData = Omit<v.InferOutput<typeof HostStoreSchema>, 'format'>
 
-export class HostStoreError extends SerfnodeError<'newer' | 'unavailable'> {}
+export class HostStoreError extends SerfnodeError<'unavailable'> {}
 
 /** Older releases save no `usesProxy`, and run the proxy for every address. */
 export const wasProxyUsed = ({ usesProxy, addresses }: HostStoreData): boolean =>
@@ -24,24 +37,15 @@ export const wasProxyUsed = ({ usesProxy, addresses }: HostStoreData): boolean =
 
 /** A missing file counts as empty. */
 export const openHostStore = async (path: string) => {
-  const text = await readFileIfExists(path)
-  const saved = text === undefined ? undefined : (JSON.parse(text) as HostStoreFile)
-  if (saved && saved.format !== 1) {
-    throw new HostStoreError(
-      'newer',
-      `${path} was written by a newer version of Serfnode; install it`,
-    )
-  }
-  let data: HostStoreData = saved ?? { addresses: {} }
+  const { content } = await readStateFile(path, salvageWhole(HostStoreSchema))
+  let data: HostStoreData = content ?? { addresses: {} }
   const enqueue = createSerialQueue()
   return {
     current: (): HostStoreData => data,
     /** Takes effect at once, and resolves when the change is on disk. */
     change: (changes: Partial<HostStoreData>): Promise<void> => {
       data = { ...data, ...changes }
-      return enqueue(() =>
-        writeDurable(path, JSON.stringify({ format: 1, ...data } satisfies HostStoreFile), 0o600),
-      )
+      return enqueue(() => writeStateFile(path, { format: STATE_FORMAT, ...data }))
     },
   }
 }

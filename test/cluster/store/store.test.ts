@@ -5,11 +5,12 @@ import { join } from 'node:path'
 import { after, describe, test } from 'node:test'
 import { createKv } from '../../../src/cluster/store/kv.ts'
 import { createTable } from '../../../src/cluster/store/table.ts'
-import { openTable } from '../../../src/cluster/store/table-file.ts'
+import { openTable, readTableFile } from '../../../src/cluster/store/table-file.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'records-'))
 after(() => rmSync(directory, { recursive: true }))
 
+const open = async (path: string) => openTable(await readTableFile(path), 'a')
 const tableAt = (by: string, ms: number) => createTable({ by, incarnation: by, now: () => ms })
 
 describe('a table', () => {
@@ -43,20 +44,20 @@ describe('a table', () => {
 
   test('reopens with what was saved, including tombstones and unknown fields', async () => {
     const path = join(directory, 'saved.json')
-    const table = await openTable(path, 'a')
+    const table = await open(path)
     const later = { key: 'later', epoch: 1, by: 'b', value: 1, unknown: true }
     table.merge([later])
     table.put('gone', undefined)
     await table.save()
-    assert.deepEqual((await openTable(path, 'a')).all(), [later, table.get('gone')])
+    assert.deepEqual((await open(path)).all(), [later, table.get('gone')])
     writeFileSync(path, '{"format":2}')
-    await assert.rejects(openTable(path, 'a'), /newer version/)
+    await assert.rejects(open(path), /newer version/)
   })
 })
 
 describe('the key-value store', () => {
   test('accepts strings of up to 64 KB under valid keys', async () => {
-    const kv = createKv(await openTable(join(directory, 'kv.json'), 'a'))
+    const kv = createKv(await open(join(directory, 'kv.json')))
     await kv.put('a/b', 'x'.repeat(65_536))
     await assert.rejects(kv.put('a/b', 'é'.repeat(32_769)), /65536 bytes, not 65538/)
     await assert.rejects(kv.put('a b', ''), /a key has/)

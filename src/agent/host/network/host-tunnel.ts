@@ -4,9 +4,9 @@ import { randomUUID } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
 import { createSerialQueue } from '../../../lib/async.ts'
 import { describeError } from '../../../lib/errors.ts'
-import { saveJson } from '../../../lib/files.ts'
 import { addressAt } from '../../../lib/ip.ts'
 import type { Logger } from '../../../lib/log.ts'
+import { writeStateFile } from '../../../lib/state-file.ts'
 import type { TunnelConfig } from '../../../network/router/router-config.ts'
 import type { TopologyPeer, TunnelIdentity } from '../../../network/topology/topology.ts'
 import { dialFallback, listenForFallbacks } from '../../../network/tunnel/fallback-connection.ts'
@@ -82,7 +82,7 @@ export const createHostTunnel = async (options: HostTunnelOptions) => {
   const remember = (next: KnownPeers): void => {
     if (isDeepStrictEqual(next, known)) return
     known = next
-    enqueue(() => saveJson(TUNNEL_PEERS_FILE, known)).catch((error) =>
+    enqueue(() => writeStateFile(TUNNEL_PEERS_FILE, known)).catch((error) =>
       log.warn({ error: describeError(error) }, 'could not save the addresses of other hosts'),
     )
   }

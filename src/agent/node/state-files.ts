@@ -1,0 +1,88 @@
+// Every file in which a node keeps state, and the warnings about those that were damaged.
+import { basename } from 'node:path'
+import { PEERS_FILE } from '../../cluster/partition/peers-file.ts'
+import { SECRET_FILE, STATE_DIR } from '../../cluster/secret/secret-file.ts'
+import { createWaker } from '../../lib/async.ts'
+import type { Logger } from '../../lib/log.ts'
+import { type DamagedFile, listDamagedFiles, onDamagedFile } from '../../lib/state-file.ts'
+import {
+  BOOT_FILE,
+  CHILD_EXITS_FILE,
+  CLUSTER_STATE_FILE,
+  HOOK_JOURNAL_FILE,
+  KV_FILE,
+  OWN_INSPECT_FILE,
+  REPLICA_EXITS_FILE,
+  REPLICA_OUTCOMES_FILE,
+  ROLE_FILE,
+  RUN_DIR,
+  SERVICES_FILE,
+  TUNNEL_PEERS_FILE,
+} from './paths.ts'
+
+const REFILLED = 'other nodes fill it again'
+
+/** By path: what the loss of the file means for the user. */
+export const STATE_FILES: Readonly<Record<string, string>> = {
+  [`${STATE_DIR}/${SECRET_FILE}`]: 'the secret came from the token or from another node',
+  [`${STATE_DIR}/${PEERS_FILE}`]: 'if this node finds no member, give it a PEER',
+  [KV_FILE]: `${REFILLED}; keys that only this node had are lost`,
+  [CLUSTER_STATE_FILE]:
+    'other hosts fill it again; without one, run serfnode up for each project that serfnode ps lacks',
+  [SERVICES_FILE]: "the host's id is recovered from its records",
+  [TUNNEL_PEERS_FILE]: REFILLED,
+  [REPLICA_EXITS_FILE]: 'replicas that have ended stay so',
+  [REPLICA_OUTCOMES_FILE]: "which replicas have ended is recovered from the host's record",
+  [HOOK_JOURNAL_FILE]: 'the post_start hooks of running replicas may run again',
+  [CHILD_EXITS_FILE]: 'children that have exited and need no restart are not started',
+  [ROLE_FILE]: 'if this node led its role or was drained, run serfnode lead or drain again',
+  [BOOT_FILE]: 'this node has joined as a new member',
+  [OWN_INSPECT_FILE]: 'the Docker engine fills it again',
+}
+
+/** Of the node's warnings. */
+export const DAMAGE_TOPIC = 'damaged files'
+
+const WARNING_TTL_MS = 24 * 3_600_000
+/** Only while there is a warning, which ends when the user deletes the copy. */
+const RECHECK_MS = 5_000
+const IDLE_MS = 2 ** 31 - 1
+
+export const describeDamage = ({ path, copy }: DamagedFile): string => {
+  const effect = STATE_FILES[path] ?? REFILLED
+  return copy === undefined
+    ? `${path} is damaged and cannot be set aside, so check the disk: ${effect}`
+    : `${path} was damaged, and is set aside as ${basename(copy)}: ${effect}`
+}
+
+/** Logs each damaged file from now on, and keeps a warning for a day or until its copy is deleted. */
+export const watchDamagedFiles = (log: Pick<Logger, 'warn'>, folders = [STATE_DIR, RUN_DIR]) => {
+  const wake = createWaker()
+  const unmoved = new Map<string, DamagedFile>()
+  const unsubscribe = onDamagedFile((file, cause) => {
+    log.warn({ cause }, describeDamage(file))
+    if (file.copy === undefined) unmoved.set(file.path, file)
+    wake.now()
+  })
+
+  const listWarnings = async (): Promise<string[]> => {
+    const copies = (await Promise.all(folders.map(listDamagedFiles))).flat()
+    const recent = [...copies, ...unmoved.values()].filter(
+      ({ at }) => at > Date.now() - WARNING_TTL_MS,
+    )
+    const latest = new Map(recent.map((file) => [file.path, file]))
+    return [...latest.values()].map(describeDamage)
+  }
+
+  return {
+    /** Reports the warnings after each change, until the signal aborts. */
+    run: async (report: (warnings: string[]) => void, signal: AbortSignal): Promise<void> => {
+      while (!signal.aborted) {
+        const warnings = await listWarnings()
+        report(warnings)
+        await wake.next(warnings.length > 0 ? RECHECK_MS : IDLE_MS, signal)
+      }
+      unsubscribe()
+    },
+  }
+}

@@ -1,0 +1,27 @@
+// Which of the scheduler's records are dropped after the table's retention period.
+import type { TableEntry } from '../../cluster/store/entry.ts'
+import { RETENTION_MS, type Retention } from '../../cluster/store/retention.ts'
+import type { Table } from '../../cluster/store/table.ts'
+import { moveCodec, noticeCodec, runLogCodec, serviceCodec } from '../codec.ts'
+import { type ClusterState, splitServiceKey } from '../state.ts'
+import { isServiceTombstone } from '../stored-records.ts'
+
+const isDeletedService = ({ key, value }: TableEntry): boolean =>
+  key.startsWith(serviceCodec.prefix) && isServiceTombstone(value)
+
+export const SCHEDULER_RETENTION: Retention = {
+  isTombstone: isDeletedService,
+  isTransient: ({ key }) => key.startsWith(noticeCodec.prefix) || key.startsWith(moveCodec.prefix),
+}
+
+/**
+ * Removes the old run logs of deleted jobs. While a job exists, its log keeps it from running again.
+ * An amendment loses to the log of a job that was created again meanwhile.
+ */
+export const dropObsoleteRunLogs = (table: Table, { runLogs, services }: ClusterState): void => {
+  for (const name of runLogs.keys()) {
+    const key = runLogCodec.key(name)
+    const isOld = (table.get(key)?.epoch ?? 0) <= table.now() - RETENTION_MS
+    if (isOld && !services.has(splitServiceKey(name).join('/'))) table.amend(key, undefined, 1)
+  }
+}
