@@ -7,6 +7,7 @@ import type { TableEntry } from '../cluster/store/entry.ts'
 import type { Table } from '../cluster/store/table.ts'
 import { isServiceKey } from '../spec/service/schema.ts'
 import { withValidHostNetwork, withValidMemberships } from './addresses/stored-networks.ts'
+import { createHistoryDecoder, isHistoryEntry } from './releases/history-codec.ts'
 import {
   type Claim,
   type ClaimPhase,
@@ -164,6 +165,7 @@ export const readVersionVector = (table: Table, serviceKey: string): VersionVect
  */
 export const createStateDecoder = () => {
   const cache = new WeakMap<TableEntry, unknown>()
+  const decodeHistories = createHistoryDecoder()
 
   const decodeAll = <Decoded>(
     entries: readonly TableEntry[],
@@ -181,7 +183,9 @@ export const createStateDecoder = () => {
 
   return (entries: readonly TableEntry[]): ClusterState => {
     // Sorted, so that every host iterates in the same order and reaches the same decisions.
-    const sorted = entries.toSorted((a, b) => (a.key < b.key ? -1 : 1))
+    const sorted = entries
+      .filter((entry) => !isHistoryEntry(entry))
+      .sort((a, b) => (a.key < b.key ? -1 : 1))
     const { prefix } = serviceCodec
     const services = sorted.filter(
       ({ key }) => key.startsWith(prefix) && isServiceKey(key.slice(prefix.length)),
@@ -197,6 +201,7 @@ export const createStateDecoder = () => {
       moves: decodeAll(sorted, moveCodec),
       notices: decodeAll(sorted, noticeCodec),
       runLogs: decodeAll(sorted, runLogCodec),
+      histories: decodeHistories(entries),
     }
   }
 }

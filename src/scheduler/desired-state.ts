@@ -1,7 +1,6 @@
 // A user's edits of the desired state of services: `up`, `scale`, `rollback` and `down`. Each
 // validates first and throws SchedulerError or AddressError before it writes anything.
 
-import { isDeepStrictEqual } from 'node:util'
 import type { Table } from '../cluster/store/table.ts'
 import { SerfnodeError } from '../lib/errors.ts'
 import {
@@ -25,29 +24,56 @@ import { checkDataLoss } from './data-locality.ts'
 import { bindRuns } from './jobs/bind-runs.ts'
 import { resolveSpec, type UpdateOptions } from './recreate.ts'
 import { type FileContent, type RefreshedFiles, refreshFiles } from './refresh-files.ts'
+import { type NewRelease, recordReleases } from './releases/new-release.ts'
+import { findRollbackTarget } from './releases/rollback-target.ts'
 import {
   type ClusterState,
   type DesiredService,
   hostName,
-  previousVersion,
   type ServiceEdit,
   type ServiceRecord,
   splitServiceKey,
-  type VersionVector,
 } from './state.ts'
 import type { ClusterView } from './view.ts'
 
 /** The codes are those of the HTTP API. */
 export class SchedulerError extends SerfnodeError<'not-found' | 'conflict' | 'payload'> {}
 
-/** Creates or updates the services of a project. Services that it does not name are kept. */
+/** `user` is for the history. */
+export type UpRequest = UpdateOptions & { user?: string | undefined }
+
+export type RollbackRequest = {
+  /** The id of the release to return to. Default: the previous stable version. */
+  release?: string | undefined
+  /** The rollback is refused unless it returns to this version. */
+  version?: string | undefined
+  user?: string | undefined
+}
+
+/**
+ * Creates or updates the services of a project, and returns the releases that this makes.
+ * Services that it does not name are kept.
+ */
 export const applyProject = (
   table: Table,
   view: ClusterView,
   project: string,
+  spec: ProjectSpec,
+  options: UpRequest = {},
+): NewRelease[] => {
+  const edits = planProject(table, view, project, spec, options)
+  writeEdits(table, view.self, edits)
+  return recordReleases(table, view, edits, options.user)
+}
+
+/** The edits that `applyProject` makes. */
+export const planProject = (
+  table: Pick<Table, 'now' | 'index'>,
+  view: ClusterView,
+  project: string,
   { services }: ProjectSpec,
-  options: UpdateOptions = {},
-): void => {
+  options: UpdateOptions,
+): readonly ServiceEdit[] => {
   const edits = Object.entries(services).map(([name, spec]): ServiceEdit => {
     const serviceKey = `${project}/${name}`
     const resolved = resolveSpec(spec, view.state.services.get(serviceKey), options)
@@ -63,7 +89,7 @@ export const applyProject = (
       canRollBack(service) ? service : withoutRollbackTarget(service),
     ],
   )
-  writeEdits(table, view.self, bindRuns(addressed, view, table.index()))
+  return bindRuns(addressed, view, table.index())
 }
 
 /** Only a user takes a service out from behind its VPN. */
@@ -103,12 +129,12 @@ export const refreshServiceFiles = (
   return refreshed
 }
 
-/** Updates a service to its previous version, keeping the current replica count. */
+/** Updates a service to an earlier version, keeping the current replica count. */
 export const rollbackService = (
   table: Table,
   view: ClusterView,
   serviceKey: string,
-  expectedVersion?: string,
+  { release, version: expectedVersion, user }: RollbackRequest = {},
 ): void => {
   const current = requireService(serviceKey, view.state)
   if (isJob(current.spec)) {
@@ -118,8 +144,9 @@ export const rollbackService = (
       `${reason}; to do that, change the file and run serfnode up`,
     )
   }
-  const { spec, home } = previousVersion(current) ?? {}
-  if (!spec || !home) throw new SchedulerError('conflict', `${serviceKey} has no earlier version`)
+  const target = findRollbackTarget(serviceKey, current, view.state, release)
+  if ('obstacle' in target) throw new SchedulerError('conflict', target.obstacle)
+  const { spec, home } = target
   if (spec.version !== (expectedVersion ?? spec.version)) {
     throw new SchedulerError('conflict', `${serviceKey} has changed meanwhile; check it and retry`)
   }
@@ -133,6 +160,7 @@ export const rollbackService = (
   const edits: ServiceEdit[] = [[serviceKey, service]]
   assertNoPortConflict(edits, view.state, splitServiceKey(serviceKey)[0])
   writeEdits(table, view.self, withNetworks(edits, view.state, { clock: table.now() }))
+  recordReleases(table, view, edits, user)
 }
 
 /** Deletes the services `names` of a project, or all of them. */
@@ -265,25 +293,3 @@ export const withReplicaCount = (
   }
   return { ...service, spec: { ...spec, replicas }, fileReplicas: fileReplicas ?? spec.replicas }
 }
-
-/** Finds the edits that a concurrent edit has overwritten, each with a notice for users. */
-export const findLostEdits = (
-  before: ClusterState,
-  after: ClusterState,
-): { serviceKey: string; text: string }[] =>
-  [...after.services].flatMap(([serviceKey, kept]) => {
-    const lost = before.services.get(serviceKey)
-    if (!lost || lost === kept) return []
-    const loserId = findUnseenEditor(lost.versionVector, kept.versionVector)
-    const winnerId = findUnseenEditor(kept.versionVector, lost.versionVector)
-    if (!loserId || !winnerId || isDeepStrictEqual(lost.spec, kept.spec)) return []
-    const [loser, winner] = [hostName(after, loserId), hostName(after, winnerId)]
-    return {
-      serviceKey,
-      text: `${serviceKey} was changed on ${loser} and on ${winner} at once; the later change, on ${winner}, is kept`,
-    }
-  })
-
-/** A host with an edit in `vector` that `other` does not include. */
-const findUnseenEditor = (vector: VersionVector, other: VersionVector): string | undefined =>
-  Object.keys(vector).find((hostId) => (vector[hostId] ?? 0) > (other[hostId] ?? 0))

@@ -37,6 +37,7 @@ export const withoutCluster = ({ projects, hostSpecs }: ClusterState): ClusterSt
   moves: new Map(),
   notices: new Map(),
   runLogs: new Map(),
+  histories: new Map(),
 })
 
 /** Derived from the removed id, so that a node without a volume gets the same one at each start. */

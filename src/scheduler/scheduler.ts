@@ -1,7 +1,8 @@
 // The scheduler of one host. Each pass decodes the replicated table, finds which hosts are up
 // (`liveness.ts`), chooses a host for every replica (`choose-host.ts`), and advances this host's
-// claims (`claims.ts`), its runs of jobs (`jobs/run-log.ts`), all rollouts (`rollout.ts`) and the
-// addresses (`addresses/`). Its only side effect is writing to the table.
+// claims (`claims.ts`), its runs of jobs (`jobs/run-log.ts`), all rollouts (`rollout.ts`), their
+// history (`releases/`) and the addresses (`addresses/`).
+// Its only side effect is writing to the table.
 import { isDeepStrictEqual } from 'node:util'
 import type { Table } from '../cluster/store/table.ts'
 import { repairAddresses } from './addresses/repair.ts'
@@ -22,11 +23,12 @@ import {
   serviceCodec,
 } from './codec.ts'
 import { recordDataUse } from './data-locality.ts'
-import { findLostEdits } from './desired-state.ts'
 import { isRemovedHost, isRemovedMember, withoutCluster } from './host-removal.ts'
 import { advanceRunLogs } from './jobs/run-log.ts'
 import { withRunOutcomes } from './jobs/run-reports.ts'
 import { createLivenessTracker, type ObservedMember } from './liveness.ts'
+import { findLostEdits } from './lost-edits.ts'
+import { updateHistories } from './releases/update-histories.ts'
 import { advanceRollouts } from './rollout.ts'
 import {
   type Claims,
@@ -170,13 +172,15 @@ export const createScheduler = ({ self, table, hasPeer }: SchedulerOptions) => {
   const runPass = (input: SchedulerInput) => {
     const { view, record, wakeAt } = observe(input)
     const claimsChanged = updateClaims(view, record.claims, input)
+    const historyChanged = !record.isSyncing && updateHistories(table, view)
     // Both amend the records of this view, so the second would undo the first.
     const servicesChanged =
       !record.isSyncing && (updateAddresses(view, input) || updateRollouts(view))
     // The slices wait for the next pass, because this view may lack a network that was just restored.
     const slicesChanged = !record.isSyncing && !servicesChanged && updateSlices(view, input)
     const runsChanged = updateRuns(view, input)
-    const isStable = !claimsChanged && !runsChanged && !servicesChanged && !slicesChanged
+    const isStable =
+      !claimsChanged && !runsChanged && !servicesChanged && !slicesChanged && !historyChanged
     const nextDeadline = Math.min(wakeAt, settleTimers.nextDeadline(input.now))
     return { view, record, isStable, wakeAt: isStable ? nextDeadline : input.now }
   }

@@ -5,6 +5,7 @@ import type { ReplicaFailure, ReplicaReport } from '../runtime/replicas/replica-
 import type { InterfaceAddresses, NetworkLayout } from '../spec/service/network-layout.ts'
 import type { NetworkDefinition } from '../spec/service/networking.ts'
 import type { ServiceSpec } from '../spec/service/service-spec.ts'
+import type { ServiceHistory } from './releases/release.ts'
 
 /** User edits per host. Detects concurrent edits. */
 export type VersionVector = Readonly<Record<string, number>>
@@ -207,6 +208,8 @@ export type ClusterState = {
   moves: ReadonlyMap<string, MoveRequest>
   notices: ReadonlyMap<string, ClusterNotice>
   runLogs: ReadonlyMap<string, RunLog>
+  /** By service key. Includes removed services. */
+  histories: ReadonlyMap<string, ServiceHistory>
 }
 
 /** The total number of user edits of a service. */

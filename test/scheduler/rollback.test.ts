@@ -46,7 +46,7 @@ test('a rollback that is requested twice does not bring the newer version back',
     sim.run(5_000)
   }
   const rollBack = () =>
-    sim.on('h1', (table, view) => rollbackService(table, view, 'shop/web', 'aaaaaaaa'))
+    sim.on('h1', (table, view) => rollbackService(table, view, 'shop/web', { version: 'aaaaaaaa' }))
   rollBack()
   assert.throws(rollBack, /has changed meanwhile/)
 })

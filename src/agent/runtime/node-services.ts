@@ -19,6 +19,7 @@ import { updateHostSpec } from '../../scheduler/host-spec.ts'
 import { placeOneOff } from '../../scheduler/place-one-off.ts'
 import { currentNotices, toPlacementView } from '../../scheduler/placement-view.ts'
 import { rebalance } from '../../scheduler/rebalance.ts'
+import { toReleaseViews } from '../../scheduler/releases/release-view.ts'
 import type { ServiceView } from '../../scheduler/service-view.ts'
 import { simulate } from '../../scheduler/simulate.ts'
 import { hostName } from '../../scheduler/state.ts'
@@ -152,7 +153,7 @@ export const createNodeServices = (options: NodeServicesOptions) => {
     up: async (project, services, update) => {
       const [name, spec] = [checkProjectName(project), parseProjectSpec(services)]
       await learnRoutes(Object.values(spec.services))
-      await updateState((table, view) => applyProject(table, view, name, spec, update))
+      return updateState((table, view) => applyProject(table, view, name, spec, update))
     },
     place: async (project, { service, spec, uses_local_path: usesLocalPath = false }) => {
       const serviceKey = `${checkProjectName(project)}/${service}`
@@ -178,8 +179,10 @@ export const createNodeServices = (options: NodeServicesOptions) => {
       updateState((table, view) =>
         refreshServiceFiles(table, view, `${project}/${service}`, files),
       ),
-    rollback: (project, service, version) =>
-      updateState((table, view) => rollbackService(table, view, `${project}/${service}`, version)),
+    rollback: (project, { service, ...request }) =>
+      updateState((table, view) => rollbackService(table, view, `${project}/${service}`, request)),
+    releases: async (filter) =>
+      toReleaseViews((await awaitHost(true)).view.state, serviceViews, filter),
     controlReplicas: async (project, { replicas, after_dependencies, ...rest }) => {
       const request = { ...rest, awaitsDependencies: after_dependencies }
       const keys = replicas.map(({ service, number }) => `${project}/${service}/${number}`)

@@ -3,7 +3,29 @@ import { requireProjects } from '../server/projects-api.ts'
 import { JSON_TYPE, json, type Route } from '../server/route.ts'
 import { longPollValue, WATCH_PARAMS } from '../server/watch/long-poll.ts'
 
+const NAME_PATTERN = /^[\w.-]{1,63}$/
+
 export const historyRoutes: readonly Route[] = [
+  {
+    method: 'GET',
+    path: '/v1/releases',
+    right: 'read',
+    summary: 'The last ten releases of each service, the newest first.',
+    query: {
+      ...WATCH_PARAMS,
+      project: { pattern: NAME_PATTERN, description: 'Only the project with this name.' },
+      service: { pattern: NAME_PATTERN, description: 'Only services with this name.' },
+    },
+    produces: { [JSON_TYPE]: 'Releases' },
+    statuses: { 404: 'This node runs no services.' },
+    handle: (request) => {
+      const projects = requireProjects(request)
+      const { project, service } = request.query
+      return longPollValue<ApiBody<'Releases'>>(request, projects, async () => ({
+        releases: await projects.releases({ project, service }),
+      }))
+    },
+  },
   {
     method: 'GET',
     path: '/v1/moments',

@@ -27,10 +27,14 @@ const MAX_BODY_BYTES = 16 * 1024 * 1024
 /** A service leaves these states only through a new action or failure. */
 const SETTLED_STATES: ReadonlySet<string> = new Set(['ready', 'stopped', 'failed'])
 
+/** What an action adds to each line of its progress. */
+type ActionResult = Pick<ApiBody<'ProjectState'>, 'released'>
+
 /** Yields a line for each change of the project, until all its services have settled. */
 async function* streamProgress(
   projects: ProjectsApi,
   project: string,
+  result: ActionResult,
   signal: AbortSignal,
 ): AsyncGenerator<string> {
   const finished = new AbortController()
@@ -40,7 +44,7 @@ async function* streamProgress(
     for (let previousLine = ''; ; ) {
       const services = projects.list().filter((service) => service.project === project)
       const isSettled = services.every(({ state }) => SETTLED_STATES.has(state))
-      const line = toJsonLine<ApiBody<'ProjectState'>>({ services, over: isSettled })
+      const line = toJsonLine<ApiBody<'ProjectState'>>({ services, over: isSettled, ...result })
       if (line !== previousLine) yield line
       previousLine = line
       if (isSettled || (await changes.next()).done) return
@@ -53,12 +57,12 @@ async function* streamProgress(
 /** Runs an action on the project in the path and responds with its progress. */
 const runAction = async (
   request: RouteRequest,
-  action: (projects: ProjectsApi, project: string) => Promise<void>,
+  action: (projects: ProjectsApi, project: string) => Promise<ActionResult> | Promise<void>,
 ): Promise<RouteResponse> => {
   const projects = requireProjects(request)
   const { project = '' } = request.params
-  await action(projects, project)
-  return { type: NDJSON_TYPE, body: streamProgress(projects, project, request.signal) }
+  const result = (await action(projects, project)) ?? {}
+  return { type: NDJSON_TYPE, body: streamProgress(projects, project, result, request.signal) }
 }
 
 const describeAction = (action: string, summary: string): Omit<Route, 'body' | 'handle'> => ({
@@ -92,7 +96,9 @@ export const projectRoutes: readonly Route[] = [
     ),
     body: { schema: ProjectUpBodySchema, maxBytes: MAX_BODY_BYTES, payloadFields: ['services'] },
     handle: (request, { services, ...options }) =>
-      runAction(request, (projects, project) => projects.up(project, services, options)),
+      runAction(request, async (projects, project) => ({
+        released: await projects.up(project, services, options),
+      })),
   }),
   routeWithBody({
     ...describeAction('place', 'Chooses the host for a one-off container of a service.'),
@@ -118,10 +124,13 @@ export const projectRoutes: readonly Route[] = [
       runAction(request, (projects, project) => projects.scale(project, replicas)),
   }),
   routeWithBody({
-    ...describeAction('rollback', 'Rolls a service back to its previous stable version.'),
+    ...describeAction(
+      'rollback',
+      'Rolls a service back to its previous stable version, or to a release.',
+    ),
     body: { schema: ProjectRollbackBodySchema, maxBytes: MAX_BODY_BYTES },
-    handle: (request, { service, version }) =>
-      runAction(request, (projects, project) => projects.rollback(project, service, version)),
+    handle: (request, body) =>
+      runAction(request, (projects, project) => projects.rollback(project, body)),
   }),
   routeWithBody({
     method: 'POST',

@@ -8,6 +8,7 @@ import { ProblemSchema } from './common.ts'
 import * as events from './events.ts'
 import * as node from './node.ts'
 import * as projects from './projects.ts'
+import * as releases from './releases.ts'
 import * as requests from './requests.ts'
 
 export const components = {
@@ -57,6 +58,8 @@ export const components = {
   ProjectReserve: requests.ProjectReserveBodySchema,
   OneOffReservation: projects.OneOffReservationSchema,
   ProjectScale: requests.ProjectScaleBodySchema,
+  Release: releases.ReleaseSchema,
+  Releases: releases.ReleasesSchema,
 }
 
 export type ComponentName = keyof typeof components

@@ -92,6 +92,12 @@ export const ProjectStateSchema = described(
   v.strictObject({
     services: v.array(ProjectServiceSchema),
     over: described(v.boolean(), 'True in the last line.'),
+    released: v.optional(
+      described(
+        v.array(v.strictObject({ service: v.string(), number: CountSchema })),
+        'For `up`: the releases that this request has made.',
+      ),
+    ),
   }),
   'One line of NDJSON.',
 )

@@ -65,6 +65,8 @@ export const QueryBodySchema = v.strictObject({
   ),
 })
 
+const UserSchema = v.optional(described(ShortStringSchema, 'Who asks for it, for the history.'))
+
 export const ProjectUpBodySchema = v.strictObject({
   services: described(
     v.record(v.string(), v.looseObject({})),
@@ -72,6 +74,7 @@ export const ProjectUpBodySchema = v.strictObject({
   ),
   recreate: v.optional(described(v.boolean(), 'False keeps the containers of changed services.')),
   rollback: v.optional(described(v.boolean(), 'False keeps a new version even if it fails.')),
+  user: UserSchema,
 })
 
 export const ProjectPlaceBodySchema = v.strictObject({
@@ -101,6 +104,10 @@ export const ProjectRollbackBodySchema = v.strictObject({
   version: v.optional(
     described(ShortStringSchema, 'The rollback is refused unless it returns to this version.'),
   ),
+  release: v.optional(
+    described(ShortStringSchema, 'The `id` of a release. Default: the previous stable version.'),
+  ),
+  user: UserSchema,
 })
 
 export const ProjectReplicasBodySchema = v.strictObject({

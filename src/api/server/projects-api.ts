@@ -1,7 +1,9 @@
 import type { Duplex } from 'node:stream'
 import type { TimelineEntry } from '../../history/timeline.ts'
+import type { UpRequest } from '../../scheduler/desired-state.ts'
 import type { PlacementView } from '../../scheduler/placement-view.ts'
-import type { UpdateOptions } from '../../scheduler/recreate.ts'
+import type { NewRelease } from '../../scheduler/releases/new-release.ts'
+import type { ReleaseFilter, ReleaseView } from '../../scheduler/releases/release-view.ts'
 import type { ServiceView } from '../../scheduler/service-view.ts'
 import type { WhatIf } from '../../scheduler/simulate.ts'
 import type { ApiBody } from '../schema/components.ts'
@@ -11,7 +13,7 @@ import { HttpError } from './http-error.ts'
 export type ProjectsApi = {
   list(): readonly ServiceView[]
   changes(signal: AbortSignal): AsyncIterable<unknown>
-  up(project: string, services: unknown, options: UpdateOptions): Promise<void>
+  up(project: string, services: unknown, options: UpRequest): Promise<readonly NewRelease[]>
   /** Chooses the host for a one-off container, and changes nothing. */
   place(project: string, request: ApiBody<'ProjectPlace'>): Promise<ApiBody<'OneOffHost'>>
   /** Resolves once a one-off container with these addresses can start on this host. */
@@ -23,7 +25,8 @@ export type ProjectsApi = {
   /** Without `only`, removes all services of the project. */
   down(project: string, only?: readonly string[]): Promise<void>
   refreshFiles(project: string, request: ApiBody<'ProjectFiles'>): Promise<ApiBody<'ServiceFiles'>>
-  rollback(project: string, service: string, version?: string): Promise<void>
+  rollback(project: string, request: ApiBody<'ProjectRollback'>): Promise<void>
+  releases(filter: ReleaseFilter): Promise<readonly ReleaseView[]>
   /** Acts on replicas of this host only. */
   controlReplicas(project: string, request: ApiBody<'ProjectReplicas'>): Promise<void>
   hosts(whatIf: WhatIf): Promise<PlacementView>

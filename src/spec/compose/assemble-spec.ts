@@ -4,13 +4,14 @@
 import { stableHash } from '../../lib/hash.ts'
 import { isCopyUseless } from '../container/file-targets.ts'
 import { toEngineConfig } from '../keys/table.ts'
+import { hooksFingerprint } from '../service/hooks.ts'
 import {
   type ReplicaFile,
   SERVICE_NAME_PATTERN,
   type ServiceSpec,
 } from '../service/service-spec.ts'
 import { toDependencies, withJobSettings } from './dependencies.ts'
-import { type HookImages, hooksFingerprint, toServiceHooks } from './hooks.ts'
+import { type HookImages, toServiceHooks } from './hooks.ts'
 import type { ComposeMount, ComposePort, ComposeProject, ComposeService } from './model.ts'
 import { toMounts } from './mounts.ts'
 import { tcpPorts, toPortBindings } from './networks/ports.ts'

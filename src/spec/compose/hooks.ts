@@ -24,12 +24,6 @@ export const toServiceHooks = (
   return Object.keys(hooks).length > 0 ? hooks : undefined
 }
 
-/** What counts towards a service's version. An image's id and digest differ between engines. */
-export const hooksFingerprint = ({ pre_start = [], ...others }: ServiceHooks): object => ({
-  ...others,
-  pre_start: pre_start.map(({ image, ...hook }) => ({ ...hook, image: image?.image_mark })),
-})
-
 const toExecHook = (hook: ComposeHook): ExecHook => ({
   command: hook.command ?? [],
   ...toProcessSettings(hook),

@@ -21,6 +21,9 @@ export const NETWORKS_CAPABILITY = 'networks'
 /** The host keeps out those that `serfnode host rm` has removed. */
 export const REMOVAL_CAPABILITY = 'removal'
 
+/** The host keeps a history of releases, and can preview an `up`. */
+export const RELEASES_CAPABILITY = 'releases'
+
 /** The names are stored and sent to other hosts. Add an entry for each feature that hosts must understand. */
 const CAPABILITIES: Readonly<Record<string, Capability>> = {
   [OUTCOMES_CAPABILITY]: {
@@ -32,6 +35,7 @@ const CAPABILITIES: Readonly<Record<string, Capability>> = {
     isNeededBy: (spec) => spec.networking !== undefined,
   },
   [REMOVAL_CAPABILITY]: { feature: 'shutting out a removed host', isNeededBy: () => false },
+  [RELEASES_CAPABILITY]: { feature: 'the history of releases', isNeededBy: () => false },
   hooks: {
     feature: 'pre_start, post_start or pre_stop',
     isNeededBy: (spec) => spec.hooks !== undefined,

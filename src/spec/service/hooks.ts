@@ -52,3 +52,9 @@ export const hasSharedInitHooks = (hooks: ServiceHooks | undefined): boolean =>
 export const RUNS_PRE_START = 'pre_start'
 export const RUNS_POST_START = 'post_start'
 export const AWAITS_PRE_START = 'pre_start of another replica'
+
+/** What counts towards a service's version. An image's id and digest differ between engines. */
+export const hooksFingerprint = ({ pre_start = [], ...others }: ServiceHooks): object => ({
+  ...others,
+  pre_start: pre_start.map(({ image, ...hook }) => ({ ...hook, image: image?.image_mark })),
+})

@@ -3,6 +3,7 @@ import type { ProjectsApi } from '../../../src/api/server/projects-api.ts'
 import { observeCluster } from '../../../src/history/observe-cluster.ts'
 import { createTimeline } from '../../../src/history/timeline.ts'
 import { toPlacementView } from '../../../src/scheduler/placement-view.ts'
+import { toReleaseViews } from '../../../src/scheduler/releases/release-view.ts'
 import { toServiceViews } from '../../../src/scheduler/service-view.ts'
 import { placed, spec } from '../../runtime/replicas/fixtures.ts'
 import { createSimulation } from '../../scheduler/simulation.ts'
@@ -32,7 +33,11 @@ export const createFakeProjects = (
     version: spec().version,
     files: [{ path: '/run/secrets/key', uid: 0, gid: 0, mode: 0o444, is_changed: true }],
   }),
-  up: async (project) => void actions.push(`up ${project}`),
+  up: async (project) => {
+    actions.push(`up ${project}`)
+    return [{ service: 'web', number: 1 }]
+  },
+  releases: async (filter) => toReleaseViews(simulatedView().state, [], filter),
   reserve: async () => ({ id: 'shop/one-off.1/2', networks: [] }),
   place: async () => ({ id: 'h1', name: 'h1', is_local: true }),
   scale: async (project) => void actions.push(`scale ${project}`),

@@ -128,6 +128,7 @@ const CASES: Record<
       request: { body: { service: 'web' } },
     },
   ],
+  get_releases: [{ path: '/v1/releases?project=shop' }],
   get_moments: [{ path: '/v1/moments' }],
   get_usage: [{ path: '/v1/usage' }],
   get_hosts: [{ path: '/v1/hosts' }],

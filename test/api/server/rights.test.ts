@@ -39,6 +39,7 @@ const ALLOWED: Record<string, string> = {
   'POST /v1/lead': 'events control',
   'POST /v1/queries': 'events control',
   'GET /v1/hosts': 'read events control peer',
+  'GET /v1/releases': 'read events control peer',
   'GET /v1/moments': 'read events control peer',
   'GET /v1/usage': 'read events control peer',
   'GET /v1/kv': 'read events control peer',

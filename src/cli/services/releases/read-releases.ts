@@ -1,0 +1,25 @@
+import type { PlacementView } from '../../../scheduler/placement-view.ts'
+import type { ReleaseView } from '../../../scheduler/releases/release-view.ts'
+import { RELEASES_CAPABILITY } from '../../../spec/service/capabilities.ts'
+import type { CommandContext } from '../../command.ts'
+import type { HostClient } from '../../hosts/host-client.ts'
+
+/** Whether the node that answers keeps a history. An older one refuses its routes and fields. */
+export const keepsReleases = ({ self, hosts }: Pick<PlacementView, 'self' | 'hosts'>): boolean =>
+  hosts.some(
+    ({ id, capabilities = [] }) => id === self && capabilities.includes(RELEASES_CAPABILITY),
+  )
+
+/** By project and service, and the newest first. Check `keepsReleases` before. */
+export const readReleases = async (
+  host: Pick<HostClient, 'get'>,
+  filter: { project?: string; service?: string } = {},
+): Promise<readonly ReleaseView[]> =>
+  (await host.get<{ releases: ReleaseView[] }>(`/v1/releases?${new URLSearchParams(filter)}`))
+    .releases
+
+/** The field by which a request tells the history who made it. */
+export const describeCaller = ({ env }: Pick<CommandContext, 'env'>): { user?: string } => {
+  const user = env['SUDO_USER'] || env['USER'] || env['LOGNAME']
+  return user ? { user: user.slice(0, 64) } : {}
+}
