@@ -35,6 +35,7 @@ export const deployHost = async (
   const local = await context.docker()
   const hasExplicitCluster = options.peer !== undefined || options.tokenFile !== undefined
   const localHost = hasExplicitCluster ? undefined : await requireHost(context)
+  await clearExcludedHost(target.docker, context)
   const existing = await findHostNode(target.docker)
   if (existing && existing.Name !== `/${HOST_NODE}`) {
     throw new CliError(
@@ -64,14 +65,24 @@ export const deployHost = async (
   }
   const added = createHostClient(target.docker, HOST_NODE, context.signal)
   let address = await deploy(target, local, nodeOptions, context)
-  // Only a node that runs can learn that it is shut out.
-  if ((await awaitCluster(added)).excluded !== undefined) {
-    context.err.line('that machine was shut out of the cluster, so it joins as a new host')
-    await removeHost(target.docker, await findHostNode(target.docker), context)
+  // The new node may have found the state of a removed host in its volume.
+  if (await clearExcludedHost(target.docker, context)) {
     address = await deploy(target, local, nodeOptions, context)
   }
   if (localHost) await waitUntilReady(localHost, (await added.hosts()).self, context)
   return address
+}
+
+/** Removes a running node that is shut out of its cluster, with its state. Service data stays. */
+const clearExcludedHost = async (docker: Docker, context: CommandContext): Promise<boolean> => {
+  const node = await findHostNode(docker)
+  if (!node?.State.Running) return false
+  // A node that does not answer is about to be replaced, or fails the next step.
+  const placement = await awaitCluster(createHostClient(docker, node.Id, context.signal)).catch(() => undefined)
+  if (placement?.excluded === undefined) return false
+  context.err.line('that machine is shut out of the cluster, so it joins as a new host')
+  await removeHost(docker, node, context)
+  return true
 }
 
 /**
