@@ -78,7 +78,9 @@ const clearExcludedHost = async (docker: Docker, context: CommandContext): Promi
   const node = await findHostNode(docker)
   if (!node?.State.Running) return false
   // A node that does not answer is about to be replaced, or fails the next step.
-  const placement = await awaitCluster(createHostClient(docker, node.Id, context.signal)).catch(() => undefined)
+  const placement = await awaitCluster(createHostClient(docker, node.Id, context.signal)).catch(
+    () => undefined,
+  )
   if (placement?.excluded === undefined) return false
   context.err.line('that machine is shut out of the cluster, so it joins as a new host')
   await removeHost(docker, node, context)

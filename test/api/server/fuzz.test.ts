@@ -4,6 +4,7 @@ import assert from 'node:assert/strict'
 import { connect } from 'node:net'
 import { test } from 'node:test'
 import { createRandom, HOSTILE } from '../../cluster/catalog/random.ts'
+import { fuzzRuns } from '../../support/fuzz.ts'
 import { createFakeNode, startServer } from './fake-node.ts'
 import { sendRequest } from './http-request.ts'
 
@@ -27,7 +28,7 @@ const URL_FRAGMENTS = [
 const VALUES = [null, true, 0, -1, 1.5, '', 'x', [], {}, [[]], { '': '' }, 'a'.repeat(600)]
 const FIELDS = ['name', 'payload', 'payload_base64', 'filter', 'timeout_ms', '__proto__', 'nodes']
 
-test('4,000 random requests all get a response, and none an internal error', async () => {
+test('random requests all get a response, and none an internal error', async () => {
   const { below, pick, times } = createRandom(4)
   const node = createFakeNode()
   await using served = await startServer(node)
@@ -35,7 +36,7 @@ test('4,000 random requests all get a response, and none an internal error', asy
     below(4) === 0
       ? Object.fromEntries(times(4, () => [pick(FIELDS), pick(VALUES)]))
       : pick<unknown>([...VALUES, ...HOSTILE])
-  for (let iteration = 0; iteration < 4_000; iteration++) {
+  for (let iteration = 0; iteration < fuzzRuns(4_000); iteration++) {
     const path = `${pick(PATHS)}${times(6, () => pick([...URL_FRAGMENTS, ...HOSTILE.map((text) => encodeURIComponent(Buffer.from(text).toString()))])).join('')}`
     const body = Object.fromEntries(times(4, () => [pick(FIELDS), value()]))
     const request =
@@ -58,7 +59,7 @@ test('4,000 random requests all get a response, and none an internal error', asy
   }
 })
 
-test('2,000 connections with random bytes are answered or closed, and the next client is served', async () => {
+test('connections with random bytes are answered or closed, and the next client is served', async () => {
   const { below, pick, times } = createRandom(5)
   const parts = [
     'GET ',
@@ -81,7 +82,7 @@ test('2,000 connections with random bytes are answered or closed, and the next c
       socket.resume()
       socket.end(Buffer.from(text, 'latin1'))
     })
-  for (let iteration = 0; iteration < 100; iteration++)
+  for (let iteration = 0; iteration < fuzzRuns(2_000) / 20; iteration++)
     await Promise.all(Array.from({ length: 20 }, send))
   assert.equal((await sendRequest(served, '/healthz')).status, 200)
   assert.deepEqual(

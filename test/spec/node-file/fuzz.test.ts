@@ -2,16 +2,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { loadSettings } from '../../../src/spec/node-file/load-settings.ts'
 import { ConfigError } from '../../../src/spec/yaml/config-error.ts'
-
-const RUNS = 600
-
-/** A seeded random number generator, so that a failure can be reproduced. */
-const seeded = (seed: number) => () => {
-  seed = (seed + 0x6d2b79f5) | 0
-  let mixed = Math.imul(seed ^ (seed >>> 15), 1 | seed)
-  mixed = (mixed + Math.imul(mixed ^ (mixed >>> 7), 61 | mixed)) ^ mixed
-  return ((mixed ^ (mixed >>> 14)) >>> 0) / 2 ** 32
-}
+import { fuzz, PARSED_OR_REFUSED } from '../../support/fuzz.ts'
+import { mutateText } from '../../support/mutate.ts'
 
 const BASE = `
 x-a: &a {image: nginx, environment: {A: 1}}
@@ -29,62 +21,6 @@ children:
   db: {image: "mariadb:11", tmpfs: /run, mem_limit: 64m, cpus: 1}
 `
 
-const PIECES = [
-  '"',
-  "'",
-  '\\',
-  ':',
-  '- ',
-  '[',
-  ']',
-  '{',
-  '}',
-  '&a ',
-  '*a',
-  '<<: *a',
-  '!x ',
-  '|\n',
-  '\n',
-  ' ',
-  '  ',
-  '\t',
-  '#',
-  '%',
-  '---\n',
-  '...\n',
-  '? ',
-  'null',
-  '~',
-  '0x1f',
-  '.nan',
-  '1e999',
-  '-1',
-  'true',
-  '__proto__',
-  'constructor',
-  'toString: ',
-  'SN1-SECRETSECRET',
-  '\u0000',
-  '\u001b',
-  '\u2028',
-  '\ud800',
-  '\ufffd',
-  '🦀',
-  'x'.repeat(300),
-]
-
-const mutate = (text: string, random: () => number): string => {
-  const start = Math.floor(random() * (text.length + 1))
-  const end = start + Math.floor(random() * 12)
-  const piece = PIECES[Math.floor(random() * PIECES.length)]!
-  const kind = random()
-  if (kind < 0.4) return text.slice(0, start) + piece + text.slice(start)
-  if (kind < 0.6) return text.slice(0, start) + text.slice(end)
-  if (kind < 0.8) return text.slice(0, start) + piece + text.slice(end)
-  const from = Math.floor(random() * text.length)
-  return text.slice(0, start) + text.slice(from, from + 30) + text.slice(start)
-}
-
 const VARIABLES = [
   'ROLE',
   'PEER',
@@ -101,33 +37,22 @@ const VARIABLES = [
 
 const DOCKER_RUN = `-dit -e A=b -p8080:80 --mount type=bind,src=/a,dst=/b --link db -- nginx "x"`
 
-test(`${RUNS} corrupted inputs either load or throw a short, printable ConfigError`, async () => {
-  let rejected = 0
-  for (let seed = 1; seed <= RUNS; seed++) {
-    const random = seeded(seed)
-    let text = BASE
-    for (let count = Math.ceil(random() * 6); count > 0; count--) text = mutate(text, random)
-    const env: Record<string, string> = {}
-    if (random() < 0.3) {
-      const name = VARIABLES[Math.floor(random() * VARIABLES.length)]!
-      const valid = name === 'DOCKER_RUN' ? DOCKER_RUN : '["80:80"]'
-      env[name] = mutate(mutate(valid, random), random)
-    }
-    const readFile = async () => mutate('A=1\nB="x"\nC', random)
+test('corrupted settings either load or throw a short, printable ConfigError', () =>
+  fuzz({ runs: 600, outcomes: PARSED_OR_REFUSED }, async (random) => {
+    const mutate = (text: string, most: number) =>
+      mutateText(text, random, { most, pieces: ['SN1-SECRETSECRET'] })
+    const name = random.pick(VARIABLES)
+    const valid = name === 'DOCKER_RUN' ? DOCKER_RUN : '["80:80"]'
+    const env = random.below(3) === 0 ? { [name]: mutate(valid, 2) } : {}
+    const readFile = async () => mutate('A=1\nB="x"\nC', 1)
     try {
-      await loadSettings({ env, file: { path: '/serfnode.yml', text }, readFile })
+      await loadSettings({ env, file: { path: '/serfnode.yml', text: mutate(BASE, 6) }, readFile })
+      return 'accepted'
     } catch (error) {
-      const details = `seed ${seed}: ${error instanceof Error ? error.stack : error}`
-      assert.ok(error instanceof ConfigError, details)
-      assert.ok(error.problems.length >= 1 && error.problems.length <= 10, details)
-      assert.doesNotMatch(
-        error.message.replaceAll('\n', ''),
-        /[\p{Cc}\p{Cs}\u2028]|SN1-S/u,
-        details,
-      )
-      assert.ok(error.message.length < 8000, details)
-      rejected++
+      if (!(error instanceof ConfigError)) throw error
+      assert.ok(error.problems.length >= 1 && error.problems.length <= 10)
+      assert.doesNotMatch(error.message.replaceAll('\n', ''), /[\p{Cc}\p{Cs}\u2028]|SN1-S/u)
+      assert.ok(error.message.length < 8000)
+      return 'refused'
     }
-  }
-  assert.ok(rejected > RUNS / 4 && rejected < RUNS, `${rejected} rejected`)
-})
+  }))
