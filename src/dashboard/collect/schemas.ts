@@ -107,7 +107,20 @@ export const HostsResponseSchema = watchable({
   replicas: v.array(
     pickLoosely(
       ReplicaSchema,
-      ['project', 'service', 'number', 'host', 'only', 'why', 'stuck', 'unfit'],
+      [
+        'project',
+        'service',
+        'number',
+        'host',
+        'only',
+        'why',
+        'stuck',
+        'unfit',
+        'image',
+        'release',
+        'pending',
+        'predecessor',
+      ],
       { status: v.optional(taskStatus) },
     ),
   ),

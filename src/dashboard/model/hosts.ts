@@ -64,16 +64,18 @@ const hostItem = (
       'Fetching images': host.fetching.join(', '),
       Serfnode: data.nodes.get(host.member)?.status?.version,
     }),
-    ...(!isUnreachable(host) && {
-      verbs: [host.state === 'drained' ? 'undrain' : 'drain'],
-      source: { member: host.member, usage: '' },
-    }),
+    ...(!isUnreachable(host) &&
+      !host.left && {
+        verbs: [host.state === 'drained' ? 'undrain' : 'drain'],
+        source: { member: host.member, usage: '' },
+      }),
   }
 }
 
 const hostStatus = (host: HostView, member: Member | undefined, data: ClusterData): ItemStatus => {
+  if (host.left) return { level: 'off', state: 'has left' }
   const problem = member && memberProblem(member, data)
-  const state = hostDisplayState(host.state, member?.status)
+  const state = hostDisplayState(host, member?.status)
   if (isUnreachable(host) && problem?.level !== 'down') {
     if (state !== 'left') return UNREACHABLE_STATUS
     return {

@@ -2,6 +2,7 @@
 
 import type { Child, Member } from '../../api/client/api-types.ts'
 import { UNREACHABLE } from '../../cluster/catalog/display-state.ts'
+import { CRASH_LOOP, taskState } from '../../diagnosis/task-state.ts'
 import { isProblem, type StatusLevel } from '../../history/timeline.ts'
 import { joinHostPort } from '../../lib/net.ts'
 import { type ClusterData, getPeerPort, hostToQuery, isAlive } from '../cluster-data.ts'
@@ -14,12 +15,6 @@ export type ItemStatus = Pick<
 
 /** By item id: when its current problem began. */
 export type ProblemStarts = ReadonlyMap<string, string>
-
-/** `clock` is in Unix ms. */
-export type StatusTimes = { problemStarts: ProblemStarts; clock: number }
-
-/** A container that has run this long counts as healthy, even if the event that said so was lost. */
-const STABLE_MS = 30_000
 
 export const joinReasons = (parts: readonly (string | false | undefined)[]): string | undefined =>
   [...new Set(parts.filter(Boolean))].join('; ') || undefined
@@ -55,19 +50,20 @@ const CONTAINER_STATES = new Map<string, [StatusLevel, string, string?]>([
   ['running', ['ok', 'is running']],
   ['done', ['off', 'has finished']],
   ['backoff', ['down', 'keeps failing', 'Read its log. It is retried automatically.']],
+  [CRASH_LOOP, ['down', 'is in a crash loop', 'Read its log. It is restarted automatically.']],
   ['failed', ['down', 'has failed', 'Read its log, then restart it. It is not retried.']],
   ['stopped', ['warn', 'is stopped', 'Restart it, unless this is intended.']],
   ['paused', ['warn', 'is paused', 'On its host, run docker unpause.']],
 ])
 
-/** The status of a child or a replica. */
+/** The status of a child or a replica. `state` is its diagnosis. */
 export const containerItemStatus = (
   child: Child,
   problemSince: string | undefined,
-  clock: number,
+  state = taskState(child),
 ): ItemStatus => {
-  const { state, since, health, waiting_for = [], last_reason, last_lines } = child
-  if (health?.status === 'unhealthy') {
+  const { since, health, waiting_for = [], last_reason, last_lines } = child
+  if (health && state === 'unhealthy') {
     const advice = 'Read its log and the output of its health check.'
     return {
       level: 'down',
@@ -89,15 +85,7 @@ export const containerItemStatus = (
       advice,
     }
   }
-  // In a crash loop a container starts, and may even run, between failures.
-  const isCrashLoop =
-    problemSince !== undefined &&
-    child.restarts > 1 &&
-    (state === 'starting' || (state === 'running' && clock - Date.parse(since) < STABLE_MS))
-  const [level, text, advice] = CONTAINER_STATES.get(isCrashLoop ? 'backoff' : state) ?? [
-    'busy',
-    `is ${state}`,
-  ]
+  const [level, text, advice] = CONTAINER_STATES.get(state) ?? ['busy', `is ${state}`]
   if (level === 'ok' || level === 'off') return { level, state: text, since }
   const lastLine = level === 'down' && last_lines?.at(-1)
   return {

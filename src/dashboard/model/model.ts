@@ -47,7 +47,7 @@ export const createImpactFinder = (items: ReadonlyMap<string, DashboardItem>) =>
 }
 
 /** `machine` is the machine of the engine that `serfnode open` uses. */
-export const buildModel = (data: ClusterData, clock: number, machine?: string): DashboardModel => {
+export const buildModel = (data: ClusterData, machine?: string): DashboardModel => {
   const notices = (data.hosts?.notices ?? []).map(
     ({ time, text }): TimelineEntry => ({ time, text, level: 'warn', about: [] }),
   )
@@ -61,8 +61,8 @@ export const buildModel = (data: ClusterData, clock: number, machine?: string): 
   // A host's replicas have been unreachable since its last response, not since that was noticed.
   for (const { id, since } of hosts.items) if (since) problemStarts.set(id, since)
   const others = [
-    ...serviceItems(data, { problemStarts, clock }, machine),
-    ...nodeItems(data, { problemStarts, clock }, hosts.findHost),
+    ...serviceItems(data, problemStarts, machine),
+    ...nodeItems(data, problemStarts, hosts.findHost),
   ]
   const parts = groupBy(others, ({ parents = [] }) => parents)
   for (const host of hosts.items) host.parts = (parts.get(host.id) ?? []).map(({ id }) => id)

@@ -17,7 +17,7 @@ import {
   type ItemStatus,
   memberProblem,
   oldestProblem,
-  type StatusTimes,
+  type ProblemStarts,
   toFacts,
   warningStatus,
 } from './item-status.ts'
@@ -61,7 +61,7 @@ type NodeSubject = {
 /** The items of nodes, their children and their roles. */
 export const nodeItems = (
   data: ClusterData,
-  times: StatusTimes,
+  problemStarts: ProblemStarts,
   findHost: (member: Member) => DashboardItem,
 ): DashboardItem[] => {
   const services = new Map(data.serving.map((service) => [service.id, service]))
@@ -75,8 +75,8 @@ export const nodeItems = (
     const service = services.get(member.id)
     const ports = service ? portLinks(service, member) : []
     const subject = { key, member, host: findHost(member), ports }
-    const children = childItems(subject, data, times)
-    return [nodeItem(subject, children, data, times), ...children]
+    const children = childItems(subject, data, problemStarts)
+    return [nodeItem(subject, children, data, problemStarts), ...children]
   })
   return [...items, ...roleItems(items, itemIds, data)]
 }
@@ -94,7 +94,7 @@ const portLinks = ({ ports, service_ip }: Service, member: Member): PortLink[] =
 const childItems = (
   { key, member, host, ports }: NodeSubject,
   data: ClusterData,
-  { problemStarts, clock }: StatusTimes,
+  problemStarts: ProblemStarts,
 ): DashboardItem[] =>
   (data.nodes.get(member.id)?.status?.children ?? []).map((child): DashboardItem => {
     const id = `child/${key}/${child.name}`
@@ -109,7 +109,7 @@ const childItems = (
       lines: child.last_lines,
       ...(isAlive(member)
         ? {
-            ...containerItemStatus(child, problemStarts.get(id), clock),
+            ...containerItemStatus(child, problemStarts.get(id)),
             verbs: ['restart'],
             source: { member: member.id, child: child.name, usage: child.name },
           }
@@ -121,7 +121,7 @@ const nodeItem = (
   { key, member, host, ports }: NodeSubject,
   children: readonly DashboardItem[],
   data: ClusterData,
-  { problemStarts }: StatusTimes,
+  problemStarts: ProblemStarts,
 ): DashboardItem => {
   const id = `node/${key}`
   const status = data.nodes.get(member.id)?.status

@@ -1,6 +1,13 @@
 import { hostDisplayState, UNREACHABLE } from '../../cluster/catalog/display-state.ts'
+import {
+  diagnoseReplica,
+  isHostReporting,
+  type ReplicaDiagnosis,
+  UNKNOWN,
+} from '../../diagnosis/replica-diagnosis.ts'
 import { splitHostPort } from '../../lib/net.ts'
 import type { HostView, ReplicaView } from '../../scheduler/placement-view.ts'
+import type { VersionView } from '../../scheduler/replica-details.ts'
 import type { ServiceView } from '../../scheduler/service-view.ts'
 import { type ClusterData, machineAddress } from '../cluster-data.ts'
 import type { DashboardItem, PortLink } from '../protocol.ts'
@@ -13,14 +20,13 @@ import {
   type ItemStatus,
   joinReasons,
   oldestProblem,
-  type StatusTimes,
+  type ProblemStarts,
   toFacts,
 } from './item-status.ts'
 
 const MAX_UNFIT_HOSTS = 5
 
-export const isUnreachable = (host: HostView): boolean =>
-  hostDisplayState(host.state) === UNREACHABLE
+export const isUnreachable = (host: HostView): boolean => hostDisplayState(host) === UNREACHABLE
 
 export const replicaId = ({ project, service, number, only }: ReplicaView): string =>
   `replica/${project}/${service}/${number}${only ? `/${only}` : ''}`
@@ -31,7 +37,7 @@ export const replicaName = ({ project, service, number }: ReplicaView): string =
 /** The items of Compose services and their replicas. `machine` is the machine of the local engine. */
 export const serviceItems = (
   data: ClusterData,
-  times: StatusTimes,
+  problemStarts: ProblemStarts,
   machine: string | undefined,
 ): DashboardItem[] => {
   const hosts = new Map(data.hosts?.hosts.map((host) => [host.id, host]))
@@ -43,8 +49,11 @@ export const serviceItems = (
   return (data.services ?? []).flatMap((service) => {
     const ports = portLinks(service, portHost)
     const replicas = replicasByService.get(`${service.project}/${service.name}`) ?? []
-    const parts = replicas.map((replica) => ({ ...replicaItem(replica, hosts, times), ports }))
-    return [{ ...serviceItem(service, replicas, parts, times), ports }, ...parts]
+    const parts = replicas.map((replica) => ({
+      ...replicaItem(replica, hosts, problemStarts),
+      ports,
+    }))
+    return [{ ...serviceItem(service, replicas, parts, problemStarts), ports }, ...parts]
   })
 }
 
@@ -58,12 +67,13 @@ const portLinks = ({ open_at }: ServiceView, machine: string | undefined): PortL
 const replicaItem = (
   replica: ReplicaView,
   hosts: ReadonlyMap<string, HostView>,
-  times: StatusTimes,
+  problemStarts: ProblemStarts,
 ): DashboardItem => {
-  const { project, service, number, status, why, stuck, unfit } = replica
-  const host = hosts.get(replica.host ?? '')
+  const { project, service, number, image, release, pending, why, stuck, unfit } = replica
+  const diagnosis = diagnoseReplica(replica, [...hosts.values()])
+  const { host, status, successor } = diagnosis
   const source =
-    host && status && !isUnreachable(host)
+    host && status && isHostReporting(host)
       ? { member: host.member, child: status.name, usage: `${project}/${service}/${number}` }
       : undefined
   const rejections = Object.entries(unfit)
@@ -74,10 +84,14 @@ const replicaItem = (
     kind: 'replica',
     name: replicaName(replica),
     source,
-    ...replicaStatus(replica, host, times),
+    ...replicaStatus(replica, diagnosis, problemStarts),
     where: host?.name,
     parents: [`service/${project}/${service}`, ...(host ? [`host/${host.id}`] : [])],
     facts: toFacts({
+      Image: image,
+      Release: release?.toString(),
+      'Pending update': pending && formatVersion(pending),
+      'Update waits for': pending && successor?.waitingFor?.join(', '),
       'Why there': why,
       Stays: status && stuck,
       'Why not elsewhere': rejections.join('; '),
@@ -90,12 +104,12 @@ const replicaItem = (
 
 const replicaStatus = (
   replica: ReplicaView,
-  host: HostView | undefined,
-  { problemStarts, clock }: StatusTimes,
+  { state, host, status }: ReplicaDiagnosis,
+  problemStarts: ProblemStarts,
 ): ItemStatus => {
-  const { status, stuck, ready } = replica
+  const { stuck } = replica
   const since = problemStarts.get(replicaId(replica))
-  if (host && isUnreachable(host) && status?.state !== 'done') {
+  if (host && state === UNKNOWN) {
     return {
       level: 'down',
       state: stuck ?? `was on ${host.name}, which is ${UNREACHABLE}`,
@@ -105,10 +119,8 @@ const replicaStatus = (
         : CHECK_MACHINE,
     }
   }
-  if (status) {
-    const isStarting = status.state === 'running' && !ready
-    return containerItemStatus(isStarting ? { ...status, state: 'starting' } : status, since, clock)
-  }
+  if (status) return containerItemStatus(status, since, state)
+  if (state === 'running') return { level: 'ok', state: 'is running' }
   if (!stuck) return { level: 'busy', state: 'is being placed' }
   return {
     level: 'down',
@@ -123,7 +135,7 @@ const serviceItem = (
   service: ServiceView,
   replicas: readonly ReplicaView[],
   parts: readonly DashboardItem[],
-  { problemStarts }: StatusTimes,
+  problemStarts: ProblemStarts,
 ): DashboardItem => {
   const { project, previous } = service
   const name = `${project}/${service.name}`
@@ -151,8 +163,8 @@ const serviceItem = (
   }
 }
 
-const formatVersion = ({ image, version }: Pick<ServiceView, 'image' | 'version'>): string =>
-  `${image}, version ${version.slice(0, 6)}`
+const formatVersion = ({ image, version, release }: VersionView): string =>
+  `${image}, ${release === undefined ? `version ${version.slice(0, 6)}` : `release ${release}`}`
 
 const serviceStatus = (
   { state, trouble, version }: ServiceView,

@@ -221,7 +221,7 @@ describe('the dashboard of two hosts, in a browser on a third machine', { skip: 
     })
     await untilRegion(
       'Summary',
-      /^post is not serving .*mailer keeps failing: .*code 3.*no password/,
+      /^post is not serving .*mailer is in a crash loop: .*code 3.*no password/,
     )
     await visit('Nodes', /^mailer /)
     await untilRegion('Log of mailer', /no password/)

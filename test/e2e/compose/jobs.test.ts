@@ -139,7 +139,7 @@ describe('a job', { skip: noLab() }, () => {
     const { code, stderr } = await result
     assert.equal(code, 1)
     assert.match(stderr, /migrate has not completed: outcome unknown: h2 is unreachable/)
-    assert.match(await run(h1, 'ps'), /other\/migrate\.1 +h2 +unknown/)
+    assert.match(await run(h1, 'ps'), /other\/migrate\.1 .* unknown .* h2 /)
     await lab.boot('h2')
     await eventually(async () =>
       assert.match(`${(await jobView())?.run?.state}`, /interrupted|failed/),

@@ -231,7 +231,8 @@ describe('serfnode up', () => {
     )
     await run('start', 'web')
     await untilMatch(() => request().catch(String), /^three$/)
-    assert.match((await run('ps')).stdout, new RegExp(`${PROJECT}-web-1 +running`))
+    const row = new RegExp(`^${PROJECT}/web\\.1 +\\S+ +\\S+ +running `, 'm')
+    await untilMatch(async () => (await run('ps')).stdout, row)
   })
 
   test('does not treat services that were not named as orphans', async () => {

@@ -64,10 +64,8 @@ describe('three hosts that share a Compose file', { skip: noLab() }, () => {
   })
 
   test('explain where a replica runs and why, and what a host failure would do', async () => {
-    assert.match(
-      await run(h2, 'ps'),
-      /shop\/db\.1 +h1 +running +its data stays where serfnode up was called/,
-    )
+    assert.match(await run(h2, 'ps'), /shop\/db\.1 .* running .* h1 /)
+    assert.match(await run(h2, 'explain', 'db'), /its data stays where serfnode up was called/)
     assert.match(await run(h2, 'explain', 'web.3'), /running on h[23].*\n +placement: \w/)
     assert.match(
       await run(h2, 'what-if', '--kill', 'h1'),
@@ -130,7 +128,10 @@ describe('three hosts that share a Compose file', { skip: noLab() }, () => {
       await untilSettled(h2, 2, 'web')
     })
     assert.deepEqual(lostRequests(requests, diedAt), [])
-    assert.match(await run(h2, 'ps'), /shop\/db\.1 +h1 +waiting .*waits for h1, which has its data/)
+    assert.match(
+      await run(h2, 'ps'),
+      /shop\/db\.1 .* unknown .* h1 .*waits for h1, which has its data/,
+    )
     await untilEqual(async () => (await replicasOn([h2, h3])).length, 3)
   })
 

@@ -66,7 +66,7 @@ describe('two hosts that share a Compose file', { skip: noLab() }, () => {
     const copy = `head -c 3000000 /dev/urandom >/srv/in; node ${join(DIST, 'cli.cjs')} exec web cat </srv/in | cmp - /srv/in`
     await h2.exec(['sh', '-ec', copy])
     await run(h2, 'stop', 'web')
-    await untilMatch(() => run(h2, 'ps'), /shop\/web\.1 +h1 +stopped/)
+    await untilMatch(() => run(h2, 'ps'), /shop\/web\.1 .* stopped .* h1 /)
     await up(h2, shop('one'))
     assert.match(await fetchShop(h2), /^one /)
     assert.match(
