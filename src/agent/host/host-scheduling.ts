@@ -41,6 +41,7 @@ import {
   HOOK_JOURNAL_FILE,
   REPLICA_EXITS_FILE,
   REPLICA_OUTCOMES_FILE,
+  REPLICA_RESTARTS_FILE,
   SERVICES_FILE,
 } from '../node/paths.ts'
 import { createHostEngines } from './host-engines.ts'
@@ -181,6 +182,7 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
     signal,
     drainMs: settings.drain,
     finalStatesFile: REPLICA_EXITS_FILE,
+    restartsFile: REPLICA_RESTARTS_FILE,
     hookJournalFile: HOOK_JOURNAL_FILE,
     outcomesFile: REPLICA_OUTCOMES_FILE,
     canConnect: canConnectTcp,

@@ -12,6 +12,9 @@ export const EVENTS_FILE = `${RUN_DIR}/events.jsonl`
 export const BODIES_DIR = `${RUN_DIR}/bodies`
 /** The children that have exited for good. Survives a container restart. */
 export const CHILD_EXITS_FILE = `${STATE_DIR}/ends.json`
+/** How often each child, and each replica, was restarted. */
+export const CHILD_RESTARTS_FILE = `${STATE_DIR}/restarts.json`
+export const REPLICA_RESTARTS_FILE = `${STATE_DIR}/service-restarts.json`
 /** Whether the node leads its role or is drained. Survives a container restart. */
 export const ROLE_FILE = `${STATE_DIR}/role.json`
 /** The replicated tables: the scheduler's cluster state, and the key-value store for users. */

@@ -15,7 +15,7 @@ import type { NodeTemplates } from '../events/templates.ts'
 import type { BootRecord } from '../node/boot.ts'
 import { createLegacyFiles } from '../node/legacy-files.ts'
 import { type LocalEngine, NO_SOCKET } from '../node/local-node.ts'
-import { CHILD_EXITS_FILE, SWARM_TASK_FILE } from '../node/paths.ts'
+import { CHILD_EXITS_FILE, CHILD_RESTARTS_FILE, SWARM_TASK_FILE } from '../node/paths.ts'
 
 /** Docker's default time between SIGTERM and SIGKILL. */
 const DEFAULT_STOP_TIMEOUT_S = 10
@@ -113,6 +113,7 @@ export const startChildSupervision = async (
       changes: (until) => names.changes(until),
     },
     finalStatesFile: CHILD_EXITS_FILE,
+    restartsFile: CHILD_RESTARTS_FILE,
     advertiseAt:
       settings.service_ip === undefined && boot.ports_at === 'own'
         ? 'container'

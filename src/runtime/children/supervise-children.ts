@@ -47,6 +47,8 @@ export type SuperviseChildrenOptions = Omit<ChildrenViewOptions, 'now'> & {
   extraFiles?: (child: string) => Promise<readonly FileToWrite[]>
   /** Where the children that have finished are saved for the next start of the node. */
   finalStatesFile?: string
+  /** Where their restarts are saved. */
+  restartsFile?: string
   /** Ends the supervision and leaves the children as they are. */
   signal: AbortSignal
   /** Unix ms that never go backwards. */
@@ -86,6 +88,7 @@ export const superviseChildren = (options: SuperviseChildrenOptions): ChildSuper
     eventsSince: parseEngineTime(node.inspect.State.StartedAt),
     resyncMs: options.resyncMs ?? RESYNC_MS,
     finalStatesFile,
+    restartsFile: options.restartsFile,
     ignoresFinalStates: options.isDrained,
     log,
     signal,

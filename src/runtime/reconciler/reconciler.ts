@@ -23,7 +23,7 @@ import {
 } from './memory.ts'
 import { plan } from './plan.ts'
 import type { PlannedTask } from './plan-types.ts'
-import { nextRestartRecords } from './restart-records.ts'
+import { nextRestartRecords, readRestartRecords, saveRestartRecords } from './restart-records.ts'
 import { createStartupProbes } from './startup-probes.ts'
 import type { TaskOwner } from './task.ts'
 import { recordProbeSuccess } from './task-history.ts'
@@ -74,6 +74,8 @@ type ReconcilerOptions = {
   resyncMs: number
   /** Where final states are saved for the next start of the node. */
   finalStatesFile?: string | undefined
+  /** Where the restarts of each container are saved for the next agent. */
+  restartsFile?: string | undefined
   /** Where the progress of hooks is saved for the next agent. */
   hookJournalFile?: string | undefined
   /** While this is true, no final state is recorded. */
@@ -89,7 +91,7 @@ type ReconcilerOptions = {
 const PASS_BACKOFF = { firstMs: 500, maxMs: 10_000 }
 
 export const createReconciler = (options: ReconcilerOptions) => {
-  const { docker, log, signal, random, finalStatesFile, now = monotonicNow } = options
+  const { docker, log, signal, random, finalStatesFile, restartsFile, now = monotonicNow } = options
   const waker = createWaker()
   const memory = newMemory()
   const hooks = createHookRunner({
@@ -134,11 +136,6 @@ export const createReconciler = (options: ReconcilerOptions) => {
     probes.sync(tasks)
     hooks.sync(tasks, desired.containers)
     const hasFinalStatesChanged = await persistFinalStates(tasks)
-    memory.restartRecords = nextRestartRecords(
-      memory.restartRecords,
-      tasks,
-      new Set(desired.containers.map(({ id }) => id)),
-    )
 
     // Report first: a container must be out of service before a step stops it.
     const sourceWakeAt = source.report(desired, {
@@ -147,6 +144,7 @@ export const createReconciler = (options: ReconcilerOptions) => {
     })
     for (const step of steps) executor.start(step, desired.owner)
     await source.afterStepsStarted?.(desired)
+    await persistRestarts(tasks, desired)
     return Math.min(wakeAt, sourceWakeAt ?? wakeAt)
   }
 
@@ -168,10 +166,24 @@ export const createReconciler = (options: ReconcilerOptions) => {
     return true
   }
 
+  const persistRestarts = async (
+    tasks: readonly PlannedTask[],
+    { containers }: TaskSet,
+  ): Promise<void> => {
+    const records = nextRestartRecords(memory.restartRecords, tasks, containers)
+    if (records === memory.restartRecords) return
+    memory.restartRecords = records
+    if (!restartsFile) return
+    await saveRestartRecords(restartsFile, records).catch((error: unknown) => {
+      log.debug({ error: describeError(error) }, 'could not save the numbers of restarts')
+    })
+  }
+
   const loop = async <Observation, Desired extends DesiredTasks>(
     source: TaskSource<Observation, Desired>,
   ): Promise<void> => {
     if (finalStatesFile) memory.finalStates = await readFinalStates(finalStatesFile)
+    if (restartsFile) memory.restartRecords = await readRestartRecords(restartsFile)
     await hooks.load()
     for (let failures = 0; !signal.aborted; ) {
       let waitMs: number

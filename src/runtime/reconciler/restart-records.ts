@@ -3,6 +3,8 @@
 import { isDeepStrictEqual } from 'node:util'
 import * as v from 'valibot'
 import { FiniteNumberSchema, readonlyArray } from '../../lib/json-schemas.ts'
+import { readStateFile, salvageEntries, writeStateFile } from '../../lib/state-file.ts'
+import type { ObservedContainer } from '../observed-container.ts'
 import { newHistory, type TaskHistory } from './task-history.ts'
 import { primaryContainer, type TrackedTask } from './tracked-task.ts'
 
@@ -29,8 +31,9 @@ export type RestartRecords = ReadonlyMap<string, RestartRecord>
 export const nextRestartRecords = (
   previous: RestartRecords,
   tasks: readonly TrackedTask[],
-  containerIds: ReadonlySet<string>,
+  containers: readonly ObservedContainer[],
 ): RestartRecords => {
+  const containerIds = new Set(containers.map(({ id }) => id))
   const next = new Map([...previous].filter(([id]) => containerIds.has(id)))
   for (const tracked of tasks) {
     const { restarts, reason, crashes } = tracked.history
@@ -46,3 +49,11 @@ export const restoreHistory = (records: RestartRecords, containerId = ''): TaskH
   const { restarts = 0, reason, crashes } = records.get(containerId) ?? {}
   return { ...newHistory(), restarts, ...(reason && { reason }), ...(crashes && { crashes }) }
 }
+
+export const readRestartRecords = async (path: string): Promise<RestartRecords> => {
+  const { content = {} } = await readStateFile(path, salvageEntries(RestartRecordSchema))
+  return new Map(Object.entries(content))
+}
+
+export const saveRestartRecords = (path: string, records: RestartRecords): Promise<void> =>
+  writeStateFile(path, Object.fromEntries(records))

@@ -33,6 +33,8 @@ export type SuperviseReplicasOptions = Pick<
   finalStatesFile: string
   /** Where their outcomes are saved, which outlast their containers. */
   outcomesFile: string
+  /** Where their restarts are saved. */
+  restartsFile: string
   /** Where the progress of their hooks is saved. */
   hookJournalFile: string
   canConnect(address: string, timeoutMs: number, signal: AbortSignal): Promise<boolean>

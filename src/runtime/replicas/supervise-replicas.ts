@@ -78,16 +78,8 @@ const RESYNC_MS = 60_000
 
 /** Keeps this host's replicas as they are assigned. They keep running when the signal aborts. */
 export const superviseReplicas = (options: SuperviseReplicasOptions) => {
-  const { docker, log, signal } = options
-  const reconciler = createReconciler({
-    docker,
-    label: LABEL.replica,
-    resyncMs: RESYNC_MS,
-    finalStatesFile: options.finalStatesFile,
-    hookJournalFile: options.hookJournalFile,
-    log,
-    signal,
-  })
+  const { docker, log } = options
+  const reconciler = createReconciler({ ...options, label: LABEL.replica, resyncMs: RESYNC_MS })
   const cache = createEngineCache(docker)
   const outcomes = createOutcomeKeeper({
     docker,
