@@ -11,8 +11,14 @@ export type ReplicaDiagnosis = {
   host?: HostView | undefined
   /** The container that `state` describes. Absent if there is none, or nothing is known of it. */
   status?: TaskStatus | undefined
-  /** What is to take over from that container. It has no status before its host has begun. */
-  successor?: { host?: HostView | undefined; status?: TaskStatus | undefined }
+  successor?: Successor | undefined
+}
+
+/** What is to take over from a container. It has no status before its host has begun with it. */
+type Successor = {
+  host?: HostView | undefined
+  status?: TaskStatus | undefined
+  waitingFor?: readonly string[] | undefined
 }
 
 type HostLookup = (id: string | undefined) => HostView | undefined
@@ -44,13 +50,15 @@ const servedByPredecessor: DiagnosisRule = ({ predecessor, host, status }, findH
     state: taskState(predecessor.status),
     host: findHost(predecessor.host),
     status: predecessor.status,
-    successor: { host: findHost(host), status },
+    successor: { host: findHost(host), status, waitingFor: status?.waiting_for },
   }
 
-/** Only how a replica has ended stays true while its host is away. */
+/** How a replica has ended stays true while its host is away. A user may start a stopped one there. */
 const outOfSight: DiagnosisRule = ({ host: id, status, run }, findHost) => {
   const host = findHost(id)
-  const hasEnded = status?.state === 'done' || status?.state === 'failed'
+  const hasEnded = ['done', 'failed', ...(host?.left ? ['stopped'] : [])].includes(
+    status?.state ?? '',
+  )
   const isUnknown = run?.state === UNKNOWN || (host && !isHostReporting(host) && !hasEnded)
   return isUnknown ? { state: UNKNOWN, host } : undefined
 }
@@ -59,32 +67,25 @@ const outOfSight: DiagnosisRule = ({ host: id, status, run }, findHost) => {
 const servedByUnreported: DiagnosisRule = ({ host: id, status, ready }, findHost) => {
   if (!ready || !status || status.state === 'running' || status.state === 'done') return undefined
   const host = findHost(id)
-  return { state: 'running', host, successor: { host, status } }
+  return { state: 'running', host, successor: { host, status, waitingFor: status.waiting_for } }
 }
 
-/** An update that stops the old container first has one status, which says what the new one waits for. */
-const awaitingUpdate: DiagnosisRule = (replica, findHost) => {
-  if (!replica.pending || !replica.status) return undefined
-  const { waiting_for, ...status } = replica.status
-  const host = findHost(replica.host)
-  const waiting: TaskStatus | undefined = waiting_for && {
-    ...status,
-    state: 'waiting',
-    waiting_for,
-    last_reason: undefined,
-    health: undefined,
-    crash_loop: undefined,
-    warnings: [],
-  }
-  return { state: taskState(status), host, status, successor: { host, status: waiting } }
+/** Before an update has begun there is one status, and a wait that it reports is the new version's. */
+const awaitingUpdate: DiagnosisRule = ({ host: id, status: shared, pending }, findHost) => {
+  if (!pending || shared?.state !== 'running') return undefined
+  const { waiting_for: waitingFor = pending.waiting_for, ...status } = shared
+  const host = findHost(id)
+  return { state: taskState(status), host, status, successor: { host, waitingFor } }
 }
 
 /** A job need not listen on any port. */
-const reported: DiagnosisRule = ({ host, status, ready, run }, findHost) => {
+const reported: DiagnosisRule = ({ host: id, status, ready, run, pending }, findHost) => {
   if (!status) return undefined
   const state = taskState(status)
   const isStarting = state === 'running' && !ready && !run
-  return { state: isStarting ? 'starting' : state, host: findHost(host), status }
+  const host = findHost(id)
+  const successor = pending && { host, waitingFor: pending.waiting_for }
+  return { state: isStarting ? 'starting' : state, host, status, successor }
 }
 
 /** The first rule that applies decides. If none does, the replica has no container yet. */

@@ -1,6 +1,7 @@
 // Describes the hosts, services and replicas of a cluster as observations for the timeline.
 
 import { UNREACHABLE } from '../cluster/catalog/display-state.ts'
+import { hasAnnouncedLeave } from '../scheduler/departed-hosts.ts'
 import { isDown } from '../scheduler/liveness.ts'
 import { groupByService, isOwnerUp, type Slot } from '../scheduler/slots.ts'
 import { hostName, type ServiceRecord } from '../scheduler/state.ts'
@@ -50,7 +51,9 @@ const replicaSubject = ({ key, serviceKey, number, globalHost, owner }: Slot): S
 })
 
 const describeHost = (id: string, { state, liveness }: ClusterView): Description => {
-  if (isDown(liveness.get(id))) return ['down', `is ${UNREACHABLE}`]
+  if (isDown(liveness.get(id))) {
+    return hasAnnouncedLeave(state, id) ? ['off', 'has left'] : ['down', `is ${UNREACHABLE}`]
+  }
   if (liveness.get(id) !== 'up') return undefined
   return state.hostSpecs.get(id)?.isDrained ? ['off', 'is drained'] : ['ok', 'is up']
 }
@@ -88,12 +91,13 @@ const describeReplica = (slot: Slot, view: ClusterView): Description => {
   if (!owner || !report) {
     return blocked === undefined ? undefined : ['down', `is not running: ${blocked}`]
   }
-  const { state, health, last_reason = '' } = report.status
+  const { state, health, crash_loop, last_reason = '' } = report.status
   const onHost = `on ${hostName(view.state, owner.host)}`
   if (state === 'done') return ['off', `has finished ${onHost}`]
   if (state === 'stopped') return ['warn', `was stopped or restarted manually ${onHost}`]
-  if (state === 'backoff' || state === 'failed') return ['down', `failed ${onHost}: ${last_reason}`]
+  if (crash_loop || state === 'backoff' || state === 'failed')
+    return ['down', `failed ${onHost}: ${last_reason}`]
   if (health?.status === 'unhealthy') return ['down', `is unhealthy ${onHost}`]
-  // A replica in a crash loop is briefly ready between failures.
+  // A replica that keeps failing may be ready between two failures.
   return report.isReady && !report.trouble ? ['ok', `is ready ${onHost}`] : undefined
 }

@@ -4,6 +4,7 @@
 // Replicas that share namespaces go through it as one unit (`groups/`).
 import { hostBoundResources } from '../spec/service/service-spec.ts'
 import { locateData } from './data-locality.ts'
+import { describeAbsence, hasAnnouncedLeave } from './departed-hosts.ts'
 import { checkGroupConstraints, isBoundByQuorum } from './groups/namespace-groups.ts'
 import {
   checkUnitCapacity,
@@ -117,7 +118,7 @@ const checkHost = (unit: PlacementUnit, hostId: string, context: PlacementContex
   const { state, liveness, loads } = context
   const { owner, group } = unit.slot
   const host = state.hosts.get(hostId)
-  if (!host || isDown(liveness.get(hostId))) return 'is unreachable'
+  if (!host || isDown(liveness.get(hostId))) return describeAbsence(state, hostId)
   if (hostId === owner?.host && !group) return owner.evictionReason
   return (
     checkGroupConstraints(unit.slot, hostId, state) ?? checkUnitCapacity(unit, hostId, host, loads)
@@ -192,6 +193,7 @@ const explainChoice = ({ globalHost, service, group }: Slot, facts: ChoiceFacts)
 const explainMove = ({ owner, claimants }: Slot, state: ClusterState): string => {
   const former = owner ?? claimants.find(({ claim }) => claim.phase !== 'releasing')
   if (!former) return ''
-  const cause = owner?.evictionReason?.replace(/^is /, 'was ') ?? 'was unreachable'
+  const absence = hasAnnouncedLeave(state, former.host) ? 'had left' : 'was unreachable'
+  const cause = owner?.evictionReason?.replace(/^is /, 'was ') ?? absence
   return `${hostName(state, former.host)} ${cause}; `
 }

@@ -1,4 +1,4 @@
-// A user's edits of a host: drain, undrain, label and forget.
+// A user's edits of a host: drain, undrain, label, leave and forget.
 import * as v from 'valibot'
 import type { Table } from '../cluster/store/table.ts'
 import { dictionary, nonArrayObject } from '../lib/json-schemas.ts'
@@ -10,6 +10,7 @@ import type { ClusterView } from './view.ts'
 const HostUpdateSchema = nonArrayObject({
   drained: v.optional(v.boolean()),
   forget: v.optional(v.boolean()),
+  leaving: v.optional(v.boolean()),
   /** An empty string removes the label. */
   labels: v.optional(dictionary(v.pipe(v.string(), v.regex(/^\P{C}{0,255}$/u)))),
 })
@@ -22,7 +23,8 @@ export const updateHostSpec = (
   update: unknown,
 ): void => {
   if (!v.is(HostUpdateSchema, update)) {
-    const expected = 'drained and forget must be true or false, and labels must be short strings'
+    const expected =
+      'drained, leaving and forget must be true or false, and labels must be short strings'
     throw new SchedulerError('payload', expected)
   }
   const id = resolveHostId(view, nameOrId)
@@ -33,11 +35,18 @@ export const updateHostSpec = (
     forgetHost(table, view, id)
     return
   }
-  const current = view.state.hostSpecs.get(id)
-  const labels = Object.entries({ ...current?.labels, ...update.labels })
+  if (update.leaving && id !== view.self) {
+    throw new SchedulerError('conflict', `only ${nameOrId} itself can say that it leaves`)
+  }
+  const { leavingMember: earlier, ...current } = view.state.hostSpecs.get(id) ?? {}
+  const labels = Object.entries({ ...current.labels, ...update.labels })
+  // A host that is undrained stays.
+  const isLeaving = update.leaving ?? (earlier !== undefined && update.drained !== false)
+  const leavingMember = update.leaving ? view.state.hosts.get(id)?.member : earlier
   putRecord(table, hostSpecCodec, id, {
     ...current,
-    isDrained: update.drained ?? current?.isDrained ?? false,
+    ...(isLeaving && leavingMember !== undefined && { leavingMember }),
+    isDrained: isLeaving || (update.drained ?? current.isDrained ?? false),
     labels: Object.fromEntries(labels.filter(([, value]) => value !== '')),
   })
 }

@@ -1,5 +1,6 @@
 // Turns Serf's member statuses into the liveness of hosts. The delays keep a short outage or a
 // restarted node from moving replicas. All times are milliseconds of a monotonic clock.
+import { hasDepartures, isLeaveAgreed } from './departed-hosts.ts'
 import type { ClusterState, HostRecord } from './state.ts'
 
 /**
@@ -8,8 +9,9 @@ import type { ClusterState, HostRecord } from './state.ts'
  * - `down`: other hosts take over its replicas.
  * - `fenced`: down for so long that, if it is only partitioned away, it has stopped the replicas
  *   that need a quorum.
+ * - `left`: it has left the cluster, so nothing waits for it and it has no part in a quorum.
  */
-export type HostLiveness = 'up' | 'suspect' | 'down' | 'fenced'
+export type HostLiveness = 'up' | 'suspect' | 'down' | 'fenced' | 'left'
 
 export type LivenessMap = ReadonlyMap<string, HostLiveness>
 
@@ -26,11 +28,17 @@ const FENCE_AFTER_MS = 30_000
 const FRESH_RECORD_MS = 1_500
 
 export const isDown = (liveness: HostLiveness | undefined): boolean =>
-  liveness === 'down' || liveness === 'fenced'
+  liveness === 'down' || isFenced(liveness)
+
+/** It runs nothing that needs a quorum. */
+export const isFenced = (liveness: HostLiveness | undefined): boolean =>
+  liveness === 'fenced' || liveness === 'left'
 
 /** Positive if more than half of all hosts are reachable, negative if fewer than half are. */
-export const quorumMargin = (liveness: LivenessMap): number =>
-  2 * [...liveness.values()].filter((host) => !isDown(host)).length - liveness.size
+export const quorumMargin = (liveness: LivenessMap): number => {
+  const voters = [...liveness.values()].filter((host) => host !== 'left')
+  return 2 * voters.filter((host) => !isDown(host)).length - voters.length
+}
 
 type LivenessOptions = {
   self: string
@@ -91,7 +99,7 @@ export const createLivenessTracker = ({ self, hasPeer, hasSynced }: LivenessOpti
     return { liveness, deadlines: [downAt, fencedAt] }
   }
 
-  return ({ hosts }: ClusterState, members: readonly ObservedMember[], now: number) => {
+  return (state: ClusterState, members: readonly ObservedMember[], now: number) => {
     startedAt ??= now
     const statuses = new Map(members.map(({ id, status }) => [id, status]))
     const aliveMembers = members.filter(({ status }) => status === 'alive')
@@ -100,24 +108,27 @@ export const createLivenessTracker = ({ self, hasPeer, hasSynced }: LivenessOpti
     const assess = (id: string, record: HostRecord): Assessment => {
       if (id === self) return { liveness: 'up', deadlines: [] }
       const status = statuses.get(record.member)
-      return status === 'alive' || advertisedHosts.has(id)
-        ? assessPresent(id, record, status, now)
+      if (status === 'alive' || advertisedHosts.has(id))
+        return assessPresent(id, record, status, now)
+      return isLeaveAgreed(state, id)
+        ? { liveness: 'left', deadlines: [] }
         : assessAbsent(id, record, status, now)
     }
 
     const syncDeadline = startedAt + STARTUP_GRACE_MS
     const deadlines = [syncDeadline]
     const liveness = new Map<string, HostLiveness>()
-    for (const [id, record] of hosts) {
+    for (const [id, record] of state.hosts) {
       const assessment = assess(id, record)
       liveness.set(id, assessment.liveness)
       deadlines.push(...assessment.deadlines)
     }
 
+    const expected = [...liveness.keys()].filter((id) => liveness.get(id) !== 'left')
     const hasFullView =
-      [...liveness.keys(), ...advertisedHosts].every((id) => liveness.get(id) === 'up') &&
-      (liveness.size === 1 || hasSynced()) &&
-      (!hasPeer || aliveMembers.length > 1)
+      [...expected, ...advertisedHosts].every((id) => liveness.get(id) === 'up') &&
+      (expected.length === 1 || hasSynced()) &&
+      (!hasPeer || aliveMembers.length > 1 || hasDepartures(state))
     isSyncing &&= !hasFullView && now < syncDeadline
     return { liveness, isSyncing, wakeAt: Math.min(...deadlines.filter((at) => at > now)) }
   }

@@ -3,6 +3,7 @@
 import { namespaceOwners } from '../spec/service/namespaces.ts'
 import { hostBoundResources, type ServiceSpec } from '../spec/service/service-spec.ts'
 import { locateData } from './data-locality.ts'
+import { describeAbsence } from './departed-hosts.ts'
 import { SchedulerError } from './desired-state.ts'
 import { checkConstraints } from './filters.ts'
 import { type ClusterState, hostName, type ServiceVersion, siblingServiceKey } from './state.ts'
@@ -25,7 +26,7 @@ export const placeOneOff = (view: ClusterView, request: OneOffRequest): string =
   // A replica stays with its data on a drained host, and so does a one-off container.
   const filterState = dataHosts || ownerHost ? withoutDrains(state) : state
   const reject = (hostId: string): string | undefined => {
-    if (view.liveness.get(hostId) !== 'up') return 'is unreachable'
+    if (view.liveness.get(hostId) !== 'up') return describeAbsence(state, hostId)
     if (ownerHost && hostId !== ownerHost.id) return `does not run ${ownerHost.service}`
     if (request.usesLocalPath && hostId !== self) return 'lacks the path that --volume mounts'
     return checkConstraints(service, hostId, filterState)

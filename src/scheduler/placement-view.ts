@@ -4,14 +4,17 @@ import { advertisedCapabilities } from '../spec/service/capabilities.ts'
 import { HOST_BINDING_OPTION } from '../spec/service/host-ports.ts'
 import type { TaskStatus } from '../spec/task/status.ts'
 import { type ClusterNetwork, clusterNetworks } from './addresses/cluster-networks.ts'
-import { checkGroupConstraints, isHeldByData } from './groups/namespace-groups.ts'
+import { hasAnnouncedLeave } from './departed-hosts.ts'
+import { createDependencyChecker } from './dependencies.ts'
+import { checkGroupConstraints } from './groups/namespace-groups.ts'
+import { explainHeldByData } from './held-by-data.ts'
 import { isRemovedHost, REMOVED_HOST_MESSAGE } from './host-removal.ts'
 import type { RunState, RunStatus } from './jobs/run-status.ts'
 import { isDown } from './liveness.ts'
-import { type ReplicaDetails, toReplicaDetails } from './replica-details.ts'
+import { type DetailsContext, type ReplicaDetails, toReplicaDetails } from './replica-details.ts'
 import type { ServiceView } from './service-view.ts'
 import { type Slot, trustedReport } from './slots.ts'
-import { type ClusterState, type HostRecord, hostName, splitServiceKey } from './state.ts'
+import { type ClusterState, type HostRecord, splitServiceKey } from './state.ts'
 import type { ClusterView } from './view.ts'
 
 export type HostView = {
@@ -21,6 +24,8 @@ export type HostView = {
   member: string
   /** `missing`: unreachable, but not yet for long enough that other hosts take over. */
   state: 'up' | 'starting' | 'drained' | 'missing' | 'gone'
+  /** It is missing or gone because it has run `serfnode leave`. */
+  left?: true
   labels: Readonly<Record<string, string>>
   /** Absent in the response of an older node. */
   capabilities?: readonly string[]
@@ -86,7 +91,7 @@ export const toPlacementView = (
   hosts: [...view.state.hosts]
     .map(([id, host]) => toHostView(id, host, view))
     .sort((a, b) => (a.name < b.name ? -1 : 1)),
-  replicas: view.slots.map((slot) => toReplicaView(slot, view, services)),
+  replicas: toReplicaViews({ view, services, dependencies: createDependencyChecker(view) }),
   networks: [...clusterNetworks(view.state.services).values()].map(toNetworkView),
   notices: currentNotices(view, clock),
 })
@@ -108,6 +113,7 @@ const toHostView = (id: string, host: HostRecord, view: ClusterView): HostView =
     labels: view.state.hostSpecs.get(id)?.labels ?? {},
     capabilities: advertisedCapabilities(host.engineLabels),
     state: toHostState(id, host, view),
+    ...(!isUp && hasAnnouncedLeave(view.state, id) && { left: true }),
     replicas: isUp ? Object.keys(host.claims).length : 0,
     fetching: isUp ? host.fetching : [],
     warnings: isRemovedHost(view.state, id)
@@ -132,20 +138,18 @@ const toHostState = (id: string, host: HostRecord, view: ClusterView): HostView[
   return host.isSyncing ? 'starting' : 'up'
 }
 
-const toReplicaView = (
-  slot: Slot,
-  { state, liveness }: ClusterView,
-  services: readonly ServiceView[],
-): ReplicaView => {
+const toReplicaViews = (context: DetailsContext): ReplicaView[] =>
+  context.view.slots.map((slot) => toReplicaView(slot, context))
+
+const toReplicaView = (slot: Slot, context: DetailsContext): ReplicaView => {
+  const { state, liveness } = context.view
   const { serviceKey, number, globalHost, owner, target, claimants, run } = slot
   const [project, service] = splitServiceKey(serviceKey)
   const report = target ? undefined : trustedReport(slot, liveness)
   const unfit = findUnfitHosts(slot, state)
-  const stuck = slot.blocked ?? (run ? undefined : explainHeldByData(slot, unfit, state))
+  const stuck = slot.blocked ?? explainHeldByData(slot, state)
   const isHandover = claimants.filter(({ host }) => liveness.get(host) === 'up').length > 1
   const isPlaced = owner?.claim.phase === 'active' && owner.evictionReason === undefined
-  const { open_at: openPorts = [] } =
-    services.find((each) => each.project === project && each.name === service) ?? {}
   return {
     project,
     service,
@@ -158,7 +162,7 @@ const toReplicaView = (
     ...(stuck !== undefined && { stuck }),
     ...(report && { status: report.status }),
     ...(run && { run: toRunView(run) }),
-    ...toReplicaDetails(slot, report, { liveness, openPorts }),
+    ...toReplicaDetails(slot, report, context),
   }
 }
 
@@ -186,19 +190,6 @@ const findUnfitHosts = (slot: Slot, state: ClusterState): Record<string, string>
     if (reason !== undefined) unfit[id] = reason
   }
   return unfit
-}
-
-const explainHeldByData = (
-  slot: Slot,
-  unfit: ReplicaView['unfit'],
-  state: ClusterState,
-): string | undefined => {
-  const { owner, service } = slot
-  if (!owner || !isHeldByData(slot) || unfit[owner.host] === undefined) return undefined
-  const data = service.spec.placement.has_data
-    ? 'its data'
-    : 'the data of a service that it shares namespaces with'
-  return `stays with ${data}, though ${hostName(state, owner.host)} ${unfit[owner.host]}`
 }
 
 const toNetworkView = ({ name, layout, definition }: ClusterNetwork): NetworkView => {

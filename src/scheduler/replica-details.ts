@@ -4,9 +4,13 @@ import type { ReplicaReport } from '../runtime/replicas/replica-report.ts'
 import { boundHostPorts, canPublish, formatHostPort } from '../spec/service/host-ports.ts'
 import type { ServiceSpec } from '../spec/service/service-spec.ts'
 import type { TaskStatus } from '../spec/task/status.ts'
+import { type DependencyChecker, formatDependency } from './dependencies.ts'
 import type { LivenessMap } from './liveness.ts'
+import { findReleaseNumber } from './releases/lineage.ts'
+import type { ServiceView } from './service-view.ts'
 import type { Slot } from './slots.ts'
 import type { ServiceRecord } from './state.ts'
+import type { ClusterView } from './view.ts'
 
 /** A version of a service, as people know it. */
 export type VersionView = { image: string; version: string; release?: number }
@@ -14,7 +18,7 @@ export type VersionView = { image: string; version: string; release?: number }
 /** Every field is absent in the response of an older node. */
 export type ReplicaDetails = Partial<VersionView> & {
   /** The version that it is to be updated to. */
-  pending?: VersionView
+  pending?: VersionView & { waiting_for?: readonly string[] }
   /** The container that does its work until the one in `status` is ready. `host` is an id. */
   predecessor?: { host: string; status: TaskStatus }
   /** As the answering host publishes them: `8080->80`. */
@@ -23,22 +27,33 @@ export type ReplicaDetails = Partial<VersionView> & {
 
 type ReportedContainer = Pick<ReplicaReport, 'version' | 'status'>
 
-/** `report` is the one that the view shows, and `openPorts` are the service's on this host. */
+export type DetailsContext = {
+  view: ClusterView
+  dependencies: DependencyChecker
+  /** They have the ports that are open on this host. */
+  services: readonly ServiceView[]
+}
+
+/** `report` is the one that the view shows. */
 export const toReplicaDetails = (
   slot: Slot,
   report: ReplicaReport | undefined,
-  { liveness, openPorts }: { liveness: LivenessMap; openPorts: readonly OpenPort[] },
+  context: DetailsContext,
 ): ReplicaDetails => {
-  const { service } = slot
-  const predecessor = findPredecessor(slot, report, liveness)
+  const { service, serviceKey } = slot
+  const { view, services } = context
+  const predecessor = findPredecessor(slot, report, view.liveness)
   const last = report ?? slot.owner?.claim.report
   const container = predecessor ?? last?.predecessor ?? last
   const version = container?.version || guessVersion(service, last)
   const spec = findSpec(service, version)
   const isOutdated = version !== service.spec.version
+  const image = spec?.image ?? container?.status.image ?? ''
+  const { open_at: openPorts = [] } =
+    services.find(({ project, name }) => `${project}/${name}` === serviceKey) ?? {}
   return {
-    ...toVersionView(version, spec?.image ?? container?.status.image ?? ''),
-    ...(isOutdated && { pending: toVersionView(service.spec.version, service.spec.image) }),
+    ...toVersionView({ image, version }, serviceKey, view),
+    ...(isOutdated && { pending: toPendingView(slot, context) }),
     ...(predecessor && { predecessor: { host: predecessor.host, status: predecessor.status } }),
     ports: [
       ...new Set([...openPorts.map(formatOpenPort), ...formatOwnPorts(spec ?? service.spec)]),
@@ -72,7 +87,26 @@ const findSpec = (
 ): ServiceSpec | undefined =>
   [spec, rollbackTarget, lastStable?.spec].find((candidate) => candidate?.version === version)
 
-const toVersionView = (version: string, image: string): VersionView => ({ image, version })
+const toVersionView = (
+  { image, version }: Pick<ServiceSpec, 'image' | 'version'>,
+  serviceKey: string,
+  { state }: ClusterView,
+): VersionView => {
+  const release = findReleaseNumber(state, serviceKey, version)
+  return { image, version, ...(release !== undefined && { release }) }
+}
+
+/** A host reports no wait while it holds an update back. */
+const toPendingView = (
+  slot: Slot,
+  { view, dependencies }: DetailsContext,
+): NonNullable<ReplicaDetails['pending']> => {
+  const unmet = dependencies.unmet(slot).map(formatDependency)
+  return {
+    ...toVersionView(slot.service.spec, slot.serviceKey, view),
+    ...(unmet.length > 0 && { waiting_for: unmet }),
+  }
+}
 
 const formatOpenPort = ({ port, at, protocol }: OpenPort): string =>
   formatMapping(at, `${port}`, protocol ?? 'tcp')

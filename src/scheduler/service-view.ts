@@ -9,6 +9,7 @@ import { isOneOffSpec } from '../spec/service/service-spec.ts'
 import type { TaskStatus } from '../spec/task/status.ts'
 import { createDependencyChecker, formatDependency } from './dependencies.ts'
 import { describeObstacle } from './dependency-obstacles.ts'
+import { listUnmetPlacements } from './held-by-data.ts'
 import { determineStatus, failed, type ServiceState, type StatusContext } from './service-status.ts'
 import { groupByService, type Slot, trustedReport } from './slots.ts'
 import { previousVersion, type ServiceRecord, splitServiceKey } from './state.ts'
@@ -44,6 +45,8 @@ export type ServiceView = {
   skips?: readonly { service: string; reason: string }[]
   /** Those of them that meet `service_healthy` without a health check. */
   unchecked?: readonly string[]
+  /** Why replicas run on a host that the Compose file rules out. */
+  misplaced?: readonly string[]
   /** For a job: the id of the run that the last `serfnode up` asked for. */
   run?: string
   /** `version` is that of the replica's newest container. An older node does not send it. */
@@ -80,6 +83,7 @@ const toServiceView = (
   const [project, name] = splitServiceKey(serviceKey)
   const slots = context.slotsByService.get(serviceKey) ?? []
   const reports = slots.flatMap((slot) => trustedReport(slot, context.view.liveness) ?? [])
+  const misplaced = listUnmetPlacements(slots, context.view.state)
   return {
     project,
     name,
@@ -105,6 +109,7 @@ const toServiceView = (
       networks: spec.networking.attachments.map(({ network }) => network.name),
     }),
     ...describeDependencies(serviceKey, service, context),
+    ...(misplaced.length > 0 && { misplaced }),
     ...(service.run && { run: service.run.id }),
     replicas: slots.flatMap((slot) => describeReplica(slot, context) ?? []),
   }

@@ -17,7 +17,7 @@ import {
   isInProgress,
   type RunStatus,
 } from './jobs/run-status.ts'
-import { isDown, type LivenessMap, quorumMargin } from './liveness.ts'
+import { isDown, isFenced, type LivenessMap, quorumMargin } from './liveness.ts'
 import {
   type Claim,
   type ClusterState,
@@ -230,7 +230,7 @@ const mustWaitForFencing = (
 ): boolean =>
   isBoundByQuorum(replica) &&
   hasQuorum &&
-  contenders.some(({ host }) => liveness.get(host) !== 'fenced')
+  contenders.some(({ host }) => !isFenced(liveness.get(host)))
 
 /** The replica has finished, failed for good or was stopped manually: no other host starts it. */
 export const isAtRest = ({ report }: Claim, { spec }: ServiceRecord): boolean =>

@@ -186,6 +186,8 @@ export type HostRecord = HostFacts & {
 export type HostSpec = {
   isDrained?: boolean
   labels?: Readonly<Record<string, string>>
+  /** Set by `serfnode leave`: the host's node, which has handed over its replicas and is about to go. */
+  leavingMember?: string
   /** Set by `serfnode host rm`. If the host returns, claims it made up to this time lose to all others. */
   forgottenUntil?: number
   /** Also set by `serfnode host rm`, if all other hosts can shut it out. `at` is in Unix ms. */

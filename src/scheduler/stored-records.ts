@@ -90,6 +90,7 @@ export const StoredHostSchema = v.object({
 
 export const StoredHostSpecSchema = nonArrayObject({
   isDrained: v.optional(v.boolean()),
+  leavingMember: v.optional(v.string()),
   labels: v.optional(dictionary(v.string())),
   removed: v.optional(v.object({ member: v.string(), at: FiniteNumberSchema })),
 })

@@ -45,7 +45,10 @@ export const hostRoutes: readonly Route[] = [
     path: '/v1/hosts/{host}',
     right: 'run',
     summary: 'Drains or undrains a host, sets its labels, or forgets a host that is down.',
-    body: { schema: HostUpdateBodySchema, payloadFields: ['drained', 'labels', 'forget'] },
+    body: {
+      schema: HostUpdateBodySchema,
+      payloadFields: ['drained', 'labels', 'forget', 'leaving'],
+    },
     statuses: { ...APPLYING, ...NO_HOST },
     handle: async (request, update) => {
       await requireProjects(request).updateHost(request.params['host'] ?? '', update)

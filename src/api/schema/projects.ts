@@ -51,6 +51,9 @@ export const ProjectServiceSchema = v.strictObject({
   unchecked: v.optional(
     v.array(describedString('A dependency that meets `service_healthy` without a health check.')),
   ),
+  misplaced: v.optional(
+    v.array(describedString('Why replicas run on a host that the Compose file rules out.')),
+  ),
   run: v.optional(describedString('For a job: the id of its current run.')),
   replicas: v.array(
     v.strictObject({
@@ -107,6 +110,9 @@ export const HostSchema = v.strictObject({
   name: v.string(),
   member: describedString("The id of the host's node."),
   state: v.picklist(['up', 'starting', 'drained', 'missing', 'gone']),
+  left: v.optional(
+    described(v.boolean(), 'It is missing or gone because it has run `serfnode leave`.'),
+  ),
   labels: v.record(v.string(), v.string()),
   capabilities: v.optional(
     v.array(describedString('A feature of Compose files that older hosts lack.')),
@@ -116,10 +122,11 @@ export const HostSchema = v.strictObject({
   fetching: v.array(describedString('An image that the host is fetching.')),
 })
 
-const VersionSchema = v.strictObject({
+const PendingVersionSchema = v.strictObject({
   image: v.string(),
   version: v.string(),
   release: v.optional(CountSchema),
+  waiting_for: v.optional(v.array(describedString('A dependency that is not met.'))),
 })
 
 export const ReplicaSchema = v.strictObject({
@@ -138,7 +145,7 @@ export const ReplicaSchema = v.strictObject({
   image: v.optional(describedString('The image that it runs, or will run first.')),
   version: v.optional(describedString('The version that it runs, or will run first.')),
   release: v.optional(described(CountSchema, 'The release of that version.')),
-  pending: v.optional(described(VersionSchema, 'The version that it is to be updated to.')),
+  pending: v.optional(described(PendingVersionSchema, 'The version that it is to be updated to.')),
   predecessor: v.optional(
     described(
       v.strictObject({ host: v.string(), status: TaskStatusSchema }),

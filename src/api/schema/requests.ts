@@ -126,6 +126,7 @@ export const HostUpdateBodySchema = v.strictObject({
   drained: v.optional(v.boolean()),
   labels: v.optional(v.record(v.string(), describedString('An empty value removes the label.'))),
   forget: v.optional(v.boolean()),
+  leaving: v.optional(described(v.boolean(), 'The host of this node is about to leave for good.')),
 })
 
 export const KvPutBodySchema = v.strictObject({

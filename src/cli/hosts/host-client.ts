@@ -87,7 +87,7 @@ export const createHostClient = (docker: Docker, id: string, signal: AbortSignal
       get<PlacementView & { index: string }>(`/v1/hosts?${new URLSearchParams(query)}`),
     /** Adds the members to `hosts` if needed to tell a host that left from an unreachable one. */
     machines: async (hosts: readonly HostView[]): Promise<Machines> => {
-      if (hosts.every(({ state }) => hostDisplayState(state) !== UNREACHABLE))
+      if (hosts.every((host) => hostDisplayState(host) !== UNREACHABLE))
         return { hosts, members: [] }
       return { hosts, members: (await get<Members>('/v1/members')).members }
     },

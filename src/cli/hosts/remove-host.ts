@@ -9,12 +9,13 @@ import { inspectReplicas } from '../../runtime/replicas/observe-engine.ts'
 import { HOST_VOLUME_SCOPE } from '../../runtime/replicas/replica-container.ts'
 import { parseReplicaId } from '../../runtime/replicas/rollout.ts'
 import { removeVolumeIfFree } from '../../runtime/volumes/remove-volume.ts'
+import { REMOVAL_CAPABILITY } from '../../spec/service/capabilities.ts'
 import { CliError } from '../cli-error.ts'
 import type { CommandContext } from '../command.ts'
 import { replicaName } from '../output/replica-table.ts'
 import { warn } from '../output/screen.ts'
 import { awaitCluster } from './await-cluster.ts'
-import { setHostDrained } from './follow-moves.ts'
+import { hostPath, setHostDrained } from './follow-moves.ts'
 import { createHostClient, type HostClient } from './host-client.ts'
 import { hasHostNetworking, removeHostNetworking } from './host-networking.ts'
 import { findHostNode, HOST_NODE } from './host-node.ts'
@@ -108,7 +109,7 @@ export const drainAndRemoveHost = async (
   if (!node) return undefined
   await docker.startContainer(node.Id)
   const leaving = createHostClient(docker, node.Id, context.signal)
-  const { self, excluded } = await awaitCluster(leaving)
+  const { self, hosts, excluded } = await awaitCluster(leaving)
   const { replicas = [] } = excluded ? {} : await setHostDrained(leaving, self, true, context)
   const pinned = replicas.filter(({ host, stuck }) => host === self && stuck !== undefined)
   if (pinned.length > 0) {
@@ -117,6 +118,11 @@ export const drainAndRemoveHost = async (
       `${pinned.map(replicaName).join(', ')} cannot move off that host, so the host is drained but not removed`,
       { hint: 'see "Moving a service with its data" in docs/guides/data.md' },
     )
+  }
+  // An older node refuses the request.
+  const { capabilities = [] } = hosts.find(({ id }) => id === self) ?? {}
+  if (!excluded && capabilities.includes(REMOVAL_CAPABILITY)) {
+    await leaving.post(hostPath(self), { leaving: true })
   }
   await removeHost(docker, node, context)
   return self

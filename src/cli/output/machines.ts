@@ -37,7 +37,7 @@ export const toMemberName = ({ hosts, members }: Machines, name: string): string
 
 /** The word to print for a host's state. */
 export const hostState = ({ members }: Machines, host: HostView): string =>
-  hostDisplayState(host.state, members.find(({ id }) => id === host.member)?.status)
+  hostDisplayState(host, members.find(({ id }) => id === host.member)?.status)
 
 /** The name and phase to print for a node. The node of a drained host reports itself as `up`. */
 export const asMachine = (
@@ -49,7 +49,7 @@ export const asMachine = (
   const isDrained = node.phase === 'up' && host?.state === 'drained'
   return {
     name: host ? machineName(member, machines.hosts) : node.name,
-    phase: isDrained ? hostDisplayState(host.state) : node.phase,
+    phase: isDrained ? hostDisplayState(host) : node.phase,
   }
 }
 

@@ -70,10 +70,11 @@ const describeAbsence = (
   { stuck }: ReplicaView,
   { state, host }: ReplicaDiagnosis,
   machines: Machines,
-): string | undefined =>
-  state === UNKNOWN && host && stuck === undefined
-    ? `its host is ${hostState(machines, host)}`
-    : undefined
+): string | undefined => {
+  if (state !== UNKNOWN || !host || stuck !== undefined) return undefined
+  const word = hostState(machines, host)
+  return `its host ${word === 'left' ? 'has' : 'is'} ${word}`
+}
 
 const describeSuccessor = (
   { pending, image }: ReplicaView,
@@ -85,8 +86,10 @@ const describeSuccessor = (
     pending && `update to ${formatVersion(pending, image)}`,
     successor.host && successor.host !== host && `move to ${successor.host.name}`,
   ]
-  const { status } = successor
-  const progress = status && (formatChildReason(status, nowMs) || describeStart(taskState(status)))
+  const { status, waitingFor } = successor
+  const progress = status
+    ? formatChildReason(status, nowMs) || describeStart(taskState(status))
+    : waitingFor && `waits for ${waitingFor.join(', ')}`
   const change = changes.filter(Boolean).join(' and ') || 'update'
   return `pending ${change}${progress ? `: ${progress}` : ''}`
 }

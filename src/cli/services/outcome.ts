@@ -66,6 +66,13 @@ export const warnOfDependencies = (services: readonly ServiceView[], err: Screen
   }
 }
 
+export const warnOfMisplacement = (services: readonly ServiceView[], err: Screen): void => {
+  const hint = 'see "Moving a service with its data" in docs/guides/data.md'
+  for (const { name, misplaced = [] } of services) {
+    for (const reason of misplaced) warn(err, printable(`${name} ${reason}; ${hint}`))
+  }
+}
+
 /** Well-known ports that do not speak HTTP. */
 const NON_WEB_PORTS = new Set([
   21, 22, 25, 53, 110, 143, 389, 465, 587, 636, 993, 1433, 1521, 1883, 2181, 3306, 4222, 5432, 5672,

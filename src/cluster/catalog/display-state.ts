@@ -11,6 +11,8 @@ export const UNREACHABLE = 'unreachable' satisfies DisplayState
 /** What naming needs of a host in `GET /v1/hosts`. `member` is the member id of its node. */
 type NamedHost = { id: string; name: string; member: string }
 
+type HostState = { state: string; left?: boolean }
+
 /** What naming needs of a member. */
 export type NamedMember = { id: string; name: string; tags?: Readonly<Record<string, string>> }
 
@@ -37,10 +39,14 @@ export const memberDisplayState = (status: string): DisplayState =>
   MEMBER_STATES.get(status) ?? 'unknown'
 
 /**
- * The word for the scheduler's state of a host. The scheduler cannot tell a host that left from one
- * that died, so pass Serf's status of the host's node if it is known.
+ * The word for a host's state. An older host does not announce that it leaves, so pass Serf's status
+ * of the host's node if it is known.
  */
-export const hostDisplayState = (state: string, memberStatus?: string): DisplayState => {
+export const hostDisplayState = (
+  { state, left }: HostState,
+  memberStatus?: string,
+): DisplayState => {
+  if (left) return 'left'
   const word = HOST_STATES.get(state) ?? 'unknown'
   return word === UNREACHABLE && memberStatus === 'left' ? 'left' : word
 }
@@ -48,10 +54,10 @@ export const hostDisplayState = (state: string, memberStatus?: string): DisplayS
 /** The word for a member that may be a host's node: while it is alive, its host's state counts. */
 export const machineDisplayState = (
   member: NamedMember & { status: string },
-  hosts: readonly (NamedHost & { state: string })[],
+  hosts: readonly (NamedHost & HostState)[],
 ): DisplayState => {
   const host = member.status === 'alive' ? findMemberHost(member, hosts) : undefined
-  return host ? hostDisplayState(host.state) : memberDisplayState(member.status)
+  return host ? hostDisplayState(host) : memberDisplayState(member.status)
 }
 
 /** The host that `member` is the node of. The tag also matches the host's earlier nodes. */

@@ -10,8 +10,8 @@ import { type KnownMember, MAX_LOST_MEMBERS } from './known-members.ts'
 
 export const PEERS_FILE = 'peers.json'
 
-/** The tags that are needed to reach a member's peer channel. */
-const SAVED_TAGS = ['name', 'timestamp', 'peer_port']
+/** The tags that are needed to reach a member's peer channel, and the id of its host. */
+const SAVED_TAGS = ['name', 'timestamp', 'peer_port', 'work']
 
 const pickSavedTags = (tags: Readonly<Record<string, unknown>>): Record<string, string> =>
   Object.fromEntries(
@@ -34,6 +34,7 @@ const SavedPeerSchema = v.object({
     () => ({}),
   ),
   isWitnessed: v.fallback(v.boolean(), false),
+  hasDeparted: v.exactOptional(v.boolean()),
 })
 
 const isSavedPeer = (entry: unknown): entry is object => v.is(SavedPeerSchema, entry)

@@ -204,7 +204,7 @@ const toPeers = ({ view, networks, holders }: TopologyContext): TopologyPeer[] =
     for (const [serviceKey, address] of addresses) route(holders.get(serviceKey), address)
   }
   return [...state.hosts].flatMap(([id, { name, member, network }]) => {
-    if (id === self || !network) return []
+    if (id === self || !network || liveness.get(id) === 'left') return []
     const { tunnel } = network
     // Sorted, so that the router's configuration does not change when an address comes into use.
     const addresses = routed.get(id)?.sort() ?? []

@@ -15,19 +15,19 @@ const web = { id: 'web-1.0b0b0b', name: 'web-1', status: 'alive', tags: { role: 
 describe('the display state', () => {
   test('is "unreachable" for a dead machine, whether Serf or the scheduler reports it', () => {
     assert.equal(memberDisplayState('failed'), 'unreachable')
-    assert.equal(hostDisplayState('missing'), 'unreachable')
-    assert.equal(hostDisplayState('gone', 'failed'), 'unreachable')
+    assert.equal(hostDisplayState({ state: 'missing' }), 'unreachable')
+    assert.equal(hostDisplayState({ state: 'gone' }, 'failed'), 'unreachable')
   })
 
   test('is "up" for a live member and a live host', () => {
     assert.equal(memberDisplayState('alive'), 'up')
-    assert.equal(hostDisplayState('up'), 'up')
+    assert.equal(hostDisplayState({ state: 'up' }), 'up')
   })
 
   test('is "left" for a host whose node left, until the host is back', () => {
     assert.equal(memberDisplayState('left'), 'left')
-    assert.equal(hostDisplayState('gone', 'left'), 'left')
-    assert.equal(hostDisplayState('up', 'left'), 'up')
+    assert.equal(hostDisplayState({ state: 'gone' }, 'left'), 'left')
+    assert.equal(hostDisplayState({ state: 'up' }, 'left'), 'up')
   })
 
   test("of a host's live node is the state of the host", () => {
@@ -38,7 +38,7 @@ describe('the display state', () => {
 
   test('is "unknown" for a state from another version', () => {
     assert.equal(memberDisplayState('none'), 'unknown')
-    assert.equal(hostDisplayState('constructor'), 'unknown')
+    assert.equal(hostDisplayState({ state: 'constructor' }), 'unknown')
   })
 })
 

@@ -142,7 +142,7 @@ const reportUnreachableHosts = async (
 ): Promise<void> => {
   const { hosts } = await host.hosts()
   const hint = volumes ? '; run this command again then to delete its volumes' : ''
-  for (const { name } of hosts.filter((other) => !isHostReachable(other)))
+  for (const { name } of hosts.filter((other) => !isHostReachable(other) && !other.left))
     err.line(
       printable(`${name} is unreachable and will remove its containers when it is back${hint}`),
     )

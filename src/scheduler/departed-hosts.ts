@@ -1,0 +1,43 @@
+// A host is gone for good once it has run `serfnode leave`, or `serfnode host rm` has removed it.
+// Its absence is then no failure.
+import { advertisedCapabilities, REMOVAL_CAPABILITY } from '../spec/service/capabilities.ts'
+import type { ClusterState } from './state.ts'
+
+type HostRecords = Pick<ClusterState, 'hosts' | 'hostSpecs'>
+
+/**
+ * Whether the host's last node has announced that it leaves. The host keeps its record, which says
+ * what data it has. A later node of the same host revokes the announcement.
+ */
+export const hasAnnouncedLeave = ({ hosts, hostSpecs }: HostRecords, id: string): boolean => {
+  const member = hostSpecs.get(id)?.leavingMember
+  return member !== undefined && member === hosts.get(id)?.member
+}
+
+/** What to say of a host that is not up, after its name. */
+export const describeAbsence = (state: HostRecords, id: string): string =>
+  hasAnnouncedLeave(state, id) ? 'has left' : 'is unreachable'
+
+/** An older host would go on counting the one that left, and so disagree about the majority. */
+export const isLeaveAgreed = (state: HostRecords, id: string): boolean =>
+  hasAnnouncedLeave(state, id) &&
+  [...state.hosts.values()].every(({ engineLabels }) =>
+    advertisedCapabilities(engineLabels).includes(REMOVAL_CAPABILITY),
+  )
+
+/** Whether any host has left or was removed. */
+export const hasDepartures = ({ hostSpecs }: HostRecords): boolean =>
+  [...hostSpecs.values()].some(
+    ({ forgottenUntil, leavingMember }) => (forgottenUntil ?? leavingMember) !== undefined,
+  )
+
+/** Whether nobody expects this member back, provided that it is not alive. */
+export const isDepartedMember = (
+  state: HostRecords,
+  { id, host }: { id: string; host?: string | undefined },
+): boolean =>
+  [...state.hostSpecs].some(([hostId, { forgottenUntil, removed, leavingMember }]) => {
+    const isOfHost = host === hostId || id === removed?.member || id === leavingMember
+    const isForgotten = forgottenUntil !== undefined && !state.hosts.has(hostId)
+    return isOfHost && (isForgotten || hasAnnouncedLeave(state, hostId))
+  })
