@@ -43,7 +43,7 @@ export const SECTIONS: readonly FigureSection[] = [
   },
   {
     title: 'The HTTP API',
-    scenarios: ['http'],
+    scenarios: ['http', 'tombstones'],
     about: 'A watcher is a client that waits for changes to the member list.',
   },
   {

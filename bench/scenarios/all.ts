@@ -30,6 +30,7 @@ import { services } from './services.ts'
 import { start } from './start.ts'
 import { stop } from './stop.ts'
 import { takeover, takeoverTwoHosts } from './takeover.ts'
+import { tombstones } from './tombstones.ts'
 
 /** The scenarios, in the order in which they run. */
 export const SCENARIOS: readonly Scenario[] = [
@@ -49,6 +50,7 @@ export const SCENARIOS: readonly Scenario[] = [
   events,
   bursts,
   http,
+  tombstones,
   dns,
   image,
   hostKilled,

@@ -14,14 +14,7 @@ import {
   suspendAfterRestart,
   syncWithContainers,
 } from './claims.ts'
-import {
-  createStateDecoder,
-  hostCodec,
-  noticeCodec,
-  putRecord,
-  runLogCodec,
-  serviceCodec,
-} from './codec.ts'
+import { hostCodec, noticeCodec, putRecord, runLogCodec, serviceCodec } from './codec.ts'
 import { recordDataUse } from './data-locality.ts'
 import { isRemovedHost, isRemovedMember, withoutCluster } from './host-removal.ts'
 import { advanceRunLogs } from './jobs/run-log.ts'
@@ -38,6 +31,8 @@ import {
   hostName,
   splitServiceKey,
 } from './state.ts'
+import { dropObsoleteRunLogs } from './storage/retention.ts'
+import { createStateReader } from './storage/state-reader.ts'
 import type { ClusterView } from './view.ts'
 
 /** Long enough for a pending claim to reach all hosts. */
@@ -65,10 +60,10 @@ type SchedulerInput = {
 
 /** Returns the function to call after every change, and again at the `wakeAt` that it returns. */
 export const createScheduler = ({ self, table, hasPeer }: SchedulerOptions) => {
-  const decodeState = createStateDecoder()
+  const decodeState = createStateReader(table)
   const trackLiveness = createLivenessTracker({ self, hasPeer, hasSynced: table.hasSynced })
   const settleTimers = createSettleTimers()
-  let lastState = decodeState(table.all())
+  let lastState = decodeState()
   const savedClaims = lastState.hosts.get(self)?.claims ?? {}
   let dataUsedAt = lastState.hosts.get(self)?.dataUsedAt ?? {}
   let slices = lastState.hosts.get(self)?.slices ?? {}
@@ -78,7 +73,7 @@ export const createScheduler = ({ self, table, hasPeer }: SchedulerOptions) => {
     putRecord(table, noticeCodec, name, { text, at })
 
   const readState = (clock: number): ClusterState => {
-    const state = decodeState(table.all())
+    const state = decodeState()
     for (const { serviceKey, text } of findLostEdits(lastState, state)) {
       publishNotice(`overruled/${serviceKey}`, text, clock)
     }
@@ -194,6 +189,7 @@ export const createScheduler = ({ self, table, hasPeer }: SchedulerOptions) => {
     let pass = runPass(input)
     for (let count = 1; !pass.isStable && count < MAX_PASSES; count++) pass = runPass(input)
     publishRecord(pass.record)
+    if (!pass.record.isSyncing) dropObsoleteRunLogs(table, lastState)
     return { view: pass.view, wakeAt: pass.wakeAt }
   }
 }

@@ -8,6 +8,7 @@ import type { LocalContainer } from '../../src/scheduler/claims.ts'
 import { runLogCodec } from '../../src/scheduler/codec.ts'
 import type { ObservedMember } from '../../src/scheduler/liveness.ts'
 import { createScheduler } from '../../src/scheduler/scheduler.ts'
+import { SCHEDULER_RETENTION } from '../../src/scheduler/storage/retention.ts'
 import type { ClusterView } from '../../src/scheduler/view.ts'
 import { isJob, type ServiceSpec } from '../../src/spec/service/service-spec.ts'
 import { leaseAddresses, type SimulatedAddresses, toEndpoints } from './simulated-network.ts'
@@ -93,7 +94,13 @@ export const createSimulatedHost = (
   const savedRunLogs = new Map<string, TableEntry>()
   const clock = (): number => EPOCH + time.now + host.skewMs
   const startNode = (records: TableEntry[]) => {
-    const table = createTable({ by: id, incarnation: `${++starts}`, now: clock, records })
+    const table = createTable({
+      by: id,
+      incarnation: `${++starts}`,
+      now: clock,
+      records,
+      retention: SCHEDULER_RETENTION,
+    })
     const schedule = createScheduler({ self: id, table, hasPeer: false })
     return {
       table,

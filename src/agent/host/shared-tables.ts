@@ -1,6 +1,8 @@
 import type { Catalog } from '../../cluster/catalog/catalog.ts'
+import type { Member } from '../../cluster/catalog/member.ts'
+import type { TableEntry } from '../../cluster/store/entry.ts'
 import { createKv } from '../../cluster/store/kv.ts'
-import { followPeers, peersToFollow } from '../../cluster/store/replication.ts'
+import { followPeers, parseChanges, peersToFollow } from '../../cluster/store/replication.ts'
 import { openTable, type PersistedTable, readTableFile } from '../../cluster/store/table-file.ts'
 import { runOnEachChange } from '../../lib/async.ts'
 import { describeError } from '../../lib/errors.ts'
@@ -25,6 +27,7 @@ type SharedTablesOptions = {
 /** Each save slows the engine, which uses the same disk. A user's change is saved at once, elsewhere. */
 const SAVE_INTERVAL_MS = 1_000
 const PURGE_INTERVAL_MS = 3_600_000
+const FETCH_TIMEOUT_MS = 10_000
 const MAX_RESPONSE_BYTES = 128 * 1024 * 1024
 
 /** The tables that this node replicates. A table that nobody has written to costs nothing. */
@@ -35,6 +38,51 @@ export const createSharedTables = async (options: SharedTablesOptions) => {
   const screenChanges = createNotifier()
   let tags: Record<string, string> = {}
 
+  /** Undefined removes a tag. */
+  const setTags = (changes: Readonly<Record<string, string | undefined>>): void => {
+    if (Object.entries(changes).every(([name, value]) => tags[name] === value)) return
+    const entries = Object.entries({ ...tags, ...changes })
+    tags = Object.fromEntries(
+      entries.filter((tag): tag is [string, string] => tag[1] !== undefined),
+    )
+    options.onTables(tags)
+  }
+
+  const listPeers = (name: string): Member[] =>
+    catalog
+      .snapshot()
+      .members.filter(({ id, status, tags }) => tags[name] && status === 'alive' && id !== boot.id)
+
+  const fetchChanges = async (
+    name: string,
+    member: Member,
+    index: string | undefined,
+    signal: AbortSignal,
+  ): Promise<unknown> => {
+    const path = `/v1/records/${name}${index ? `?since=${encodeURIComponent(index)}` : ''}`
+    return JSON.parse(String(await channel.fetch(member, path, MAX_RESPONSE_BYTES, signal)))
+  }
+
+  /** All entries of a few peers. Undefined if none has answered. */
+  const fetchRecords = async (
+    name: string,
+    signal: AbortSignal,
+  ): Promise<TableEntry[] | undefined> => {
+    const peers = listPeers(name)
+    const ids = peersToFollow(
+      boot.id,
+      peers.map(({ id }) => id),
+    )
+    const until = AbortSignal.any([signal, AbortSignal.timeout(FETCH_TIMEOUT_MS)])
+    const results = await Promise.allSettled(
+      peers
+        .filter(({ id }) => ids.includes(id))
+        .map(async (member) => parseChanges(await fetchChanges(name, member, undefined, until))),
+    )
+    const answers = results.flatMap((result) => (result.status === 'fulfilled' ? result.value : []))
+    return answers.length > 0 ? answers.flatMap(({ records }) => records) : undefined
+  }
+
   /** Replicates a table with all members that have the tag `name`, and saves it, until the signal aborts. */
   const share = async (
     name: string,
@@ -43,18 +91,12 @@ export const createSharedTables = async (options: SharedTablesOptions) => {
     signal: AbortSignal,
   ): Promise<void> => {
     tables.set(name, table)
-    const peers = () =>
-      catalog
-        .snapshot()
-        .members.filter(
-          ({ id, status, tags }) => tags[name] && status === 'alive' && id !== boot.id,
-        )
+    const peers = () => listPeers(name)
     const follow = followPeers({
       poll: async (peer, index, peerSignal) => {
         const member = peers().find(({ id }) => id === peer)
         if (!member) throw new Error('it is no longer a live member')
-        const path = `/v1/records/${name}${index ? `?since=${encodeURIComponent(index)}` : ''}`
-        return JSON.parse(String(await channel.fetch(member, path, MAX_RESPONSE_BYTES, peerSignal)))
+        return fetchChanges(name, member, index, peerSignal)
       },
       onProblem: (peer, problem) => {
         const message =
@@ -78,10 +120,7 @@ export const createSharedTables = async (options: SharedTablesOptions) => {
       }
     }
     const advertiseAndSave = async (): Promise<void> => {
-      if (tags[name] !== tag && !table.isEmpty()) {
-        tags = { ...tags, [name]: tag }
-        options.onTables(tags)
-      }
+      if (!table.isEmpty() && !signal.aborted) setTags({ [name]: tag })
       await reportSaving(table.save())
       if (tags[name] !== undefined) await pause(SAVE_INTERVAL_MS, signal)
     }
@@ -98,6 +137,7 @@ export const createSharedTables = async (options: SharedTablesOptions) => {
       runOnEachChange(catalog.changes(signal), updatePeers),
       runOnEachChange(screenChanges.changes(signal), updatePeers),
     ])
+    if (tables.get(name) === table) tables.delete(name)
   }
 
   const kv = await openTable(await readTableFile(KV_FILE), boot.name)
@@ -109,6 +149,8 @@ export const createSharedTables = async (options: SharedTablesOptions) => {
       return screenTable(table, () => options.screen().standing(name, peer))
     },
     share,
+    setTags,
+    fetchRecords,
     /** Chooses again which peers to follow. */
     onScreenChange: screenChanges.notify,
     /** Why the table does not receive the changes of some live member. */

@@ -2,7 +2,7 @@
 import * as v from 'valibot'
 import { describeError } from '../../lib/errors.ts'
 import { backoffMs, pause } from '../../lib/time.ts'
-import { isTableEntry } from './entry.ts'
+import { isTableEntry, type TableEntry } from './entry.ts'
 import type { Table } from './table.ts'
 
 const RING_NEIGHBORS = 6
@@ -11,6 +11,12 @@ const RETRY = { firstMs: 100, maxMs: 2_000 }
 const REPORT_AFTER_MS = 30_000
 
 const ChangesSchema = v.object({ index: v.optional(v.unknown()), records: v.array(v.unknown()) })
+
+/** Leaves out invalid entries. Throws if the response is none of a table. */
+export const parseChanges = (response: unknown): { index: string; records: TableEntry[] } => {
+  if (!v.is(ChangesSchema, response)) throw new Error('its response has no records')
+  return { index: String(response.index), records: response.records.filter(isTableEntry) }
+}
 
 /**
  * The peers that `self` pulls from: all of them in a small cluster, otherwise its next neighbors in a
@@ -42,10 +48,9 @@ export const followPeers = ({ table, poll, onProblem, signal }: ReplicationOptio
     let firstFailureAt = 0
     for (let failures = 0; !peerSignal.aborted; ) {
       try {
-        const changes = await poll(peer, index, peerSignal)
-        if (!v.is(ChangesSchema, changes)) throw new Error('its response has no records')
-        table.merge(changes.records.filter(isTableEntry))
-        index = String(changes.index)
+        const changes = parseChanges(await poll(peer, index, peerSignal))
+        table.merge(changes.records)
+        index = changes.index
         if (failures > 0) onProblem(peer, undefined)
         failures = 0
       } catch (error) {

@@ -27,7 +27,7 @@ const HostStoreSchema = v.object({
 })
 
 /** What a host saves for itself: its identity in the cluster, and the addresses that it has assigned. */
-type HostStoreData = Omit<v.InferOutput<typeof HostStoreSchema>, 'format'>
+export type HostStoreData = Omit<v.InferOutput<typeof HostStoreSchema>, 'format'>
 
 export class HostStoreError extends SerfnodeError<'unavailable'> {}
 
