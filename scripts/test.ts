@@ -1,4 +1,4 @@
-// The test runner: `npm test` and `npm run test:slow`. Unit tests run while the engine and the images are
+// The test runner: `npm test` and `npm run test:TIER`. Unit tests run while the engine and the images are
 // being set up; then the files that need Serf or Docker run. test/declaration.ts defines how a file says
 // which of them it is.
 import { describeError } from '../src/lib/errors.ts'

@@ -7,7 +7,7 @@ import { SetupError } from '../setup/errors.ts'
 import { EXAMPLES } from '../setup/example.ts'
 
 /** `npm test` runs `fast`. Every other tier has a script `test:TIER` in package.json. */
-export const TIERS = ['fast', 'slow'] as const
+export const TIERS = ['fast', 'slow', 'proof'] as const
 
 export type Tier = (typeof TIERS)[number]
 

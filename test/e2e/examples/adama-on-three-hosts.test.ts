@@ -1,4 +1,4 @@
-// @test tier=slow needs=docker,ansible,example:adama
+// @test tier=proof needs=docker,ansible,example:adama
 
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'

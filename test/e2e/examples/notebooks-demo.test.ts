@@ -1,4 +1,4 @@
-// @test tier=slow needs=docker,example:notebooks shares=demo
+// @test tier=proof needs=docker,example:notebooks shares=demo
 
 import assert from 'node:assert/strict'
 import { createServer } from 'node:net'
