@@ -1,6 +1,6 @@
 import { printable } from './printable.ts'
 import type { Screen, Style } from './screen.ts'
-import { displayWidth, truncate, truncateMiddle, wrap } from './text-width.ts'
+import { displayWidth, truncate, truncateMiddle, truncateStart, wrap } from './text-width.ts'
 
 export type Column<Row> = {
   title: string
@@ -11,17 +11,20 @@ export type Column<Row> = {
   /** Below this width the column is dropped. Default: 6, and never less than its title. */
   minWidth?: number
   /**
-   * How to shorten a value: `middle` (the default) keeps the end of a name, `end` keeps the start
-   * of a list, and `never` is for words that are useless in part. `below` is for sentences: they
-   * move to lines below their row, in all rows or in none.
+   * How to shorten a value: `middle` (the default) keeps both ends of a name, `start` keeps the tag
+   * of an image, `end` keeps the start of a list, and `never` is for words that are useless in part.
+   * `below` is for sentences: they move to lines below their row, in all rows or in none.
    */
-  overflow?: 'middle' | 'end' | 'never' | 'below'
+  overflow?: 'start' | 'middle' | 'end' | 'never' | 'below'
   /** Dropped if no row has a value. */
   optional?: boolean
 }
 
 const GAP = '  '
 const BELOW_INDENT = 4
+
+const truncateFor = (overflow: Column<unknown>['overflow']): typeof truncate =>
+  overflow === 'start' ? truncateStart : overflow === 'end' ? truncate : truncateMiddle
 
 type ColumnWidth = { natural: number; minWidth: number; rank: number }
 
@@ -94,10 +97,7 @@ export const renderTable = <Row>(
     texts
       .map((text, index) => {
         if (!widths[index]) return undefined
-        const cell = (beside[index]?.overflow === 'end' ? truncate : truncateMiddle)(
-          text,
-          widths[index],
-        )
+        const cell = truncateFor(beside[index]?.overflow)(text, widths[index])
         const padding = index === lastVisible ? '' : ' '.repeat(widths[index] - displayWidth(cell))
         return paint(style(index), cell) + padding
       })

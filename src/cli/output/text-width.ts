@@ -26,12 +26,18 @@ export const truncate = (text: string, width: number): string => {
   return width > 0 ? `${fittingPrefix(text, width - 1)}…` : ''
 }
 
+/** Like `truncate`, but keeps the end in place of the start. */
+export const truncateStart = (text: string, width: number): string =>
+  reverse(truncate(reverse(text), width))
+
+const reverse = (text: string): string => [...text].reverse().join('')
+
 /** Like `truncate`, but keeps the end too: names often differ only there. */
 export const truncateMiddle = (text: string, width: number): string => {
   if (displayWidth(text) <= width || width < 5) return truncate(text, width)
   const end = Math.floor((width - 1) / 2)
-  const backwards = fittingPrefix([...text].reverse().join(''), end)
-  return `${fittingPrefix(text, width - 1 - end)}…${[...backwards].reverse().join('')}`
+  const backwards = fittingPrefix(reverse(text), end)
+  return `${fittingPrefix(text, width - 1 - end)}…${reverse(backwards)}`
 }
 
 /** Wraps `text` at `width` columns, between words where possible. */

@@ -1,0 +1,49 @@
+import assert from 'node:assert/strict'
+import { describe, test } from 'node:test'
+import { emptyClusterData } from '../../src/dashboard/cluster-data.ts'
+import { buildModel } from '../../src/dashboard/model/model.ts'
+import type { ServiceView } from '../../src/scheduler/service-view.ts'
+import { PLACEMENT } from '../diagnosis/placement-fixture.ts'
+import { member } from './fake-cluster.ts'
+
+const services = PLACEMENT.replicas.map(
+  ({ project, service }): ServiceView => ({
+    project,
+    name: service,
+    image: 'app',
+    version: 'aaaaaaaa',
+    state: 'ready',
+    wanted: 1,
+    ready: 1,
+    open_at: [],
+    needs: [],
+    replicas: [],
+  }),
+)
+
+describe('the dashboard agrees with ps', () => {
+  const members = [member('h1'), member('h3', { addr: '10.0.0.3', status: 'failed' })]
+  const data = { ...emptyClusterData(), self: 'h1.1', members, hosts: PLACEMENT, services }
+  const { items } = buildModel(data)
+
+  test('about each replica', () => {
+    assert.deepEqual(
+      [...items.values()].flatMap(({ kind, name, level, state }) =>
+        kind === 'replica' ? `${level}: ${name} ${state}` : [],
+      ),
+      [
+        'ok: shop/web.1 is running',
+        'ok: shop/cache.1 is running',
+        'ok: shop/api.1 is running',
+        'down: shop/worker.1 is in a crash loop',
+        'busy: shop/search.1 is starting',
+        'down: shop/mail.1 was on h2, which is unreachable',
+      ],
+    )
+  })
+
+  test('that a host that has left is no problem, whatever Serf says of its node', () => {
+    const { level, state } = items.get('host/h3') ?? {}
+    assert.deepEqual([level, state], ['off', 'has left'])
+  })
+})
