@@ -30,7 +30,10 @@ describe('the diagnosis of a replica', () => {
       seen.add(`${state} ${image} ${release} ${note}`)
     })
     const pending = /^running web:1 1 pending update to release 2 \(web:2\): waits for db/
-    assert.ok([...seen].some((row) => pending.test(row)), [...seen].join('\n'))
+    assert.ok(
+      [...seen].some((row) => pending.test(row)),
+      [...seen].join('\n'),
+    )
     assert.equal([...seen].at(-1), 'running web:2 2 undefined')
   })
 

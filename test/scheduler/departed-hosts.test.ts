@@ -27,8 +27,7 @@ const afterH2Went = (...requests: object[]): Simulation => {
 
 const view = (sim: Simulation) => sim.host('h1').view!
 
-const hasLeft = (sim: Simulation): boolean =>
-  toPlacementView(view(sim), 0).hosts[1]?.left === true
+const hasLeft = (sim: Simulation): boolean => toPlacementView(view(sim), 0).hosts[1]?.left === true
 
 describe('a host that has left', () => {
   test('is no failure, no peer of the tunnel, and not expected back', () => {

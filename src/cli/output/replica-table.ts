@@ -49,7 +49,13 @@ const hostColumns = (machines: Machines): Column<HostView>[] => [
 /** No cell is empty and only the note has spaces, so a script can split a line into fields. */
 const replicaColumns = (nowMs: number): Column<ReplicaRow>[] => [
   { title: 'REPLICA', value: ({ name }) => name, rank: 0, minWidth: 18 },
-  { title: 'IMAGE', value: ({ image = NONE }) => formatImage(image), rank: 6, minWidth: 12, overflow: 'start' },
+  {
+    title: 'IMAGE',
+    value: ({ image = NONE }) => formatImage(image),
+    rank: 6,
+    minWidth: 12,
+    overflow: 'start',
+  },
   { title: 'RELEASE', value: ({ release }) => `${release ?? NONE}`, rank: 5, overflow: 'never' },
   {
     title: 'STATE',

@@ -14,19 +14,20 @@ const render = (columns: number | undefined): string[] => {
 describe('the table of replicas', () => {
   test('has all columns at 80, with the notes below their rows', () => {
     assert.deepEqual(render(80), [
-'REPLICA        IMAGE         RELEASE  STATE       RESTARTS  AGE  HOST  PORTS',
-'shop/web.1     …hop/web:1.4  4        running     0         10m  h1    8080->80…',
-'    pending update to release 5 (registry.example.com/shop/web:1.5): waits for',
-'    migrate to succeed',
-'shop/cache.1   redis:7       1        running     0         10m  h1    -',
-'    pending update to release 2: waits for migrate to succeed',
-'shop/api.1     shop-api      -        running     -         -    h1    -',
-'    pending update: waits for migrate to succeed',
-'shop/worker.1  shop-worker   2        crash-loop  17        4s   h1    -',
-'    crashed 17 times, last 4s ago: exited with code 3: "queue is gone"',
-'shop/search.1  shop-search   1        starting    0         2s   h1    -',
-'shop/mail.1    shop-mail     1        unknown     -         -    h2    -',
-'    its host is unreachable'])
+      'REPLICA        IMAGE         RELEASE  STATE       RESTARTS  AGE  HOST  PORTS',
+      'shop/web.1     …hop/web:1.4  4        running     0         10m  h1    8080->80…',
+      '    pending update to release 5 (registry.example.com/shop/web:1.5): waits for',
+      '    migrate to succeed',
+      'shop/cache.1   redis:7       1        running     0         10m  h1    -',
+      '    pending update to release 2: waits for migrate to succeed',
+      'shop/api.1     shop-api      -        running     -         -    h1    -',
+      '    pending update: waits for migrate to succeed',
+      'shop/worker.1  shop-worker   2        crash-loop  17        4s   h1    -',
+      '    crashed 17 times, last 4s ago: exited with code 3: "queue is gone"',
+      'shop/search.1  shop-search   1        starting    0         2s   h1    -',
+      'shop/mail.1    shop-mail     1        unknown     -         -    h2    -',
+      '    its host is unreachable',
+    ])
   })
 
   test('cuts nothing at 120', () => {

@@ -17,11 +17,17 @@ import { spec } from './fixtures.ts'
 /** A task that is to run `web:2`, and has a container of `version` unless that is undefined. */
 const observe = (state: TaskState, version?: string, isReady = false): ObservedReplica => {
   const existing = version !== undefined && { container: container('web', { specHash: version }) }
-  const planned = { ...child('web', { task: { image: 'web:2' } }), decision: { state, ...existing } }
+  const planned = {
+    ...child('web', { task: { image: 'web:2' } }),
+    decision: { state, ...existing },
+  }
   const status = toTaskStatus({ ...planned, warnings: [] }, NOW)
   const Config = { ...inspected().Config, Image: 'web:1', Labels: { [LABEL.spec]: `${version}` } }
   const inspect = existing ? inspected({ Config }) : undefined
-  return toObservedReplica({ ...planned, status }, { container: inspect, isReady, image: undefined })
+  return toObservedReplica(
+    { ...planned, status },
+    { container: inspect, isReady, image: undefined },
+  )
 }
 
 const report = (...containers: [Replica['intent'], ObservedReplica][]) => {
