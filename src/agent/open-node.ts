@@ -11,7 +11,7 @@ import { toAdvertiseOptions, toHelperEngine } from './network/advertise-context.
 import { connectLocalEngine, describeMachine, loadBoot, NO_SOCKET } from './node/local-node.ts'
 import { SHARED_DIR } from './node/paths.ts'
 import { readSavedRole, resumeRole } from './node/saved-role.ts'
-import { DAMAGE_TOPIC, watchDamagedFiles } from './node/state-files.ts'
+import { followDamageWarnings, logDamagedFiles } from './node/state-files.ts'
 import { createStatusFile } from './node/status.ts'
 
 type OpenNodeOptions = {
@@ -24,7 +24,7 @@ type OpenNodeOptions = {
 
 /** The first step of startup: finds the engine, loads the node's identity and creates its status. */
 export const openNode = async ({ settings, warnings, log, signal }: OpenNodeOptions) => {
-  const damagedFiles = watchDamagedFiles(log)
+  logDamagedFiles(log)
   const containerId = await getSelfContainerId()
   const engine = await connectLocalEngine(settings, containerId, { log, signal })
   const { boot, isAgentRestart, ...advertised } = await loadBoot(settings, {
@@ -66,8 +66,8 @@ export const openNode = async ({ settings, warnings, log, signal }: OpenNodeOpti
   // Set by topic, because these warnings can be resolved while the node runs.
   status.setWarning('networks', advertised.warnings.join('; ') || undefined)
   for (const warning of status.current().warnings) log.warn({}, warning)
-  void damagedFiles.run(
-    (current) => status.setWarning(DAMAGE_TOPIC, current.join('; ') || undefined),
+  void followDamageWarnings(
+    (current) => status.setWarning('damaged files', current.join('; ') || undefined),
     signal,
   )
   await mkdir(SHARED_DIR, { recursive: true })

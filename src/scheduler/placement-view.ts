@@ -71,6 +71,8 @@ export type PlacementView = {
   self: string
   /** Why this node does not act as a host of its cluster. */
   excluded?: string
+  /** The reason is that its machine has a copy of another host's identity. */
+  clone?: boolean
   hosts: readonly HostView[]
   replicas: readonly ReplicaView[]
   /** Absent in the response of an older node. */
@@ -124,7 +126,8 @@ const toHostView = (id: string, host: HostRecord, view: ClusterView): HostView =
   }
 }
 
-const listWarnings = ({ ports, network }: HostRecord): string[] => [
+const listWarnings = ({ ports, network, warnings = [] }: HostRecord): string[] => [
+  ...warnings,
   ...Object.entries(ports).flatMap(([project, { error }]) =>
     error === undefined ? [] : `the ports of ${project} are not open: ${error}`,
   ),

@@ -1,5 +1,6 @@
 // The replicated cluster state as the scheduler holds it in memory. Each type here is the value of
 // one kind of record in the table that hosts share; `codec.ts` has the stored names.
+import type { Machine } from '../lib/machine.ts'
 import type { ContainerEndpoint, TunnelIdentity } from '../network/topology/topology.ts'
 import type { ReplicaFailure, ReplicaReport } from '../runtime/replicas/replica-report.ts'
 import type { InterfaceAddresses, NetworkLayout } from '../spec/service/network-layout.ts'
@@ -151,6 +152,10 @@ export type Slice = {
 /** What a host reports about itself. */
 export type HostFacts = {
   name: string
+  /** Helps a host that has lost its id to find its record. */
+  machine?: Machine
+  /** About its state files and its identity, each with the next step. */
+  warnings?: readonly string[]
   /** The member name of the host's node, which changes at each start. */
   member: string
   /** The port on which other hosts reach this host's replicas. */

@@ -7,6 +7,7 @@ import {
   nonArrayObject,
   StringListSchema,
 } from '../lib/json-schemas.ts'
+import { MachineSchema } from '../lib/machine.ts'
 import { ServiceSpecSchema } from '../spec/service/service-spec.ts'
 import { TolerantTaskStatusSchema } from '../spec/task/status.ts'
 
@@ -77,6 +78,8 @@ export const StoredHostSchema = v.object({
   engineLabels: dictionary(v.string()),
   data: StringListSchema,
   fetching: StringListSchema,
+  machine: v.optional(MachineSchema),
+  warnings: v.optional(StringListSchema),
   ports: dictionary(
     v.object({
       of: v.string(),

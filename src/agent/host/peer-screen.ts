@@ -37,6 +37,8 @@ type PeerScreenOptions = {
   self: string
   table: Pick<Table, 'records' | 'get'>
   catalog: Pick<Catalog, 'snapshot'>
+  /** The member has the id of a host that is another machine. */
+  isOutranked?(member: Member): boolean
   /** Whether this host still waits for the first records from a peer. */
   isSyncing(): boolean
 }
@@ -46,6 +48,7 @@ export const createPeerScreen = ({
   table,
   catalog,
   isSyncing,
+  isOutranked,
 }: PeerScreenOptions): PeerScreen => {
   const decodeState = createStateDecoder()
   // Not the scheduler's view: a removal and the secrets set after it may arrive in one response.
@@ -58,7 +61,9 @@ export const createPeerScreen = ({
       // Plain nodes would serve the other tables to a removed host, so it asks the hosts first.
       if (isRemovedHost(state, self) || (tableName !== STATE_TABLE && isSyncing())) return []
       return members.filter(
-        ({ id, tags }) => !isRemovedMember(state, { id, host: tags[STATE_TABLE] }),
+        (member) =>
+          !isRemovedMember(state, { id: member.id, host: member.tags[STATE_TABLE] }) &&
+          !isOutranked?.(member),
       )
     },
     standing: (tableName, id) => {

@@ -36,7 +36,7 @@ export const STATE_FILES: Readonly<Record<string, string>> = {
   [REPLICA_EXITS_FILE]: 'replicas that have ended stay so',
   [REPLICA_OUTCOMES_FILE]: "which replicas have ended is recovered from the host's record",
   [HOOK_JOURNAL_FILE]: 'the post_start hooks of running replicas may run again',
-  [CHILD_EXITS_FILE]: 'children that have exited and need no restart are not started',
+  [CHILD_EXITS_FILE]: 'children that look finished stay so; start one with docker start',
   [CHILD_RESTARTS_FILE]: 'the restarts of children count from 0 again',
   [REPLICA_RESTARTS_FILE]: 'the restarts of replicas count from 0 again',
   [ROLE_FILE]: 'if this node led its role or was drained, run serfnode lead or drain again',
@@ -44,49 +44,44 @@ export const STATE_FILES: Readonly<Record<string, string>> = {
   [OWN_INSPECT_FILE]: 'the Docker engine fills it again',
 }
 
-/** Of the node's warnings. */
-export const DAMAGE_TOPIC = 'damaged files'
-
 const WARNING_TTL_MS = 24 * 3_600_000
 /** Only while there is a warning, which ends when the user deletes the copy. */
 const RECHECK_MS = 5_000
 const IDLE_MS = 2 ** 31 - 1
 
-export const describeDamage = ({ path, copy }: DamagedFile): string => {
+const describeDamage = ({ path, copy }: DamagedFile): string => {
   const effect = STATE_FILES[path] ?? REFILLED
   return copy === undefined
     ? `${path} is damaged and cannot be set aside, so check the disk: ${effect}`
     : `${path} was damaged, and is set aside as ${basename(copy)}: ${effect}`
 }
 
-/** Logs each damaged file from now on, and keeps a warning for a day or until its copy is deleted. */
-export const watchDamagedFiles = (log: Pick<Logger, 'warn'>, folders = [STATE_DIR, RUN_DIR]) => {
-  const wake = createWaker()
-  const unmoved = new Map<string, DamagedFile>()
-  const unsubscribe = onDamagedFile((file, cause) => {
+/** The files that could not be renamed, and so are not found on the disk. */
+const unmoved = new Map<string, DamagedFile>()
+
+/** Call this before the first state file is read. Returns how to stop it. */
+export const logDamagedFiles = (log: Pick<Logger, 'warn'>): (() => void) =>
+  onDamagedFile((file, cause) => {
     log.warn({ cause }, describeDamage(file))
     if (file.copy === undefined) unmoved.set(file.path, file)
-    wake.now()
   })
 
-  const listWarnings = async (): Promise<string[]> => {
+/** Reports a warning for each damaged file, for a day or until its copy is deleted. Ends on abort. */
+export const followDamageWarnings = async (
+  report: (warnings: string[]) => void,
+  signal: AbortSignal,
+  folders = [STATE_DIR, RUN_DIR],
+): Promise<void> => {
+  const wake = createWaker()
+  const unsubscribe = onDamagedFile(wake.now)
+  while (!signal.aborted) {
     const copies = (await Promise.all(folders.map(listDamagedFiles))).flat()
     const recent = [...copies, ...unmoved.values()].filter(
       ({ at }) => at > Date.now() - WARNING_TTL_MS,
     )
     const latest = new Map(recent.map((file) => [file.path, file]))
-    return [...latest.values()].map(describeDamage)
+    report([...latest.values()].map(describeDamage))
+    await wake.next(latest.size > 0 ? RECHECK_MS : IDLE_MS, signal)
   }
-
-  return {
-    /** Reports the warnings after each change, until the signal aborts. */
-    run: async (report: (warnings: string[]) => void, signal: AbortSignal): Promise<void> => {
-      while (!signal.aborted) {
-        const warnings = await listWarnings()
-        report(warnings)
-        await wake.next(warnings.length > 0 ? RECHECK_MS : IDLE_MS, signal)
-      }
-      unsubscribe()
-    },
-  }
+  unsubscribe()
 }

@@ -47,7 +47,7 @@ export const hostRoutes: readonly Route[] = [
     summary: 'Drains or undrains a host, sets its labels, or forgets a host that is down.',
     body: {
       schema: HostUpdateBodySchema,
-      payloadFields: ['drained', 'labels', 'forget', 'leaving'],
+      payloadFields: ['drained', 'labels', 'forget', 'leaving', 'identity'],
     },
     statuses: { ...APPLYING, ...NO_HOST },
     handle: async (request, update) => {

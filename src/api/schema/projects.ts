@@ -177,6 +177,9 @@ export const HostsSchema = v.strictObject({
   index: IndexSchema,
   self: describedString('The id of this host.'),
   excluded: v.optional(describedString('Why this node does not act as a host of its cluster.')),
+  clone: v.optional(
+    described(v.boolean(), "The reason is that it has a copy of another host's identity."),
+  ),
   hosts: v.array(HostSchema),
   replicas: v.array(ReplicaSchema),
   networks: v.optional(

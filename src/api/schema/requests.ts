@@ -127,6 +127,12 @@ export const HostUpdateBodySchema = v.strictObject({
   labels: v.optional(v.record(v.string(), describedString('An empty value removes the label.'))),
   forget: v.optional(v.boolean()),
   leaving: v.optional(described(v.boolean(), 'The host of this node is about to leave for good.')),
+  identity: v.optional(
+    described(
+      v.picklist(['reset', 'takeover']),
+      'For the node of a cloned machine: it becomes a new host, or replaces its original.',
+    ),
+  ),
 })
 
 export const KvPutBodySchema = v.strictObject({

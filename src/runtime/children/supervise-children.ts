@@ -88,6 +88,7 @@ export const superviseChildren = (options: SuperviseChildrenOptions): ChildSuper
     eventsSince: parseEngineTime(node.inspect.State.StartedAt),
     resyncMs: options.resyncMs ?? RESYNC_MS,
     finalStatesFile,
+    infersFinalStates: true,
     restartsFile: options.restartsFile,
     ignoresFinalStates: options.isDrained,
     log,

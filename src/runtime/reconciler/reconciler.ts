@@ -11,7 +11,12 @@ import { createHookRunner } from '../hooks/hook-runner.ts'
 import type { ObservedContainer } from '../observed-container.ts'
 import { createExecutor, type StepExecutor } from './executor.ts'
 import { recordExitEvent } from './exit-events.ts'
-import { finalStatesToPersist, readFinalStates, saveFinalStates } from './final-states.ts'
+import {
+  finalStatesToPersist,
+  inferFinalStates,
+  readFinalStates,
+  saveFinalStates,
+} from './final-states.ts'
 import { readLastLines } from './last-lines.ts'
 import { recordManualAction } from './manual-actions.ts'
 import {
@@ -23,6 +28,7 @@ import {
 } from './memory.ts'
 import { plan } from './plan.ts'
 import type { PlannedTask } from './plan-types.ts'
+import type { FinalStates } from './restart-policy.ts'
 import { nextRestartRecords, readRestartRecords, saveRestartRecords } from './restart-records.ts'
 import { createStartupProbes } from './startup-probes.ts'
 import type { TaskOwner } from './task.ts'
@@ -74,6 +80,8 @@ type ReconcilerOptions = {
   resyncMs: number
   /** Where final states are saved for the next start of the node. */
   finalStatesFile?: string | undefined
+  /** Nothing else remembers them, so they are guessed if that file is damaged. */
+  infersFinalStates?: boolean
   /** Where the restarts of each container are saved for the next agent. */
   restartsFile?: string | undefined
   /** Where the progress of hooks is saved for the next agent. */
@@ -94,6 +102,7 @@ export const createReconciler = (options: ReconcilerOptions) => {
   const { docker, log, signal, random, finalStatesFile, restartsFile, now = monotonicNow } = options
   const waker = createWaker()
   const memory = newMemory()
+  let lacksFinalStates = false
   const hooks = createHookRunner({
     docker,
     records: memory.hookRecords,
@@ -130,6 +139,10 @@ export const createReconciler = (options: ReconcilerOptions) => {
     if (executor.finishedCount() !== finishedBefore) return now()
 
     const desired = source.desiredTasks(observation)
+    if (lacksFinalStates) {
+      lacksFinalStates = false
+      await setFinalStates(new Map([...inferFinalStates(desired), ...memory.finalStates]))
+    }
     const input = trackTasks(desired, memory, { now: now(), random })
     await readLastLines(docker, input.tasks, memory.lastLines)
     const { tasks, steps, wakeAt } = plan(input)
@@ -158,12 +171,16 @@ export const createReconciler = (options: ReconcilerOptions) => {
   const persistFinalStates = async (tasks: readonly PlannedTask[]): Promise<boolean> => {
     const finalStates = finalStatesToPersist(memory.finalStates, tasks)
     if (finalStates === memory.finalStates || options.ignoresFinalStates?.()) return false
+    await setFinalStates(finalStates)
+    return true
+  }
+
+  const setFinalStates = async (finalStates: FinalStates): Promise<void> => {
     memory.finalStates = finalStates
-    if (!finalStatesFile) return true
+    if (!finalStatesFile) return
     await saveFinalStates(finalStatesFile, finalStates).catch((error: unknown) => {
       log.warn({ error: describeError(error) }, 'could not save which containers have finished')
     })
-    return true
   }
 
   const persistRestarts = async (
@@ -182,7 +199,11 @@ export const createReconciler = (options: ReconcilerOptions) => {
   const loop = async <Observation, Desired extends DesiredTasks>(
     source: TaskSource<Observation, Desired>,
   ): Promise<void> => {
-    if (finalStatesFile) memory.finalStates = await readFinalStates(finalStatesFile)
+    if (finalStatesFile) {
+      const { states, isDamaged } = await readFinalStates(finalStatesFile)
+      memory.finalStates = states
+      lacksFinalStates = isDamaged && options.infersFinalStates === true
+    }
     if (restartsFile) memory.restartRecords = await readRestartRecords(restartsFile)
     await hooks.load()
     for (let failures = 0; !signal.aborted; ) {

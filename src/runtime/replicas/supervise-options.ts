@@ -6,6 +6,7 @@ import type { ReplicaNetworksOptions } from '../networks/replica-networks.ts'
 import type { ObservedContainer } from '../observed-container.ts'
 import type { HostAssignments } from './assignments.ts'
 import type { ObservedReplicas } from './observed-replicas.ts'
+import type { ReplicaReport } from './replica-report.ts'
 import type { ReplicaTaskContext } from './replica-tasks.ts'
 
 /** What the supervisor of a host's replicas needs from its node. */
@@ -33,6 +34,8 @@ export type SuperviseReplicasOptions = Pick<
   finalStatesFile: string
   /** Where their outcomes are saved, which outlast their containers. */
   outcomesFile: string
+  /** By replica key: what the host reported before it started, in case that file is lost. */
+  savedReports?: ReadonlyMap<string, ReplicaReport> | undefined
   /** Where their restarts are saved. */
   restartsFile: string
   /** Where the progress of their hooks is saved. */

@@ -84,6 +84,7 @@ export const superviseReplicas = (options: SuperviseReplicasOptions) => {
   const outcomes = createOutcomeKeeper({
     docker,
     file: options.outcomesFile,
+    savedReports: options.savedReports,
     volumeScope: volumeScopeOf(options.node),
     reconciler,
     log,
@@ -199,7 +200,7 @@ const createReplicaSource = (
       fetching,
       images,
       takenNames,
-      desiredStates: outcomes.plan(rollout.replicas, containers),
+      desiredStates: outcomes.plan(rollout.replicas, containers, assignments),
       networking: network.replicas,
       owners: toOwnerContext(rollout.replicas, network.containers, memory, monotonicNow()),
       dns,

@@ -10,7 +10,9 @@ import type { PlannedTask } from '../../reconciler/plan-types.ts'
 import type { ReconcilerHandle } from '../../reconciler/reconciler.ts'
 import type { Task } from '../../reconciler/task.ts'
 import { recordManualStart } from '../../reconciler/task-history.ts'
+import type { HostAssignments } from '../assignments.ts'
 import type { ObservedReplica } from '../observed-replicas.ts'
+import type { ReplicaReport } from '../replica-report.ts'
 import { PORT_PUBLISHER, parseReplicaId, type Replica, replicaKey } from '../rollout.ts'
 import { desiredStateOf, nextOutcome, type Outcome, recordFinalState } from './outcome.ts'
 import { readOutcomes, saveOutcomes } from './outcome-file.ts'
@@ -21,6 +23,7 @@ import { withOutcome } from './with-outcome.ts'
 type OutcomeKeeperOptions = {
   docker: RuntimeDocker
   file: string
+  savedReports?: ReadonlyMap<string, ReplicaReport> | undefined
   volumeScope: string
   reconciler: Pick<ReconcilerHandle, 'memory' | 'wake'>
   log: Logger
@@ -54,6 +57,13 @@ export const createOutcomeKeeper = (options: OutcomeKeeperOptions) => {
     if (outcome) outcomes.set(key, outcome)
     else outcomes.delete(key)
     isSaved = false
+  }
+
+  const load = async (): Promise<void> => {
+    const saved = await readOutcomes(file, options.savedReports)
+    outcomes = saved.outcomes
+    isSaved = !saved.isRecovered
+    isLoaded = true
   }
 
   const advance = (replica: Replica, containers: readonly ObservedContainer[]): void => {
@@ -109,8 +119,7 @@ export const createOutcomeKeeper = (options: OutcomeKeeperOptions) => {
 
     /** Marks the volumes of removed containers, before a new container can look for them. */
     async observe(containers: readonly ObservedContainer[]): Promise<void> {
-      if (!isLoaded) outcomes = await readOutcomes(file)
-      isLoaded = true
+      if (!isLoaded) await load()
       for (const [key, outcome] of outcomes) {
         const exists = containers.some(({ id }) => id === outcome.containerId)
         if (exists || outcome.volumes.length === 0) continue
@@ -123,10 +132,15 @@ export const createOutcomeKeeper = (options: OutcomeKeeperOptions) => {
     plan(
       replicas: readonly Replica[],
       containers: readonly ObservedContainer[],
+      assignments: HostAssignments,
     ): Map<string, Task['desiredState']> {
       const current = replicas.filter(keepsOutcome)
       const keys = new Set(current.map(replicaKey))
-      for (const key of outcomes.keys()) if (!keys.has(key)) set(key, undefined)
+      for (const key of outcomes.keys()) {
+        // A host that has lost its records gets the project back later.
+        const isKnown = Object.hasOwn(assignments, key.slice(0, key.indexOf('/')))
+        if (isKnown && !keys.has(key)) set(key, undefined)
+      }
       for (const [key, at] of stopRequests) {
         const isAssigned = replicas.some((replica) => replicaKey(replica) === key)
         if (!isAssigned || now() - at > STOP_REQUEST_TTL_MS) stopRequests.delete(key)
