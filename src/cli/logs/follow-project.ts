@@ -41,6 +41,19 @@ const isIdle = ({ replicas }: PlacementView, selection: ContainerSelection): boo
       run ? !['pending', 'running'].includes(run.state) : isFinalState(status?.state),
     )
 
+/** The hosts that were drained of the selected replicas, as one is before it leaves. */
+const listVacatedHosts = (
+  { hosts, replicas }: PlacementView,
+  selection: ContainerSelection,
+): string[] => {
+  const active = replicas.filter(
+    (replica) => isSelected(replica, selection) && !isFinalState(replica.status?.state),
+  )
+  return hosts
+    .filter(({ state, left }) => state === 'drained' || left)
+    .flatMap(({ id }) => (active.some(({ host }) => host === id) ? [] : id))
+}
+
 const engineKey = ({ isLocal, hostId = '' }: HostEngine): string => (isLocal ? '' : hostId)
 
 /** Resolves once no new line can be missed. With `tail: 0`, only those are printed. */
@@ -57,6 +70,7 @@ export const followProjectLogs = async (
   const connections = new Map<string, AbortController>()
   const loops: Promise<void>[] = []
   const idle = deferred()
+  let vacated: readonly string[] = []
   let { engines } = await connectClusterEngines(context)
 
   const toLogEngine = (engine: HostEngine): LogEngine<ProjectContainer> => ({
@@ -82,7 +96,8 @@ export const followProjectLogs = async (
         connection.signal.throwIfAborted()
       } catch (error) {
         const reason = `the logs of ${engine.host || 'this host'} pause: ${describeError(error)}`
-        if (!hasWarned && !signal.aborted) warn(context.err, printable(reason))
+        if (!hasWarned && !signal.aborted && !vacated.includes(key))
+          warn(context.err, printable(reason))
         hasWarned = true
         onOpen()
       }
@@ -107,6 +122,7 @@ export const followProjectLogs = async (
     for (let query = {}; !signal.aborted; ) {
       const placement = await node.hosts(query)
       engines = toHostEngines({ ...node, signal: context.signal }, placement)
+      vacated = listVacatedHosts(placement, selection)
       for (const [key, connection] of connections) {
         if (!engines.map(engineKey).includes(key)) connection.abort(new Error('it is unreachable'))
       }
