@@ -1,6 +1,8 @@
 import { pipeline } from 'node:stream/promises'
 import { createGzip } from 'node:zlib'
 import type { Docker } from '../../drivers/docker/client.ts'
+import { loadMissingLayers } from '../../drivers/docker/transfer/load-missing-layers.ts'
+import { type LayerOmission, omitLayers } from '../../drivers/docker/transfer/omit-layers.ts'
 import type { CommandContext } from '../command.ts'
 import type { Progress } from '../output/progress.ts'
 import type { LocalImage } from './local-image.ts'
@@ -8,8 +10,6 @@ import type { UndoLog } from './undo-log.ts'
 
 /** Level 1 shrinks layers to about 40%; a higher level would only slow down a fast network. */
 const GZIP_LEVEL = 1
-/** The share of the total size between two progress messages. */
-const PROGRESS_STEP = { terminal: 0.01, log: 0.25 }
 
 type ImageTransfer = {
   local: Docker
@@ -21,20 +21,26 @@ type ImageTransfer = {
 
 const megabytes = (bytes: number): string => `${Math.round(bytes / 1e6)} MB`
 
-/** Passes the chunks through and reports the running byte count. */
+/** Passes the chunks through and reports the size of each. */
 async function* countBytes(
   bytes: AsyncIterable<Buffer>,
-  onCount: (size: number) => void,
+  onChunk: (size: number) => void,
 ): AsyncGenerator<Buffer> {
-  let size = 0
   for await (const chunk of bytes) {
-    size += chunk.length
-    onCount(size)
+    onChunk(chunk.length)
     yield chunk
   }
 }
 
-/** Streams images from one engine to another, compressed, without a temporary file. */
+const compress = (bytes: AsyncIterable<Buffer>): AsyncIterable<Buffer> => {
+  const gzip = createGzip({ level: GZIP_LEVEL })
+  pipeline(bytes, gzip).catch(() => {
+    // Whoever reads the stream gets the same error.
+  })
+  return gzip
+}
+
+/** Streams to the remote engine, compressed, those layers of the images that it lacks. */
 export const transferImages = async (
   images: readonly LocalImage[],
   { local, remote, hostName, progress, undo }: ImageTransfer,
@@ -58,25 +64,26 @@ export const transferImages = async (
     })
   }
   const started = performance.now()
-  const total = images.reduce((sum, { image }) => sum + image.Size, 0)
-  const label = `sending ${names.join(', ')} to ${hostName}`
-  const step = total * (progress.rewrites ? PROGRESS_STEP.terminal : PROGRESS_STEP.log)
-  let nextReport = 0
-  const reportProgress = (size: number): void => {
-    if (size < nextReport) return
-    nextReport = size + step
-    progress.update(`${label}: ${megabytes(size)} of about ${megabytes(total)}`)
-  }
   let sent = 0
-  const gzip = createGzip({ level: GZIP_LEVEL })
-  const packed = pipeline(countBytes(await local.saveImages(names, signal), reportProgress), gzip)
-  packed.catch(() => {
-    // Handled below: `loadImages` gets the same error from the stream.
-  })
-  const archive = countBytes(gzip, (size) => {
-    sent = size
-  })
-  await remote.loadImages(archive, signal)
+  // One at a time, so that each image finds the layers of those before it.
+  for (const { name, image } of images) {
+    const save = async (omission: LayerOmission | undefined, until: AbortSignal) => {
+      const whole = await local.saveImages([name], until)
+      let read = 0
+      const archive = countBytes(
+        omission ? omitLayers(whole, image.RootFS.Layers, omission) : whole,
+        (size) => {
+          read += size
+          const share = `${megabytes(read)} of about ${megabytes(image.Size)}`
+          progress.update(`sending ${name} to ${hostName}: ${share}`)
+        },
+      )
+      return countBytes(compress(archive), (size) => {
+        sent += size
+      })
+    }
+    await loadMissingLayers(remote, { image, name, save }, signal)
+  }
   progress.done()
   const seconds = ((performance.now() - started) / 1000).toFixed(1)
   err.line(`sent ${names.join(', ')}: ${megabytes(sent)} in ${seconds} s`)

@@ -5,6 +5,7 @@ import { type ArchiveApi, createArchiveApi } from './api/archive.ts'
 import { type AttachApi, createAttachApi } from './api/attach.ts'
 import { type BuildApi, createBuildApi } from './api/build.ts'
 import { type ContainerApi, createContainerApi } from './api/containers.ts'
+import { createDistributionApi, type DistributionApi } from './api/distribution.ts'
 import { createEventApi, type EventApi } from './api/events.ts'
 import { createExecApi, type ExecApi } from './api/exec.ts'
 import { createImageArchiveApi, type ImageArchiveApi } from './api/image-archive.ts'
@@ -41,6 +42,7 @@ export type Docker = SystemApi &
   ImageApi &
   ImageArchiveApi &
   PullApi &
+  DistributionApi &
   BuildApi &
   EventApi &
   VolumeApi &
@@ -75,6 +77,7 @@ export const connectDocker = ({
     ...createImageApi(engine),
     ...createImageArchiveApi(engine),
     ...createPullApi(engine, logins),
+    ...createDistributionApi(engine, logins),
     ...createBuildApi(engine, logins),
     ...createEventApi(engine),
     ...createVolumeApi(engine),

@@ -1,4 +1,4 @@
-import type { SystemApi } from './api/system.ts'
+import type { EngineVersion, SystemApi } from './api/system.ts'
 
 /** What an engine can build and store. */
 export type EngineFeatures = {
@@ -14,15 +14,18 @@ export type EngineFeatures = {
 
 const DOCKER_23_API_MINOR = 42
 
+export const isPodman = ({ Components }: EngineVersion): boolean =>
+  Components?.some(({ Name }) => /podman/i.test(Name)) ?? false
+
 export const readEngineFeatures = async (
   docker: Pick<SystemApi, 'version' | 'info'>,
 ): Promise<EngineFeatures> => {
   const [version, info] = await Promise.all([docker.version(), docker.info()])
-  const isPodman = version.Components?.some(({ Name }) => /podman/i.test(Name)) ?? false
+  const isDocker = !isPodman(version)
   return {
-    title: `${isPodman ? 'Podman' : 'Docker'} ${version.Version}`,
-    hasBuildkit: !isPodman,
-    hasRecentBuildkit: !isPodman && Number(version.ApiVersion.split('.')[1]) >= DOCKER_23_API_MINOR,
+    title: `${isDocker ? 'Docker' : 'Podman'} ${version.Version}`,
+    hasBuildkit: isDocker,
+    hasRecentBuildkit: isDocker && Number(version.ApiVersion.split('.')[1]) >= DOCKER_23_API_MINOR,
     hasContainerdStore: String(info.DriverStatus).includes('io.containerd.snapshotter'),
   }
 }

@@ -7,8 +7,11 @@ const IDLE_TIMEOUT_MS = 5 * 60_000
 export type ImageArchiveApi = {
   /** Exports images with their tags and layers as one tar, which must be read to its end. */
   saveImages(refs: readonly string[], signal?: AbortSignal): Promise<AsyncIterable<Buffer>>
-  /** Imports such a tar, compressed or not. Rejects with `server` and the engine's message. */
-  loadImages(tar: AsyncIterable<unknown>, signal?: AbortSignal): Promise<void>
+  /**
+   * Imports such a tar, compressed or not, and resolves to the names of its images, or their ids if
+   * they have none. Rejects with `server` and the engine's message.
+   */
+  loadImages(tar: AsyncIterable<unknown>, signal?: AbortSignal): Promise<string[]>
 }
 
 export const createImageArchiveApi = ({ open }: EngineConnection): ImageArchiveApi => ({
@@ -33,12 +36,12 @@ export const createImageArchiveApi = ({ open }: EngineConnection): ImageArchiveA
       signal,
     })
     const classifyError = () => ({ code: 'server' as const })
-    for await (const _ of readProgress(
-      withIdleTimeout(opened, IDLE_TIMEOUT_MS),
-      operation,
-      classifyError,
-    )) {
-      // Only completion and errors matter.
+    const lines = readProgress(withIdleTimeout(opened, IDLE_TIMEOUT_MS), operation, classifyError)
+    const loaded: string[] = []
+    for await (const { stream } of lines) {
+      const [, ref] = /^Loaded image(?: ID|\(s\))?: (\S+)/.exec(String(stream)) ?? []
+      if (ref !== undefined) loaded.push(ref)
     }
+    return loaded
   },
 })

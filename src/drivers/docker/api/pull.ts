@@ -1,4 +1,4 @@
-import { type CredentialStore, encodeAuthHeader } from '../credentials.ts'
+import { type CredentialStore, encodeAuthHeader, type RegistryCredentials } from '../credentials.ts'
 import { requiresLogin } from '../diagnose.ts'
 import { DockerError, isDockerError } from '../errors.ts'
 import { splitTag } from '../image-ref.ts'
@@ -19,6 +19,8 @@ type PullProgress = {
 
 export type PullOptions = {
   platform?: string
+  /** Replaces the client's own. */
+  credentials?: RegistryCredentials
   onProgress?: (line: PullProgress) => void
   /** How long the engine may be silent. Default: 60 s. */
   idleTimeoutMs?: number
@@ -37,13 +39,16 @@ export type PullApi = {
 }
 
 export const createPullApi = ({ open }: EngineConnection, logins?: CredentialStore): PullApi => ({
-  async pullImage(ref, { platform, onProgress, idleTimeoutMs = IDLE_TIMEOUT_MS, signal } = {}) {
+  async pullImage(ref, options = {}) {
+    const { platform, onProgress, idleTimeoutMs = IDLE_TIMEOUT_MS, signal } = options
     const operation = `pull image ${ref}`
     // Most images need no credentials, so a failure to read them is reported only if the registry refuses.
     let credentialError: unknown
-    const credentials = await logins?.forImage(ref).catch((error: unknown) => {
-      credentialError = error
-    })
+    const credentials =
+      options.credentials ??
+      (await logins?.forImage(ref).catch((error: unknown) => {
+        credentialError = error
+      }))
     // Without a tag the engine would pull every tag.
     const [fromImage, tag] = splitTag(ref)
     const classifyError = (message: string) => ({
