@@ -1,9 +1,10 @@
 import type { Screen } from './screen.ts'
 import { truncate } from './text-width.ts'
+import { createTransferLineFilter } from './transfer-lines.ts'
 
 /**
  * Progress messages of a long command: one line that is rewritten on a TTY, else a line per
- * message.
+ * step.
  */
 export type Progress = {
   update(message: string): void
@@ -16,6 +17,7 @@ export type Progress = {
 /** Progress on stderr, so that stdout carries results only. */
 export const createProgress = (screen: Screen): Progress => {
   let last = ''
+  let deservesLine = createTransferLineFilter()
   const clear = (): void => {
     if (screen.isTty && last) screen.write('\r\x1b[K')
   }
@@ -27,11 +29,12 @@ export const createProgress = (screen: Screen): Progress => {
       last = message
       if (screen.isTty)
         screen.write(screen.paint('dim', truncate(message, (screen.columns ?? 80) - 1)))
-      else screen.line(message)
+      else if (deservesLine(message)) screen.line(message)
     },
     done: () => {
       clear()
       last = ''
+      deservesLine = createTransferLineFilter()
     },
   }
 }

@@ -5,6 +5,7 @@ import type { CommandContext } from '../command.ts'
 import type { ProjectProgress } from '../hosts/host-client.ts'
 import { printable } from '../output/printable.ts'
 import type { Progress } from '../output/progress.ts'
+import { createTransferLineFilter } from '../output/transfer-lines.ts'
 
 /** How far an update or rollback is. An older node does not tell the replicas' versions. */
 const describeProgress = (service: ServiceView): string => {
@@ -40,18 +41,13 @@ export const describeServiceState = (service: ServiceView): string => {
   return `${trouble ? 'rolling back' : state}${wanted > 1 ? `, ${describeProgress(service)}` : ''}`
 }
 
-/** The minimum time between two lines that differ only in the megabytes of an image transfer. */
-const TRANSFER_LINE_INTERVAL_MS = 5_000
-
-const withoutMegabytes = (text: string): string => text.replace(/\d+ of \d+ MB/g, '')
-
 /** Reports each change of a project as progress, and returns the final state of its services. */
 export const followProject = async (
   states: AsyncIterable<ProjectProgress>,
   progress: Progress,
   { signal }: Pick<CommandContext, 'signal'>,
 ): Promise<readonly ServiceView[]> => {
-  const printed = new Map<string, { text: string; at: number }>()
+  const lineFilters = new Map<string, (message: string) => boolean>()
   let last: readonly ServiceView[] = []
   for await (const { services } of states) {
     last = services
@@ -64,18 +60,10 @@ export const followProject = async (
       continue
     }
     for (const service of services) {
-      const description = describeServiceState(service)
-      const previous = printed.get(service.name)
-      const at = performance.now()
-      const isNewStep =
-        previous === undefined || withoutMegabytes(previous.text) !== withoutMegabytes(description)
-      if (
-        !isNewStep &&
-        (previous.text === description || at - previous.at < TRANSFER_LINE_INTERVAL_MS)
-      )
-        continue
-      progress.update(printable(`${service.name}: ${description}`))
-      printed.set(service.name, { text: description, at })
+      const deservesLine = lineFilters.get(service.name) ?? createTransferLineFilter()
+      lineFilters.set(service.name, deservesLine)
+      const line = printable(`${service.name}: ${describeServiceState(service)}`)
+      if (deservesLine(line)) progress.update(line)
     }
   }
   progress.done()

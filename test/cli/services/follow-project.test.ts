@@ -42,8 +42,8 @@ test('without a terminal, an image transfer does not print a line per megabyte',
   t.mock.method(performance, 'now', () => now)
   const web = { name: 'web', ready: 0, wanted: 1 }
   async function* states() {
-    for (; now < 8_000; now += 100) {
-      const replicas = [{ waiting_for: [`image web (${now / 100} of 80 MB from h1)`] }]
+    for (; now < 16_000; now += 200) {
+      const replicas = [{ waiting_for: [`image web (${now / 200} of 80 MB from h1)`] }]
       yield { services: [{ ...web, state: 'starting', replicas }], over: false } as never
     }
     yield { services: [{ ...web, state: 'ready', replicas: [] }], over: true } as never
