@@ -13,6 +13,7 @@ export type RuntimeDocker = Pick<
   | 'renameContainer'
   | 'connectNetwork'
   | 'writeFiles'
+  | 'version'
   | 'inspectImage'
   | 'pullImage'
   | 'listVolumes'

@@ -75,10 +75,18 @@ const placementConstraintFilter: Filter<ConstraintInput> = (input) => {
   return unmet && `does not meet ${unmet.key} ${unmet.is ? '==' : '!='} ${unmet.value}`
 }
 
-/** The home host has the image, and may run it under emulation. */
+/**
+ * Only `platform` lets the home host emulate another processor. A spec without `image_arch` is from
+ * before that rule, and keeps running where it does.
+ */
 const platformFilter: Filter<ConstraintInput> = ({ service, hostId, host }) => {
-  const { arch } = service.spec.placement
-  const canRun = hostId === service.home || arch === undefined || arch === host.arch
+  const {
+    placement: { arch },
+    image_platform,
+    image_arch,
+  } = service.spec
+  const mayEmulate = hostId === service.home && (image_platform !== undefined || !image_arch)
+  const canRun = mayEmulate || arch === undefined || arch === host.arch
   return canRun ? undefined : `cannot run an image for ${arch}`
 }
 
@@ -94,8 +102,8 @@ const networkFilter: Filter<ConstraintInput> = ({ service, host, state }) =>
 
 const CONSTRAINT_FILTERS = [
   drainFilter,
-  placementConstraintFilter,
   platformFilter,
+  placementConstraintFilter,
   hostBoundResourceFilter,
   networkFilter,
 ]

@@ -44,7 +44,7 @@ export const createHostEngines = ({ socketPath, catalog, channel, signal }: Host
             at: name,
             target: { agent: createAsyncHttpAgent(() => open(view, id)) },
           }
-          return { name, docker: connectDocker({ endpoint, timeoutMs: REMOTE_TIMEOUT_MS }) }
+          return { id, name, docker: connectDocker({ endpoint, timeoutMs: REMOTE_TIMEOUT_MS }) }
         }),
   }
 }

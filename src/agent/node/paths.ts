@@ -28,6 +28,8 @@ export const TUNNEL_PEERS_FILE = `${STATE_DIR}/tunnel-peers.json`
 export const REPLICA_EXITS_FILE = `${STATE_DIR}/service-ends.json`
 /** The state, exit code and volumes of those replicas, which outlast their containers. */
 export const REPLICA_OUTCOMES_FILE = `${STATE_DIR}/service-outcomes.json`
+/** What the names of images pointed to when this host learned of their last deployment. */
+export const IMAGE_NAMES_FILE = `${STATE_DIR}/image-names.json`
 /** How far the lifecycle hooks of the replicas have come. */
 export const HOOK_JOURNAL_FILE = `${STATE_DIR}/hooks.json`
 export const RPC_AUTH_FILE = `${RUN_DIR}/rpc-auth`

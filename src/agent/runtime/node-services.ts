@@ -16,6 +16,7 @@ import {
 } from '../../scheduler/desired-state.ts'
 import { isRemovedHost, REMOVED_HOST_MESSAGE } from '../../scheduler/host-removal.ts'
 import { updateHostSpec } from '../../scheduler/host-spec.ts'
+import { recordDeployedImages } from '../../scheduler/images/deployed-images.ts'
 import { placeOneOff } from '../../scheduler/place-one-off.ts'
 import { currentNotices, toPlacementView } from '../../scheduler/placement-view.ts'
 import { rebalance } from '../../scheduler/rebalance.ts'
@@ -153,7 +154,11 @@ export const createNodeServices = (options: NodeServicesOptions) => {
     up: async (project, services, update) => {
       const [name, spec] = [checkProjectName(project), parseProjectSpec(services)]
       await learnRoutes(Object.values(spec.services))
-      return updateState((table, view) => applyProject(table, view, name, spec, update))
+      return updateState((table, view) => {
+        const releases = applyProject(table, view, name, spec, update)
+        recordDeployedImages(table, view, name, spec)
+        return releases
+      })
     },
     place: async (project, { service, spec, uses_local_path: usesLocalPath = false }) => {
       const serviceKey = `${checkProjectName(project)}/${service}`
@@ -199,6 +204,7 @@ export const createNodeServices = (options: NodeServicesOptions) => {
     updateHost: (name, changes) =>
       updateState((table, view) => updateHostSpec(table, view, name, changes)),
     rebalance: () => updateState(rebalance),
+    images: () => Promise.reject(new SchedulerError('not-found', 'this host serves no images')),
     engine: async (id, mayForward) => {
       const { host, view } = await awaitHost()
       if (!mayForward && id !== view.self)

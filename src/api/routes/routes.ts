@@ -6,6 +6,7 @@ import { eventRoutes } from './events.ts'
 import { healthRoutes } from './health.ts'
 import { historyRoutes } from './history.ts'
 import { hostRoutes } from './hosts.ts'
+import { imageRoutes } from './images.ts'
 import { keyRoutes } from './keys.ts'
 import { nodeRoutes } from './node.ts'
 import { channelsRoute, forwardRoute } from './peers.ts'
@@ -21,6 +22,7 @@ export const createApiRouter = (metrics: ApiMetrics): Router => {
     ...eventRoutes,
     ...projectRoutes,
     ...hostRoutes,
+    ...imageRoutes,
     ...historyRoutes,
     ...recordRoutes,
     streamRoute,

@@ -6,6 +6,7 @@ import { TaskStatusSchema } from '../../spec/task/status.ts'
 import * as catalog from './catalog.ts'
 import { ProblemSchema } from './common.ts'
 import * as events from './events.ts'
+import * as images from './images.ts'
 import * as node from './node.ts'
 import * as projects from './projects.ts'
 import * as releases from './releases.ts'
@@ -58,6 +59,10 @@ export const components = {
   ProjectReserve: requests.ProjectReserveBodySchema,
   OneOffReservation: projects.OneOffReservationSchema,
   ProjectScale: requests.ProjectScaleBodySchema,
+  ImageNames: images.ImageNamesBodySchema,
+  DeployedImages: images.DeployedImagesSchema,
+  ImageLogins: images.ImageLoginsBodySchema,
+  RegistryLogin: images.RegistryLoginSchema,
   Release: releases.ReleaseSchema,
   Releases: releases.ReleasesSchema,
 }

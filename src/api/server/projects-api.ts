@@ -8,6 +8,7 @@ import type { ServiceView } from '../../scheduler/service-view.ts'
 import type { WhatIf } from '../../scheduler/simulate.ts'
 import type { ApiBody } from '../schema/components.ts'
 import { HttpError } from './http-error.ts'
+import type { ImagesApi } from './images-api.ts'
 
 /** What the API needs from a node that runs services. Methods validate their input and reject with SerfnodeError. */
 export type ProjectsApi = {
@@ -33,6 +34,7 @@ export type ProjectsApi = {
   timeline(): readonly TimelineEntry[]
   updateHost(host: string, update: unknown): Promise<void>
   rebalance(): Promise<void>
+  images(): Promise<ImagesApi>
   /** Connects to the Docker engine of the host with this id; to another host only if `mayForward`. */
   engine(host: string, mayForward: boolean): Promise<Duplex>
 }

@@ -1,23 +1,38 @@
 // Gets the images that `up`, `create` and `run` need, in Compose's order: first it pulls what the
 // pull policies ask for, and then it builds what is still missing.
-import type { Docker, ImageInspect } from '../../drivers/docker/client.ts'
+import type { Docker } from '../../drivers/docker/client.ts'
 import { readEngineFeatures } from '../../drivers/docker/engine-features.ts'
-import { imageFingerprint } from '../../drivers/docker/image-fingerprint.ts'
-import { formatImagePlatform, parsePlatform } from '../../drivers/docker/platform.ts'
+import { formatImagePlatform } from '../../drivers/docker/platform.ts'
 import { describeError } from '../../lib/errors.ts'
+import { type ServiceInputs, toIdentityFields } from '../../spec/compose/assemble-spec.ts'
+import { hookImageRefs } from '../../spec/compose/hooks.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import type { ServiceImageInfo } from '../../spec/compose/service-spec.ts'
 import { CliError } from '../cli-error.ts'
 import type { CommandContext } from '../command.ts'
-import { connectOtherEngines } from '../hosts/engines.ts'
-import { findHost } from '../hosts/host-node.ts'
+import { printable } from '../output/printable.ts'
 import type { Progress } from '../output/progress.ts'
 import { warn } from '../output/screen.ts'
 import { buildServices } from './images/build-services.ts'
-import { inspectUsableImage, pullImage } from './images/pull-image.ts'
+import {
+  type ClusterConnection,
+  type ClusterImages,
+  readClusterImages,
+} from './images/cluster-images.ts'
+import {
+  describeChoice,
+  type FoundImage,
+  type FoundImages,
+  findProjectImages,
+  isUsable,
+  toFoundImage,
+} from './images/find-images.ts'
+import { toImageInfo } from './images/image-info.ts'
+import { pullImage } from './images/pull-image.ts'
 import { isPullDue } from './images/pull-policy.ts'
 import {
   findBuilders,
+  findService,
   hookImages,
   type ImageUse,
   imageKey,
@@ -36,43 +51,44 @@ export type ProjectImageOptions = {
   quietBuild?: boolean
 }
 
-type ImageDeps = { docker: Docker; progress: Progress; context: CommandContext }
-
-/** The images at hand, by `imageKey`. */
-type FoundImages = Map<string, ImageInspect | undefined>
-
-/** Looks on this engine, and else for the newest on the other hosts, which built or pulled it earlier. */
-const findImages = async (uses: readonly ImageUse[], { docker, context }: ImageDeps) => {
-  let engines: Promise<Docker[]> | undefined
-  const findElsewhere = async (use: ImageUse): Promise<ImageInspect | undefined> => {
-    // A node that is being replaced cannot list the other hosts.
-    engines ??= findHost(context)
-      .then(connectOtherEngines)
-      .catch(() => [])
-    const images = await Promise.all(
-      (await engines).map((engine) => inspectUsableImage(engine, use).catch(() => undefined)),
-    )
-    return images
-      .filter((image) => image !== undefined)
-      .sort((a, b) => Date.parse(b.Created) - Date.parse(a.Created))[0]
-  }
-  const found: FoundImages = new Map()
-  for (const use of uses) {
-    if (found.has(imageKey(use))) continue
-    found.set(imageKey(use), (await inspectUsableImage(docker, use)) ?? (await findElsewhere(use)))
-  }
-  return found
+export type ProjectImageDeps = {
+  docker: Docker
+  progress: Progress
+  context: CommandContext
+  /** Undefined if this engine is in no cluster yet. */
+  connection: ClusterConnection | Promise<ClusterConnection> | undefined
 }
 
+type ImageDeps = Omit<ProjectImageDeps, 'connection'> & { cluster: ClusterImages }
+
+export type ServiceImages = Pick<ServiceInputs, 'image' | 'hookImages'>
+
 /** The image that a pull or build has just stored. */
-const inspectNewImage = async (
-  docker: Docker,
-  use: ImageUse,
-): Promise<ImageInspect | undefined> => {
-  const usable = await inspectUsableImage(docker, use)
+const findNewImage = async (use: ImageUse, { docker, cluster }: ImageDeps): Promise<FoundImage> => {
+  const image = await docker.inspectImage(use.ref)
+  if (!image || isUsable(image, use, cluster)) return toFoundImage(image, use, cluster)
   // Of several platforms under one name, containerd's store describes only the engine's own.
-  if (usable || !(await readEngineFeatures(docker)).hasContainerdStore) return usable
-  return docker.inspectImage(use.ref)
+  const isHidden = use.platform && (await readEngineFeatures(docker)).hasContainerdStore
+  return toFoundImage(isHidden ? image : undefined, use, cluster)
+}
+
+/** Keeps the deployed image while its hosts are away, if a registry has it. */
+const pullUnreachableImages = async (
+  uses: readonly ImageUse[],
+  found: FoundImages,
+  { docker, progress, context: { signal }, quiet }: ImageDeps & { quiet: boolean },
+): Promise<void> => {
+  for (const [key, use] of new Map(uses.map((use) => [imageKey(use), use]))) {
+    const deployed = found.get(key)?.unreachable
+    const ref = deployed?.image_digest
+    if (!deployed || ref === undefined || !isPullDue(use, undefined, Date.now())) continue
+    const control = { progress: quiet ? undefined : progress, signal }
+    // If this fails, the user is told that another image is used.
+    await pullImage(docker, { ...use, ref }, control).catch(() => signal.throwIfAborted())
+    const image = await docker.inspectImage(ref)
+    const outdated = found.get(key)?.image && (await docker.inspectImage(use.ref))
+    if (image) found.set(key, { image, deployed, ...(outdated && { outdated }) })
+  }
 }
 
 /** A failed pull ends the command, unless a service can build that image. */
@@ -80,39 +96,56 @@ const pullDueImages = async (
   project: LoadedProject,
   uses: readonly ImageUse[],
   found: FoundImages,
-  { docker, progress, context: { err, signal }, quiet }: ImageDeps & { quiet: boolean },
+  deps: ImageDeps & { quiet: boolean },
 ): Promise<void> => {
+  const { docker, progress, context, quiet } = deps
+  const { err, signal } = context
   const due = uses.filter(
-    (use) => use.isNamed && isPullDue(use, found.get(imageKey(use)), Date.now()),
+    (use) => use.isNamed && isPullDue(use, found.get(imageKey(use))?.image, Date.now()),
   )
   for (const [key, use] of new Map(due.map((use) => [imageKey(use), use]))) {
     try {
       await pullImage(docker, use, { progress: quiet ? undefined : progress, signal })
-      found.set(key, await inspectNewImage(docker, use))
+      replaceImage(found, use, await findNewImage(use, deps))
     } catch (error) {
       if (signal.aborted || findBuilders(project, use.ref).length === 0) throw error
       progress.done()
-      if (found.get(key)) warn(err, `${describeError(error)}; using the existing image`)
+      if (found.get(key)?.image) warn(err, `${describeError(error)}; using the existing image`)
     }
   }
+}
+
+/** A user who did not ask for a new image still has to learn why there is one. */
+const replaceImage = (found: FoundImages, use: ImageUse, next: FoundImage): void => {
+  const { unreachable } = found.get(imageKey(use)) ?? {}
+  const isRequested = use.policy.type === 'build' || use.policy.type === 'always'
+  const isReplacement = unreachable && !isRequested && !next.deployed
+  found.set(imageKey(use), isReplacement ? { ...next, unreachable } : next)
 }
 
 /** For a missing image that the service does not build itself, that is another service. */
 const servicesToBuild = (project: LoadedProject, uses: readonly ImageUse[], found: FoundImages) =>
   uses.flatMap((use) => {
     const builders = findBuilders(project, use.ref)
-    const isMissing = !found.get(imageKey(use))
+    const isMissing = !found.get(imageKey(use))?.image
     if (!builders.includes(use.service)) return isMissing ? builders.slice(0, 1) : []
     return isMissing || use.policy.type === 'build' ? [use.service] : []
   })
 
-const missingImageError = async (docker: Docker, use: ImageUse, isBuildable: boolean) => {
+const missingImageError = async (
+  use: ImageUse,
+  isBuildable: boolean,
+  { docker, cluster }: ImageDeps,
+): Promise<CliError> => {
   const { service, ref, platform, policy } = use
   const other = await docker.inspectImage(ref)
-  if (other && platform) {
-    const message = `${service}: image ${ref} is for ${formatImagePlatform(other)}, not ${platform}`
-    return new CliError('failed', message, {
-      hint: "get one for that platform, or change the service's platform or DOCKER_DEFAULT_PLATFORM",
+  if (other) {
+    const actual = formatImagePlatform(other)
+    const wanted = platform ?? cluster.architectures?.map((arch) => `linux/${arch}`).join(' or ')
+    return new CliError('failed', `${service}: image ${ref} is for ${actual}, not ${wanted}`, {
+      hint: platform
+        ? "get one for that platform, or change the service's platform or DOCKER_DEFAULT_PLATFORM"
+        : `get one that a host can run, or to emulate it give the service: platform: ${actual}`,
     })
   }
   const reason = isBuildable ? '--no-build is given' : `pull is "${policy.type}"`
@@ -123,41 +156,50 @@ const missingImageError = async (docker: Docker, use: ImageUse, isBuildable: boo
   })
 }
 
-const toImageInfo = (
-  image: ImageInspect,
-  { platform }: ImageUse,
-  isBuildable: boolean,
-): ServiceImageInfo => ({
-  id: image.Id,
-  mark: imageFingerprint(image),
-  arch: image.Architecture,
-  ...(platform && {
-    platform: { name: platform, arch: parsePlatform(platform).arch || image.Architecture },
-  }),
-  ...(!isBuildable && image.RepoDigests[0] !== undefined && { digest: image.RepoDigests[0] }),
-  variables: (image.Config.Env ?? []).map((variable) => variable.replace(/=.*/s, '')),
-  volumes: Object.keys(image.Config.Volumes),
-  ports: Object.keys(image.Config.ExposedPorts),
-})
+/** By `imageKey`. Throws if one is missing, and says if one is not what its name suggests. */
+const describeImages = async (
+  project: LoadedProject,
+  uses: readonly ImageUse[],
+  found: FoundImages,
+  deps: ImageDeps,
+): Promise<Map<string, ServiceImageInfo>> => {
+  const { docker, progress, context, cluster } = deps
+  const infos = new Map<string, ServiceImageInfo>()
+  for (const use of uses) {
+    if (infos.has(imageKey(use))) continue
+    const choice: FoundImage = found.get(imageKey(use)) ?? { image: undefined }
+    const isBuildable = findBuilders(project, use.ref).length > 0
+    if (!choice.image) throw await missingImageError(use, isBuildable, deps)
+    const notice = describeChoice(use, choice)
+    if (notice) progress.done()
+    if (notice) warn(context.err, printable(notice))
+    const [{ architectures }, { signal }] = [cluster, context]
+    const origin = { deployed: choice.deployed, isBuildable, architectures, docker, signal }
+    infos.set(imageKey(use), await toImageInfo(choice.image, use, origin))
+  }
+  return infos
+}
 
 /** Pulls or builds the images of these services as needed, and returns them by service name. */
 export const prepareProjectImages = async (
   project: LoadedProject,
   names: readonly string[],
   options: ProjectImageOptions,
-  deps: ImageDeps,
-): Promise<Map<string, ServiceImageInfo>> => {
+  { connection, ...local }: ProjectImageDeps,
+): Promise<Map<string, ServiceImages>> => {
   if (options.build && options.noBuild)
     throw new CliError('usage', '--build and --no-build exclude each other')
-  const { docker, progress } = deps
+  const { docker, progress } = local
   const mains = names.map((name) => mainImage(project, name, options))
-  const uses = mains.flatMap((main) => [
-    main,
-    ...hookImages(project, main),
-    ...mountedImages(project, main),
-  ])
-  const found = await findImages(uses, deps)
-  await pullDueImages(project, uses, found, { ...deps, quiet: options.quietPull === true })
+  const uses = [
+    ...mains.flatMap((main) => [main, ...hookImages(project, main)]),
+    ...mains.flatMap((main) => mountedImages(project, main)),
+  ]
+  const cluster = await readClusterImages(uses, docker, await connection)
+  const deps = { ...local, cluster, quiet: options.quietPull === true }
+  const found = await findProjectImages(uses, { ...cluster, docker })
+  await pullUnreachableImages(uses, found, deps)
+  await pullDueImages(project, uses, found, deps)
 
   const mayBuild = options.build !== false && !options.noBuild
   const toBuild = mayBuild ? servicesToBuild(project, uses, found) : []
@@ -165,14 +207,22 @@ export const prepareProjectImages = async (
   const built = await buildServices(project, toBuild, { quiet: options.quietBuild === true }, deps)
   const builtRefs = built.map((name) => imageName(project, name))
   for (const use of uses.filter(({ ref }) => builtRefs.includes(ref)))
-    found.set(imageKey(use), await inspectNewImage(docker, use))
+    replaceImage(found, use, await findNewImage(use, deps))
 
-  const images = new Map<string, ServiceImageInfo>()
-  for (const use of uses) {
-    const image = found.get(imageKey(use))
-    const isBuildable = findBuilders(project, use.ref).length > 0
-    if (!image) throw await missingImageError(docker, use, isBuildable)
-    if (mains.includes(use)) images.set(use.service, toImageInfo(image, use, isBuildable))
-  }
-  return images
+  const infos = await describeImages(project, uses, found, deps)
+  return new Map(mains.map((main) => [main.service, toServiceImages(project, main, infos)]))
+}
+
+/** The images of `pre_start` hooks are pinned too, so that every host runs the same ones. */
+const toServiceImages = (
+  project: LoadedProject,
+  main: ImageUse,
+  infos: ReadonlyMap<string, ServiceImageInfo>,
+): ServiceImages => {
+  const infoOf = (ref: string): ServiceImageInfo =>
+    infos.get(imageKey(ref === main.ref ? main : { ...main, ref, platform: undefined }))!
+  const hooks = hookImageRefs(findService(project, main.service)).map(
+    (ref) => [ref, { image: ref, ...toIdentityFields(infoOf(ref)) }] as const,
+  )
+  return { image: infoOf(main.ref), hookImages: new Map(hooks) }
 }

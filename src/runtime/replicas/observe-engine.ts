@@ -4,7 +4,7 @@ import type { ContainerInspect } from '../../drivers/docker/container-types.ts'
 import { inspectIfExists } from '../../drivers/docker/inspect.ts'
 import type { RuntimeDocker } from '../docker.ts'
 import { isFileVolume, removeUnusedFileVolumes } from '../files/file-volume.ts'
-import { findImage, type LocalImageNames } from '../images/find-image.ts'
+import { findImage, type ImageLookup, type LocalImageNames } from '../images/find-image.ts'
 import { isAnonymousVolume, LABEL } from '../labels.ts'
 import { parseEngineTime } from '../observed-container.ts'
 import { findLeftoverVolumes } from '../volumes/leftover-volumes.ts'
@@ -85,7 +85,7 @@ const findData = (volumes: readonly DockerVolume[]): string[] => {
 }
 
 const findLocalImages = async (
-  docker: Pick<RuntimeDocker, 'inspectImage'>,
+  docker: ImageLookup,
   assignments: HostAssignments,
 ): Promise<LocalImageNames> => {
   const lookups = new Map<string, Promise<string | undefined>>()

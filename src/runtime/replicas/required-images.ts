@@ -1,5 +1,5 @@
+import type { ImageIdentity } from '../../spec/service/image-identity.ts'
 import type { ServiceSpec } from '../../spec/service/service-spec.ts'
-import type { ImageIdentity } from '../images/find-image.ts'
 import type { ImageFetchProgress } from '../images/image-fetcher.ts'
 
 /** `key` is that of the image in `LocalImageNames`. */

@@ -5,6 +5,7 @@ import { stableHash } from '../../lib/hash.ts'
 import { isCopyUseless } from '../container/file-targets.ts'
 import { toEngineConfig } from '../keys/table.ts'
 import { hooksFingerprint } from '../service/hooks.ts'
+import type { ImageIdentity } from '../service/image-identity.ts'
 import {
   type ReplicaFile,
   SERVICE_NAME_PATTERN,
@@ -28,6 +29,8 @@ export type ServiceImageInfo = {
   arch: string
   /** The platform that the user chose. Its `arch` differs only if the name holds several platforms. */
   platform?: { name: string; arch: string }
+  /** The cluster has hosts of an architecture for which the image does not exist. */
+  excludesSomeHosts?: boolean
   /** The names of the variables that the image sets. */
   variables?: readonly string[]
   /** The paths that the image declares as volumes. */
@@ -81,13 +84,11 @@ export const assembleSpec = (
   const spec = withJobSettings(project, name, {
     ...body,
     ...(hooks && { hooks }),
-    image_id: image.id,
-    image_mark: image.mark,
-    ...(image.digest !== undefined && { image_digest: image.digest }),
-    ...(image.platform && { image_platform: image.platform.name }),
+    ...toIdentityFields(image),
     version: stableHash([versioned, image.mark, ...versionedExtras]),
     placement: toPlacement(project, name, {
-      arch: image.digest === undefined || image.platform ? arch : undefined,
+      arch: isSingleArch(image) ? arch : undefined,
+      constrainsArch: image.excludesSomeHosts === true,
       imageVolumes: image.volumes,
       networkResources: connection.resources,
     }),
@@ -103,6 +104,17 @@ export const assembleSpec = (
   })
   return withUnhealthyRestarts(project, name, spec)
 }
+
+export const toIdentityFields = (image: ServiceImageInfo): Omit<ImageIdentity, 'image'> => ({
+  image_id: image.id,
+  image_mark: image.mark,
+  ...(image.digest !== undefined && { image_digest: image.digest }),
+  ...(image.platform && { image_platform: image.platform.name }),
+  image_arch: image.arch,
+})
+
+const isSingleArch = ({ digest, platform, excludesSomeHosts }: ServiceImageInfo): boolean =>
+  digest === undefined || platform !== undefined || excludesSomeHosts === true
 
 /** The service has data, and never two containers for one replica. */
 export const holdsData = (

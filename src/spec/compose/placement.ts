@@ -29,6 +29,8 @@ type PlacementInputs = {
    * Undefined if the image comes from a registry, which may have it for other architectures too.
    */
   arch: string | undefined
+  /** Also states `arch` as a constraint, without which an older host exempts the service's home. */
+  constrainsArch?: boolean
   /** The networks and addresses that exist only on the service's home. */
   networkResources: readonly string[]
 }
@@ -51,7 +53,12 @@ export const toPlacement = (
   return {
     is_global: mode === 'global',
     is_once: partitionPolicy(project, service) === 'majority',
-    constraints: placement?.constraints?.flatMap((text) => parseConstraint(text) ?? []) ?? [],
+    constraints: [
+      ...(placement?.constraints?.flatMap((text) => parseConstraint(text) ?? []) ?? []),
+      ...(inputs.constrainsArch && inputs.arch
+        ? [{ key: 'node.platform.arch', is: true, value: inputs.arch }]
+        : []),
+    ],
     ...(maxPerHost > 0 && { most_per_host: maxPerHost }),
     memory: Number(memory),
     cpus,

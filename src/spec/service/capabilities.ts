@@ -24,6 +24,9 @@ export const REMOVAL_CAPABILITY = 'removal'
 /** The host keeps a history of releases, and can preview an `up`. */
 export const RELEASES_CAPABILITY = 'releases'
 
+/** The host records which image each name was deployed as, and takes logins for pulls. */
+export const IMAGES_CAPABILITY = 'images'
+
 /** The names are stored and sent to other hosts. Add an entry for each feature that hosts must understand. */
 const CAPABILITIES: Readonly<Record<string, Capability>> = {
   [OUTCOMES_CAPABILITY]: {

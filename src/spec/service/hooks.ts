@@ -26,6 +26,8 @@ const InitHookSchema = v.object({
       image_id: v.string(),
       image_mark: v.string(),
       image_digest: v.optional(v.string()),
+      image_platform: v.optional(v.string()),
+      image_arch: v.optional(v.string()),
     }),
   ),
   /** Otherwise the hook is shared: it runs once, before the first replica starts. */

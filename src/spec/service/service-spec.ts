@@ -102,6 +102,8 @@ export const ServiceSpecSchema = v.object({
   image_digest: v.optional(v.string()),
   /** Such as `linux/arm64`, if the user chose one. `placement.arch` then names its architecture. */
   image_platform: v.optional(v.string()),
+  /** The architecture of the image `image_id`. Absent in the specs of older releases. */
+  image_arch: v.optional(v.string()),
   placement: PlacementSpecSchema,
   container: partlyChecked<ContainerConfig>(nonArrayObject({})),
   host: partlyChecked<HostConfig>(nonArrayObject({})),

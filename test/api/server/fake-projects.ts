@@ -1,10 +1,11 @@
-import { PassThrough } from 'node:stream'
+import { PassThrough, Readable } from 'node:stream'
 import type { ProjectsApi } from '../../../src/api/server/projects-api.ts'
 import { observeCluster } from '../../../src/history/observe-cluster.ts'
 import { createTimeline } from '../../../src/history/timeline.ts'
 import { toPlacementView } from '../../../src/scheduler/placement-view.ts'
 import { toReleaseViews } from '../../../src/scheduler/releases/release-view.ts'
 import { toServiceViews } from '../../../src/scheduler/service-view.ts'
+import { toImageIdentity } from '../../../src/spec/service/image-identity.ts'
 import { placed, spec } from '../../runtime/replicas/fixtures.ts'
 import { createSimulation } from '../../scheduler/simulation.ts'
 
@@ -45,6 +46,17 @@ export const createFakeProjects = (
   controlReplicas: async (project, { action }) => void actions.push(`${action} ${project}`),
   updateHost: async (host) => void actions.push(`order ${host}`),
   rebalance: async () => void actions.push('rebalance'),
+  images: async () => ({
+    resolve: async () => ({
+      architectures: ['amd64'],
+      images: [
+        { ...toImageIdentity(spec()), is_single_arch: true, host: 'h1', is_overridden: false },
+      ],
+    }),
+    lendLogins: () => void actions.push('lend logins'),
+    findLentLogin: (digest) => (digest ? { username: 'ann', password: 'secret' } : undefined),
+    saveImage: async () => Readable.from([Buffer.from('{}')]),
+  }),
   engine: async (host) =>
     host === 'h1' ? new PassThrough() : Promise.reject(new Error('no such host')),
 })

@@ -129,6 +129,18 @@ const CASES: Record<
     },
   ],
   get_releases: [{ path: '/v1/releases?project=shop' }],
+  post_images_resolve: [{ path: '/v1/images/resolve', request: { body: { names: ['web'] } } }],
+  post_images_logins: [
+    {
+      path: '/v1/images/logins',
+      status: 204,
+      request: { body: { logins: [{ digest: 'web@sha256:1', login: { identitytoken: 't' } }] } },
+    },
+  ],
+  get_images_logins: [{ path: '/v1/images/logins?digest=web@sha256:1' }],
+  get_images_archive: [
+    { path: `/v1/images/archive?id=${'a'.repeat(64)}&omit=1`, type: 'application/octet-stream' },
+  ],
   get_moments: [{ path: '/v1/moments' }],
   get_usage: [{ path: '/v1/usage' }],
   get_hosts: [{ path: '/v1/hosts' }],

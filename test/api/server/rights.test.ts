@@ -45,6 +45,10 @@ const ALLOWED: Record<string, string> = {
   'GET /v1/kv': 'read events control peer',
   'POST /v1/kv': 'events control',
   'GET /v1/records/{table}': 'run peer gossip',
+  'GET /v1/images/archive': 'run peer gossip',
+  'GET /v1/images/logins': 'run peer gossip',
+  'POST /v1/images/logins': 'run',
+  'POST /v1/images/resolve': 'run',
   'POST /v1/hosts/{host}': 'run',
   'POST /v1/rebalance': 'run',
   // Running an arbitrary container amounts to root on the host.

@@ -1,38 +1,76 @@
 import assert from 'node:assert/strict'
-import { once } from 'node:events'
-import { test } from 'node:test'
+import { describe, test } from 'node:test'
+import { DockerError } from '../../../src/drivers/docker/errors.ts'
+import { deferred } from '../../../src/lib/async.ts'
 import {
   createImageFetcher,
   type ImageFetcherOptions,
 } from '../../../src/runtime/images/image-fetcher.ts'
-import { untilEqual } from '../../support/eventually.ts'
+import { untilEqual, untilMatch } from '../../support/eventually.ts'
 import { recordingLogger } from '../../support/recording-logger.ts'
 
-test('an image is tagged even if its pull is aborted just after the image has arrived', async () => {
-  const digest = 'web@sha256:1'
-  const names = new Set<string>()
-  // With a real engine this moment lasts a few milliseconds.
+const identity = {
+  image: 'web',
+  image_id: 'sha256:2',
+  image_mark: '',
+  image_digest: 'web@sha256:1',
+  image_arch: 'amd64',
+}
+
+/** An engine on `arch`, whose registry has the image for amd64. */
+const openFetcher = (pullImage: ImageFetcherOptions['docker']['pullImage'], arch = 'amd64') => {
+  const [fetched, asked]: [string[], string[]] = [[], []]
   const docker = {
-    inspectImage: async (name: string) => (names.has(name) ? { Id: 'sha256:2' } : undefined),
-    pullImage: async (name: string, { signal }: { signal: AbortSignal }) => {
-      names.add(name)
-      await once(signal, 'abort')
-      throw signal.reason
-    },
-    tagImage: async (_: string, name: string) => void names.add(name),
+    pullImage,
+    version: async () => ({ Arch: arch }),
+    inspectImage: async () => ({ Architecture: 'amd64' }),
+    tagImage: async () => {},
   } as unknown as ImageFetcherOptions['docker']
-  const { signal } = new AbortController()
-  const log = recordingLogger()
-  const fetcher = createImageFetcher({
+  const { sync } = createImageFetcher({
     docker,
     remoteEngines: () => [],
+    findLogin: async (digest) => void asked.push(digest),
+    onFetched: async ({ image }) => void fetched.push(image),
     onChange() {},
-    log,
-    signal,
+    log: recordingLogger(),
+    signal: new AbortController().signal,
+  })
+  const description = () => sync([identity]).get(identity.image_id)?.description ?? ''
+  return { sync, description, fetched, asked }
+}
+
+describe('a fetch', () => {
+  test('goes on when the engine shows the image before the pull has ended', async () => {
+    // With a real engine this moment lasts a few milliseconds.
+    const pull = deferred()
+    const { sync, fetched } = openFetcher(async (_, options) => {
+      await pull.promise
+      options?.signal?.throwIfAborted()
+    })
+    sync([identity])
+    assert.equal(sync([], [identity]).size, 1)
+    pull.resolve()
+    await untilEqual(() => [fetched, sync([], [identity]).size], [['web'], 0])
   })
 
-  fetcher.sync([{ image: 'web', image_id: 'sha256:2', image_mark: '', image_digest: digest }])
-  assert.deepEqual([...names], [digest])
-  fetcher.sync([])
-  await untilEqual(() => [...names], [digest, 'web'])
+  test('fails if the registry has the image only for another processor', async () => {
+    const { sync, description, fetched } = openFetcher(async () => {}, 'arm64')
+    await untilMatch(description, /its registry has it for amd64, and this host is arm64/)
+    sync([])
+    assert.deepEqual(fetched, [])
+  })
+
+  test('asks for a login only if the registry refuses', async () => {
+    for (const [code, count] of [
+      ['denied', 1],
+      ['server', 0],
+    ] as const) {
+      const { sync, description, asked } = openFetcher(() =>
+        Promise.reject(new DockerError(code, code)),
+      )
+      await untilMatch(description, new RegExp(code))
+      sync([])
+      assert.equal(Math.min(1, asked.length), count)
+    }
+  })
 })

@@ -1,5 +1,6 @@
 import type { Docker } from '../../../drivers/docker/client.ts'
 import { isDockerError } from '../../../drivers/docker/errors.ts'
+import { isFetchedTag } from '../../../runtime/images/fetched-tag.ts'
 import type { ComposeProject } from '../../../spec/compose/model.ts'
 import type { CommandContext } from '../../command.ts'
 import { printable } from '../../output/printable.ts'
@@ -27,8 +28,11 @@ export const removeImages = async (
   { err }: Pick<CommandContext, 'err'>,
 ): Promise<void> => {
   for (const name of names) {
-    if (!(await docker.inspectImage(name))) continue
+    const image = await docker.inspectImage(name)
+    if (!image) continue
     try {
+      // Otherwise the tag of a fetched image would keep it.
+      for (const tag of image.RepoTags.filter(isFetchedTag)) await docker.removeImage(tag)
       await docker.removeImage(name)
       err.line(printable(`deleted image ${name}`))
     } catch (error) {

@@ -13,6 +13,8 @@ export type ImageUse = {
   policy: PullPolicy
   /** False for the name that an image gets if the file gives it none: no registry has that. */
   isNamed: boolean
+  /** Only its files are used, so any architecture will do. */
+  isMounted?: boolean
 }
 
 export type PolicyOverrides = { build?: boolean; pull?: string | undefined }
@@ -68,6 +70,7 @@ export const mountedImages = (project: LoadedProject, main: ImageUse): ImageUse[
   (findService(project, main.service).volumes ?? [])
     .filter(({ type }) => type === 'image')
     .flatMap((mount) => auxiliaryImage(main, mountedImageName(project, mount), { type: 'missing' }))
+    .map((use) => ({ ...use, isMounted: true }))
 
 /** A mount can name a service instead of the image that the service builds. */
 export const mountedImageName = (project: LoadedProject, { source = '' }: ComposeMount): string =>

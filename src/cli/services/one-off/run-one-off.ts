@@ -55,9 +55,9 @@ export const runOneOff = async (
 
   const selected = options.deps === false ? [] : dependencies
   const prepared = await prepareUp(project, selected, { ...options, services: selected }, context)
-  const { host, convert } = prepared
+  const { host, cluster, convert } = prepared
   const progress = createProgress(err)
-  const deps = { docker: host.docker, progress, context }
+  const deps = { docker: host.docker, progress, context, connection: { host, cluster } }
   const spec = (await buildServiceSpecs(overridden.project, [service], options, convert, deps))[
     service
   ]!
@@ -96,7 +96,7 @@ const runOnHost = async (
   const progress = createProgress(context.err)
   const isRemote = !target.isLocal || (await resolveEngineAddress(context)).type !== 'unix'
   const [environment, lease] = await Promise.all([
-    prepareTargetHost(target, oneOff.spec, { host, progress }).finally(progress.done),
+    prepareTargetHost(target, oneOff.spec, { host, progress, context }).finally(progress.done),
     autoRemove && !detach
       ? holdLease({ docker, hostName: target.name, slug, needsHeartbeats: isRemote })
       : undefined,

@@ -9,6 +9,8 @@ import { defaultLogConfig } from '../../../runtime/replicas/log-config.ts'
 import type { ReplicaEnvironment } from '../../../runtime/replicas/replica-container.ts'
 import type { ServiceSpec } from '../../../spec/service/service-spec.ts'
 import { CliError } from '../../cli-error.ts'
+import type { CommandContext } from '../../command.ts'
+import { localRegistryLogins } from '../../engine/connect.ts'
 import { connectHostEngine, isHostReachable } from '../../hosts/engines.ts'
 import type { HostClient } from '../../hosts/host-client.ts'
 import { findHostNode } from '../../hosts/host-node.ts'
@@ -17,6 +19,8 @@ import type { OneOff } from './one-off-container.ts'
 
 /** The host on which a one-off container runs. */
 export type TargetHost = { id: string; name: string; isLocal: boolean; docker: Docker }
+
+type FetchDeps = { host: HostClient; progress: Progress; context: Pick<CommandContext, 'env'> }
 
 /** How often an image fetch is looked at when it reports nothing. */
 const FETCH_POLL_MS = 1_000
@@ -44,7 +48,7 @@ export const chooseTargetHost = async (
 export const prepareTargetHost = async (
   target: TargetHost,
   spec: ServiceSpec,
-  deps: { host: HostClient; progress: Progress },
+  deps: FetchDeps,
 ): Promise<Omit<ReplicaEnvironment, 'takenNames'>> => {
   const [node, subnet, image] = await Promise.all([
     findHostNode(target.docker),
@@ -61,7 +65,7 @@ export const prepareTargetHost = async (
 const fetchImage = async (
   target: TargetHost,
   spec: ServiceSpec,
-  { host, progress }: { host: HostClient; progress: Progress },
+  { host, progress, context }: FetchDeps,
 ): Promise<string> => {
   const { self, hosts } = await host.hosts()
   const sources = hosts
@@ -74,20 +78,23 @@ const fetchImage = async (
   const fetcher = createImageFetcher({
     docker: target.docker,
     remoteEngines: () => sources,
+    findLogin: (digest) => localRegistryLogins(context.env).forImage(digest),
     onChange: wake.now,
     log: SILENT_LOG,
     signal: host.signal,
   })
   try {
     for (;;) {
-      const [fetch] = fetcher.sync([spec]).values()
+      const name = await findImage(target.docker, spec)
+      const [fetch] = (
+        name === undefined ? fetcher.sync([spec]) : fetcher.sync([], [spec])
+      ).values()
+      if (name !== undefined && !fetch) return name
       if (fetch?.isStuck)
         throw new CliError('failed', `${target.name} could not get ${fetch.description}`)
       if (fetch) progress.update(`${target.name}: fetching ${fetch.description}`)
       await wake.next(FETCH_POLL_MS, host.signal)
       host.signal.throwIfAborted()
-      const name = await findImage(target.docker, spec)
-      if (name !== undefined) return name
     }
   } finally {
     fetcher.sync([])

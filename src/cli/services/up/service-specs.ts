@@ -1,13 +1,13 @@
-import type { Docker } from '../../../drivers/docker/client.ts'
 import { type LoadedProject, variablesFor } from '../../../spec/compose/load/open-project.ts'
 import type { ServiceSpec } from '../../../spec/service/service-spec.ts'
-import type { CommandContext } from '../../command.ts'
-import type { Progress } from '../../output/progress.ts'
 import { applyClientConfig } from '../images/client-config.ts'
-import { type ProjectImageOptions, prepareProjectImages } from '../project-images.ts'
+import {
+  type ProjectImageDeps,
+  type ProjectImageOptions,
+  prepareProjectImages,
+} from '../project-images.ts'
 import { checkTotalFileSize, readServiceFiles } from '../service-files.ts'
 import type { SpecConverter } from './choose-networks.ts'
-import { pinHookImages } from './hook-images.ts'
 import { checkImageMounts, withLocalResources } from './local-resources.ts'
 
 /** Builds or pulls the images of the named services while `converter` is chosen, and converts them. */
@@ -16,7 +16,7 @@ export const buildServiceSpecs = async (
   names: readonly string[],
   options: ProjectImageOptions,
   converter: SpecConverter | Promise<SpecConverter>,
-  deps: { docker: Docker; progress: Progress; context: CommandContext },
+  deps: ProjectImageDeps,
 ): Promise<Record<string, ServiceSpec>> => {
   await checkImageMounts(loaded, names, deps.docker)
   const configured = await applyClientConfig(loaded, deps.context)
@@ -26,10 +26,9 @@ export const buildServiceSpecs = async (
   const specs = await Promise.all(
     names.map(async (name) => {
       const files = await readServiceFiles(project, name, (label) => variablesFor(loaded, label))
-      const hookImages = await pinHookImages(project, name, deps)
-      const image = images.get(name)
-      if (!image) throw new Error(`no image for ${name}`)
-      return [name, convert(project, name, { image, files, hookImages })] as const
+      const serviceImages = images.get(name)
+      if (!serviceImages) throw new Error(`no image for ${name}`)
+      return [name, convert(project, name, { ...serviceImages, files })] as const
     }),
   )
   checkTotalFileSize(specs.map(([, spec]) => spec))

@@ -9,6 +9,7 @@ import { withCapabilityConstraints } from '../../../spec/service/capabilities.ts
 import { isJob } from '../../../spec/service/service-spec.ts'
 import type { CliError } from '../../cli-error.ts'
 import type { CommandContext } from '../../command.ts'
+import { localRegistryLogins } from '../../engine/connect.ts'
 import { awaitCluster } from '../../hosts/await-cluster.ts'
 import { checkCapabilities } from '../../hosts/check-capabilities.ts'
 import { createHostClient, type HostClient } from '../../hosts/host-client.ts'
@@ -16,6 +17,8 @@ import { ensureHostNode } from '../../hosts/host-node.ts'
 import { printable } from '../../output/printable.ts'
 import { createProgress, type Progress } from '../../output/progress.ts'
 import { warn } from '../../output/screen.ts'
+import { mayBeInCluster } from '../images/cluster-images.ts'
+import { lendLogins } from '../images/lend-logins.ts'
 import { createOrphanRemover } from '../orphans.ts'
 import { findServiceFailure, warnOfDependencies } from '../outcome.ts'
 import { selectServices } from '../select-services.ts'
@@ -37,6 +40,8 @@ import { buildServiceSpecs } from './service-specs.ts'
 export type PreparedUp = {
   project: LoadedProject
   host: HostClient
+  /** As it was before this command. */
+  cluster: PlacementView
   specs: Specs
   /** For further services of the project. */
   convert: SpecConverter
@@ -77,12 +82,15 @@ export const prepareUp = async (
   await checkNetworksWithoutNode(docker, project, context.env)
   await warnOfChangedVolumes(docker, project, context.err)
   const progress = createProgress(context.err)
+  const isInCluster = await mayBeInCluster(docker, context.env)
   const connecting = connect(docker, project, context, progress)
   const converter = connecting.then(({ convert }) => convert)
+  // The first `up` gets its images while the node starts.
+  const imageDeps = { docker, progress, context, connection: isInCluster ? connecting : undefined }
   const [{ host, cluster, warnings }, convert, built] = await Promise.all([
     connecting,
     converter,
-    buildServiceSpecs(project, selected, options, converter, { docker, progress, context }),
+    buildServiceSpecs(project, selected, options, converter, imageDeps),
   ])
   if (warnings.length > 0) progress.done()
   for (const warning of warnings) warn(context.err, printable(warning))
@@ -104,7 +112,7 @@ export const prepareUp = async (
   }
   progress.done()
   const hasReplicas = cluster.replicas.some((replica) => replica.project === project.name)
-  return { project, host, specs, convert, orphans, hasReplicas }
+  return { project, host, cluster, specs, convert, orphans, hasReplicas }
 }
 
 /** Starts the host's node if need be, and asks it what the project's networks depend on. */
@@ -157,12 +165,13 @@ const applyFlags = async (
 }
 
 export const applyUp = async (
-  { project, host, specs, orphans, hasReplicas }: PreparedUp,
+  { project, host, cluster, specs, orphans, hasReplicas }: PreparedUp,
   options: ApplyOptions,
   context: CommandContext,
 ): Promise<UpResult> => {
   const progress = createProgress(context.err)
   const deps = { host, progress, context }
+  await lendLogins(Object.values(specs), localRegistryLogins(context.env), { host, cluster })
   const services = await applySpecs(project.name, specs, { ...options, hasReplicas }, deps)
   await orphans.removeAmong(services)
   const requestedVersions = new Map(

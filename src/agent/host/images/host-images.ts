@@ -1,0 +1,151 @@
+// A host's part in the cluster's images. It keeps their names in line with the deployments, removes
+// those that it fetched and no longer needs, and serves images and logins to other hosts. It works
+// only when a deployment has changed, or a container that held an image is gone.
+import { isDeepStrictEqual } from 'node:util'
+import type { ImagesApi } from '../../../api/server/images-api.ts'
+import type { Catalog } from '../../../cluster/catalog/catalog.ts'
+import type { Member } from '../../../cluster/catalog/member.ts'
+import type { Table } from '../../../cluster/store/table.ts'
+import type { Docker } from '../../../drivers/docker/client.ts'
+import { omitLayers } from '../../../drivers/docker/transfer/omit-layers.ts'
+import { createSerialQueue } from '../../../lib/async.ts'
+import { describeError } from '../../../lib/errors.ts'
+import type { Logger } from '../../../lib/log.ts'
+import type { ImageFetcherOptions } from '../../../runtime/images/image-fetcher.ts'
+import { openImageNames } from '../../../runtime/images/image-names.ts'
+import { type RetainedImages, removeFetchedImages } from '../../../runtime/images/remove-fetched.ts'
+import {
+  type DeployedImage,
+  findDeployedImages,
+  readServiceImages,
+} from '../../../scheduler/images/deployed-images.ts'
+import { findRetainedImages } from '../../../scheduler/images/retained-images.ts'
+import { type ClusterView, isSyncing } from '../../../scheduler/view.ts'
+import { normalizeImageName, toImageIdentity } from '../../../spec/service/image-identity.ts'
+import type { PeerChannel } from '../../cluster/peer-channel.ts'
+import { IMAGE_NAMES_FILE } from '../../node/paths.ts'
+import { requestArchive, requestLogin } from './image-peers.ts'
+import { createLentLogins } from './lent-logins.ts'
+
+type HostImagesOptions = {
+  docker: Docker
+  table: Table
+  catalog: Catalog
+  channel: Pick<PeerChannel, 'get' | 'fetch'>
+  /** A client for the engine of each other host that is up. */
+  remoteEngines(view: ClusterView): { id: string; name: string; docker: Docker }[]
+  log: Logger
+}
+
+type ImagePlan = { deployed: DeployedImage[]; retained: RetainedImages }
+
+export const openHostImages = async (options: HostImagesOptions) => {
+  const { docker, table, catalog, channel, log } = options
+  const names = await openImageNames({ docker, file: IMAGE_NAMES_FILE, now: Date.now })
+  const logins = createLentLogins()
+  const enqueue = createSerialQueue()
+  let view: ClusterView | undefined
+  let planned: { index: string; plan: ImagePlan } | undefined
+  /** What the last removal left undone may work out once a container is gone, or on the next change. */
+  let isRemovalPending = false
+
+  const otherHosts = () => (view ? options.remoteEngines(view) : [])
+  const findMember = (hostId: string): Member | undefined =>
+    catalog.snapshot().members.find(({ id }) => id === view?.state.hosts.get(hostId)?.member)
+
+  const followNames = async (): Promise<void> => planned && names.follow(planned.plan.deployed)
+
+  const removeUnneeded = async (): Promise<void> => {
+    // Without any project, the records may have been lost.
+    if (!view || !planned || view.state.projects.size === 0) return
+    isRemovalPending = true
+    isRemovalPending = await removeFetchedImages(planned.plan.retained, {
+      docker,
+      self: view.self,
+      others: otherHosts(),
+      isOwnName: names.isOwn,
+      onRemoved: ({ Id }) => log.info({}, `removed image ${Id}, which is no longer needed`),
+    })
+  }
+
+  const inBackground = (what: string, work: () => Promise<void>): Promise<void> =>
+    enqueue(work).catch((error) => log.warn({ error: describeError(error) }, `could not ${what}`))
+  const removeInBackground = (): void => void inBackground('remove unused images', removeUnneeded)
+
+  const fetching: Pick<ImageFetcherOptions, 'remoteEngines' | 'findLogin' | 'onFetched'> = {
+    remoteEngines: () =>
+      otherHosts().map((host) => ({
+        ...host,
+        savePart: async (id, omission, signal) => {
+          const member = findMember(host.id)
+          if (!member) throw new Error(`${host.name} is not up`)
+          return requestArchive(channel, member, { ...omission, id }, signal)
+        },
+      })),
+    findLogin: async (digest, signal) => {
+      const members = otherHosts().flatMap(({ id }) => findMember(id) ?? [])
+      return logins.find(digest) ?? requestLogin(channel, members, digest, signal)
+    },
+    onFetched: (identity) =>
+      inBackground(`name image ${identity.image}`, async () => {
+        if (!planned) return
+        await followNames()
+        await names.nameFetched(identity)
+      }),
+  }
+
+  const resolve: ImagesApi['resolve'] = async (requested) => {
+    await followNames()
+    const wanted = new Set(requested.map(normalizeImageName))
+    const deployed = (planned?.plan.deployed ?? []).filter(({ image }) =>
+      wanted.has(normalizeImageName(image)),
+    )
+    const images = deployed.map(async (image) => ({
+      ...toImageIdentity(image),
+      is_single_arch: image.is_single_arch,
+      host: image.host,
+      is_overridden: await names.isOverridden(image.image),
+    }))
+    const hosts = [...(view?.state.hosts.values() ?? [])]
+    return {
+      architectures: [...new Set(hosts.map(({ arch }) => arch))].sort(),
+      images: await Promise.all(images),
+    }
+  }
+
+  const api: ImagesApi = {
+    resolve: (requested) => enqueue(() => resolve(requested)),
+    lendLogins: (lent) => {
+      for (const { digest, login } of lent) logins.lend(digest, login)
+    },
+    findLentLogin: logins.find,
+    saveImage: async (id, omission, signal) => {
+      const image = await docker.inspectImage(id)
+      if (!image) return undefined
+      return omitLayers(await docker.saveImages([image.Id], signal), image.RootFS.Layers, omission)
+    },
+  }
+
+  return {
+    api,
+    fetching,
+    /** Call it after each pass of the scheduler. */
+    update: (next: ClusterView): void => {
+      view = next
+      if (isSyncing(next) || planned?.index === table.index()) return
+      const records = readServiceImages(table.records())
+      const plan = {
+        deployed: [...findDeployedImages(records, next.state.services).values()],
+        retained: findRetainedImages(next.state, records),
+      }
+      const previous = planned?.plan
+      planned = { index: table.index(), plan }
+      if (!isDeepStrictEqual(plan.deployed, previous?.deployed))
+        void inBackground('update the names of images', followNames)
+      if (!isDeepStrictEqual(plan.retained, previous?.retained)) removeInBackground()
+    },
+    onContainerRemoved: (): void => {
+      if (isRemovalPending) removeInBackground()
+    },
+  }
+}

@@ -1,0 +1,37 @@
+import * as v from 'valibot'
+import { described, describedString } from './common.ts'
+
+const NameSchema = v.pipe(v.string(), v.regex(/^[\w][\w.:@/[\]-]{0,511}$/))
+
+export const ImageNamesBodySchema = v.strictObject({
+  names: described(v.array(v.string()), 'Image names, as in a Compose file.'),
+})
+
+export const DeployedImagesSchema = v.strictObject({
+  architectures: described(v.array(v.string()), 'Those of all hosts, such as `amd64`.'),
+  images: v.array(
+    v.strictObject({
+      image: describedString('The name. The other `image_` fields are those of a service spec.'),
+      image_id: v.string(),
+      image_mark: v.string(),
+      image_digest: v.optional(v.string()),
+      image_platform: v.optional(v.string()),
+      image_arch: v.optional(v.string()),
+      is_single_arch: described(v.boolean(), 'It is not known to exist for other architectures.'),
+      host: describedString('The name of the host from which it was deployed.'),
+      is_overridden: described(v.boolean(), 'A user has set the name on this host since.'),
+    }),
+  ),
+})
+
+export const RegistryLoginSchema = v.union([
+  v.strictObject({ username: v.string(), password: v.string() }),
+  v.strictObject({ identitytoken: v.string() }),
+])
+
+export const ImageLoginsBodySchema = v.strictObject({
+  logins: v.pipe(
+    v.array(v.strictObject({ digest: NameSchema, login: RegistryLoginSchema })),
+    v.maxLength(1_000),
+  ),
+})

@@ -1,0 +1,112 @@
+// What an image's name means in the cluster: the image that `up` last deployed under it. Each
+// service has a record `image/PROJECT/NAME` of the names that it has used. That record outlives
+// `down`, and a rollback leaves it alone, as it leaves the Compose file alone.
+import * as v from 'valibot'
+import type { TableEntry } from '../../cluster/store/entry.ts'
+import type { Table } from '../../cluster/store/table.ts'
+import { FiniteNumberSchema } from '../../lib/json-schemas.ts'
+import {
+  type ImageIdentity,
+  ImageIdentitySchema,
+  imageNameKey,
+  specImages,
+} from '../../spec/service/image-identity.ts'
+import type { ProjectSpec } from '../../spec/service/service-spec.ts'
+import { serviceCodec } from '../codec.ts'
+import { hostName, type ServiceRecord } from '../state.ts'
+import type { ClusterView } from '../view.ts'
+
+const DeployedImageSchema = v.object({
+  ...ImageIdentitySchema.entries,
+  /** No registry is known to have it for other architectures. */
+  is_single_arch: v.boolean(),
+  /** The name of the host on which `up` gave the name this image. */
+  host: v.string(),
+  /** When it did, in Unix ms, raised above the time of the image before. */
+  at: FiniteNumberSchema,
+})
+
+export type DeployedImage = v.InferOutput<typeof DeployedImageSchema>
+
+const ServiceImagesSchema = v.object({
+  /** Of the last `up`. */
+  current: v.array(DeployedImageSchema),
+  /** Other names, the most recently used first. */
+  earlier: v.array(DeployedImageSchema),
+})
+
+export type ServiceImages = v.InferOutput<typeof ServiceImagesSchema>
+
+const PREFIX = 'image/'
+const MAX_EARLIER_NAMES = 10
+
+const keyOf = ({ image, image_platform }: ImageIdentity): string =>
+  imageNameKey(image, image_platform)
+
+/** By service key. An invalid record counts as absent. */
+export const readServiceImages = (entries: readonly TableEntry[]): Map<string, ServiceImages> =>
+  new Map(
+    entries.flatMap(({ key, value }) =>
+      key.startsWith(PREFIX) && v.is(ServiceImagesSchema, value)
+        ? [[key.slice(PREFIX.length), value] as const]
+        : [],
+    ),
+  )
+
+/** The names under which a host that keeps no such record has deployed another image since. */
+const findUnrecordedNames = ({ current }: ServiceImages, service: ServiceRecord): string[] => {
+  if (service.isRollback || service.rolloutFailure) return []
+  const isRecorded = (image: ImageIdentity): boolean =>
+    current.some((other) => keyOf(other) === keyOf(image) && other.image_mark === image.image_mark)
+  return specImages(service.spec)
+    .filter((image) => !isRecorded(image))
+    .map(keyOf)
+}
+
+/** The meaning of each name, by `imageNameKey`, the oldest first. */
+export const findDeployedImages = (
+  records: ReadonlyMap<string, ServiceImages>,
+  services: ReadonlyMap<string, ServiceRecord>,
+): Map<string, DeployedImage> => {
+  const unrecorded = [...records].flatMap(([serviceKey, record]) => {
+    const service = services.get(serviceKey)
+    return service ? findUnrecordedNames(record, service) : []
+  })
+  const images = [...records.values()]
+    .flatMap(({ current, earlier }) => [...earlier, ...current])
+    .filter((image) => !unrecorded.includes(keyOf(image)))
+    .sort((a, b) => a.at - b.at || (a.image_id < b.image_id ? -1 : 1))
+  const latest = new Map(images.map((image) => [keyOf(image), image]))
+  return new Map([...latest].sort(([, a], [, b]) => a.at - b.at))
+}
+
+/** Call it once `up` has stored the services of a project, with the view from before. */
+export const recordDeployedImages = (
+  table: Table,
+  { self, state }: ClusterView,
+  project: string,
+  { services }: ProjectSpec,
+): void => {
+  const records = readServiceImages(table.records())
+  const deployed = findDeployedImages(records, state.services)
+  const times = [...records.values()].flatMap(({ current }) => current.map(({ at }) => at + 1))
+  const origin = { host: hostName(state, self), at: Math.max(Math.round(table.now()), ...times) }
+  for (const [name, spec] of Object.entries(services)) {
+    const serviceKey = `${project}/${name}`
+    const stored = serviceCodec.decode(table.get(serviceCodec.key(serviceKey))?.value)
+    // `--no-recreate` has kept the old image.
+    if (stored?.spec.image_mark !== spec.image_mark) continue
+    const current = specImages(spec).map((identity, index): DeployedImage => {
+      const known = deployed.get(keyOf(identity))
+      const { host, at } = known?.image_mark === identity.image_mark ? known : origin
+      const isPinned = index === 0 ? spec.placement.arch !== undefined : !identity.image_digest
+      return { ...identity, is_single_arch: isPinned, host, at }
+    })
+    const before = records.get(serviceKey)
+    const earlier = [...(before?.current ?? []), ...(before?.earlier ?? [])]
+      .filter((image) => !current.some((other) => keyOf(other) === keyOf(image)))
+      .slice(0, MAX_EARLIER_NAMES)
+    if (JSON.stringify(before) !== JSON.stringify({ current, earlier }))
+      table.put(`${PREFIX}${serviceKey}`, { current, earlier } satisfies ServiceImages)
+  }
+}
