@@ -8,7 +8,7 @@ import type { Member } from '../../cluster/catalog/member.ts'
 import type { CatalogSnapshot } from '../../cluster/catalog/snapshot.ts'
 import type { Logger } from '../../lib/log.ts'
 import { createEmitter, createPendingEvents } from './emitter.ts'
-import { createEventHistory } from './history.ts'
+import { createEventHistory, type WritableEventHistory } from './history.ts'
 import {
   createPayloadFetcher,
   type PayloadFetcherOptions,
@@ -68,7 +68,7 @@ export type EventBusOptions = {
 type EventBus = {
   raise: EmitEvent
   ask: RunQuery
-  history: EventHistory
+  history: EventHistory & Pick<WritableEventHistory, 'resetClock'>
   /** The payload of a large event; undefined if it is not stored, or was evicted. */
   body(digest: string): Buffer | undefined
   /** Receives a message from Serf's stream. */

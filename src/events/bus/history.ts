@@ -34,6 +34,8 @@ export type WritableEventHistory = EventHistory & {
   /** The members as the latest member events reported them, by id. */
   reportedMembers(): ReadonlyMap<string, Member>
   addResult(id: string, by: HandlerResult): void
+  /** Call it when every Serf of the cluster counts from 1 again, so that new events reuse ids. */
+  resetClock(): void
   close(): void
 }
 
@@ -53,6 +55,8 @@ export const createEventHistory = ({
   let last = 0
   let started = false
   let newest = 0
+  /** The index of the last event before Serf's clock was reset. */
+  let resetAfter = 0
 
   const markSeen = (id: string): void => {
     seen.add(id)
@@ -68,8 +72,10 @@ export const createEventHistory = ({
     totalBytes += bytes
     last = record.index
     if (record.type === 'start') started = true
-    if (record.type === 'user') newest = Math.max(newest, record.ltime ?? 0)
-    if (record.type === 'user' || record.type === 'query') markSeen(record.id)
+    if (record.index > resetAfter) {
+      if (record.type === 'user') newest = Math.max(newest, record.ltime ?? 0)
+      if (record.type === 'user' || record.type === 'query') markSeen(record.id)
+    }
     trim()
   }
   const trim = (): void => {
@@ -109,6 +115,11 @@ export const createEventHistory = ({
       append(entry.record)
       updateMembers(entry.members, entry.gone)
     }
+    if (entry.kind === 'clock') {
+      resetAfter = entry.after
+      newest = 0
+      seen.clear()
+    }
     if (entry.kind === 'state') {
       last = entry.last
       started = entry.started
@@ -120,6 +131,7 @@ export const createEventHistory = ({
   const compacted = (): JournalEntry[] => {
     const state = { last: records[0] ? records[0].record.index - 1 : last, started, newest }
     return [
+      { kind: 'clock', after: resetAfter },
       { kind: 'state', ...state, seen: [...seen], members: [...members.values()] },
       ...records.map(({ record }): JournalEntry => ({ kind: 'event', record })),
     ]
@@ -163,6 +175,11 @@ export const createEventHistory = ({
       if (!record) return
       journal?.append({ kind: 'handled', index: record.index, id, handled: result })
       feed.publish(['changed'])
+    },
+    resetClock: () => {
+      const entry = { kind: 'clock', after: last } as const
+      replay(entry)
+      journal?.append(entry)
     },
     close: () => journal?.close(),
   }

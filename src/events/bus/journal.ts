@@ -16,8 +16,9 @@ export type JournalEntry =
     }
   | { kind: 'event'; record: EventRecord; members?: readonly Member[]; gone?: readonly string[] }
   | { kind: 'handled'; index: number; id: string; handled: HandlerResult }
+  | { kind: 'clock'; after: number }
 
-const KINDS: readonly string[] = ['state', 'event', 'handled']
+const KINDS: readonly string[] = ['state', 'event', 'handled', 'clock']
 const MAX_LINES = 4_000
 const MAX_BYTES = 4 * 1024 * 1024
 const RETRY_MS = 5_000

@@ -25,6 +25,22 @@ describe('the event history', () => {
   })
   after(() => rmSync(dir, { recursive: true }))
 
+  test('takes an id as new once the clock of Serf is reset, also after restarts of the agent', () => {
+    const path = newPath()
+    let history = createEventHistory({ path, log })
+    const before = history.add(user(7))
+    history.resetClock()
+    const after = history.add(user(2))
+    for (let restarts = 0; restarts < 3; restarts++) {
+      const state = [history.hasSeen(before.id), history.hasSeen(after.id), history.newest()]
+      assert.deepEqual(state, [false, true, 2])
+      history.add({ type: 'start' })
+      history.close()
+      history = createEventHistory({ path, log })
+    }
+    history.close()
+  })
+
   test('numbers events, and gives a user event an id that is the same on every node', () => {
     const history = createEventHistory({ log, now: () => 0 })
     const event = history.add(user(7, 'v1'), { origin: 'web-1', via: 'pipe' })
