@@ -16,10 +16,10 @@ import type { Settings } from '../spec/types.ts'
 import { serveNodeHttp } from './api/http-api.ts'
 import type { NodeClock } from './cluster/clock.ts'
 import { watchNodeDeaths } from './cluster/engine-deaths.ts'
-import type { NodeKeys } from './cluster/keys.ts'
 import type { Membership } from './cluster/membership.ts'
 import type { NodePartition } from './cluster/partition.ts'
 import type { PeerChannel } from './cluster/peer-channel.ts'
+import type { NodeTrust } from './cluster/secret/trust.ts'
 import type { AgentEvents } from './events/events.ts'
 import type { NodeHandlers } from './events/handlers.ts'
 import type { NodeTemplates } from './events/templates.ts'
@@ -49,7 +49,7 @@ type ComponentsOptions = {
   partition: NodePartition
   channel: PeerChannel
   clock: NodeClock
-  keys: NodeKeys
+  trust: NodeTrust
   events: AgentEvents
   handlers: NodeHandlers
   dns: NodeDns
@@ -95,7 +95,7 @@ export const createComponents = (
     serf: membership.components.serf,
     join: membership.components.join,
     ...partition.components,
-    keys: options.keys.run,
+    ...options.trust.components,
     lead: options.role.lead.run,
     founding: options.role.founding.run,
     clock: options.clock.run,
@@ -178,7 +178,7 @@ export const createComponents = (
         names: proxy.names,
         role: options.role,
         channel: options.channel,
-        trust: options.keys,
+        trust: options.trust.api,
         projects: options.services.api,
         records: options.records,
         usage: usage.snapshot,

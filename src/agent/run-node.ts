@@ -16,10 +16,10 @@ import { createChildControl } from '../runtime/children/child-control.ts'
 import type { Settings } from '../spec/types.ts'
 import { createNodeClock } from './cluster/clock.ts'
 import { openEngineNodes } from './cluster/engine-nodes.ts'
-import { createNodeKeys } from './cluster/keys.ts'
 import { createMembership } from './cluster/membership.ts'
 import { createNodePartition } from './cluster/partition.ts'
 import { createPeerChannel } from './cluster/peer-channel.ts'
+import { createNodeTrust, type NodeTrust } from './cluster/secret/trust.ts'
 import { createComponents } from './components.ts'
 import { createAgentEvents } from './events/events.ts'
 import { createNodeHandlers } from './events/handlers.ts'
@@ -69,7 +69,7 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
   const catalog = createCatalog({ self: boot.id })
   const common = { settings, boot, engine, catalog, onProblem: status.setWarning, log, signal }
   const onTime: PeerTimeListener = (id, time) => clock.recordPeerTime(id, time)
-  const channel = createPeerChannel({ boot, onTime, log, signal })
+  const channel = createPeerChannel({ ...common, onTime, onRetired: (at) => trust.onRetired(at) })
   const engineNodes = openEngineNodes(engine, { boot, catalog, log })
   const up = deferred()
   const childControl = createChildControl({
@@ -129,10 +129,7 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
     partition,
     onSecret: async (secret) => {
       releasePorts()
-      channel.useSecret(secret?.secret)
-      localNode.update({ keyEpoch: secret?.epoch ?? 0 })
-      keys.useSecret(secret)
-      await proxy.useSecret(secret?.secret)
+      await trust.useSecret(secret)
       const clockSynced = clock.syncWithSeeds(membership.seeds())
       // After an agent restart, Serf is already running and its events must not wait for a dead seed.
       if (!isAgentRestart) await clockSynced
@@ -155,7 +152,7 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
       logSerfLine?.(line)
       // A replayed line was counted and logged before, and its problem may be long resolved.
       if (isOld) return
-      keys.onSerfLine(line)
+      trust.onSerfLine(line)
       partition.onSerfLine(line)
       reachability.onSerfLine(line)
     },
@@ -193,14 +190,6 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
     onTimestamp: (timestamp) => void republish(localNode.update({ timestamp })),
     onProblem: (problem) => status.setWarning('clock', problem),
   })
-  const keys = createNodeKeys({
-    ...common,
-    membership,
-    partition,
-    getClient: channel.getClient,
-    onKeyEpoch: (keyEpoch) => republish(localNode.update({ keyEpoch })),
-    onOldKeysKept: (message) => status.setWarning('keys', message),
-  })
   const dns = createNodeDns({
     // A host's node has no children, and runs a separate DNS server for its services.
     settings: { ...settings, dns: settings.dns && !settings.host },
@@ -221,6 +210,18 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
     channel,
     screen: (): PeerScreen => services.screen(),
     onTables: (tables) => void republish(localNode.update({ tables })),
+  })
+  const trust: NodeTrust = createNodeTrust({
+    ...node,
+    ...common,
+    membership,
+    partition,
+    channel,
+    proxy,
+    records,
+    engineNodes,
+    republish,
+    onClockReset: events.history.resetClock,
   })
   const templates = createNodeTemplates({ ...common, proxy, kv: records.kv })
   const children = createNodeChildren({
@@ -251,7 +252,7 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
     partition,
     channel,
     clock,
-    keys,
+    trust,
     events,
     handlers,
     dns,

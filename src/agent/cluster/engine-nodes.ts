@@ -96,7 +96,7 @@ export const createEngineNodes = (options: EngineNodesOptions): EngineNodes => {
       nodes,
       readBoot: (id) => readContainerBoot(docker, id),
     }),
-    readNeighbourSecrets: () => readEngineSecrets({ cluster, nodes, readSecret, log }),
+    readNeighbourSecrets: (which) => readEngineSecrets({ cluster, nodes, readSecret, log }, which),
     withFoundingLock: (run) => withNameLock(docker, lock, run),
   }
 }

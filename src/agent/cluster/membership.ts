@@ -5,15 +5,19 @@ import { fetchPorts } from '../../cluster/membership/fetch-ports.ts'
 import type { SerfUserMessage } from '../../cluster/membership/follow-serf.ts'
 import { queryMember } from '../../cluster/membership/query-member.ts'
 import { createTagPublisher } from '../../cluster/membership/tag-publisher.ts'
+import type { AcquiredSecret } from '../../cluster/secret/acquire-secret.ts'
 import { loadSecret } from '../../cluster/secret/load-secret.ts'
-import { type ClusterSecret, gossipKeys } from '../../cluster/secret/secret.ts'
+import { gossipKeys } from '../../cluster/secret/secret.ts'
+import type { SerfConnection } from '../../drivers/serf/client.ts'
 import type { SerfLogLine } from '../../drivers/serf/log-line.ts'
 import { createSerialQueue, deferred } from '../../lib/async.ts'
 import type { Logger } from '../../lib/log.ts'
+import { pause } from '../../lib/time.ts'
 import { localAddresses } from '../../network/advertise/local-address.ts'
 import type { Settings } from '../../spec/types.ts'
 import type { BootRecord } from '../node/boot.ts'
 import { STOPPING_FILE } from '../node/paths.ts'
+import { regroup } from '../serf/regroup.ts'
 import {
   hasSerfFiles,
   identifyListener,
@@ -40,7 +44,7 @@ type MembershipOptions = {
   remembered: number
   partition: Pick<NodePartition, 'filterMember' | 'lost' | 'departedAddresses'>
   /** Called with the cluster secret as soon as it is known, or with undefined in insecure mode. */
-  onSecret(secret: ClusterSecret | undefined): Promise<void>
+  onSecret(secret: AcquiredSecret | undefined): Promise<void>
   onWaiting(message: string): void
   /** Called when a peer cannot be joined, and with undefined once it can. */
   onPeerProblem(peer: string, problem: string | undefined): void
@@ -59,12 +63,15 @@ type MembershipOptions = {
   signal: AbortSignal
 }
 
+const RESTART_TIMEOUT_MS = 20_000
+
 /** Makes this node a member: gets the secret, starts Serf, joins, and publishes tags and ports. */
 export const createMembership = (options: MembershipOptions) => {
   const { settings, boot, catalog, engineNodes, partition, log, signal } = options
   let keys: readonly string[] | undefined
   let isFounder = false
   let hasLeft = false
+  let restart: { companions: readonly string[]; done(): void } | undefined
   const up = deferred()
 
   // Serialised, because all writes use the same temporary file.
@@ -82,6 +89,16 @@ export const createMembership = (options: MembershipOptions) => {
     })
   }
   const write = (tags: Record<string, string>) => serializeWrite(() => writeConfig(tags))
+  const useKeys = (next: readonly string[]): Promise<void> => {
+    keys = next
+    return serializeWrite(() => writeKeys(next))
+  }
+  const finishRestart = async (serf: Pick<SerfConnection, 'members'>): Promise<void> => {
+    const current = restart
+    if (!current) return
+    await regroup(current.companions, { members: () => serf.members(), join: session.join, signal })
+    current.done()
+  }
   const session = createSerfSession({
     port: boot.rpc_port,
     authKey: boot.rpcAuth,
@@ -94,22 +111,22 @@ export const createMembership = (options: MembershipOptions) => {
     othersAlive: () =>
       catalog.snapshot().version === 0 ? options.remembered : countOtherAlive(catalog, boot.id),
     joinNow: () => joiner.now(),
-    onConnected: async () => {
+    onConnected: async (serf): Promise<void> => {
       // Join before sending the tags, which can take a second: Serf receives nothing until it has joined.
       joiner.now()
       up.resolve()
-      await tagPublisher.flush()
+      await Promise.all([tagPublisher.flush(), finishRestart(serf)])
       options.onUp()
     },
     onMessage: options.onMessage,
     onLogLine: options.onSerfLine,
     onLost: () => {
       catalog.markStale()
-      if (!hasLeft) options.onDown()
+      if (!hasLeft && !restart) options.onDown()
     },
     identifyListener,
     killSerf,
-    isLeaving: () => hasLeft || existsSync(STOPPING_FILE),
+    isLeaving: () => hasLeft || restart !== undefined || existsSync(STOPPING_FILE),
     log,
     signal,
   })
@@ -158,9 +175,24 @@ export const createMembership = (options: MembershipOptions) => {
     republish: tagPublisher.republish,
     seeds: joiner.seeds,
     /** Sets the keys that Serf will start with after a restart. */
-    useKeys: (next: readonly string[]): Promise<void> => {
-      keys = next
-      return serializeWrite(() => writeKeys(next))
+    useKeys,
+    /**
+     * Restarts Serf with other keys. Resolves when it has joined the `companions`, the gossip
+     * addresses of the members that do the same, or has given up on them.
+     */
+    restartSerf: async (next: readonly string[], companions: readonly string[]): Promise<void> => {
+      await up.promise
+      await useKeys(next)
+      if (hasLeft) return
+      const { promise, resolve } = deferred<true>()
+      restart = { companions, done: () => resolve(true) }
+      try {
+        await killSerf()
+        const isBack = await Promise.race([promise, pause(RESTART_TIMEOUT_MS, signal)])
+        if (!isBack) options.onDown()
+      } finally {
+        restart = undefined
+      }
     },
     joinNow: joiner.now,
     /** Makes Serf list a failed member as left, on all nodes. */

@@ -148,6 +148,8 @@ export const createSharedTables = async (options: SharedTablesOptions) => {
       if (!table || peer === undefined) return table
       return screenTable(table, () => options.screen().standing(name, peer))
     },
+    /** The entries of a table that is shared now, without its tombstones. */
+    entries: (name: string): TableEntry[] | undefined => tables.get(name)?.records(),
     share,
     setTags,
     fetchRecords,

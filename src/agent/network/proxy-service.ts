@@ -46,30 +46,38 @@ const sendCommands = async (
   return text(socket)
 }
 
+type ProxyTarget = Pick<ProxySpec, 'certificateId'> & { backends: readonly HaproxyBackend[] }
+
 /** The runtime commands that the running proxy still needs. Undefined if it needs a reload. */
-const pendingCommands = async (
-  backends: readonly HaproxyBackend[],
-): Promise<string[] | undefined> =>
-  planRuntimeCommands(backends, parseServerState(await sendCommands(['show servers state'])))
+const pendingCommands = async ({
+  backends,
+  certificateId,
+}: ProxyTarget): Promise<string[] | undefined> => {
+  // The configuration's `description` tells which certificate the running process has loaded.
+  if (certificateId && !(await sendCommands(['show info'])).includes(certificateId))
+    return undefined
+  return planRuntimeCommands(backends, parseServerState(await sendCommands(['show servers state'])))
+}
 
 /** Applies `spec` and resolves when new connections use it. Open connections are not affected. */
 export const applyProxyConfig = async (spec: ProxySpec, signal: AbortSignal): Promise<void> => {
   await mkdir(PROXY_DIR, { recursive: true, mode: 0o700 })
   const { fixed, names, backends } = renderHaproxyConfig(spec, RUNTIME_SOCKET)
+  const target = { backends, certificateId: spec.certificateId }
   const previous = await readFileIfExists(CONFIG_FILE)
   if (previous !== fixed + names) await writeAtomic(CONFIG_FILE, fixed + names, 0o600)
   const isRunning = await isProxyRunning()
-  if (isRunning && previous?.startsWith(fixed) && (await updateServers(backends))) return
+  if (isRunning && previous?.startsWith(fixed) && (await updateServers(target))) return
   await controlService(S6_SERVICE, [isRunning ? '-2' : '-u'])
-  await waitUntilApplied(backends, signal)
+  await waitUntilApplied(target, signal)
 }
 
 /** Updates the servers without a reload. Returns false if that is not enough. */
-const updateServers = async (backends: readonly HaproxyBackend[]): Promise<boolean> => {
-  const commands = await pendingCommands(backends)
+const updateServers = async (target: ProxyTarget): Promise<boolean> => {
+  const commands = await pendingCommands(target)
   if (!commands) return false
   for (const batch of toBatches(commands)) await sendCommands(batch)
-  return isApplied(await pendingCommands(backends))
+  return isApplied(await pendingCommands(target))
 }
 
 /** Servers that are only waiting to be deleted still have open connections. */
@@ -81,14 +89,11 @@ const toBatches = (commands: readonly string[]): string[][] =>
     commands.slice(index * COMMANDS_PER_LINE, (index + 1) * COMMANDS_PER_LINE),
   )
 
-const waitUntilApplied = async (
-  backends: readonly HaproxyBackend[],
-  signal: AbortSignal,
-): Promise<void> => {
+const waitUntilApplied = async (target: ProxyTarget, signal: AbortSignal): Promise<void> => {
   const deadline = performance.now() + READY_TIMEOUT_MS
   let resignalAt = performance.now() + RESIGNAL_MS
   for (;;) {
-    if (isApplied(await pendingCommands(backends).catch(() => undefined))) return
+    if (isApplied(await pendingCommands(target).catch(() => undefined))) return
     const now = performance.now()
     if (now > deadline) throw new Error('HAProxy did not load its new configuration')
     if (now > resignalAt) {

@@ -5,6 +5,7 @@ import type { Catalog } from '../../cluster/catalog/catalog.ts'
 import type { NodeInfo } from '../../cluster/catalog/node-info.ts'
 import { wildcardAddress } from '../../cluster/membership/serf-config.ts'
 import { createProxyCertificate } from '../../cluster/secret/certificate.ts'
+import { clusterId } from '../../cluster/secret/secret.ts'
 import { createWaker, deferred } from '../../lib/async.ts'
 import { describeError } from '../../lib/errors.ts'
 import { createNotifier } from '../../lib/feed.ts'
@@ -74,7 +75,7 @@ export const createNodeProxy = (options: NodeProxyOptions) => {
   let routedServices: readonly NodeInfo[] = []
   let servedPorts: readonly number[] = []
   let hostRoutes: HostServiceRoutes | undefined
-  let hasCertificate = false
+  let certificateId: string | undefined
   let unreachable: ReadonlySet<string> = new Set()
   let appliedInputs: unknown[] = []
   let lastNeededAt = Number.NEGATIVE_INFINITY
@@ -110,7 +111,7 @@ export const createNodeProxy = (options: NodeProxyOptions) => {
     endpoints: [...(hasLocalClients ? endpoints : []), ...(hostRoutes?.endpoints ?? [])],
     ...(hostRoutes && { serviceAddress: hostRoutes.address }),
     unreachable,
-    ...(hasCertificate && { certificate: PROXY_CERTIFICATE_FILE }),
+    ...(certificateId && { certificate: PROXY_CERTIFICATE_FILE, certificateId }),
     ...(boot.forwarder_port !== undefined &&
       address && {
         served: {
@@ -158,11 +159,11 @@ export const createNodeProxy = (options: NodeProxyOptions) => {
     const locations = locateMembers(members, nearby, {
       self: boot.id,
       usesNodeNames,
-      hasCertificate,
+      hasCertificate: certificateId !== undefined,
     })
     const endpoints = resolveEndpoints(services, locations)
     const isNeeded = isProxyNeeded(endpoints)
-    const inputs = [endpoints, servedPorts, hostRoutes, unreachable, hasCertificate, isNeeded]
+    const inputs = [endpoints, servedPorts, hostRoutes, unreachable, certificateId, isNeeded]
     const isApplied = inputs.every((input, index) => input === appliedInputs[index])
     // Publish what needs no proxy change first, so that a dead member's name disappears at once.
     if (!isApplied)
@@ -223,13 +224,13 @@ export const createNodeProxy = (options: NodeProxyOptions) => {
       hostRoutes = next
       wake.now()
     },
-    /** Provides the cluster secret. Without one, other proxies cannot be authenticated. */
+    /** Provides the cluster secret, and each new one. Without it, other proxies cannot be authenticated. */
     useSecret: async (secret: Buffer | undefined): Promise<void> => {
       if (secret) {
         await mkdir(PROXY_DIR, { recursive: true, mode: 0o700 })
         await writeAtomic(PROXY_CERTIFICATE_FILE, createProxyCertificate(secret), 0o600)
       }
-      hasCertificate = secret !== undefined
+      certificateId = secret && clusterId(secret)
       wake.now()
     },
     run: async (): Promise<void> => {

@@ -4,11 +4,12 @@ import { chmod, chown, mkdir, readFile, rm } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { promisify } from 'node:util'
 import {
+  parseKeyring,
   renderKeyring,
   renderSerfConfig,
   type SerfConfigInput,
 } from '../../cluster/membership/serf-config.ts'
-import { writeAtomic } from '../../lib/files.ts'
+import { readFileIfExists, writeAtomic } from '../../lib/files.ts'
 import {
   KEYRING_FILE,
   RPC_AUTH_FILE,
@@ -52,6 +53,10 @@ export const writeKeys = async (keys: readonly string[]): Promise<void> => {
   await writeAtomic(KEYRING_FILE, renderKeyring(keys), 0o600)
 }
 
+/** The keys that Serf has now, the primary first. Undefined if they cannot be read. */
+export const readSerfKeys = async (): Promise<readonly string[] | undefined> =>
+  parseKeyring(await readFileIfExists(SERF_KEYRING_FILE))
+
 /** Starts Serf under s6. Does nothing if it is running. */
 export const startSerf = async (): Promise<void> => {
   await controlService(S6_SERVICE, ['-u'])
@@ -62,7 +67,7 @@ export const stopSerf = async (): Promise<void> => {
   await controlService(S6_SERVICE, ['-wD', '-T', '5000', '-d'], 8_000)
 }
 
-/** Kills a Serf that hangs. s6 then restarts it. */
+/** Kills Serf, which then does not leave the cluster. s6 restarts it. */
 export const killSerf = async (): Promise<void> => {
   await controlService(S6_SERVICE, ['-k'])
 }

@@ -3,6 +3,8 @@
 import type { Member } from '../../cluster/catalog/member.ts'
 import type { CatalogSnapshot } from '../../cluster/catalog/snapshot.ts'
 import type { PeerRequest, PeerResponse } from '../../cluster/rpc/peer-client.ts'
+import type { SecretReply, SecretRequest } from '../../cluster/secret/replace/messages.ts'
+import type { ReplacementReport } from '../../cluster/secret/replace/replace-secret.ts'
 import type { Kv } from '../../cluster/store/kv.ts'
 import type { Table } from '../../cluster/store/table.ts'
 import type { EmitEvent, EventHistory, RunQuery } from '../../events/bus/types.ts'
@@ -62,6 +64,10 @@ export type NodeApi = {
   trust: {
     keys(): KeysView
     rotate(signal: AbortSignal): Promise<KeysView>
+    replaceSecret(exclude: readonly string[]): Promise<ReplacementReport>
+    /** Switches to the later secret in this token. */
+    rejoin(token: string): Promise<void>
+    answerSecretRequest(request: SecretRequest): Promise<SecretReply>
     /** Packets and joins that Serf has refused since the agent started, by reason. */
     refused(): Readonly<Record<string, number>>
   }

@@ -10,6 +10,7 @@ type StatusAndTitle = readonly [status: number, title: string]
 /** For errors of the layers below, by error code. */
 const DOMAIN_ERRORS: Readonly<Record<string, StatusAndTitle>> = {
   name: [400, 'Invalid name'],
+  token: [400, 'Invalid token'],
   payload: HTTP_ERRORS.payload,
   filter: HTTP_ERRORS.json,
   'no-member': [404, 'No such member'],

@@ -1,6 +1,7 @@
 // The peer channel is HTTPS between agents, authenticated by a key derived from the cluster secret.
 // It carries what gossip cannot: API calls, replicated records, large payloads and probes.
 
+import type { Socket } from 'node:net'
 import type { TlsOptions } from 'node:tls'
 import { deferred } from '../../lib/async.ts'
 import type { Logger } from '../../lib/log.ts'
@@ -15,7 +16,7 @@ import {
   type PeerResponse,
 } from './peer-client.ts'
 import { createProbe, type PeerTimeListener } from './probe.ts'
-import { type PeerCredentials, serverTls } from './tls.ts'
+import { type ChannelKeys, findKey, serverTls } from './tls.ts'
 
 /** The TLS options of the listening side, and a callback for failed handshakes. */
 type PeerListenerTls = {
@@ -32,14 +33,20 @@ const NO_SECRET_REASON = 'this node does not have the secret of its cluster yet'
 /** Creates both sides of this node's peer channel. They open once the cluster secret is known. */
 export const createChannel = ({
   onTime,
+  onRetired,
   log,
   signal,
 }: {
   onTime?: PeerTimeListener | undefined
+  /** Called when the node at `address` says that this node's secret was replaced. */
+  onRetired?(address: PeerAddress): void
   log: Logger
   signal: AbortSignal
 }) => {
-  const acquired = deferred<PeerCredentials | undefined>()
+  const acquired = deferred<ChannelKeys | undefined>()
+  /** The open connections from other nodes, each with the cluster id that it named. */
+  const incoming = new Map<Socket, string>()
+  let keys: ChannelKeys | undefined
   let peerClient: PeerClient | undefined
   let closedReason = NO_SECRET_REASON
   let refused = 0
@@ -55,9 +62,23 @@ export const createChannel = ({
     const message = `peer channel: ${address} ${failure} of this cluster and is refused`
     log.warn({ address, code, refused }, message)
   }
+  const track = (socket: Socket, cluster: string): void => {
+    incoming.set(socket, cluster)
+    socket.once('close', () => incoming.delete(socket))
+  }
   const waitForListenerTls = async (): Promise<PeerListenerTls | undefined> => {
-    const credentials = await acquired.promise
-    return credentials && { tls: serverTls(credentials), onRefused }
+    const first = await acquired.promise
+    return first && { tls: serverTls(() => keys ?? first, track), onRefused }
+  }
+  const useKeys = (next: ChannelKeys): void => {
+    if (next.identity !== keys?.identity) {
+      peerClient?.close()
+      peerClient = createPeerClient(next, (address) => {
+        if (keys?.identity === next.identity) onRetired?.(address)
+      })
+    }
+    keys = next
+    for (const [socket, cluster] of incoming) if (!findKey(next, cluster)) socket.destroy()
   }
   const route = (member: Member): { client: PeerClient; address: PeerAddress } => {
     const address = findPeerAddress(member)
@@ -69,16 +90,14 @@ export const createChannel = ({
   signal.addEventListener('abort', () => peerClient?.close(), { once: true })
 
   return {
-    /** Opens the channel, or disables it if there are no credentials. Only the first call counts. */
-    use: (credentials: PeerCredentials | undefined): void => {
-      if (peerClient || closedReason !== NO_SECRET_REASON) return
-      if (credentials === undefined) {
-        closedReason = INSECURE_REASON
-        acquired.resolve(undefined)
-        return
-      }
-      peerClient = createPeerClient(credentials)
-      acquired.resolve(credentials)
+    /**
+     * Opens the channel, or disables it if there are no keys. A later call changes the keys, and
+     * closes the connections that were opened with any other.
+     */
+    use: (next: ChannelKeys | undefined): void => {
+      if (next) useKeys(next)
+      else closedReason = INSECURE_REASON
+      acquired.resolve(next)
     },
     /** Resolves to the listener's TLS settings, or to undefined if the channel is disabled. */
     secure: waitForListenerTls(),

@@ -23,6 +23,12 @@ export class PeerError extends SerfnodeError<PeerErrorCode> {}
 const isHandshakeError = (code: string): boolean =>
   /^ERR_(SSL|TLS)_/.test(code) || code === 'EPROTO'
 
+/** Whether the other side knows the client's cluster id but not its key: see `serverTls`. */
+export const isSecretRetired = (error: unknown): boolean =>
+  error instanceof PeerError &&
+  error.code === 'peer-key' &&
+  /alert bad record mac/.test(String(error.cause))
+
 /** Wraps a connection error. The message begins with `operation`. */
 export const toPeerError = (operation: string, cause: unknown): PeerError => {
   if (cause instanceof PeerError) return cause

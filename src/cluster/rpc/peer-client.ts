@@ -3,7 +3,7 @@ import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
 import { Agent, request } from 'node:https'
 import type { Duplex } from 'node:stream'
 import { createTimeoutSignal, type TimeoutSignal } from '../../lib/async.ts'
-import { PeerError, toPeerError } from './errors.ts'
+import { isSecretRetired, PeerError, toPeerError } from './errors.ts'
 import { clientTls, type PeerCredentials } from './tls.ts'
 
 /** The response header in which a node states its member id. */
@@ -16,6 +16,8 @@ export type PeerRequest = {
   /** Includes the query string. */
   path: string
   headers?: Readonly<Record<string, string>>
+  /** Makes it a POST with this body. It may be sent more than once. */
+  json?: object
   /** The time limit for the response headers, including the connection and the handshake. */
   timeoutMs: number
   signal: AbortSignal
@@ -30,9 +32,9 @@ export type PeerResponse = {
 
 /** Sends requests to other nodes. Each rejects with PeerError, or with the abort reason. */
 export type PeerClient = {
-  /** GET. The caller must read the body or abort the signal. */
+  /** The caller must read the body or abort the signal. */
   open(address: PeerAddress, options: PeerRequest): Promise<PeerResponse>
-  /** GET with a buffered body. The time limit covers the body too. */
+  /** Like `open`, with a buffered body. The time limit covers the body too. */
   read(
     address: PeerAddress,
     options: PeerRequest & { maxBytes: number },
@@ -42,14 +44,21 @@ export type PeerClient = {
   close(): void
 }
 
+const JSON_TYPE = 'application/json'
 /** The idle time before a TCP keep-alive probe. */
 const KEEP_ALIVE_MS = 15_000
 const MAX_CONNECTIONS = 256
 /** Several pooled connections in a row may turn out to be closed. */
 const MAX_ATTEMPTS = 3
 
-/** Creates a client that pools its connections to other nodes. */
-export const createPeerClient = (credentials: PeerCredentials): PeerClient => {
+/**
+ * Creates a client that pools its connections to other nodes. `onRetired` is called when a node
+ * refuses a request because the secret behind `credentials` was replaced.
+ */
+export const createPeerClient = (
+  credentials: PeerCredentials,
+  onRetired: (address: PeerAddress) => void = () => {},
+): PeerClient => {
   const tls = clientTls(credentials)
   const agent = new Agent({
     ...tls,
@@ -70,7 +79,9 @@ export const createPeerClient = (credentials: PeerCredentials): PeerClient => {
       return { ...response, body: streamBody(response.body, address, timeout) }
     } catch (error) {
       timeout.end()
-      throw toFailure(address, error, signal)
+      const failure = toFailure(address, error, signal)
+      if (isSecretRetired(failure)) onRetired(address)
+      throw failure
     }
   }
   return {
@@ -142,7 +153,7 @@ const openWithRetry = async (
 const sendRequest = (
   agent: Agent,
   { host, port }: PeerAddress,
-  { path, headers, signal }: PeerRequest,
+  { path, headers, json, signal }: PeerRequest,
 ) => {
   const outgoing = request({
     agent,
@@ -151,14 +162,15 @@ const sendRequest = (
     path,
     signal,
     maxHeaderSize: 8 * 1024,
-    headers: { accept: 'application/json', ...headers },
+    method: json ? 'POST' : 'GET',
+    headers: { accept: JSON_TYPE, ...(json && { 'content-type': JSON_TYPE }), ...headers },
   })
   const response = new Promise<IncomingMessage>((resolve, reject) => {
     outgoing.once('response', resolve)
     // Once the response has begun, errors surface through its body.
     outgoing.on('error', reject)
   })
-  outgoing.end()
+  outgoing.end(json && JSON.stringify(json))
   return { response, wasReused: () => outgoing.reusedSocket }
 }
 

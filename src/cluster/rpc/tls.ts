@@ -1,4 +1,4 @@
-import { constants } from 'node:crypto'
+import { constants, randomBytes } from 'node:crypto'
 import type { Socket } from 'node:net'
 import { createSecureContext, type SecureContextOptions, type TlsOptions } from 'node:tls'
 
@@ -8,6 +8,14 @@ export type PeerCredentials = {
   key: Buffer
   /** `<cluster id>/<member id>`. */
   identity: string
+}
+
+/** A node connects with its own credentials, and admits those and `pending`. */
+export type ChannelKeys = PeerCredentials & {
+  /** Those of a secret that is about to replace the current one. */
+  pending?: PeerCredentials
+  /** The cluster ids of earlier secrets. */
+  retired?: readonly string[]
 }
 
 /**
@@ -38,21 +46,35 @@ const callers = new WeakMap<Socket, string>()
 /** The member id that the client of a peer connection gave. Any holder of the key may give any. */
 export const callerOf = (socket: Socket): string | undefined => callers.get(socket)
 
-/** TLS options for the listening side, which admits only members of the same cluster. */
-export const serverTls = ({ key, identity }: PeerCredentials): TlsOptions => {
-  const localCluster = parseIdentity(identity)?.cluster
-  return {
-    ...SUITE,
-    handshakeTimeout: 3_000,
-    pskCallback: (socket, text) => {
-      const caller = parseIdentity(text)
-      // Reject at once an identity that is malformed or names another cluster.
-      if (!caller || caller.cluster !== localCluster) return null
-      callers.set(socket, caller.member)
-      return key
-    },
-  }
-}
+const clusterOf = ({ identity }: PeerCredentials): string | undefined =>
+  parseIdentity(identity)?.cluster
+
+/** The key that admits a client which names this cluster id. */
+export const findKey = (keys: ChannelKeys, cluster: string): Buffer | undefined =>
+  [keys, keys.pending].find((held) => held && clusterOf(held) === cluster)?.key
+
+/**
+ * TLS options for the listening side, which admits only members of the same cluster. `keys` is read
+ * at each handshake. `onKey` is called before the client has proved that it has that key.
+ */
+export const serverTls = (
+  keys: () => ChannelKeys,
+  onKey: (socket: Socket, cluster: string) => void = () => {},
+): TlsOptions => ({
+  ...SUITE,
+  handshakeTimeout: 3_000,
+  pskCallback: (socket, text) => {
+    const caller = parseIdentity(text)
+    if (!caller) return null
+    const key = findKey(keys(), caller.cluster)
+    // An unknown identity and a wrong key end in different alerts. That tells a client that its
+    // secret was replaced, without admitting it and without keeping its key.
+    if (!key) return keys().retired?.includes(caller.cluster) ? randomBytes(32) : null
+    callers.set(socket, caller.member)
+    onKey(socket, caller.cluster)
+    return key
+  },
+})
 
 /** TLS options for the connecting side, for `https.Agent`. */
 export const clientTls = ({ key, identity }: PeerCredentials) => ({

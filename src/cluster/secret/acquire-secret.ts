@@ -1,7 +1,9 @@
 import { describeError } from '../../lib/errors.ts'
 import type { Logger } from '../../lib/log.ts'
 import { backoffMs, pause } from '../../lib/time.ts'
-import { type ClusterSecret, newSecret, toKeyEpochs } from './secret.ts'
+import { adoptSecret, findSuccessor } from './replace/catch-up.ts'
+import { hasRetired, learnChoice, type SecretState } from './replace/secret-state.ts'
+import { clusterId, newSecret, toKeyEpochs } from './secret.ts'
 import { type SavedSecret, SECRET_FILE, STATE_DIR } from './secret-file.ts'
 import { decodeToken } from './token.ts'
 
@@ -9,9 +11,9 @@ import { decodeToken } from './token.ts'
 export type SecretEngine = {
   /**
    * Reads the secrets of this cluster's other nodes on the engine, running and oldest first. If the
-   * first node has a secret, only that one is returned.
+   * first node has a secret, only that one is returned, unless `all` are wanted.
    */
-  readNeighbourSecrets(): Promise<SavedSecret[]>
+  readNeighbourSecrets(which?: 'all'): Promise<SavedSecret[]>
   /** Runs `run` under an engine-wide lock. Returns false if another node holds the lock. */
   withFoundingLock(run: () => Promise<void>): Promise<boolean>
 }
@@ -33,7 +35,7 @@ export type AcquireSecretOptions = {
   retryMs?: number
 }
 
-export type AcquiredSecret = ClusterSecret & { from: 'token' | 'state' | 'engine' | 'founded' }
+export type AcquiredSecret = SecretState & { from: 'token' | 'state' | 'engine' | 'founded' }
 
 const FAST_ATTEMPTS = 20
 
@@ -47,27 +49,13 @@ const waitingMessage = (hasEngine: boolean): string =>
 
 /**
  * Gets the cluster secret from a token, the saved state or another node on the engine, in that
- * order. Otherwise founds a cluster, unless a peer is configured or the saved state is damaged.
- * Retries forever. Rejects only for an invalid token or with the signal's reason.
+ * order, but never from a token whose secret is known to be replaced. Otherwise founds a cluster,
+ * unless a peer is configured or the saved state is damaged. Retries forever. Rejects only for an invalid token or with the signal's reason.
  */
 export const acquireSecret = async (options: AcquireSecretOptions): Promise<AcquiredSecret> => {
   const { cluster, tokens, engine, log, signal } = options
   const saved = options.saved === 'damaged' ? undefined : options.saved
-  if (tokens[0] !== undefined) {
-    const { secret, epoch } = decodeToken(tokens[0])
-    const isSameCluster = saved?.secret.equals(secret) ?? false
-    if (saved && !isSameCluster) {
-      log.warn(
-        { cluster },
-        'this node was in another cluster before: it now joins the cluster of the token',
-      )
-    }
-    // Use the newer key epoch, because the token or the saved state may be out of date.
-    const known = saved && isSameCluster ? saved : toKeyEpochs(epoch)
-    const keyring = toKeyEpochs(Math.max(epoch, known.epoch), [...known.epochs, epoch])
-    await saveOrWarn({ cluster, secret, ...keyring }, options)
-    return { secret, ...keyring, from: 'token' }
-  }
+  if (tokens[0] !== undefined) return takeToken(tokens[0], saved, options)
   if (saved?.cluster === cluster) return { ...saved, from: 'state' }
 
   let hasReportedWaiting = false
@@ -100,6 +88,43 @@ export const acquireSecret = async (options: AcquireSecretOptions): Promise<Acqu
   }
 }
 
+const TOKEN_REPLACED_MESSAGE =
+  'the secret in the token of this node was replaced: using the new one'
+
+const takeToken = async (
+  token: string,
+  saved: SavedSecret | undefined,
+  options: AcquireSecretOptions,
+): Promise<AcquiredSecret> => {
+  const { cluster, engine, log } = options
+  const { secret, epoch } = decodeToken(token)
+  if (saved && hasRetired(saved, secret)) {
+    log.info({ cluster }, TOKEN_REPLACED_MESSAGE)
+    return { ...saved, from: 'state' }
+  }
+  const own = saved && learnChoice(saved, clusterId(secret))
+  const known = own?.secret.equals(secret) ? own : undefined
+  if (saved && !known) {
+    log.warn(
+      { cluster },
+      'this node was in another cluster before, or had an earlier secret: it now joins the cluster of the token',
+    )
+  }
+  // Use the newer key epoch, because the token or the saved state may be out of date.
+  const keyring = toKeyEpochs(Math.max(epoch, known?.epoch ?? 0), [...(known?.epochs ?? []), epoch])
+  const state = { ...known, secret, ...keyring }
+  // Saved first: nodes that start together would otherwise each read all the others in vain.
+  await saveOrWarn({ ...state, cluster }, options)
+  // If the engine fails, the members tell this node later that its secret was replaced.
+  const neighbours = known ? [] : await engine?.readNeighbourSecrets().catch(() => [])
+  const successor = findSuccessor(secret, neighbours ?? [])
+  if (!successor) return { ...state, from: 'token' }
+  log.info({ cluster }, TOKEN_REPLACED_MESSAGE)
+  const adopted = adoptSecret(state, successor)
+  await saveOrWarn({ ...adopted, cluster }, options)
+  return { ...adopted, from: 'engine' }
+}
+
 const mayFound = ({ hasPeer, saved }: Pick<AcquireSecretOptions, 'hasPeer' | 'saved'>): boolean =>
   !hasPeer && saved !== 'damaged'
 
@@ -127,9 +152,11 @@ const adoptOrFound = async (options: AcquireSecretOptions): Promise<AcquiredSecr
         'nodes on this Docker engine belong to different clusters of the same name: joining the cluster of the oldest node',
       )
     }
-    await saveOrWarn({ ...first, cluster }, options)
-    const { secret, epoch, epochs } = first
-    return { secret, epoch, epochs, from: 'engine' }
+    // A neighbour's part in a replacement is its own.
+    const { secret, epoch, epochs, retired } = first
+    const shared = { secret, epoch, epochs, ...(retired && { retired }) }
+    await saveOrWarn({ ...shared, cluster }, options)
+    return { ...shared, from: 'engine' }
   }
   const foundCluster = async (): Promise<AcquiredSecret> => {
     const fresh = newSecret()

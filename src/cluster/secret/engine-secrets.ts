@@ -14,17 +14,20 @@ export type EngineSecretsOptions = {
 
 /**
  * Reads the secrets of this cluster's other nodes on the engine, running and oldest first. If the
- * first node has a secret, the others are not read.
+ * first node has a secret, the others are not read, unless `all` are wanted.
  */
-export const readEngineSecrets = async (options: EngineSecretsOptions): Promise<SavedSecret[]> => {
+export const readEngineSecrets = async (
+  options: EngineSecretsOptions,
+  which?: 'all',
+): Promise<SavedSecret[]> => {
   const nodes = await options.nodes()
   const running = nodes.filter(({ isRunning }) => isRunning)
   const [first, ...rest] = [...running, ...nodes.filter(({ isRunning }) => !isRunning)]
   // The oldest node usually has it, and each further read is costly on a busy engine.
   const firstSecret = first && (await readNodeSecret(first, options))
-  if (firstSecret) return [firstSecret]
+  if (firstSecret && which !== 'all') return [firstSecret]
   const secrets = await Promise.all(rest.map((node) => readNodeSecret(node, options)))
-  return secrets.filter((saved) => saved !== undefined)
+  return [firstSecret, ...secrets].filter((saved) => saved !== undefined)
 }
 
 const readNodeSecret = async (

@@ -3,17 +3,22 @@ import { join } from 'node:path'
 import * as v from 'valibot'
 import { readFileIfExists, writeDurable } from '../../lib/files.ts'
 import { ClusterError } from '../cluster-error.ts'
-import { type ClusterSecret, KeyEpochSchema, SECRET_BYTES, toKeyEpochs } from './secret.ts'
+import { BallotSchema, ProposalSchema, RetiredSchema } from './replace/messages.ts'
+import type { SecretState } from './replace/secret-state.ts'
+import { KeyEpochSchema, SECRET_BYTES, toKeyEpochs } from './secret.ts'
 
 /** A node's persistent state, with mode 0700. It is in the container's layer or in a volume. */
 export const STATE_DIR = '/var/lib/serfnode'
 export const SECRET_FILE = 'secret.json'
 
 /** The file includes the cluster name, so that other nodes on the engine can find their own. */
-export type SavedSecret = ClusterSecret & { cluster: string }
+export type SavedSecret = SecretState & { cluster: string }
 
-export const serializeSecret = ({ cluster, secret, epoch, epochs }: SavedSecret): string =>
-  `${JSON.stringify({ cluster, secret: secret.toString('base64'), epoch, epochs })}\n`
+export const serializeSecret = (saved: SavedSecret): string => {
+  const { cluster, epoch, epochs, retired, promised, accepted } = saved
+  const secret = saved.secret.toString('base64')
+  return `${JSON.stringify({ cluster, secret, epoch, epochs, retired, promised, accepted })}\n`
+}
 
 const SecretFileSchema = v.pipe(
   v.string(),
@@ -28,6 +33,9 @@ const SecretFileSchema = v.pipe(
     epoch: KeyEpochSchema,
     // Files from before key rotation have only `epoch`.
     epochs: v.optional(v.array(KeyEpochSchema)),
+    retired: v.optional(RetiredSchema),
+    promised: v.optional(BallotSchema),
+    accepted: v.optional(ProposalSchema),
   }),
 )
 
@@ -35,8 +43,8 @@ const SecretFileSchema = v.pipe(
 export const parseSecret = (text: string, source: string): SavedSecret => {
   const result = v.safeParse(SecretFileSchema, text)
   if (result.success) {
-    const { cluster, secret, epoch, epochs } = result.output
-    return { cluster, secret, ...toKeyEpochs(epoch, epochs) }
+    const { epoch, epochs, ...rest } = result.output
+    return { ...rest, ...toKeyEpochs(epoch, epochs) }
   }
   // The parser's issues are not passed on, because they quote the file and so the secret.
   throw new ClusterError('state', `read the secret of ${source}: the file is damaged`, {

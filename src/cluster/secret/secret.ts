@@ -16,6 +16,8 @@ export const SECRET_BYTES = 32
 /** With more keys, Serf's answers to `list-keys` become too long. */
 export const MAX_KEYRING_SIZE = 4
 export const MAX_KEY_EPOCH = 999_999
+/** How many earlier secrets a node recognises in a token. */
+export const MAX_RETIRED_SECRETS = 1_000
 
 export const newSecret = (): ClusterSecret => ({
   secret: randomBytes(SECRET_BYTES),
@@ -58,5 +60,5 @@ export const channelKey = (secret: Buffer): Buffer => derive(secret, 'channel/v1
 /** The seed of the key that authenticates proxies. It does not depend on the key epoch. */
 export const proxyKeySeed = (secret: Buffer): Buffer => derive(secret, 'forward/v1', 32)
 
-/** The public id of the cluster: 16 hex digits that reveal nothing about the secret. */
+/** The public id of the cluster: 16 hex digits that reveal nothing about the secret, and change with it. */
 export const clusterId = (secret: Buffer): string => derive(secret, 'id/v1', 8).toString('hex')

@@ -24,6 +24,8 @@ export type ProxySpec = {
    * The path of the cluster's certificate and key. Without it there is no traffic between proxies.
    */
   certificate?: string
+  /** Changes with the content of that file, which HAProxy reads only when it reloads. */
+  certificateId?: string
   /** Remote proxies that do not answer, as `address:port`. They are used only as a last resort. */
   unreachable?: ReadonlySet<string>
 }

@@ -56,7 +56,7 @@ export const renderHaproxyConfig = (spec: ProxySpec, controlSocket: string): Hap
   tune.bufsize 32768
   ssl-default-bind-ciphersuites TLS_AES_128_GCM_SHA256
   stats socket ${controlSocket} mode 600 level admin
-`
+${spec.certificateId ? `  description ${spec.certificateId}\n` : ''}`
   return {
     fixed: `${global}${DEFAULTS_SECTION}${joinLines(hostsFrontendLines(spec))}`,
     names: joinLines(names),

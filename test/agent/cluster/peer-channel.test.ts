@@ -1,17 +1,24 @@
 import assert from 'node:assert/strict'
-import { randomBytes } from 'node:crypto'
+import { Readable } from 'node:stream'
+import { text } from 'node:stream/consumers'
 import { describe, test } from 'node:test'
 import { createPeerChannel } from '../../../src/agent/cluster/peer-channel.ts'
 import type { Member } from '../../../src/cluster/catalog/member.ts'
+import { switchSecret } from '../../../src/cluster/secret/replace/secret-state.ts'
+import { newSecret } from '../../../src/cluster/secret/secret.ts'
 import { createFakeNode, startServer } from '../../api/server/fake-node.ts'
+import { untilEqual } from '../../support/eventually.ts'
 import { freePort } from '../../support/free-port.ts'
 import { recordingLogger } from '../../support/recording-logger.ts'
 
 const createChannel = (id: string) => {
   const stop = new AbortController()
   const log = recordingLogger()
+  const retiredBy: number[] = []
+  const onRetired = ({ port }: { port: number }) => void retiredBy.push(port)
   return {
-    ...createPeerChannel({ boot: { id }, log, signal: stop.signal }),
+    ...createPeerChannel({ boot: { id }, onRetired, log, signal: stop.signal }),
+    retiredBy,
     log,
     [Symbol.dispose]: () => stop.abort(),
   }
@@ -34,7 +41,7 @@ describe('the peer channel of a node', () => {
   test('connects nodes that share a secret', async () => {
     using client = createChannel('db-1.00000b')
     using server = createChannel('web-1.0000a1')
-    const secret = randomBytes(32)
+    const secret = newSecret()
     client.useSecret(secret)
     server.useSecret(secret)
     const port = await freePort()
@@ -46,9 +53,7 @@ describe('the peer channel of a node', () => {
       { address, secure: server.secure, right: 'peer' },
     ])
     const { status, body } = await client.get(memberAt(port), request)
-    let text = ''
-    for await (const chunk of body) text += chunk
-    assert.deepEqual([status, JSON.parse(text).name], [200, 'web-1'])
+    assert.deepEqual([status, JSON.parse(await text(Readable.from(body))).name], [200, 'web-1'])
     const { signal } = request
     assert.equal(await client.probe(memberAt(port), signal), true)
     const bytes = await client.fetch(memberAt(port), `/v1/bodies/${digest}`, 5, signal)
@@ -61,8 +66,8 @@ describe('the peer channel of a node', () => {
   test('refuses another cluster, and logs the 1st and the 10th attempt', async () => {
     using stranger = createChannel('db-1.00000b')
     using local = createChannel('web-1.0000a1')
-    stranger.useSecret(randomBytes(32))
-    local.useSecret(randomBytes(32))
+    stranger.useSecret(newSecret())
+    local.useSecret(newSecret())
     const port = await freePort()
     const address = { host: '127.0.0.1', port }
     await using _served = await startServer(createFakeNode(), [
@@ -71,13 +76,39 @@ describe('the peer channel of a node', () => {
     for (let attempt = 0; attempt < 12; attempt++) {
       await assert.rejects(stranger.get(memberAt(port), request), { code: 'peer-key' })
     }
-    assert.equal(local.refused(), 12)
+    assert.deepEqual([local.refused(), stranger.retiredBy], [12, []])
     const messages = local.log.lines.map(({ message }) => message)
     assert.equal(messages.length, 2)
     assert.match(
       messages[0] ?? '',
       /^peer channel: 127\.0\.0\.1 did not prove that it has the key of this cluster/,
     )
+  })
+
+  test('admits a pending secret too, and then neither the old one nor its open connections', async () => {
+    using old = createChannel('db-1.00000b')
+    using early = createChannel('db-2.00000c')
+    using server = createChannel('web-1.0000a1')
+    const [before, { secret }] = [newSecret(), newSecret()]
+    const ballot = { round: 1, nonce: 0 }
+    const accepted = { ballot, secret: secret.toString('base64'), members: [], excluded: [] }
+    old.useSecret(before)
+    early.useSecret(switchSecret(before, secret))
+    server.useSecret({ ...before, accepted })
+    const port = await freePort()
+    await using _served = await startServer(createFakeNode(), [
+      { address: { host: '127.0.0.1', port }, secure: server.secure, right: 'peer' },
+    ])
+    const probeBoth = () =>
+      Promise.all([old, early].map((client) => client.probe(memberAt(port), request.signal)))
+    await untilEqual(probeBoth, [true, true])
+    const { body } = await old.get(memberAt(port), { ...request, path: '/v1/stream' })
+
+    server.useSecret(switchSecret(before, secret))
+    await assert.rejects(text(Readable.from(body)), { code: 'peer-unreachable' })
+    await assert.rejects(old.get(memberAt(port), request), { code: 'peer-key' })
+    assert.deepEqual(old.retiredBy, [port])
+    await untilEqual(probeBoth, [false, true])
   })
 
   test('explains why a request cannot be sent', async () => {
@@ -92,7 +123,7 @@ describe('the peer channel of a node', () => {
     assert.equal(await local.secure, undefined)
     await assert.rejects(local.get(memberAt(1), request), { ...none, message: /SERFNODE_INSECURE/ })
     using encrypted = createChannel('db-1.00000b')
-    encrypted.useSecret(randomBytes(32))
+    encrypted.useSecret(newSecret())
     const plain = memberAt(1, { tags: {} })
     await assert.rejects(encrypted.get(plain, request), {
       ...none,

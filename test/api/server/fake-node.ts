@@ -6,6 +6,8 @@ import { type ListenerConfig, serveHttp } from '../../../src/api/server/serve-ht
 import { createCatalog } from '../../../src/cluster/catalog/catalog.ts'
 import type { Member } from '../../../src/cluster/catalog/member.ts'
 import type { PeerRequest, PeerResponse } from '../../../src/cluster/rpc/peer-client.ts'
+import { answerRequest } from '../../../src/cluster/secret/replace/secret-state.ts'
+import { newSecret } from '../../../src/cluster/secret/secret.ts'
 import { createKv } from '../../../src/cluster/store/kv.ts'
 import { createTable } from '../../../src/cluster/store/table.ts'
 import { checkFilter } from '../../../src/events/bus/queries/recipients.ts'
@@ -132,6 +134,16 @@ export const createFakeNode = (instanceId = 'life1') => {
     trust: {
       keys: () => stubs.keys(),
       rotate: async () => ({ ...stubs.keys(), epoch: 2, epochs: [1, 2] }),
+      replaceSecret: async () => ({
+        cluster: '0123456789abcdef',
+        members: 2,
+        pending: [],
+        away: [],
+        shut_out: [],
+      }),
+      rejoin: async () => {},
+      answerSecretRequest: async (request) =>
+        answerRequest(newSecret(), request, { isSwitching: false, isStarting: false }).reply,
       refused: () => ({ 'other-key': 3 }),
     },
     peers: {

@@ -41,7 +41,7 @@ describe('the peer channel listener', () => {
   before(async () => {
     port = await freePort()
     lenientPort = await freePort()
-    const tls = serverTls(credentials('web-1.0000a1'))
+    const tls = serverTls(() => credentials('web-1.0000a1'))
     const onRefused = (code: string) => void refused.push(code)
     const secure = Promise.resolve({ tls: { ...tls, handshakeTimeout: 500 }, onRefused })
     const lenientTls = Promise.resolve({ tls, onRefused })
@@ -182,7 +182,7 @@ describe('the peer channel listener', () => {
   test('closes pending handshakes when it shuts down', async () => {
     const otherPort = await freePort()
     const secure = Promise.resolve({
-      tls: serverTls(credentials('web-1.0000a1')),
+      tls: serverTls(() => credentials('web-1.0000a1')),
       onRefused: () => {},
     })
     const address = { host: '127.0.0.1', port: otherPort }

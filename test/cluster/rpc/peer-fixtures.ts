@@ -28,10 +28,13 @@ export const startPeerServer = async (
 ) => {
   let connections = 0
   const sockets = new Set<Socket>()
-  const server = createServer(serverTls(credentials(id, { key })), (request, response) => {
-    response.setHeader('x-serfnode-member', id)
-    handle(request, response)
-  })
+  const server = createServer(
+    serverTls(() => credentials(id, { key })),
+    (request, response) => {
+      response.setHeader('x-serfnode-member', id)
+      handle(request, response)
+    },
+  )
   server.on('connection', (socket: Socket) => {
     connections++
     sockets.add(socket)

@@ -5,6 +5,7 @@ import {
   acquireSecret,
   type SecretEngine,
 } from '../../../src/cluster/secret/acquire-secret.ts'
+import { switchSecret } from '../../../src/cluster/secret/replace/secret-state.ts'
 import { newSecret, toKeyEpochs } from '../../../src/cluster/secret/secret.ts'
 import type { SavedSecret } from '../../../src/cluster/secret/secret-file.ts'
 import { encodeToken } from '../../../src/cluster/secret/token.ts'
@@ -156,5 +157,41 @@ describe('the cluster secret', () => {
       },
     }
     assert.equal((await acquire({ engine }).result).from, 'founded')
+  })
+})
+
+describe('a token whose secret was replaced', () => {
+  const first = savedSecret()
+  const tokens = [encodeToken({ ...first, seeds: [] })]
+  const replace = (before: SavedSecret): SavedSecret => ({
+    ...switchSecret(before, newSecret().secret),
+    cluster: 'default',
+  })
+  const [second, other] = [replace(first), replace(savedSecret())]
+  const third = replace(second)
+
+  test('loses to the saved secret, also after several replacements', async () => {
+    const { result, saved } = acquire({ tokens, saved: third })
+    assert.deepEqual([await result, saved], [{ ...third, from: 'state' }, []])
+  })
+
+  test('loses to the newest secret of its cluster on the engine, and to no other', async () => {
+    const { result, saved } = acquire({ tokens, engine: engineWith([other, second, third]) })
+    assert.deepEqual((await result).secret, third.secret)
+    assert.deepEqual(saved.at(-1), third)
+    assert.deepEqual((await acquire({ tokens, engine: engineWith([other]) }).result).from, 'token')
+  })
+
+  test('still moves a node of another cluster, which forgets its history', async () => {
+    const { secret, retired } = await acquire({ tokens, saved: other }).result
+    assert.deepEqual([secret, retired], [first.secret, undefined])
+  })
+
+  test('keeps what the node has accepted in an unfinished replacement', async () => {
+    const ballot = { round: 1, nonce: 0 }
+    const accepted = { ballot, secret: second.secret.toString('base64'), members: [], excluded: [] }
+    const before = { ...first, promised: ballot, accepted }
+    const { result, saved } = acquire({ tokens, saved: before })
+    assert.deepEqual([await result, saved], [{ ...before, from: 'token' }, [before]])
   })
 })

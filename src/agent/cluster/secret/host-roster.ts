@@ -1,0 +1,26 @@
+import type { HostRoster } from '../../../cluster/secret/replace/messages.ts'
+import type { TableEntry } from '../../../cluster/store/entry.ts'
+import { createStateDecoder, hostCodec, hostSpecCodec } from '../../../scheduler/codec.ts'
+import { hasAnnouncedLeave } from '../../../scheduler/departed-hosts.ts'
+import { advertisedCapabilities, REMOVAL_CAPABILITY } from '../../../spec/service/capabilities.ts'
+
+/** Reads the scheduler's table instead of its view, which may not show a removal yet. */
+export const readHostRoster = (entries: readonly TableEntry[]): HostRoster => {
+  const prefixes = [hostCodec.prefix, hostSpecCodec.prefix]
+  const state = createStateDecoder()(
+    entries.filter(({ key }) => prefixes.some((prefix) => key.startsWith(prefix))),
+  )
+  const hosts = [...state.hosts].filter(([id]) => !hasAnnouncedLeave(state, id))
+  return {
+    hosts: hosts.map(([id, { name, member, engineLabels }]) => ({
+      id,
+      name,
+      member,
+      // A version that keeps removed hosts out can also replace the secret.
+      is_outdated: !advertisedCapabilities(engineLabels).includes(REMOVAL_CAPABILITY),
+    })),
+    removed: [...state.hostSpecs].flatMap(([id, { removed }]) =>
+      removed ? [id, removed.member] : [],
+    ),
+  }
+}

@@ -1,0 +1,101 @@
+// Notices that the cluster has a newer secret than this node, and gets it or says how to. It sends
+// nothing unless a replacement is unfinished, or a member has refused this node's key.
+
+import { createWaker } from '../../../lib/async.ts'
+import { describeError } from '../../../lib/errors.ts'
+import type { Logger } from '../../../lib/log.ts'
+import { monotonicNow } from '../../../lib/time.ts'
+import type { PeerAddress } from '../../rpc/peer-client.ts'
+import type { SecretStore } from '../secret-store.ts'
+import { adoptSecret, type CatchUpOptions, checkPendingSecret, findSuccessor } from './catch-up.ts'
+import type { SecretState } from './secret-state.ts'
+
+type SecretWatcherOptions = Pick<CatchUpOptions, 'ask'> & {
+  store(): SecretStore
+  /** The secrets of the other nodes on the engine. */
+  neighbours(): Promise<readonly SecretState[]>
+  /** Called with undefined when the problem is resolved. */
+  onProblem(problem: string | undefined): void
+  log: Logger
+  signal: AbortSignal
+  now?: () => number
+}
+
+export const LEFT_BEHIND_MESSAGE =
+  'the secret of the cluster was replaced without this node, which is cut off; to come back, print the new token on a member with: serfnode token > FILE, and run here: serfnode keys rejoin < FILE'
+const INTERRUPTED_MESSAGE =
+  'a replacement of the secret was interrupted; to finish it: serfnode keys replace-secret'
+
+/** Faster than Serf and the scheduler give up on members that have switched. */
+const POLL_MS = 1_000
+const INTERRUPTED_AFTER_MS = 60_000
+const SLOW_POLL_MS = 10_000
+/** Each read starts a process in every node of the engine. */
+const NEIGHBOUR_INTERVAL_MS = 30_000
+/** A refusal is not authenticated, so it counts only while it is repeated. */
+const REFUSAL_TTL_MS = 120_000
+const IDLE_MS = 24 * 3_600_000
+
+export const createSecretWatcher = (options: SecretWatcherOptions) => {
+  const { store, ask, log, signal, now = monotonicNow } = options
+  const wake = createWaker()
+  let refusal: { address: PeerAddress; secret: Buffer; at: number } | undefined
+  let acceptedAt: number | undefined
+  let neighboursDueAt = Number.NEGATIVE_INFINITY
+  let reported: string | undefined
+
+  const currentRefusal = () =>
+    refusal?.secret.equals(store().current().secret) && now() - refusal.at < REFUSAL_TTL_MS
+      ? refusal
+      : undefined
+
+  const adoptFromNeighbour = async (): Promise<void> => {
+    neighboursDueAt = now() + NEIGHBOUR_INTERVAL_MS
+    const successor = findSuccessor(store().current().secret, await options.neighbours())
+    if (successor) await store().update((state) => ({ next: adoptSecret(state, successor) }))
+  }
+
+  const catchUp = async (): Promise<void> => {
+    await checkPendingSecret(currentRefusal()?.address, {
+      store: store(),
+      ask,
+      random: Math.random,
+    })
+    if (currentRefusal() && now() >= neighboursDueAt) await adoptFromNeighbour()
+  }
+
+  /** `tried` is the refusal from before the last attempt to catch up. */
+  const findProblem = (tried: typeof refusal): string | undefined => {
+    acceptedAt = store().current().accepted && (acceptedAt ?? now())
+    if (tried && currentRefusal()) return LEFT_BEHIND_MESSAGE
+    const isInterrupted = acceptedAt !== undefined && now() - acceptedAt > INTERRUPTED_AFTER_MS
+    return isInterrupted ? INTERRUPTED_MESSAGE : undefined
+  }
+
+  return {
+    wake: wake.now,
+    /** Call it when the node at `address` says that this node's secret was replaced. */
+    onRetired: (address: PeerAddress): void => {
+      const isNews = currentRefusal() === undefined
+      refusal = { address, secret: store().current().secret, at: now() }
+      if (isNews) wake.now()
+    },
+    /** Runs until the signal aborts. */
+    run: async (): Promise<void> => {
+      while (!signal.aborted) {
+        const tried = currentRefusal()
+        await catchUp().catch((error: unknown) =>
+          log.warn({ error: describeError(error) }, 'could not look for a newer secret'),
+        )
+        const problem = findProblem(tried)
+        if (problem !== reported) options.onProblem(problem)
+        if (problem !== reported && problem) log.warn({}, problem)
+        reported = problem
+        await wake.next(
+          problem ? SLOW_POLL_MS : acceptedAt === undefined ? IDLE_MS : POLL_MS,
+          signal,
+        )
+      }
+    },
+  }
+}
