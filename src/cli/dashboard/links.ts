@@ -1,20 +1,18 @@
 import { isIP } from 'node:net'
 import type { Member } from '../../api/client/api-types.ts'
 import { findPeerAddress } from '../../cluster/rpc/peer-address.ts'
-import { createPeerClient } from '../../cluster/rpc/peer-client.ts'
-import { formatIdentity } from '../../cluster/rpc/tls.ts'
-import { channelKey, clusterId } from '../../cluster/secret/secret.ts'
-import { parseSecret, SECRET_FILE, STATE_DIR } from '../../cluster/secret/secret-file.ts'
 import { getHostId } from '../../dashboard/cluster-data.ts'
 import { DashboardError, type NodeLink, type NodeLinks } from '../../dashboard/link.ts'
 import type { PortLink } from '../../dashboard/protocol.ts'
 import { connectDocker, type Docker } from '../../drivers/docker/client.ts'
 import { createAsyncHttpAgent } from '../../drivers/docker/endpoint/agent.ts'
 import { REMOTE_TIMEOUT_MS } from '../engine/connect.ts'
+import { readNodeSecret } from '../engine/node-secret.ts'
 import { findNodes, type NodeOnEngine } from '../engine/nodes.ts'
 import { connectHostEngine } from '../hosts/engines.ts'
 import { findHostNode } from '../hosts/host-node.ts'
 import { openBridge } from './bridge.ts'
+import { openPeerAccess } from './peer-access.ts'
 
 /** Longer than a watch waits; callers have their own deadlines. */
 const RESPONSE_TIMEOUT_MS = 60_000
@@ -25,18 +23,14 @@ export const openLinks = async (
   entryNode: NodeOnEngine,
   machine: string | undefined,
 ): Promise<NodeLinks> => {
-  const secretFile = await docker.readText(entryNode.containerId, `${STATE_DIR}/${SECRET_FILE}`)
-  const secret =
-    secretFile === undefined ? undefined : parseSecret(secretFile, entryNode.container).secret
-  const peerClient =
-    secret &&
-    createPeerClient({
-      key: channelKey(secret),
-      identity: formatIdentity(clusterId(secret), 'page'),
-    })
+  // By name, which a replaced node keeps.
+  const getPeerClient = await openPeerAccess(
+    async () => (await readNodeSecret(docker, entryNode.container))?.secret,
+  )
   const published = new Map<string, readonly PortLink[]>()
 
   const peerChannelTo = (member: Member) => {
+    const peerClient = getPeerClient()
     const address =
       !member.refused && isIP(member.addr) && findPeerAddress({ ...member, refused: undefined })
     if (peerClient && address) return { peerClient, address }

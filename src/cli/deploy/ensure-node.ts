@@ -1,10 +1,12 @@
 import { createHash } from 'node:crypto'
+import { secretHistory } from '../../cluster/secret/replace/secret-state.ts'
 import type { ContainerInspect, Docker } from '../../drivers/docker/client.ts'
 import { inspectIfExists } from '../../drivers/docker/inspect.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import type { Settings } from '../../spec/types.ts'
 import { CliError } from '../cli-error.ts'
 import type { CommandContext } from '../command.ts'
+import { readNodeSecret } from '../engine/node-secret.ts'
 import type { NodeRunSpec } from '../run/docker-run-line.ts'
 import { recoverBackup } from './backup-node.ts'
 import type { ClusterToJoin } from './cluster-token.ts'
@@ -45,11 +47,27 @@ export const findDeployedNode = async (
  * Stored in a label, so changing what is hashed redeploys every node. It covers the cluster's id
  * rather than the token, whose seeds and key epoch change over time.
  */
-const hashDeployment = ({ node, images, cluster }: NodeDeployment): string =>
+export const hashDeployment = ({ node, images, cluster }: NodeDeployment): string =>
   createHash('sha256')
     .update(JSON.stringify([node, images, cluster.id ?? null]))
     .digest('hex')
     .slice(0, 16)
+
+/** Whether the node was deployed like this, possibly before its cluster's secret was replaced. */
+export const isDeployedAs = async (
+  docker: Pick<Docker, 'readText'>,
+  { Id, Config }: ContainerInspect,
+  deployment: NodeDeployment,
+): Promise<boolean> => {
+  const { cluster } = deployment
+  const matches = (id: string | undefined): boolean =>
+    Config.Labels[LABEL.deployed] === hashDeployment({ ...deployment, cluster: { ...cluster, id } })
+  if (matches(cluster.id)) return true
+  // A node whose secret cannot be read is replaced, and so gets the token again.
+  const saved = await readNodeSecret(docker, Id).catch(() => undefined)
+  const ids = saved ? secretHistory(saved) : []
+  return ids.some((id) => id === cluster.id) && ids.some(matches)
+}
 
 /** Starts an existing node if it is stopped, and resolves to its address. */
 const startExisting = async (
@@ -77,7 +95,7 @@ export const ensureNode = async (
 ): Promise<string> => {
   const { node, settings, cluster, timeoutMs } = deployment
   const existing = await findDeployedNode(docker, node.name)
-  if (existing?.Config.Labels[LABEL.deployed] === hashDeployment(deployment)) {
+  if (existing && (await isDeployedAs(docker, existing, deployment))) {
     return startExisting(docker, deployment, existing.Id)
   }
   const token = { name: TOKEN_FILE, content: `${cluster.token}\n`, mode: 0o400 }

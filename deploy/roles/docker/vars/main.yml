@@ -41,6 +41,10 @@ docker_hints:
     step: >-
       to have the host join, remove that node (deploy.sh stop --limit {{ inventory_hostname }} serfnode_name=NAME),
       to keep both give one another serfnode_cluster; then run the same command again
+  - said: was away when the secret was replaced
+    step: give it the new token with serfnode keys rejoin, then run the same command again
+  - said: serfnode_token_file was replaced
+    step: save the output of serfnode token in that file, then run the same command again
   - said: this playbook has not made
     step: remove that container, or choose another serfnode_name, then run the same command again
   - said: peer holds a token

@@ -20,11 +20,13 @@ serfnode_elsewhere: >-
   {{ found }}
 serfnode_members: >-
   {{ serfnode_known | selectattr('id', 'defined') | selectattr('id') | selectattr('cluster', 'eq', serfnode_cluster) }}
+# The ids that clusters had before their secret was replaced.
+serfnode_retired: "{{ serfnode_members | map(attribute='retired', default=[]) | flatten }}"
 serfnode_token_id: >-
   {{ (lookup('ansible.builtin.file', serfnode_token_file) ~ '--').split('-')[1] if serfnode_token_file else '' }}
 # Of several clusters with the same name, the one with the most nodes wins, else that of the first host.
 serfnode_id: >-
-  {%- set ids = serfnode_members | map(attribute='id') | list -%}
+  {%- set ids = serfnode_members | map(attribute='id') | reject('in', serfnode_retired) | list -%}
   {%- set most = namespace(id='', count=0) -%}
   {%- for id in ids if ids.count(id) > most.count -%}
   {%- set most.id = id -%}{%- set most.count = ids.count(id) -%}
@@ -91,8 +93,14 @@ serfnode_deployed: >-
 serfnode_strangers: >-
   {{ serfnode_nodes | selectattr('id', 'defined') | selectattr('id') | selectattr('cluster', 'eq', serfnode_cluster)
      | rejectattr('id', 'eq', serfnode_id) | map(attribute='container') }}
+serfnode_left_behind: >-
+  {{ serfnode_nodes | selectattr('id', 'defined') | selectattr('id', 'in', serfnode_retired) | map(attribute='container') }}
 serfnode_objection: >-
-  {{ ['node ' ~ serfnode_strangers | join(', ') ~ ' is of another cluster than ' ~ serfnode_source.host | default('the token')
+  {{ ['the secret in serfnode_token_file was replaced'
+        if serfnode_token_id in serfnode_retired else '',
+      'node ' ~ serfnode_left_behind | join(', ') ~ ' was away when the secret was replaced'
+        if serfnode_left_behind else '',
+      'node ' ~ serfnode_strangers | join(', ') ~ ' is of another cluster than ' ~ serfnode_source.host | default('the token')
         if serfnode_strangers else '',
       'there is a container ' ~ serfnode_name ~ ' that this playbook has not made'
         if serfnode_own and not serfnode_own.deployed else '',
