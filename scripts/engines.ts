@@ -10,7 +10,10 @@ import { stopSignal } from './setup/stop-signal.ts'
 import { lockTests } from './test/lock.ts'
 import { setUp, type TestEngine, tearDown } from './test/set-up.ts'
 
-const STORY = 'test/e2e/children/other-engines.test.ts'
+const STORIES = [
+  'test/e2e/children/other-engines.test.ts',
+  'test/runtime/images/on-engines.test.ts',
+]
 const STORY_MS = 900_000
 
 const signal = stopSignal()
@@ -28,11 +31,11 @@ const readNames = (): EngineName[] => {
   return names.filter(isEngineName)
 }
 
-/** Runs the story on one engine, prints a line with the result, and returns whether it passed. */
+/** Runs the stories on one engine, prints a line with the result, and returns whether they passed. */
 const tryEngine = async (name: EngineName, socket: string): Promise<boolean> => {
   const env = { DOCKER_HOST: `unix://${socket}`, SERFNODE_TEST_ENGINE: name }
-  const args = ['--import', 'tsx', '--test', '--test-reporter', 'spec', STORY]
-  const result = await steps.step(`the story on ${name}`, (onLine) =>
+  const args = ['--import', 'tsx', '--test', '--test-reporter', 'spec', ...STORIES]
+  const result = await steps.step(`the stories on ${name}`, (onLine) =>
     tryRun(process.execPath, args, { cwd: ROOT, env, timeoutMs: STORY_MS, signal, onLine }),
   )
   const [, engine = name] = /^engine \S+: (.*)$/m.exec(result.stdout) ?? []

@@ -51,6 +51,12 @@ const buildEngine = async (name: EngineName): Promise<string> => {
   return image
 }
 
+const copyImages = async (images: readonly string[], host: string, archive: string) => {
+  await docker('save', '-o', archive, ...images)
+  await docker('-H', host, 'load', '-i', archive)
+  rmSync(archive)
+}
+
 type OtherEngineOptions = {
   images?: readonly string[]
   /** Docker's daemon.json. */
@@ -104,10 +110,7 @@ export const startOtherEngine = async (
       const { stdout, stderr } = await tryDocker(['logs', '--tail', '20', container])
       throw new Error(`start the engine ${name}:\n${stdout}${stderr}`, { cause })
     })
-    const archive = join(folder, 'images.tar')
-    await docker('save', '-o', archive, ...images)
-    await docker('-H', host, 'load', '-i', archive)
-    rmSync(archive)
+    if (images.length > 0) await copyImages(images, host, join(folder, 'images.tar'))
     const address = await docker('inspect', '-f', '{{.NetworkSettings.IPAddress}}', container)
     return { host, version, address, folder, close }
   } catch (error) {
