@@ -60,7 +60,7 @@ export const SECTIONS: readonly FigureSection[] = [
   },
   {
     title: 'Compose services on several hosts',
-    scenarios: ['takeover', 'takeover-two', 'host-cost', 'hundred-hosts'],
+    scenarios: ['takeover', 'takeover-two', 'image-update', 'host-cost', 'hundred-hosts'],
     about:
       'Docker Swarm runs the same file as [Serfnode](../docs/guides/adding-hosts.md) in a second lab, with its default timeouts and `endpoint_mode: dnsrr`. All hosts share the CPUs of one machine.',
   },

@@ -14,6 +14,7 @@ import { hostKilled } from './host-killed.ts'
 import { http } from './http.ts'
 import { idle } from './idle.ts'
 import { image } from './image.ts'
+import { imageUpdate } from './image-update.ts'
 import { join } from './join.ts'
 import { keys } from './keys.ts'
 import { largeCluster } from './large-cluster.ts'
@@ -61,6 +62,7 @@ export const SCENARIOS: readonly Scenario[] = [
   networks,
   takeover,
   takeoverTwoHosts,
+  imageUpdate,
   hostCost,
   hundredHosts,
   dashboard,
