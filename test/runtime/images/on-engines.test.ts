@@ -44,10 +44,11 @@ describe(`images on ${selected ?? "containerd's store"}`, { skip: noLab() }, () 
   }
   /** Two versions of an image of 3 MB that differ in their last layer, of 1 MB. */
   const loadVersions = async (docker: Docker, options?: { isCompressed: boolean }) => {
-    const [name, base] = [newName(), await randomLayer(2e6)]
-    const first = await loadImage(docker, name, [base, await randomLayer(1e6)], options)
-    const second = await loadImage(docker, name, [base, await randomLayer(1e6)], options)
-    return { base, first, second }
+    const base = await randomLayer(2e6)
+    // Under one name, containerd's store would drop the first.
+    const first = await loadImage(docker, newName(), [base, await randomLayer(1e6)], options)
+    const second = await loadImage(docker, newName(), [base, await randomLayer(1e6)], options)
+    return { base, first: { ...first, image: second.image }, second }
   }
 
   for (const [title, from, to] of [
