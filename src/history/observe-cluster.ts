@@ -51,6 +51,7 @@ const replicaSubject = ({ key, serviceKey, number, globalHost, owner }: Slot): S
 })
 
 const describeHost = (id: string, { state, liveness }: ClusterView): Description => {
+  if (liveness.get(id) === 'unattended') return ['down', 'runs without its node']
   if (isDown(liveness.get(id))) {
     return hasAnnouncedLeave(state, id) ? ['off', 'has left'] : ['down', `is ${UNREACHABLE}`]
   }

@@ -57,6 +57,8 @@ export const LABEL = {
   /** On a founding marker: how far the founding of the role has come. */
   founded: 'io.serfnode.founded',
   role: 'io.serfnode.role',
+  /** On a volume that the engine has created in place of one that had to exist. */
+  substitute: 'io.serfnode.substitute',
   /** On the marker of a leftover volume: the name of that volume. */
   left: 'io.serfnode.left',
   /** On such a marker: where the volume was mounted. */

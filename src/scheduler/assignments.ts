@@ -23,6 +23,7 @@ import {
 } from './slots.ts'
 import { type ServiceRecord, siblingServiceKey, splitServiceKey } from './state.ts'
 import { type ClusterView, servicesWithClaims } from './view.ts'
+import { withRequiredVolumes } from './volumes/lost-volumes.ts'
 
 type AssignmentContext = { view: ClusterView; dependencies: DependencyChecker; local: LocalRuns }
 
@@ -39,7 +40,7 @@ export const localAssignments = (view: ClusterView, local: LocalRuns): HostAssig
     const slots = slotsByService.get(serviceKey) ?? []
     if (!services) continue
     services[name] = {
-      ...toAssignment(serviceKey, service, slots, context),
+      ...withRequiredVolumes(toAssignment(serviceKey, service, slots, context), serviceKey, view),
       ...assignNetworks(serviceKey, service),
     }
   }

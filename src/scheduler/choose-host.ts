@@ -23,6 +23,7 @@ import {
 } from './scoring.ts'
 import { buildSlots, type Slot } from './slots.ts'
 import { type ClusterState, hostName } from './state.ts'
+import { explainLostVolumes } from './volumes/lost-volumes.ts'
 
 export const NO_QUORUM = 'needs more than half of the hosts to be reachable (on_cut: majority)'
 const MOVING_DATA_HINT = 'see "Moving a service with its data" in docs/guides/data.md'
@@ -49,6 +50,10 @@ export const placeReplicas = (state: ClusterState, liveness: LivenessMap): Slot[
   for (const members of [...groups, ...singles.map((slot) => [slot])].sort(mostConstrainedFirst)) {
     if (groups.includes(members)) placeGroup(members, context, (unit) => chooseHost(unit, context))
     else for (const slot of members) placeSingle(slot, context)
+  }
+  for (const slot of slots) {
+    const loss = explainLostVolumes(slot, state, liveness)
+    if (loss !== undefined) Object.assign(slot, { blocked: loss, lacksVolume: true })
   }
   return slots
 }

@@ -16,6 +16,7 @@ import {
   splitServiceKey,
 } from './state.ts'
 import { type ClusterView, isSyncing } from './view.ts'
+import type { LocalVolumes } from './volumes/volume-records.ts'
 
 /** Times are in Unix ms. `startedAt` is 0 if it has never started. */
 export type LocalContainer = {
@@ -30,6 +31,7 @@ export type LocalContainer = {
 /** What exists on this host's engine, by replica key. */
 export type LocalReplicas = {
   containers: ReadonlyMap<string, LocalContainer>
+  volumes: LocalVolumes
   /** Absent until the reconciler has observed the containers. */
   reports?: ReadonlyMap<string, ReplicaReport> | undefined
 }

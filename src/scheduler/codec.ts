@@ -22,6 +22,7 @@ import {
   type ServiceTombstone,
   splitServiceKey,
   type VersionVector,
+  type VolumeRecord,
 } from './state.ts'
 import {
   STORED_PHASES,
@@ -31,6 +32,7 @@ import {
   StoredNoticeSchema,
   StoredRunLogSchema,
   StoredServiceSchema,
+  StoredVolumeSchema,
 } from './stored-records.ts'
 
 /** Maps in-memory names to stored names. */
@@ -144,6 +146,7 @@ export const noticeCodec = createCodec<ClusterNotice>(
   (notice) => notice,
 )
 export const runLogCodec = createCodec<RunLog>('run/', StoredRunLogSchema, (log) => log)
+export const volumeCodec = createCodec<VolumeRecord>('volume/', StoredVolumeSchema, (each) => each)
 
 export const putRecord = <Encodable>(
   table: Table,
@@ -201,6 +204,7 @@ export const createStateDecoder = () => {
       moves: decodeAll(sorted, moveCodec),
       notices: decodeAll(sorted, noticeCodec),
       runLogs: decodeAll(sorted, runLogCodec),
+      volumes: decodeAll(sorted, volumeCodec),
       histories: decodeHistories(entries),
     }
   }

@@ -3,8 +3,15 @@
 import { hostBoundResources } from '../spec/service/service-spec.ts'
 import { checkConstraints } from './filters.ts'
 import type { Slot } from './slots.ts'
-import { type ClusterState, type HostRecord, hostName, type ServiceVersion } from './state.ts'
+import {
+  type ClusterState,
+  type HostRecord,
+  hostName,
+  type ServiceVersion,
+  volumeKey,
+} from './state.ts'
 import type { ClusterView } from './view.ts'
+import { findVolumes } from './volumes/lost-volumes.ts'
 
 type LocalityView = Pick<ClusterView, 'state' | 'slots'>
 
@@ -15,21 +22,33 @@ const bindMountKey = (replicaKey: string): string => `${replicaKey}/folder`
 export const locateData = (slot: Slot, view: LocalityView): string[][] => {
   const { volumes, has_data } = slot.service.spec.placement
   if (!has_data || slot.globalHost !== undefined) return []
+  const recorded = findVolumes(view.state, slot.key, slot.service.spec).flatMap(
+    ({ host, anonymous }) => (anonymous ? host : []),
+  )
   return [
     ...volumes.map((volume) => locateVolume(volume, view)),
-    findLastUsers(view.state, slot.key, (host) => hasReplicaData(host, slot)),
+    findLastUsers(
+      view.state,
+      slot.key,
+      (host, id) => recorded.includes(id) || hasReplicaData(host, slot),
+    ),
   ].filter((hosts) => hosts.length > 0)
 }
 
-/** A volume is where the replicas that use it are, or else where it was used last. */
+/**
+ * A volume is where the replicas that use it are, or else where it was used last. That holds even if
+ * it is gone from there, so that no other host provides an empty or an older one.
+ */
 const locateVolume = (volume: string, { state, slots }: LocalityView): string[] => {
   const users = slots.flatMap(({ service, globalHost, owner, target }) =>
     !globalHost && service.spec.placement.volumes.includes(volume)
       ? (owner?.host ?? target?.host ?? [])
       : [],
   )
-  return users.length > 0
-    ? [...new Set(users)]
+  if (users.length > 0) return [...new Set(users)]
+  const recorded = findLastUsers(state, volume, (_, id) => state.volumes.has(volumeKey(id, volume)))
+  return recorded.length > 0
+    ? recorded
     : findLastUsers(state, volume, ({ data }) => data.includes(volume))
 }
 
@@ -48,10 +67,10 @@ const hasReplicaData = ({ data, claims, dataUsedAt }: HostRecord, { key, service
 const findLastUsers = (
   state: ClusterState,
   dataKey: string,
-  hasData: (host: HostRecord) => boolean,
+  hasData: (host: HostRecord, id: string) => boolean,
 ): string[] => {
   const usedAt = (host: HostRecord): number => host.dataUsedAt[dataKey] ?? 0
-  const hosts = [...state.hosts].filter(([, host]) => hasData(host))
+  const hosts = [...state.hosts].filter(([id, host]) => hasData(host, id))
   const latest = Math.max(...hosts.map(([, host]) => usedAt(host)))
   return hosts.flatMap(([id, host]) => (usedAt(host) === latest ? id : []))
 }

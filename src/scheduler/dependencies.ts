@@ -181,4 +181,4 @@ const mayBeResumed = (slot: Slot): boolean => {
 const hasStarted = (slot: Slot): boolean => meetsCondition(slot, 'service_started')
 
 const isLost = (slot: Slot, liveness: LivenessMap): boolean =>
-  slot.owner ? !isOwnerUp(slot, liveness) : slot.blocked !== undefined
+  slot.owner && !slot.lacksVolume ? !isOwnerUp(slot, liveness) : slot.blocked !== undefined

@@ -13,6 +13,7 @@ const OBSTACLES = {
   interrupted: (name) => `was interrupted; to run it again: serfnode up ${name}`,
   unknown: (name) => `has an unknown outcome; see: serfnode explain ${name}`,
   unplaced: (name) => `has no host; see why with: serfnode explain ${name}`,
+  'lacks-volume': (name) => `waits for a volume that is gone; see: serfnode explain ${name}`,
   stopped: (name) => `is stopped; to start it: serfnode start ${name}`,
   paused: () => 'is paused; resume its container with: docker unpause',
   'always-restarted': () => 'is always restarted, so it never completes; give it restart: "no"',
@@ -36,6 +37,7 @@ const RUN_OBSTACLES: Partial<Record<RunState, Obstacle>> = {
 /** For a replica that does not meet the condition. Undefined if it may still do so. */
 export const findObstacle = (slot: Slot, dependency: ServiceDependency): Obstacle | undefined => {
   const { run, blocked, owner, service } = slot
+  if (slot.lacksVolume) return 'lacks-volume'
   if (run && RUN_OBSTACLES[run.state]) return RUN_OBSTACLES[run.state]
   if (blocked !== undefined && owner?.evictionReason !== DRAINED) return 'unplaced'
   // An update that fails is rolled back, and the dependent then waits for the old version.

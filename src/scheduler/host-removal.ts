@@ -37,6 +37,7 @@ export const withoutCluster = ({ projects, hostSpecs }: ClusterState): ClusterSt
   moves: new Map(),
   notices: new Map(),
   runLogs: new Map(),
+  volumes: new Map(),
   histories: new Map(),
 })
 

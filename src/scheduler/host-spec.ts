@@ -6,6 +6,7 @@ import { hostCodec, hostSpecCodec, putRecord } from './codec.ts'
 import { SchedulerError } from './desired-state.ts'
 import { canShutOut } from './host-removal.ts'
 import type { ClusterView } from './view.ts'
+import { forgetVolumes } from './volumes/volume-edits.ts'
 
 const HostUpdateSchema = nonArrayObject({
   drained: v.optional(v.boolean()),
@@ -33,6 +34,7 @@ export const updateHostSpec = (
       throw new SchedulerError('conflict', `${nameOrId} is up; first run there: serfnode leave`)
     }
     forgetHost(table, view, id)
+    forgetVolumes(table, view, ({ host }) => host === id)
     return
   }
   if (update.leaving && id !== view.self) {

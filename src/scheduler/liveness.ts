@@ -7,11 +7,12 @@ import type { ClusterState, HostRecord } from './state.ts'
  * - `up`: alive, and its record was written by its current node.
  * - `suspect`: keeps its replicas but gets no new ones.
  * - `down`: other hosts take over its replicas.
+ * - `unattended`: down, but only its node is: its router answers, and its replicas go on.
  * - `fenced`: down for so long that, if it is only partitioned away, it has stopped the replicas
- *   that need a quorum.
+ *   that need a quorum. `fencing.ts` finds these two.
  * - `left`: it has left the cluster, so nothing waits for it and it has no part in a quorum.
  */
-export type HostLiveness = 'up' | 'suspect' | 'down' | 'fenced' | 'left'
+export type HostLiveness = 'up' | 'suspect' | 'down' | 'unattended' | 'fenced' | 'left'
 
 export type LivenessMap = ReadonlyMap<string, HostLiveness>
 
@@ -23,12 +24,11 @@ const FAILED_GRACE_MS = 2_000
 const LEFT_GRACE_MS = 10_000
 /** After a power cut, hosts do not all start at the same time. */
 const STARTUP_GRACE_MS = 20_000
-const FENCE_AFTER_MS = 30_000
 /** The record of a host that has returned may be stale. A fresh one arrives within this time. */
 const FRESH_RECORD_MS = 1_500
 
 export const isDown = (liveness: HostLiveness | undefined): boolean =>
-  liveness === 'down' || isFenced(liveness)
+  liveness === 'down' || liveness === 'unattended' || isFenced(liveness)
 
 /** It runs nothing that needs a quorum. */
 export const isFenced = (liveness: HostLiveness | undefined): boolean =>
@@ -94,9 +94,7 @@ export const createLivenessTracker = ({ self, hasPeer, hasSynced }: LivenessOpti
     const since = outage && outage.returnedAt === undefined ? outage.since : now
     outages.set(id, { since, record: outage?.record ?? record })
     const downAt = since + gracePeriodMs(id, status)
-    const fencedAt = since + FENCE_AFTER_MS
-    const liveness = now >= fencedAt ? 'fenced' : now >= downAt ? 'down' : 'suspect'
-    return { liveness, deadlines: [downAt, fencedAt] }
+    return { liveness: now >= downAt ? 'down' : 'suspect', deadlines: [downAt] }
   }
 
   return (state: ClusterState, members: readonly ObservedMember[], now: number) => {

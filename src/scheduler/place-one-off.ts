@@ -8,6 +8,7 @@ import { SchedulerError } from './desired-state.ts'
 import { checkConstraints } from './filters.ts'
 import { type ClusterState, hostName, type ServiceVersion, siblingServiceKey } from './state.ts'
 import type { ClusterView } from './view.ts'
+import { describeLoss, findVolumes } from './volumes/lost-volumes.ts'
 
 export type OneOffRequest = {
   serviceKey: string
@@ -38,6 +39,10 @@ export const placeOneOff = (view: ClusterView, request: OneOffRequest): string =
     !dataHosts && isStateful(request.spec) && !checkConstraints(service, home, state)
   if (mayHaveData && view.liveness.get(home) !== 'up')
     throw refusal(request, `${hostName(state, home)} may have its data, but is unreachable`)
+  const lost = findVolumes(state, request.serviceKey, request.spec).find(
+    (volume) => volume.host === chosen && volume.state === 'lost',
+  )
+  if (lost) throw refusal(request, describeLoss(lost, state))
   if (chosen !== undefined) return chosen
   const rejections = candidates.map((id) => `${hostName(state, id)} ${reject(id)}`).join(', ')
   const names = dataHosts?.map((id) => hostName(state, id)).join(', ')

@@ -6,6 +6,7 @@ import type { TaskStatus } from '../spec/task/status.ts'
 import { type ClusterNetwork, clusterNetworks } from './addresses/cluster-networks.ts'
 import { hasAnnouncedLeave } from './departed-hosts.ts'
 import { createDependencyChecker } from './dependencies.ts'
+import { describeUnattendedHost } from './fencing.ts'
 import { checkGroupConstraints } from './groups/namespace-groups.ts'
 import { explainHeldByData } from './held-by-data.ts'
 import { isRemovedHost, REMOVED_HOST_MESSAGE } from './host-removal.ts'
@@ -16,6 +17,7 @@ import type { ServiceView } from './service-view.ts'
 import { type Slot, trustedReport } from './slots.ts'
 import { type ClusterState, type HostRecord, splitServiceKey } from './state.ts'
 import type { ClusterView } from './view.ts'
+import { toVolumeViews, type VolumeView } from './volumes/lost-volumes.ts'
 
 export type HostView = {
   id: string
@@ -77,6 +79,8 @@ export type PlacementView = {
   replicas: readonly ReplicaView[]
   /** Absent in the response of an older node. */
   networks?: readonly NetworkView[]
+  /** Absent in the response of an older node. */
+  volumes?: readonly VolumeView[]
   notices: readonly { text: string; time: string }[]
 }
 
@@ -95,6 +99,7 @@ export const toPlacementView = (
     .sort((a, b) => (a.name < b.name ? -1 : 1)),
   replicas: toReplicaViews({ view, services, dependencies: createDependencyChecker(view) }),
   networks: [...clusterNetworks(view.state.services).values()].map(toNetworkView),
+  volumes: toVolumeViews(view.state),
   notices: currentNotices(view, clock),
 })
 
@@ -118,12 +123,14 @@ const toHostView = (id: string, host: HostRecord, view: ClusterView): HostView =
     ...(!isUp && hasAnnouncedLeave(view.state, id) && { left: true }),
     replicas: isUp ? Object.keys(host.claims).length : 0,
     fetching: isUp ? host.fetching : [],
-    warnings: isRemovedHost(view.state, id)
-      ? [REMOVED_HOST_MESSAGE]
-      : isUp
-        ? listWarnings(host)
-        : [],
+    warnings: findWarnings(id, host, view),
   }
+}
+
+const findWarnings = (id: string, host: HostRecord, { state, liveness }: ClusterView): string[] => {
+  if (isRemovedHost(state, id)) return [REMOVED_HOST_MESSAGE]
+  if (liveness.get(id) === 'unattended') return [describeUnattendedHost(host.name)]
+  return liveness.get(id) === 'up' ? listWarnings(host) : []
 }
 
 const listWarnings = ({ ports, network, warnings = [] }: HostRecord): string[] => [

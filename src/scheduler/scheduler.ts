@@ -14,8 +14,16 @@ import {
   suspendAfterRestart,
   syncWithContainers,
 } from './claims.ts'
-import { hostCodec, noticeCodec, putRecord, runLogCodec, serviceCodec } from './codec.ts'
+import {
+  hostCodec,
+  noticeCodec,
+  putRecord,
+  runLogCodec,
+  serviceCodec,
+  volumeCodec,
+} from './codec.ts'
 import { recordDataUse } from './data-locality.ts'
+import { createFencingTracker } from './fencing.ts'
 import { isRemovedHost, isRemovedMember, withoutCluster } from './host-removal.ts'
 import { advanceRunLogs } from './jobs/run-log.ts'
 import { withRunOutcomes } from './jobs/run-reports.ts'
@@ -34,6 +42,7 @@ import {
 import { dropObsoleteRunLogs } from './storage/retention.ts'
 import { createStateReader } from './storage/state-reader.ts'
 import type { ClusterView } from './view.ts'
+import { createVolumeTracker } from './volumes/volume-records.ts'
 
 /** Long enough for a pending claim to reach all hosts. */
 const CLAIM_SETTLE_MS = 600
@@ -62,8 +71,10 @@ type SchedulerInput = {
 export const createScheduler = ({ self, table, hasPeer }: SchedulerOptions) => {
   const decodeState = createStateReader(table)
   const trackLiveness = createLivenessTracker({ self, hasPeer, hasSynced: table.hasSynced })
+  const trackFencing = createFencingTracker()
   const settleTimers = createSettleTimers()
   let lastState = decodeState()
+  const trackVolumes = createVolumeTracker(lastState.volumes.values(), self)
   const savedClaims = lastState.hosts.get(self)?.claims ?? {}
   let dataUsedAt = lastState.hosts.get(self)?.dataUsedAt ?? {}
   let slices = lastState.hosts.get(self)?.slices ?? {}
@@ -95,14 +106,15 @@ export const createScheduler = ({ self, table, hasPeer }: SchedulerOptions) => {
     }
     const state = { ...stored, hosts: new Map(stored.hosts).set(self, record) }
     const peers = members.filter((member) => !isRemovedMember(state, member))
-    const { liveness, isSyncing, wakeAt } = trackLiveness(state, peers, now)
-    record.isSyncing = isSyncing && !isRemovedHost(state, self)
+    const presence = trackLiveness(state, peers, now)
+    const { liveness, wakeAt } = trackFencing(state, presence.liveness, now)
+    record.isSyncing = presence.isSyncing && !isRemovedHost(state, self)
     const unknownProjects = [...local.containers.keys()]
       .map((key) => splitServiceKey(key)[0])
       .filter((project) => !state.projects.has(project))
     const slots = placeReplicas(state, liveness)
     const view: ClusterView = { self, state, liveness, slots, unknownProjects }
-    return { view, record, wakeAt }
+    return { view, record, wakeAt: Math.min(wakeAt, presence.wakeAt) }
   }
 
   /** Returns whether a claim changed. */
@@ -131,6 +143,15 @@ export const createScheduler = ({ self, table, hasPeer }: SchedulerOptions) => {
     const logs = advanceRunLogs(view, local, clock)
     for (const [key, log] of logs) putRecord(table, runLogCodec, key, log)
     return logs.size > 0
+  }
+
+  /** Returns whether the record of a volume changed. */
+  const updateVolumes = (view: ClusterView, { local }: SchedulerInput): boolean => {
+    const changes = trackVolumes(view, local.volumes, local.containers)
+    for (const [key, record] of changes) {
+      table.put(volumeCodec.key(key), record && volumeCodec.encode(record))
+    }
+    return changes.size > 0
   }
 
   /** Returns whether a service's record changed. */
@@ -174,8 +195,14 @@ export const createScheduler = ({ self, table, hasPeer }: SchedulerOptions) => {
     // The slices wait for the next pass, because this view may lack a network that was just restored.
     const slicesChanged = !record.isSyncing && !servicesChanged && updateSlices(view, input)
     const runsChanged = updateRuns(view, input)
+    const volumesChanged = updateVolumes(view, input)
     const isStable =
-      !claimsChanged && !runsChanged && !servicesChanged && !slicesChanged && !historyChanged
+      !claimsChanged &&
+      !volumesChanged &&
+      !runsChanged &&
+      !servicesChanged &&
+      !slicesChanged &&
+      !historyChanged
     const nextDeadline = Math.min(wakeAt, settleTimers.nextDeadline(input.now))
     return { view, record, isStable, wakeAt: isStable ? nextDeadline : input.now }
   }

@@ -2,6 +2,7 @@
 import { isJob } from '../spec/service/service-spec.ts'
 import { isFinalState } from '../spec/task/status.ts'
 import { type Claimant, compareClaimants } from './claim-precedence.ts'
+import { findUnfencedClaimant, toUnsupervised } from './fencing.ts'
 import {
   checkGroupConstraints,
   findGroups,
@@ -49,6 +50,8 @@ export type Slot = {
   target?: { host: string; reason: string }
   /** Why the replica runs nowhere, or cannot leave its host. */
   blocked?: string
+  /** It is blocked because one of its volumes is gone. */
+  lacksVolume?: boolean
   /** For a job: this replica's part of the current run. */
   run?: RunStatus
 }
@@ -207,11 +210,17 @@ const findOwner = (
 ): Pick<Slot, 'owner' | 'blocked'> => {
   const contenders = claimants.filter(({ claim }) => claim.phase !== 'releasing')
   const reachable = contenders.find(({ host }) => !isDown(context.liveness.get(host)))
-  if (reachable) return { owner: reachable }
+  const unfenced = isBoundByQuorum(replica) ? findUnfencedClaimant(contenders, context) : undefined
+  // A host that returns with an old claim must wait for fencing like any other.
+  if (reachable && (!unfenced || reachable.claim.phase === 'active' || isHeldByData(replica)))
+    return { owner: reachable }
+  if (reachable) return toUnsupervised(unfenced, context) ?? { owner: unfenced }
 
   const [owner] = contenders.toSorted((a, b) => b.claim.claimedAt - a.claim.claimedAt)
   if (!owner) return {}
   if (isAtRestInCurrentRevision(owner.claim, replica.service)) return { owner }
+  const unsupervised = toUnsupervised(isHeldByData(replica) ? owner : unfenced, context)
+  if (unsupervised) return unsupervised
   if (isHeldByData(replica)) {
     const blocked = `waits for ${hostName(context.state, owner.host)}, which has its data`
     return { owner, blocked }

@@ -133,6 +133,8 @@ export type HostNetworkFacts = {
   dockerNetworks?: readonly { name: string; subnet: string }[]
   endpoints: readonly ContainerEndpoint[]
   tunnel?: TunnelIdentity
+  /** The ids of the hosts whose router answers this one, while their node does not. */
+  unattendedPeers?: readonly string[]
   /** For `status`: what does not work on this host, each with the next step. */
   problems: readonly string[]
 }
@@ -187,6 +189,25 @@ export type HostRecord = HostFacts & {
   slices?: Readonly<Record<string, Slice>>
 }
 
+/**
+ * `volume/HOST/NAME`: a volume that a replica has mounted on that host.
+ * - `used`: a deployed service needs it.
+ * - `unused`: none does any more.
+ * - `lost`: it is gone, and no user has agreed to an empty one.
+ * - `restored`: it was lost and exists again, but no `up` has accepted it yet.
+ */
+export type VolumeRecord = {
+  host: string
+  name: string
+  state: 'used' | 'unused' | 'lost' | 'restored'
+  /** The key of the service that mounted it first. */
+  service: string
+  /** `number` is that of its replica. */
+  anonymous?: { number: number; target: string; byImage: boolean } | undefined
+}
+
+export const volumeKey = (hostId: string, name: string): string => `${hostId}/${name}`
+
 /** `order/ID`: what users have set for a host. */
 export type HostSpec = {
   isDrained?: boolean
@@ -215,6 +236,7 @@ export type ClusterState = {
   moves: ReadonlyMap<string, MoveRequest>
   notices: ReadonlyMap<string, ClusterNotice>
   runLogs: ReadonlyMap<string, RunLog>
+  volumes: ReadonlyMap<string, VolumeRecord>
   /** By service key. Includes removed services. */
   histories: ReadonlyMap<string, ServiceHistory>
 }

@@ -98,6 +98,16 @@ export const StoredHostSpecSchema = nonArrayObject({
   removed: v.optional(v.object({ member: v.string(), at: FiniteNumberSchema })),
 })
 
+export const StoredVolumeSchema = v.object({
+  host: v.string(),
+  name: v.string(),
+  state: v.picklist(['used', 'unused', 'lost', 'restored']),
+  service: v.string(),
+  anonymous: v.optional(
+    v.object({ number: IntegerSchema, target: v.string(), byImage: v.boolean() }),
+  ),
+})
+
 export const StoredMoveSchema = v.object({ born: FiniteNumberSchema, to: v.string() })
 
 /** Within the range of a `Date`. */

@@ -74,14 +74,14 @@ export const createFakeEngine = (images: Record<string, string[]> = {}) => {
       const declared = { ...body.Volumes, ...asKeys(images[body.Image] ?? []) }
       const unnamed: string[] = []
       const mounts: MountPoint[] = []
-      const mount = (target: string, source?: string): void => {
+      const mount = (target: string, source?: string, labels = {}): void => {
         const volumeName = source ?? newId()
         if (source === undefined) unnamed.push(volumeName)
-        addVolume(volumeName)
+        addVolume(volumeName, labels)
         mounts.push(volume(volumeName, target))
       }
-      for (const { Type, Source, Target } of body.HostConfig?.Mounts ?? []) {
-        if (Type === 'volume') mount(Target, Source)
+      for (const { Type, Source, Target, VolumeOptions } of body.HostConfig?.Mounts ?? []) {
+        if (Type === 'volume') mount(Target, Source, VolumeOptions?.Labels)
       }
       for (const target of Object.keys(declared)) {
         if (!mounts.some(({ Destination }) => Destination === target)) mount(target)

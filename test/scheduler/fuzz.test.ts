@@ -75,7 +75,11 @@ test("no record from a peer stops a host from scheduling, or adds text to its ro
   const { claims: _, ...facts } = host.view!.state.hosts.get('h1')!
   const input = {
     facts,
-    local: { containers: new Map(), reports: new Map() },
+    local: {
+      containers: new Map(),
+      volumes: { names: new Set<string>(), mounts: [] },
+      reports: new Map(),
+    },
     members: [...host.members.values()],
   }
 

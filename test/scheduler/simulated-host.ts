@@ -185,6 +185,7 @@ export const createSimulatedHost = (
 
   const host = {
     id,
+    name: id,
     isOn: true,
     skewMs: 0,
     busyMs: 0,
@@ -195,6 +196,8 @@ export const createSimulatedHost = (
     containers: new Map<string, SimulatedContainer>(),
     data: new Set<string>(),
     routes: [] as string[],
+    /** The result of its probes of other routers. */
+    unattendedPeers: [] as string[],
     /** Besides those of its replicas. */
     endpoints: [] as ContainerEndpoint[],
     view: undefined as ClusterView | undefined,
@@ -206,7 +209,7 @@ export const createSimulatedHost = (
       const local = new Map(containers.map(([key, each]) => [key, toLocalContainer(each, now)]))
       const { view, wakeAt } = host.schedule({
         facts: {
-          name: id,
+          name: host.name,
           member: host.member,
           arch: 'amd64',
           memory: host.memory,
@@ -218,11 +221,18 @@ export const createSimulatedHost = (
           network: {
             routes: host.routes,
             endpoints: [...toEndpoints(host.containers), ...host.endpoints],
+            unattendedPeers: host.unattendedPeers,
             problems: [],
           },
         },
         local: {
           containers: local,
+          volumes: {
+            names: host.data,
+            mounts: containers.flatMap(([replicaKey, { spec }]) =>
+              spec.placement.volumes.map((name) => ({ name, replicaKey })),
+            ),
+          },
           reports: new Map(containers.map(([key, container]) => [key, toReport(container, now)])),
         },
         members: [...host.members.values()],

@@ -9,6 +9,7 @@ import { PORT_PUBLISHER, parseReplicaId, replicaKey } from '../../runtime/replic
 import type { LocalContainer, LocalReplicas } from '../../scheduler/claims.ts'
 import type { ObservedMember } from '../../scheduler/liveness.ts'
 import type { HostFacts } from '../../scheduler/state.ts'
+import type { LocalVolumes } from '../../scheduler/volumes/volume-records.ts'
 import { capabilityLabels } from '../../spec/service/capabilities.ts'
 import type { BootRecord } from '../node/boot.ts'
 
@@ -59,6 +60,27 @@ export const toLocalContainers = (
   }
   return replicas
 }
+
+/** `names` are those of all volumes on the engine. */
+export const toLocalVolumes = (
+  containers: readonly ObservedContainer[],
+  names: readonly string[],
+): LocalVolumes => ({
+  names: new Set(names),
+  mounts: containers.flatMap(({ taskId, mounts, ownedVolumes }) => {
+    const replica = parseReplicaId(taskId)
+    return mounts.flatMap(({ Name: name }) => {
+      if (!name) return []
+      const owned = ownedVolumes.find((volume) => volume.name === name)
+      const anonymous = owned && {
+        number: replica.number,
+        target: owned.target,
+        byImage: owned.byImage,
+      }
+      return { name, replicaKey: replicaKey(replica), anonymous }
+    })
+  }),
+})
 
 /** Serf is slow to detect that this node itself is partitioned away. The probes know sooner. */
 export const observeMembers = (

@@ -50,6 +50,7 @@ import {
   readStaticFacts,
   STATE_TABLE,
   toLocalContainers,
+  toLocalVolumes,
   toPortStatuses,
 } from './host-facts.ts'
 import { openHostLegacy } from './network/host-legacy.ts'
@@ -108,7 +109,7 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
     onRouted: () => replicas.wake(),
   })
   const isSaved = createRunLogSaver({ table, wake: wake.now, log, signal })
-  let local: { containers: LocalReplicas['containers']; data: readonly string[] } | undefined
+  let local: (Omit<LocalReplicas, 'reports'> & { data: readonly string[] }) | undefined
   let observed: ObservedReplicas | undefined
   let view: ClusterView | undefined
   let desired: HostAssignments = {}
@@ -142,7 +143,7 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
         ports,
         network: network.facts(observed),
       },
-      local: { containers: local.containers, reports: observed && toReplicaReports(observed) },
+      local: { ...local, reports: observed && toReplicaReports(observed) },
       members: observeMembers(members, probes),
       now: monotonicNow(),
       clock: Date.now(),
@@ -192,9 +193,13 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
     waitForHandover: network.ports.waitForHandover,
     logConfig: () => defaultLogConfig(inspect),
     remoteEngines: () => (view ? engines.remoteEngines(view) : []),
-    assignments: (containers, data) => {
+    assignments: (containers, { data, names }) => {
       const previous = local
-      local = { containers: toLocalContainers(containers), data }
+      local = {
+        containers: toLocalContainers(containers),
+        volumes: toLocalVolumes(containers, names),
+        data,
+      }
       if (!isDeepStrictEqual(local, previous)) step()
       return desired
     },

@@ -26,6 +26,11 @@ import { simulate } from '../../scheduler/simulate.ts'
 import { hostName } from '../../scheduler/state.ts'
 import { type ClusterView, isSyncing, localTaskStatuses } from '../../scheduler/view.ts'
 import {
+  acceptRestoredVolumes,
+  findRestoredVolumes,
+  forgetVolumes,
+} from '../../scheduler/volumes/volume-edits.ts'
+import {
   checkProjectName,
   parseProjectSpec,
   parseReplicaCounts,
@@ -148,12 +153,20 @@ export const createNodeServices = (options: NodeServicesOptions) => {
     host.step()
   }
 
+  /** This is an edit of its own, so that the jobs of the `up` are bound with the volumes back. */
+  const acceptVolumes = async (project: string): Promise<void> => {
+    const { view } = await awaitHost(true)
+    if (findRestoredVolumes(view, project).length === 0) return
+    await updateState((table, current) => acceptRestoredVolumes(table, current, project))
+  }
+
   const api: ProjectsApi = {
     list: () => serviceViews,
     changes: feed.read,
     up: async (project, services, update) => {
       const [name, spec] = [checkProjectName(project), parseProjectSpec(services)]
       await learnRoutes(Object.values(spec.services))
+      await acceptVolumes(name)
       return updateState((table, view) => {
         const releases = applyProject(table, view, name, spec, update)
         recordDeployedImages(table, view, name, spec)
@@ -195,6 +208,14 @@ export const createNodeServices = (options: NodeServicesOptions) => {
       const unknown = keys.find((key) => !view.slots.some((slot) => slot.key === key))
       if (unknown) throw new SchedulerError('not-found', `there is no replica ${unknown}`)
       await Promise.all(keys.map((key) => host.requestReplica({ ...request, key })))
+      if (request.action === 'remove' && request.volumes) {
+        forgetVolumes(
+          host.table,
+          (await awaitHost()).view,
+          ({ service, anonymous, ...volume }) =>
+            volume.host === view.self && keys.includes(`${service}/${anonymous?.number}`),
+        )
+      }
       // The client reads the new state next.
       host.step()
     },
@@ -203,6 +224,12 @@ export const createNodeServices = (options: NodeServicesOptions) => {
     timeline: timeline.list,
     updateHost: (name, changes) =>
       updateState((table, view) => updateHostSpec(table, view, name, changes)),
+    forgetVolumes: (volumes) =>
+      updateState((table, view) =>
+        forgetVolumes(table, view, ({ host, name }) =>
+          volumes.some((each) => each.host === host && each.name === name),
+        ),
+      ),
     rebalance: () => updateState(rebalance),
     images: () => Promise.reject(new SchedulerError('not-found', 'this host serves no images')),
     engine: async (id, mayForward) => {

@@ -1,11 +1,12 @@
 import type { ApiBody } from '../schema/components.ts'
-import { HostUpdateBodySchema } from '../schema/requests.ts'
+import { HostUpdateBodySchema, VolumesForgetBodySchema } from '../schema/requests.ts'
 import { requireProjects } from '../server/projects-api.ts'
 import { JSON_TYPE, type Route, routeWithBody } from '../server/route.ts'
 import { longPollValue, WATCH_PARAMS } from '../server/watch/long-poll.ts'
 
 const NO_HOST = { 404: 'This node runs no services, or there is no such host.' }
 const APPLYING = { 204: 'The hosts are applying the change.' }
+const MAX_VOLUME_LIST_BYTES = 1024 * 1024
 
 export const hostRoutes: readonly Route[] = [
   {
@@ -52,6 +53,18 @@ export const hostRoutes: readonly Route[] = [
     statuses: { ...APPLYING, ...NO_HOST },
     handle: async (request, update) => {
       await requireProjects(request).updateHost(request.params['host'] ?? '', update)
+      return { status: 204 }
+    },
+  }),
+  routeWithBody({
+    method: 'POST',
+    path: '/v1/volumes/forget',
+    right: 'run',
+    summary: 'Lets replicas start with empty volumes in place of these, if they are gone.',
+    body: { schema: VolumesForgetBodySchema, maxBytes: MAX_VOLUME_LIST_BYTES },
+    statuses: APPLYING,
+    handle: async (request, { volumes }) => {
+      await requireProjects(request).forgetVolumes(volumes)
       return { status: 204 }
     },
   }),

@@ -46,6 +46,7 @@ export const components = {
   Replica: projects.ReplicaSchema,
   Hosts: projects.HostsSchema,
   HostOrder: requests.HostUpdateBodySchema,
+  VolumesForget: requests.VolumesForgetBodySchema,
   Kv: projects.KvSchema,
   KvPut: requests.KvPutBodySchema,
   Moments: projects.TimelineSchema,

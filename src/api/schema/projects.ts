@@ -195,6 +195,24 @@ export const HostsSchema = v.strictObject({
       'The Compose networks that span the hosts.',
     ),
   ),
+  volumes: v.optional(
+    described(
+      v.array(
+        v.strictObject({
+          name: v.string(),
+          host: describedString('The id of its host.'),
+          state: described(
+            v.picklist(['used', 'unused', 'lost', 'restored']),
+            'Replicas wait for a volume that is `lost`, and for a `restored` one until the next `up`.',
+          ),
+          project: v.string(),
+          service: describedString('The service that mounted it first.'),
+          number: v.optional(described(CountSchema, 'For an anonymous volume: its replica.')),
+        }),
+      ),
+      'The volumes that replicas have mounted.',
+    ),
+  ),
   notices: v.array(v.strictObject({ text: v.string(), time: TimestampSchema })),
 })
 

@@ -135,6 +135,12 @@ export const HostUpdateBodySchema = v.strictObject({
   ),
 })
 
+export const VolumesForgetBodySchema = v.strictObject({
+  volumes: v.array(
+    v.strictObject({ host: describedString('The id of its host.'), name: v.string() }),
+  ),
+})
+
 export const KvPutBodySchema = v.strictObject({
   key: ShortStringSchema,
   value: described(v.nullable(v.string()), 'Null removes the key.'),

@@ -33,6 +33,7 @@ export type ProjectsApi = {
   hosts(whatIf: WhatIf): Promise<PlacementView>
   timeline(): readonly TimelineEntry[]
   updateHost(host: string, update: unknown): Promise<void>
+  forgetVolumes(volumes: ApiBody<'VolumesForget'>['volumes']): Promise<void>
   rebalance(): Promise<void>
   images(): Promise<ImagesApi>
   /** Connects to the Docker engine of the host with this id; to another host only if `mayForward`. */

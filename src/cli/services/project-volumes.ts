@@ -4,6 +4,7 @@
 import type { Docker, DockerVolume } from '../../drivers/docker/client.ts'
 import { findLeftoverVolumes } from '../../runtime/volumes/leftover-volumes.ts'
 import { removeVolumeIfFree } from '../../runtime/volumes/remove-volume.ts'
+import type { VolumeView } from '../../scheduler/volumes/lost-volumes.ts'
 import type { ComposeProject } from '../../spec/compose/model.ts'
 import type { CommandContext } from '../command.ts'
 import { printable } from '../output/printable.ts'
@@ -68,6 +69,16 @@ export const selectVolumes = (
   })
   return [...named, ...anonymous].filter(({ name }) => !external.includes(name))
 }
+
+/** Like `selectVolumes`, for a volume that the cluster has a record of, and that may be gone. */
+export const isInVolumeScope = (
+  { name, project, service, number }: VolumeView,
+  { external, declared, ...scope }: VolumeScope,
+): boolean =>
+  project === scope.project &&
+  !external.includes(name) &&
+  (!declared ||
+    (number === undefined ? declared.volumes.includes(name) : declared.services.includes(service)))
 
 /** Deletes the volumes of `scope` from one engine, and prints a line for each. */
 export const removeProjectVolumes = async (

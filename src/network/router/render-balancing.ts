@@ -40,6 +40,7 @@ export const renderBalancing = (layout: RouterLayout): string[] => [
   ]),
   ...chain('balance', [
     'type nat hook prerouting priority dstnat',
+    ...renderTransitEcho(layout),
     'icmp type echo-request accept',
     'icmpv6 type echo-request accept',
     `${IS_SYN} ct mark set ${SYN} map @first_attempts goto retry`,
@@ -63,6 +64,17 @@ export const renderBalancing = (layout: RouterLayout): string[] => [
     `ct status & assured == 0 ct mark & ${hex(ONE_LEFT)} != 0 ct protocol tcp ct direction reply goto drop_refusals`,
   ]),
 ]
+
+/** Other hosts ping a transit address to learn whether this router runs. */
+const renderTransitEcho = ({ uplink, subnets }: RouterLayout): string[] => {
+  const addresses = subnets.flatMap(({ transit }) =>
+    transit && ip(transit) === 'ip' ? transit : [],
+  )
+  return ruleForEachFamily(
+    addresses,
+    (_, set) => `iifname "wg0" ip daddr ${set} icmp type echo-request dnat ip to ${uplink.router}`,
+  )
+}
 
 /** The backend for each virtual address and mark. */
 const renderChoices = ({ virtual, remote }: RouterLayout): string[] => {

@@ -35,6 +35,8 @@ export type Router = {
   status(): RouterStatus
   /** The addresses that have an open or very recent connection through the router. */
   usedAddresses(): Promise<ReadonlySet<string>>
+  /** Whether any of these IPv4 addresses answers the router's ping. Rejects if it cannot ask. */
+  ping(addresses: readonly string[]): Promise<boolean>
   /** Runs a command in the router and returns its output. Rejects if it fails. */
   exec(command: readonly string[]): Promise<string>
   /** Runs until the signal aborts. The container stays then. */
@@ -120,6 +122,7 @@ export const openRouter = (options: RouterOptions): Router => {
     status: () => status,
     usedAddresses: async () =>
       new Set((await exec([`${ROUTER_SCRIPTS}/used-addresses`])).split('\n').filter(Boolean)),
+    ping: async (addresses) => (await exec([`${ROUTER_SCRIPTS}/ping`, ...addresses])) !== '',
     exec,
     run,
   }

@@ -13,6 +13,11 @@ import {
   removeStaleMarkers,
 } from '../volumes/leftover-volumes.ts'
 import type { OwnedVolume } from '../volumes/owned-volumes.ts'
+import {
+  assertVolumesExist,
+  labelSubstitutes,
+  rejectSubstitutes,
+} from '../volumes/required-volumes.ts'
 import { freeContainerName } from './free-name.ts'
 import type { DesiredContainer, Task, TaskOwner } from './task.ts'
 
@@ -62,11 +67,15 @@ const createWithVolumes = async (
   { task, desired, owner, replaces }: CreateRequest,
 ): Promise<CreateWarnings> => {
   const volumes = await docker.listVolumes()
+  const { requiredVolumes: required = [] } = task
+  assertVolumesExist(required, volumes)
   const leftovers = findLeftoverVolumes(volumes).filter(
     ({ scope, child }) => scope === owner.volumeScope && child === task.id,
   )
   const candidates = [
     ...ownedVolumesByLastUse(replaces),
+    // A volume has no marker if it was restored, or its container was removed while no node ran.
+    ...required.flatMap(({ name, anonymous }) => (anonymous ? { ...anonymous, name } : [])),
     ...(await excludeInUse(docker, leftovers, task, owner)),
   ]
   const image = await docker.inspectImage(task.image)
@@ -79,7 +88,9 @@ const createWithVolumes = async (
     ...(image && { [LABEL.madeOf]: image.Id }),
   }
   const files = (await desired.files?.()) ?? []
-  const created = await createContainerWithFiles(docker, desired.name, { ...body, Labels }, files)
+  const request = labelSubstitutes({ ...body, Labels }, required)
+  const created = await createContainerWithFiles(docker, desired.name, request, files)
+  await rejectSubstitutes(docker, created.Id, required)
   await connectNetworks(docker, created.Id, desired)
   const mounted = new Set((body.HostConfig?.Mounts ?? []).flatMap(({ Source }) => Source ?? []))
   await removeStaleMarkers(docker, volumes, mounted).catch(() => {

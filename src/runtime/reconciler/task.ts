@@ -11,6 +11,7 @@ import type {
   RestartPolicy,
   UnhealthyRestarts,
 } from '../../spec/types.ts'
+import type { RequiredVolume } from '../volumes/required-volumes.ts'
 
 export type Task = {
   /** The value of its containers' label: a child's name, or a replica's id. */
@@ -27,6 +28,8 @@ export type Task = {
   pull: ChildSettings['pull']
   /** Absent: no container is created, and an existing one is not replaced. */
   desired?: DesiredContainer | undefined
+  /** No container is created without these. */
+  requiredVolumes?: readonly RequiredVolume[] | undefined
   dependencies: readonly TaskDependency[]
   restart: RestartPolicy
   /**

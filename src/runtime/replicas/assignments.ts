@@ -2,6 +2,7 @@ import type { InterfaceAddresses, NetworkLayout } from '../../spec/service/netwo
 import type { NetworkDefinition } from '../../spec/service/networking.ts'
 import type { ServiceSpec } from '../../spec/service/service-spec.ts'
 import type { SharedHookRole } from '../reconciler/task.ts'
+import type { RequiredVolume } from '../volumes/required-volumes.ts'
 
 /** A cluster network of a service. */
 export type AssignedNetwork = {
@@ -31,6 +32,8 @@ export type ServiceAssignment = {
   waitingFor?: Readonly<Record<number, readonly string[]>>
   /** By replica number. Absent unless the service has shared `pre_start` hooks. */
   sharedHookRoles?: Readonly<Record<number, SharedHookRole>>
+  /** By replica number: the volumes that have its data. */
+  volumes?: Readonly<Record<number, readonly RequiredVolume[]>>
   /** By network name. */
   networks?: Readonly<Record<string, AssignedNetwork>>
   /** Its networks must exist here: this host is its home, or has or expects a container of it. */

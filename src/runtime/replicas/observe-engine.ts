@@ -14,6 +14,9 @@ import { parseReplicaId, replicaKey } from './rollout.ts'
 
 export type EngineCache = ReturnType<typeof createEngineCache>
 
+/** `names` are those of all volumes. For `data`, see `findData`. */
+export type EngineVolumes = { names: readonly string[]; data: readonly string[] }
+
 /** While containers are starting there are many passes a second. */
 const CACHE_TTL_MS = 1_000
 
@@ -39,21 +42,22 @@ export const assignedImages = (assignments: HostAssignments): RequiredImage[] =>
  * missing. File volumes that it finds unused are removed.
  */
 export const createEngineCache = (docker: RuntimeDocker) => {
-  let data: { readAt: number; containerIds: readonly string[]; value: string[] } | undefined
+  let data: { readAt: number; containerIds: readonly string[]; value: EngineVolumes } | undefined
   let images: { readAt: number; value: LocalImageNames } | undefined
   let invalidatedAt = 0
   const isFresh = ({ readAt }: { readAt: number }): boolean =>
     performance.now() - readAt < CACHE_TTL_MS
   return {
     /** `containerIds` are those just observed. A container that is gone may have left a volume. */
-    data: async (containerIds: readonly string[]): Promise<string[]> => {
+    data: async (containerIds: readonly string[]): Promise<EngineVolumes> => {
       const isNoneGone = data?.containerIds.every((id) => containerIds.includes(id))
       if (data && isFresh(data) && data.readAt > invalidatedAt && isNoneGone) {
         data.containerIds = containerIds
       } else {
         const readAt = performance.now()
         const volumes = await docker.listVolumes()
-        data = { readAt, containerIds, value: findData(volumes) }
+        const names = volumes.map(({ Name }) => Name)
+        data = { readAt, containerIds, value: { names, data: findData(volumes) } }
         await removeUnusedFileVolumes(docker, volumes).catch(() => {
           // The next pass tries again.
         })

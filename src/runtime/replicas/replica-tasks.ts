@@ -30,7 +30,7 @@ export type ReplicaTaskContext = ReplicaEnvironment & {
 }
 
 export const toReplicaTask = (replica: Replica, context: ReplicaTaskContext): Task => {
-  const { id, spec, intent } = replica
+  const { id, project, service, number, spec, intent } = replica
   const name = replicaName(replica)
   const desired = intent === 'run' ? toDesiredContainer(replica, context) : undefined
   const task: Task = {
@@ -41,6 +41,7 @@ export const toReplicaTask = (replica: Replica, context: ReplicaTaskContext): Ta
     // The image fetcher gets the exact image that the spec pins.
     pull: 'never',
     desired,
+    requiredVolumes: context.assignments[project]?.services[service]?.volumes?.[number],
     waitForPorts: canPublish(spec) ? toPortWait(desired, context) : undefined,
     dependencies: [
       ...(intent === 'run' ? toDependencies(replica, context) : toKeptDependencies(replica)),

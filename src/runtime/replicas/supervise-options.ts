@@ -5,6 +5,7 @@ import type { ImageFetcherOptions } from '../images/image-fetcher.ts'
 import type { ReplicaNetworksOptions } from '../networks/replica-networks.ts'
 import type { ObservedContainer } from '../observed-container.ts'
 import type { HostAssignments } from './assignments.ts'
+import type { EngineVolumes } from './observe-engine.ts'
 import type { ObservedReplicas } from './observed-replicas.ts'
 import type { ReplicaReport } from './replica-report.ts'
 import type { ReplicaTaskContext } from './replica-tasks.ts'
@@ -19,8 +20,8 @@ export type SuperviseReplicasOptions = Pick<
   remoteEngines: ImageFetcherOptions['remoteEngines']
   /** The container of the host's node. */
   node: ContainerInspect
-  /** What must run here, given the containers and the data on this host. */
-  assignments(containers: readonly ObservedContainer[], data: readonly string[]): HostAssignments
+  /** What must run here, given the containers and the volumes on this host. */
+  assignments(containers: readonly ObservedContainer[], volumes: EngineVolumes): HostAssignments
   /** The DNS server of legacy replicas. */
   dns: string
   /** The host's address on the replicas' network. */

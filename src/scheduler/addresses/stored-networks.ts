@@ -71,7 +71,7 @@ export const withValidHostNetwork = ({ network, slices, ...host }: Fields): Fiel
 })
 
 const toNetworkFacts = (facts: Fields): Fields => {
-  const { routes, dockerNetworks, endpoints, tunnel, problems, ...rest } = facts
+  const { routes, dockerNetworks, endpoints, tunnel, unattendedPeers, problems, ...rest } = facts
   return {
     ...rest,
     ...(Array.isArray(routes) && { routes: validItems(routes, CidrSchema) }),
@@ -83,6 +83,9 @@ const toNetworkFacts = (facts: Fields): Fields => {
       names: validItems(endpoint.names, ContainerNameSchema),
     })),
     ...(v.is(TunnelSchema, tunnel) && { tunnel }),
+    ...(Array.isArray(unattendedPeers) && {
+      unattendedPeers: validItems(unattendedPeers, v.string()),
+    }),
     problems: validItems(problems, PrintableSchema),
   }
 }

@@ -8,11 +8,20 @@ import {
   noticeCodec,
   runLogCodec,
   serviceCodec,
+  volumeCodec,
 } from '../codec.ts'
 import { replicaService, splitServiceKey } from '../state.ts'
 import { SCHEDULER_RETENTION } from './retention.ts'
 
-const CODECS = [serviceCodec, hostCodec, hostSpecCodec, moveCodec, noticeCodec, runLogCodec]
+const CODECS = [
+  serviceCodec,
+  hostCodec,
+  hostSpecCodec,
+  moveCodec,
+  noticeCodec,
+  runLogCodec,
+  volumeCodec,
+]
 
 /**
  * Leaves out invalid records, so that the peers' copies replace them. A project that has lost a

@@ -45,6 +45,7 @@ export const createFakeProjects = (
   down: async (project) => void actions.push(`down ${project}`),
   controlReplicas: async (project, { action }) => void actions.push(`${action} ${project}`),
   updateHost: async (host) => void actions.push(`order ${host}`),
+  forgetVolumes: async () => void actions.push('forget volumes'),
   rebalance: async () => void actions.push('rebalance'),
   images: async () => ({
     resolve: async () => ({

@@ -145,6 +145,9 @@ const CASES: Record<
   get_usage: [{ path: '/v1/usage' }],
   get_hosts: [{ path: '/v1/hosts' }],
   post_hosts_host: [{ path: '/v1/hosts/h1', status: 204, request: { body: { drained: true } } }],
+  post_volumes_forget: [
+    { path: '/v1/volumes/forget', status: 204, request: { body: { volumes: [] } } },
+  ],
   post_rebalance: [{ path: '/v1/rebalance', status: 204 }],
   get_kv: [{ path: '/v1/kv' }],
   post_kv: [{ path: '/v1/kv', status: 204, request: { body: { key: 'a', value: null } } }],

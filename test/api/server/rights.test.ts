@@ -51,6 +51,7 @@ const ALLOWED: Record<string, string> = {
   'POST /v1/images/resolve': 'run',
   'POST /v1/hosts/{host}': 'run',
   'POST /v1/rebalance': 'run',
+  'POST /v1/volumes/forget': 'run',
   // Running an arbitrary container amounts to root on the host.
   'POST /v1/projects/{project}/down': 'run',
   'POST /v1/projects/{project}/files': 'run',

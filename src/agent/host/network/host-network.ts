@@ -6,6 +6,7 @@ import { openRouter } from '../../../network/router/router.ts'
 import type { LinkAddresses } from '../../../network/topology/link-addresses.ts'
 import { createRouterPlanner, isRouted } from '../../../network/topology/plan-router.ts'
 import type { LegacyService } from '../../../network/topology/proxy-routes.ts'
+import { createAbsentPeerWatch } from '../../../network/tunnel/absent-peers.ts'
 import { LABEL } from '../../../runtime/labels.ts'
 import type { Routing } from '../../../runtime/networks/replica-networks.ts'
 import type { HostAssignments } from '../../../runtime/replicas/assignments.ts'
@@ -15,6 +16,7 @@ import { REPLICA_NETWORK } from '../../../runtime/replicas/replica-container.ts'
 import type { HostSubnet } from '../../../runtime/replicas/service-addresses.ts'
 import { findAddressProblems } from '../../../scheduler/addresses/problems.ts'
 import { toTopology } from '../../../scheduler/addresses/topology.ts'
+import { findAbsentPeers } from '../../../scheduler/fencing.ts'
 import type { HostNetworkFacts } from '../../../scheduler/state.ts'
 import { type ClusterView, lacksRecords } from '../../../scheduler/view.ts'
 import type { NodeProxy } from '../../network/proxy.ts'
@@ -69,6 +71,12 @@ export const openHostNetwork = async (options: HostNetworkOptions) => {
   })
   const routes = openHostRoutes(options)
   const tunnel = await createHostTunnel({ ...options, publicKey: () => router.status().publicKey })
+  const absentPeers = createAbsentPeerWatch({
+    ping: router.ping,
+    isNodeAnswering: tunnel.isNodeAnswering,
+    onChange,
+    signal,
+  })
   const names = createHostNames({
     ...options,
     onError: (error) =>
@@ -98,6 +106,7 @@ export const openHostNetwork = async (options: HostNetworkOptions) => {
       ...(tunnelConfig && { tunnel: tunnelConfig }),
     })
     ports.update({ view, topology, assignments, observed, linkOf: context.links.ofService })
+    absentPeers.update(findAbsentPeers(view))
     routes.follow(topology.networks.map(({ subnet }) => subnet))
     const current = [
       ...findAddressProblems(view),
@@ -112,12 +121,15 @@ export const openHostNetwork = async (options: HostNetworkOptions) => {
   /** Other hosts route by these facts, so a saved one is kept until there is a current one. */
   const facts = (observed: ObservedReplicas | undefined): HostNetworkFacts => {
     const identity = tunnel.identity()
+    const { unattendedPeers: _, ...saved } = options.savedFacts ?? {}
+    const unattendedPeers = absentPeers.unattended()
     return {
       endpoints: [],
-      ...options.savedFacts,
+      ...saved,
       ...routes.facts(),
       ...(observed && { endpoints: observed.endpoints }),
       ...(identity && { tunnel: identity }),
+      ...(unattendedPeers.length > 0 && { unattendedPeers }),
       problems: [
         ...new Set(
           [router.status().problem ?? [], observed?.networkProblems ?? [], problems].flat(),

@@ -15,11 +15,11 @@ import {
   loadKnownPeers,
   rememberPeers,
 } from '../../../network/tunnel/known-peers.ts'
-import { answerProbes } from '../../../network/tunnel/path-probe.ts'
+import { answerProbes, probePath } from '../../../network/tunnel/path-probe.ts'
 import { createPeerLinks, type LinkTarget } from '../../../network/tunnel/peer-links.ts'
 import { planTunnel } from '../../../network/tunnel/plan-tunnel.ts'
 import { createTunnelPort } from '../../../network/tunnel/tunnel-port.ts'
-import { WIREGUARD_PORT } from '../../../network/tunnel/wireguard-config.ts'
+import { SAFE_PATH_MTU, WIREGUARD_PORT } from '../../../network/tunnel/wireguard-config.ts'
 import { REPLICA_NETWORK } from '../../../runtime/replicas/replica-container.ts'
 import type { HostSubnet } from '../../../runtime/replicas/service-addresses.ts'
 import type { BootRecord } from '../../node/boot.ts'
@@ -118,6 +118,12 @@ export const createHostTunnel = async (options: HostTunnelOptions) => {
     identity: (): TunnelIdentity | undefined => {
       const [publicKey, status] = [options.publicKey(), port.status()]
       return publicKey !== undefined && status ? { publicKey, port: status.port } : undefined
+    },
+    isNodeAnswering: async (hostId: string): Promise<boolean> => {
+      const { address, identity } = known[hostId] ?? {}
+      if (!address || !identity) return false
+      const target = { hostId, address, port: identity.port }
+      return (await probePath(target, [SAFE_PATH_MTU])) !== undefined
     },
     problems: (): string[] => [port.status()?.problem ?? [], peerProblems].flat(),
     run: (): Promise<void> => port.run(signal),

@@ -12,8 +12,9 @@ import { isHostIdle, removeHost, removeReplicas } from '../../hosts/remove-host.
 import { secondsOption } from '../../input/duration.ts'
 import { printable } from '../../output/printable.ts'
 import { createProgress } from '../../output/progress.ts'
+import { forgetVolumes } from '../forget-volumes.ts'
 import { listOneOffs, removeOneOffs } from '../one-off/one-offs.ts'
-import { removeProjectVolumes, type VolumeScope } from '../project-volumes.ts'
+import { isInVolumeScope, removeProjectVolumes, type VolumeScope } from '../project-volumes.ts'
 import { listReplicas } from '../replicas.ts'
 import { awaitNetworkRemoval, listClusterNetworks } from './project-networks.ts'
 import { type ImageRemoval, removeImages, selectImages } from './remove-images.ts'
@@ -55,7 +56,7 @@ export const downProject = async (
   flags: DownFlags,
   context: CommandContext,
 ): Promise<void> => {
-  const { name, select } = target
+  const { name, select, volumes } = target
   const docker = await context.docker()
   const node = await findHostNode(docker)
   // A stopped node would bring the services back at its next start.
@@ -69,6 +70,7 @@ export const downProject = async (
   if (host) {
     const progress = createProgress(context.err)
     await removeServices(name, names, { host, progress, context, timeoutS: flags.timeout })
+    if (volumes) await forgetVolumes(host, (volume) => isInVolumeScope(volume, volumes))
     await reportUnreachableHosts(host, flags, context)
   }
   // Remove containers that no node knows about any more.

@@ -8,6 +8,7 @@ import { hostBoundResources } from '../../../spec/service/service-spec.ts'
 import { CliError } from '../../cli-error.ts'
 import { connectOtherEngines, isHostReachable } from '../../hosts/engines.ts'
 import { type RemovalDeps, removeServices } from '../down/remove-services.ts'
+import { forgetVolumes } from '../forget-volumes.ts'
 import type { Specs } from './adjust-specs.ts'
 
 /**
@@ -57,6 +58,13 @@ export const disownAnonymousVolumes = async (
     .flatMap(({ Labels }) => selectedService(Labels[LABEL.replica]))
   assertPathsAreLocal(project, owners, specs, placement)
   if (owners.length > 0) await removeServices(project, [...new Set(owners)], deps)
+  await forgetVolumes(
+    host,
+    (volume) =>
+      volume.number !== undefined &&
+      volume.project === project &&
+      services.includes(volume.service),
+  )
   for (const docker of engines) {
     for (const { child, marker } of findLeftoverVolumes(await docker.listVolumes()))
       if (selectedService(child).length > 0) await removeVolumeIfFree(docker, marker)

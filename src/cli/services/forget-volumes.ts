@@ -1,0 +1,13 @@
+import type { VolumeView } from '../../scheduler/volumes/lost-volumes.ts'
+import type { HostClient } from '../hosts/host-client.ts'
+
+/** Tells the cluster that the user agrees to empty volumes in place of these. */
+export const forgetVolumes = async (
+  host: HostClient,
+  isSelected: (volume: VolumeView) => boolean,
+): Promise<void> => {
+  // An older node keeps no records of volumes.
+  const { volumes = [] } = await host.hosts()
+  const selected = volumes.filter(isSelected).map(({ host, name }) => ({ host, name }))
+  if (selected.length > 0) await host.post('/v1/volumes/forget', { volumes: selected })
+}

@@ -1,0 +1,96 @@
+// Keeps a replica from starting while a volume that it has used is gone, and says what to do.
+import type { ServiceAssignment } from '../../runtime/replicas/assignments.ts'
+import type { ServiceSpec } from '../../spec/service/service-spec.ts'
+import { isDown, type LivenessMap } from '../liveness.ts'
+import type { Slot } from '../slots.ts'
+import { type ClusterState, hostName, splitServiceKey, type VolumeRecord } from '../state.ts'
+import type { ClusterView } from '../view.ts'
+
+/** A volume in the response of `GET /v1/hosts`. `host` is an id. */
+export type VolumeView = Pick<VolumeRecord, 'name' | 'host' | 'state'> & {
+  project: string
+  /** The service that used it first. */
+  service: string
+  /** For an anonymous volume: the number of its replica. */
+  number?: number
+}
+
+/** As the engine abbreviates ids. */
+const SHORT_NAME_LENGTH = 12
+
+export const toVolumeViews = ({ volumes, hosts }: ClusterState): VolumeView[] =>
+  [...volumes.values()]
+    .filter(({ host }) => hosts.has(host))
+    .map(({ name, host, state, service: serviceKey, anonymous }) => {
+      const [project, service] = splitServiceKey(serviceKey)
+      return { name, host, state, project, service, ...(anonymous && { number: anonymous.number }) }
+    })
+
+/** A restored volume may still be filling, so it counts as lost until the next `up`. */
+export const isLost = ({ state }: Pick<VolumeRecord, 'state'>): boolean =>
+  state === 'lost' || state === 'restored'
+
+/** The records, of all hosts, of the volumes that a replica mounts in this version. */
+export const findVolumes = (
+  { volumes }: ClusterState,
+  replicaKey: string,
+  { placement }: ServiceSpec,
+): VolumeRecord[] =>
+  placement.has_data
+    ? [...volumes.values()].filter(({ name, service, anonymous }) =>
+        anonymous
+          ? `${service}/${anonymous.number}` === replicaKey
+          : placement.volumes.includes(name),
+      )
+    : []
+
+/** Why a replica cannot start on the host that it has or is about to get, if it lacks a volume. */
+export const explainLostVolumes = (
+  { key, service, owner, target, run, blocked }: Slot,
+  state: ClusterState,
+  liveness: LivenessMap,
+): string | undefined => {
+  const volumes = findVolumes(state, key, service.spec)
+  const hostId = owner?.host ?? target?.host ?? run?.host
+  const lost = volumes.filter((volume) => volume.host === hostId && isLost(volume))
+  if (lost.length > 0) return lost.map((volume) => describeLoss(volume, state)).join('; ')
+  const stranded = blocked && volumes.find(({ host }) => hasRejoined(host, state, liveness))
+  if (!stranded) return undefined
+  return `${describeVolume(stranded)} was on ${hostName(state, stranded.host)}, which has joined again as a new host; restore it there if it is gone, or accept an empty one, and then run: serfnode host rm ${stranded.host}`
+}
+
+export const describeLoss = (volume: VolumeRecord, state: ClusterState): string => {
+  const [subject, host] = [describeVolume(volume), hostName(state, volume.host)]
+  return volume.state === 'restored'
+    ? `${subject} was gone from ${host} and is back; when its data is complete, run: serfnode up`
+    : `${subject} is gone from ${host}; restore it there and run serfnode up, or accept an empty one: serfnode volume forget ${shortName(volume)}`
+}
+
+const shortName = ({ name, anonymous }: VolumeRecord): string =>
+  anonymous ? name.slice(0, SHORT_NAME_LENGTH) : name
+
+const describeVolume = (volume: VolumeRecord): string =>
+  `volume ${shortName(volume)}${volume.anonymous ? ` at ${volume.anonymous.target}` : ''}`
+
+/** The host is down, and one of its name is up. */
+const hasRejoined = (hostId: string, { hosts }: ClusterState, liveness: LivenessMap): boolean =>
+  isDown(liveness.get(hostId)) &&
+  [...hosts].some(([id, { name }]) => name === hosts.get(hostId)?.name && liveness.get(id) === 'up')
+
+/** Holds back the replicas that lack a volume, and tells the reconciler which must not be new. */
+export const withRequiredVolumes = (
+  assignment: ServiceAssignment,
+  serviceKey: string,
+  { self, state }: ClusterView,
+): ServiceAssignment => {
+  const waitingFor = { ...assignment.waitingFor }
+  const volumes: Record<number, VolumeRecord[]> = {}
+  for (const number of assignment.numbers) {
+    const required = findVolumes(state, `${serviceKey}/${number}`, assignment.spec).filter(
+      (volume) => volume.host === self && volume.state !== 'unused',
+    )
+    if (required.length > 0) volumes[number] = required
+    if (required.some(isLost)) waitingFor[number] = required.filter(isLost).map(describeVolume)
+  }
+  return Object.keys(volumes).length > 0 ? { ...assignment, waitingFor, volumes } : assignment
+}

@@ -1,0 +1,35 @@
+// A user's edits of the records of volumes: the two ways out when one is gone.
+import type { Table } from '../../cluster/store/table.ts'
+import { putRecord, volumeCodec } from '../codec.ts'
+import { splitServiceKey, type VolumeRecord, volumeKey } from '../state.ts'
+import type { ClusterView } from '../view.ts'
+
+/** The next container gets an empty volume if it is gone. One that is mounted is recorded again. */
+export const forgetVolumes = (
+  table: Table,
+  { state }: ClusterView,
+  isSelected: (volume: VolumeRecord) => boolean,
+): void => {
+  for (const [key, volume] of state.volumes) {
+    if (isSelected(volume)) table.put(volumeCodec.key(key), undefined)
+  }
+}
+
+/** The volumes of a project that were gone and exist again. */
+export const findRestoredVolumes = ({ state }: ClusterView, project: string): VolumeRecord[] => {
+  const isOfProject = (serviceKey: string): boolean => splitServiceKey(serviceKey)[0] === project
+  const named = [...state.services].flatMap(([serviceKey, { spec }]) =>
+    isOfProject(serviceKey) ? spec.placement.volumes : [],
+  )
+  return [...state.volumes.values()].filter(
+    (volume) =>
+      volume.state === 'restored' && (isOfProject(volume.service) || named.includes(volume.name)),
+  )
+}
+
+/** With `up`, a user says that their data is complete. */
+export const acceptRestoredVolumes = (table: Table, view: ClusterView, project: string): void => {
+  for (const volume of findRestoredVolumes(view, project)) {
+    putRecord(table, volumeCodec, volumeKey(volume.host, volume.name), { ...volume, state: 'used' })
+  }
+}
