@@ -113,7 +113,7 @@ export const salvageEntries =
   }
 
 /** A problem never quotes the file, which may hold secrets. Undefined if there is no file. */
-const readJson = async (
+export const readJson = async (
   path: string,
 ): Promise<{ json: unknown } | { problem: string } | undefined> => {
   try {

@@ -1,7 +1,8 @@
-import { mkdir, rename } from 'node:fs/promises'
+import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import * as v from 'valibot'
-import { readFileIfExists, writeDurable } from '../../lib/files.ts'
+import { writeDurable } from '../../lib/files.ts'
+import { readJson, setAside } from '../../lib/state-file.ts'
 import { ClusterError } from '../cluster-error.ts'
 import { BallotSchema, ProposalSchema, RetiredSchema } from './replace/messages.ts'
 import type { SecretState } from './replace/secret-state.ts'
@@ -52,17 +53,16 @@ export const parseSecret = (text: string, source: string): SavedSecret => {
   })
 }
 
+/** A damaged file stays in place, so that the node founds no cluster when it starts again. */
 export const readSecret = async (dir = STATE_DIR): Promise<SavedSecret | undefined> => {
-  const text = await readFileIfExists(join(dir, SECRET_FILE))
-  return text === undefined ? undefined : parseSecret(text, dir)
+  const read = await readJson(join(dir, SECRET_FILE))
+  return read && parseSecret('json' in read ? JSON.stringify(read.json) : '', dir)
 }
 
-/** Renames a damaged secret file instead of overwriting it, so that it can still be repaired. */
+/** Call this once there is a secret to save in its place. */
 export const backUpDamagedSecret = async (dir = STATE_DIR): Promise<void> => {
   const path = join(dir, SECRET_FILE)
-  await rename(path, `${path}.damaged`).catch((error: NodeJS.ErrnoException) => {
-    if (error.code !== 'ENOENT') throw error
-  })
+  if (await readJson(path)) await setAside(path, 'it holds no valid secret')
 }
 
 export const saveSecret = async (saved: SavedSecret, dir = STATE_DIR): Promise<void> => {

@@ -10,6 +10,7 @@ import {
   readSecret,
   saveSecret,
 } from '../../../src/cluster/secret/secret-file.ts'
+import { listDamagedFiles } from '../../../src/lib/state-file.ts'
 
 describe('the secret file', () => {
   let dir: string
@@ -50,6 +51,9 @@ describe('the secret file', () => {
     await backUpDamagedSecret(dir)
     await backUpDamagedSecret(dir)
     assert.equal(await readSecret(dir), undefined)
-    assert.equal(await readFile(join(dir, 'secret.json.damaged'), 'utf8'), 'half a sec')
+    const copies = await listDamagedFiles(dir)
+    assert.deepEqual(await Promise.all(copies.map(({ copy }) => readFile(copy, 'utf8'))), [
+      'half a sec',
+    ])
   })
 })
