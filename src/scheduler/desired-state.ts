@@ -21,6 +21,7 @@ import {
 import { canRollBack, withNetworks } from './addresses/plan-edits.ts'
 import { putRecord, readVersionVector, serviceCodec } from './codec.ts'
 import { checkDataLoss } from './data-locality.ts'
+import { isServingFirstVersion } from './held-update.ts'
 import { bindRuns } from './jobs/bind-runs.ts'
 import { resolveSpec, type UpdateOptions } from './recreate.ts'
 import { type FileContent, type RefreshedFiles, refreshFiles } from './refresh-files.ts'
@@ -224,7 +225,8 @@ const planUpdate = (
   }
 
   // An update during a rollout falls back to the version that was stable before both.
-  const rollbackTarget = current.converged ? current.spec : current.rollbackTarget
+  const isStable = current.converged || isServingFirstVersion(serviceKey, next.spec, view)
+  const rollbackTarget = isStable ? current.spec : current.rollbackTarget
   if (!rollbackTarget || !keepsVersions) return next
   if (rollbackTarget.version === next.spec.version) return { ...next, converged: true }
   return { ...next, rollbackTarget, rollbackHome: current.rollbackHome ?? current.home }

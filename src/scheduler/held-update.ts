@@ -1,10 +1,11 @@
 // An update whose dependencies are not met is held: no replica has begun the new version, and the
 // wait may be long. Until it ends, hosts run the last stable version, so that its replicas are
 // restarted and fail over as if no update had been requested.
+import type { ServiceSpec } from '../spec/service/service-spec.ts'
 import type { LocalReplicas } from './claims.ts'
 import type { DependencyChecker } from './dependencies.ts'
 import { checkConstraints } from './filters.ts'
-import type { Slot } from './slots.ts'
+import { isUpToDate, type Slot } from './slots.ts'
 import type { ServiceRecord } from './state.ts'
 import type { ClusterView } from './view.ts'
 
@@ -55,3 +56,17 @@ export const canRunStable = (
     checkConstraints(stable, self, state) === undefined
   )
 }
+
+/** It counts as stable for an update to `next`: one replica without a host keeps it from converging. */
+export const isServingFirstVersion = (
+  serviceKey: string,
+  next: ServiceSpec,
+  { slots }: ClusterView,
+): boolean =>
+  slots.some(
+    (slot) =>
+      slot.serviceKey === serviceKey &&
+      slot.service.rollbackTarget === undefined &&
+      slot.service.spec.version !== next.version &&
+      isUpToDate(slot),
+  )

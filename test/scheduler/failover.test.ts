@@ -105,17 +105,21 @@ describe('a replica whose host dies during a release', () => {
 })
 
 describe('a service that has served fails over', () => {
-  test('although some of its replicas never had a host, and its job runs again', () => {
-    const web = afterJob({ replicas: 3, placement: placed({ memory: 6e8 }).placement })
-    const sim = createSimulation(3)
-    sim.host('h3').memory = 0
-    sim.up('h1', { migrate: job('job', { placement: onlyOn('h3') }), web })
-    sim.run(8_000)
-    sim.up('h1', { migrate: job('slow', { placement: onlyOn('h3') }), web })
-    sim.run(3_000)
-    Object.assign(sim.host('h3'), { memory: 1e9, wakeAt: 0 })
-    killWeb(sim)
-    assert.equal(sim.where('web').length, 2)
+  test('although some of its replicas never had a host, and the next up waits for its job', () => {
+    for (const version of [OLD, NEW]) {
+      const web = afterJob({ replicas: 3, placement: placed({ memory: 6e8 }).placement })
+      const sim = createSimulation(3)
+      sim.host('h3').memory = 0
+      sim.up('h1', { migrate: job('job', { placement: onlyOn('h3') }), web })
+      sim.run(8_000)
+      sim.up('h1', { migrate: job('slow', { placement: onlyOn('h3') }), web: { ...web, version } })
+      sim.run(3_000)
+      sim.host(sim.where('web/1')[0] ?? '').kill()
+      sim.run(FAILOVER_MS)
+      Object.assign(sim.host('h3'), { memory: 1e9, wakeAt: 0 })
+      sim.run(5_000)
+      assert.deepEqual([webVersions(sim), sim.where('web').length], [[OLD, OLD], 2])
+    }
   })
 
   test('although a dependency has failed since', () => {

@@ -47,9 +47,12 @@ export const hostRm = defineCommand<{ name: string; yes?: boolean }>({
     // A stopped replica, or one whose host has only just become unreachable, may have data and not
     // wait.
     const affected = waiting.join(', ') || (hosted.length > 0 && `services with data on ${name}`)
-    const consequence = affected
-      ? `${affected} will start elsewhere with empty volumes`
-      : `${name} will be removed; no service waits for its data`
+    const consequence = [
+      affected
+        ? `${affected} will start elsewhere with empty volumes`
+        : `${name} will be removed; no service waits for its data`,
+      ...(lost?.warnings ?? []).map((warning) => `note that ${warning}`),
+    ].join('; ')
     if (lost && !yes && !(await confirm(`${consequence}. Continue?`, context))) {
       throw new CliError('usage', consequence, {
         hint: `to confirm: serfnode host rm ${name} --yes`,
