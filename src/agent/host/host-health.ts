@@ -52,11 +52,11 @@ export const openHostHealth = async (options: HostHealthOptions) => {
     const [observed, outage, diskWarnings] = [options.observed(), engine.outage(), disks.warnings()]
     const facts = diskWarnings.length > 0 ? { diskWarnings } : {}
     if (!outage) return { facts, replicas: observed }
-    const { reason, isLasting } = outage
-    const silent = observed ? findSilentKeys(observed, outage.silent) : []
+    const { reason, isLasting, verdicts } = outage
+    const silent = observed ? findSilentKeys(observed, verdicts) : []
     return {
       facts: { ...facts, engineFault: { reason, isLasting, silent } },
-      replicas: observed && duringOutage(observed, outage.silent),
+      replicas: observed && duringOutage(observed, verdicts),
     }
   }
 

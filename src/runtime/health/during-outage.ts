@@ -2,29 +2,32 @@
 import type { ContainerEndpoint } from '../../network/topology/topology.ts'
 import type { ObservedReplica, ObservedReplicas } from '../replicas/observed-replicas.ts'
 import { replicaKey } from '../replicas/rollout.ts'
+import type { ProbeVerdicts } from './replica-probes.ts'
 
-/** `silent`: the ids of the replicas that no longer answer. */
+const UNCONFIRMED = 'may have ended: its engine does not answer, and it has no port to check'
+
 export const duringOutage = (
   observed: ObservedReplicas,
-  silent: ReadonlySet<string>,
+  verdicts: ProbeVerdicts,
 ): ObservedReplicas => ({
   ...observed,
   replicas: new Map(
     [...observed.replicas].map(([id, replica]) => {
       const excused = withoutHostFault(replica)
-      return [id, silent.has(id) ? toSilent(excused) : excused]
+      if (verdicts.get(id) === 'silent') return [id, toSilent(excused)]
+      return [id, verdicts.get(id) ? excused : toUnconfirmed(excused)]
     }),
   ),
-  endpoints: observed.endpoints.map((endpoint) => demote(endpoint, silent.has(endpoint.id))),
+  endpoints: observed.endpoints.map((endpoint) => demote(endpoint, verdicts.get(endpoint.id) === 'silent')),
 })
 
 /** The keys of the replicas of which no running container answers. */
 export const findSilentKeys = (
   { rollout, replicas }: ObservedReplicas,
-  silent: ReadonlySet<string>,
+  verdicts: ProbeVerdicts,
 ): string[] => {
   const running = rollout.replicas.filter(({ id }) => replicas.get(id)?.container?.State.Running)
-  const answering = new Set(running.filter(({ id }) => !silent.has(id)).map(replicaKey))
+  const answering = new Set(running.filter(({ id }) => verdicts.get(id) !== 'silent').map(replicaKey))
   return [...new Set(running.map(replicaKey))].filter((key) => !answering.has(key))
 }
 
@@ -32,6 +35,12 @@ export const findSilentKeys = (
 const withoutHostFault = (replica: ObservedReplica): ObservedReplica => {
   const { failure: _, hostFault, ...rest } = replica
   return hostFault ? rest : replica
+}
+
+const toUnconfirmed = (replica: ObservedReplica): ObservedReplica => {
+  const { status, isReady } = replica
+  if (status.state !== 'running' || !isReady) return replica
+  return { ...replica, status: { ...status, warnings: [...status.warnings, UNCONFIRMED] } }
 }
 
 const toSilent = ({ container, ...replica }: ObservedReplica): ObservedReplica => {

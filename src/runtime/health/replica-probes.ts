@@ -19,6 +19,11 @@ export type ProbeTarget = {
   isDeclared: boolean
 }
 
+type ProbeVerdict = 'answers' | 'silent'
+
+/** By replica id. A replica has none if its ports do not tell whether it lives. */
+export type ProbeVerdicts = ReadonlyMap<string, ProbeVerdict | undefined>
+
 const MAX_ADDRESSES = 16
 const SILENT_AFTER_MISSES = 3
 /** A program that has not opened its image's ports by this age is not going to. */
@@ -70,9 +75,10 @@ export const createReplicaProbes = (
     return !history || (!history.hasAnswered && history.probedAt < dueAt && clock() >= dueAt)
   }
 
-  const isSilent = ({ runKey, isDeclared }: ProbeTarget): boolean => {
+  const judge = ({ runKey, isDeclared }: ProbeTarget): ProbeVerdict | undefined => {
     const { hasAnswered = false, misses = 0 } = histories.get(runKey) ?? {}
-    return (isDeclared || hasAnswered) && misses >= SILENT_AFTER_MISSES
+    if (!isDeclared && !hasAnswered) return undefined
+    return misses >= SILENT_AFTER_MISSES ? 'silent' : 'answers'
   }
 
   return {
@@ -84,10 +90,10 @@ export const createReplicaProbes = (
       }
       await Promise.all(targets.filter(needsBaseline).map((target) => probe(target, false)))
     },
-    /** During an outage: probes each target once, and resolves to the ids of the silent replicas. */
-    findSilent: async (targets: readonly ProbeTarget[]): Promise<string[]> => {
+    /** During an outage: probes each target once. */
+    check: async (targets: readonly ProbeTarget[]): Promise<ProbeVerdicts> => {
       await Promise.all(targets.map((target) => probe(target, true)))
-      return targets.filter(isSilent).map(({ replicaId }) => replicaId)
+      return new Map(targets.map((target) => [target.replicaId, judge(target)]))
     },
   }
 }

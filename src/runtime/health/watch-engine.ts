@@ -1,4 +1,5 @@
 // Probes a host's engine, and during an outage its replicas.
+import { isDeepStrictEqual } from 'node:util'
 import { createWaker } from '../../lib/async.ts'
 import { describeError } from '../../lib/errors.ts'
 import type { Logger } from '../../lib/log.ts'
@@ -10,14 +11,13 @@ import {
   recordObservation,
   recordProbe,
 } from './engine-health.ts'
-import { createReplicaProbes, type ProbeTarget } from './replica-probes.ts'
+import { createReplicaProbes, type ProbeTarget, type ProbeVerdicts } from './replica-probes.ts'
 
 export type EngineOutage = {
   /** The first error. */
   reason: string
   isLasting: boolean
-  /** The ids of the replicas that no longer answer. */
-  silent: ReadonlySet<string>
+  verdicts: ProbeVerdicts
 }
 
 type WatchEngineOptions = {
@@ -49,7 +49,7 @@ export const watchEngine = (options: WatchEngineOptions) => {
     const isSame = next.outage === health.outage
     health = next
     if (isSame) return
-    outage = next.outage && { reason: next.outage.error, isLasting: false, silent: new Set() }
+    outage = next.outage && { reason: next.outage.error, isLasting: false, verdicts: new Map() }
     if (outage) log.warn({ error: outage.reason }, 'the Docker engine does not answer')
     else log.info({}, 'the Docker engine answers again')
     outageBegan.now()
@@ -73,10 +73,10 @@ export const watchEngine = (options: WatchEngineOptions) => {
   const probeReplicas = async (current: EngineOutage): Promise<void> => {
     const isLasting = isOutageLasting(health, performance.now())
     // One that is not ready may still be starting.
-    const silent = await replicas.findSilent(targets().filter((each) => each.isReady || isLasting))
-    const isSame = isLasting === current.isLasting && `${silent}` === `${[...current.silent]}`
-    if (outage !== current || isSame) return
-    outage = { ...current, isLasting, silent: new Set(silent) }
+    const verdicts = await replicas.check(targets().filter((each) => each.isReady || isLasting))
+    const next = { ...current, isLasting, verdicts }
+    if (outage !== current || isDeepStrictEqual(next, current)) return
+    outage = next
     onChange()
   }
 

@@ -24,7 +24,7 @@ const observed = (
   const entries = Object.entries(specs)
   const { State, ...container } = inspected()
   const running = { ...State, Running: true, StartedAt: new Date(1_000).toISOString() }
-  const status = { state: 'running' } as TaskStatus
+  const status = { state: 'running', warnings: [] as string[] } as TaskStatus
   return {
     rollout: {
       replicas: entries.map(([id, spec]) => ({ ...parseReplicaId(id), id, spec, intent: 'run' })),
@@ -53,11 +53,13 @@ const probing = (specs: Record<string, ServiceSpec>) => {
   }
   const probes = createReplicaProbes(canConnect, () => host.clock)
   const silentAfter = async (rounds: number): Promise<string[]> => {
-    for (let round = 1; round < rounds; round++) await probes.findSilent(targets)
-    return probes.findSilent(targets)
+    for (let round = 1; round < rounds; round++) await probes.check(targets)
+    return [...(await probes.check(targets))].flatMap(([id, verdict]) => (verdict === 'silent' ? id : []))
   }
   return { host, silentAfter, learn: () => probes.learn(targets) }
 }
+
+const silent = (...ids: string[]) => new Map(ids.map((id) => [id, 'silent'] as const))
 
 const undeclared = spec({ listens: [], exposes: [80] })
 
@@ -88,7 +90,7 @@ describe('while the engine is out, a replica', () => {
 
   test('gets no connections if it is silent, and otherwise only as the last choice', () => {
     const before = observed({ 'shop/web/1': spec(), 'shop/web/2': spec() })
-    const after = duringOutage(before, new Set(['shop/web/1']))
+    const after = duringOutage(before, silent('shop/web/1'))
     assert.deepEqual(after.endpoints.map(({ state }) => state), ['reserved', 'running'])
     assert.deepEqual(
       [...toReplicaReports(after).values()].map(({ serves, status }) => [serves, status.state]),
@@ -96,15 +98,21 @@ describe('while the engine is out, a replica', () => {
     )
   })
 
+  test('has a warning if nothing confirms that it runs', () => {
+    const before = observed({ 'shop/web/1': spec(), 'shop/worker/1': spec({ listens: [] }) })
+    const { replicas } = duringOutage(before, new Map([['shop/web/1', 'answers']]))
+    assert.deepEqual([...replicas.values()].map(({ status }) => status.warnings.length), [0, 1])
+  })
+
   test('is not silent while the other container of its update answers', () => {
     const updating = observed({ 'shop/web/1/new': spec(), 'shop/web/1/old': spec() })
-    assert.deepEqual(findSilentKeys(updating, new Set(['shop/web/1/new'])), [])
-    assert.deepEqual(findSilentKeys(updating, new Set(updating.replicas.keys())), ['shop/web/1'])
+    assert.deepEqual(findSilentKeys(updating, silent('shop/web/1/new')), [])
+    assert.deepEqual(findSilentKeys(updating, silent(...updating.replicas.keys())), ['shop/web/1'])
   })
 
   test('reports no failure that the engine has caused', () => {
     const troubleOf = (changes: Partial<ObservedReplica>) =>
-      toReplicaReports(duringOutage(observed({ 'shop/web/1': spec() }, changes), new Set())).get('shop/web/1')?.trouble?.reason
+      toReplicaReports(duringOutage(observed({ 'shop/web/1': spec() }, changes), silent())).get('shop/web/1')?.trouble?.reason
     assert.equal(troubleOf({ failure: 'no answer', hostFault: 'engine' }), undefined)
     assert.equal(troubleOf({ failure: 'exited with code 1' }), 'exited with code 1')
   })
