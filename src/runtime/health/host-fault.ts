@@ -12,6 +12,7 @@ const PATTERNS: readonly (readonly [RegExp, HostFault])[] = [
   [/cannot allocate memory|out of memory/i, 'memory'],
   [/too many open files|resource temporarily unavailable|pthread_create failed/i, 'resources'],
   [/could not select device driver|unknown (or invalid )?runtime|range of CPUs is/i, 'resources'],
+  [/^could not get image /, 'image'],
   [/^the router of its host is not ready/, 'network'],
   [/no answer within \d+ ms|closed the connection|nothing listens there|no such socket/, 'engine'],
 ]
