@@ -2,6 +2,7 @@
 
 import { UNREACHABLE } from '../cluster/catalog/display-state.ts'
 import { hasAnnouncedLeave } from '../scheduler/departed-hosts.ts'
+import { isDegraded } from '../scheduler/health/host-health.ts'
 import { isDown } from '../scheduler/liveness.ts'
 import { groupByService, isOwnerUp, type Slot } from '../scheduler/slots.ts'
 import { hostName, type ServiceRecord } from '../scheduler/state.ts'
@@ -56,6 +57,7 @@ const describeHost = (id: string, { state, liveness }: ClusterView): Description
     return hasAnnouncedLeave(state, id) ? ['off', 'has left'] : ['down', `is ${UNREACHABLE}`]
   }
   if (liveness.get(id) !== 'up') return undefined
+  if (isDegraded(state, id)) return ['down', 'is degraded: its Docker engine does not answer']
   return state.hostSpecs.get(id)?.isDrained ? ['off', 'is drained'] : ['ok', 'is up']
 }
 

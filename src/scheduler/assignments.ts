@@ -16,13 +16,12 @@ import {
   type Claimant,
   groupByService,
   isAtRest,
-  isOwnerUp,
   isStopped,
   isUpToDate,
   type Slot,
 } from './slots.ts'
 import { type ServiceRecord, siblingServiceKey, splitServiceKey } from './state.ts'
-import { type ClusterView, servicesWithClaims } from './view.ts'
+import { type ClusterView, isWorking, servicesWithClaims } from './view.ts'
 import { withRequiredVolumes } from './volumes/lost-volumes.ts'
 
 type AssignmentContext = { view: ClusterView; dependencies: DependencyChecker; local: LocalRuns }
@@ -139,14 +138,14 @@ const isMovingAway = ({ blocked }: Slot, { evictionReason }: Claimant): boolean 
 
 /**
  * The highest replica number that this host may update: that of the first outdated replica whose
- * host is up. It is 0 if that is another host's replica of a global service.
+ * host works. It is 0 if that is another host's replica of a global service.
  */
-const findRolloutTurn = (slots: readonly Slot[], { self, liveness }: ClusterView) => {
+const findRolloutTurn = (slots: readonly Slot[], view: ClusterView) => {
   const outdated = slots.find(
-    (slot) => !isUpToDate(slot) && !isStopped(slot) && isOwnerUp(slot, liveness),
+    (slot) => !isUpToDate(slot) && !isStopped(slot) && isWorking(view, slot.owner?.host),
   )
   if (!outdated) return undefined
-  return (outdated.globalHost ?? self) === self ? outdated.number : 0
+  return (outdated.globalHost ?? view.self) === view.self ? outdated.number : 0
 }
 
 const mayFailOverHere = (service: ServiceRecord, { self, state }: ClusterView): boolean =>

@@ -13,6 +13,13 @@ import {
   type PlacementUnit,
   placeGroup,
 } from './groups/place-group.ts'
+import { isDegraded, isLowOnDisk } from './health/host-health.ts'
+import { checkRejection, isRejected } from './health/rejections.ts'
+import {
+  describeEngineWait,
+  explainEngineWait,
+  hasLastingFault,
+} from './health/stalled-replicas.ts'
 import { isDown, type LivenessMap, quorumMargin } from './liveness.ts'
 import {
   computeLoads,
@@ -52,10 +59,23 @@ export const placeReplicas = (state: ClusterState, liveness: LivenessMap): Slot[
     else for (const slot of members) placeSingle(slot, context)
   }
   for (const slot of slots) {
+    keepIfRejectedEverywhere(slot)
+    const engineWait = slot.blocked === undefined && explainEngineWait(slot, context)
+    if (engineWait) slot.blocked = engineWait
     const loss = explainLostVolumes(slot, state, liveness)
     if (loss !== undefined) Object.assign(slot, { blocked: loss, lacksVolume: true })
   }
   return slots
+}
+
+/** The last host that could try keeps the replica, and its failure is then the service's. */
+const keepIfRejectedEverywhere = (slot: Slot): void => {
+  const { owner, blocked } = slot
+  if (!owner || blocked === undefined || !isRejected(owner)) return
+  const kept = { host: owner.host, claim: owner.claim }
+  slot.owner = kept
+  slot.claimants = slot.claimants.map((claimant) => (claimant === owner ? kept : claimant))
+  delete slot.blocked
 }
 
 const placeSingle = (slot: Slot, context: PlacementContext): void => {
@@ -76,7 +96,7 @@ const chooseHost = (unit: PlacementUnit, context: PlacementContext): HostChoice 
   }
 
   const candidates = findCandidates(slot, dataHosts, state)
-  const eligible = candidates.filter((hostId) => checkHost(unit, hostId, context) === undefined)
+  const eligible = findEligible(unit, candidates, context)
   if (eligible.length === 0) return { blocked: explainNoHost(unit, candidates, dataHosts, context) }
 
   const volumeHome = findVolumeHome(members, candidates, state)
@@ -88,11 +108,33 @@ const chooseHost = (unit: PlacementUnit, context: PlacementContext): HostChoice 
   const preferred = volumeHome ?? currentHost ?? findMoveDestination(slot, state)
   const finalists = preferred && eligible.includes(preferred) ? [preferred] : eligible
   const available = finalists.filter((hostId) => acceptsReplicas(hostId, context))
-  const [best, runnerUp] = rankHosts(available, slot, loads)
-  if (!best) return {}
+  const [best, runnerUp] = rankHosts(available, slot, loads, (id) => isLowOnDisk(state, id))
+  if (!best) return awaitHosts(finalists, context)
 
   const rule = explainChoice(slot, { best, runnerUp, dataHosts, volumeHome, preferred })
   return { target: { host: best.hostId, reason: `${explainMove(slot, state)}${rule}` } }
+}
+
+/** A host that has rejected the service is the last resort of a replica that has no host at all. */
+const findEligible = (
+  unit: PlacementUnit,
+  candidates: readonly string[],
+  context: PlacementContext,
+): string[] => {
+  const fitting = candidates.filter((hostId) => checkHost(unit, hostId, context) === undefined)
+  const untried = fitting.filter((hostId) => !checkUnitRejections(unit, hostId, context.state))
+  const hasUntried = untried.some((hostId) => !isDegraded(context.state, hostId))
+  return hasUntried || unit.movable.some(({ owner }) => owner) ? untried : fitting
+}
+
+const checkUnitRejections = ({ movable }: PlacementUnit, hostId: string, state: ClusterState) =>
+  movable.map((slot) => checkRejection(slot, hostId, state)).find(Boolean)
+
+/** A host that is suspect or syncing is soon up or down, but a degraded one may stay so. */
+const awaitHosts = (hostIds: readonly string[], context: PlacementContext): HostChoice => {
+  const [first] = hostIds
+  const isHopeless = first !== undefined && hostIds.every((id) => hasLastingFault(id, context))
+  return isHopeless ? { blocked: describeEngineWait(first, context) } : {}
 }
 
 const needsHost = ({ owner, run }: Slot, liveness: LivenessMap): boolean =>
@@ -148,7 +190,7 @@ const findMoveDestination = ({ key, owner, group }: Slot, state: ClusterState) =
   owner && !group ? state.moves.get(key)?.to : undefined
 
 const acceptsReplicas = (hostId: string, { state, liveness }: PlacementContext): boolean =>
-  liveness.get(hostId) === 'up' && !state.hosts.get(hostId)?.isSyncing
+  liveness.get(hostId) === 'up' && !state.hosts.get(hostId)?.isSyncing && !isDegraded(state, hostId)
 
 const explainScatteredData = (dataParts: readonly string[][], state: ClusterState): string => {
   const names = [...new Set(dataParts.flat())].map((hostId) => hostName(state, hostId))
@@ -164,7 +206,10 @@ const explainNoHost = (
   const name = (hostId: string): string => hostName(context.state, hostId)
   const rejections = candidates
     .slice(0, MAX_LISTED_REJECTIONS)
-    .map((hostId) => `${name(hostId)} ${checkHost(unit, hostId, context)}`)
+    .map(
+      (hostId) =>
+        `${name(hostId)} ${checkHost(unit, hostId, context) ?? checkUnitRejections(unit, hostId, context.state)}`,
+    )
     .join(', ')
   return dataHosts.length === 0
     ? `no host fits: ${rejections}`
@@ -197,7 +242,10 @@ const explainChoice = ({ globalHost, service, group }: Slot, facts: ChoiceFacts)
 /** Why the replica left its former host, as a prefix for the reason. Empty for a new replica. */
 const explainMove = ({ owner, claimants }: Slot, state: ClusterState): string => {
   const former = owner ?? claimants.find(({ claim }) => claim.phase !== 'releasing')
-  if (!former) return ''
+  if (!former) {
+    const degraded = claimants.find(({ host }) => isDegraded(state, host))
+    return degraded ? `the Docker engine of ${hostName(state, degraded.host)} did not answer; ` : ''
+  }
   const absence = hasAnnouncedLeave(state, former.host) ? 'had left' : 'was unreachable'
   const cause = owner?.evictionReason?.replace(/^is /, 'was ') ?? absence
   return `${hostName(state, former.host)} ${cause}; `

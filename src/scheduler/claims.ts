@@ -2,10 +2,11 @@
 // lists the transitions in the order in which they apply. docs/internals/scheduler.md has a diagram.
 
 import type { ReplicaReport } from '../runtime/replicas/replica-report.ts'
-import { updateOrder } from '../spec/service/service-spec.ts'
 import { isFinalState } from '../spec/task/status.ts'
 import { isBoundByQuorum, isHeldByData } from './groups/namespace-groups.ts'
-import { isDown, type LivenessMap, quorumMargin } from './liveness.ts'
+import { findAbandonedReplicas } from './health/abandon-replicas.ts'
+import { mayOverlap, mayStillRun } from './health/stalled-replicas.ts'
+import { type LivenessMap, quorumMargin } from './liveness.ts'
 import { type Claimant, isAtRest, type Slot } from './slots.ts'
 import {
   type Claim,
@@ -47,6 +48,7 @@ type ClaimEnvironment = {
 
 type ClaimContext = ClaimEnvironment & {
   self: string
+  state: ClusterState
   liveness: LivenessMap
   isSyncing: boolean
   quorumMargin: number
@@ -58,6 +60,7 @@ export const advanceClaims = (view: ClusterView, environment: ClaimEnvironment):
   const context: ClaimContext = {
     ...environment,
     self,
+    state,
     liveness,
     isSyncing: isSyncing(view),
     quorumMargin: quorumMargin(liveness),
@@ -67,8 +70,9 @@ export const advanceClaims = (view: ClusterView, environment: ClaimEnvironment):
   for (const [key, claim] of Object.entries(state.hosts.get(self)?.claims ?? {})) {
     claims[key] = releaseClaim(claim)
   }
+  const abandoned = findAbandonedReplicas(view)
   for (const slot of slots) {
-    const claim = nextClaim(slot, context)
+    const claim = abandoned.has(slot.key) ? undefined : nextClaim(slot, context)
     if (claim) claims[slot.key] = claim
   }
   return claims
@@ -152,8 +156,8 @@ const canResume = (slot: Slot, claim: Claim, context: ClaimContext): boolean =>
 const isUncontested = ({ key, globalHost }: Slot, context: ClaimContext): boolean =>
   globalHost !== undefined || context.liveness.size === 1 || context.hasSettled(key)
 
-const hasNoOtherContainer = ({ claimants }: Slot, { self, liveness }: ClaimContext): boolean =>
-  claimants.every(({ host }) => host === self || isDown(liveness.get(host)))
+const hasNoOtherContainer = (slot: Slot, context: ClaimContext): boolean =>
+  slot.claimants.every((other) => other.host === context.self || !mayStillRun(slot, other, context))
 
 /** The replica never fails over to another host. */
 const isPinned = (slot: Slot): boolean =>
@@ -161,10 +165,6 @@ const isPinned = (slot: Slot): boolean =>
 
 const isQuorumGuarded = (slot: Slot, claim: Claim): boolean =>
   isBoundByQuorum(slot) && !isPinned(slot) && !isAtRest(claim, slot.service)
-
-/** The replica may run on two hosts while it moves. */
-const mayOverlap = (slot: Slot): boolean =>
-  !isBoundByQuorum(slot) && updateOrder(slot.service.spec) === 'start-first'
 
 /** Later than every known claim on the slot, whatever the other hosts' clocks say. */
 const nextClaimTime = ({ claimants }: Slot, { clock }: ClaimContext): number =>

@@ -3,17 +3,11 @@
 import { isJob, type ServiceDependency } from '../spec/service/service-spec.ts'
 import { isFinalState } from '../spec/task/status.ts'
 import { findObstacle, type Obstacle } from './dependency-obstacles.ts'
+import { isDegraded } from './health/host-health.ts'
 import { isDown, type LivenessMap } from './liveness.ts'
-import {
-  currentReport,
-  groupByService,
-  isOwnerUp,
-  isUpToDate,
-  type Slot,
-  trustedReport,
-} from './slots.ts'
+import { currentReport, groupByService, isUpToDate, type Slot, trustedReport } from './slots.ts'
 import { type Claim, type ServiceRecord, serviceRevision, siblingServiceKey } from './state.ts'
-import type { ClusterView } from './view.ts'
+import { type ClusterView, isWorking } from './view.ts'
 
 export type DependencyCheck = ServiceDependency & {
   /** The replicas that must not start: all, or those that a user starts again. */
@@ -76,7 +70,7 @@ export const createDependencyChecker = (view: ClusterView): DependencyChecker =>
     const missing = slots.filter((slot) => !isMetFor(dependent, slot, need, liveness))
     if (missing.length === 0) return need
     const isProven = hasRunBefore(dependent, slotsByService.get(serviceKey) ?? [])
-    const blocks = isProven ? findBlockedReplicas(need, slots, liveness) : 'all'
+    const blocks = isProven ? findBlockedReplicas(need, slots, view) : 'all'
     const isOptional = need.required === false
     if (!blocks && !isOptional) return need
     const obstacle =
@@ -98,7 +92,7 @@ export const createDependencyChecker = (view: ClusterView): DependencyChecker =>
   const unmet = (slot: Slot): DependencyCheck[] =>
     checkAll(slot.serviceKey, slot.service)
       .filter(({ blocks }) => blocks === 'all' || (blocks === 'resumed' && mayBeResumed(slot)))
-      .filter(({ obstacle }) => !(obstacle && isFailingOver(slot, liveness)))
+      .filter(({ obstacle }) => !(obstacle && isFailingOver(slot, view)))
 
   return {
     unmet,
@@ -137,21 +131,25 @@ const hasServed = ({ phase, revision, report }: Claim, service: ServiceRecord): 
   report?.version === service.spec.version &&
   report.isReady
 
-/** It served on a host that is now down, so it does not wait for what only a user can repair. */
-const isFailingOver = ({ claimants, service, run }: Slot, liveness: LivenessMap): boolean =>
+/** It served on a host that is now down or degraded, so it does not wait for what only a user can repair. */
+const isFailingOver = ({ claimants, service, run }: Slot, view: ClusterView): boolean =>
   !run &&
-  claimants.some(({ host, claim }) => isDown(liveness.get(host)) && hasServed(claim, service))
+  claimants.some(({ host, claim }) =>
+    isDegraded(view.state, host)
+      ? claim.report?.version === service.spec.version && claim.report.hasRun
+      : isDown(view.liveness.get(host)) && hasServed(claim, service),
+  )
 
 /** A version that has run before fails over without a later run of its job, and without lost hosts. */
 const findBlockedReplicas = (
   { condition }: ServiceDependency,
   slots: readonly Slot[],
-  liveness: LivenessMap,
+  view: ClusterView,
 ): DependencyCheck['blocks'] => {
   if (slots.some(({ run }) => run)) return 'resumed'
   const canDoWithout =
     slots.some((slot) => meetsCondition(slot, condition)) ||
-    slots.every((slot) => isLost(slot, liveness))
+    slots.every((slot) => isLost(slot, view))
   return canDoWithout ? undefined : 'all'
 }
 
@@ -180,5 +178,5 @@ const mayBeResumed = (slot: Slot): boolean => {
 
 const hasStarted = (slot: Slot): boolean => meetsCondition(slot, 'service_started')
 
-const isLost = (slot: Slot, liveness: LivenessMap): boolean =>
-  slot.owner && !slot.lacksVolume ? !isOwnerUp(slot, liveness) : slot.blocked !== undefined
+const isLost = (slot: Slot, view: ClusterView): boolean =>
+  slot.owner && !slot.lacksVolume ? !isWorking(view, slot.owner.host) : slot.blocked !== undefined

@@ -3,7 +3,7 @@ import type { ReplicaReport } from '../runtime/replicas/replica-report.ts'
 import type { ServiceDependency } from '../spec/service/service-spec.ts'
 import { DRAINED } from './filters.ts'
 import type { RunState } from './jobs/run-status.ts'
-import { currentReport, type Slot } from './slots.ts'
+import { currentFailure, currentReport, type Slot } from './slots.ts'
 
 /** Each text follows the name of the dependency, which is also the argument. */
 const OBSTACLES = {
@@ -41,8 +41,7 @@ export const findObstacle = (slot: Slot, dependency: ServiceDependency): Obstacl
   if (run && RUN_OBSTACLES[run.state]) return RUN_OBSTACLES[run.state]
   if (blocked !== undefined && owner?.evictionReason !== DRAINED) return 'unplaced'
   // An update that fails is rolled back, and the dependent then waits for the old version.
-  const hasFailed = owner?.claim.report?.trouble?.version === service.spec.version
-  if (hasFailed) return service.rollbackTarget ? undefined : 'failed'
+  if (currentFailure(slot)) return service.rollbackTarget ? undefined : 'failed'
   const report = currentReport(slot)
   return report && findReportedObstacle(report, slot, dependency)
 }

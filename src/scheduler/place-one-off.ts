@@ -6,6 +6,7 @@ import { locateData } from './data-locality.ts'
 import { describeAbsence } from './departed-hosts.ts'
 import { SchedulerError } from './desired-state.ts'
 import { checkConstraints } from './filters.ts'
+import { isDegraded } from './health/host-health.ts'
 import { type ClusterState, hostName, type ServiceVersion, siblingServiceKey } from './state.ts'
 import type { ClusterView } from './view.ts'
 import { describeLoss, findVolumes } from './volumes/lost-volumes.ts'
@@ -28,6 +29,7 @@ export const placeOneOff = (view: ClusterView, request: OneOffRequest): string =
   const filterState = dataHosts || ownerHost ? withoutDrains(state) : state
   const reject = (hostId: string): string | undefined => {
     if (view.liveness.get(hostId) !== 'up') return describeAbsence(state, hostId)
+    if (isDegraded(state, hostId)) return 'is degraded'
     if (ownerHost && hostId !== ownerHost.id) return `does not run ${ownerHost.service}`
     if (request.usesLocalPath && hostId !== self) return 'lacks the path that --volume mounts'
     return checkConstraints(service, hostId, filterState)

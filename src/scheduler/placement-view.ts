@@ -8,6 +8,8 @@ import { hasAnnouncedLeave } from './departed-hosts.ts'
 import { createDependencyChecker } from './dependencies.ts'
 import { describeUnattendedHost } from './fencing.ts'
 import { checkGroupConstraints } from './groups/namespace-groups.ts'
+import { isDegraded, listHealthWarnings } from './health/host-health.ts'
+import { checkRejection } from './health/rejections.ts'
 import { explainHeldByData } from './held-by-data.ts'
 import { isRemovedHost, REMOVED_HOST_MESSAGE } from './host-removal.ts'
 import type { RunState, RunStatus } from './jobs/run-status.ts'
@@ -16,7 +18,7 @@ import { type DetailsContext, type ReplicaDetails, toReplicaDetails } from './re
 import type { ServiceView } from './service-view.ts'
 import { type Slot, trustedReport } from './slots.ts'
 import { type ClusterState, type HostRecord, splitServiceKey } from './state.ts'
-import type { ClusterView } from './view.ts'
+import { type ClusterView, isWorking } from './view.ts'
 import { toVolumeViews, type VolumeView } from './volumes/lost-volumes.ts'
 
 export type HostView = {
@@ -24,8 +26,11 @@ export type HostView = {
   name: string
   /** The member name of the host's node. */
   member: string
-  /** `missing`: unreachable, but not yet for long enough that other hosts take over. */
-  state: 'up' | 'starting' | 'drained' | 'missing' | 'gone'
+  /**
+   * `degraded`: its node works, but its engine does not answer. `missing`: unreachable, but not yet
+   * for long enough that other hosts take over.
+   */
+  state: 'up' | 'starting' | 'degraded' | 'drained' | 'missing' | 'gone'
   /** It is missing or gone because it has run `serfnode leave`. */
   left?: true
   labels: Readonly<Record<string, string>>
@@ -133,7 +138,8 @@ const findWarnings = (id: string, host: HostRecord, { state, liveness }: Cluster
   return liveness.get(id) === 'up' ? listWarnings(host) : []
 }
 
-const listWarnings = ({ ports, network, warnings = [] }: HostRecord): string[] => [
+const listWarnings = ({ ports, network, warnings = [], ...health }: HostRecord): string[] => [
+  ...listHealthWarnings(health),
   ...warnings,
   ...Object.entries(ports).flatMap(([project, { error }]) =>
     error === undefined ? [] : `the ports of ${project} are not open: ${error}`,
@@ -144,6 +150,7 @@ const listWarnings = ({ ports, network, warnings = [] }: HostRecord): string[] =
 const toHostState = (id: string, host: HostRecord, view: ClusterView): HostView['state'] => {
   const liveness = view.liveness.get(id)
   if (liveness !== 'up') return isDown(liveness) ? 'gone' : 'missing'
+  if (isDegraded(view.state, id)) return 'degraded'
   if (view.state.hostSpecs.get(id)?.isDrained) return 'drained'
   return host.isSyncing ? 'starting' : 'up'
 }
@@ -158,7 +165,7 @@ const toReplicaView = (slot: Slot, context: DetailsContext): ReplicaView => {
   const report = target ? undefined : trustedReport(slot, liveness)
   const unfit = findUnfitHosts(slot, state)
   const stuck = slot.blocked ?? explainHeldByData(slot, state)
-  const isHandover = claimants.filter(({ host }) => liveness.get(host) === 'up').length > 1
+  const isHandover = claimants.filter(({ host }) => isWorking({ state, liveness }, host)).length > 1
   const isPlaced = owner?.claim.phase === 'active' && owner.evictionReason === undefined
   return {
     project,
@@ -196,7 +203,7 @@ const describeLocation = ({
 const findUnfitHosts = (slot: Slot, state: ClusterState): Record<string, string> => {
   const unfit: Record<string, string> = {}
   for (const id of state.hosts.keys()) {
-    const reason = checkGroupConstraints(slot, id, state)
+    const reason = checkGroupConstraints(slot, id, state) ?? checkRejection(slot, id, state)
     if (reason !== undefined) unfit[id] = reason
   }
   return unfit

@@ -3,10 +3,10 @@
 import type { SharedHookRole } from '../runtime/reconciler/task.ts'
 import type { ReplicaReport } from '../runtime/replicas/replica-report.ts'
 import { AWAITS_PRE_START, RUNS_PRE_START } from '../spec/service/hooks.ts'
-import { isOwnerUp, isStopped, type Slot } from './slots.ts'
-import type { ClusterView } from './view.ts'
+import { isStopped, type Slot } from './slots.ts'
+import { type ClusterView, isWorking } from './view.ts'
 
-type HookView = Pick<ClusterView, 'self' | 'liveness'>
+type HookView = Pick<ClusterView, 'self' | 'state' | 'liveness'>
 
 /** By number: what this host's replicas do when they start. `slots` are all of one service. */
 export const findSharedHookRoles = (
@@ -19,11 +19,8 @@ export const findSharedHookRoles = (
       .map((slot) => [slot.number, findRole(slot, slots, view)]),
   )
 
-const findRole = (
-  slot: Slot,
-  slots: readonly Slot[],
-  { self, liveness }: HookView,
-): SharedHookRole => {
+const findRole = (slot: Slot, slots: readonly Slot[], view: HookView): SharedHookRole => {
+  const { self, liveness } = view
   const reports = slots.flatMap((other) =>
     other.claimants.flatMap(({ host, claim: { report } }) => {
       const isOwn = other === slot && host === self
@@ -34,7 +31,9 @@ const findRole = (
   if (reports.some(hasPassedHooks)) return 'skip'
   if (reports.some((report) => isWaitingFor(report, RUNS_PRE_START))) return 'wait'
   const isAboutToStart = (other: Slot): boolean =>
-    other.owner ? isOwnerUp(other, liveness) && !isStopped(other) : other.blocked === undefined
+    other.owner
+      ? isWorking(view, other.owner.host) && !isStopped(other)
+      : other.blocked === undefined
   return slots.find((other) => other === slot || isAboutToStart(other)) === slot ? 'run' : 'wait'
 }
 

@@ -3,6 +3,8 @@
 import type { Table } from '../cluster/store/table.ts'
 import { moveCodec, putRecord } from './codec.ts'
 import { checkCapacity, checkConstraints } from './filters.ts'
+import { isDegraded, isLowOnDisk } from './health/host-health.ts'
+import { checkRejection } from './health/rejections.ts'
 import { bySpread, computeLoads, type HostLoads, type HostScore, scoreHost } from './scoring.ts'
 import { type Claimant, isAtRest, type Slot } from './slots.ts'
 import type { MoveRequest } from './state.ts'
@@ -64,6 +66,9 @@ const findLeastLoadedHost = (
     .filter(
       ([id, host]) =>
         liveness.get(id) === 'up' &&
+        !isDegraded(state, id) &&
+        !isLowOnDisk(state, id) &&
+        !checkRejection(slot, id, state) &&
         !checkConstraints(service, id, state) &&
         !checkCapacity({ serviceKey, service, host, load: loads.get(id) }),
     )

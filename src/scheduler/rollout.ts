@@ -5,7 +5,14 @@ import type { ReplicaFailure } from '../runtime/replicas/replica-report.ts'
 import { isJob } from '../spec/service/service-spec.ts'
 import { findGroupProgress } from './groups/group-rollout.ts'
 import { hasFailed } from './jobs/run-status.ts'
-import { groupByService, isStopped, isUpToDate, type Slot, type SlotsByService } from './slots.ts'
+import {
+  currentFailure,
+  groupByService,
+  isStopped,
+  isUpToDate,
+  type Slot,
+  type SlotsByService,
+} from './slots.ts'
 import {
   type ClusterState,
   type ServiceRecord,
@@ -87,10 +94,8 @@ const findFailedJob = (
   return job && { version: spec.version, reason: `dependency ${job.service} failed`, lines: [] }
 }
 
-export const findFailedReplica = ({ spec }: ServiceRecord, slots: readonly Slot[]) =>
-  slots
-    .map(({ owner }) => owner?.claim.report?.trouble)
-    .find((failure) => failure?.version === spec.version)
+export const findFailedReplica = (service: ServiceRecord, slots: readonly Slot[]) =>
+  slots.map(({ owner }) => currentFailure({ owner, service })).find(Boolean)
 
 const completeRollout = (service: ServiceRecord): ServiceRecord => {
   const { rollbackTarget, rollbackHome = service.home, ...rest } = service

@@ -24,6 +24,8 @@ import {
 } from './codec.ts'
 import { recordDataUse } from './data-locality.ts'
 import { createFencingTracker } from './fencing.ts'
+import { toPublishedRecord } from './health/host-health.ts'
+import { advanceRejections } from './health/rejections.ts'
 import { isRemovedHost, isRemovedMember, withoutCluster } from './host-removal.ts'
 import { advanceRunLogs } from './jobs/run-log.ts'
 import { withRunOutcomes } from './jobs/run-reports.ts'
@@ -78,6 +80,7 @@ export const createScheduler = ({ self, table, hasPeer }: SchedulerOptions) => {
   const savedClaims = lastState.hosts.get(self)?.claims ?? {}
   let dataUsedAt = lastState.hosts.get(self)?.dataUsedAt ?? {}
   let slices = lastState.hosts.get(self)?.slices ?? {}
+  let rejections = lastState.hosts.get(self)?.rejections ?? {}
   let lastClaims: Claims | undefined
 
   const publishNotice = (name: string, text: string, at: number): void =>
@@ -105,6 +108,8 @@ export const createScheduler = ({ self, table, hasPeer }: SchedulerOptions) => {
       claims: syncWithContainers(claims, { ...local, reports }, stored),
     }
     const state = { ...stored, hosts: new Map(stored.hosts).set(self, record) }
+    rejections = advanceRejections(rejections, record, state, clock)
+    if (Object.keys(rejections).length > 0) record.rejections = rejections
     const peers = members.filter((member) => !isRemovedMember(state, member))
     const presence = trackLiveness(state, peers, now)
     const { liveness, wakeAt } = trackFencing(state, presence.liveness, now)
@@ -208,7 +213,7 @@ export const createScheduler = ({ self, table, hasPeer }: SchedulerOptions) => {
   }
 
   const publishRecord = (record: HostRecord): void => {
-    const [key, encoded] = [hostCodec.key(self), hostCodec.encode(record)]
+    const [key, encoded] = [hostCodec.key(self), hostCodec.encode(toPublishedRecord(record))]
     if (!isDeepStrictEqual(table.get(key)?.value, encoded)) table.put(key, encoded)
   }
 

@@ -33,6 +33,7 @@ export const computeLoads = (slots: readonly Slot[]) => {
 /** Lower is better in every field. */
 export type HostScore = {
   hostId: string
+  isLowOnDisk?: boolean
   serviceReplicas: number
   totalReplicas: number
   /** A hash of replica and host: arbitrary, but the same on every host. */
@@ -54,13 +55,22 @@ export const bySpread = (a: HostScore, b: HostScore): number =>
   a.serviceReplicas - b.serviceReplicas || a.totalReplicas - b.totalReplicas
 
 /** Best host first. */
-export const rankHosts = (hostIds: readonly string[], slot: Slot, loads: HostLoads): HostScore[] =>
+export const rankHosts = (
+  hostIds: readonly string[],
+  slot: Slot,
+  loads: HostLoads,
+  isLowOnDisk: (hostId: string) => boolean,
+): HostScore[] =>
   hostIds
-    .map((hostId) => scoreHost(hostId, slot, loads))
-    .sort((a, b) => bySpread(a, b) || a.tieBreak - b.tieBreak)
+    .map((hostId) => ({ ...scoreHost(hostId, slot, loads), isLowOnDisk: isLowOnDisk(hostId) }))
+    .sort(
+      (a, b) =>
+        Number(a.isLowOnDisk) - Number(b.isLowOnDisk) || bySpread(a, b) || a.tieBreak - b.tieBreak,
+    )
 
 /** Names the criterion by which `best` beat `runnerUp`. */
 export const explainRanking = (best: HostScore, runnerUp: HostScore): string => {
+  if (runnerUp.isLowOnDisk && !best.isLowOnDisk) return 'the other hosts are low on disk space'
   if (best.serviceReplicas < runnerUp.serviceReplicas) return 'fewest replicas of this service'
   if (best.totalReplicas < runnerUp.totalReplicas) return 'fewest replicas in all'
   return 'tie-break among equal hosts'

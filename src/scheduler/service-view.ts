@@ -13,7 +13,7 @@ import { listUnmetPlacements } from './held-by-data.ts'
 import { determineStatus, failed, type ServiceState, type StatusContext } from './service-status.ts'
 import { groupByService, type Slot, trustedReport } from './slots.ts'
 import { previousVersion, type ServiceRecord, splitServiceKey } from './state.ts'
-import { type ClusterView, servicesWithClaims } from './view.ts'
+import { type ClusterView, isWorking, servicesWithClaims } from './view.ts'
 
 export type ServiceView = {
   project: string
@@ -62,7 +62,7 @@ export const toServiceViews = (
   const context: StatusContext = {
     view,
     slotsByService: groupByService(view.slots),
-    liveHosts: [...view.state.hosts].filter(([id]) => view.liveness.get(id) === 'up'),
+    liveHosts: [...view.state.hosts].filter(([id]) => isWorking(view, id)),
     releasing: servicesWithClaims(view, 'releasing'),
     legacyPorts,
     localPorts,

@@ -11,6 +11,8 @@ import {
   isHeldByData,
   type NamespaceGroup,
 } from './groups/namespace-groups.ts'
+import { isDegraded } from './health/host-health.ts'
+import { checkHostFailure, isRejected } from './health/rejections.ts'
 import { recallReport } from './jobs/run-reports.ts'
 import {
   explainStalledRun,
@@ -104,6 +106,7 @@ const findGlobalHosts = (
   [...liveness.keys()].filter(
     (id) =>
       !isDown(liveness.get(id)) &&
+      (!isDegraded(state, id) || state.hosts.get(id)?.claims[`${serviceKey}/1`] !== undefined) &&
       checkGroupConstraints({ service, group: groups.get(serviceKey) }, id, state) === undefined,
   )
 
@@ -195,6 +198,7 @@ const findEvictionReason = (
   const isRebalanced = !group && state.moves.get(key)?.claimedAt === claim.claimedAt
   return (
     checkGroupConstraints(replica, host, state) ??
+    checkHostFailure(claim, service, state) ??
     (isRebalanced ? 'had more than its share' : undefined)
   )
 }
@@ -248,6 +252,12 @@ export const isAtRest = ({ report }: Claim, { spec }: ServiceRecord): boolean =>
 /** The owner's report, if it describes the desired version. */
 export const currentReport = ({ owner, service }: Slot): Claim['report'] =>
   owner?.claim.report?.version === service.spec.version ? owner.claim.report : undefined
+
+/** Why the desired version does not run, unless another host is about to try it. */
+export const currentFailure = ({ owner, service }: Pick<Slot, 'owner' | 'service'>) => {
+  const trouble = isRejected(owner) ? undefined : owner?.claim.report?.trouble
+  return trouble?.version === service.spec.version ? trouble : undefined
+}
 
 /** The replica runs the desired version and is ready, or is of a job and has succeeded. */
 export const isUpToDate = (slot: Slot): boolean =>

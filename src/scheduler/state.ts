@@ -6,6 +6,7 @@ import type { ReplicaFailure, ReplicaReport } from '../runtime/replicas/replica-
 import type { InterfaceAddresses, NetworkLayout } from '../spec/service/network-layout.ts'
 import type { NetworkDefinition } from '../spec/service/networking.ts'
 import type { ServiceSpec } from '../spec/service/service-spec.ts'
+import type { HostHealthFacts, Rejections } from './health/records.ts'
 import type { ServiceHistory } from './releases/release.ts'
 
 /** User edits per host. Detects concurrent edits. */
@@ -152,7 +153,7 @@ export type Slice = {
 }
 
 /** What a host reports about itself. */
-export type HostFacts = {
+export type HostFacts = HostHealthFacts & {
   name: string
   /** Helps a host that has lost its id to find its record. */
   machine?: Machine
@@ -185,6 +186,7 @@ export type HostRecord = HostFacts & {
   /** When it began to use a volume or a replica's data, raised above every earlier user's time. */
   dataUsedAt: Readonly<Record<string, number>>
   claims: Claims
+  rejections?: Rejections
   /** By network name. */
   slices?: Readonly<Record<string, Slice>>
 }

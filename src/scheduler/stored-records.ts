@@ -10,6 +10,7 @@ import {
 import { MachineSchema } from '../lib/machine.ts'
 import { ServiceSpecSchema } from '../spec/service/service-spec.ts'
 import { TolerantTaskStatusSchema } from '../spec/task/status.ts'
+import { STORED_HEALTH_ENTRIES } from './health/records.ts'
 
 export const STORED_PHASES = {
   pending: 'new',
@@ -64,6 +65,7 @@ const StoredClaimSchema = v.object({
       status: StoredStatusSchema,
       predecessor: v.optional(v.object({ version: v.string(), status: StoredStatusSchema })),
       trouble: v.optional(StoredFailureSchema),
+      hostFault: v.optional(v.string()),
     }),
   ),
 })
@@ -89,6 +91,7 @@ export const StoredHostSchema = v.object({
   ),
   used: dictionary(FiniteNumberSchema),
   claims: dictionary(StoredClaimSchema),
+  ...STORED_HEALTH_ENTRIES,
 })
 
 export const StoredHostSpecSchema = nonArrayObject({

@@ -1,5 +1,6 @@
 import type { ReplicaReport } from '../runtime/replicas/replica-report.ts'
 import type { TaskStatus } from '../spec/task/status.ts'
+import { isDegraded } from './health/host-health.ts'
 import type { LivenessMap } from './liveness.ts'
 import type { Slot } from './slots.ts'
 import { type ClaimPhase, type ClusterState, replicaService } from './state.ts'
@@ -18,6 +19,12 @@ export type ClusterView = {
 export const isSyncing = ({ self, state }: ClusterView): boolean =>
   state.hosts.get(self)?.isSyncing === true
 
+/** The host is up and its engine answers, so it will act on a change. */
+export const isWorking = (
+  { state, liveness }: Pick<ClusterView, 'state' | 'liveness'>,
+  hostId: string | undefined,
+): boolean => hostId !== undefined && liveness.get(hostId) === 'up' && !isDegraded(state, hostId)
+
 /** The status of each replica on this host, except those that it is giving up. */
 export const localTaskStatuses = ({ self, state }: ClusterView): TaskStatus[] =>
   Object.values(state.hosts.get(self)?.claims ?? {}).flatMap(({ phase, report }) =>
@@ -31,14 +38,11 @@ const containerStatus = ({ status, predecessor }: ReplicaReport): TaskStatus => 
   return { ...predecessor.status, warnings: [...predecessor.status.warnings, warning] }
 }
 
-/** The keys of the services on which a host that is up has a claim, optionally in one phase only. */
-export const servicesWithClaims = (
-  { state, liveness }: ClusterView,
-  phase?: ClaimPhase,
-): Set<string> => {
+/** The keys of the services on which a working host has a claim, optionally in one phase only. */
+export const servicesWithClaims = (view: ClusterView, phase?: ClaimPhase): Set<string> => {
   const serviceKeys = new Set<string>()
-  for (const [id, { claims }] of state.hosts) {
-    if (liveness.get(id) !== 'up') continue
+  for (const [id, { claims }] of view.state.hosts) {
+    if (!isWorking(view, id)) continue
     for (const [key, claim] of Object.entries(claims)) {
       if (phase === undefined || claim.phase === phase) serviceKeys.add(replicaService(key))
     }

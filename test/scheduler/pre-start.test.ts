@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
+import { createStateDecoder } from '../../src/scheduler/codec.ts'
 import { findSharedHookRoles } from '../../src/scheduler/pre-start.ts'
 import type { Slot } from '../../src/scheduler/slots.ts'
 import type { TaskStatus } from '../../src/spec/task/status.ts'
@@ -21,7 +22,8 @@ const roles = (...replicas: Replica[]): string => {
   const liveness = new Map(
     replicas.map(({ isHostDown }, index) => [`h${index + 1}`, isHostDown ? 'down' : 'up'] as const),
   )
-  const on = (self: string) => Object.values(findSharedHookRoles(slots, { self, liveness }))
+  const on = (self: string) =>
+    Object.values(findSharedHookRoles(slots, { self, liveness, state: createStateDecoder()([]) }))
   return [...liveness.keys()].flatMap(on).join(' ')
 }
 

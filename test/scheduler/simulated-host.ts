@@ -11,6 +11,7 @@ import { createScheduler } from '../../src/scheduler/scheduler.ts'
 import { SCHEDULER_RETENTION } from '../../src/scheduler/storage/retention.ts'
 import type { ClusterView } from '../../src/scheduler/view.ts'
 import { isJob, type ServiceSpec } from '../../src/spec/service/service-spec.ts'
+import { createSimulatedEngine } from './health/simulated-engine.ts'
 import { leaseAddresses, type SimulatedAddresses, toEndpoints } from './simulated-network.ts'
 import {
   isRunning,
@@ -119,7 +120,7 @@ export const createSimulatedHost = (
       if (existing.run.endsAt !== undefined) return
       existing.run = startRun(spec, time.now)
       onStart(key, spec.version)
-    } else {
+    } else if (host.engine.accepts(key, spec)) {
       host.containers.set(key, { spec, createdAt: clock(), run: {} })
     }
     host.wakeAt = 0
@@ -147,14 +148,14 @@ export const createSimulatedHost = (
   const reconcile = (view: ClusterView, local: ReadonlyMap<string, LocalContainer>): void => {
     const { containers } = host
     const assignments = localAssignments(view, { containers: local, isSaved })
-    const desired = new Set<string>()
+    const desired = new Map<string, string>()
     for (const [project, { services }] of Object.entries(assignments)) {
       for (const [name, assignment] of Object.entries(services)) {
         const { spec, numbers, updateUpTo, waitingFor, deletion } = assignment
-        if (deletion === 'later') desired.add(`${project}/${name}/1`)
+        if (deletion === 'later') desired.set(`${project}/${name}/1`, spec.version)
         for (const number of numbers) {
           const key = `${project}/${name}/${number}`
-          desired.add(key)
+          desired.set(key, spec.version)
           if (isJob(spec)) {
             if (!waitingFor?.[number]?.length) reconcileJob(key, spec)
             continue
@@ -168,6 +169,7 @@ export const createSimulatedHost = (
             isDeepStrictEqual(existing.addresses ?? {}, addresses)
           const awaitsTurn = existing && isUp(existing, time.now) && number > (updateUpTo ?? number)
           if (isUpToDate || awaitsTurn || waitingFor?.[number]?.length) continue
+          if (!host.engine.accepts(key, spec)) continue
           containers.set(key, { spec, createdAt: clock(), upAt: time.now + START_MS, addresses })
           for (const volume of spec.placement.volumes) host.data.add(volume)
           host.wakeAt = 0
@@ -175,6 +177,7 @@ export const createSimulatedHost = (
         }
       }
     }
+    host.engine.keepRefusals(desired)
     for (const [key, { run, upAt = run?.endsAt ?? 0 }] of containers) {
       if (upAt > time.now) host.wakeAt = Math.min(host.wakeAt, upAt)
       if (desired.has(key) || view.state.projects.size === 0) continue
@@ -194,6 +197,7 @@ export const createSimulatedHost = (
     engineLabels: {} as Record<string, string>,
     ...startNode([]),
     containers: new Map<string, SimulatedContainer>(),
+    engine: createSimulatedEngine(time),
     data: new Set<string>(),
     routes: [] as string[],
     /** The result of its probes of other routers. */
@@ -204,11 +208,15 @@ export const createSimulatedHost = (
     step: (): void => {
       const { now } = time
       if (isSaving || now % SAVE_INTERVAL_MS === 0) save()
+      if (now % 500 === 0 && host.engine.hasHadFault()) host.wakeAt = 0
       if (now < host.wakeAt && host.lastIndex === host.table.index()) return
       const containers = [...host.containers]
       const local = new Map(containers.map(([key, each]) => [key, toLocalContainer(each, now)]))
+      const reports = new Map(containers.map(([key, container]) => [key, toReport(container, now)]))
+      const observed = host.engine.observe({ containers: local, reports })
       const { view, wakeAt } = host.schedule({
         facts: {
+          ...observed.facts,
           name: host.name,
           member: host.member,
           arch: 'amd64',
@@ -226,24 +234,24 @@ export const createSimulatedHost = (
           },
         },
         local: {
-          containers: local,
+          ...observed.local,
           volumes: {
             names: host.data,
             mounts: containers.flatMap(([replicaKey, { spec }]) =>
               spec.placement.volumes.map((name) => ({ name, replicaKey })),
             ),
           },
-          reports: new Map(containers.map(([key, container]) => [key, toReport(container, now)])),
         },
         members: [...host.members.values()],
         now,
         clock: clock(),
       })
       Object.assign(host, { view, wakeAt, lastIndex: host.table.index() })
-      reconcile(view, local)
+      if (!host.engine.isHung()) reconcile(view, local)
     },
     kill: (): void => {
       host.isOn = false
+      host.engine.resume()
       isSaving = false
       for (const container of host.containers.values()) {
         container.upAt = undefined

@@ -53,6 +53,7 @@ import {
   toLocalVolumes,
   toPortStatuses,
 } from './host-facts.ts'
+import { openHostHealth } from './host-health.ts'
 import { openHostLegacy } from './network/host-legacy.ts'
 import { openHostNetwork } from './network/host-network.ts'
 import { createHostOneOffs } from './network/host-one-offs.ts'
@@ -114,6 +115,15 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
   let view: ClusterView | undefined
   let desired: HostAssignments = {}
 
+  const health = await openHostHealth({
+    ...options,
+    gateway: net.gateway,
+    routing: network.routing,
+    observed: () => observed,
+    onChange: wake.now,
+    reobserve: () => replicas.wake(),
+  })
+
   const oneOffs = createHostOneOffs({
     docker,
     table,
@@ -135,15 +145,17 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
       ...toPortStatuses(legacy.observePorts(desired, observed)),
       ...network.ports.facts(),
     }
+    const { facts: healthFacts, replicas: trusted } = health.assess()
     const result = schedule({
       facts: {
         ...staticFacts,
+        ...healthFacts,
         data: local.data,
         fetching: observed?.fetching ?? [],
         ports,
-        network: network.facts(observed),
+        network: network.facts(trusted),
       },
-      local: { ...local, reports: observed && toReplicaReports(observed) },
+      local: { ...local, reports: trusted && toReplicaReports(trusted) },
       members: observeMembers(members, probes),
       now: monotonicNow(),
       clock: Date.now(),
@@ -205,8 +217,10 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
     },
     onObserved: (next) => {
       observed = next
+      health.onObserved()
       wake.now()
     },
+    onPassFailed: health.onPassFailed,
   })
 
   const scheduleLoop = async (): Promise<void> => {
@@ -221,6 +235,7 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
     await Promise.all([
       replicas.run(),
       network.run(),
+      health.run(),
       wakeOnDockerEvent({
         docker,
         event: 'volume',
@@ -243,6 +258,7 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
     }),
     step,
     run,
+    health: health.measurements,
     openEngine: engines.open,
     refreshRoutes: network.refreshRoutes,
     requestReplica: replicas.request,

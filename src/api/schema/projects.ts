@@ -109,7 +109,7 @@ export const HostSchema = v.strictObject({
   id: v.string(),
   name: v.string(),
   member: describedString("The id of the host's node."),
-  state: v.picklist(['up', 'starting', 'drained', 'missing', 'gone']),
+  state: v.picklist(['up', 'starting', 'degraded', 'drained', 'missing', 'gone']),
   left: v.optional(
     described(v.boolean(), 'It is missing or gone because it has run `serfnode leave`.'),
   ),

@@ -39,17 +39,18 @@ export const toMemberName = ({ hosts, members }: Machines, name: string): string
 export const hostState = ({ members }: Machines, host: HostView): string =>
   hostDisplayState(host, members.find(({ id }) => id === host.member)?.status)
 
-/** The name and phase to print for a node. The node of a drained host reports itself as `up`. */
+/** The name and phase to print for a node. The node of a drained or degraded host reports itself as `up`. */
 export const asMachine = (
   machines: Machines,
   node: { id: string; name: string; phase?: string | undefined },
 ): { name: string; phase: string | undefined } => {
   const member = machines.members.find(({ id }) => id === node.id) ?? node
   const host = findMemberHost(member, machines.hosts)
-  const isDrained = node.phase === 'up' && host?.state === 'drained'
+  const isImpaired =
+    node.phase === 'up' && (host?.state === 'drained' || host?.state === 'degraded')
   return {
     name: host ? machineName(member, machines.hosts) : node.name,
-    phase: isDrained ? hostDisplayState(host) : node.phase,
+    phase: isImpaired ? hostDisplayState(host) : node.phase,
   }
 }
 

@@ -20,6 +20,7 @@ const STATE_STYLES: Record<string, Style> = {
   backoff: 'red',
   [CRASH_LOOP]: 'red',
   unhealthy: 'red',
+  degraded: 'red',
   dead: 'red',
   removed: 'red',
   failed: 'red',

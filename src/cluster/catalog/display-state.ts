@@ -3,7 +3,15 @@
 // Inputs are plain strings because a node of another version may report a state that is unknown here.
 
 /** The state of a machine or a node, as people read it. */
-type DisplayState = 'up' | 'starting' | 'drained' | 'stopping' | 'left' | 'unreachable' | 'unknown'
+type DisplayState =
+  | 'up'
+  | 'starting'
+  | 'degraded'
+  | 'drained'
+  | 'stopping'
+  | 'left'
+  | 'unreachable'
+  | 'unknown'
 
 /** Dead or partitioned away: from the outside the two look the same. */
 export const UNREACHABLE = 'unreachable' satisfies DisplayState
@@ -29,6 +37,7 @@ const MEMBER_STATES = new Map<string, DisplayState>([
 const HOST_STATES = new Map<string, DisplayState>([
   ['up', 'up'],
   ['starting', 'starting'],
+  ['degraded', 'degraded'],
   ['drained', 'drained'],
   ['missing', UNREACHABLE],
   ['gone', UNREACHABLE],

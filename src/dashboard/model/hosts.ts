@@ -85,6 +85,7 @@ const hostStatus = (host: HostView, member: Member | undefined, data: ClusterDat
       advice: `Start its node again. If it is gone for good: serfnode host rm ${host.name}`,
     }
   }
+  if (state === 'degraded') return { level: 'down', state: 'is degraded', reason: host.warnings[0] }
   const warnings = [...host.warnings, ...(data.nodes.get(host.member)?.status?.warnings ?? [])]
   const level = state === 'up' ? 'ok' : state === 'drained' ? 'off' : 'busy'
   return problem ?? warningStatus(warnings, data) ?? { level, state: `is ${state}` }

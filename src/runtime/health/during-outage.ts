@@ -18,7 +18,9 @@ export const duringOutage = (
       return [id, verdicts.get(id) ? excused : toUnconfirmed(excused)]
     }),
   ),
-  endpoints: observed.endpoints.map((endpoint) => demote(endpoint, verdicts.get(endpoint.id) === 'silent')),
+  endpoints: observed.endpoints.map((endpoint) =>
+    demote(endpoint, verdicts.get(endpoint.id) === 'silent'),
+  ),
 })
 
 /** The keys of the replicas of which no running container answers. */
@@ -27,7 +29,9 @@ export const findSilentKeys = (
   verdicts: ProbeVerdicts,
 ): string[] => {
   const running = rollout.replicas.filter(({ id }) => replicas.get(id)?.container?.State.Running)
-  const answering = new Set(running.filter(({ id }) => verdicts.get(id) !== 'silent').map(replicaKey))
+  const answering = new Set(
+    running.filter(({ id }) => verdicts.get(id) !== 'silent').map(replicaKey),
+  )
   return [...new Set(running.map(replicaKey))].filter((key) => !answering.has(key))
 }
 

@@ -5,6 +5,7 @@ import { isJob, type ServiceSpec } from '../../spec/service/service-spec.ts'
 import { NO_QUORUM, placeReplicas } from '../choose-host.ts'
 import { DRAINED } from '../filters.ts'
 import { isBoundByQuorum } from '../groups/namespace-groups.ts'
+import { withoutUnfitJobClaims } from '../health/job-claims.ts'
 import { isDown, type LivenessMap, quorumMargin } from '../liveness.ts'
 import type { Slot } from '../slots.ts'
 import { type ClusterState, hostName, type RunBinding, type ServiceEdit } from '../state.ts'
@@ -23,7 +24,7 @@ export const bindRuns = (
   for (const [serviceKey, service] of planned) {
     services.set(serviceKey, { ...service, versionVector: {} })
   }
-  const state = { ...view.state, services }
+  const state = withoutUnfitJobClaims({ ...view.state, services }, view.slots)
   const slots = placeReplicas(state, view.liveness)
   return planned.map(([serviceKey, service]) => {
     if (!isJob(service.spec) || service.run) return [serviceKey, service]

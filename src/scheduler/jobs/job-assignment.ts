@@ -3,7 +3,7 @@
 import type { ServiceAssignment } from '../../runtime/replicas/assignments.ts'
 import type { LocalContainer, LocalReplicas } from '../claims.ts'
 import { type DependencyChecker, formatDependency } from '../dependencies.ts'
-import { isDown } from '../liveness.ts'
+import { mayStillRun } from '../health/stalled-replicas.ts'
 import type { Slot } from '../slots.ts'
 import { runLogKey, type ServiceRecord } from '../state.ts'
 import { type ClusterView, isSyncing } from '../view.ts'
@@ -84,7 +84,7 @@ export const findRunBlockers = (
   const { service, owner, claimants } = slot
   if (isSyncing(view) || owner?.claim.phase !== 'active') return ['the state of the other hosts']
   const isElsewhere = claimants.some(
-    ({ host }) => host !== view.self && !isDown(view.liveness.get(host)),
+    (other) => other.host !== view.self && mayStillRun(slot, other, view),
   )
   if (isElsewhere) return PREVIOUS_RUN
   return service.spec.no_start ? [] : dependencies.unmet(slot).map(formatDependency)

@@ -44,7 +44,10 @@ describe('a disk', () => {
       listDiskWarnings([assessDisk('engine', stats(freeGb, 100)), assessDisk('state', state)])
     assert.deepEqual(warnings(1), warnings(0.2))
     assert.match(warnings(1).join('\n'), /^the disk of its Docker engine is nearly full; .*df$/)
-    assert.match(warnings(50, stats(5, 10, 10)).join('\n'), /^the disk .* state volume has few inodes/)
+    assert.match(
+      warnings(50, stats(5, 10, 10)).join('\n'),
+      /^the disk .* state volume has few inodes/,
+    )
   })
 
   test('is measured, and left out if it cannot be', async (t) => {
@@ -54,7 +57,10 @@ describe('a disk', () => {
     const { run, disks } = watchDisks({ paths, onChange: () => {}, signal: stop.signal })
     void run()
     await eventually(() => {
-      assert.deepEqual(disks().map(({ name, bytes }) => [name, bytes.total > 0]), [['engine', true]])
+      assert.deepEqual(
+        disks().map(({ name, bytes }) => [name, bytes.total > 0]),
+        [['engine', true]],
+      )
     })
   })
 })

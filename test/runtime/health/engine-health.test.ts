@@ -18,7 +18,7 @@ const answer = (health: EngineHealth, now: number): EngineHealth =>
 describe('an outage of the engine', () => {
   test('begins when both calls of a probe time out, or quick failures last as long', () => {
     assert.equal(fail({}, 0, 10_000).outage?.error, 'failed at 0')
-    const refused = [0, 4_000, 8_000].reduce((health, at) => fail(health, at), {})
+    const refused = [0, 4_000, 8_000].reduce<EngineHealth>((health, at) => fail(health, at), {})
     assert.equal(refused.outage, undefined)
     assert.equal(fail(refused, 9_000).outage?.error, 'failed at 0')
   })
@@ -41,7 +41,10 @@ describe('an outage of the engine', () => {
   test('ends only with an observation after a successful probe', () => {
     const hung = recordObservation(fail({}, 0, 10_000))
     const answering = answer(hung, 40_000)
-    assert.deepEqual([29_000, 30_000].map((now) => isOutageLasting(answering, now)), [false, true])
+    assert.deepEqual(
+      [29_000, 30_000].map((now) => isOutageLasting(answering, now)),
+      [false, true],
+    )
     assert.equal(recordObservation(answering).outage, undefined)
   })
 })
@@ -62,7 +65,9 @@ describe('a probe of the engine', () => {
       version: call('version'),
       inspectContainer: call('inspectContainer'),
     }
-    await probeEngine(docker, { containerId: 'node', hasContainerd }).catch(() => calls.push('FAILED'))
+    await probeEngine(docker, { containerId: 'node', hasContainerd }).catch(() =>
+      calls.push('FAILED'),
+    )
     return calls.join(' ')
   }
 

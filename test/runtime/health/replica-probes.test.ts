@@ -34,10 +34,22 @@ const observed = (
     replicas: new Map(
       entries.map(([id]) => [
         id,
-        { status, isReady: true, hasRun: true, container: { ...container, Id: id, State: running }, ...changes },
+        {
+          status,
+          isReady: true,
+          hasRun: true,
+          container: { ...container, Id: id, State: running },
+          ...changes,
+        },
       ]),
     ),
-    endpoints: entries.map(([id]) => ({ id, service: '', names: [], state: 'ready', addresses: {} })),
+    endpoints: entries.map(([id]) => ({
+      id,
+      service: '',
+      names: [],
+      state: 'ready',
+      addresses: {},
+    })),
     fetching: [],
     networks: new Map(),
     networkProblems: [],
@@ -54,7 +66,9 @@ const probing = (specs: Record<string, ServiceSpec>) => {
   const probes = createReplicaProbes(canConnect, () => host.clock)
   const silentAfter = async (rounds: number): Promise<string[]> => {
     for (let round = 1; round < rounds; round++) await probes.check(targets)
-    return [...(await probes.check(targets))].flatMap(([id, verdict]) => (verdict === 'silent' ? id : []))
+    return [...(await probes.check(targets))].flatMap(([id, verdict]) =>
+      verdict === 'silent' ? id : [],
+    )
   }
   return { host, silentAfter, learn: () => probes.learn(targets) }
 }
@@ -74,7 +88,10 @@ describe('while the engine is out, a replica', () => {
   })
 
   test("is judged by its image's ports only if it has answered on them", async () => {
-    const { host, silentAfter, learn } = probing({ 'shop/web/1': undeclared, 'shop/worker/1': undeclared })
+    const { host, silentAfter, learn } = probing({
+      'shop/web/1': undeclared,
+      'shop/worker/1': undeclared,
+    })
     await learn()
     host.open.add('shop/web/1:80')
     for (host.clock = 5_000; host.clock < 600_000; host.clock += 3_000) await learn()
@@ -91,17 +108,26 @@ describe('while the engine is out, a replica', () => {
   test('gets no connections if it is silent, and otherwise only as the last choice', () => {
     const before = observed({ 'shop/web/1': spec(), 'shop/web/2': spec() })
     const after = duringOutage(before, silent('shop/web/1'))
-    assert.deepEqual(after.endpoints.map(({ state }) => state), ['reserved', 'running'])
+    assert.deepEqual(
+      after.endpoints.map(({ state }) => state),
+      ['reserved', 'running'],
+    )
     assert.deepEqual(
       [...toReplicaReports(after).values()].map(({ serves, status }) => [serves, status.state]),
-      [[undefined, 'waiting'], ['ready', 'running']],
+      [
+        [undefined, 'waiting'],
+        ['ready', 'running'],
+      ],
     )
   })
 
   test('has a warning if nothing confirms that it runs', () => {
     const before = observed({ 'shop/web/1': spec(), 'shop/worker/1': spec({ listens: [] }) })
     const { replicas } = duringOutage(before, new Map([['shop/web/1', 'answers']]))
-    assert.deepEqual([...replicas.values()].map(({ status }) => status.warnings.length), [0, 1])
+    assert.deepEqual(
+      [...replicas.values()].map(({ status }) => status.warnings.length),
+      [0, 1],
+    )
   })
 
   test('is not silent while the other container of its update answers', () => {
@@ -112,7 +138,9 @@ describe('while the engine is out, a replica', () => {
 
   test('reports no failure that the engine has caused', () => {
     const troubleOf = (changes: Partial<ObservedReplica>) =>
-      toReplicaReports(duringOutage(observed({ 'shop/web/1': spec() }, changes), silent())).get('shop/web/1')?.trouble?.reason
+      toReplicaReports(duringOutage(observed({ 'shop/web/1': spec() }, changes), silent())).get(
+        'shop/web/1',
+      )?.trouble?.reason
     assert.equal(troubleOf({ failure: 'no answer', hostFault: 'engine' }), undefined)
     assert.equal(troubleOf({ failure: 'exited with code 1' }), 'exited with code 1')
   })
