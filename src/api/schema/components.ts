@@ -2,11 +2,13 @@
 // The server imports only types from here, so the response schemas are not even constructed until
 // a client requests /v1/openapi.json.
 import type * as v from 'valibot'
+import { SecretRequestSchema } from '../../cluster/secret/replace/messages.ts'
 import { TaskStatusSchema } from '../../spec/task/status.ts'
 import * as catalog from './catalog.ts'
 import { ProblemSchema } from './common.ts'
 import * as events from './events.ts'
 import * as images from './images.ts'
+import * as keys from './keys.ts'
 import * as node from './node.ts'
 import * as projects from './projects.ts'
 import * as releases from './releases.ts'
@@ -27,6 +29,10 @@ export const components = {
   LogLine: node.LogLineSchema,
   Channels: node.ChannelsSchema,
   Keys: node.KeysSchema,
+  ReplaceSecret: keys.ReplaceSecretBodySchema,
+  ReplacedSecret: keys.ReplacedSecretSchema,
+  Rejoin: keys.RejoinBodySchema,
+  SecretRequest: SecretRequestSchema,
   Health: node.HealthSchema,
   Problem: ProblemSchema,
   Event: events.EventSchema,

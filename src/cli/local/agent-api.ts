@@ -157,6 +157,33 @@ export async function* queryViaAgent(
   }
 }
 
+type AgentPost = {
+  operation: string
+  path: string
+  timeoutMs: number
+  /** What to do if the agent stops answering. */
+  hint: string
+}
+
+/** Sends a POST that may take long, and returns the response text. Rejects with CliError. */
+export const postToAgent = async (
+  { operation, path, timeoutMs, hint }: AgentPost,
+  body: object,
+  { runDir, signal }: AgentContext,
+): Promise<string> => {
+  const agent = createTransport({ socketPath: join(runDir, 'control.sock') })
+  try {
+    return await agent.text(path, { method: 'POST', body: JSON.stringify(body), timeoutMs, signal })
+  } catch (error) {
+    if (!isAgentDown(error)) throw asCliError(error, operation, hint)
+    throw new CliError('failed', `${operation}: the agent of this node is not running`, {
+      hint: 'it restarts by itself within seconds; check with: serfnode status',
+    })
+  } finally {
+    agent.close()
+  }
+}
+
 /** Longer than a watch waits. */
 const CALL_TIMEOUT_MS = 60_000
 

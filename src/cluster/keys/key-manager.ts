@@ -201,7 +201,7 @@ export const createKeyManager = (options: KeyManagerOptions) => {
 
 export type KeyManager = ReturnType<typeof createKeyManager>
 
-const EPOCHS_EXHAUSTED = `rotate the gossip key: epoch ${MAX_KEY_EPOCH} is the last one; start a new cluster, with a new secret`
+const EPOCHS_EXHAUSTED = `rotate the gossip key: epoch ${MAX_KEY_EPOCH} is the last one; start again from 0 with: serfnode keys replace-secret`
 
 const keyringFullError = ({ epochs, kept_for }: KeyringStatus): ClusterError =>
   new ClusterError(

@@ -159,6 +159,11 @@ const CASES: Record<
   get_nodes_node_path: [{ path: '/v1/nodes/web-1/handlers' }],
   get_keys: [{ path: '/v1/keys' }],
   post_keys_rotate: [{ path: '/v1/keys/rotate' }],
+  post_keys_replace: [{ path: '/v1/keys/replace', request: { body: { exclude: ['h3'] } } }],
+  post_keys_rejoin: [{ path: '/v1/keys/rejoin', status: 204, request: { body: { token: 'SN1' } } }],
+  post_keys_secret: [
+    { path: '/v1/keys/secret', request: { body: { cluster: '0123456789abcdef', member: 'a.1' } } },
+  ],
   get_healthz: [{ path: '/healthz' }],
   get_readyz: [{ path: '/readyz' }],
   get_metrics: [{ path: '/metrics', type: 'text/plain' }],

@@ -108,7 +108,7 @@ describe('an unfinished rotation', () => {
     const { keys } = createTestKeyManager(serfs, stop.signal, {
       epochs: { epoch: last, epochs: [last] },
     })
-    const message = /epoch 999999 is the last one; start a new cluster/
+    const message = /epoch 999999 is the last one; start again from 0/
     await assert.rejects(keys.rotate(stop.signal), { code: 'conflict', message })
     assert.deepEqual(serfs.done, [])
   })

@@ -10,6 +10,7 @@ import {
   type CommandContext,
   defineCommand,
   jsonOption,
+  listOption,
   nodeOption,
 } from '../../command.ts'
 import { fetchKeyHoldouts, isAgentDown, rotateKeysViaAgent } from '../../local/agent-api.ts'
@@ -18,10 +19,11 @@ import { openSerf } from '../../local/open-serf.ts'
 import { displayName } from '../../output/machines.ts'
 import { printable } from '../../output/printable.ts'
 import { type Column, renderTable } from '../../output/table.ts'
+import { rejoin, replaceSecret } from './replace-secret.ts'
 
-const ACTIONS = ['list', 'rotate', 'export'] as const
+const ACTIONS = ['list', 'rotate', 'export', 'replace-secret', 'rejoin'] as const
 
-type KeysCommandOptions = { action?: (typeof ACTIONS)[number]; json?: boolean }
+type KeysCommandOptions = { action?: (typeof ACTIONS)[number]; exclude?: string[]; json?: boolean }
 
 type ListedKey = {
   epoch: number
@@ -121,11 +123,18 @@ const rotate = async (json: boolean, context: CommandContext): Promise<void> => 
 }
 
 export const keys = defineCommand<KeysCommandOptions>({
-  summary: 'list, rotate or export the gossip keys of the cluster',
+  summary: 'list, rotate or export the gossip keys, or replace the secret',
   description:
-    'Gossip keys encrypt the traffic between members. `rotate` gives all members a new key while they run. The old key is removed once all members use the new one and none is unreachable. `export` prints the keys as a keyring file for a plain serf agent. Keys are numbered; the number is called the epoch. See docs/operate/security.md.',
+    'Gossip keys encrypt the traffic between members. `rotate` gives all members a new key while they run. The old key is removed once all members use the new one and none is unreachable. `export` prints the keys as a keyring file for a plain serf agent. Keys are numbered; the number is called the epoch. `replace-secret` gives the members a new secret and new keys while services run; the old token then opens nothing. `rejoin` brings back a member that was away at that time, with the new token on stdin. See docs/operate/security.md.',
   arguments: [argument('[action]', 'what to do').choices(ACTIONS).default('list')],
-  options: [nodeOption(), jsonOption()],
+  options: [
+    listOption(
+      '--exclude <name>',
+      'replace-secret: leave out this member or host (may be repeated)',
+    ),
+    nodeOption(),
+    jsonOption(),
+  ],
   examples: [
     ['serfnode keys', 'how many members have each key'],
     ['serfnode keys rotate', 'a new key for all members, without a restart'],
@@ -133,9 +142,21 @@ export const keys = defineCommand<KeysCommandOptions>({
       '(umask 077; serfnode keys export > keyring.json)',
       'for a plain serf agent -keyring-file=keyring.json',
     ],
+    ['serfnode keys replace-secret', 'after serfnode host rm: shut that machine out for good'],
+    ['serfnode keys rejoin < cluster.token', 'on a member that was away during that'],
   ],
   runsIn: 'node',
-  run: async ({ action = 'list', json = false }, context) => {
+  readsStdin: ({ action }) => action === 'rejoin',
+  run: async ({ action = 'list', exclude, json = false }, context) => {
+    if (action === 'replace-secret') {
+      await replaceSecret({ exclude, json }, context)
+      return 0
+    }
+    if (exclude) throw new CliError('usage', '--exclude is an option of: keys replace-secret')
+    if (action === 'rejoin') {
+      await rejoin(context)
+      return 0
+    }
     if (action === 'rotate') {
       await rotate(json, context)
       return 0

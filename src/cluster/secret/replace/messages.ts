@@ -6,7 +6,10 @@ import { MAX_RETIRED_SECRETS } from '../secret.ts'
 
 const MAX_MEMBERS = 10_000
 
-const NameSchema = v.pipe(v.string(), v.regex(/^\P{C}{1,255}$/u))
+const NameSchema = v.pipe(
+  v.string(),
+  v.check((name) => /^\P{C}{1,255}$/u.test(name), 'expected a name'),
+)
 const listOf = <Item extends v.GenericSchema>(item: Item) =>
   v.pipe(v.array(item), v.maxLength(MAX_MEMBERS))
 
@@ -17,7 +20,7 @@ export const RetiredSchema = v.pipe(v.array(ClusterIdSchema), v.maxLength(MAX_RE
 /** Orders the attempts to replace one secret. The random `nonce` breaks ties. */
 export const BallotSchema = v.object({
   round: v.pipe(v.number(), v.integer(), v.minValue(1), v.maxValue(2 ** 32)),
-  nonce: v.pipe(v.number(), v.safeInteger(), v.minValue(0)),
+  nonce: v.pipe(v.number(), v.integer(), v.minValue(0)),
 })
 
 export const ProposalSchema = v.object({

@@ -1,0 +1,28 @@
+// The bodies of the routes that replace the cluster's secret.
+import * as v from 'valibot'
+import { CountSchema, described, describedString } from './common.ts'
+import { ShortStringSchema } from './requests.ts'
+
+export const ReplaceSecretBodySchema = v.strictObject({
+  exclude: v.optional(
+    described(
+      v.pipe(v.array(ShortStringSchema), v.maxLength(1_000)),
+      'Names or ids of members or hosts that do not get the new secret.',
+    ),
+  ),
+})
+
+export const RejoinBodySchema = v.strictObject({
+  token: describedString('A token with the current secret of the cluster.'),
+})
+
+export const ReplacedSecretSchema = v.strictObject({
+  cluster: describedString('The new public id of the cluster.'),
+  members: described(CountSchema, 'How many members have the new secret.'),
+  pending: described(v.array(v.string()), 'Those of them that have not switched to it yet.'),
+  away: described(
+    v.array(v.strictObject({ name: v.string(), kind: v.picklist(['host', 'node', 'serf']) })),
+    'Members that need the new token to come back, or the new keys if they are plain Serf agents.',
+  ),
+  shut_out: described(v.array(v.string()), 'Removed or excluded members that were running.'),
+})

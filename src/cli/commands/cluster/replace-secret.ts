@@ -1,0 +1,76 @@
+// `serfnode keys replace-secret` and `serfnode keys rejoin`.
+
+import type { ReplacementReport } from '../../../cluster/secret/replace/replace-secret.ts'
+import { decodeToken } from '../../../cluster/secret/token.ts'
+import { describeError } from '../../../lib/errors.ts'
+import { CliError } from '../../cli-error.ts'
+import type { CommandContext } from '../../command.ts'
+import { readStdin } from '../../input/stdin.ts'
+import { postToAgent } from '../../local/agent-api.ts'
+import { printable } from '../../output/printable.ts'
+
+/** Long enough to finish an interrupted replacement first. */
+const TIMEOUT_MS = 240_000
+
+export const replaceSecret = async (
+  { exclude, json }: { exclude?: string[]; json?: boolean },
+  context: CommandContext,
+): Promise<void> => {
+  const request = {
+    operation: 'replace the secret',
+    path: '/v1/keys/replace',
+    timeoutMs: TIMEOUT_MS,
+    hint: 'it is safe to run the command again, which finishes the replacement',
+  }
+  const report: ReplacementReport = JSON.parse(await postToAgent(request, { exclude }, context))
+  if (json) context.out.line(JSON.stringify(report, null, 2))
+  else for (const line of describeReplacement(report)) context.out.line(printable(line))
+}
+
+export const describeReplacement = (report: ReplacementReport): string[] => {
+  const { members, pending, away, shut_out } = report
+  const awayOf = (...kinds: string[]): string[] =>
+    away.filter(({ kind }) => kinds.includes(kind)).map(({ name }) => name)
+  const about = (names: readonly string[], title: string, ...steps: string[]): string[] =>
+    names.length === 0 ? [] : [`${title}: ${names.join(', ')}`, ...steps.map((step) => `  ${step}`)]
+  return [
+    `replaced the secret on ${members} ${members === 1 ? 'member' : 'members'}; print the new token with: serfnode token`,
+    ...about(pending, 'accept the old token until they have switched, which they do by themselves'),
+    ...about(shut_out, 'shut out'),
+    ...about(
+      awayOf('host', 'node'),
+      'away, and cut off until they get the new token',
+      'here:   serfnode token > cluster.token',
+      'there:  serfnode keys rejoin < cluster.token',
+    ),
+    ...about(
+      awayOf('host'),
+      'hosts that still reach the Compose networks',
+      'if one will not come back:  serfnode host rm NAME',
+    ),
+    ...about(
+      awayOf('serf'),
+      'plain Serf agents, cut off until they get the new keys',
+      'restart them with the output of:  serfnode keys export',
+    ),
+  ]
+}
+
+export const rejoin = async (context: CommandContext): Promise<void> => {
+  const token = context.stdin.isTTY ? '' : (await readStdin(context.stdin)).toString().trim()
+  try {
+    decodeToken(token)
+  } catch (error) {
+    throw new CliError('usage', token ? describeError(error) : 'there is no token on stdin', {
+      hint: 'on a member with the new secret: serfnode token > FILE; then here: serfnode keys rejoin < FILE',
+    })
+  }
+  const request = {
+    operation: 'rejoin the cluster',
+    path: '/v1/keys/rejoin',
+    timeoutMs: TIMEOUT_MS,
+    hint: 'it may have worked anyway; check with: serfnode status',
+  }
+  await postToAgent(request, { token }, context)
+  context.err.line('this node uses the new secret; other nodes on its engine follow by themselves')
+}
