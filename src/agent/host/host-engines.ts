@@ -5,8 +5,9 @@ import type { Catalog } from '../../cluster/catalog/catalog.ts'
 import { connectDocker } from '../../drivers/docker/client.ts'
 import { createAsyncHttpAgent } from '../../drivers/docker/endpoint/agent.ts'
 import { SchedulerError } from '../../scheduler/desired-state.ts'
+import { isDegraded } from '../../scheduler/health/host-health.ts'
 import { hostName } from '../../scheduler/state.ts'
-import type { ClusterView } from '../../scheduler/view.ts'
+import { type ClusterView, isWorking } from '../../scheduler/view.ts'
 import type { PeerChannel } from '../cluster/peer-channel.ts'
 
 const REMOTE_TIMEOUT_MS = 20_000
@@ -31,14 +32,18 @@ export const createHostEngines = ({ socketPath, catalog, channel, signal }: Host
     if (member?.status !== 'alive') {
       throw new SchedulerError('conflict', `${hostName(state, hostId)} is not up`)
     }
+    if (isDegraded(state, hostId)) {
+      const name = hostName(state, hostId)
+      throw new SchedulerError('conflict', `the Docker engine of ${name} does not answer`)
+    }
     return channel.tunnel(member, { path: hostId, timeoutMs: REMOTE_TIMEOUT_MS, signal })
   }
   return {
     open,
-    /** A client for the engine of each other host that is up. */
+    /** A client for the engine of each other host that works. */
     remoteEngines: (view: ClusterView) =>
       [...view.state.hosts]
-        .filter(([id]) => id !== view.self && view.liveness.get(id) === 'up')
+        .filter(([id]) => id !== view.self && isWorking(view, id))
         .map(([id, { name }]) => {
           const endpoint = {
             at: name,

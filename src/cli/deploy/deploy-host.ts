@@ -1,3 +1,4 @@
+import { isHostReporting } from '../../diagnosis/replica-diagnosis.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
 import { CliError } from '../cli-error.ts'
 import type { CommandContext } from '../command.ts'
@@ -150,7 +151,7 @@ export const removeDeployedHost = async (
     snapshot = await localHost.hosts({ watch: snapshot.index })
   ) {
     const host = snapshot.hosts.find(({ id }) => id === hostId)
-    if (host && isHostReachable(host) && performance.now() < deadline) continue
+    if (host && isHostReporting(host) && performance.now() < deadline) continue
     if (host) await localHost.post(hostPath(hostId), { forget: true })
     break
   }

@@ -1,4 +1,5 @@
 import type { Duplex } from 'node:stream'
+import { UNREACHABLE } from '../../cluster/catalog/display-state.ts'
 import { connectDocker, type Docker } from '../../drivers/docker/client.ts'
 import type { CredentialStore } from '../../drivers/docker/credentials.ts'
 import { createAsyncHttpAgent } from '../../drivers/docker/endpoint/agent.ts'
@@ -9,8 +10,13 @@ import type { HostClient } from './host-client.ts'
 
 const DIAL_PATH = '/usr/lib/serfnode/dial'
 
+/** Whether the host's engine can be asked. */
 export const isHostReachable = ({ state }: HostView): boolean =>
-  state !== 'gone' && state !== 'missing'
+  state !== 'gone' && state !== 'missing' && state !== 'degraded'
+
+/** The word for a host that is not reachable. */
+export const describeUnreachable = ({ state }: HostView): string =>
+  state === 'degraded' ? state : UNREACHABLE
 
 type LocalHostNode = Pick<HostClient, 'docker' | 'id' | 'signal'>
 /** `logins` lets the engine pull with the user's credentials. */

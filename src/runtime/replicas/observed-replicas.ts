@@ -1,7 +1,7 @@
 import type { ContainerInspect } from '../../drivers/docker/container-types.ts'
 import type { ContainerEndpoint } from '../../network/topology/topology.ts'
+import { findHostFault, type HostFault } from '../../spec/task/host-fault.ts'
 import type { TaskStatus } from '../../spec/task/status.ts'
-import { findHostFault, type HostFault } from '../health/host-fault.ts'
 import { awaitsPostStart, findHookFailure } from '../hooks/hook-state.ts'
 import type { ImageFetchProgress } from '../images/image-fetcher.ts'
 import type { PlannedTask } from '../reconciler/plan-types.ts'

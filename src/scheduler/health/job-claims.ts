@@ -1,5 +1,5 @@
 // A job runs again where it ran last. These are the cases in which that host should not get it.
-import { findHostFault } from '../../runtime/health/host-fault.ts'
+import { findHostFault } from '../../spec/task/host-fault.ts'
 import type { Slot } from '../slots.ts'
 import { type ClusterState, serviceRevision } from '../state.ts'
 import { isDegraded, isLowOnDisk } from './host-health.ts'

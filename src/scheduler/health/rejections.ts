@@ -1,7 +1,8 @@
 // A replica that fails for a reason of its host is evicted, and the host remembers that as a
 // rejection of the service. No replica moves to a host with one, so each host is tried once.
-import { describeHostFault } from '../../runtime/health/host-fault.ts'
+
 import type { ReplicaFailure } from '../../runtime/replicas/replica-report.ts'
+import { describeHostFault } from '../../spec/task/host-fault.ts'
 import type { Claimant } from '../claim-precedence.ts'
 import {
   type Claim,

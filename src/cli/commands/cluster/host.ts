@@ -1,9 +1,9 @@
 // `serfnode host ...`: the machines that share the services of Compose files.
 
+import { isHostReporting } from '../../../diagnosis/replica-diagnosis.ts'
 import { REMOVAL_CAPABILITY } from '../../../spec/service/capabilities.ts'
 import { CliError } from '../../cli-error.ts'
 import { argument, defineCommand, jsonOption, option } from '../../command.ts'
-import { isHostReachable } from '../../hosts/engines.ts'
 import { followMoves, hostPath, setHostDrained } from '../../hosts/follow-moves.ts'
 import { requireHost } from '../../hosts/host-node.ts'
 import { confirm } from '../../input/confirm.ts'
@@ -40,7 +40,7 @@ export const hostRm = defineCommand<{ name: string; yes?: boolean }>({
     const host = await requireHost(context)
     const { hosts, replicas } = await host.hosts()
     const lost = hosts.find(
-      (candidate) => [candidate.id, candidate.name].includes(name) && !isHostReachable(candidate),
+      (candidate) => [candidate.id, candidate.name].includes(name) && !isHostReporting(candidate),
     )
     const hosted = replicas.filter((replica) => replica.host === lost?.id)
     const waiting = hosted.filter((replica) => replica.stuck).map(replicaName)

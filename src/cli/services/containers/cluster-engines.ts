@@ -77,8 +77,12 @@ export const connectClusterEngines = async (
   try {
     const placement = await client.hosts()
     const machines = await client.machines(placement.hosts)
-    for (const host of placement.hosts.filter((host) => hostState(machines, host) === UNREACHABLE))
-      warn(err, `the host ${printable(host.name)} is unreachable, so it is left out`)
+    for (const host of placement.hosts) {
+      const state = hostState(machines, host)
+      const isLeftOut =
+        state === UNREACHABLE || (state === 'degraded' && host.id !== placement.self)
+      if (isLeftOut) warn(err, `the host ${printable(host.name)} is ${state}, so it is left out`)
+    }
     return { engines: toHostEngines(node, placement, options), node, placement }
   } catch (error) {
     signal.throwIfAborted()

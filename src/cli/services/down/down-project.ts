@@ -4,7 +4,7 @@ import type { Option } from 'commander'
 import type { Docker } from '../../../drivers/docker/client.ts'
 import type { ComposeProject } from '../../../spec/compose/model.ts'
 import { type CommandContext, option } from '../../command.ts'
-import { connectOtherEngines, isHostReachable } from '../../hosts/engines.ts'
+import { connectOtherEngines, describeUnreachable, isHostReachable } from '../../hosts/engines.ts'
 import { createHostClient, type HostClient } from '../../hosts/host-client.ts'
 import { needsHostNetworking, removeHostNetworking } from '../../hosts/host-networking.ts'
 import { findHostNode, HOST_NODE, STARTED_BY_UP_LABEL } from '../../hosts/host-node.ts'
@@ -144,8 +144,10 @@ const reportUnreachableHosts = async (
 ): Promise<void> => {
   const { hosts } = await host.hosts()
   const hint = volumes ? '; run this command again then to delete its volumes' : ''
-  for (const { name } of hosts.filter((other) => !isHostReachable(other) && !other.left))
+  for (const away of hosts.filter((other) => !isHostReachable(other) && !other.left))
     err.line(
-      printable(`${name} is unreachable and will remove its containers when it is back${hint}`),
+      printable(
+        `${away.name} is ${describeUnreachable(away)} and will remove its containers when it is back${hint}`,
+      ),
     )
 }

@@ -1,5 +1,5 @@
 import type { PlacementView, ReplicaView } from '../../../scheduler/placement-view.ts'
-import { isHostReachable } from '../../hosts/engines.ts'
+import { describeUnreachable, isHostReachable } from '../../hosts/engines.ts'
 import type { ReplicaControl } from './replica-control.ts'
 import { findView, type ReplicaProblem, type ReplicaTarget } from './replica-target.ts'
 
@@ -47,7 +47,10 @@ export const awaitReplicas = async (
 
 const findHostProblem = (view: ReplicaView, { hosts }: PlacementView): string | undefined => {
   const host = hosts.find(({ id }) => id === view.host)
-  if (host) return isHostReachable(host) ? undefined : `is on ${host.name}, which is unreachable`
+  if (host)
+    return isHostReachable(host)
+      ? undefined
+      : `is on ${host.name}, which is ${describeUnreachable(host)}`
   return view.stuck && `has no host: ${view.stuck}`
 }
 

@@ -1,5 +1,4 @@
 // Tells the failures that another host may not have from those of the service itself.
-import { isExitReason } from '../observed-container.ts'
 
 /** What a host lacks to create or start a replica. The names are stored and sent to other hosts. */
 export type HostFault = 'disk' | 'memory' | 'resources' | 'image' | 'network' | 'engine'
@@ -9,7 +8,8 @@ const PATTERNS: readonly (readonly [RegExp, HostFault])[] = [
   [/no space left on device|disk quota exceeded|input\/output error/i, 'disk'],
   // A mount point that a service's own read-only mount rules out has the same errno.
   [/^(?!.*mount(ing|point)).*read-only file system/is, 'disk'],
-  [/cannot allocate memory|out of memory/i, 'memory'],
+  // A program that "ran out of memory" has reached its own limit.
+  [/cannot allocate memory|(?<!ran )out of memory/i, 'memory'],
   [/too many open files|resource temporarily unavailable|pthread_create failed/i, 'resources'],
   [/could not select device driver|unknown (or invalid )?runtime|range of CPUs is/i, 'resources'],
   [/^could not get image /, 'image'],
@@ -19,7 +19,7 @@ const PATTERNS: readonly (readonly [RegExp, HostFault])[] = [
 
 /** `reason`: why a replica's last attempt failed. Never pass text that its program wrote. */
 export const findHostFault = (reason: string): HostFault | undefined =>
-  isExitReason(reason) ? undefined : PATTERNS.find(([pattern]) => pattern.test(reason))?.[1]
+  PATTERNS.find(([pattern]) => pattern.test(reason))?.[1]
 
 const DESCRIPTIONS: ReadonlyMap<string, string> = new Map(
   Object.entries({
