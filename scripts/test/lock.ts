@@ -8,7 +8,7 @@ import { SetupError } from '../setup/errors.ts'
 const LOCK_FILE = join(tmpdir(), 'serfnode-test.pid')
 
 /** Programs that take the lock. The bench does, because running tests would distort its figures. */
-const PROGRAMS = /(?:scripts\/(?:test|engines)|bench\/main)\.ts/
+const PROGRAMS = /(?:scripts\/(?:test|engines|soak)|bench\/main)\.ts/
 
 const isTestRun = async (pid: number): Promise<boolean> => {
   if (!Number.isInteger(pid) || pid <= 1 || pid === process.pid) return false

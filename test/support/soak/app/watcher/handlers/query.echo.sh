@@ -1,0 +1,3 @@
+#!/bin/sh
+read -r text
+echo "echo of $text"

@@ -1,0 +1,3 @@
+#!/bin/sh
+read -r mark
+echo "handled mark $mark."

@@ -1,0 +1,31 @@
+import type { Write } from '../evidence/writes.ts'
+import { formatTime } from './violation.ts'
+
+/** In Unix ms. */
+export type Period = { from: number; to: number }
+
+export const failedWithin = (writes: readonly Write[], { from, to }: Period): Write[] =>
+  writes.filter(({ at, error }) => error !== undefined && at >= from && at <= to)
+
+/** `calm` are the periods without a fault, in which no action of a user may cost a request. */
+export const findLostRequests = (writes: readonly Write[], calm: readonly Period[]): string[] =>
+  calm
+    .flatMap((period) => failedWithin(writes, period))
+    .map(({ host, at, error }) => `the request of ${host} at ${formatTime(at)} failed: ${error}`)
+
+/** In a row, so that each of the web replicas has had its turn. */
+const SUCCESSES = 4
+
+/** The hosts whose clients have not been served reliably since `since`. */
+export const findUnservedHosts = (
+  writes: readonly Write[],
+  hosts: readonly string[],
+  since: number,
+): string[] =>
+  hosts.flatMap((host) => {
+    const latest = writes.filter((write) => write.host === host && write.at > since)
+    const last = latest.sort((a, b) => a.at - b.at).slice(-SUCCESSES)
+    const error = last.find((write) => write.error !== undefined)?.error
+    if (error !== undefined) return `requests on ${host} fail: ${error}`
+    return last.length < SUCCESSES ? `requests on ${host} are not answered` : []
+  })

@@ -1,0 +1,34 @@
+import { DISK_FAULTS } from './disks.ts'
+import { ENGINE_FAULTS } from './engine.ts'
+import type { Kind } from './kind.ts'
+import { MEMBERSHIP_FAULTS } from './membership.ts'
+import { NETWORK_FAULTS } from './network.ts'
+import { PLACEMENT_ACTIONS } from './placement.ts'
+import { POWER_FAULTS } from './power.ts'
+import { PROCESS_FAULTS } from './processes.ts'
+import { RELEASE_ACTIONS } from './releases.ts'
+import { SECRET_FAULTS } from './secret.ts'
+import { VOLUME_FAULTS } from './volumes.ts'
+
+export const KINDS: readonly Kind[] = [
+  ...POWER_FAULTS,
+  ...NETWORK_FAULTS,
+  ...PROCESS_FAULTS,
+  ...ENGINE_FAULTS,
+  ...DISK_FAULTS,
+  ...MEMBERSHIP_FAULTS,
+  ...VOLUME_FAULTS,
+  ...SECRET_FAULTS,
+  ...RELEASE_ACTIONS,
+  ...PLACEMENT_ACTIONS,
+]
+
+/** Throws TypeError for an unknown name. */
+export const selectKinds = (names: readonly string[]): Kind[] => {
+  const known = KINDS.map(({ name }) => name)
+  const unknown = names.find((name) => !known.includes(name))
+  if (unknown !== undefined) {
+    throw new TypeError(`there is no kind ${unknown}, only ${known.join(', ')}`)
+  }
+  return KINDS.filter(({ name }) => names.includes(name))
+}

@@ -1,0 +1,43 @@
+import { HOST_NODE } from '../../../../src/cli/hosts/host-node.ts'
+import { PROJECT } from '../app/compose-file.ts'
+import { COMPOSE_FILE } from '../app/install.ts'
+import { readListing } from '../evidence/listing.ts'
+import { type Fault, notOnTarget } from './kind.ts'
+
+const VOLUME = `${PROJECT}_data`
+const [FILES, BACKUP] = [`/var/lib/docker/volumes/${VOLUME}/_data`, '/var/lib/docker/backup']
+
+// The node is stopped meanwhile, or it would start the database again before its volume is removed.
+const REMOVE = `docker stop ${HOST_NODE} ${PROJECT}-db-1
+docker rm -f ${PROJECT}-db-1
+mv ${FILES} ${BACKUP}
+mkdir ${FILES}
+docker volume rm ${VOLUME}
+docker start ${HOST_NODE}`
+
+const RESTORE = `docker volume create ${VOLUME}; mv -T ${BACKUP} ${FILES}`
+
+export const VOLUME_FAULTS: Fault[] = [
+  {
+    type: 'fault',
+    name: 'lost-volume',
+    targets: ['database'],
+    allows: notOnTarget,
+    inject: async ({ target, others: [other], serfnode, until }) => {
+      await target.exec(['sh', '-ec', REMOVE])
+      await until(async () => {
+        const { replicas } = (await readListing(other)).view
+        const stuck = replicas.find(({ service }) => service === 'db')?.stuck ?? 'nothing'
+        const volumes = (await target.docker('volume', 'ls', '-q')).split('\n')
+        return {
+          'a lost volume is not replaced': volumes.includes(VOLUME) ? ['there is a new one'] : [],
+          'a lost volume is reported': /is gone/.test(stuck) ? [] : [`ps says ${stuck}`],
+        }
+      })
+      return async () => {
+        await target.exec(['sh', '-ec', RESTORE])
+        await serfnode(target, 'up', '-f', COMPOSE_FILE, 'db')
+      }
+    },
+  },
+]

@@ -1,0 +1,114 @@
+import { max, median } from '../../../bench/report/stats.ts'
+import { renderTable } from '../../../bench/report/table.ts'
+import type { Write } from './evidence/writes.ts'
+import type { Trend } from './invariants/growth.ts'
+import { failedWithin } from './invariants/requests.ts'
+import { formatSeconds, type Step } from './plan.ts'
+
+/** Times are in Unix ms. Without a fault, it begins and ends when the action begins. */
+export type StepRecord = {
+  step: Step
+  /** The target. */
+  host: string
+  hitsDatabase: boolean
+  beganAt: number
+  faultEndedAt: number
+  recoveredAt: number
+}
+
+type Spread = { median: number; max: number }
+
+export type KindSummary = {
+  kind: string
+  /** For an action, this includes the times that it overlapped with a fault. Those count for the fault's times. */
+  count: number
+  /** From the fault until the last failed request on the other hosts, if the target does not have the database. */
+  serviceBackMs?: Spread
+  /** The same if it does. Then the time for which the fault lasts is part of it. */
+  databaseBackMs?: Spread
+  /** From the end of the fault, or the start of an action, until all was seen to be well. */
+  recoveredMs?: Spread
+}
+
+export type Report = {
+  seed: number
+  steps: number
+  rows: { acknowledged: number; failed: number }
+  kinds: KindSummary[]
+  trends: Trend[]
+  isInterrupted?: boolean
+  failure?: { step: string; invariant: string; detail: string }
+}
+
+const spread = (samples: readonly number[]): Spread | undefined =>
+  samples.length === 0 ? undefined : { median: median(samples), max: max(samples) }
+
+export const measureOutage = (record: StepRecord, writes: readonly Write[]): number => {
+  const { step, host, beganAt, recoveredAt } = record
+  const failed = failedWithin(writes, { from: beganAt, to: recoveredAt })
+  const elsewhere = failed.filter((write) => !step.fault || write.host !== host)
+  return Math.max(0, ...elsewhere.map(({ at }) => at - beganAt))
+}
+
+export const summarizeKinds = (
+  records: readonly StepRecord[],
+  writes: readonly Write[],
+): KindSummary[] => {
+  const names = records.flatMap(({ step }) =>
+    [step.fault?.name ?? [], step.action?.name ?? []].flat(),
+  )
+  return [...new Set(names)].sort().map((kind) => {
+    const own = records.filter(({ step }) => (step.fault ?? step.action)?.name === kind)
+    const outages = (hitsDatabase: boolean) =>
+      own
+        .filter(
+          (record) => (record.hitsDatabase && record.step.fault !== undefined) === hitsDatabase,
+        )
+        .map((record) => measureOutage(record, writes))
+    return {
+      kind,
+      count: names.filter((name) => name === kind).length,
+      serviceBackMs: spread(outages(false)),
+      databaseBackMs: spread(outages(true)),
+      recoveredMs: spread(own.map(({ faultEndedAt, recoveredAt }) => recoveredAt - faultEndedAt)),
+    }
+  })
+}
+
+const formatSpread = (value: Spread | undefined): string =>
+  value ? `${formatSeconds(value.median)} (${formatSeconds(value.max)})` : '-'
+
+const renderKinds = (kinds: readonly KindSummary[]): string =>
+  renderTable(
+    ['kind', 'count', 'service back', "if it hit the database's host", 'all recovered'],
+    kinds.map(({ kind, count, serviceBackMs, databaseBackMs, recoveredMs }) => [
+      kind,
+      `${count}`,
+      ...[serviceBackMs, databaseBackMs, recoveredMs].map(formatSpread),
+    ]),
+  )
+
+const renderTrends = (trends: readonly Trend[]): string =>
+  renderTable(
+    ['first third -> last third', ...new Set(trends.map(({ host }) => host))],
+    [...new Set(trends.map(({ resource }) => resource))].map((name) => [
+      name,
+      ...trends.flatMap(({ resource, first, last }) =>
+        resource === name ? `${first} -> ${last}` : [],
+      ),
+    ]),
+  )
+
+const describeOutcome = ({ seed, steps, rows, failure, isInterrupted }: Report): string =>
+  failure
+    ? `FAILED: seed ${seed}, ${failure.step}\n  invariant: ${failure.invariant}\n  ${failure.detail}`
+    : `${isInterrupted ? 'interrupted' : 'passed'}: seed ${seed}, ${steps} steps, ${rows.acknowledged} rows acknowledged, ${rows.failed} requests failed`
+
+export const renderReport = (report: Report): string => {
+  const tables = [
+    'Times are median (maximum).',
+    renderKinds(report.kinds),
+    renderTrends(report.trends),
+  ]
+  return [...(report.steps > 0 ? tables : []), describeOutcome(report)].join('\n\n')
+}

@@ -1,0 +1,147 @@
+import { HOST_NODE } from '../../../src/cli/hosts/host-node.ts'
+import { pause } from '../../../src/lib/time.ts'
+import { createRandom } from '../../cluster/catalog/random.ts'
+import { PATIENCE_MS } from '../eventually.ts'
+import { commandOn } from '../lab/command.ts'
+import type { LabHost } from '../lab/host.ts'
+import { writeRelease } from './app/install.ts'
+import { listRunning } from './evidence/engines.ts'
+import { expectAfter, findWrongExit, type Knowledge, learn } from './expectation.ts'
+import type { Expectation } from './invariants/replicas.ts'
+import { assertHolds, Violation } from './invariants/violation.ts'
+import type { Fault, Intent, Scene, Target } from './kinds/kind.ts'
+import {
+  checkHandler,
+  checkHistory,
+  checkRows,
+  checkTakeover,
+  type Observed,
+  untilRecovered,
+  waitFor,
+} from './observer.ts'
+import type { Step } from './plan.ts'
+import type { StepRecord } from './report.ts'
+
+/** `note` writes a line of the run's timeline. */
+export type Stage = Observed & { spare: LabHost; note(text: string): void }
+
+type Exit = { code: number | null; stdout: string; stderr: string }
+
+const CLI_ENV = { HOME: '/srv/home/root', TMPDIR: '/srv' }
+
+const command = async ({ note }: Stage, host: LabHost, argv: readonly string[]): Promise<Exit> => {
+  note(`${host.name}$ serfnode ${argv.join(' ')}`)
+  const exit = await commandOn(host, argv, CLI_ENV).catch(({ message }) => {
+    return { code: null, stdout: '', stderr: message } // the host is off
+  })
+  note(`${host.name}: ${argv[0]} exited with ${exit.code}\n${exit.stderr}${exit.stdout}`.trim())
+  return exit
+}
+
+const findHosts = async ({ hosts }: Stage): Promise<Record<Target, LabHost>> => {
+  const running = await listRunning(hosts)
+  const hostOf = (wanted: string): LabHost | undefined =>
+    hosts.find(({ name }) =>
+      running.some(({ host, service }) => host === name && service === wanted),
+    )
+  const [database = hosts[0], singleton = hosts[0]] = [hostOf('db'), hostOf('singleton')]
+  const bystander = hosts.find((host) => host !== database && host !== singleton) ?? hosts[0]
+  return { database, singleton, bystander }
+}
+
+const createScene = (stage: Stage, step: Step, target: LabHost): Omit<Scene, 'untilTakenOver'> => ({
+  lab: stage.lab,
+  target,
+  role: step.target,
+  others: stage.hosts.filter((host) => host !== target) as [LabHost, LabHost],
+  spare: stage.spare,
+  pick: createRandom(step.seed).pick,
+  serfnode: async (host, ...argv) => {
+    const exit = await command(stage, host, argv)
+    assertHolds({
+      'commands end as they should': findWrongExit({ argv, outcome: {} }, exit, false),
+    })
+    return exit.stdout.trim()
+  },
+  until: (find) => waitFor(async () => assertHolds(await find()), stage.signal),
+  hold: async (ms) => {
+    await pause(ms, stage.signal)
+    stage.signal.throwIfAborted()
+  },
+})
+
+/** Injects the fault, lets it last and ends it. Returns when it began. */
+const suffer = async (stage: Stage, step: Step, fault: Fault, scene: Scene): Promise<number> => {
+  if (step.actionIsFirst) await scene.hold(step.gapMs)
+  stage.note(`${fault.name} begins, at ${scene.target.name}`)
+  const beganAt = Date.now()
+  const undo = await fault.inject(scene)
+  if (step.briefMs === undefined) await fault.outlast?.(scene)
+  else await scene.hold(step.briefMs)
+  stage.note(`${fault.name} ends`)
+  await undo?.()
+  return beganAt
+}
+
+const act = async (stage: Stage, step: Step, intent: Intent, caller: LabHost): Promise<Exit> => {
+  if (!step.actionIsFirst) await pause(step.gapMs, stage.signal)
+  return command(stage, caller, intent.argv)
+}
+
+/** Once its fault is over, a command has to end in time. */
+const awaitExit = async (exit: Promise<Exit>, { signal }: Stage): Promise<Exit> => {
+  const ended = new AbortController()
+  const late = pause(PATIENCE_MS, AbortSignal.any([signal, ended.signal])).then(() => undefined)
+  const result = await Promise.race([exit, late]).finally(() => ended.abort())
+  signal.throwIfAborted()
+  if (result) return result
+  throw new Violation('commands end as they should', ['the command still runs'])
+}
+
+/** Runs one step on a cluster that is well, and waits until it is well again. Throws `Violation`. */
+export const runStep = async (
+  stage: Stage,
+  step: Step,
+  knowledge: Knowledge,
+): Promise<{ record: StepRecord; knowledge: Knowledge }> => {
+  const { fault, action, number } = step
+  const { history, signal } = stage
+  const roles = await findHosts(stage)
+  const base = createScene(stage, step, roles[step.target])
+  const { target, others, pick } = base
+  const caller = step.isOnTarget ? target : pick(others)
+  const intent = action?.intend({ ...knowledge, step: number, host: pick(stage.hosts).name, pick })
+  const expect = (hasSucceeded: boolean): Expectation =>
+    expectAfter(knowledge.current, intent?.outcome, hasSucceeded)
+  const untilTakenOver = () => waitFor(() => checkTakeover(others, expect(false)), signal)
+
+  if (intent?.file) await writeRelease(caller, intent.file)
+  await base.serfnode(caller, 'event', 'mark', `${number}`, '--node', HOST_NODE)
+  const startedAt = Date.now()
+  const freeze = { host: target.name, from: startedAt, to: Infinity }
+  if (fault?.freezesTarget) history.freezes.push(freeze)
+
+  const acting = intent && act(stage, step, intent, caller)
+  const beganAt = fault ? await suffer(stage, step, fault, { ...base, untilTakenOver }) : startedAt
+  const faultEndedAt = Date.now()
+  const exit = acting && (await awaitExit(acting, stage))
+  if (intent && exit) {
+    assertHolds({ 'commands end as they should': findWrongExit(intent, exit, fault !== undefined) })
+    if (intent.file && exit.code === 0) history.succeededReleases.push(intent.file.release)
+  }
+
+  await checkHistory(stage)
+  const { found, recoveredAt } = await untilRecovered(stage, expect(exit?.code === 0), faultEndedAt)
+  freeze.to = recoveredAt
+  if (!fault) history.calm.push({ from: startedAt, to: recoveredAt })
+  await waitFor(() => checkHandler(stage), signal)
+  await checkRows(stage)
+  await checkHistory(stage)
+  if (intent?.afterwards) await base.serfnode(caller, ...intent.afterwards)
+
+  const hitsDatabase = target === roles.database
+  return {
+    record: { step, host: target.name, hitsDatabase, beganAt, faultEndedAt, recoveredAt },
+    knowledge: learn(knowledge, intent?.file, found),
+  }
+}
