@@ -54,6 +54,7 @@ import {
   toPortStatuses,
 } from './host-facts.ts'
 import { openHostHealth } from './host-health.ts'
+import { openHostImages } from './images/host-images.ts'
 import { openHostLegacy } from './network/host-legacy.ts'
 import { openHostNetwork } from './network/host-network.ts'
 import { createHostOneOffs } from './network/host-one-offs.ts'
@@ -69,7 +70,7 @@ export type HostSchedulingOptions = RemovalActions & {
   net: HostSubnet
   catalog: Catalog
   probes: ProbeResults
-  channel: Pick<PeerChannel, 'tunnel'>
+  channel: Pick<PeerChannel, 'tunnel' | 'get' | 'fetch'>
   records: Pick<SharedTables, 'share' | 'syncProblem' | 'onScreenChange'>
   /** Supplies the endpoints of other nodes' roles, and proxies connections to services. */
   proxy: Pick<NodeProxy, 'names' | 'serveServices'>
@@ -98,6 +99,7 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
   const hasPeer = settings.peers.length > 0 || settings.token !== undefined
   const schedule = createScheduler({ self, table, hasPeer })
   const engines = createHostEngines({ ...options, socketPath })
+  const images = await openHostImages({ ...options, ...engines, docker, table })
   const wake = createWaker()
   const saved = createStateDecoder()(table.records())
   const legacy = await openHostLegacy({ saved, gateway: net.gateway, onLoaded: wake.now })
@@ -162,6 +164,7 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
     })
     if (!watchRemoval(result.view)) return result.wakeAt
     view = result.view
+    images.update(view)
     if (!legacy.prepare(view.state)) return result.wakeAt
     const assignments = localAssignments(view, { containers: local.containers, isSaved })
     const memberAddresses = new Map(
@@ -204,8 +207,9 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
     extraEndpoints: oneOffs.endpoints,
     waitForHandover: network.ports.waitForHandover,
     logConfig: () => defaultLogConfig(inspect),
-    remoteEngines: () => (view ? engines.remoteEngines(view) : []),
+    fetching: images.fetching,
     assignments: (containers, { data, names }) => {
+      images.onContainers(containers.map(({ id }) => id))
       const previous = local
       local = {
         containers: toLocalContainers(containers),
@@ -259,6 +263,7 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
     step,
     run,
     health: health.measurements,
+    images: images.api,
     openEngine: engines.open,
     refreshRoutes: network.refreshRoutes,
     requestReplica: replicas.request,

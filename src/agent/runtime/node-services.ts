@@ -231,7 +231,7 @@ export const createNodeServices = (options: NodeServicesOptions) => {
         ),
       ),
     rebalance: () => updateState(rebalance),
-    images: () => Promise.reject(new SchedulerError('not-found', 'this host serves no images')),
+    images: async () => (await awaitHost(true)).host.images,
     engine: async (id, mayForward) => {
       const { host, view } = await awaitHost()
       if (!mayForward && id !== view.self)

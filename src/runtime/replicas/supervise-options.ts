@@ -16,8 +16,8 @@ export type SuperviseReplicasOptions = Pick<
   'routing' | 'extraEndpoints'
 > & {
   docker: RuntimeDocker & ImageFetcherOptions['docker'] & ReplicaNetworksOptions['docker']
-  /** The engines of the other live hosts, from which images can be copied. */
-  remoteEngines: ImageFetcherOptions['remoteEngines']
+  /** Where missing images come from, and what follows their arrival. */
+  fetching: Pick<ImageFetcherOptions, 'remoteEngines' | 'findLogin' | 'onFetched'>
   /** The container of the host's node. */
   node: ContainerInspect
   /** What must run here, given the containers and the volumes on this host. */

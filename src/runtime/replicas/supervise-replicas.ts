@@ -116,7 +116,7 @@ const createReplicaSource = (
   const { memory, wake, onProbeSuccess } = reconciler
   const fetcher = createImageFetcher({
     docker,
-    remoteEngines: options.remoteEngines,
+    ...options.fetching,
     onChange: wake,
     log,
     signal,
@@ -164,8 +164,10 @@ const createReplicaSource = (
   }
 
   const fetchMissingImages = ({ assignments, images }: HostObservation) => {
-    const missing = assignedImages(assignments).filter(({ key }) => !images.has(key))
-    return fetcher.sync(missing.map(({ identity }) => identity))
+    const required = assignedImages(assignments)
+    const select = (isPresent: boolean) =>
+      required.flatMap(({ key, identity }) => (images.has(key) === isPresent ? identity : []))
+    return fetcher.sync(select(false), select(true))
   }
 
   const advanceRollout = ({

@@ -39,6 +39,7 @@ const CAPABILITIES: Readonly<Record<string, Capability>> = {
   },
   [REMOVAL_CAPABILITY]: { feature: 'shutting out a removed host', isNeededBy: () => false },
   [RELEASES_CAPABILITY]: { feature: 'the history of releases', isNeededBy: () => false },
+  [IMAGES_CAPABILITY]: { feature: 'image names that all hosts share', isNeededBy: () => false },
   hooks: {
     feature: 'pre_start, post_start or pre_stop',
     isNeededBy: (spec) => spec.hooks !== undefined,

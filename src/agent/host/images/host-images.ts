@@ -11,9 +11,9 @@ import { omitLayers } from '../../../drivers/docker/transfer/omit-layers.ts'
 import { createSerialQueue } from '../../../lib/async.ts'
 import { describeError } from '../../../lib/errors.ts'
 import type { Logger } from '../../../lib/log.ts'
-import type { ImageFetcherOptions } from '../../../runtime/images/image-fetcher.ts'
 import { openImageNames } from '../../../runtime/images/image-names.ts'
 import { type RetainedImages, removeFetchedImages } from '../../../runtime/images/remove-fetched.ts'
+import type { SuperviseReplicasOptions } from '../../../runtime/replicas/supervise-options.ts'
 import {
   type DeployedImage,
   findDeployedImages,
@@ -48,6 +48,7 @@ export const openHostImages = async (options: HostImagesOptions) => {
   let planned: { index: string; plan: ImagePlan } | undefined
   /** What the last removal left undone may work out once a container is gone, or on the next change. */
   let isRemovalPending = false
+  let containerIds: readonly string[] = []
 
   const otherHosts = () => (view ? options.remoteEngines(view) : [])
   const findMember = (hostId: string): Member | undefined =>
@@ -72,7 +73,7 @@ export const openHostImages = async (options: HostImagesOptions) => {
     enqueue(work).catch((error) => log.warn({ error: describeError(error) }, `could not ${what}`))
   const removeInBackground = (): void => void inBackground('remove unused images', removeUnneeded)
 
-  const fetching: Pick<ImageFetcherOptions, 'remoteEngines' | 'findLogin' | 'onFetched'> = {
+  const fetching: SuperviseReplicasOptions['fetching'] = {
     remoteEngines: () =>
       otherHosts().map((host) => ({
         ...host,
@@ -144,8 +145,10 @@ export const openHostImages = async (options: HostImagesOptions) => {
         void inBackground('update the names of images', followNames)
       if (!isDeepStrictEqual(plan.retained, previous?.retained)) removeInBackground()
     },
-    onContainerRemoved: (): void => {
-      if (isRemovalPending) removeInBackground()
+    /** Call it with the ids of the replicas' containers, whenever they are observed. */
+    onContainers: (ids: readonly string[]): void => {
+      if (isRemovalPending && containerIds.some((id) => !ids.includes(id))) removeInBackground()
+      containerIds = ids
     },
   }
 }

@@ -154,8 +154,8 @@ export const createConnection = (endpoint: EngineEndpoint, timeoutMs: number): E
     async json(call) {
       const result = await sendVersioned(call)
       const { text } = await readAll(bytes(result, call), call.operation, MAX_BODY_BYTES)
-      // Podman confirms a network's connect and disconnect in plain text.
-      if (text === '' || text === 'OK\n') return undefined
+      // Podman confirms a network's connect and disconnect in plain text, and a tag with an empty line.
+      if (['', '\n', 'OK\n'].includes(text)) return undefined
       try {
         return JSON.parse(text)
       } catch (error) {
