@@ -242,6 +242,7 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
     stop,
     onChildren: children.setReplicas,
     leave: membership.leave,
+    departures: { setDeparted: partition.setDeparted, forceLeave: membership.forceLeave },
   })
   const components = createComponents({
     ...common,

@@ -39,6 +39,7 @@ import {
 import type { ServiceSpec } from '../../spec/service/service-spec.ts'
 import type { TaskStatus } from '../../spec/task/status.ts'
 import type { Settings } from '../../spec/types.ts'
+import { createDepartures, type DepartureActions } from '../host/departures.ts'
 import {
   type HostScheduling,
   type HostSchedulingOptions,
@@ -51,6 +52,7 @@ import type { LocalEngine } from '../node/local-node.ts'
 type NodeServicesOptions = Omit<HostSchedulingOptions, 'engine' | 'net' | 'onView' | 'reopen'> & {
   settings: Settings
   engine: LocalEngine | undefined
+  departures: DepartureActions
   onChildren(children: readonly TaskStatus[]): void
   /** Aborts when the node stops. Its replicas keep running, and another node may adopt them. */
   stop: AbortSignal
@@ -64,6 +66,7 @@ export const createNodeServices = (options: NodeServicesOptions) => {
   const { settings, engine } = options
   const feed = createFeed<'changed'>({ limit: 1, overflowItem: 'changed' })
   const timeline = createTimeline()
+  const followDepartures = createDepartures({ ...options, ...options.departures })
   let host: HostScheduling | undefined
   let view: ClusterView | undefined
   let serviceViews: readonly ServiceView[] = []
@@ -80,6 +83,7 @@ export const createNodeServices = (options: NodeServicesOptions) => {
     // Changes that arrive during the initial sync happened long ago, so they stay out of the
     // timeline.
     if (!isSyncing(next)) timeline.record(observeCluster(next), Date.now())
+    followDepartures(next.state)
     options.records.onScreenChange()
     feed.publish(['changed'])
   }
