@@ -5,10 +5,11 @@ import type { ProbeResults } from '../../cluster/rpc/prober.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
 import type { ObservedContainer } from '../../runtime/observed-container.ts'
 import type { ProjectPorts } from '../../runtime/replicas/legacy/port-publisher.ts'
+import type { ReplicaReport } from '../../runtime/replicas/replica-report.ts'
 import { PORT_PUBLISHER, parseReplicaId, replicaKey } from '../../runtime/replicas/rollout.ts'
 import type { LocalContainer, LocalReplicas } from '../../scheduler/claims.ts'
 import type { ObservedMember } from '../../scheduler/liveness.ts'
-import type { HostFacts } from '../../scheduler/state.ts'
+import type { HostFacts, HostRecord } from '../../scheduler/state.ts'
 import type { LocalVolumes } from '../../scheduler/volumes/volume-records.ts'
 import { capabilityLabels } from '../../spec/service/capabilities.ts'
 import type { BootRecord } from '../node/boot.ts'
@@ -38,6 +39,13 @@ export const toPortStatuses = (ports: ReadonlyMap<string, ProjectPorts>): HostFa
   Object.fromEntries(
     [...ports].flatMap(([project, { of, isOpen, trouble }]) =>
       isOpen || trouble ? [[project, { configHash: of, ...(trouble && { error: trouble }) }]] : [],
+    ),
+  )
+
+export const toSavedReports = (record: HostRecord | undefined): Map<string, ReplicaReport> =>
+  new Map(
+    Object.entries(record?.claims ?? {}).flatMap(([key, { phase, report }]) =>
+      report && phase !== 'releasing' ? [[key, report] as const] : [],
     ),
   )
 

@@ -4,17 +4,14 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { Catalog } from '../../cluster/catalog/catalog.ts'
 import type { ProbeResults } from '../../cluster/rpc/prober.ts'
-import { openTable, readTableFile } from '../../cluster/store/table-file.ts'
 import { wakeOnDockerEvent } from '../../drivers/docker/wake-on-event.ts'
 import { createWaker } from '../../lib/async.ts'
 import type { Logger } from '../../lib/log.ts'
 import { canConnectTcp } from '../../lib/net.ts'
 import { monotonicNow } from '../../lib/time.ts'
 import type { HostAssignments } from '../../runtime/replicas/assignments.ts'
-import { openHostStore } from '../../runtime/replicas/host-store.ts'
 import { defaultLogConfig } from '../../runtime/replicas/log-config.ts'
 import type { ObservedReplicas } from '../../runtime/replicas/observed-replicas.ts'
-import { REPLICA_NETWORK } from '../../runtime/replicas/replica-container.ts'
 import { toReplicaReports } from '../../runtime/replicas/replica-report.ts'
 import type { HostSubnet } from '../../runtime/replicas/service-addresses.ts'
 import { superviseReplicas } from '../../runtime/replicas/supervise-replicas.ts'
@@ -27,8 +24,6 @@ import {
   type ServiceView,
   toServiceViews,
 } from '../../scheduler/service-view.ts'
-import { SCHEDULER_RETENTION } from '../../scheduler/storage/retention.ts'
-import { keepUsableEntries } from '../../scheduler/storage/usable-entries.ts'
 import { type ClusterView, isSyncing } from '../../scheduler/view.ts'
 import type { Settings } from '../../spec/types.ts'
 import type { PeerChannel } from '../cluster/peer-channel.ts'
@@ -37,12 +32,10 @@ import { readUsedAddresses } from '../network/proxy-service.ts'
 import type { BootRecord } from '../node/boot.ts'
 import type { LocalEngine } from '../node/local-node.ts'
 import {
-  CLUSTER_STATE_FILE,
   HOOK_JOURNAL_FILE,
   REPLICA_EXITS_FILE,
   REPLICA_OUTCOMES_FILE,
   REPLICA_RESTARTS_FILE,
-  SERVICES_FILE,
 } from '../node/paths.ts'
 import { createHostEngines } from './host-engines.ts'
 import {
@@ -52,8 +45,11 @@ import {
   toLocalContainers,
   toLocalVolumes,
   toPortStatuses,
+  toSavedReports,
 } from './host-facts.ts'
 import { openHostHealth } from './host-health.ts'
+import { createIdentityGuard } from './identity/identity-guard.ts'
+import { type HostIdentity, hasConfiguredPeer } from './identity/open-identity.ts'
 import { openHostImages } from './images/host-images.ts'
 import { openHostLegacy } from './network/host-legacy.ts'
 import { openHostNetwork } from './network/host-network.ts'
@@ -67,11 +63,12 @@ export type HostSchedulingOptions = RemovalActions & {
   settings: Pick<Settings, 'drain' | 'peers' | 'token'>
   boot: BootRecord
   engine: LocalEngine
+  identity: HostIdentity
   net: HostSubnet
   catalog: Catalog
   probes: ProbeResults
   channel: Pick<PeerChannel, 'tunnel' | 'get' | 'fetch'>
-  records: Pick<SharedTables, 'share' | 'syncProblem' | 'onScreenChange'>
+  records: Omit<SharedTables, 'kv' | 'table' | 'run'>
   /** Supplies the endpoints of other nodes' roles, and proxies connections to services. */
   proxy: Pick<NodeProxy, 'names' | 'serveServices'>
   onView(view: ClusterView, services: readonly ServiceView[]): void
@@ -85,22 +82,15 @@ const MAX_IDLE_MS = 60_000
 export const openHostScheduling = async (options: HostSchedulingOptions) => {
   const { settings, boot, engine, net, catalog, probes, proxy, log, signal } = options
   const { docker, inspect, socketPath } = engine
-  const store = await openHostStore(SERVICES_FILE)
-  const watchRemoval = createRemovalWatcher({ ...options, store, isNew: !store.current().id })
-  // The network's id is a stable fallback: it outlives a node without a volume, and a cloned machine has another.
-  const self = store.current().id ?? (await docker.inspectNetwork(REPLICA_NETWORK)).Id.slice(0, 12)
-  const [table, staticFacts] = await Promise.all([
-    readTableFile(CLUSTER_STATE_FILE, keepUsableEntries).then((file) =>
-      openTable(file, self, { retention: SCHEDULER_RETENTION }),
-    ),
-    readStaticFacts(docker, boot),
-    store.change({ id: self }),
-  ])
-  const hasPeer = settings.peers.length > 0 || settings.token !== undefined
+  const { self, store, table, isNew } = options.identity
+  const watchRemoval = createRemovalWatcher({ ...options, store, isNew })
+  const staticFacts = await readStaticFacts(docker, boot)
+  const hasPeer = hasConfiguredPeer(settings)
   const schedule = createScheduler({ self, table, hasPeer })
   const engines = createHostEngines({ ...options, socketPath })
   const images = await openHostImages({ ...options, ...engines, docker, table })
   const wake = createWaker()
+  const guard = createIdentityGuard({ ...options, onChange: wake.now })
   const saved = createStateDecoder()(table.records())
   const legacy = await openHostLegacy({ saved, gateway: net.gateway, onLoaded: wake.now })
   const network = await openHostNetwork({
@@ -151,6 +141,7 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
     const result = schedule({
       facts: {
         ...staticFacts,
+        ...guard.facts(),
         ...healthFacts,
         data: local.data,
         fetching: observed?.fetching ?? [],
@@ -201,6 +192,7 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
     restartsFile: REPLICA_RESTARTS_FILE,
     hookJournalFile: HOOK_JOURNAL_FILE,
     outcomesFile: REPLICA_OUTCOMES_FILE,
+    savedReports: toSavedReports(saved.hosts.get(self)),
     canConnect: canConnectTcp,
     usedAddresses: readUsedAddresses,
     routing: network.routing,
@@ -239,6 +231,7 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
     await Promise.all([
       replicas.run(),
       network.run(),
+      guard.run(),
       health.run(),
       wakeOnDockerEvent({
         docker,
@@ -258,6 +251,7 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
       self,
       table,
       catalog,
+      isOutranked: guard.isOutranked,
       isSyncing: () => !table.hasSynced() && (!view || isSyncing(view)),
     }),
     step,

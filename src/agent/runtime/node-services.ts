@@ -45,11 +45,16 @@ import {
   type HostSchedulingOptions,
   openHostScheduling,
 } from '../host/host-scheduling.ts'
+import { openHostIdentity } from '../host/identity/open-identity.ts'
+import { createStandby, type Standby } from '../host/identity/standby.ts'
 import { CLOSED_SCREEN, OPEN_SCREEN, type PeerScreen } from '../host/peer-screen.ts'
 import { createServiceNetwork } from '../host/service-network.ts'
 import type { LocalEngine } from '../node/local-node.ts'
 
-type NodeServicesOptions = Omit<HostSchedulingOptions, 'engine' | 'net' | 'onView' | 'reopen'> & {
+type NodeServicesOptions = Omit<
+  HostSchedulingOptions,
+  'engine' | 'net' | 'onView' | 'reopen' | 'identity'
+> & {
   settings: Settings
   engine: LocalEngine | undefined
   departures: DepartureActions
@@ -71,6 +76,7 @@ export const createNodeServices = (options: NodeServicesOptions) => {
   let view: ClusterView | undefined
   let serviceViews: readonly ServiceView[] = []
   let problem: string | undefined
+  let standby: Standby | undefined
 
   const onView = (next: ClusterView, services: readonly ServiceView[]): void => {
     view = next
@@ -94,6 +100,15 @@ export const createNodeServices = (options: NodeServicesOptions) => {
     options.onProblem('services', reason && `no services run here: ${reason}`)
   }
 
+  const standBy = async (next: Standby): Promise<void> => {
+    ;[standby, host, view, serviceViews] = [next, undefined, undefined, []]
+    options.onChildren([])
+    for (const topic of ['notices', 'networks', 'identity']) options.onProblem(topic, undefined)
+    feed.publish(['changed'])
+    await next.run()
+    standby = undefined
+  }
+
   /** Resolves to true if the host has asked to be opened again. */
   const run = async (localEngine: LocalEngine): Promise<boolean> => {
     // After a failure the caller starts everything again, so nothing may be left running.
@@ -109,15 +124,14 @@ export const createNodeServices = (options: NodeServicesOptions) => {
       if (!opened) return false
       // Only now: until the network is ours, a node that is being replaced still writes the same
       // files.
-      host = await openHostScheduling({
-        ...options,
-        engine: localEngine,
-        net: opened.net,
-        onView,
-        reopen: () => cleanup.abort(),
-        signal,
-      })
-      await Promise.all([opened.routesSet, host.run()])
+      const common = { ...options, engine: localEngine, reopen: () => cleanup.abort(), signal }
+      const identity = await openHostIdentity(common)
+      if (identity.store.current().standing === 'clone') {
+        await standBy(createStandby({ ...common, identity, onReason: onProblem }))
+      } else {
+        host = await openHostScheduling({ ...common, identity, net: opened.net, onView })
+        await Promise.all([opened.routesSet, host.run()])
+      }
       return cleanup.signal.aborted
     } finally {
       cleanup.abort()
@@ -130,6 +144,7 @@ export const createNodeServices = (options: NodeServicesOptions) => {
   ): Promise<{ host: HostScheduling; view: ClusterView }> => {
     const until = performance.now() + READY_TIMEOUT_MS
     for (; performance.now() < until && !options.signal.aborted; await pause(20)) {
+      if (standby?.isActive()) throw new SchedulerError('conflict', standby.reason())
       if (host && view && !(mustBeSynced && isSyncing(view))) return { host, view }
     }
     const reason = `this host cannot run services yet: ${problem ?? 'its node is starting'}`
@@ -223,11 +238,23 @@ export const createNodeServices = (options: NodeServicesOptions) => {
       // The client reads the new state next.
       host.step()
     },
-    hosts: async (hypothesis) =>
-      toPlacementView(simulate((await awaitHost()).view, hypothesis), Date.now(), serviceViews),
+    hosts: async (hypothesis) => {
+      try {
+        return toPlacementView(
+          simulate((await awaitHost()).view, hypothesis),
+          Date.now(),
+          serviceViews,
+        )
+      } catch (error) {
+        if (standby?.isActive()) return standby.placement()
+        throw error
+      }
+    },
     timeline: timeline.list,
     updateHost: (name, changes) =>
-      updateState((table, view) => updateHostSpec(table, view, name, changes)),
+      standby?.isActive()
+        ? standby.decide(name, changes)
+        : updateState((table, view) => updateHostSpec(table, view, name, changes)),
     forgetVolumes: (volumes) =>
       updateState((table, view) =>
         forgetVolumes(table, view, ({ host, name }) =>
