@@ -9,8 +9,9 @@ type RegroupOptions = {
   signal: AbortSignal
 }
 
-/** A member that takes longer is probably down, and its names should go. */
-const TIMEOUT_MS = 8_000
+/** Members whose gossip port stays closed for this long are down, and their names should go. */
+const SILENCE_MS = 5_000
+const TIMEOUT_MS = 15_000
 const RETRY_MS = 150
 const CONNECT_TIMEOUT_MS = 500
 
@@ -23,13 +24,17 @@ export const regroup = async (
   { members, join, signal }: RegroupOptions,
 ): Promise<void> => {
   const deadline = performance.now() + TIMEOUT_MS
-  while (performance.now() < deadline && !signal.aborted) {
+  let heardAt = performance.now()
+  while (performance.now() < Math.min(deadline, heardAt + SILENCE_MS) && !signal.aborted) {
     const alive = (await members()).filter(({ status }) => status === 'alive').map(gossipAddress)
     const missing = addresses.filter((address) => !alive.includes(address))
     const target = missing[Math.floor(Math.random() * missing.length)]
     if (target === undefined) return
-    // A join fails while that member still has the old key.
-    if (await canConnectTcp(target, CONNECT_TIMEOUT_MS, signal)) await join([target]).catch(() => 0)
+    if (await canConnectTcp(target, CONNECT_TIMEOUT_MS, signal)) {
+      // It fails while that member still has the old key.
+      await join([target]).catch(() => 0)
+      heardAt = performance.now()
+    }
     await pause(RETRY_MS, signal)
   }
 }

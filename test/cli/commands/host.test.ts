@@ -96,7 +96,9 @@ describe('serfnode host', () => {
   })
 
   test('rm and label confirm what they have done', async () => {
-    assert.match((await run('host', 'rm', 'h3', '--yes')).stderr, /^removed host h3$/m)
+    const { stderr } = await run('host', 'rm', 'h3', '--yes')
+    assert.match(stderr, /^removed host h3$/m)
+    assert.match(stderr, /still has the secret.*: serfnode keys replace-secret$/m)
     assert.match((await run('host', 'label', 'h2', 'a=b')).stderr, /^updated the labels of h2$/m)
   })
 

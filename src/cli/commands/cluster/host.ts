@@ -70,6 +70,9 @@ export const hostRm = defineCommand<{ name: string; yes?: boolean }>({
         printable(`${name} rejoins if it comes back, because an older Serfnode runs on ${names}`),
       )
     }
+    context.err.line(
+      'it still has the secret of the cluster; if you no longer trust it: serfnode keys replace-secret',
+    )
     return 0
   },
 })

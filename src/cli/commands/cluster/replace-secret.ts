@@ -27,7 +27,7 @@ export const replaceSecret = async (
   else for (const line of describeReplacement(report)) context.out.line(printable(line))
 }
 
-export const describeReplacement = (report: ReplacementReport): string[] => {
+const describeReplacement = (report: ReplacementReport): string[] => {
   const { members, pending, away, shut_out } = report
   const awayOf = (...kinds: string[]): string[] =>
     away.filter(({ kind }) => kinds.includes(kind)).map(({ name }) => name)
@@ -36,7 +36,11 @@ export const describeReplacement = (report: ReplacementReport): string[] => {
   return [
     `replaced the secret on ${members} ${members === 1 ? 'member' : 'members'}; print the new token with: serfnode token`,
     ...about(pending, 'accept the old token until they have switched, which they do by themselves'),
-    ...about(shut_out, 'shut out'),
+    ...about(
+      shut_out,
+      'shut out',
+      'a host still reaches the Compose networks until:  serfnode host rm NAME',
+    ),
     ...about(
       awayOf('host', 'node'),
       'away, and cut off until they get the new token',
