@@ -10,6 +10,7 @@ const CURRENT_COMMANDS = {
   up: async () => (await import('./commands/app/up.ts')).up,
   down: async () => (await import('./commands/app/down.ts')).down,
   scale: async () => (await import('./commands/app/scale.ts')).scale,
+  history: async () => (await import('./commands/app/history.ts')).history,
   rollback: async () => (await import('./commands/app/rollback.ts')).rollback,
   start: async () => (await import('./commands/app/start.ts')).start,
   stop: async () => (await import('./commands/app/stop.ts')).stop,

@@ -151,12 +151,17 @@ export const createNodeServices = (options: NodeServicesOptions) => {
     throw new HostStoreError('unavailable', reason, { retryable: true })
   }
 
-  const updateState = async <Result>(
-    write: (table: Table, view: ClusterView) => Result,
-  ): Promise<Result> => {
+  const awaitEditableHost = async (): ReturnType<typeof awaitHost> => {
     const { host, view } = await awaitHost(true)
     if (isRemovedHost(view.state, view.self))
       throw new SchedulerError('conflict', REMOVED_HOST_MESSAGE)
+    return { host, view }
+  }
+
+  const updateState = async <Result>(
+    write: (table: Table, view: ClusterView) => Result,
+  ): Promise<Result> => {
+    const { host, view } = await awaitEditableHost()
     const result = write(host.table, view)
     host.step()
     await host.table.save()
@@ -191,6 +196,13 @@ export const createNodeServices = (options: NodeServicesOptions) => {
         recordDeployedImages(table, view, name, spec)
         return releases
       })
+    },
+    preview: async (project, { services, replicas = {}, ...request }) => {
+      const [name, spec] = [checkProjectName(project), parseProjectSpec(services)]
+      const counts = parseReplicaCounts(replicas)
+      const { previewProject } = await import('../../scheduler/releases/preview.ts')
+      const { host, view } = await awaitEditableHost()
+      return previewProject(host.table, view, name, spec, { ...request, replicas: counts })
     },
     place: async (project, { service, spec, uses_local_path: usesLocalPath = false }) => {
       const serviceKey = `${checkProjectName(project)}/${service}`

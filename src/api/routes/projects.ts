@@ -2,6 +2,7 @@ import type { ApiBody } from '../schema/components.ts'
 import {
   ProjectFilesBodySchema,
   ProjectPlaceBodySchema,
+  ProjectPreviewBodySchema,
   ProjectReplicasBodySchema,
   ProjectReserveBodySchema,
   ProjectRollbackBodySchema,
@@ -99,6 +100,20 @@ export const projectRoutes: readonly Route[] = [
       runAction(request, async (projects, project) => ({
         released: await projects.up(project, services, options),
       })),
+  }),
+  routeWithBody({
+    ...describeAction(
+      'preview',
+      'Says what `up` would do, or why it would refuse. Changes nothing.',
+    ),
+    produces: { [JSON_TYPE]: 'UpPreview' },
+    body: {
+      schema: ProjectPreviewBodySchema,
+      maxBytes: MAX_BODY_BYTES,
+      payloadFields: ['services', 'replicas'],
+    },
+    handle: async (request, body) =>
+      json(await requireProjects(request).preview(request.params['project'] ?? '', body)),
   }),
   routeWithBody({
     ...describeAction('place', 'Chooses the host for a one-off container of a service.'),

@@ -70,6 +70,8 @@ export const components = {
   DeployedImages: images.DeployedImagesSchema,
   ImageLogins: images.ImageLoginsBodySchema,
   RegistryLogin: images.RegistryLoginSchema,
+  ProjectPreview: requests.ProjectPreviewBodySchema,
+  UpPreview: releases.UpPreviewSchema,
   Release: releases.ReleaseSchema,
   Releases: releases.ReleasesSchema,
 }

@@ -97,7 +97,7 @@ export const ProjectStateSchema = described(
     over: described(v.boolean(), 'True in the last line.'),
     released: v.optional(
       described(
-        v.array(v.strictObject({ service: v.string(), number: CountSchema })),
+        v.array(v.strictObject({ service: v.string(), number: CountSchema, version: v.string() })),
         'For `up`: the releases that this request has made.',
       ),
     ),

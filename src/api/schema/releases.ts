@@ -50,3 +50,21 @@ export const ReleasesSchema = v.strictObject({
   index: IndexSchema,
   releases: v.array(ReleaseSchema),
 })
+
+export const UpPreviewSchema = v.strictObject({
+  services: v.array(
+    v.strictObject({
+      name: v.string(),
+      action: described(
+        v.picklist(['create', 'update', 'configure', 'keep']),
+        '`update` replaces the containers, and `configure` changes only how they are scheduled.',
+      ),
+      release: v.optional(described(CountSchema, 'The number of the release that it would get.')),
+      changes: v.array(describedString('The name of a setting that differs.')),
+      replicas: v.strictObject({ from: CountSchema, to: CountSchema }),
+      runs: v.optional(described(v.boolean(), 'For a job: whether it would get a new run.')),
+      problem: v.optional(describedString('Why a replica would get no host.')),
+    }),
+  ),
+  volumes: v.array(describedString('A named volume that no host has yet.')),
+})

@@ -77,6 +77,14 @@ export const ProjectUpBodySchema = v.strictObject({
   user: UserSchema,
 })
 
+export const ProjectPreviewBodySchema = v.strictObject({
+  ...v.omit(ProjectUpBodySchema, ['user']).entries,
+  without: v.optional(described(v.array(v.string()), 'The services that are removed first.')),
+  replicas: v.optional(
+    described(v.record(v.string(), CountSchema), 'The counts that `scale` sets afterwards.'),
+  ),
+})
+
 export const ProjectPlaceBodySchema = v.strictObject({
   service: ShortStringSchema,
   spec: described(v.looseObject({}), 'A service spec, as in `up`.'),

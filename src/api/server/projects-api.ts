@@ -15,6 +15,7 @@ export type ProjectsApi = {
   list(): readonly ServiceView[]
   changes(signal: AbortSignal): AsyncIterable<unknown>
   up(project: string, services: unknown, options: UpRequest): Promise<readonly NewRelease[]>
+  preview(project: string, request: ApiBody<'ProjectPreview'>): Promise<ApiBody<'UpPreview'>>
   /** Chooses the host for a one-off container, and changes nothing. */
   place(project: string, request: ApiBody<'ProjectPlace'>): Promise<ApiBody<'OneOffHost'>>
   /** Resolves once a one-off container with these addresses can start on this host. */

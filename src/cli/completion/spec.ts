@@ -7,7 +7,7 @@ import { COMMANDS, PARENT_COMMANDS } from '../registry.ts'
  */
 export type CompletionSource =
   | { type: 'words'; words: readonly string[] }
-  | { type: 'names'; of: 'nodes' | 'targets' }
+  | { type: 'names'; of: 'nodes' | 'targets' | 'services' }
   | { type: 'files' }
   | { type: 'anything' }
 
@@ -33,6 +33,8 @@ const SOURCES_BY_NAME: Record<string, CompletionSource> = {
   nodes: { type: 'names', of: 'nodes' },
   peer: { type: 'names', of: 'nodes' },
   target: { type: 'names', of: 'targets' },
+  service: { type: 'names', of: 'services' },
+  services: { type: 'names', of: 'services' },
   dir: { type: 'files' },
   file: { type: 'files' },
   'env-file': { type: 'files' },

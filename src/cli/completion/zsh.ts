@@ -55,6 +55,9 @@ _serfnode_nodes() {
 _serfnode_targets() {
   compadd -- \${(f)"$(serfnode $serfnode_engine __complete targets 2>/dev/null)"}
 }
+_serfnode_services() {
+  compadd -- \${(f)"$(serfnode $serfnode_engine __complete services 2>/dev/null)"}
+}
 _serfnode() {
   local -a commands serfnode_engine
   # Pass the engine options on to __complete.

@@ -35,7 +35,7 @@ export const globalOptions = (): Option[] => [
   ).argParser(parseParallel),
   option('--compatibility', 'only prints a warning: `deploy` keys always apply'),
   ...refusingOptions({
-    '--dry-run': 'to check the file without changing anything use: serfnode compose config',
+    '--dry-run': 'only up has it; to check the file use: serfnode compose config',
     '--all-resources': 'leave it out; volumes are created when a service uses them',
   }),
 ]

@@ -11,9 +11,9 @@ export const HELP_GROUPS: readonly HelpGroup[] = [
     title: 'Apps',
     rows: [
       [['up', 'down'], 'deploy or update a Compose project; remove it'],
-      [['scale', 'rollback'], 'set the number of replicas; undo an update'],
+      [['history', 'rollback'], 'list the releases; return to an earlier one'],
       [['start', 'stop', 'restart'], 'start, stop or restart services'],
-      [['exec'], 'run a command in a container of a service'],
+      [['scale', 'exec'], 'set the number of replicas; run a command in one'],
       [['config'], 'print the resolved Compose file'],
       [['compose'], "docker compose's commands, on all hosts"],
     ],

@@ -5,6 +5,7 @@ import type { Members } from '../../api/client/api-types.ts'
 import { hostDisplayState, UNREACHABLE } from '../../cluster/catalog/display-state.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
 import type { HostView, PlacementView } from '../../scheduler/placement-view.ts'
+import type { NewRelease } from '../../scheduler/releases/new-release.ts'
 import type { ServiceView } from '../../scheduler/service-view.ts'
 import { CliError } from '../cli-error.ts'
 import { watchedExec } from '../engine/watched-exec.ts'
@@ -13,7 +14,12 @@ import type { Machines } from '../output/machines.ts'
 const CALL_PATH = '/usr/lib/serfnode/call'
 
 /** A project's state after each change; `over` marks the last one. */
-export type ProjectProgress = { services: readonly ServiceView[]; over: boolean }
+export type ProjectProgress = {
+  services: readonly ServiceView[]
+  over: boolean
+  /** The releases that an `up` has made. An older node does not send it. */
+  released?: readonly NewRelease[]
+}
 
 /**
  * Calls the API of the node in container `id` with all rights, and yields each line of the

@@ -28,6 +28,9 @@ export const withOrphanSetting = <Options extends { removeOrphans?: boolean }>(
     ? { removeOrphans: true, ...options }
     : options
 
+export const ignoresOrphans = (project: LoadedProject, { removeOrphans }: UpOptions): boolean =>
+  !removeOrphans && isSettingOn(project.source.variables, 'COMPOSE_IGNORE_ORPHANS')
+
 export const warnOfOrphans = (names: readonly string[], { err }: CommandContext): void =>
   err.line(
     `still running, but no longer in the file: ${names.join(', ')}; to remove: --remove-orphans`,
@@ -41,8 +44,7 @@ export const createOrphanRemover = (
 ) => {
   const { host, context } = deps
   const { removeOrphans, asksAboutOrphans } = options
-  const isIgnoring =
-    !removeOrphans && isSettingOn(project.source.variables, 'COMPOSE_IGNORE_ORPHANS')
+  const isIgnoring = ignoresOrphans(project, options)
   const handled = new Set<string>()
 
   const removeAmong = async (running: readonly NamedService[]): Promise<void> => {

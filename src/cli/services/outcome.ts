@@ -12,10 +12,12 @@ const DEPENDENCY_FAILURE = /^(waits for|(cannot start: )?dependency)/
 /**
  * An error for the services that did not reach their requested version, if any. A service that was
  * rolled back counts too, although it is running. An optional dependency of another does not.
+ * `advice` follows the hint.
  */
 export const findServiceFailure = (
   services: readonly ServiceView[],
   requestedVersions: ReadonlyMap<string, string>,
+  advice: readonly string[] = [],
 ): CliError | undefined => {
   const requested = services.filter(({ name }) => requestedVersions.has(name))
   const failed = requested.filter(
@@ -31,9 +33,8 @@ export const findServiceFailure = (
     const logTail = (trouble?.lines ?? []).map((line) => `\n  ${line}`).join('')
     return `${name} ${describeFailure(service)}: ${trouble?.reason ?? 'reason unknown'}${logTail}`
   })
-  return new CliError('failed', lines.join('\n'), {
-    hint: `to see more: serfnode ${rootCause.replicas.length > 0 ? 'logs' : 'explain'} ${rootCause.name}`,
-  })
+  const hint = `to see more: serfnode ${rootCause.replicas.length > 0 ? 'logs' : 'explain'} ${rootCause.name}`
+  return new CliError('failed', lines.join('\n'), { hint: [hint, ...advice].join('\n') })
 }
 
 const describeFailure = ({ state, run, replicas }: ServiceView): string => {

@@ -51,20 +51,39 @@ export type ProjectImageOptions = {
   quietBuild?: boolean
 }
 
+/** How images are fetched. With `isPretended`, an image that is at hand stands in for the new one. */
+export type ImageSupplier = {
+  pull: typeof pullImage
+  build: typeof buildServices
+  isPretended?: true
+}
+
+const ENGINE_SUPPLIER: ImageSupplier = { pull: pullImage, build: buildServices }
+
 export type ProjectImageDeps = {
   docker: Docker
   progress: Progress
   context: CommandContext
   /** Undefined if this engine is in no cluster yet. */
   connection: ClusterConnection | Promise<ClusterConnection> | undefined
+  supplier?: ImageSupplier | undefined
 }
 
-type ImageDeps = Omit<ProjectImageDeps, 'connection'> & { cluster: ClusterImages }
+type ImageDeps = Omit<ProjectImageDeps, 'connection'> & {
+  cluster: ClusterImages
+  supplier: ImageSupplier
+}
 
 export type ServiceImages = Pick<ServiceInputs, 'image' | 'hookImages'>
 
 /** The image that a pull or build has just stored. */
-const findNewImage = async (use: ImageUse, { docker, cluster }: ImageDeps): Promise<FoundImage> => {
+const findNewImage = async (
+  use: ImageUse,
+  found: FoundImages,
+  { docker, cluster, supplier }: ImageDeps,
+): Promise<FoundImage> => {
+  const previous = found.get(imageKey(use))
+  if (supplier.isPretended && previous?.image) return previous
   const image = await docker.inspectImage(use.ref)
   if (!image || isUsable(image, use, cluster)) return toFoundImage(image, use, cluster)
   // Of several platforms under one name, containerd's store describes only the engine's own.
@@ -76,7 +95,7 @@ const findNewImage = async (use: ImageUse, { docker, cluster }: ImageDeps): Prom
 const pullUnreachableImages = async (
   uses: readonly ImageUse[],
   found: FoundImages,
-  { docker, progress, context: { signal }, quiet }: ImageDeps & { quiet: boolean },
+  { docker, progress, context: { signal }, quiet, supplier }: ImageDeps & { quiet: boolean },
 ): Promise<void> => {
   for (const [key, use] of new Map(uses.map((use) => [imageKey(use), use]))) {
     const deployed = found.get(key)?.unreachable
@@ -84,7 +103,7 @@ const pullUnreachableImages = async (
     if (!deployed || ref === undefined || !isPullDue(use, undefined, Date.now())) continue
     const control = { progress: quiet ? undefined : progress, signal }
     // If this fails, the user is told that another image is used.
-    await pullImage(docker, { ...use, ref }, control).catch(() => signal.throwIfAborted())
+    await supplier.pull(docker, { ...use, ref }, control).catch(() => signal.throwIfAborted())
     const image = await docker.inspectImage(ref)
     const outdated = found.get(key)?.image && (await docker.inspectImage(use.ref))
     if (image) found.set(key, { image, deployed, ...(outdated && { outdated }) })
@@ -98,15 +117,15 @@ const pullDueImages = async (
   found: FoundImages,
   deps: ImageDeps & { quiet: boolean },
 ): Promise<void> => {
-  const { docker, progress, context, quiet } = deps
+  const { docker, progress, context, quiet, supplier } = deps
   const { err, signal } = context
   const due = uses.filter(
     (use) => use.isNamed && isPullDue(use, found.get(imageKey(use))?.image, Date.now()),
   )
   for (const [key, use] of new Map(due.map((use) => [imageKey(use), use]))) {
     try {
-      await pullImage(docker, use, { progress: quiet ? undefined : progress, signal })
-      replaceImage(found, use, await findNewImage(use, deps))
+      await supplier.pull(docker, use, { progress: quiet ? undefined : progress, signal })
+      replaceImage(found, use, await findNewImage(use, found, deps))
     } catch (error) {
       if (signal.aborted || findBuilders(project, use.ref).length === 0) throw error
       progress.done()
@@ -185,7 +204,7 @@ export const prepareProjectImages = async (
   project: LoadedProject,
   names: readonly string[],
   options: ProjectImageOptions,
-  { connection, ...local }: ProjectImageDeps,
+  { connection, supplier = ENGINE_SUPPLIER, ...local }: ProjectImageDeps,
 ): Promise<Map<string, ServiceImages>> => {
   if (options.build && options.noBuild)
     throw new CliError('usage', '--build and --no-build exclude each other')
@@ -196,7 +215,7 @@ export const prepareProjectImages = async (
     ...mains.flatMap((main) => mountedImages(project, main)),
   ]
   const cluster = await readClusterImages(uses, docker, await connection)
-  const deps = { ...local, cluster, quiet: options.quietPull === true }
+  const deps = { ...local, cluster, supplier, quiet: options.quietPull === true }
   const found = await findProjectImages(uses, { ...cluster, docker })
   await pullUnreachableImages(uses, found, deps)
   await pullDueImages(project, uses, found, deps)
@@ -204,10 +223,10 @@ export const prepareProjectImages = async (
   const mayBuild = options.build !== false && !options.noBuild
   const toBuild = mayBuild ? servicesToBuild(project, uses, found) : []
   if (toBuild.length > 0) progress.done()
-  const built = await buildServices(project, toBuild, { quiet: options.quietBuild === true }, deps)
+  const built = await supplier.build(project, toBuild, { quiet: options.quietBuild === true }, deps)
   const builtRefs = built.map((name) => imageName(project, name))
   for (const use of uses.filter(({ ref }) => builtRefs.includes(ref)))
-    replaceImage(found, use, await findNewImage(use, deps))
+    replaceImage(found, use, await findNewImage(use, found, deps))
 
   const infos = await describeImages(project, uses, found, deps)
   return new Map(mains.map((main) => [main.service, toServiceImages(project, main, infos)]))

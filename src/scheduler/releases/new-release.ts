@@ -18,7 +18,7 @@ import { putRelease } from './history-codec.ts'
 import { findLineage, findRelease, findSpec, historyOf } from './lineage.ts'
 import { type Release, TimeSchema } from './release.ts'
 
-export type NewRelease = { service: string; number: number }
+export type NewRelease = { service: string; number: number; version: string }
 
 const MAX_CHANGES = 20
 const MAX_NAME_LENGTH = 100
@@ -49,7 +49,7 @@ export const recordReleases = (
         ...describeVersion(spec, deployedSpec(serviceKey, state)),
         ...(origin && { rollbackTo: origin.number }),
       })
-      return { service: splitServiceKey(serviceKey)[1], number }
+      return { service: splitServiceKey(serviceKey)[1], number, version: spec.version }
     })
 
 /**

@@ -20,11 +20,3 @@ export const restorableImages = (state: ClusterState): ReleaseImage[] =>
       ...restorable.slice(-RELEASES_WITH_IMAGES).map(({ image }) => image),
     ]
   })
-
-/** The image of the service's last release that got ready, also after `down`. */
-export const lastDeployedImage = (
-  state: ClusterState,
-  serviceKey: string,
-): ReleaseImage | undefined =>
-  historyOf(state, serviceKey).releases.findLast((release) => hasOutcome(release, 'deployed'))
-    ?.image

@@ -3,6 +3,7 @@ import type { ProjectsApi } from '../../../src/api/server/projects-api.ts'
 import { observeCluster } from '../../../src/history/observe-cluster.ts'
 import { createTimeline } from '../../../src/history/timeline.ts'
 import { toPlacementView } from '../../../src/scheduler/placement-view.ts'
+import { previewProject } from '../../../src/scheduler/releases/preview.ts'
 import { toReleaseViews } from '../../../src/scheduler/releases/release-view.ts'
 import { toServiceViews } from '../../../src/scheduler/service-view.ts'
 import { toImageIdentity } from '../../../src/spec/service/image-identity.ts'
@@ -36,7 +37,17 @@ export const createFakeProjects = (
   }),
   up: async (project) => {
     actions.push(`up ${project}`)
-    return [{ service: 'web', number: 1 }]
+    return [{ service: 'web', number: 1, version: spec().version }]
+  },
+  preview: async (project) => {
+    const services = { web: spec({ version: 'bbbbbbbb' }), large: placed({ memory: 1e12 }) }
+    return previewProject(
+      { now: () => 0, index: () => '' },
+      simulatedView(),
+      project,
+      { services },
+      {},
+    )
   },
   releases: async (filter) => toReleaseViews(simulatedView().state, [], filter),
   reserve: async () => ({ id: 'shop/one-off.1/2', networks: [] }),

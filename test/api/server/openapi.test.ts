@@ -98,6 +98,9 @@ const CASES: Record<
       request: { body: { replicas: { web: 2 } } },
     },
   ],
+  post_projects_project_preview: [
+    { path: '/v1/projects/shop/preview', request: { body: { services: {} } } },
+  ],
   post_projects_project_down: [{ path: '/v1/projects/shop/down', type: 'application/x-ndjson' }],
   post_projects_project_place: [
     { path: '/v1/projects/shop/place', request: { body: { service: 'web', spec: {} } } },

@@ -59,6 +59,7 @@ const ALLOWED: Record<string, string> = {
   'POST /v1/projects/{project}/down': 'run',
   'POST /v1/projects/{project}/files': 'run',
   'POST /v1/projects/{project}/place': 'run',
+  'POST /v1/projects/{project}/preview': 'run',
   'POST /v1/projects/{project}/replicas': 'run',
   'POST /v1/projects/{project}/reserve': 'run',
   'POST /v1/projects/{project}/rollback': 'run',

@@ -8,10 +8,7 @@ import {
   scaleServices,
 } from '../../../src/scheduler/desired-state.ts'
 import { findReleaseNumber } from '../../../src/scheduler/releases/lineage.ts'
-import {
-  lastDeployedImage,
-  restorableImages,
-} from '../../../src/scheduler/releases/release-images.ts'
+import { restorableImages } from '../../../src/scheduler/releases/release-images.ts'
 import { MAX_SPEC_BYTES, REMOVED_HISTORY_MS } from '../../../src/scheduler/releases/retention.ts'
 import { placed } from '../../runtime/replicas/fixtures.ts'
 import { createSimulation, type Simulation } from '../simulation.ts'
@@ -125,10 +122,9 @@ describe('the history of a service', () => {
       sim.on('h2', (table, view) => deleteServices(table, view, 'shop'))
       sim.run(4_000)
     }
-    deploy(sim, 'h1', version('a'), version('b', { image_mark: 'good' }), broken('c'))
+    deploy(sim, 'h1', version('a'), version('b'), broken('c'))
     down()
     assert.doesNotMatch(storedText(sim), /secret-/)
-    assert.equal(lastDeployedImage(sim.host('h1').view!.state, 'shop/web')?.mark, 'good')
     deploy(sim, 'h1', version('b'))
     const expected = ['1 a superseded', '2 b removed', '3 c rolled-back', '4 b deployed*']
     assert.deepEqual(summarize(sim), expected)

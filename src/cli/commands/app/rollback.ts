@@ -1,42 +1,37 @@
-import { argument, defineCommand } from '../../command.ts'
+import { CliError } from '../../cli-error.ts'
+import { argument, defineCommand, option } from '../../command.ts'
 import { requireHost } from '../../hosts/host-node.ts'
-import { printable } from '../../output/printable.ts'
-import { createProgress } from '../../output/progress.ts'
-import { describeServiceState, followProject } from '../../services/follow-project.ts'
-import { findServiceFailure } from '../../services/outcome.ts'
 import { type ProjectOptions, projectOptions } from '../../services/project-options.ts'
+import { rollBackServices } from '../../services/releases/roll-back-services.ts'
 import { createServiceResolver } from '../../services/replicas.ts'
 
-type RollbackCommandOptions = ProjectOptions & { service: string }
+type RollbackCommandOptions = ProjectOptions & { services: string[]; to?: string; yes?: boolean }
 
 export const rollback = defineCommand<RollbackCommandOptions>({
-  summary: 'roll a service back to its previous stable version',
+  summary: 'roll services back to their previous stable version, or to a release',
   description:
-    'Data is not rolled back. A second rollback undoes the first. The Compose file stays as it is, so the next serfnode up updates the service again.',
-  arguments: [argument('<service>', 'SERVICE or PROJECT/SERVICE')],
-  options: projectOptions(),
-  examples: [['serfnode rollback web', 'image and settings as before the last update']],
+    'Data is not rolled back. A second rollback undoes the first. The Compose file stays as it is, so the next serfnode up updates the service again. If a variable, secret or config would get an old value, it says so first, and asks on a terminal.',
+  arguments: [argument('<services...>', 'SERVICE or PROJECT/SERVICE')],
+  options: [
+    ...projectOptions(),
+    option('--to <release>', 'a release from: serfnode history'),
+    option('-y, --yes', 'bring back old secrets without asking'),
+  ],
+  examples: [
+    ['serfnode rollback web', 'image and settings as before the last update'],
+    ['serfnode rollback web --to 3', 'as in release 3'],
+  ],
   runsIn: 'anywhere',
-  run: async ({ service, ...options }, context) => {
+  run: async ({ services: names, to, yes, ...options }, context) => {
     const host = await requireHost(context)
     const resolveService = await createServiceResolver(host, options, context)
-    for (const { project, name, previous } of resolveService(service)) {
-      if (previous)
-        context.err.line(
-          printable(
-            `rolling back ${name} to ${previous.image}, version ${previous.version.slice(0, 6)}`,
-          ),
-        )
-      const states = host.follow(`/v1/projects/${project}/rollback`, {
-        service: name,
-        version: previous?.version,
+    const services = [...new Set(names.flatMap(resolveService))]
+    if (to !== undefined && services.length > 1) {
+      throw new CliError('usage', '--to needs exactly one service', {
+        hint: 'each service numbers its own releases; see them with: serfnode history',
       })
-      const services = await followProject(states, createProgress(context.err), context)
-      const results = services.filter((view) => view.name === name)
-      const failure = findServiceFailure(results, new Map([[name, previous?.version ?? '']]))
-      if (failure) throw failure
-      for (const view of results) context.out.line(`${view.name}  ${describeServiceState(view)}`)
     }
+    await rollBackServices(services, { to, yes }, host, context)
     return 0
   },
 })

@@ -22,16 +22,19 @@ export const up = defineCommand<UpCommandOptions>({
   examples: [
     ['serfnode up', 'the project in this folder'],
     ['serfnode up --build web', 'rebuild web and update it'],
+    ['serfnode up --dry-run', 'what would be built, created and updated'],
   ],
   runsIn: 'anywhere',
   run: async ({ json, yes, ...options }, context) => {
     const { out } = context
     const project = await requireProject(options, context, 'up', { services: options.services })
-    const requested = await upProject(
-      project,
-      { ...options, asksAboutOrphans: true, ...(yes && { removeOrphans: true }) },
-      context,
-    )
+    const request = { ...options, asksAboutOrphans: true, ...(yes && { removeOrphans: true }) }
+    if (options.dryRun) {
+      const { printUpPlan } = await import('../../services/dry-run/print-plan.ts')
+      await printUpPlan(project, { ...request, json }, context)
+      return 0
+    }
+    const requested = await upProject(project, request, context)
     if (json) out.line(JSON.stringify(requested, null, 2))
     else if (options.start === false) out.line(`${project.name} is created`)
     else {

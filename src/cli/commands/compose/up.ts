@@ -5,10 +5,11 @@ import { defineComposeCommand } from '../../compose/define-command.ts'
 import { withOrphanSetting } from '../../services/orphans.ts'
 import { requireProject } from '../../services/project-options.ts'
 import { type AttachedUpOptions, upAttached } from '../../services/up/attach.ts'
+import { withoutDefaultRestarts } from '../../services/up/attached-services.ts'
 import { refuseCombination, upOptions } from '../../services/up/options.ts'
 import { upProject } from '../../services/up/up-project.ts'
 
-type UpCommandOptions = AttachedUpOptions & { detach?: boolean; wait?: boolean }
+type UpCommandOptions = AttachedUpOptions & { detach?: boolean; wait?: boolean; json?: boolean }
 
 /** Commander would take `--no-attach` for the negation of `--attach`. */
 const noAttachOption = (): Option =>
@@ -43,6 +44,7 @@ export const composeUp = defineComposeCommand<UpCommandOptions>({
   options: [
     option('-d, --detach', 'leave the services running in the background'),
     ...upOptions(),
+    option('--json', 'with --dry-run: print JSON'),
     option('--abort-on-container-exit', 'stop all services when a container exits'),
     option('--abort-on-container-failure', 'stop all services when a container fails'),
     option('--exit-code-from <service>', "abort on any exit, and return this service's code"),
@@ -65,14 +67,20 @@ export const composeUp = defineComposeCommand<UpCommandOptions>({
   ],
   run: async (flags, context) => {
     checkAttachFlags(flags)
+    if (flags.json && !flags.dryRun) throw new CliError('usage', '--json needs --dry-run')
     const project = await requireProject(flags, context, 'compose up', { services: flags.services })
     const options = withOrphanSetting(flags, project)
     if (Object.keys(project.services).length === 0)
       throw new CliError('usage', 'no service is enabled', {
         hint: 'name one, or add: --profile NAME',
       })
-    if (!options.detach && !options.wait && options.start !== false)
-      return upAttached(project, options, context)
+    const isAttached = !options.detach && !options.wait && options.start !== false
+    if (options.dryRun) {
+      const { printUpPlan } = await import('../../services/dry-run/print-plan.ts')
+      await printUpPlan(isAttached ? withoutDefaultRestarts(project) : project, options, context)
+      return 0
+    }
+    if (isAttached) return upAttached(project, options, context)
     await upProject(project, options, context)
     return 0
   },

@@ -1,6 +1,7 @@
 import type { PlacementView } from '../../../scheduler/placement-view.ts'
 import type { ReleaseView } from '../../../scheduler/releases/release-view.ts'
 import { RELEASES_CAPABILITY } from '../../../spec/service/capabilities.ts'
+import { CliError } from '../../cli-error.ts'
 import type { CommandContext } from '../../command.ts'
 import type { HostClient } from '../../hosts/host-client.ts'
 
@@ -9,6 +10,17 @@ export const keepsReleases = ({ self, hosts }: Pick<PlacementView, 'self' | 'hos
   hosts.some(
     ({ id, capabilities = [] }) => id === self && capabilities.includes(RELEASES_CAPABILITY),
   )
+
+/** Throws CliError `conflict` on an older node. `lack` is what it does not do: `keeps no history`. */
+export const requireHistory = (
+  cluster: Pick<PlacementView, 'self' | 'hosts'>,
+  lack: string,
+): void => {
+  if (keepsReleases(cluster)) return
+  throw new CliError('conflict', `the node of this host is of an older version, and ${lack}`, {
+    hint: 'serfnode up upgrades it; or run this command on a host that is upgraded',
+  })
+}
 
 /** By project and service, and the newest first. Check `keepsReleases` before. */
 export const readReleases = async (

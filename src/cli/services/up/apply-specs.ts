@@ -1,7 +1,8 @@
 import type { UpdateOptions } from '../../../scheduler/recreate.ts'
+import type { NewRelease } from '../../../scheduler/releases/new-release.ts'
 import type { ServiceView } from '../../../scheduler/service-view.ts'
 import { CliError } from '../../cli-error.ts'
-import { createHostClient } from '../../hosts/host-client.ts'
+import { createHostClient, type ProjectProgress } from '../../hosts/host-client.ts'
 import type { ServiceDeps } from '../down/remove-services.ts'
 import { followProject } from '../follow-project.ts'
 import { prepareResume } from '../lifecycle/resume-replicas.ts'
@@ -12,15 +13,19 @@ import { prepareDependentRestarts } from './restart-dependents.ts'
 
 export type ApplyOptions = Pick<UpOptions, 'start' | 'scale' | 'waitTimeout'> & UpdateOptions
 
-type StoreOptions = ApplyOptions & { hasReplicas: boolean }
+/** `user` is for the history. An older node refuses it. */
+type StoreOptions = ApplyOptions & { hasReplicas: boolean; user?: string }
 
-/** Stores the specs, waits until the project has settled, and returns all its services. */
+/** All services of the project, and the releases that were made unless the node is an older one. */
+type Applied = { services: readonly ServiceView[]; released: readonly NewRelease[] | undefined }
+
+/** Stores the specs, and waits until the project has settled. */
 export const applySpecs = async (
   project: string,
   specs: Specs,
   options: StoreOptions,
   deps: ServiceDeps,
-): Promise<readonly ServiceView[]> => {
+): Promise<Applied> => {
   const { waitTimeout = 0 } = options
   const expired = new AbortController()
   const timer = waitTimeout > 0 ? setTimeout(() => expired.abort(), waitTimeout * 1000) : undefined
@@ -45,9 +50,16 @@ const storeAndStart = async (
   specs: Specs,
   options: StoreOptions,
   { host, progress, context }: ServiceDeps,
-): Promise<readonly ServiceView[]> => {
+): Promise<Applied> => {
+  let released: Applied['released']
+  async function* noteReleases(states: AsyncIterable<ProjectProgress>) {
+    for await (const state of states) {
+      released ??= state.released
+      yield state
+    }
+  }
   const send = (action: string, body: object) => {
-    const states = host.follow(`/v1/projects/${project}/${action}`, body)
+    const states = noteReleases(host.follow(`/v1/projects/${project}/${action}`, body))
     return followProject(guardRuns(states, Object.keys(specs)), progress, context)
   }
   const restartDependents = await prepareDependentRestarts(project, specs, {
@@ -64,12 +76,13 @@ const storeAndStart = async (
     services: specs,
     ...(options.recreate === false && { recreate: false }),
     ...(options.rollback === false && { rollback: false }),
+    ...(options.user !== undefined && { user: options.user }),
   })
   const replicas = findOverriddenCounts(services, specs, options)
   if (Object.keys(replicas).length > 0) services = await send('scale', { replicas })
   if (await resume?.(services)) services = await send('up', { services: {} })
   await restartDependents(services)
-  return services
+  return { services, released }
 }
 
 /** An earlier `serfnode scale` outlasts an `up` with the file's number, but not `--scale`. */

@@ -24,6 +24,7 @@ export type UpOptions = ProjectOptions &
     /** In seconds. */
     timeout?: number
     waitTimeout?: number
+    dryRun?: boolean
     removeOrphans?: boolean
     /** Whether to offer the removal of orphans on a terminal. */
     asksAboutOrphans?: boolean
@@ -67,6 +68,7 @@ export const upOptions = (): Option[] => [
   option('--no-start', 'create the containers without starting them'),
   option('-V, --renew-anon-volumes', 'replace the containers, with empty anonymous volumes'),
   secondsOption('-t, --timeout <seconds>', 'how long a container may take to stop'),
+  option('--dry-run', 'only show what would change'),
   option('--wait', 'return when the services are ready or healthy'),
   secondsOption('--wait-timeout <seconds>', 'fail if they are not ready by then'),
 ]

@@ -7,6 +7,7 @@ import type { PlacementView } from '../../../scheduler/placement-view.ts'
 import { hostBoundResources } from '../../../spec/service/service-spec.ts'
 import { CliError } from '../../cli-error.ts'
 import { connectOtherEngines, isHostReachable } from '../../hosts/engines.ts'
+import type { HostClient } from '../../hosts/host-client.ts'
 import { type RemovalDeps, removeServices } from '../down/remove-services.ts'
 import { forgetVolumes } from '../forget-volumes.ts'
 import type { Specs } from './adjust-specs.ts'
@@ -21,11 +22,28 @@ export const disownAnonymousVolumes = async (
   deps: RemovalDeps,
 ): Promise<void> => {
   const { host } = deps
-  const services = Object.keys(specs)
-  const selectedService = (replicaId = ''): string[] => {
-    const slot = parseReplicaId(replicaId)
-    return slot.project === project && services.includes(slot.service) ? [slot.service] : []
+  const renewed = await findRenewedServices(project, specs, host)
+  if (renewed.length > 0) await removeServices(project, renewed, deps)
+  await forgetVolumes(
+    host,
+    (volume) =>
+      volume.number !== undefined &&
+      volume.project === project &&
+      Object.hasOwn(specs, volume.service),
+  )
+  for (const docker of [host.docker, ...(await connectOtherEngines(host))]) {
+    for (const { child, marker } of findLeftoverVolumes(await docker.listVolumes()))
+      if (selectService(child, project, specs).length > 0) await removeVolumeIfFree(docker, marker)
   }
+}
+
+/** Those of the services that have anonymous volumes. Throws CliError if one cannot be renewed. */
+export const findRenewedServices = async (
+  project: string,
+  specs: Specs,
+  host: HostClient,
+): Promise<string[]> => {
+  const services = Object.keys(specs)
   const placement = await host.hosts()
   const { hosts, replicas } = placement
   const unreachable = hosts.find(
@@ -55,20 +73,14 @@ export const disownAnonymousVolumes = async (
         ({ Name = '', Destination }) => isAnonymousVolume(Name) && Destination !== SHARED_DIR,
       ),
     )
-    .flatMap(({ Labels }) => selectedService(Labels[LABEL.replica]))
+    .flatMap(({ Labels }) => selectService(Labels[LABEL.replica], project, specs))
   assertPathsAreLocal(project, owners, specs, placement)
-  if (owners.length > 0) await removeServices(project, [...new Set(owners)], deps)
-  await forgetVolumes(
-    host,
-    (volume) =>
-      volume.number !== undefined &&
-      volume.project === project &&
-      services.includes(volume.service),
-  )
-  for (const docker of engines) {
-    for (const { child, marker } of findLeftoverVolumes(await docker.listVolumes()))
-      if (selectedService(child).length > 0) await removeVolumeIfFree(docker, marker)
-  }
+  return [...new Set(owners)]
+}
+
+const selectService = (replicaId: string | undefined, project: string, specs: Specs): string[] => {
+  const slot = parseReplicaId(replicaId ?? '')
+  return slot.project === project && Object.hasOwn(specs, slot.service) ? [slot.service] : []
 }
 
 /** A service that is removed and deployed again would use this host's paths, which lack its data. */

@@ -1,41 +1,30 @@
 // What `up`, `create`, `compose scale` and the dependencies of `run` share: `prepareUp` builds what
 // the cluster is to store, and `applyUp` stores it and waits.
-import { randomUUID } from 'node:crypto'
 import type { Docker } from '../../../drivers/docker/client.ts'
 import type { PlacementView } from '../../../scheduler/placement-view.ts'
 import type { ServiceView } from '../../../scheduler/service-view.ts'
 import type { LoadedProject } from '../../../spec/compose/load/open-project.ts'
-import { withCapabilityConstraints } from '../../../spec/service/capabilities.ts'
-import { isJob } from '../../../spec/service/service-spec.ts'
 import type { CliError } from '../../cli-error.ts'
 import type { CommandContext } from '../../command.ts'
 import { localRegistryLogins } from '../../engine/connect.ts'
 import { awaitCluster } from '../../hosts/await-cluster.ts'
-import { checkCapabilities } from '../../hosts/check-capabilities.ts'
 import { createHostClient, type HostClient } from '../../hosts/host-client.ts'
 import { ensureHostNode } from '../../hosts/host-node.ts'
 import { printable } from '../../output/printable.ts'
 import { createProgress, type Progress } from '../../output/progress.ts'
-import { warn } from '../../output/screen.ts'
-import { mayBeInCluster } from '../images/cluster-images.ts'
+import type { ClusterConnection } from '../images/cluster-images.ts'
 import { lendLogins } from '../images/lend-logins.ts'
 import { createOrphanRemover } from '../orphans.ts'
 import { findServiceFailure, warnOfDependencies } from '../outcome.ts'
+import { describeCaller, keepsReleases } from '../releases/read-releases.ts'
+import { adviseAfterRollback, summarizeUp } from '../releases/up-summary.ts'
 import { selectServices } from '../select-services.ts'
-import { adjustSpec, isForced, type Specs, withoutIdleDependencies } from './adjust-specs.ts'
+import type { Specs } from './adjust-specs.ts'
 import { type ApplyOptions, applySpecs } from './apply-specs.ts'
-import { warnOfChangedVolumes } from './changed-volumes.ts'
-import { checkEngine, checkFlags, checkProject } from './checks.ts'
-import {
-  checkNetworksWithoutNode,
-  chooseNetworks,
-  type NetworkChoice,
-  type SpecConverter,
-} from './choose-networks.ts'
+import type { SpecConverter } from './choose-networks.ts'
 import type { UpOptions } from './options.ts'
-import { checkPorts } from './ports/check-ports.ts'
 import { disownAnonymousVolumes } from './renew-volumes.ts'
-import { buildServiceSpecs } from './service-specs.ts'
+import { resolveUp } from './resolve-up.ts'
 
 export type PreparedUp = {
   project: LoadedProject
@@ -51,7 +40,12 @@ export type PreparedUp = {
 }
 
 /** The requested services as they ended up, and the error if one of them did not get ready. */
-export type UpResult = { services: ServiceView[]; failure: CliError | undefined }
+export type UpResult = {
+  services: ServiceView[]
+  failure: CliError | undefined
+  /** What was deployed, in lines for the user. */
+  summary: readonly string[]
+}
 
 /** Brings the selected services to the state that the file describes, and returns them. */
 export const upProject = async (
@@ -60,7 +54,8 @@ export const upProject = async (
   context: CommandContext,
 ): Promise<ServiceView[]> => {
   const prepared = await prepareUp(project, selectUpServices(project, options), options, context)
-  const { services, failure } = await applyUp(prepared, options, context)
+  const { services, failure, summary } = await applyUp(prepared, options, context)
+  if (!context.err.hidesProgress) for (const line of summary) context.err.line(printable(line))
   if (failure) throw failure
   return services
 }
@@ -75,93 +70,37 @@ export const prepareUp = async (
   options: UpOptions,
   context: CommandContext,
 ): Promise<PreparedUp> => {
-  checkProject(project)
-  checkFlags(project, options)
-  const docker = await context.docker()
-  await checkEngine(docker, project)
-  await checkNetworksWithoutNode(docker, project, context.env)
-  await warnOfChangedVolumes(docker, project, context.err)
   const progress = createProgress(context.err)
-  const isInCluster = await mayBeInCluster(docker, context.env)
-  const connecting = connect(docker, project, context, progress)
-  const converter = connecting.then(({ convert }) => convert)
-  // The first `up` gets its images while the node starts.
-  const imageDeps = { docker, progress, context, connection: isInCluster ? connecting : undefined }
-  const [{ host, cluster, warnings }, convert, built] = await Promise.all([
-    connecting,
-    converter,
-    buildServiceSpecs(project, selected, options, converter, imageDeps),
-  ])
-  if (warnings.length > 0) progress.done()
-  for (const warning of warnings) warn(context.err, printable(warning))
-  const specs = await applyFlags(
-    project.name,
-    await selectJobs(project.name, built, options, host),
+  const { host, cluster, specs, convert, renewable } = await resolveUp(
+    project,
+    selected,
     options,
-    host,
+    context,
+    {
+      docker: context.docker,
+      connect: (docker) => connect(docker, context, progress),
+      progress,
+    },
   )
-  await checkCapabilities(host, cluster, project.name, specs)
-  await checkPorts(project, specs, host, cluster)
   const deps = { host, progress, context, timeoutS: options.timeout }
   const orphans = createOrphanRemover(project, options, deps)
   // Orphans go first: a renamed service needs the ports and volumes of its old name.
   await orphans.removeKnown()
-  if (options.renewAnonVolumes) {
-    const renewed = Object.entries(built).filter(([name]) => isForced(name, options))
-    await disownAnonymousVolumes(project.name, Object.fromEntries(renewed), deps)
-  }
+  if (options.renewAnonVolumes) await disownAnonymousVolumes(project.name, renewable, deps)
   progress.done()
   const hasReplicas = cluster.replicas.some((replica) => replica.project === project.name)
   return { project, host, cluster, specs, convert, orphans, hasReplicas }
 }
 
-/** Starts the host's node if need be, and asks it what the project's networks depend on. */
+/** Starts or upgrades the host's node if need be. */
 const connect = async (
   docker: Docker,
-  project: LoadedProject,
   context: CommandContext,
   progress: Progress,
-): Promise<{ host: HostClient; cluster: PlacementView } & NetworkChoice> => {
+): Promise<ClusterConnection> => {
   const node = await ensureHostNode(docker, context, progress)
   const host = createHostClient(docker, node.Id, context.signal)
-  const cluster = await awaitCluster(host)
-  return { host, cluster, ...(await chooseNetworks(project, cluster, host)) }
-}
-
-/** Sending a job's spec runs it. */
-const selectJobs = async (
-  project: string,
-  specs: Specs,
-  { rerunsJobs = true, services: named }: UpOptions,
-  host: HostClient,
-): Promise<Specs> => {
-  if (rerunsJobs || !Object.values(specs).some(isJob)) return specs
-  const deployed = (await host.services()).filter((service) => service.project === project)
-  const isLeftAlone = (name: string): boolean =>
-    !named.includes(name) && deployed.some((service) => service.name === name)
-  return Object.fromEntries(
-    Object.entries(specs).filter(([name, spec]) => !(isJob(spec) && isLeftAlone(name))),
-  )
-}
-
-const applyFlags = async (
-  project: string,
-  built: Specs,
-  options: UpOptions,
-  host: HostClient,
-): Promise<Specs> => {
-  const nonce = randomUUID()
-  const specs = Object.fromEntries(
-    Object.entries(built).map(([name, spec]) => [
-      name,
-      withCapabilityConstraints(adjustSpec(name, spec, options, nonce)),
-    ]),
-  )
-  if (options.deps !== false || Object.keys(specs).length === 0) return specs
-  const ready = (await host.services())
-    .filter((service) => service.project === project && service.state === 'ready')
-    .map(({ name }) => name)
-  return withoutIdleDependencies(specs, ready)
+  return { host, cluster: await awaitCluster(host) }
 }
 
 export const applyUp = async (
@@ -172,15 +111,28 @@ export const applyUp = async (
   const progress = createProgress(context.err)
   const deps = { host, progress, context }
   await lendLogins(Object.values(specs), localRegistryLogins(context.env), { host, cluster })
-  const services = await applySpecs(project.name, specs, { ...options, hasReplicas }, deps)
+  const request = {
+    ...options,
+    hasReplicas,
+    ...(keepsReleases(cluster) && describeCaller(context)),
+  }
+  const { services, released } = await applySpecs(project.name, specs, request, deps)
   await orphans.removeAmong(services)
-  const requestedVersions = new Map(
-    Object.entries(specs).map(([name, { version }]) => [name, version]),
-  )
+  const requestedVersions = new Map([
+    ...Object.entries(specs).map(([name, { version }]) => [name, version] as const),
+    // The node may store a spec under a version of its own.
+    ...(released ?? []).map(({ service, version }) => [service, version] as const),
+  ])
+  const finished = released && { released, services, specs }
   const requested = services.filter(({ name }) => requestedVersions.has(name))
   warnOfDependencies(requested, context.err)
   return {
     services: requested,
-    failure: findServiceFailure(services, requestedVersions),
+    failure: findServiceFailure(
+      services,
+      requestedVersions,
+      finished && adviseAfterRollback(finished),
+    ),
+    summary: finished ? summarizeUp(finished) : [],
   }
 }

@@ -1,0 +1,47 @@
+import { CliError } from '../../cli-error.ts'
+import { argument, defineCommand, jsonOption } from '../../command.ts'
+import { requireHost } from '../../hosts/host-node.ts'
+import { type ProjectOptions, projectOptions } from '../../services/project-options.ts'
+import { readReleases, requireHistory } from '../../services/releases/read-releases.ts'
+import { renderReleases } from '../../services/releases/release-table.ts'
+import { currentProjectName, matchReplicas } from '../../services/replicas.ts'
+
+type HistoryCommandOptions = ProjectOptions & { service?: string; json?: boolean }
+
+export const history = defineCommand<HistoryCommandOptions>({
+  summary: 'list the last ten releases of each service',
+  description:
+    'Shows when each release was made and from where, its image, the names of the settings that it changed, and how it went. Without a service: those of the project in this folder, or else of all projects. See docs/guides/updates.md.',
+  arguments: [argument('[service]', 'SERVICE, PROJECT/SERVICE or PROJECT')],
+  options: [...projectOptions(), jsonOption()],
+  examples: [['serfnode history web', 'the newest release comes first']],
+  runsIn: 'anywhere',
+  run: async ({ service, json, ...options }, context) => {
+    const { out, err } = context
+    const host = await requireHost(context)
+    requireHistory(await host.hosts(), 'keeps no history')
+    const project = await currentProjectName(options, context)
+    const scope = service === undefined ? project : options.projectName
+    const all = (await readReleases(host)).filter(
+      (each) => each.project === (scope ?? each.project),
+    )
+    const releases =
+      service === undefined
+        ? all
+        : matchReplicas(
+            all.map((release) => ({ project: release.project, service: release.service, release })),
+            service,
+            project,
+          ).map(({ release }) => release)
+    if (service !== undefined && releases.length === 0) {
+      const known = [...new Set(all.map((each) => `${each.project}/${each.service}`))]
+      throw new CliError('not-found', `no service ${service} has a release`, {
+        hint: known.length > 0 ? `known services: ${known.join(', ')}` : 'make one: serfnode up',
+      })
+    }
+    if (json) out.line(JSON.stringify(releases, null, 2))
+    else if (releases.length > 0) out.write(renderReleases(releases, out, Date.now()))
+    else err.line(`${scope ?? 'this cluster'} has no releases; to make one: serfnode up`)
+    return 0
+  },
+})

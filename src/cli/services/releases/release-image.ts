@@ -1,0 +1,24 @@
+import type { Docker } from '../../../drivers/docker/client.ts'
+import { findImage } from '../../../runtime/images/find-image.ts'
+import type { ReleaseView } from '../../../scheduler/releases/release-view.ts'
+import { CliError } from '../../cli-error.ts'
+import { connectOtherEngines } from '../../hosts/engines.ts'
+import type { HostClient } from '../../hosts/host-client.ts'
+import { formatImage } from './release-names.ts'
+
+/** Throws CliError `not-found` if neither a registry nor a reachable host has the release's image. */
+export const assertImageExists = async (host: HostClient, release: ReleaseView): Promise<void> => {
+  const { service, number, image } = release
+  if (image.digest !== undefined) return
+  const identity = { image: image.name, image_id: image.id, image_mark: image.mark }
+  const mayHave = (engine: Docker): Promise<boolean> =>
+    // An engine that does not answer is no reason to refuse a rollback.
+    findImage(engine, identity).then(Boolean, () => true)
+  if (await mayHave(host.docker)) return
+  for (const engine of await connectOtherEngines(host)) if (await mayHave(engine)) return
+  throw new CliError(
+    'not-found',
+    `${service}: no reachable host has the image of release ${number} any more: ${formatImage(image)}`,
+    { hint: 'nothing was rolled back; build that version again, and run: serfnode up' },
+  )
+}

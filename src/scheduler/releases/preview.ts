@@ -1,0 +1,128 @@
+// The response of `POST /v1/projects/{project}/preview`: what an `up` with the same specs would do.
+// It makes the edits of the real one, and writes none. Field names are part of the HTTP API.
+import { isDeepStrictEqual } from 'node:util'
+import type { Table } from '../../cluster/store/table.ts'
+import { constraintCapability } from '../../spec/service/capabilities.ts'
+import { diffSpecs } from '../../spec/service/diff-specs.ts'
+
+import type { ProjectSpec, ServiceSpec } from '../../spec/service/service-spec.ts'
+import { placeReplicas } from '../choose-host.ts'
+import { planProject } from '../desired-state.ts'
+import { DRAINED } from '../filters.ts'
+import type { UpdateOptions } from '../recreate.ts'
+import type { Slot } from '../slots.ts'
+import { type ServiceEdit, splitServiceKey } from '../state.ts'
+import type { ClusterView } from '../view.ts'
+import { isRelease, nextReleaseNumber } from './new-release.ts'
+
+export type PreviewRequest = UpdateOptions & {
+  /** The services that are removed first. */
+  without?: readonly string[] | undefined
+  /** The counts that `scale` sets afterwards. */
+  replicas?: Readonly<Record<string, number>> | undefined
+}
+
+export type ServicePreview = {
+  name: string
+  /** `update` replaces the containers, and `configure` changes only how they are scheduled. */
+  action: 'create' | 'update' | 'configure' | 'keep'
+  /** The number of the release that it would get. */
+  release?: number
+  changes: readonly string[]
+  replicas: { from: number; to: number }
+  /** For a job: whether it gets a new run. */
+  runs?: boolean
+  /** Why a replica would get no host. */
+  problem?: string
+}
+
+export type ProjectPreview = {
+  services: readonly ServicePreview[]
+  /** The named volumes that no host has yet. */
+  volumes: readonly string[]
+}
+
+/** Throws what `applyProject` would. */
+export const previewProject = (
+  table: Pick<Table, 'now' | 'index'>,
+  current: ClusterView,
+  project: string,
+  spec: ProjectSpec,
+  { without = [], replicas = {}, ...options }: PreviewRequest,
+): ProjectPreview => {
+  const removals = without.flatMap((name): ServiceEdit[] => {
+    const service = current.state.services.get(`${project}/${name}`)
+    return service ? [[`${project}/${name}`, { ...service, deleting: true }]] : []
+  })
+  const before = withEdits(current, removals)
+  const edits = planProject(table, before, project, spec, options).map((edit) =>
+    withCount(edit, replicas),
+  )
+  const after = withEdits(before, edits)
+  const existing = new Set([...current.state.hosts.values()].flatMap(({ data }) => data))
+  const mounted = edits.flatMap(([, { spec }]) => (spec.replicas > 0 ? spec.placement.volumes : []))
+  return {
+    services: edits.map((edit) => previewService(edit, before, after)),
+    volumes: [...new Set(mounted)].filter((volume) => !existing.has(volume)),
+  }
+}
+
+const withEdits = (view: ClusterView, edits: readonly ServiceEdit[]): ClusterView => {
+  const services = new Map(view.state.services)
+  for (const [key, service] of edits) services.set(key, { versionVector: {}, ...service })
+  const state = { ...view.state, services }
+  return { ...view, state, slots: placeReplicas(state, view.liveness) }
+}
+
+const withCount = (edit: ServiceEdit, counts: Readonly<Record<string, number>>): ServiceEdit => {
+  const [serviceKey, service] = edit
+  const replicas = new Map(Object.entries(counts)).get(splitServiceKey(serviceKey)[1])
+  return replicas === undefined
+    ? edit
+    : [serviceKey, { ...service, spec: { ...service.spec, replicas } }]
+}
+
+const previewService = (
+  edit: ServiceEdit,
+  before: ClusterView,
+  after: ClusterView,
+): ServicePreview => {
+  const [serviceKey, { spec, run }] = edit
+  const record = before.state.services.get(serviceKey)
+  const deployed = record?.deleting ? undefined : record
+  const slotsIn = ({ slots }: ClusterView) => slots.filter((slot) => slot.serviceKey === serviceKey)
+  const scheduling = deployed ? diffScheduling(deployed.spec, spec) : []
+  const isNew = isRelease(edit, before.state)
+  const problem = slotsIn(after).find(isWithoutHost)?.blocked
+  return {
+    name: splitServiceKey(serviceKey)[1],
+    action: !deployed ? 'create' : isNew ? 'update' : scheduling.length > 0 ? 'configure' : 'keep',
+    ...(isNew && { release: nextReleaseNumber(before.state, serviceKey) }),
+    changes: [...(deployed && isNew ? diffSpecs(spec, deployed.spec) : []), ...scheduling],
+    replicas: { from: slotsIn(before).length, to: slotsIn(after).length },
+    ...(run && { runs: run.id !== deployed?.run?.id && !spec.no_start }),
+    ...(problem !== undefined && { problem }),
+  }
+}
+
+/** A replica that cannot leave a drained host keeps running there. */
+const isWithoutHost = ({ blocked, owner }: Slot): boolean =>
+  blocked !== undefined && owner?.evictionReason !== DRAINED
+
+const diffScheduling = (first: ServiceSpec, second: ServiceSpec): string[] => {
+  const [a, b] = [schedulingSettings(first), schedulingSettings(second)]
+  return Object.keys(a).filter((name) => !isDeepStrictEqual(a[name], b[name]))
+}
+
+/** What the file sets, and what is no part of a container. */
+const schedulingSettings = (spec: ServiceSpec): Record<string, unknown> => {
+  const { is_global, is_once, constraints, most_per_host, memory, cpus } = spec.placement
+  return {
+    depends_on: spec.needs,
+    restart: [spec.restart, spec.restart_unhealthy],
+    'deploy.mode': is_global,
+    'deploy.placement': [constraints.filter((each) => !constraintCapability(each)), most_per_host],
+    'deploy.resources': [memory, cpus],
+    on_cut: is_once,
+  }
+}
