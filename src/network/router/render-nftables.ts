@@ -1,3 +1,4 @@
+import { contains } from '../../lib/ip.ts'
 import { COUNTER_RULES, COUNTER_SETS } from './connection-counts.ts'
 import { chain, ip, ruleForEachFamily } from './nft-syntax.ts'
 import { renderBalancing } from './render-balancing.ts'
@@ -81,8 +82,11 @@ const renderInput = ({ uplink, subnets, virtual }: RouterLayout): string[] => [
   ]),
 ]
 
-const renderSourceNat = ({ uplink, subnets }: RouterLayout): string[] => [
-  ...chain('to_tunnel', subnets.flatMap(renderTransit)),
+const renderSourceNat = ({ uplink, subnets, masqueraded }: RouterLayout): string[] => [
+  ...chain(
+    'to_tunnel',
+    subnets.flatMap((subnet) => renderTransit(subnet, masqueraded)),
+  ),
   ...chain('source_nat', [
     'type nat hook postrouting priority srcnat',
     `oifname ${TUNNEL} goto to_tunnel`,
@@ -97,12 +101,14 @@ const renderSourceNat = ({ uplink, subnets }: RouterLayout): string[] => [
 ]
 
 /** Replies find their way back only to a source that the other host routes here. */
-const renderTransit = ({ cidr, transit, hostLocal }: Subnet): string[] => {
+const renderTransit = ({ cidr, transit, hostLocal }: Subnet, masqueraded: string[]): string[] => {
   if (transit === undefined) return []
   const header = ip(cidr)
-  return [`!= ${cidr}`, ...hostLocal].map(
-    (source) => `${header} daddr ${cidr} ${header} saddr ${source} snat ${header} to ${transit}`,
-  )
+  const destinations = masqueraded.filter((address) => contains(cidr, address))
+  return [
+    ...[`!= ${cidr}`, ...hostLocal].map((source) => `daddr ${cidr} ${header} saddr ${source}`),
+    ...(destinations.length > 0 ? [`daddr { ${destinations.join(', ')} }`] : []),
+  ].map((match) => `${header} ${match} snat ${header} to ${transit}`)
 }
 
 /**

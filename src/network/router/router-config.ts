@@ -77,6 +77,11 @@ export type RouterConfig = {
   networks: readonly RouterNetwork[]
   virtualAddresses: readonly VirtualAddress[]
   views: readonly DnsView[]
+  /**
+   * Addresses on hosts whose routes may be outdated. Connections to them come from `transit`, because
+   * such a host would send its replies to where the client's address used to be.
+   */
+  masqueraded?: readonly string[]
   /** Absent on a host without peers. */
   tunnel?: TunnelConfig
 }

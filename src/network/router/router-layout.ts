@@ -37,6 +37,7 @@ export type RouterLayout = {
   virtual: { address: string; subnet?: Subnet | undefined; backends: string[] }[]
   /** `peer` is the public key of the host that has the address. */
   remote: { address: string; subnet: Subnet; peer: string }[]
+  masqueraded: string[]
 }
 
 export const toRouterLayout = (config: RouterConfig, uplink: RouterUplink): RouterLayout => {
@@ -67,6 +68,7 @@ export const toRouterLayout = (config: RouterConfig, uplink: RouterUplink): Rout
     subnets,
     virtual: uniqueByAddress(virtual),
     remote: uniqueByAddress(remote),
+    masqueraded: validAddresses(config.masqueraded ?? []),
   }
 }
 

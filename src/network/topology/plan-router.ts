@@ -10,12 +10,14 @@ import { planVirtualAddresses } from './virtual-addresses.ts'
 /** The configuration of this host's router, except for its tunnel. */
 export const planRouter = (topology: Topology, context: RouterContext): RouterConfig => {
   const networks = new Map(topology.networks.map((network) => [network.name, network]))
+  const masqueraded = topology.peers.flatMap((peer) => (peer.isDegraded ? peer.addresses : []))
   return {
     networks: topology.networks.map((network) =>
       toRouterNetwork(network, context.dockerIds.get(network.name)),
     ),
     virtualAddresses: planVirtualAddresses(topology.services, networks, context),
     views: planDnsViews(topology.services, networks, context),
+    ...(masqueraded.length > 0 && { masqueraded }),
   }
 }
 

@@ -75,6 +75,8 @@ export type TopologyPeer = {
   /** The member name of its node. */
   member: string
   isUp: boolean
+  /** Its engine does not answer, so its router keeps the routes that it had. */
+  isDegraded?: boolean
   /** The IPv4 and IPv6 addresses that are routed to it. No other host has any of them. */
   addresses: readonly string[]
   tunnel?: TunnelIdentity

@@ -203,13 +203,14 @@ const toPeers = ({ view, networks, holders }: TopologyContext): TopologyPeer[] =
     for (const [address, id] of owners) if (id !== self) route(id, bothFamilies(layout, address))
     for (const [serviceKey, address] of addresses) route(holders.get(serviceKey), address)
   }
-  return [...state.hosts].flatMap(([id, { name, member, network }]) => {
+  return [...state.hosts].flatMap(([id, { name, member, network, engineFault }]) => {
     if (id === self || !network || liveness.get(id) === 'left') return []
     const { tunnel } = network
     // Sorted, so that the router's configuration does not change when an address comes into use.
     const addresses = routed.get(id)?.sort() ?? []
     const isUp = !isDown(liveness.get(id))
-    return { id, name, member, isUp, addresses, ...(tunnel && { tunnel }) }
+    const peer = { id, name, member, isUp, addresses }
+    return { ...peer, ...(tunnel && { tunnel }), ...(engineFault && { isDegraded: true }) }
   })
 }
 

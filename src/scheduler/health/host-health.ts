@@ -1,9 +1,7 @@
 // What any host concludes from the health in another host's record.
-import { advertisedCapabilities } from '../../spec/service/capabilities.ts'
+import { advertisedCapabilities, HEALTH_CAPABILITY } from '../../spec/service/capabilities.ts'
 import type { ClusterState, HostRecord } from '../state.ts'
 import type { HostHealthFacts } from './records.ts'
-
-const HEALTH_CAPABILITY = 'host-health'
 
 /** The host's node works, but its engine does not. */
 export const isDegraded = ({ hosts }: ClusterState, hostId: string | undefined): boolean =>

@@ -27,6 +27,9 @@ export const RELEASES_CAPABILITY = 'releases'
 /** The host records which image each name was deployed as, and takes logins for pulls. */
 export const IMAGES_CAPABILITY = 'images'
 
+/** The host heeds the rejections and the disk warnings of other hosts when it places replicas. */
+export const HEALTH_CAPABILITY = 'host-health'
+
 /** The names are stored and sent to other hosts. Add an entry for each feature that hosts must understand. */
 const CAPABILITIES: Readonly<Record<string, Capability>> = {
   [OUTCOMES_CAPABILITY]: {
@@ -40,6 +43,7 @@ const CAPABILITIES: Readonly<Record<string, Capability>> = {
   [REMOVAL_CAPABILITY]: { feature: 'shutting out a removed host', isNeededBy: () => false },
   [RELEASES_CAPABILITY]: { feature: 'the history of releases', isNeededBy: () => false },
   [IMAGES_CAPABILITY]: { feature: 'image names that all hosts share', isNeededBy: () => false },
+  [HEALTH_CAPABILITY]: { feature: 'moving replicas off a failing host', isNeededBy: () => false },
   hooks: {
     feature: 'pre_start, post_start or pre_stop',
     isNeededBy: (spec) => spec.hooks !== undefined,

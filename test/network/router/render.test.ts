@@ -38,6 +38,13 @@ describe("the router's files", () => {
     ])
   })
 
+  test('give connections to a host with outdated routes the transit address as their source', () => {
+    const rules = render({ masqueraded: ['10.210.0.9', '10.99.0.9', 'fd00::9'] })['rules.nft'] ?? ''
+    assert.deepEqual(rules.match(/\S+ daddr \{.*snat.*/g), [
+      'ip daddr { 10.210.0.9 } snat ip to 10.210.0.3',
+    ])
+  })
+
   test('route the addresses of a network that this host lacks, but hold none of them', () => {
     const { addresses, backends } = render({
       networks: [ABSENT],
@@ -80,6 +87,7 @@ describe("the router's files", () => {
         },
       ],
       tunnel: peerWith(bad),
+      masqueraded: [bad],
     })
     assert.doesNotMatch(Object.values(files).join(''), /INJECTED|#end|include:/)
   })
