@@ -1,8 +1,9 @@
 // Watches the engine and the disks of a host, and turns what it finds into facts for the scheduler.
+import type { HostMeasurements } from '../../api/server/projects-api.ts'
 import { STATE_DIR } from '../../cluster/secret/secret-file.ts'
 import type { Logger } from '../../lib/log.ts'
 import { canConnectTcp } from '../../lib/net.ts'
-import type { DiskSpace } from '../../runtime/health/disk-space.ts'
+import { type DiskSpace, isDiskLow } from '../../runtime/health/disk-space.ts'
 import { duringOutage, findSilentKeys } from '../../runtime/health/during-outage.ts'
 import { probeEngine } from '../../runtime/health/probe-engine.ts'
 import { listProbeTargets } from '../../runtime/health/replica-probes.ts'
@@ -62,12 +63,19 @@ export const openHostHealth = async (options: HostHealthOptions) => {
 
   return {
     assess,
-    measurements: (): { isEngineUp: boolean; disks: readonly DiskSpace[] } => ({
+    measurements: (): HostMeasurements => ({
       isEngineUp: engine.outage() === undefined,
-      disks: disks.disks(),
+      disks: disks.disks().map(toDiskMeasurement),
     }),
     onObserved: engine.onObserved,
     onPassFailed: engine.onPassFailed,
     run: () => Promise.all([engine.run(), disks.run()]),
   }
 }
+
+const toDiskMeasurement = (disk: DiskSpace): HostMeasurements['disks'][number] => ({
+  name: disk.name,
+  isLow: isDiskLow(disk),
+  freeBytes: disk.bytes.free,
+  ...(disk.inodes.total > 0 && { freeInodes: disk.inodes.free }),
+})

@@ -14,6 +14,7 @@ import {
   SchedulerError,
   scaleServices,
 } from '../../scheduler/desired-state.ts'
+import { listHealthWarnings } from '../../scheduler/health/host-health.ts'
 import { isRemovedHost, REMOVED_HOST_MESSAGE } from '../../scheduler/host-removal.ts'
 import { updateHostSpec } from '../../scheduler/host-spec.ts'
 import { recordDeployedImages } from '../../scheduler/images/deployed-images.ts'
@@ -84,7 +85,9 @@ export const createNodeServices = (options: NodeServicesOptions) => {
     options.onChildren(localTaskStatuses(next))
     const notices = currentNotices(next, Date.now()).map(({ text }) => text)
     options.onProblem('notices', notices.join('; ') || undefined)
-    const { problems = [] } = next.state.hosts.get(next.self)?.network ?? {}
+    const { network, ...health } = next.state.hosts.get(next.self) ?? {}
+    const { problems = [] } = network ?? {}
+    options.onProblem('health', listHealthWarnings(health).join('; ') || undefined)
     options.onProblem('networks', problems.join('; ') || undefined)
     // Changes that arrive during the initial sync happened long ago, so they stay out of the
     // timeline.
@@ -262,6 +265,7 @@ export const createNodeServices = (options: NodeServicesOptions) => {
         throw error
       }
     },
+    health: () => host?.health(),
     timeline: timeline.list,
     updateHost: (name, changes) =>
       standby?.isActive()

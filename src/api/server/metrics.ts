@@ -48,6 +48,7 @@ export const createMetrics = (api: NodeApi) => {
   const define = { gauge, total }
   defineClusterMetrics(api, define)
   defineNodeMetrics(api, define)
+  defineHostMetrics(api, define)
   defineHandlerMetrics(api, define)
   definePeerMetrics(api, define)
   definePartitionMetrics(api, define)
@@ -147,6 +148,30 @@ const defineNodeMetrics = ({ node, events }: NodeApi, { gauge, total }: MetricDe
     report(refused, { outcome: 'refused' })
   })
   total('queries', 'Queries that this node sent.', [], (report) => report(events.counts().queries))
+}
+
+const defineHostMetrics = ({ projects }: NodeApi, { gauge }: MetricDefiners): void => {
+  if (!projects) return
+  const disks = () => projects.health()?.disks ?? []
+  gauge('engine_up', '0 while the Docker engine of this host does not answer.', [], (report) =>
+    report(projects.health()?.isEngineUp ? 1 : 0),
+  )
+  gauge('disk_low', '1 while a disk is nearly full.', ['disk'], (report) => {
+    for (const { name, isLow } of disks()) report(isLow ? 1 : 0, { disk: name })
+  })
+  gauge('disk_free_bytes', 'Free space on a disk.', ['disk'], (report) => {
+    for (const { name, freeBytes } of disks()) report(freeBytes, { disk: name })
+  })
+  gauge(
+    'disk_free_inodes',
+    'Free inodes on a disk that has a fixed number.',
+    ['disk'],
+    (report) => {
+      for (const { name, freeInodes } of disks()) {
+        if (freeInodes !== undefined) report(freeInodes, { disk: name })
+      }
+    },
+  )
 }
 
 const defineHandlerMetrics = ({ handlers }: NodeApi, { gauge, total }: MetricDefiners): void => {

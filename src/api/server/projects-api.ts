@@ -10,6 +10,11 @@ import type { ApiBody } from '../schema/components.ts'
 import { HttpError } from './http-error.ts'
 import type { ImagesApi } from './images-api.ts'
 
+export type HostMeasurements = {
+  isEngineUp: boolean
+  disks: readonly { name: string; isLow: boolean; freeBytes: number; freeInodes?: number }[]
+}
+
 /** What the API needs from a node that runs services. Methods validate their input and reject with SerfnodeError. */
 export type ProjectsApi = {
   list(): readonly ServiceView[]
@@ -32,6 +37,8 @@ export type ProjectsApi = {
   /** Acts on replicas of this host only. */
   controlReplicas(project: string, request: ApiBody<'ProjectReplicas'>): Promise<void>
   hosts(whatIf: WhatIf): Promise<PlacementView>
+  /** Undefined until this node runs services. */
+  health(): HostMeasurements | undefined
   timeline(): readonly TimelineEntry[]
   updateHost(host: string, update: unknown): Promise<void>
   forgetVolumes(volumes: ApiBody<'VolumesForget'>['volumes']): Promise<void>

@@ -57,6 +57,7 @@ export const createFakeProjects = (
   controlReplicas: async (project, { action }) => void actions.push(`${action} ${project}`),
   updateHost: async (host) => void actions.push(`order ${host}`),
   forgetVolumes: async () => void actions.push('forget volumes'),
+  health: () => undefined,
   rebalance: async () => void actions.push('rebalance'),
   images: async () => ({
     resolve: async () => ({
