@@ -4,6 +4,7 @@
 import type { CommandLoader } from './command.ts'
 import { COMPOSE_COMMANDS } from './compose/registry.ts'
 
+const identityCommands = () => import('./commands/cluster/host-identity.ts')
 const hostCommands = () => import('./commands/cluster/host.ts')
 
 const CURRENT_COMMANDS = {
@@ -24,6 +25,8 @@ const CURRENT_COMMANDS = {
   'host drain': async () => (await hostCommands()).hostDrain,
   'host undrain': async () => (await hostCommands()).hostUndrain,
   'host label': async () => (await hostCommands()).hostLabel,
+  'host reset': async () => (await identityCommands()).hostReset,
+  'host takeover': async () => (await identityCommands()).hostTakeover,
   leave: async () => (await import('./commands/cluster/leave.ts')).leave,
   rebalance: async () => (await import('./commands/cluster/rebalance.ts')).rebalance,
   'what-if': async () => (await import('./commands/cluster/what-if.ts')).whatIf,

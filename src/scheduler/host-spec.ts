@@ -28,6 +28,9 @@ export const updateHostSpec = (
       'drained, leaving and forget must be true or false, and labels must be short strings'
     throw new SchedulerError('payload', expected)
   }
+  if ('identity' in update) {
+    throw new SchedulerError('conflict', "identity: this node has no copy of another host's")
+  }
   const id = resolveHostId(view, nameOrId)
   if (update.forget) {
     if (view.liveness.get(id) === 'up') {

@@ -24,6 +24,7 @@ export const HELP_GROUPS: readonly HelpGroup[] = [
       [['host ls', 'host label'], 'list the hosts; set their labels'],
       [['host add', 'host rm', 'leave'], 'add a machine; remove a lost one, or this one'],
       [['host drain', 'host undrain'], 'move the replicas off a host; use it again'],
+      [['host reset', 'host takeover'], 'make a clone a new host, or the old one'],
       [['rebalance', 'what-if'], 'spread the replicas; simulate a dead host'],
       [['token', 'keys', 'kv'], 'the join token, gossip keys and shared values'],
       [['context ls'], 'list the Docker contexts'],
