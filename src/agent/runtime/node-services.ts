@@ -14,12 +14,11 @@ import {
   SchedulerError,
   scaleServices,
 } from '../../scheduler/desired-state.ts'
-import { listHealthWarnings } from '../../scheduler/health/host-health.ts'
 import { isRemovedHost, REMOVED_HOST_MESSAGE } from '../../scheduler/host-removal.ts'
 import { updateHostSpec } from '../../scheduler/host-spec.ts'
 import { recordDeployedImages } from '../../scheduler/images/deployed-images.ts'
 import { placeOneOff } from '../../scheduler/place-one-off.ts'
-import { currentNotices, toPlacementView } from '../../scheduler/placement-view.ts'
+import { toPlacementView } from '../../scheduler/placement-view.ts'
 import { rebalance } from '../../scheduler/rebalance.ts'
 import { toReleaseViews } from '../../scheduler/releases/release-view.ts'
 import type { ServiceView } from '../../scheduler/service-view.ts'
@@ -46,6 +45,7 @@ import {
   type HostSchedulingOptions,
   openHostScheduling,
 } from '../host/host-scheduling.ts'
+import { listHostWarnings } from '../host/host-warnings.ts'
 import { openHostIdentity } from '../host/identity/open-identity.ts'
 import { createStandby, type Standby } from '../host/identity/standby.ts'
 import { CLOSED_SCREEN, OPEN_SCREEN, type PeerScreen } from '../host/peer-screen.ts'
@@ -83,12 +83,7 @@ export const createNodeServices = (options: NodeServicesOptions) => {
     view = next
     serviceViews = services
     options.onChildren(localTaskStatuses(next))
-    const notices = currentNotices(next, Date.now()).map(({ text }) => text)
-    options.onProblem('notices', notices.join('; ') || undefined)
-    const { network, ...health } = next.state.hosts.get(next.self) ?? {}
-    const { problems = [] } = network ?? {}
-    options.onProblem('health', listHealthWarnings(health).join('; ') || undefined)
-    options.onProblem('networks', problems.join('; ') || undefined)
+    for (const [topic, text] of listHostWarnings(next, Date.now())) options.onProblem(topic, text)
     // Changes that arrive during the initial sync happened long ago, so they stay out of the
     // timeline.
     if (!isSyncing(next)) timeline.record(observeCluster(next), Date.now())

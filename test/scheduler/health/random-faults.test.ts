@@ -1,4 +1,4 @@
-// @test tier=fast
+// @test tier=fast long
 
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
