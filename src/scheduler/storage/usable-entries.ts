@@ -10,6 +10,7 @@ import {
   serviceCodec,
   volumeCodec,
 } from '../codec.ts'
+import { createHistoryDecoder } from '../releases/history-codec.ts'
 import { replicaService, splitServiceKey } from '../state.ts'
 import { SCHEDULER_RETENTION } from './retention.ts'
 
@@ -22,6 +23,7 @@ const CODECS = [
   runLogCodec,
   volumeCodec,
 ]
+const HISTORY_KEY = /^release(-spec)?\//
 
 /**
  * Leaves out invalid records, so that the peers' copies replace them. A project that has lost a
@@ -45,6 +47,7 @@ const isValid = (entry: TableEntry): boolean => {
   const { key, value } = entry
   if (value === undefined) return true
   if (SCHEDULER_RETENTION.isTombstone(entry)) return true
+  if (HISTORY_KEY.test(key)) return createHistoryDecoder()([entry]).size > 0
   const codec = CODECS.find(({ prefix }) => key.startsWith(prefix))
   return !codec || codec.decode(value) !== undefined
 }

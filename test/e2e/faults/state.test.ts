@@ -49,6 +49,20 @@ describe('a host whose disk is damaged or cloned', { skip: noLab() }, () => {
     lab = await openLab({ hosts: 3 })
     ;[h1, h2, h3] = [lab.host('h1'), lab.host('h2'), lab.host('h3')]
     await up(h1, SHOP)
+    id = (await view(h1)).self
+  })
+  after(() => lab?.close())
+
+  test('keeps its replicas running if it is alone and loses its records', async () => {
+    const running = await replicasOn([h1])
+    await damageStateFiles(h1, { 'work.json': 'empty' })
+    await untilMatch(() => warningsOf(h1, id), /work\.json was damaged.*run serfnode up/)
+    assert.match(await fetchShop(h1), /^db /)
+    await up(h1, SHOP)
+    assert.deepEqual(await replicasOn([h1]), running)
+  })
+
+  test('gets its id and records back, names each file, and starts and stops nothing', async () => {
     await run(h1, 'compose', '-f', SHOP_FILE, 'rm', '--stop', '--force', 'idle')
     await run(h1, 'kv', 'put', 'color', 'blue')
     const token = await run(h1, 'token')
@@ -56,11 +70,8 @@ describe('a host whose disk is damaged or cloned', { skip: noLab() }, () => {
     await h2.docker('run', '-d', ...node, '-e', 'SERFNODE_HOST=1', '-e', `PEER=${token}`, IMAGE)
     await untilSettled(h2, 2, 'db')
     await untilEqual(() => run(h2, 'kv', 'get', 'color'), 'blue')
-    id = (await untilSettled(h1, 2, 'db')).self
-  })
-  after(() => lab?.close())
+    await untilSettled(h1, 2, 'db')
 
-  test('gets its id and records back, names each file, and starts and stops nothing', async () => {
     const running = await replicasOn([h1, h2])
     const files = {
       'work.json': 'truncated',
