@@ -30,6 +30,7 @@ const CURRENT_COMMANDS = {
   leave: async () => (await import('./commands/cluster/leave.ts')).leave,
   rebalance: async () => (await import('./commands/cluster/rebalance.ts')).rebalance,
   'what-if': async () => (await import('./commands/cluster/what-if.ts')).whatIf,
+  'volume forget': async () => (await import('./commands/cluster/volume.ts')).volumeForget,
   token: async () => (await import('./commands/cluster/token.ts')).token,
   keys: async () => (await import('./commands/cluster/keys.ts')).keys,
   kv: async () => (await import('./commands/cluster/kv.ts')).kv,
@@ -75,6 +76,7 @@ export const ALIASES: Readonly<Record<string, CommandName>> = {
 export const PARENT_COMMANDS: Readonly<Record<string, string>> = {
   compose: 'a drop-in for docker compose that acts on all hosts',
   host: 'manage the machines that share the services',
+  volume: 'manage the volumes of services on all hosts',
   context: 'show the Docker engines that you can choose by name',
 }
 

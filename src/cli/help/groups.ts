@@ -26,6 +26,7 @@ export const HELP_GROUPS: readonly HelpGroup[] = [
       [['host drain', 'host undrain'], 'move the replicas off a host; use it again'],
       [['host reset', 'host takeover'], 'make a clone a new host, or the old one'],
       [['rebalance', 'what-if'], 'spread the replicas; simulate a dead host'],
+      [['volume forget'], 'accept an empty volume in place of a lost one'],
       [['token', 'keys', 'kv'], 'the join token, gossip keys and shared values'],
       [['context ls'], 'list the Docker contexts'],
     ],

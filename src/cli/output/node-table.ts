@@ -24,6 +24,7 @@ const STATE_STYLES: Record<string, Style> = {
   dead: 'red',
   removed: 'red',
   failed: 'red',
+  'node-stopped': 'red',
   [UNREACHABLE]: 'red',
   waiting: 'yellow',
   unknown: 'yellow',

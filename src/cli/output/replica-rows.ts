@@ -73,6 +73,7 @@ const describeAbsence = (
 ): string | undefined => {
   if (state !== UNKNOWN || !host || stuck !== undefined) return undefined
   const word = hostState(machines, host)
+  if (word === 'node-stopped') return 'the node of its host is stopped'
   return `its host ${word === 'left' ? 'has' : 'is'} ${word}`
 }
 

@@ -9,6 +9,7 @@ type DisplayState =
   | 'degraded'
   | 'drained'
   | 'stopping'
+  | 'node-stopped'
   | 'left'
   | 'unreachable'
   | 'unknown'
@@ -48,8 +49,8 @@ export const memberDisplayState = (status: string): DisplayState =>
   MEMBER_STATES.get(status) ?? 'unknown'
 
 /**
- * The word for a host's state. An older host does not announce that it leaves, so pass Serf's status
- * of the host's node if it is known.
+ * The word for a host's state. The scheduler cannot tell a node that was stopped from a host that
+ * died, so pass Serf's status of the host's node if it is known.
  */
 export const hostDisplayState = (
   { state, left }: HostState,
@@ -57,7 +58,7 @@ export const hostDisplayState = (
 ): DisplayState => {
   if (left) return 'left'
   const word = HOST_STATES.get(state) ?? 'unknown'
-  return word === UNREACHABLE && memberStatus === 'left' ? 'left' : word
+  return word === UNREACHABLE && memberStatus === 'left' ? 'node-stopped' : word
 }
 
 /** The word for a member that may be a host's node: while it is alive, its host's state counts. */

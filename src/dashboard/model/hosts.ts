@@ -77,11 +77,11 @@ const hostStatus = (host: HostView, member: Member | undefined, data: ClusterDat
   const problem = member && memberProblem(member, data)
   const state = hostDisplayState(host, member?.status)
   if (isUnreachable(host) && problem?.level !== 'down') {
-    if (state !== 'left') return UNREACHABLE_STATUS
+    if (state !== 'node-stopped') return UNREACHABLE_STATUS
     return {
       level: 'down',
-      state: 'has left',
-      reason: 'its node was stopped',
+      state: 'has no node',
+      reason: host.warnings[0] ?? 'its node was stopped',
       advice: `Start its node again. If it is gone for good: serfnode host rm ${host.name}`,
     }
   }

@@ -21,8 +21,21 @@ const host = (name: string, state: string) => ({
 
 const HOSTS = [host('h1', 'drained'), host('h2', 'missing'), host('h3', 'gone'), host('h4', 'gone')]
 const DB = { project: 'shop', service: 'db', number: 1, host: 'id-h3', stuck: 'waits', unfit: {} }
+const VOLUME = { host: 'id-h1', project: 'shop', service: 'db' }
+const VOLUMES = [
+  { ...VOLUME, name: 'shop_data', state: 'lost' },
+  { ...VOLUME, name: 'shop_logs', state: 'used' },
+  { ...VOLUME, name: id('f'), state: 'lost', number: 1 },
+]
 const RESPONSES: Record<string, object> = {
-  '/v1/hosts': { index: '1', self: 'id-h1', hosts: HOSTS, replicas: [DB], notices: [] },
+  '/v1/hosts': {
+    index: '1',
+    self: 'id-h1',
+    hosts: HOSTS,
+    replicas: [DB],
+    volumes: VOLUMES,
+    notices: [],
+  },
   '/v1/members': { members: [{ id: 'host-h4.000001', name: 'host-h4', status: 'left' }] },
 }
 
@@ -59,12 +72,12 @@ const run = async (...argv: string[]) => {
 }
 
 describe('serfnode host', () => {
-  test('ls has one word for a dead host, and another for one that left', async () => {
+  test('ls has one word for a dead host, and another for one whose node is stopped', async () => {
     const { code, stdout } = await run('host', 'ls')
     assert.equal(code, 0)
     assert.match(
       stdout,
-      /^HOST +STATE +REPLICAS\nh1 +drained .*\nh2 +unreachable .*\nh3 +unreachable .*\nh4 +left /,
+      /^HOST +STATE +REPLICAS\nh1 +drained .*\nh2 +unreachable .*\nh3 +unreachable .*\nh4 +node-stopped /,
     )
   })
 
@@ -143,4 +156,30 @@ test('serfnode context ls lists the engines, as serfnode hosts does', async (t) 
   const result = await serfnode(['context', 'ls'], { env })
   assert.match(result.stdout, /^default \* +unix:/m)
   assert.deepEqual(await serfnode(['hosts'], { env }), result)
+})
+
+describe('serfnode volume forget', () => {
+  const forgetting = (name: string): string[] => [
+    `/v1/volumes/forget ${JSON.stringify({ volumes: [{ host: 'id-h1', name }] })}`,
+  ]
+
+  test('says what follows, and changes nothing without a confirmation', async () => {
+    const { code, stderr, posts } = await run('volume', 'forget', 'shop_data')
+    assert.match(stderr, /shop\/db will start with an empty volume .* on h1.*--yes/s)
+    assert.deepEqual([code, posts], [2, []])
+  })
+
+  test('takes a name, or the abbreviation of an anonymous volume', async () => {
+    const forget = async (name: string) => (await run('volume', 'forget', name, '-y')).posts
+    assert.deepEqual(await forget('shop_data'), forgetting('shop_data'))
+    assert.deepEqual(await forget(id('f').slice(0, 12)), forgetting(id('f')))
+  })
+
+  test('refuses a volume that is not missing', async () => {
+    for (const name of ['shop_logs', 'shop_', 'f']) {
+      const { stderr, posts } = await run('volume', 'forget', name, '--yes')
+      assert.match(stderr, /is missing/)
+      assert.deepEqual(posts, [])
+    }
+  })
 })

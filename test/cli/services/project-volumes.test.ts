@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { describe, type TestContext, test } from 'node:test'
 import { resolveDownProject, toDownTarget } from '../../../src/cli/services/down/down-target.ts'
-import { selectVolumes } from '../../../src/cli/services/project-volumes.ts'
+import { isInVolumeScope, selectVolumes } from '../../../src/cli/services/project-volumes.ts'
 import type { DockerVolume } from '../../../src/drivers/docker/client.ts'
 
 const volume = (Name: string, Labels: Record<string, string> = {}) =>
@@ -85,4 +85,19 @@ describe('down --volumes', () => {
   test('keeps what the file in the folder marks as external, even then', async (t) => {
     assert.ok(!(await deleted(t, FILE, { projectName: 'shop' })).includes('shop_shared'))
   })
+})
+
+test('down -v forgets the lost volumes that it would have deleted, and no others', () => {
+  const declared = { volumes: ['shop_rows', 'shop_shared'], services: ['db'] }
+  const scope = { project: 'shop', external: ['shop_shared'], declared }
+  const lost = [
+    ...['shop_rows', 'shop_shared', 'shop_dropped'].map((name) => ({ name })),
+    { name: 'aaa', number: 1 },
+    { name: 'bbb', number: 1, service: 'orphan' },
+    { name: 'ccc', number: 1, project: 'blog' },
+  ].map((each) => ({ host: 'h1', state: 'lost' as const, project: 'shop', service: 'db', ...each }))
+  assert.deepEqual(
+    lost.flatMap((each) => (isInVolumeScope(each, scope) ? each.name : [])),
+    ['shop_rows', 'aaa'],
+  )
 })

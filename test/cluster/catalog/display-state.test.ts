@@ -24,9 +24,9 @@ describe('the display state', () => {
     assert.equal(hostDisplayState({ state: 'up' }), 'up')
   })
 
-  test('is "left" for a host whose node left, until the host is back', () => {
+  test('is "node-stopped" for a host whose node left, until the host is back', () => {
     assert.equal(memberDisplayState('left'), 'left')
-    assert.equal(hostDisplayState({ state: 'gone' }, 'left'), 'left')
+    assert.equal(hostDisplayState({ state: 'gone' }, 'left'), 'node-stopped')
     assert.equal(hostDisplayState({ state: 'up' }, 'left'), 'up')
   })
 
