@@ -20,7 +20,11 @@ export type ImageFetchProgress = {
   isStuck: boolean
 }
 
-type ImageFetch = { identity: ImageIdentity; progress: ImageFetchProgress; isAttempting: boolean }
+type ImageFetch = {
+  identity: ImageIdentity
+  progress: ImageFetchProgress
+  state: 'waiting' | 'attempting' | 'done'
+}
 
 const FETCH_BACKOFF = { firstMs: 1_000, maxMs: 30_000 }
 const STUCK_AFTER_FAILURES = 4
@@ -38,14 +42,14 @@ export const createImageFetcher = (options: ImageFetcherOptions) => {
     const onProgress = (detail: string): void => setDetail(job, detail)
     for (let failures = 0; !signal.aborted; failures++) {
       try {
-        job.isAttempting = true
+        job.state = 'attempting'
         await fetchImage(job.identity, { ...options, onProgress, signal })
         await options.onFetched?.(job.identity)
         log.info({}, `fetched image ${job.identity.image}`)
-        if (!signal.aborted) jobs.forget(job.identity.image_id)
+        job.state = 'done'
         return onChange()
       } catch (error) {
-        job.isAttempting = false
+        job.state = 'waiting'
         job.progress.isStuck = failures >= STUCK_AFTER_FAILURES
         setDetail(job, describeError(error))
         await pause(backoffMs(failures, FETCH_BACKOFF), signal)
@@ -65,17 +69,21 @@ export const createImageFetcher = (options: ImageFetcherOptions) => {
       present: readonly ImageIdentity[] = [],
     ): ReadonlyMap<string, ImageFetchProgress> => {
       const isFinishing = ({ image_id }: ImageIdentity): boolean =>
-        jobs.items().some((job) => job.isAttempting && job.identity.image_id === image_id)
+        jobs.items().some((job) => job.state !== 'waiting' && job.identity.image_id === image_id)
       const fetches = new Map<string, ImageFetch>()
       for (const identity of [...missing, ...present.filter(isFinishing)]) {
         const progress = { description: `image ${identity.image}`, isStuck: false }
         if (!fetches.has(identity.image_id))
-          fetches.set(identity.image_id, { identity, progress, isAttempting: false })
+          fetches.set(identity.image_id, { identity, progress, state: 'waiting' })
       }
       jobs.sync(fetches)
-      return new Map(
-        jobs.items().map(({ identity, progress }) => [identity.image_id, { ...progress }]),
-      )
+      const listed = jobs.items()
+      // A finished fetch is listed once more, because the caller may have looked before it ended.
+      for (const { identity } of listed.filter(({ state }) => state === 'done')) {
+        jobs.forget(identity.image_id)
+        onChange()
+      }
+      return new Map(listed.map(({ identity, progress }) => [identity.image_id, { ...progress }]))
     },
   }
 }

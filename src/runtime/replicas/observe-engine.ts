@@ -67,6 +67,9 @@ export const createEngineCache = (docker: RuntimeDocker) => {
     invalidateData: (): void => {
       invalidatedAt = performance.now()
     },
+    invalidateImages: (): void => {
+      images = undefined
+    },
     images: async (assignments: HostAssignments): Promise<LocalImageNames> => {
       const hasAll = assignedImages(assignments).every(({ key }) => images?.value.has(key))
       if (!images || !hasAll || !isFresh(images)) {

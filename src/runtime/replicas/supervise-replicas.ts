@@ -117,7 +117,10 @@ const createReplicaSource = (
   const fetcher = createImageFetcher({
     docker,
     ...options.fetching,
-    onChange: wake,
+    onChange: () => {
+      cache.invalidateImages()
+      wake()
+    },
     log,
     signal,
   })

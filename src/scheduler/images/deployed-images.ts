@@ -88,6 +88,12 @@ export const recordDeployedImages = (
   { services }: ProjectSpec,
 ): void => {
   const records = readServiceImages(table.records())
+  // The record of a removed service lasts as long as its history.
+  for (const serviceKey of records.keys()) {
+    if (state.services.has(serviceKey) || state.histories.has(serviceKey)) continue
+    table.put(`${PREFIX}${serviceKey}`, undefined)
+    records.delete(serviceKey)
+  }
   const deployed = findDeployedImages(records, state.services)
   const times = [...records.values()].flatMap(({ current }) => current.map(({ at }) => at + 1))
   const origin = { host: hostName(state, self), at: Math.max(Math.round(table.now()), ...times) }

@@ -75,6 +75,7 @@ describe('the images of releases on two hosts', { skip: noLab() }, () => {
     const second = await megabytesReceived(h2, () => up(h1, built('broken'), '--build'))
     assert.ok(second < 3, `${second} MB for one changed line`)
     assert.equal(await textOn(h2), 'broken')
+    assert.equal(await h2.docker('inspect', '-f', '{{.Config.Image}}', 'shop-web-1'), 'shop-web')
     broken = await idOn(h2, 'shop-web')
   })
 
@@ -141,6 +142,8 @@ describe('the images of releases on two hosts', { skip: noLab() }, () => {
   test('come from another host when their registry cannot be used', async () => {
     const image = `${registry.at}/later`
     await registry.publish('later', { text: 'later', runs: true })
+    await up(h1, { web: { image, ...on('h1') } })
+    // A drained host fetches nothing in advance.
     await run(h1, 'host', 'drain', 'h2')
     await up(h1, { web: { image } })
     await h2.docker('rm', '-f', 'registry-relay')

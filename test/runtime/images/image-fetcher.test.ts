@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
+import { setImmediate } from 'node:timers/promises'
 import { DockerError } from '../../../src/drivers/docker/errors.ts'
 import { deferred } from '../../../src/lib/async.ts'
 import {
@@ -50,7 +51,10 @@ describe('a fetch', () => {
     sync([identity])
     assert.equal(sync([], [identity]).size, 1)
     pull.resolve()
-    await untilEqual(() => [fetched, sync([], [identity]).size], [['web'], 0])
+    await untilEqual(() => [...fetched], ['web'])
+    await setImmediate()
+    // The first caller may have found the image before it had its name.
+    assert.deepEqual([sync([], [identity]).size, sync([], [identity]).size], [1, 0])
   })
 
   test('fails if the registry has the image only for another processor', async () => {

@@ -67,6 +67,15 @@ describe("an image's name", () => {
     assert.deepEqual([meaningsOn(sim, 'h1').length, meaningsOn(sim, 'h1')[0]], [11, 'app:2 2 h1'])
   })
 
+  test('is forgotten once its service has neither a record nor a history', () => {
+    const sim = createSimulation(1)
+    up(sim, 'h1', release(1))
+    const record = recordsOn(sim, 'h1').get('shop/web')
+    sim.on('h1', (table) => table.put('image/old/web', record))
+    up(sim, 'h1', release(2))
+    assert.deepEqual([...recordsOn(sim, 'h1').keys()], ['shop/web'])
+  })
+
   test('has no meaning once a host of an older release has deployed it', () => {
     const sim = createSimulation(2)
     up(sim, 'h1', release(1))
