@@ -73,6 +73,11 @@ describe('bash completion', () => {
     assert.deepEqual(await offered('serfnode', 'rm', '-v', 'web1', 'w'), ['web1', 'web2'])
   })
 
+  test("offers the cluster's services", async () => {
+    assert.deepEqual(await offered('serfnode', 'history', ''), ['api', 'db'])
+    assert.deepEqual(await offered('serfnode', 'rollback', 'api', 'd'), ['db'])
+  })
+
   test('queries the engine that is named before the command', async () => {
     const address = ['--host', 'ssh', ':', '//ops@h1', ':', '22']
     const line = 'serfnode --host ssh://ops@h1:22 status '

@@ -196,6 +196,9 @@ describe(`a project on two hosts of release ${RELEASES.hosts}`, { skip: noLab() 
     await untilServing('one')
     await command(release.cli, h2)('rollback', 'shop/web')
     await untilServing('two')
+    // The old host keeps no history, and the new one adds its release.
+    const history = () => command(NEW_CLI, h1)('history', 'shop/web')
+    await untilMatch(history, /^SERVICE .*\nshop\/web .* h2 .* deployed /)
   })
 
   test('keeps its containers and values when the second host is upgraded', async () => {
