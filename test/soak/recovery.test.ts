@@ -90,8 +90,21 @@ describe("the soak test's invariants on ps", () => {
     ])
   })
 
+  test('accept a database that stays on a drained host, but on no other', () => {
+    const db = { ...web, service: 'db', stuck: 'stays with its data' }
+    assert.deepEqual(findUnsettled(listing([{ ...db, host: 'id-h2' }]), ['h1', 'h2']), [])
+    assert.deepEqual(findUnsettled(listing([db]), ['h1', 'h2']), [
+      'ps on h2 shows db.1: stays with its data',
+    ])
+  })
+
   test('want all hosts up, all replicas ready and the job ended', () => {
-    const job = (state: string) => ({ service: 'migrate', number: 1, run: { state } })
+    const job = (state: string) => ({
+      service: 'migrate',
+      number: 1,
+      host: 'id-h1',
+      run: { state },
+    })
     assert.deepEqual(findUnsettled(listing([web, job('failed')]), ['h1', 'h2']), [])
     const unwell = listing([{ ...web, ready: false }, job('unknown')], [host('h1', 'gone')])
     assert.deepEqual(findUnsettled(unwell, ['h1']), [

@@ -8,7 +8,8 @@ const VOLUME = `${PROJECT}_data`
 const [FILES, BACKUP] = [`/var/lib/docker/volumes/${VOLUME}/_data`, '/var/lib/docker/backup']
 
 // The node is stopped meanwhile, or it would start the database again before its volume is removed.
-const REMOVE = `docker stop ${HOST_NODE} ${PROJECT}-db-1
+const REMOVE = `docker stop ${HOST_NODE}
+docker stop ${PROJECT}-db-1
 docker rm -f ${PROJECT}-db-1
 mv ${FILES} ${BACKUP}
 mkdir ${FILES}
