@@ -20,6 +20,8 @@ const script = (text: string) => ({
   tmpfs: ['/serfnode'],
 })
 
+const waitFor = (file: string): string => `until [ -e ${file} ]; do sleep 0.5; done`
+
 const on = (host: string) => ({
   deploy: { placement: { constraints: [`node.hostname == ${host}`] } },
 })
@@ -60,7 +62,7 @@ describe('the views of a cluster', { skip: noLab() }, () => {
   before(async () => {
     lab = await openLab({ hosts: 3 })
     ;[h1, h2] = [lab.host('h1'), lab.host('h2')]
-    const worker = script('sleep 11; echo queue is gone; exit 3')
+    const worker = script(`${waitFor('/crash')}; sleep 11; echo queue is gone; exit 3`)
     await h1.write(BATCH_FILE, JSON.stringify({ services: { worker } }))
     await run(h1, 'up', '-f', BATCH_FILE)
     assert.match(
@@ -68,12 +70,13 @@ describe('the views of a cluster', { skip: noLab() }, () => {
       /^HOST .*\nh1 +up +1\n\nREPLICA +IMAGE +RELEASE +STATE +RESTARTS +AGE +HOST +PORTS/,
     )
     await joinHosts(h1, [h2, lab.host('h3')])
+    await h1.docker('exec', 'batch-worker-1', 'touch', '/crash')
     await up(h2, shop())
   })
   after(() => lab?.close())
 
   test('show the release that serves while the next one waits for its job', async () => {
-    const migrate = { ...script('until [ -e /go ]; do sleep 0.2; done'), ...on('h2') }
+    const migrate = { ...script(waitFor('/go')), ...on('h2') }
     const depends_on = { migrate: { condition: 'service_completed_successfully' } }
     const web = { ...shop().services.web, ...serving('two'), depends_on }
     const updating = up(h2, shop({ web, migrate }))
