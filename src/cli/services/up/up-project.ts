@@ -15,7 +15,7 @@ import { createProgress, type Progress } from '../../output/progress.ts'
 import type { ClusterConnection } from '../images/cluster-images.ts'
 import { lendLogins } from '../images/lend-logins.ts'
 import { createOrphanRemover } from '../orphans.ts'
-import { findServiceFailure, warnOfDependencies } from '../outcome.ts'
+import { findServiceFailure, warnOfDependencies, warnOfMisplacement } from '../outcome.ts'
 import { describeCaller, keepsReleases } from '../releases/read-releases.ts'
 import { adviseAfterRollback, summarizeUp } from '../releases/up-summary.ts'
 import { selectServices } from '../select-services.ts'
@@ -126,6 +126,7 @@ export const applyUp = async (
   const finished = released && { released, services, specs }
   const requested = services.filter(({ name }) => requestedVersions.has(name))
   warnOfDependencies(requested, context.err)
+  warnOfMisplacement(requested, context.err)
   return {
     services: requested,
     failure: findServiceFailure(
