@@ -14,6 +14,8 @@ import type { ObservedReplicas } from '../../runtime/replicas/observed-replicas.
 import { probeAddresses } from '../../runtime/replicas/readiness.ts'
 import type { HostHealthFacts } from '../../scheduler/health/records.ts'
 import type { LocalEngine } from '../node/local-node.ts'
+import { stopContainer } from '../node/s6.ts'
+import { wouldRestartReconnect } from './engine-socket.ts'
 
 type HostHealthOptions = {
   engine: LocalEngine
@@ -31,12 +33,23 @@ type HostHealthOptions = {
 const CONNECT_TIMEOUT_MS = 2_000
 
 export const openHostHealth = async (options: HostHealthOptions) => {
-  const { engine: local, gateway, routing, signal } = options
+  const { engine: local, gateway, routing, log, signal } = options
   const { Components = [] } = await local.docker.version()
   const hasContainerd = Components.some(({ Name }) => Name === 'containerd')
+  let isRestarting = false
+
+  const probe = async (): Promise<void> => {
+    if (!isRestarting && engine.outage() && (await wouldRestartReconnect(local))) {
+      log.warn({}, 'the Docker engine has a new socket; restarting this node to mount it')
+      await stopContainer()
+      isRestarting = true
+    }
+    await probeEngine(local.docker, { containerId: local.inspect.Id, hasContainerd })
+  }
+
   const engine = watchEngine({
     ...options,
-    probe: () => probeEngine(local.docker, { containerId: local.inspect.Id, hasContainerd }),
+    probe,
     targets: () => {
       const observed = options.observed()
       if (!observed) return []

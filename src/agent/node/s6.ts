@@ -1,4 +1,5 @@
-import { execFile } from 'node:child_process'
+import { execFile, spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { promisify } from 'node:util'
 import { S6_SERVICES_DIR } from './paths.ts'
 
@@ -22,4 +23,12 @@ export const readServiceState = async (
   const args = ['-o', field, `${S6_SERVICES_DIR}/${service}`]
   const { stdout } = await run('s6-svstat', args, { timeout: TIMEOUT_MS })
   return stdout.trim()
+}
+
+/** Begins what `docker stop` would. The container's restart policy then applies. */
+export const stopContainer = async (): Promise<void> => {
+  const options = { detached: true, stdio: 'ignore' } as const
+  const script = spawn(`${S6_SERVICES_DIR}/.s6-svscan/SIGTERM`, options)
+  script.unref()
+  await once(script, 'spawn')
 }

@@ -11,6 +11,7 @@ import {
   hangContainerd,
   hangEngine,
   prepareCrash,
+  quitEngine,
   type UndoFault,
 } from '../../support/lab/engine-faults.ts'
 import type { LabHost } from '../../support/lab/host.ts'
@@ -97,6 +98,15 @@ describe('a host that is alive but broken', { skip: noLab() }, () => {
     await undo()
     await untilSettled(h1, 2)
     assert.deepEqual(await replicasOn([h1, h2]), before)
+  })
+
+  test('is degraded while its dockerd is gone, and reconnects to the next one', async () => {
+    const before = await replicasOn([h1, h2])
+    const restart = await quitEngine(h2)
+    await untilEqual(stateOfH2, 'degraded')
+    await restart()
+    await untilSettled(h1, 2)
+    await untilEqual(() => replicasOn([h1, h2]), before)
   })
 
   test('hands an update that its full disk cannot hold to the other host', async () => {

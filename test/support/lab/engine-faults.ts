@@ -30,6 +30,25 @@ export const hangContainerd = async (host: LabHost): Promise<UndoFault> => {
   return undoWith(host, `kill -CONT ${CONTAINERD} || true`)
 }
 
+/** dockerd exits and, with `live-restore`, leaves its containers running. The next one has a new socket. */
+export const quitEngine = async (host: LabHost): Promise<UndoFault> => {
+  const quit = `
+echo '{ "live-restore": true }' >/etc/docker/daemon.json
+kill -HUP ${DOCKERD}
+until docker info -f '{{.LiveRestoreEnabled}}' | grep -q true; do sleep 0.1; done
+cp /proc/${DOCKERD}/cmdline /run/dockerd.args
+readlink /proc/${DOCKERD}/fd/1 >/run/dockerd.log-path
+kill ${DOCKERD}
+while [ -e /run/docker.pid ]; do sleep 0.1; done`
+  const start = `
+setsid xargs -0 -a /run/dockerd.args env </dev/null >>"$(cat /run/dockerd.log-path)" 2>&1 &
+until docker version >/dev/null 2>&1; do sleep 0.1; done
+echo '{ "live-restore": false }' >/etc/docker/daemon.json
+kill -HUP ${DOCKERD}`
+  await shell(host, quit)
+  return undoWith(host, start)
+}
+
 /** Returns a function that kills the container's first process without the engine's help. */
 export const prepareCrash = async (host: LabHost, container: string) => {
   const pid = await host.docker('inspect', '-f', '{{.State.Pid}}', container)
