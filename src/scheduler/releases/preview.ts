@@ -11,8 +11,10 @@ import { planProject } from '../desired-state.ts'
 import { DRAINED } from '../filters.ts'
 import type { UpdateOptions } from '../recreate.ts'
 import type { Slot } from '../slots.ts'
-import { type ServiceEdit, splitServiceKey } from '../state.ts'
+import { type ServiceEdit, splitServiceKey, volumeKey } from '../state.ts'
 import type { ClusterView } from '../view.ts'
+import { isLost } from '../volumes/lost-volumes.ts'
+import { findRestoredVolumes } from '../volumes/volume-edits.ts'
 import { isRelease, nextReleaseNumber } from './new-release.ts'
 
 export type PreviewRequest = UpdateOptions & {
@@ -54,17 +56,29 @@ export const previewProject = (
     const service = current.state.services.get(`${project}/${name}`)
     return service ? [[`${project}/${name}`, { ...service, deleting: true }]] : []
   })
-  const before = withEdits(current, removals)
+  const before = withEdits(withAcceptedVolumes(current, project), removals)
   const edits = planProject(table, before, project, spec, options).map((edit) =>
     withCount(edit, replicas),
   )
   const after = withEdits(before, edits)
-  const existing = new Set([...current.state.hosts.values()].flatMap(({ data }) => data))
+  const existing = new Set([
+    ...[...current.state.hosts.values()].flatMap(({ data }) => data),
+    // No empty volume takes the place of one that is gone.
+    ...[...current.state.volumes.values()].filter(isLost).map(({ name }) => name),
+  ])
   const mounted = edits.flatMap(([, { spec }]) => (spec.replicas > 0 ? spec.placement.volumes : []))
   return {
     services: edits.map((edit) => previewService(edit, before, after)),
     volumes: [...new Set(mounted)].filter((volume) => !existing.has(volume)),
   }
+}
+
+/** `up` takes restored volumes into use again. */
+const withAcceptedVolumes = (view: ClusterView, project: string): ClusterView => {
+  const volumes = new Map(view.state.volumes)
+  for (const volume of findRestoredVolumes(view, project))
+    volumes.set(volumeKey(volume.host, volume.name), { ...volume, state: 'used' })
+  return { ...view, state: { ...view.state, volumes } }
 }
 
 const withEdits = (view: ClusterView, edits: readonly ServiceEdit[]): ClusterView => {

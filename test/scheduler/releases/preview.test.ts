@@ -87,6 +87,26 @@ describe('the preview of an up', () => {
     )
   })
 
+  test('creates no volume in place of one that is gone, and accepts one that is restored', () => {
+    const sim = createSimulation(1)
+    const web = placed({ has_data: true, volumes: ['data'] })
+    const host = sim.host('h1')
+    const previewAfter = (change: () => unknown) => {
+      change()
+      host.wakeAt = 0
+      sim.run(3_000)
+      const { volumes, services } = preview(sim, { web })
+      return [volumes, services[0]?.problem?.split(';')[0]]
+    }
+    deploy(sim, 'h1', web)
+    const prune = () => [host.containers.clear(), host.data.clear()]
+    assert.deepEqual(previewAfter(prune), [[], 'volume data is gone from h1'])
+    assert.deepEqual(
+      previewAfter(() => host.data.add('data')),
+      [[], undefined],
+    )
+  })
+
   test('tells new volumes, and that no host fits', () => {
     const sim = createSimulation(1)
     deploy(sim, 'h1', placed({ has_data: true, volumes: ['old'] }))
