@@ -1,8 +1,8 @@
 // The scheduler of one host. Each pass decodes the replicated table, finds which hosts are up
 // (`liveness.ts`), chooses a host for every replica (`choose-host.ts`), and advances this host's
 // claims (`claims.ts`), its runs of jobs (`jobs/run-log.ts`), all rollouts (`rollout.ts`), their
-// history (`releases/`) and the addresses (`addresses/`).
-// Its only side effect is writing to the table.
+// history (`releases/`) and the addresses (`addresses/`). Its only side effect is writing to the
+// table.
 import { isDeepStrictEqual } from 'node:util'
 import type { Table } from '../cluster/store/table.ts'
 import { repairAddresses } from './addresses/repair.ts'

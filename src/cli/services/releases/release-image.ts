@@ -1,5 +1,5 @@
 import type { Docker } from '../../../drivers/docker/client.ts'
-import { findImage } from '../../../runtime/images/find-image.ts'
+import { findCopies } from '../../../runtime/images/find-image.ts'
 import type { ReleaseView } from '../../../scheduler/releases/release-view.ts'
 import { CliError } from '../../cli-error.ts'
 import { connectOtherEngines } from '../../hosts/engines.ts'
@@ -13,7 +13,12 @@ export const assertImageExists = async (host: HostClient, release: ReleaseView):
   const identity = { image: image.name, image_id: image.id, image_mark: image.mark }
   const mayHave = (engine: Docker): Promise<boolean> =>
     // An engine that does not answer is no reason to refuse a rollback.
-    findImage(engine, identity).then(Boolean, () => true)
+    findCopies(engine, identity)
+      .next()
+      .then(
+        ({ done }) => !done,
+        () => true,
+      )
   if (await mayHave(host.docker)) return
   for (const engine of await connectOtherEngines(host)) if (await mayHave(engine)) return
   throw new CliError(
