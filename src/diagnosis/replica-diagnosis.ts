@@ -2,10 +2,10 @@
 // all show this diagnosis. The response may come from a node of an older release.
 import type { HostView, ReplicaView } from '../scheduler/placement-view.ts'
 import type { TaskStatus } from '../spec/task/status.ts'
-import { taskState } from './task-state.ts'
+import { taskState, UNKNOWN } from './task-state.ts'
 
 export type ReplicaDiagnosis = {
-  /** A word of `taskState`, or `unknown`. */
+  /** A word of `taskState`. */
   state: string
   /** Where its container is, or is going to be. */
   host?: HostView | undefined
@@ -25,8 +25,6 @@ type HostLookup = (id: string | undefined) => HostView | undefined
 
 /** Undefined if the rule does not apply. */
 type DiagnosisRule = (replica: ReplicaView, findHost: HostLookup) => ReplicaDiagnosis | undefined
-
-export const UNKNOWN = 'unknown'
 
 export const diagnoseReplica = (
   replica: ReplicaView,

@@ -108,9 +108,9 @@ export const createLivenessTracker = ({ self, hasPeer, hasSynced }: LivenessOpti
       const status = statuses.get(record.member)
       if (status === 'alive' || advertisedHosts.has(id))
         return assessPresent(id, record, status, now)
-      return isLeaveAgreed(state, id)
-        ? { liveness: 'left', deadlines: [] }
-        : assessAbsent(id, record, status, now)
+      // The outage is timed in any case, since an older host that joins ends the agreement.
+      const absence = assessAbsent(id, record, status, now)
+      return isLeaveAgreed(state, id) ? { liveness: 'left', deadlines: [] } : absence
     }
 
     const syncDeadline = startedAt + STARTUP_GRACE_MS

@@ -37,6 +37,7 @@ describe('the dashboard agrees with ps', () => {
         'ok: shop/api.1 is running',
         'down: shop/worker.1 is in a crash loop',
         'busy: shop/search.1 is starting',
+        'warn: shop/cron.1 is in an unknown state',
         'down: shop/mail.1 was on h2, which is unreachable',
       ],
     )

@@ -79,6 +79,10 @@ export const PLACEMENT: PlacementView = {
       ready: false,
       status: status({ since: ago(2) }),
     }),
+    replica('cron', {
+      ...released('shop-cron', 1),
+      status: status({ unconfirmed: true, warnings: ['may have ended'] }),
+    }),
     replica('mail', {
       ...released('shop-mail', 1),
       host: 'h2',

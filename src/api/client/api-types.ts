@@ -48,6 +48,8 @@ export type Child = HandlerChild & {
   readonly since: string
   /** Present while it keeps crashing, also when it runs between two crashes. */
   readonly crash_loop?: { readonly crashes: number; readonly last_exit_at: string }
+  /** Its engine does not answer, so `state` may be out of date. */
+  readonly unconfirmed?: boolean
   readonly next_try?: string
   readonly waiting_for?: readonly string[]
   /** The last lines that the child logged before it failed. */

@@ -14,9 +14,9 @@ const DIAL_PATH = '/usr/lib/serfnode/dial'
 export const isHostReachable = ({ state }: HostView): boolean =>
   state !== 'gone' && state !== 'missing' && state !== 'degraded'
 
-/** The word for a host that is not reachable. */
-export const describeUnreachable = ({ state }: HostView): string =>
-  state === 'degraded' ? state : UNREACHABLE
+/** What to say of a host that is not reachable, after its name. */
+export const describeUnreachable = ({ state, left }: HostView): string =>
+  left ? 'has left' : `is ${state === 'degraded' ? state : UNREACHABLE}`
 
 type LocalHostNode = Pick<HostClient, 'docker' | 'id' | 'signal'>
 /** `logins` lets the engine pull with the user's credentials. */

@@ -1,9 +1,5 @@
-import {
-  diagnoseReplica,
-  type ReplicaDiagnosis,
-  UNKNOWN,
-} from '../../diagnosis/replica-diagnosis.ts'
-import { taskState } from '../../diagnosis/task-state.ts'
+import { diagnoseReplica, type ReplicaDiagnosis } from '../../diagnosis/replica-diagnosis.ts'
+import { taskState, UNKNOWN } from '../../diagnosis/task-state.ts'
 import type { ReplicaView } from '../../scheduler/placement-view.ts'
 import type { VersionView } from '../../scheduler/replica-details.ts'
 import { hostState, type Machines } from './machines.ts'
@@ -68,10 +64,10 @@ export const toReplicaRow = (
 
 const describeAbsence = (
   { stuck }: ReplicaView,
-  { state, host }: ReplicaDiagnosis,
+  { state, host, status }: ReplicaDiagnosis,
   machines: Machines,
 ): string | undefined => {
-  if (state !== UNKNOWN || !host || stuck !== undefined) return undefined
+  if (state !== UNKNOWN || !host || status || stuck !== undefined) return undefined
   const word = hostState(machines, host)
   if (word === 'node-stopped') return 'the node of its host is stopped'
   return `its host ${word === 'left' ? 'has' : 'is'} ${word}`

@@ -61,13 +61,16 @@ export const hostDisplayState = (
   return word === UNREACHABLE && memberStatus === 'left' ? 'node-stopped' : word
 }
 
-/** The word for a member that may be a host's node: while it is alive, its host's state counts. */
+/** The word for a member that may be a host's node. Unless it has a successor, its host's state counts. */
 export const machineDisplayState = (
   member: NamedMember & { status: string },
   hosts: readonly (NamedHost & HostState)[],
 ): DisplayState => {
-  const host = member.status === 'alive' ? findMemberHost(member, hosts) : undefined
-  return host ? hostDisplayState(host) : memberDisplayState(member.status)
+  const { id, status } = member
+  const host = findMemberHost(member, hosts)
+  if (host && status === 'alive') return hostDisplayState(host)
+  const isStopped = status === 'left' && host?.member === id && !host.left
+  return isStopped ? 'node-stopped' : memberDisplayState(status)
 }
 
 /** The host that `member` is the node of. The tag also matches the host's earlier nodes. */

@@ -2,7 +2,7 @@
 
 import type { Child, Member } from '../../api/client/api-types.ts'
 import { UNREACHABLE } from '../../cluster/catalog/display-state.ts'
-import { CRASH_LOOP, taskState } from '../../diagnosis/task-state.ts'
+import { CRASH_LOOP, taskState, UNKNOWN } from '../../diagnosis/task-state.ts'
 import { isProblem, type StatusLevel } from '../../history/timeline.ts'
 import { joinHostPort } from '../../lib/net.ts'
 import { type ClusterData, getPeerPort, hostToQuery, isAlive } from '../cluster-data.ts'
@@ -51,6 +51,7 @@ const CONTAINER_STATES = new Map<string, [StatusLevel, string, string?]>([
   ['done', ['off', 'has finished']],
   ['backoff', ['down', 'keeps failing', 'Read its log. It is retried automatically.']],
   [CRASH_LOOP, ['down', 'is in a crash loop', 'Read its log. It is restarted automatically.']],
+  [UNKNOWN, ['warn', 'is in an unknown state', 'Restart Docker on its host.']],
   ['failed', ['down', 'has failed', 'Read its log, then restart it. It is not retried.']],
   ['stopped', ['warn', 'is stopped', 'Restart it, unless this is intended.']],
   ['paused', ['warn', 'is paused', 'On its host, run docker unpause.']],

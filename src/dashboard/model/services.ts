@@ -3,8 +3,8 @@ import {
   diagnoseReplica,
   isHostReporting,
   type ReplicaDiagnosis,
-  UNKNOWN,
 } from '../../diagnosis/replica-diagnosis.ts'
+import { UNKNOWN } from '../../diagnosis/task-state.ts'
 import { splitHostPort } from '../../lib/net.ts'
 import type { HostView, ReplicaView } from '../../scheduler/placement-view.ts'
 import type { VersionView } from '../../scheduler/replica-details.ts'
@@ -109,7 +109,7 @@ const replicaStatus = (
 ): ItemStatus => {
   const { stuck } = replica
   const since = problemStarts.get(replicaId(replica))
-  if (host && state === UNKNOWN) {
+  if (host && state === UNKNOWN && !status) {
     return {
       level: 'down',
       state: stuck ?? `was on ${host.name}, which is ${UNREACHABLE}`,

@@ -44,7 +44,10 @@ const withoutHostFault = (replica: ObservedReplica): ObservedReplica => {
 const toUnconfirmed = (replica: ObservedReplica): ObservedReplica => {
   const { status, isReady } = replica
   if (status.state !== 'running' || !isReady) return replica
-  return { ...replica, status: { ...status, warnings: [...status.warnings, UNCONFIRMED] } }
+  return {
+    ...replica,
+    status: { ...status, unconfirmed: true, warnings: [...status.warnings, UNCONFIRMED] },
+  }
 }
 
 const toSilent = ({ container, ...replica }: ObservedReplica): ObservedReplica => {
@@ -52,7 +55,12 @@ const toSilent = ({ container, ...replica }: ObservedReplica): ObservedReplica =
   return {
     ...replica,
     isReady: false,
-    status: { ...status, state: 'waiting', last_reason: 'it does not answer on its ports' },
+    status: {
+      ...status,
+      state: 'waiting',
+      unconfirmed: true,
+      last_reason: 'it does not answer on its ports',
+    },
     ...(container && {
       container: { ...container, State: { ...container.State, Running: false } },
     }),

@@ -55,6 +55,12 @@ const statusEntries = {
       v.description('Present while it keeps crashing, also when it runs between two crashes.'),
     ),
   ),
+  unconfirmed: v.optional(
+    v.pipe(
+      v.boolean(),
+      v.description('Its engine does not answer, so `state` may be out of date.'),
+    ),
+  ),
   last_reason: v.optional(
     v.pipe(
       v.string(),

@@ -25,6 +25,8 @@ describe('the table of replicas', () => {
       'shop/worker.1  shop-worker   2        crash-loop  17        4s   h1    -',
       '    crashed 17 times, last 4s ago: exited with code 3: "queue is gone"',
       'shop/search.1  shop-search   1        starting    0         2s   h1    -',
+      'shop/cron.1    shop-cron     1        unknown     0         10m  h1    -',
+      '    may have ended',
       'shop/mail.1    shop-mail     1        unknown     -         -    h2    -',
       '    its host is unreachable',
     ])
@@ -40,7 +42,15 @@ describe('the table of replicas', () => {
     assert.equal(header?.join(' '), 'REPLICA IMAGE RELEASE STATE RESTARTS AGE HOST PORTS NOTE')
     assert.deepEqual(
       rows.map((fields) => `${fields[3]} ${fields[6]}`),
-      ['running h1', 'running h1', 'running h1', 'crash-loop h1', 'starting h1', 'unknown h2'],
+      [
+        'running h1',
+        'running h1',
+        'running h1',
+        'crash-loop h1',
+        'starting h1',
+        'unknown h1',
+        'unknown h2',
+      ],
     )
   })
 })

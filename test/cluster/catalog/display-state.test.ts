@@ -36,6 +36,12 @@ describe('the display state', () => {
     assert.equal(machineDisplayState(web, hosts), 'up')
   })
 
+  test("of a host's node that has gone says whether the host has left too", () => {
+    const gone = { ...hostNode, status: 'left' }
+    assert.equal(machineDisplayState(gone, hosts), 'node-stopped')
+    assert.equal(machineDisplayState(gone, [{ ...hosts[0]!, left: true }]), 'left')
+  })
+
   test('is "unknown" for a state from another version', () => {
     assert.equal(memberDisplayState('none'), 'unknown')
     assert.equal(hostDisplayState({ state: 'constructor' }), 'unknown')

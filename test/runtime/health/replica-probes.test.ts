@@ -125,8 +125,11 @@ describe('while the engine is out, a replica', () => {
     const before = observed({ 'shop/web/1': spec(), 'shop/worker/1': spec({ listens: [] }) })
     const { replicas } = duringOutage(before, new Map([['shop/web/1', 'answers']]))
     assert.deepEqual(
-      [...replicas.values()].map(({ status }) => status.warnings.length),
-      [0, 1],
+      [...replicas.values()].map(({ status }) => [status.warnings.length, status.unconfirmed]),
+      [
+        [0, undefined],
+        [1, true],
+      ],
     )
   })
 

@@ -14,7 +14,7 @@ import { warn } from '../../output/screen.ts'
 export const hostLs = defineCommand<{ json?: boolean }>({
   summary: 'list the hosts of the cluster',
   description:
-    'A host is up, starting, drained, unreachable or node-stopped, or has left. --json prints the hosts as GET /v1/hosts returns them.',
+    'A host is up, starting, drained, degraded, unreachable or node-stopped, or has left. --json prints the hosts as GET /v1/hosts returns them.',
   arguments: [],
   options: [jsonOption()],
   examples: [['serfnode host ls', 'each host with its state, replicas and labels']],

@@ -81,7 +81,10 @@ export const connectClusterEngines = async (
       const state = hostState(machines, host)
       const isLeftOut =
         state === UNREACHABLE || (state === 'degraded' && host.id !== placement.self)
-      if (isLeftOut) warn(err, `the host ${printable(host.name)} is ${state}, so it is left out`)
+      const name = printable(host.name)
+      if (isLeftOut) warn(err, `the host ${name} is ${state}, so it is left out`)
+      if (state === 'node-stopped' && placement.replicas.some((each) => each.host === host.id))
+        warn(err, `the node of the host ${name} is stopped, so the host is left out`)
     }
     return { engines: toHostEngines(node, placement, options), node, placement }
   } catch (error) {

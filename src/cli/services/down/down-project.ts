@@ -147,7 +147,7 @@ const reportUnreachableHosts = async (
   for (const away of hosts.filter((other) => !isHostReachable(other) && !other.left))
     err.line(
       printable(
-        `${away.name} is ${describeUnreachable(away)} and will remove its containers when it is back${hint}`,
+        `${away.name} ${describeUnreachable(away)} and will remove its containers when it is back${hint}`,
       ),
     )
 }

@@ -65,6 +65,6 @@ export const readClusterImages = async (
           imageNameKey(image, image_platform) === imageNameKey(ref, platform),
       ),
     otherEngines: others.filter(isHostReachable).map((other) => connectHostEngine(host, other)),
-    hasUnreachableHost: !others.every(isHostReachable),
+    hasUnreachableHost: others.some((other) => !isHostReachable(other) && !other.left),
   }
 }

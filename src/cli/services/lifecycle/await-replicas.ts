@@ -50,7 +50,7 @@ const findHostProblem = (view: ReplicaView, { hosts }: PlacementView): string | 
   if (host)
     return isHostReachable(host)
       ? undefined
-      : `is on ${host.name}, which is ${describeUnreachable(host)}`
+      : `is on ${host.name}, which ${describeUnreachable(host)}`
   return view.stuck && `has no host: ${view.stuck}`
 }
 

@@ -2,6 +2,7 @@
 import type { HostView, PlacementView, ReplicaView } from '../../../scheduler/placement-view.ts'
 import { OUTCOMES_CAPABILITY } from '../../../spec/service/capabilities.ts'
 import { isFinalState } from '../../../spec/task/status.ts'
+import { describeUnreachable } from '../../hosts/engines.ts'
 import { replicaReason } from '../../output/replica-table.ts'
 import type { HostEngine } from '../containers/cluster-engines.ts'
 import type { ProjectContainer } from '../containers/project-containers.ts'
@@ -108,7 +109,7 @@ export type ReplicaProblem = {
 /** For a target without an engine. */
 export const outOfReach = (target: ReplicaTarget): ReplicaProblem => {
   const { view, host } = target
-  const away = host && `its host ${host.name} is unreachable`
+  const away = host && `its host ${host.name} ${describeUnreachable(host)}`
   const reason = view?.stuck ?? away ?? (view && replicaReason(view))
   return {
     target,

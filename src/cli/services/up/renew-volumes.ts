@@ -6,7 +6,7 @@ import { removeVolumeIfFree } from '../../../runtime/volumes/remove-volume.ts'
 import type { PlacementView } from '../../../scheduler/placement-view.ts'
 import { hostBoundResources } from '../../../spec/service/service-spec.ts'
 import { CliError } from '../../cli-error.ts'
-import { connectOtherEngines, isHostReachable } from '../../hosts/engines.ts'
+import { connectOtherEngines, describeUnreachable, isHostReachable } from '../../hosts/engines.ts'
 import type { HostClient } from '../../hosts/host-client.ts'
 import { type RemovalDeps, removeServices } from '../down/remove-services.ts'
 import { forgetVolumes } from '../forget-volumes.ts'
@@ -59,7 +59,7 @@ export const findRenewedServices = async (
   if (unreachable)
     throw new CliError(
       'conflict',
-      `cannot renew the volumes on ${unreachable.name}: it is unreachable`,
+      `cannot renew the volumes on ${unreachable.name}: it ${describeUnreachable(unreachable)}`,
     )
 
   const engines = [host.docker, ...(await connectOtherEngines(host))]
