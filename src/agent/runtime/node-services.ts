@@ -101,7 +101,8 @@ export const createNodeServices = (options: NodeServicesOptions) => {
   const standBy = async (next: Standby): Promise<void> => {
     ;[standby, host, view, serviceViews] = [next, undefined, undefined, []]
     options.onChildren([])
-    for (const topic of ['notices', 'networks', 'identity']) options.onProblem(topic, undefined)
+    for (const topic of ['notices', 'networks']) options.onProblem(topic, undefined)
+    options.records.onScreenChange()
     feed.publish(['changed'])
     await next.run()
     standby = undefined
@@ -125,7 +126,7 @@ export const createNodeServices = (options: NodeServicesOptions) => {
       const common = { ...options, engine: localEngine, reopen: () => cleanup.abort(), signal }
       const identity = await openHostIdentity(common)
       if (identity.store.current().standing === 'clone') {
-        await standBy(createStandby({ ...common, identity, onReason: onProblem }))
+        await standBy(createStandby({ ...common, identity }))
       } else {
         host = await openHostScheduling({ ...common, identity, net: opened.net, onView })
         await Promise.all([opened.routesSet, host.run()])
@@ -290,7 +291,7 @@ export const createNodeServices = (options: NodeServicesOptions) => {
     },
     api: settings.host && engine ? api : undefined,
     screen: (): PeerScreen =>
-      host?.screen ?? (settings.host && !problem ? CLOSED_SCREEN : OPEN_SCREEN),
+      host?.screen ?? (settings.host && !problem && !standby ? CLOSED_SCREEN : OPEN_SCREEN),
   }
 }
 

@@ -21,7 +21,6 @@ import { CLONE_TAG, describeClone, findTwins, RANK_TAG } from './twins.ts'
 
 type StandbyOptions = Omit<IdentityOptions, 'settings'> & {
   identity: HostIdentity
-  onReason(reason: string): void
   /** Starts the host's part of the node again. */
   reopen(): void
   log: Logger
@@ -108,13 +107,15 @@ export const createStandby = (options: StandbyOptions) => {
       log.warn({}, reason())
       records.setTags({ [STATE_TABLE]: undefined, [RANK_TAG]: undefined, [CLONE_TAG]: hostId })
       const check = async (): Promise<void> => {
-        options.onReason(reason())
+        options.onProblem('identity', reason())
         await stopContainers().catch((error: unknown) => {
           log.warn({ error: describeError(error) }, "could not stop the other host's containers")
         })
       }
       await followMembership(options, check, { signal, recheckMs: RETRY_MS })
-      if (store.current().standing !== 'clone') records.setTags({ [CLONE_TAG]: undefined })
+      if (store.current().standing === 'clone') return
+      records.setTags({ [CLONE_TAG]: undefined })
+      options.onProblem('identity', undefined)
     },
   }
 }
