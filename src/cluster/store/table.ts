@@ -3,7 +3,7 @@
 import { createFeed } from '../../lib/feed.ts'
 import { createChangeLog } from './change-log.ts'
 import { supersedes, type TableEntry } from './entry.ts'
-import { isExpired, isTombstone, KEEP_VALUES, type Retention } from './retention.ts'
+import { isExpired, isTombstone, KEEP_VALUES, RETENTION_MS, type Retention } from './retention.ts'
 
 /** The changed records, and the index to send with the next request. */
 type TableChanges = { index: string; records: TableEntry[] }
@@ -74,6 +74,8 @@ export const createTable = (options: TableOptions) => {
       return tombstoneList
     },
     isEmpty: (): boolean => live.size + tombstones.size === 0,
+    /** Whether the key was last written before the retention period. */
+    isOld: (key: string): boolean => (get(key)?.epoch ?? 0) <= now() - RETENTION_MS,
     /** Returns whether anything had expired. Each peer drops it by itself. */
     dropExpired: (): boolean => {
       const clock = now()

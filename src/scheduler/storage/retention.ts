@@ -1,6 +1,6 @@
 // Which of the scheduler's records are dropped after the table's retention period.
 import type { TableEntry } from '../../cluster/store/entry.ts'
-import { RETENTION_MS, type Retention } from '../../cluster/store/retention.ts'
+import type { Retention } from '../../cluster/store/retention.ts'
 import type { Table } from '../../cluster/store/table.ts'
 import { moveCodec, noticeCodec, runLogCodec, serviceCodec } from '../codec.ts'
 import { type ClusterState, splitServiceKey } from '../state.ts'
@@ -21,7 +21,7 @@ export const SCHEDULER_RETENTION: Retention = {
 export const dropObsoleteRunLogs = (table: Table, { runLogs, services }: ClusterState): void => {
   for (const name of runLogs.keys()) {
     const key = runLogCodec.key(name)
-    const isOld = (table.get(key)?.epoch ?? 0) <= table.now() - RETENTION_MS
-    if (isOld && !services.has(splitServiceKey(name).join('/'))) table.amend(key, undefined, 1)
+    if (table.isOld(key) && !services.has(splitServiceKey(name).join('/')))
+      table.amend(key, undefined, 1)
   }
 }
