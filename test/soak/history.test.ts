@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { type Life, readHandledMarks, readLives } from '../support/soak/evidence/journal.ts'
 import type { Write } from '../support/soak/evidence/writes.ts'
-import { findGrowth, listTrends } from '../support/soak/invariants/growth.ts'
+import { findGrowth } from '../support/soak/invariants/growth.ts'
 import { findMiscountedJobs } from '../support/soak/invariants/jobs.ts'
 import { findStrangers } from '../support/soak/invariants/replicas.ts'
 import { findLostRequests, findUnservedHosts } from '../support/soak/invariants/requests.ts'
@@ -88,8 +88,9 @@ describe("the soak test's invariants over a run", () => {
   test('take steady growth for a leak, but not a peak', () => {
     const growth = (counts: number[]) => {
       const rest = { memoryMb: 90, diskMb: 1, objects: 9, images: 3 }
-      return findGrowth(listTrends(counts.map((descriptors) => ({ h1: { ...rest, descriptors } }))))
+      return findGrowth(counts.map((descriptors) => ({ h1: { ...rest, descriptors } })))
     }
+    assert.deepEqual(growth([50, 300]), [])
     assert.deepEqual(growth([50, 52, 50, 300, 51, 50, 53, 400, 52]), [])
     assert.deepEqual(growth([50, 60, 70, 80, 90, 100, 110, 120, 130]), [
       'descriptors on h1 grew from 60 to 120',

@@ -63,7 +63,7 @@ const runPlan = async (stage: Stage, options: SoakOptions, progress: Progress): 
   }
   progress.position = 'after the last step'
   assertHolds({
-    'memory, descriptors and disk stay flat': findGrowth(listTrends(progress.samples)),
+    'memory, descriptors and disk stay flat': findGrowth(progress.samples),
   })
 }
 

@@ -13,6 +13,9 @@ export type Trend = { host: string; resource: keyof Resources; first: number; la
  */
 const ALLOWED: Resources = { memoryMb: 60, descriptors: 40, diskMb: 20, objects: 8, images: 25 }
 
+/** With fewer, one busy moment would decide a median. */
+const MIN_SAMPLES = 9
+
 export const listTrends = (samples: readonly Sample[]): Trend[] => {
   const third = Math.ceil(samples.length / 3)
   return Object.keys(samples[0] ?? {}).flatMap((host) =>
@@ -24,8 +27,8 @@ export const listTrends = (samples: readonly Sample[]): Trend[] => {
   )
 }
 
-export const findGrowth = (trends: readonly Trend[]): string[] =>
-  trends
+export const findGrowth = (samples: readonly Sample[]): string[] =>
+  listTrends(samples.length < MIN_SAMPLES ? [] : samples)
     .filter(({ resource, first, last }) => last - first > ALLOWED[resource])
     .map(
       ({ host, resource, first, last }) => `${resource} on ${host} grew from ${first} to ${last}`,
