@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import type { ReplicaRow } from '../../../src/cli/output/replica-rows.ts'
+import type { KnownMember } from '../../../src/cluster/partition/known-members.ts'
 import { eventually, untilEqual, untilMatch } from '../../support/eventually.ts'
 import { IMAGE } from '../../support/images.ts'
 import { commandOn, spawnCommand } from '../../support/lab/command.ts'
@@ -51,10 +52,11 @@ describe('the views of a cluster', { skip: noLab() }, () => {
     assert.deepEqual([status.phase, status.warnings, status.members.failed], ['up', [], 0])
     const { split, known } = JSON.parse(await inNode('cat', '/serfnode/partition.json'))
     assert.deepEqual([split, known], [false, 1])
-    const peers = JSON.parse(await inNode('cat', '/var/lib/serfnode/peers.json'))
+    // A host whose node has restarted is saved once for each of its members.
+    const peers: KnownMember[] = JSON.parse(await inNode('cat', '/var/lib/serfnode/peers.json'))
     assert.deepEqual(
-      peers.map(({ hasDeparted }: { hasDeparted?: boolean }) => hasDeparted),
-      [true, true],
+      new Set(peers.map(({ addr, hasDeparted }) => `${addr} ${hasDeparted}`)),
+      new Set([h1, lab.host('h3')].map(({ address }) => `${address} true`)),
     )
     assert.match(await run(h2, 'host', 'ls'), /^HOST +STATE +REPLICAS\nh1 +left +0\nh2 +up +\d$/)
   }
