@@ -1,3 +1,4 @@
+// @test tier=fast needs=none
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { type Life, readHandledMarks, readLives } from '../support/soak/evidence/journal.ts'

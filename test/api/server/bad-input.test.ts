@@ -105,7 +105,12 @@ describe('bad input', () => {
       'payload',
       'replicas.web: expected integer',
     ],
-    ['/v1/hosts/h1', [], 'json', 'expected an object with drained, labels, forget'],
+    [
+      '/v1/hosts/h1',
+      [],
+      'json',
+      'expected an object with drained, labels, forget, leaving, identity',
+    ],
     ['/v1/hosts/h1', { drained: 'yes' }, 'payload', 'drained: expected boolean'],
     ['/v1/kv', { key: 'a', value: 1 }, 'payload', 'value: expected string'],
   ] as const) {
