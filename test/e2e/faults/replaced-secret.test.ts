@@ -183,4 +183,11 @@ describe('a cluster whose secret is replaced', { skip: noLab() }, () => {
     await untilMatch(fetchBack, /^app /)
     await untilSettled(h1, 2)
   })
+
+  test('lets a new node with the first token neither join nor make a secret of its own', async () => {
+    await h3.docker('rm', '-f', HOST)
+    const late = await startPlainNode(h3, 'late')
+    await untilMatch(() => late.log(), IS_LEFT_BEHIND)
+    await assert.rejects(late.inside('serfnode', 'keys', 'replace-secret'), /keys rejoin/)
+  })
 })

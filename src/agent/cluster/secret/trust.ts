@@ -10,7 +10,10 @@ import type { AcquiredSecret, SecretEngine } from '../../../cluster/secret/acqui
 import { rejoinWithToken } from '../../../cluster/secret/replace/catch-up.ts'
 import type { SecretRequest } from '../../../cluster/secret/replace/messages.ts'
 import { answerRequest, type SecretState } from '../../../cluster/secret/replace/secret-state.ts'
-import { createSecretWatcher } from '../../../cluster/secret/replace/secret-watcher.ts'
+import {
+  createSecretWatcher,
+  LEFT_BEHIND_MESSAGE,
+} from '../../../cluster/secret/replace/secret-watcher.ts'
 import { saveSecret } from '../../../cluster/secret/secret-file.ts'
 import { createSecretStore, type SecretStore } from '../../../cluster/secret/secret-store.ts'
 import { createSerialQueue, deferred } from '../../../lib/async.ts'
@@ -107,6 +110,10 @@ export const createNodeTrust = (options: NodeTrustOptions) => {
     watcher.wake()
   }
   const replace = async (exclude: readonly string[]) => {
+    // Alone, it would be its own majority. With other members a refusal must not count: anyone can forge one.
+    if (watcher.isLeftBehind() && peers.candidates()?.length === 1) {
+      throw new ClusterError('conflict', LEFT_BEHIND_MESSAGE)
+    }
     const { replaceSecret } = await import('../../../cluster/secret/replace/replace-secret.ts')
     return replaceSecret({
       ...peers,

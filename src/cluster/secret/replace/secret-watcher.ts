@@ -74,6 +74,7 @@ export const createSecretWatcher = (options: SecretWatcherOptions) => {
 
   return {
     wake: wake.now,
+    isLeftBehind: (): boolean => reported === LEFT_BEHIND_MESSAGE,
     /** Call it when the node at `address` says that this node's secret was replaced. */
     onRetired: (address: PeerAddress): void => {
       const isNews = currentRefusal() === undefined
