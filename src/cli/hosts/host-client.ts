@@ -57,12 +57,18 @@ async function* callHost<Line = ProjectProgress>(
   throw new CliError('failed', errorDetail(stderr))
 }
 
+/** What Node's HTTP client says when the agent dies during a request. */
+const CONNECTION_LOST = /^(aborted|socket hang up|read ECONNRESET)$/
+
 /** The `detail` of an API error, or the whole output of any other failure. */
 const errorDetail = (stderr: string): string => {
   try {
     return String((JSON.parse(stderr) as { detail: unknown }).detail)
   } catch {
-    return `query the node of this host: ${stderr.trim() || 'it exited without a response'}`
+    const cause = stderr.trim() || 'it exited without a response'
+    return CONNECTION_LOST.test(cause)
+      ? 'the node of this host has restarted or stopped; a change that it had accepted goes on, see: serfnode ps'
+      : `query the node of this host: ${cause}`
   }
 }
 
