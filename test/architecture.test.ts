@@ -159,6 +159,13 @@ describe('the architecture', () => {
     }
   })
 
+  test('takes its deadlines from `deadlineSignal`, which survives a garbage collection', () => {
+    const unsafe = sources.filter((file) =>
+      readFileSync(join(ROOT, 'src', file), 'utf8').includes('AbortSignal.timeout('),
+    )
+    assert.deepEqual(unsafe, [])
+  })
+
   test(`has no file of more than ${MAX_LINES} lines`, () => {
     const long = ['src', 'test']
       .flatMap((folder) => sourceFiles(folder).map((file) => join(folder, file)))

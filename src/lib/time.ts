@@ -8,6 +8,18 @@ export const pause = async (ms: number, signal?: AbortSignal): Promise<void> => 
 }
 
 /**
+ * Aborts after `ms`, or with `signal`. It replaces `AbortSignal.timeout`, which never fires in Node 20 once
+ * it is garbage-collected, and `AbortSignal.any` does not keep it alive.
+ */
+export const deadlineSignal = (ms: number, signal?: AbortSignal): AbortSignal => {
+  const deadline = new AbortController()
+  const expire = () =>
+    deadline.abort(new DOMException('The operation was aborted due to timeout', 'TimeoutError'))
+  setTimeout(expire, ms).unref()
+  return signal ? AbortSignal.any([signal, deadline.signal]) : deadline.signal
+}
+
+/**
  * A delay of about `ms` that ends on a multiple of `ms`. Periodic checks then fire together, and wake
  * the process and the CPU once.
  */

@@ -7,7 +7,7 @@ import type { Docker } from '../drivers/docker/client.ts'
 import type { ContainerCreate } from '../drivers/docker/container-types.ts'
 import { isDockerError } from '../drivers/docker/errors.ts'
 import { readFirstLogLine } from '../drivers/docker/first-log-line.ts'
-import { backoffMs, pause } from '../lib/time.ts'
+import { backoffMs, deadlineSignal, pause } from '../lib/time.ts'
 
 export type HelperDocker = Pick<
   Docker,
@@ -73,11 +73,7 @@ const runOnce = async (
   })
   try {
     await docker.startContainer(id)
-    return await readFirstLogLine(
-      docker,
-      id,
-      AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)]),
-    )
+    return await readFirstLogLine(docker, id, deadlineSignal(TIMEOUT_MS, signal))
   } finally {
     await remove(id).catch((error) => {
       if (!isDockerError(error)) throw error

@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict'
 import { getEventListeners } from 'node:events'
 import { describe, test } from 'node:test'
+import { setFlagsFromString } from 'node:v8'
+import { runInNewContext } from 'node:vm'
 import { createTimeoutSignal } from '../../src/lib/async.ts'
+import { deadlineSignal, pause } from '../../src/lib/time.ts'
 import { eventually } from '../support/eventually.ts'
 
 const never = new AbortController().signal
@@ -37,5 +40,15 @@ describe('a timeout signal', () => {
     call.clearTimer()
     mock.timers.tick(60_000)
     assert.deepEqual([call.signal.aborted, other.signal.aborted], [false, true])
+  })
+})
+
+describe('a deadline signal', () => {
+  test('aborts even if garbage is collected while only a derived signal is held', async () => {
+    setFlagsFromString('--expose-gc')
+    const signal = AbortSignal.any([never, deadlineSignal(50, never)])
+    await pause(1)
+    runInNewContext('gc')()
+    await eventually(() => assert.equal(signal.reason?.name, 'TimeoutError'))
   })
 })

@@ -7,7 +7,7 @@ import { openTable, type PersistedTable, readTableFile } from '../../cluster/sto
 import { runOnEachChange } from '../../lib/async.ts'
 import { describeError } from '../../lib/errors.ts'
 import { createNotifier } from '../../lib/feed.ts'
-import { pause } from '../../lib/time.ts'
+import { deadlineSignal, pause } from '../../lib/time.ts'
 import type { PeerChannel } from '../cluster/peer-channel.ts'
 import type { BootRecord } from '../node/boot.ts'
 import { KV_FILE } from '../node/paths.ts'
@@ -73,7 +73,7 @@ export const createSharedTables = async (options: SharedTablesOptions) => {
       boot.id,
       peers.map(({ id }) => id),
     )
-    const until = AbortSignal.any([signal, AbortSignal.timeout(FETCH_TIMEOUT_MS)])
+    const until = deadlineSignal(FETCH_TIMEOUT_MS, signal)
     const results = await Promise.allSettled(
       peers
         .filter(({ id }) => ids.includes(id))

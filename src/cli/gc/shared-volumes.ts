@@ -1,5 +1,6 @@
 import type { Docker } from '../../drivers/docker/client.ts'
 import { type ContainerLogLine, logLines } from '../../drivers/docker/log-lines.ts'
+import { deadlineSignal } from '../../lib/time.ts'
 import { isAnonymousVolume, LABEL } from '../../runtime/labels.ts'
 import { findLeftoverVolumes } from '../../runtime/volumes/leftover-volumes.ts'
 import { SHARED_DIR } from '../../runtime/volumes/owned-volumes.ts'
@@ -61,7 +62,7 @@ const readParentFiles = async (
   try {
     await docker.startContainer(Id)
     const lines: ContainerLogLine[] = []
-    const signal = AbortSignal.timeout(TIMEOUT_MS)
+    const signal = deadlineSignal(TIMEOUT_MS)
     for await (const line of logLines(docker.logs(Id, { follow: true, signal }))) lines.push(line)
     return lines
   } finally {

@@ -1,5 +1,6 @@
 import type { Members } from '../../api/client/api-types.ts'
 import { describeError } from '../../lib/errors.ts'
+import { deadlineSignal } from '../../lib/time.ts'
 import type { EngineNodeView } from '../engine/node-views.ts'
 import type { AgentContext } from '../local/agent-api.ts'
 import type { ReportedNodeStatus } from '../node-status.ts'
@@ -80,7 +81,7 @@ const fetchStatus = async (
   context: AgentContext,
 ): Promise<StatusResult> => {
   if (status !== 'alive') return { reason: '' }
-  const timeout = AbortSignal.timeout(NODE_TIMEOUT_MS)
+  const timeout = deadlineSignal(NODE_TIMEOUT_MS)
   const remote = openRemoteNode(id, {
     ...context,
     signal: AbortSignal.any([context.signal, timeout]),

@@ -1,3 +1,4 @@
+import { deadlineSignal } from '../../lib/time.ts'
 import type { PlacementView } from '../../scheduler/placement-view.ts'
 import type { CommandContext } from '../command.ts'
 import type { EngineNodeView } from '../engine/node-views.ts'
@@ -44,7 +45,7 @@ export const printNodesAndServices = async (
 
 /** Undefined if the node cannot run services. Its warnings then say why. */
 const fetchCluster = async (context: CommandContext): Promise<Cluster | undefined> => {
-  const host = await findHost({ ...context, signal: AbortSignal.timeout(RESPONSE_TIMEOUT_MS) })
+  const host = await findHost({ ...context, signal: deadlineSignal(RESPONSE_TIMEOUT_MS) })
   const placement = await host?.hosts().catch(() => undefined)
   return host && placement && { placement, machines: await host.machines(placement.hosts) }
 }

@@ -1,4 +1,5 @@
 import { spawn } from 'node:child_process'
+import { deadlineSignal } from '../../lib/time.ts'
 
 export type RegistryCredentials = { username: string; password: string } | { identitytoken: string }
 
@@ -21,7 +22,7 @@ const runHelper = (name: string, action: 'get' | 'list', input: string): Promise
     }
     const child = spawn(program, [action], {
       stdio: ['pipe', 'pipe', 'pipe'],
-      signal: AbortSignal.timeout(HELPER_TIMEOUT_MS),
+      signal: deadlineSignal(HELPER_TIMEOUT_MS),
     })
     const output = { stdout: '', stderr: '' }
     for (const stream of ['stdout', 'stderr'] as const) {

@@ -2,6 +2,7 @@ import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { isIPv4 } from 'node:net'
 import { decode, encode, type Question, RECURSION_DESIRED } from 'dns-packet'
+import { deadlineSignal } from '../../lib/time.ts'
 
 type DnsServer = { host: string; port: number; timeoutMs: number }
 
@@ -29,7 +30,7 @@ const exchange = async (
 ): Promise<Buffer> => {
   const socket = createSocket(isIPv4(host) ? 'udp4' : 'udp6')
   try {
-    const signal = AbortSignal.timeout(timeoutMs)
+    const signal = deadlineSignal(timeoutMs)
     // A connected socket reports a closed port at once, and ignores packets from other senders.
     socket.connect(port, host)
     await once(socket, 'connect', { signal })

@@ -11,6 +11,7 @@ import { readFirstLogLine } from '../../drivers/docker/first-log-line.ts'
 import { inspectIfExists } from '../../drivers/docker/inspect.ts'
 import { describeError } from '../../lib/errors.ts'
 import { stableHash } from '../../lib/hash.ts'
+import { deadlineSignal } from '../../lib/time.ts'
 import { NetworkError } from '../errors.ts'
 import type { HelperDocker } from '../helper-container.ts'
 import { WIREGUARD_PORT } from './wireguard-config.ts'
@@ -60,7 +61,7 @@ export const ensurePortHolder = async (
   const { Id } = await docker.createContainer(PORT_HOLDER_NAME, toContainerConfig(spec))
   try {
     await docker.startContainer(Id)
-    const deadline = AbortSignal.any([signal, AbortSignal.timeout(READY_TIMEOUT_MS)])
+    const deadline = deadlineSignal(READY_TIMEOUT_MS, signal)
     const line = await readFirstLogLine(docker, Id, deadline)
     if (line !== 'ready') throw new NetworkError('tunnel', line ?? 'its container printed nothing')
     return (await docker.inspectContainer(Id)).State.StartedAt

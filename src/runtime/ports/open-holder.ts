@@ -3,6 +3,7 @@ import type { ContainerSummary } from '../../drivers/docker/container-types.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
 import { readFirstLogLine } from '../../drivers/docker/first-log-line.ts'
 import { describeError } from '../../lib/errors.ts'
+import { deadlineSignal } from '../../lib/time.ts'
 import { formatHostPort } from '../../spec/service/host-ports.ts'
 import { type Holder, holderContainer, holderName } from './holder-container.ts'
 import { heldPorts } from './plan-holders.ts'
@@ -35,7 +36,7 @@ export const openHolder = async (
   const open = async (): Promise<HolderFailure | undefined> => {
     await docker.createContainer(name, holderContainer(holder, image))
     await docker.startContainer(name)
-    const line = await readFirstLogLine(docker, name, AbortSignal.timeout(READY_TIMEOUT_MS))
+    const line = await readFirstLogLine(docker, name, deadlineSignal(READY_TIMEOUT_MS))
     return line === 'ready'
       ? undefined
       : { reason: `${name}: ${line ?? 'it did not start'}`, isTransient: line === undefined }

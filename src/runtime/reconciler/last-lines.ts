@@ -1,4 +1,5 @@
 import { logLines } from '../../drivers/docker/log-lines.ts'
+import { deadlineSignal } from '../../lib/time.ts'
 import type { RuntimeDocker } from '../docker.ts'
 import type { ObservedContainer } from '../observed-container.ts'
 import { primaryContainer, type TrackedTask } from './tracked-task.ts'
@@ -42,7 +43,7 @@ const readTail = async (
     // The first lines can be slightly older than the start time that the engine reports.
     since: startedAt / 1000 - 0.1,
     timestamps: true,
-    signal: AbortSignal.timeout(READ_TIMEOUT_MS),
+    signal: deadlineSignal(READ_TIMEOUT_MS),
   }
   try {
     for await (const { text } of logLines(docker.logs(id, options))) {

@@ -6,7 +6,7 @@ import type { TableEntry } from '../../../cluster/store/entry.ts'
 import { openTable, readTableFile, type TableFile } from '../../../cluster/store/table-file.ts'
 import { hasChanged, isSameHardware, type Machine } from '../../../lib/machine.ts'
 import { listDamagedFiles } from '../../../lib/state-file.ts'
-import { monotonicNow } from '../../../lib/time.ts'
+import { deadlineSignal, monotonicNow } from '../../../lib/time.ts'
 import { loadKnownPeers } from '../../../network/tunnel/known-peers.ts'
 import { LABEL } from '../../../runtime/labels.ts'
 import { openHostStore } from '../../../runtime/replicas/host-store.ts'
@@ -144,6 +144,6 @@ const refill = (options: IdentityOptions, self: string): Promise<TableEntry[] | 
   const { records, signal } = options
   // Hosts answer only a member that says which host it is, and keep its replicas for it meanwhile.
   records.setTags({ [STATE_TABLE]: self })
-  const until = AbortSignal.any([signal, AbortSignal.timeout(REFILL_TIMEOUT_MS)])
+  const until = deadlineSignal(REFILL_TIMEOUT_MS, signal)
   return awaitMembership(options, () => records.fetchRecords(STATE_TABLE, until), until)
 }

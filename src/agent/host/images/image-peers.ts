@@ -1,9 +1,11 @@
 // What a host asks of the other hosts' nodes when it fetches an image.
+
 import * as v from 'valibot'
 import { RegistryLoginSchema } from '../../../api/schema/images.ts'
 import type { Member } from '../../../cluster/catalog/member.ts'
 import type { RegistryCredentials } from '../../../drivers/docker/credentials.ts'
 import type { LayerOmission } from '../../../drivers/docker/transfer/omit-layers.ts'
+import { deadlineSignal } from '../../../lib/time.ts'
 import type { PeerChannel } from '../../cluster/peer-channel.ts'
 
 /** The engine writes a whole archive to its disk before it sends the first byte. */
@@ -37,7 +39,7 @@ export const requestLogin = (
   signal: AbortSignal,
 ): Promise<RegistryCredentials | undefined> => {
   const path = `/v1/images/logins?${new URLSearchParams({ digest })}`
-  const until = AbortSignal.any([signal, AbortSignal.timeout(LOGIN_TIMEOUT_MS)])
+  const until = deadlineSignal(LOGIN_TIMEOUT_MS, signal)
   const answers = members.map(async (member) => {
     const body = await channel.fetch(member, path, MAX_LOGIN_BYTES, until)
     return v.parse(RegistryLoginSchema, JSON.parse(String(body)))

@@ -3,6 +3,7 @@
 import { UNREACHABLE } from '../../../cluster/catalog/display-state.ts'
 import type { Docker } from '../../../drivers/docker/client.ts'
 import { describeError } from '../../../lib/errors.ts'
+import { deadlineSignal } from '../../../lib/time.ts'
 import type { PlacementView } from '../../../scheduler/placement-view.ts'
 import type { ServiceView } from '../../../scheduler/service-view.ts'
 import type { CommandContext } from '../../command.ts'
@@ -57,7 +58,7 @@ export const toHostEngines = (
 ]
 
 const withDeadline = ({ docker, id, signal }: HostClient): HostClient =>
-  createHostClient(docker, id, AbortSignal.any([signal, AbortSignal.timeout(RESPONSE_TIMEOUT_MS)]))
+  createHostClient(docker, id, deadlineSignal(RESPONSE_TIMEOUT_MS, signal))
 
 /** The services of all projects, with the ports that this host publishes for them. */
 export const listServiceViews = async ({

@@ -1,10 +1,12 @@
 // Finds the ssh agents of `build.ssh`. For key files it runs an agent while the build lasts.
+
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtemp, readFile, rm, stat } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
+import { deadlineSignal } from '../../../lib/time.ts'
 import { CliError } from '../../cli-error.ts'
 
 type AgentRequest = { label: string; env: NodeJS.ProcessEnv; cleanups: (() => unknown)[] }
@@ -41,7 +43,7 @@ const startAgent = async (keys: readonly string[], request: AgentRequest): Promi
   cleanups.push(() => agent.stdin.destroy())
   try {
     await once(agent, 'spawn')
-    await once(agent.stdout, 'data', { signal: AbortSignal.timeout(AGENT_TIMEOUT_MS) })
+    await once(agent.stdout, 'data', { signal: deadlineSignal(AGENT_TIMEOUT_MS) })
   } catch (cause) {
     const hint = "a key file needs OpenSSH's client on this machine"
     throw new CliError('failed', `${label}: start ssh-agent`, { cause, hint })

@@ -1,3 +1,4 @@
+import { deadlineSignal } from '../../../lib/time.ts'
 import type { PlacementView, ReplicaView } from '../../../scheduler/placement-view.ts'
 import { describeUnreachable, isHostReachable } from '../../hosts/engines.ts'
 import type { ReplicaControl } from './replica-control.ts'
@@ -29,7 +30,7 @@ export const awaitReplicas = async (
     problems.push({ target, message: `${target.container} ${text}`, hint, isInStatus: true })
   }
   if (pending.size === 0) return []
-  const timeout = timeoutMs === undefined ? undefined : AbortSignal.timeout(Math.ceil(timeoutMs))
+  const timeout = timeoutMs === undefined ? undefined : deadlineSignal(Math.ceil(timeoutMs))
   for await (const placement of control.watch(timeout ?? signal)) {
     for (const target of pending) {
       const view = findView(placement, target)

@@ -2,6 +2,7 @@ import { execFile, spawn } from 'node:child_process'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { deadlineSignal } from '../../../lib/time.ts'
 import { DockerError } from '../errors.ts'
 import { formatEngineAddress } from './address.ts'
 import { exitArgs, loginArgs, probeArgs, type SshAddress, type SshOptions } from './ssh-args.ts'
@@ -23,7 +24,7 @@ const runSsh = (
   signal?: AbortSignal,
 ): Promise<SshExit> =>
   new Promise((resolve, reject) => {
-    const stop = AbortSignal.any([AbortSignal.timeout(timeoutMs), ...(signal ? [signal] : [])])
+    const stop = deadlineSignal(timeoutMs, signal)
     // Not detached, because ssh prompts for passwords on the terminal.
     const child = spawn('ssh', args, { stdio: ['ignore', 'ignore', 'pipe'], signal: stop })
     let stderr = ''

@@ -9,6 +9,7 @@ import { parsePortConflict } from '../../../drivers/docker/diagnose.ts'
 import { isDockerError } from '../../../drivers/docker/errors.ts'
 import { readFirstLogLine } from '../../../drivers/docker/first-log-line.ts'
 import { inspectIfExists } from '../../../drivers/docker/inspect.ts'
+import { deadlineSignal } from '../../../lib/time.ts'
 import { NetworkError } from '../../errors.ts'
 import { isPortHolder } from '../../tunnel/port-holder.ts'
 import { boundPorts } from '../published-ports.ts'
@@ -148,11 +149,7 @@ const takenPorts = async (docker: Pick<RelayDocker, 'listContainers'>): Promise<
 }
 
 const untilReady = async (docker: RelayDocker, id: string, signal: AbortSignal): Promise<void> => {
-  const line = await readFirstLogLine(
-    docker,
-    id,
-    AbortSignal.any([signal, AbortSignal.timeout(READY_TIMEOUT_MS)]),
-  )
+  const line = await readFirstLogLine(docker, id, deadlineSignal(READY_TIMEOUT_MS, signal))
   if (line === 'ready') return
   // Silence may only mean a busy engine. Rules that the kernel rejected would be rejected again.
   const retryable = line === undefined

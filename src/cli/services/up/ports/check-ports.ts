@@ -1,4 +1,5 @@
 // Fails `up` before anything changes if a port that it is going to publish is taken on some host.
+import { deadlineSignal } from '../../../../lib/time.ts'
 import type { PlacementView } from '../../../../scheduler/placement-view.ts'
 import type { LoadedProject } from '../../../../spec/compose/load/open-project.ts'
 import { locateFinding } from '../../../../spec/compose/parse/context.ts'
@@ -43,7 +44,7 @@ export const checkPorts = async (
     findNewPorts(ports, owners, project.name),
   )
 
-  const signal = AbortSignal.any([node.signal, AbortSignal.timeout(TIMEOUT_MS)])
+  const signal = deadlineSignal(TIMEOUT_MS, node.signal)
   const engines = toHostEngines(createHostClient(node.docker, node.id, signal), cluster)
   const checks = engines.map((engine) => {
     const wanted = engine.isLocal ? [...newEverywhere, ...newHere] : newEverywhere
