@@ -1,6 +1,6 @@
 // Seeded fuzzing. Each input has its own seed, so a failure replays with FUZZ_SEED=N FUZZ_RUNS=1.
 import assert from 'node:assert/strict'
-import { createRandom } from '../cluster/catalog/random.ts'
+import { createRandom } from './random.ts'
 
 export type Random = ReturnType<typeof createRandom>
 

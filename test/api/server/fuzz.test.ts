@@ -3,8 +3,9 @@
 import assert from 'node:assert/strict'
 import { connect } from 'node:net'
 import { test } from 'node:test'
-import { createRandom, HOSTILE } from '../../cluster/catalog/random.ts'
+import { HOSTILE } from '../../cluster/catalog/random.ts'
 import { fuzzRuns } from '../../support/fuzz.ts'
+import { createRandom } from '../../support/random.ts'
 import { createFakeNode, startServer } from './fake-node.ts'
 import { sendRequest } from './http-request.ts'
 

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { createCatalog, type ListedMember } from '../../../src/cluster/catalog/catalog.ts'
-import { createRandom, HOSTILE, listedMember } from './random.ts'
+import { createRandom } from '../../support/random.ts'
+import { HOSTILE, listedMember } from './random.ts'
 
 const newCatalog = () => createCatalog({ self: 'web-1.000001' })
 

@@ -2,7 +2,8 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import type { MemberField } from '../../../src/cluster/catalog/fields.ts'
 import { type ListedMember, parseMember } from '../../../src/cluster/catalog/member.ts'
-import { createRandom, HOSTILE, listedMember } from './random.ts'
+import { createRandom } from '../../support/random.ts'
+import { HOSTILE, listedMember } from './random.ts'
 
 describe('a listed member', () => {
   test('has a service if it is valid', () => {

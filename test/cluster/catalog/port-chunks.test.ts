@@ -9,7 +9,8 @@ import {
   parsePortChunk,
 } from '../../../src/cluster/catalog/port-chunks.ts'
 import { advertisablePorts, decodeRanges } from '../../../src/cluster/catalog/port-ranges.ts'
-import { createRandom, randomPorts } from './random.ts'
+import { createRandom } from '../../support/random.ts'
+import { randomPorts } from './random.ts'
 
 const bytes = (text: string) => Buffer.from(text)
 

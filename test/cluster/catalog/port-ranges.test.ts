@@ -8,7 +8,8 @@ import {
   MAX_PORTS_BYTES,
 } from '../../../src/cluster/catalog/port-ranges.ts'
 import { encodePorts } from '../../../src/cluster/catalog/ports.ts'
-import { createRandom, randomPorts } from './random.ts'
+import { createRandom } from '../../support/random.ts'
+import { randomPorts } from './random.ts'
 
 const unmapped = (protocol: string, first: number, last = first): Ports =>
   Object.fromEntries(

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { decodePorts, encodePorts } from '../../../src/cluster/catalog/ports.ts'
-import { createRandom, randomPorts } from './random.ts'
+import { createRandom } from '../../support/random.ts'
+import { randomPorts } from './random.ts'
 
 describe('ports', () => {
   test('are encoded in the format of the 2015 version', () => {

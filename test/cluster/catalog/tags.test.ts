@@ -8,7 +8,8 @@ import {
   parseTags,
   tagsSize,
 } from '../../../src/cluster/catalog/tags.ts'
-import { createRandom, listedMember, randomPorts } from './random.ts'
+import { createRandom } from '../../support/random.ts'
+import { listedMember, randomPorts } from './random.ts'
 
 const NODE = {
   name: 'mysql-1',

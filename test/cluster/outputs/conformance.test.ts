@@ -14,7 +14,8 @@ import { renderDnsmasqHosts } from '../../../src/network/dns/render-dnsmasq-host
 import { hostsOutput } from '../../../src/network/hosts-file/hosts-output.ts'
 import { renderHosts } from '../../../src/network/hosts-file/render-hosts.ts'
 import { eventually } from '../../support/eventually.ts'
-import { createRandom, HOSTILE, listedMember } from '../catalog/random.ts'
+import { createRandom } from '../../support/random.ts'
+import { HOSTILE, listedMember } from '../catalog/random.ts'
 import { recordingLog } from './fake-catalog.ts'
 
 const BASE = '127.0.0.1 localhost\n'

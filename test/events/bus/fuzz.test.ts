@@ -7,7 +7,7 @@ import { parseJournalEntry } from '../../../src/events/bus/journal.ts'
 import { createQueryRunner } from '../../../src/events/bus/queries/run-query.ts'
 import { createEventReceiver, type SerfMessage } from '../../../src/events/bus/receiver.ts'
 import type { MemberQueryFilter } from '../../../src/events/bus/types.ts'
-import { createRandom } from '../../cluster/catalog/random.ts'
+import { createRandom } from '../../support/random.ts'
 import { recordingLogger } from '../../support/recording-logger.ts'
 import { member, plainMember } from './member.ts'
 

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { encode, type RecordType } from 'dns-packet'
 import { answerPacket } from '../../../src/network/dns/answer-packet.ts'
-import { createRandom } from '../../cluster/catalog/random.ts'
 import { service } from '../../cluster/outputs/fake-catalog.ts'
+import { createRandom } from '../../support/random.ts'
 import { question, type Reply, reply, requestContext, resolveRecords, testZone } from './zone.ts'
 
 const serviceAt = (number: number, tags: Record<string, string> = {}) =>

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { encode } from 'dns-packet'
 import { answerPacket } from '../../../src/network/dns/answer-packet.ts'
-import { createRandom } from '../../cluster/catalog/random.ts'
 import { service } from '../../cluster/outputs/fake-catalog.ts'
+import { createRandom } from '../../support/random.ts'
 import { question, requestContext, testZone } from './zone.ts'
 
 const zone = testZone([service(1, { role: 'db', ports: '5432t5432' })], {

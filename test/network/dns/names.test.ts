@@ -4,8 +4,9 @@ import type { NodeInfo } from '../../../src/cluster/catalog/node-info.ts'
 import { nameServices } from '../../../src/network/dns/names.ts'
 import { renderDnsmasqHosts } from '../../../src/network/dns/render-dnsmasq-hosts.ts'
 import { createEndpointResolver } from '../../../src/network/endpoints/resolve-endpoints.ts'
-import { createRandom, HOSTILE } from '../../cluster/catalog/random.ts'
+import { HOSTILE } from '../../cluster/catalog/random.ts'
 import { service } from '../../cluster/outputs/fake-catalog.ts'
+import { createRandom } from '../../support/random.ts'
 
 /** The lines of all files. */
 const lines = (...services: NodeInfo[]) =>

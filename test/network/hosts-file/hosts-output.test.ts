@@ -9,10 +9,10 @@ import { describe, type TestContext, test } from 'node:test'
 import { writeInPlace } from '../../../src/cluster/outputs/write-in-place.ts'
 import { hostsOutput } from '../../../src/network/hosts-file/hosts-output.ts'
 import { renderHosts } from '../../../src/network/hosts-file/render-hosts.ts'
-import { createRandom } from '../../cluster/catalog/random.ts'
 import { fakeCatalog, recordingLog, service } from '../../cluster/outputs/fake-catalog.ts'
 import { compileProgram } from '../../support/compile-program.ts'
 import { eventually } from '../../support/eventually.ts'
+import { createRandom } from '../../support/random.ts'
 
 const BASE = '127.0.0.1 localhost\n'
 const mysql = service(1, { role: 'mysql', service: '172.17.0.3' })

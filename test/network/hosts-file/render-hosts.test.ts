@@ -2,8 +2,9 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { createEndpointResolver } from '../../../src/network/endpoints/resolve-endpoints.ts'
 import { renderHosts } from '../../../src/network/hosts-file/render-hosts.ts'
-import { createRandom, HOSTILE } from '../../cluster/catalog/random.ts'
+import { HOSTILE } from '../../cluster/catalog/random.ts'
 import { service } from '../../cluster/outputs/fake-catalog.ts'
+import { createRandom } from '../../support/random.ts'
 
 const DOCKER = `127.0.0.1\tlocalhost
 ::1\tlocalhost ip6-localhost ip6-loopback

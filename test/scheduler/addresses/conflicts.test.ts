@@ -4,6 +4,7 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { AddressError } from '../../../src/scheduler/addresses/errors.ts'
 import { serviceRevision } from '../../../src/scheduler/state.ts'
+import { createRandom } from '../../support/random.ts'
 import { createSimulation, type Simulation } from '../simulation.ts'
 import {
   assertConsistent,
@@ -89,7 +90,8 @@ describe('simulated hosts with skewed clocks, partitions, crashes and concurrent
     const seen = new Set<string>()
     for (let seed = 1; seed <= SEEDS; seed++) {
       const sim = createSimulation(2 + (seed % 3), seed)
-      const below = (count: number): number => Math.floor(sim.random() * count)
+      // The simulation's own numbers shift with every new kind of record.
+      const { below, next } = createRandom(seed)
       const pick = () => sim.hosts[below(sim.hosts.length)]!
       for (const host of sim.hosts) host.skewMs = below(7_200_000)
       const oldRecords = new Map(sim.hosts.map((host) => [host, host.table.all()]))
@@ -113,13 +115,13 @@ describe('simulated hosts with skewed clocks, partitions, crashes and concurrent
         }
       }
       const faults = [
-        () => sim.partition({ side: [pick().id], isOneWay: sim.random() < 0.3 }),
+        () => sim.partition({ side: [pick().id], isOneWay: next() < 0.3 }),
         () => sim.partition({ side: [pick().id] }),
         () => sim.partition({ side: [] }),
         () => {
           const host = pick()
           host.kill()
-          host.boot(sim.random() < 0.3 ? oldRecords.get(host) : undefined)
+          host.boot(next() < 0.3 ? oldRecords.get(host) : undefined)
         },
       ]
       for (let step = 0; step < STEPS; step++) {

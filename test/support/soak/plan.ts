@@ -1,6 +1,6 @@
 // The steps of a soak test are a pure function of its seed and its kinds. Timing decides only how many of
 // them fit into a run.
-import { createRandom } from '../../cluster/catalog/random.ts'
+import { createRandom } from '../random.ts'
 import type { Action, Fault, Kind, Overlap, Target } from './kinds/kind.ts'
 
 type Random = ReturnType<typeof createRandom>

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { pendingSecret } from '../../../../src/cluster/secret/replace/secret-state.ts'
 import { clusterId } from '../../../../src/cluster/secret/secret.ts'
-import { createRandom } from '../../catalog/random.ts'
+import { createRandom } from '../../../support/random.ts'
 import { type SimulatedCluster, simulateCluster } from './simulated-cluster.ts'
 
 const SHAPE = { hosts: ['h1', 'h2', 'h3'], nodes: ['n1', 'n2'], removed: 'gone' }
