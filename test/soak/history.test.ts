@@ -135,10 +135,11 @@ describe("the soak test's evidence", () => {
     assert.deepEqual(cut, {
       kind: 'power-cut',
       count: 2,
-      serviceBackMs: { median: 7, max: 7 },
-      databaseBackMs: { median: 55, max: 55 },
-      recoveredMs: { median: 30, max: 30 },
+      shownMs: [],
+      serviceBackMs: [7],
+      databaseBackMs: [55],
+      recoveredMs: [30, 30],
     })
-    assert.deepEqual([update?.count, update?.recoveredMs], [2, undefined])
+    assert.deepEqual([update?.count, update?.recoveredMs], [2, []])
   })
 })

@@ -12,22 +12,25 @@ export type StepRecord = {
   host: string
   hitsDatabase: boolean
   beganAt: number
+  /** When `ps` on another host showed the fault. */
+  shownAt?: number | undefined
   faultEndedAt: number
   recoveredAt: number
 }
 
-type Spread = { median: number; max: number }
-
+/** Each list has a time for every step that it applies to. */
 export type KindSummary = {
   kind: string
   /** For an action, this includes the times that it overlapped with a fault. Those count for the fault's times. */
   count: number
+  /** From the fault until `ps` on another host showed it. */
+  shownMs: number[]
   /** From the fault until the last failed request on the other hosts, if the target does not have the database. */
-  serviceBackMs?: Spread
+  serviceBackMs: number[]
   /** The same if it does. Then the time for which the fault lasts is part of it. */
-  databaseBackMs?: Spread
+  databaseBackMs: number[]
   /** From the end of the fault, or the start of an action, until all was seen to be well. */
-  recoveredMs?: Spread
+  recoveredMs: number[]
 }
 
 export type Report = {
@@ -39,9 +42,6 @@ export type Report = {
   isInterrupted?: boolean
   failure?: { step: string; invariant: string; detail: string }
 }
-
-const spread = (samples: readonly number[]): Spread | undefined =>
-  samples.length === 0 ? undefined : { median: median(samples), max: max(samples) }
 
 export const measureOutage = (record: StepRecord, writes: readonly Write[]): number => {
   const { step, host, beganAt, recoveredAt } = record
@@ -68,23 +68,24 @@ export const summarizeKinds = (
     return {
       kind,
       count: names.filter((name) => name === kind).length,
-      serviceBackMs: spread(outages(false)),
-      databaseBackMs: spread(outages(true)),
-      recoveredMs: spread(own.map(({ faultEndedAt, recoveredAt }) => recoveredAt - faultEndedAt)),
+      shownMs: own.flatMap(({ beganAt, shownAt }) => (shownAt ? shownAt - beganAt : [])),
+      serviceBackMs: outages(false),
+      databaseBackMs: outages(true),
+      recoveredMs: own.map(({ faultEndedAt, recoveredAt }) => recoveredAt - faultEndedAt),
     }
   })
 }
 
-const formatSpread = (value: Spread | undefined): string =>
-  value ? `${formatSeconds(value.median)} (${formatSeconds(value.max)})` : '-'
+const formatSpread = (times: readonly number[]): string =>
+  times.length > 0 ? `${formatSeconds(median(times))} (${formatSeconds(max(times))})` : '-'
 
 const renderKinds = (kinds: readonly KindSummary[]): string =>
   renderTable(
-    ['kind', 'count', 'service back', "if it hit the database's host", 'all recovered'],
-    kinds.map(({ kind, count, serviceBackMs, databaseBackMs, recoveredMs }) => [
+    ['kind', 'count', 'in ps', 'service back', "if it hit the database's host", 'all recovered'],
+    kinds.map(({ kind, count, shownMs, serviceBackMs, databaseBackMs, recoveredMs }) => [
       kind,
       `${count}`,
-      ...[serviceBackMs, databaseBackMs, recoveredMs].map(formatSpread),
+      ...[shownMs, serviceBackMs, databaseBackMs, recoveredMs].map(formatSpread),
     ]),
   )
 

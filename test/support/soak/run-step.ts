@@ -9,7 +9,7 @@ import { listRunning } from './evidence/engines.ts'
 import { expectAfter, findWrongExit, type Knowledge, learn } from './expectation.ts'
 import type { Expectation } from './invariants/replicas.ts'
 import { assertHolds, Violation } from './invariants/violation.ts'
-import type { Fault, Intent, Scene, Target } from './kinds/kind.ts'
+import { type Fault, type Intent, type Scene, type Target, untilShown } from './kinds/kind.ts'
 import {
   checkHandler,
   checkHistory,
@@ -70,17 +70,28 @@ const createScene = (stage: Stage, step: Step, target: LabHost): Omit<Scene, 'un
   },
 })
 
-/** Injects the fault, lets it last and ends it. Returns when it began. */
-const suffer = async (stage: Stage, step: Step, fault: Fault, scene: Scene): Promise<number> => {
+/** Waits for the cluster's reaction. Returns when `ps` showed the fault. */
+const outlast = async (fault: Fault, scene: Scene): Promise<number | undefined> => {
+  const shown = fault.isShown && untilShown(scene, fault.isShown).then(Date.now)
+  return (await Promise.all([shown, fault.outlast?.(scene)]))[0]
+}
+
+/** Injects the fault, lets it last and ends it. */
+const suffer = async (
+  stage: Stage,
+  step: Step,
+  fault: Fault,
+  scene: Scene,
+): Promise<Pick<StepRecord, 'beganAt' | 'shownAt'>> => {
   if (step.actionIsFirst) await scene.hold(step.gapMs)
   stage.note(`${fault.name} begins, at ${scene.target.name}`)
   const beganAt = Date.now()
   const undo = await fault.inject(scene)
-  if (step.briefMs === undefined) await fault.outlast?.(scene)
-  else await scene.hold(step.briefMs)
+  const shownAt = step.briefMs === undefined ? await outlast(fault, scene) : undefined
+  await scene.hold(step.briefMs ?? 0)
   stage.note(`${fault.name} ends`)
   await undo?.()
-  return beganAt
+  return { beganAt, shownAt }
 }
 
 const act = async (stage: Stage, step: Step, intent: Intent, caller: LabHost): Promise<Exit> => {
@@ -122,7 +133,9 @@ export const runStep = async (
   if (fault?.freezesTarget) history.freezes.push(freeze)
 
   const acting = intent && act(stage, step, intent, caller)
-  const beganAt = fault ? await suffer(stage, step, fault, { ...base, untilTakenOver }) : startedAt
+  const times = fault
+    ? await suffer(stage, step, fault, { ...base, untilTakenOver })
+    : { beganAt: startedAt }
   const faultEndedAt = Date.now()
   const exit = acting && (await awaitExit(acting, stage))
   if (intent && exit) {
@@ -141,7 +154,7 @@ export const runStep = async (
 
   const hitsDatabase = target === roles.database
   return {
-    record: { step, host: target.name, hitsDatabase, beganAt, faultEndedAt, recoveredAt },
+    record: { step, host: target.name, hitsDatabase, ...times, faultEndedAt, recoveredAt },
     knowledge: learn(knowledge, intent?.file, found),
   }
 }

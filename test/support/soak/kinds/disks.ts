@@ -1,7 +1,7 @@
 import { cloneDisk, DAMAGES, damageStateFiles } from '../../lab/disks.ts'
 import { listRunning } from '../evidence/engines.ts'
 import { readListing } from '../evidence/listing.ts'
-import { type Fault, notOnTarget, untilHostIs } from './kind.ts'
+import { type Fault, notOnTarget, untilShown } from './kind.ts'
 
 /** All that a host gets back without a hand. */
 const STATE_FILES = [
@@ -39,7 +39,7 @@ export const DISK_FAULTS: Fault[] = [
       await cloneDisk(lab, target.name, spare.name)
       await lab.boot(target.name)
       // A clone that finds no original rightly takes its place.
-      await untilHostIs(scene, /up|drained/, target)
+      await untilShown(scene, ({ state }) => state === 'up' || state === 'drained', target)
       await lab.boot(spare.name)
       return () => lab.kill(spare.name)
     },

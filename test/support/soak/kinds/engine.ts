@@ -10,12 +10,14 @@ export const ENGINE_FAULTS: Fault[] = [
     name: 'hung-engine',
     allows: notOnTarget,
     inject: ({ target }) => hangEngine(target),
+    isShown: ({ state }) => state === 'degraded',
     outlast: ({ hold }) => hold(PAST_FENCING_MS),
   },
   {
     type: 'fault',
     name: 'full-disk',
     inject: ({ target }) => fillEngineDisk(target),
+    isShown: ({ warnings }) => warnings.some((text) => text.includes('disk')),
     outlast: ({ hold }) => hold(FULL_MS),
   },
 ]

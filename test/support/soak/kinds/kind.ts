@@ -1,4 +1,5 @@
 // A kind is one card of the soak test's deck: a fault, or something that a user does.
+import type { HostView } from '../../../../src/scheduler/placement-view.ts'
 import type { LabHost } from '../../lab/host.ts'
 import type { Lab } from '../../lab/lab.ts'
 import type { Release } from '../app/compose-file.ts'
@@ -49,6 +50,8 @@ export type Fault = {
   /** The target cannot stop its singleton, which is a documented limit. */
   freezesTarget?: boolean
   inject(scene: Scene): Promise<Undo | undefined>
+  /** How `ps` on another host must come to show the target, unless the step is brief. */
+  isShown?(host: HostView): boolean
   /** Waits for the cluster's reaction. A brief step ends the fault without that. */
   outlast?(scene: Scene): Promise<void>
 }
@@ -86,16 +89,18 @@ export const notOnTarget = ({ isOnTarget }: Overlap): boolean => !isOnTarget
 /** By then the other hosts would have started the singleton of a host that they took for lost. */
 export const PAST_FENCING_MS = 40_000
 
-/** Waits until `ps` on `observer` shows the target in such a state. */
-export const untilHostIs = (
+export const isAway = ({ state }: HostView): boolean => state === 'missing' || state === 'gone'
+export const isGone = ({ state }: HostView): boolean => state === 'gone'
+
+/** Waits until `ps` on `observer` shows the target in that way. */
+export const untilShown = (
   { target, others, until }: Scene,
-  state: RegExp,
+  isShown: (host: HostView) => boolean,
   observer = others[0],
 ): Promise<void> =>
   until(async () => {
     const { hosts } = (await readListing(observer)).view
-    const shown = hosts.find(({ name }) => name === target.name)?.state ?? 'not listed'
-    return {
-      'ps shows the state of a host': state.test(shown) ? [] : [`${target.name} is ${shown}`],
-    }
+    const host = hosts.find(({ name }) => name === target.name)
+    const problem = `${target.name} is ${host?.state ?? 'not listed'}`
+    return { 'ps shows the state of a host': host && isShown(host) ? [] : [problem] }
   })

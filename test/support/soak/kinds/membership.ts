@@ -1,7 +1,7 @@
 import { HOST_NODE } from '../../../../src/cli/hosts/host-node.ts'
 import { joinHost } from '../app/install.ts'
 import { readListing } from '../evidence/listing.ts'
-import { type Fault, notOnTarget, untilHostIs } from './kind.ts'
+import { type Fault, isGone, notOnTarget, untilShown } from './kind.ts'
 
 const STAYS_OUT = 'a removed host stays out'
 
@@ -23,7 +23,7 @@ export const MEMBERSHIP_FAULTS: Fault[] = [
         until,
       } = scene
       await lab.kill(target.name)
-      await untilHostIs(scene, /gone/)
+      await untilShown(scene, isGone)
       await serfnode(other, 'host', 'rm', target.name, '--yes')
       await lab.boot(target.name)
       await until(async () => {

@@ -1,4 +1,4 @@
-import type { Fault } from './kind.ts'
+import { type Fault, isAway } from './kind.ts'
 
 /** Long enough for Serf to suspect a host several times. */
 const UNSTABLE_MS = 20_000
@@ -12,6 +12,7 @@ export const NETWORK_FAULTS: Fault[] = [
       await lab.split([target.name], rest)
       return () => lab.heal()
     },
+    isShown: isAway,
     outlast: (scene) => scene.untilTakenOver(),
   },
   {
@@ -21,6 +22,7 @@ export const NETWORK_FAULTS: Fault[] = [
       await lab.cut({ host: target.name, how: pick(['input', 'output'] as const) })
       return () => lab.heal()
     },
+    isShown: isAway,
     outlast: (scene) => scene.untilTakenOver(),
   },
   {

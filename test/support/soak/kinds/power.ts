@@ -1,5 +1,5 @@
 import { freezeHost } from '../../lab/freeze.ts'
-import type { Fault, Overlap } from './kind.ts'
+import { type Fault, isAway, type Overlap } from './kind.ts'
 
 /** A command on the target has to begin first, and is then interrupted. */
 const allows = ({ actionIsFirst, isOnTarget }: Overlap): boolean => actionIsFirst || !isOnTarget
@@ -13,6 +13,7 @@ export const POWER_FAULTS: Fault[] = [
       await lab.kill(target.name)
       return () => lab.boot(target.name)
     },
+    isShown: isAway,
     outlast: (scene) => scene.untilTakenOver(),
   },
   {
@@ -41,6 +42,7 @@ export const POWER_FAULTS: Fault[] = [
     allows,
     freezesTarget: true,
     inject: ({ lab, target }) => freezeHost(lab, target.name),
+    isShown: isAway,
     outlast: (scene) => scene.untilTakenOver(),
   },
 ]

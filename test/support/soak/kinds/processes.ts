@@ -3,7 +3,7 @@ import { HOST_NODE } from '../../../../src/cli/hosts/host-node.ts'
 import { listDescendants } from '../../lab/freeze.ts'
 import type { LabHost } from '../../lab/host.ts'
 import { engineOf, listRunning } from '../evidence/engines.ts'
-import { type Fault, notOnTarget, PAST_FENCING_MS, type Target } from './kind.ts'
+import { type Fault, isAway, notOnTarget, PAST_FENCING_MS, type Target } from './kind.ts'
 
 const SERVICES: Record<Target, string> = {
   database: 'db',
@@ -42,6 +42,7 @@ export const PROCESS_FAULTS: Fault[] = [
       await target.docker('stop', HOST_NODE)
       return () => target.docker('start', HOST_NODE)
     },
+    isShown: isAway,
     outlast: ({ hold }) => hold(PAST_FENCING_MS),
   },
   {

@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import { DIST } from '../../../../scripts/setup/paths.ts'
 import { HOST_NODE } from '../../../../src/cli/hosts/host-node.ts'
-import { type Fault, untilHostIs } from './kind.ts'
+import { type Fault, isGone, untilShown } from './kind.ts'
 
 const REPLACE = ['keys', 'replace-secret', '--node', HOST_NODE]
 const REJOIN = [process.execPath, join(DIST, 'cli.cjs'), 'keys', 'rejoin']
@@ -21,7 +21,7 @@ export const SECRET_FAULTS: Fault[] = [
     inject: async (scene) => {
       const { lab, target, others, serfnode } = scene
       await lab.cut({ host: target.name, how: 'input' })
-      await untilHostIs(scene, /gone/)
+      await untilShown(scene, isGone)
       await serfnode(others[0], ...REPLACE)
       await lab.heal()
       return async () => {
