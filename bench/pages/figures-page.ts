@@ -27,8 +27,11 @@ const renderMissedTargets = (saved: SavedResults): string => {
   return `**Missed targets**, ${missed} of ${total}, are in these tables:\n\n${links.join('\n')}`
 }
 
-const renderSection = ({ title, scenarios, about }: FigureSection, saved: SavedResults): string => {
-  const figures = selectScenarios(saved, scenarios).flatMap((result) => result.figures)
+const renderSection = (section: FigureSection, saved: SavedResults): string => {
+  const { title, scenarios, about, onlyTargets } = section
+  const figures = selectScenarios(saved, scenarios)
+    .flatMap((result) => result.figures)
+    .filter(({ target }) => target || !onlyTargets)
   const table = figures.length > 0 ? renderFigures(figures) : 'Not measured.'
   return [`## ${title}`, ...(about === undefined ? [] : [about]), table].join('\n\n')
 }

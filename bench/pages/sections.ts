@@ -1,5 +1,11 @@
 /** One table of figures.md: its scenarios, and what a reader needs to know about it. */
-export type FigureSection = { title: string; scenarios: readonly string[]; about?: string }
+export type FigureSection = {
+  title: string
+  scenarios: readonly string[]
+  about?: string
+  /** Another page has its figures, so the table has only those with a target. */
+  onlyTargets?: true
+}
 
 export const SECTIONS: readonly FigureSection[] = [
   {
@@ -63,6 +69,13 @@ export const SECTIONS: readonly FigureSection[] = [
     scenarios: ['takeover', 'takeover-two', 'image-update', 'host-cost', 'hundred-hosts'],
     about:
       'Docker Swarm runs the same file as [Serfnode](../docs/guides/adding-hosts.md) in a second lab, with its default timeouts and `endpoint_mode: dnsrr`. All hosts share the CPUs of one machine.',
+  },
+  {
+    title: 'Faults under a running app',
+    scenarios: ['faults'],
+    about:
+      '[Failures](../docs/operate/failures.md#faults-and-their-times) has the times of every fault.',
+    onlyTargets: true,
   },
   {
     title: 'Traffic between nodes on different hosts',

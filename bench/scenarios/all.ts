@@ -8,6 +8,7 @@ import { dashboard } from './dashboard.ts'
 import { deploy } from './deploy.ts'
 import { dns } from './dns.ts'
 import { events } from './events.ts'
+import { faults } from './faults.ts'
 import { health } from './health.ts'
 import { hostCost, hundredHosts } from './host-cost.ts'
 import { hostKilled } from './host-killed.ts'
@@ -62,6 +63,7 @@ export const SCENARIOS: readonly Scenario[] = [
   networks,
   takeover,
   takeoverTwoHosts,
+  faults,
   imageUpdate,
   hostCost,
   hundredHosts,

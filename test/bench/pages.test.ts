@@ -4,13 +4,15 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, test } from 'node:test'
+import { listFaultRows } from '../../bench/pages/fault-times.ts'
 import { renderPerformancePage } from '../../bench/pages/performance-page.ts'
 import { readResults, type SavedResults, withReport } from '../../bench/pages/results.ts'
 import { SECTIONS } from '../../bench/pages/sections.ts'
-import { renderPages } from '../../bench/pages/write-pages.ts'
+import { FAILURES_PAGE, renderPages } from '../../bench/pages/write-pages.ts'
 import { summarize } from '../../bench/report/summary.ts'
 import { SCENARIOS } from '../../bench/scenarios/all.ts'
 import { ROOT } from '../../scripts/setup/paths.ts'
+import { KINDS } from '../support/soak/kinds/all.ts'
 
 const results = await readResults()
 
@@ -30,6 +32,12 @@ describe('the generated pages', () => {
   test('show every scenario in exactly one table', () => {
     const listed = SECTIONS.flatMap(({ scenarios }) => scenarios)
     assert.deepEqual(listed.toSorted(), SCENARIOS.map(({ name }) => name).toSorted())
+  })
+
+  test('list every fault of the soak test on the page on failures', () => {
+    const faults = KINDS.flatMap(({ type, name }) => (type === 'fault' ? name : []))
+    const rows = listFaultRows(renderPages(results)[FAILURES_PAGE] ?? '')
+    assert.deepEqual(rows.toSorted(), faults.toSorted())
   })
 
   test('count the missed targets, and link to every table that has one', () => {
