@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
+import { isOnOwnEngine } from '../../../src/agent/host/identity/own-engine.ts'
 import { recoverHostId } from '../../../src/agent/host/identity/recover-id.ts'
 import {
   JOIN_TIMEOUT_MS,
@@ -150,6 +151,25 @@ describe('of two machines that act as one host', () => {
       /^the machine at 10\.0\.0\.9 has a copy .* serfnode host reset$/,
     )
     assert.deepEqual(describeTwins(peer, 'other', cluster([peer, original, clone])), [])
+  })
+})
+
+describe('a node with the same host id', () => {
+  const isLocal = (address: string, reach: 'engine' | 'hosts', serf_ip: string) =>
+    isOnOwnEngine(address, { reach, serf_ip }, {
+      NetworkSettings: {
+        Networks: { bridge: { IPAddress: '172.17.0.3', IPPrefixLen: 16 }, down: { IPAddress: '' } },
+      },
+    } as never)
+
+  test('is the one that an upgrade replaces, if it has an address of this engine', () => {
+    assert.equal(isLocal('172.17.0.2', 'engine', '172.17.0.3'), true)
+    assert.equal(isLocal('172.17.0.2', 'hosts', '10.0.0.3'), true)
+  })
+
+  test("is on another machine if it has a host's address, or one of a network that spans hosts", () => {
+    assert.equal(isLocal('10.0.0.2', 'hosts', '10.0.0.3'), false)
+    assert.equal(isLocal('172.17.0.2', 'hosts', '172.17.0.3'), false)
   })
 })
 

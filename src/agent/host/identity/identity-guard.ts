@@ -7,7 +7,7 @@ import type { HostIdentity, IdentityOptions } from './open-identity.ts'
 import { nextStanding, rankOf, rankTags } from './standing.ts'
 import { type Contender, describeTwins, findSuperior, type Membership, RANK_TAG } from './twins.ts'
 
-type IdentityGuardOptions = Omit<IdentityOptions, 'settings' | 'engine'> & {
+type IdentityGuardOptions = Omit<IdentityOptions, 'settings'> & {
   identity: HostIdentity
   /** Called when `facts` would return something else. */
   onChange(): void

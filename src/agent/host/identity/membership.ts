@@ -1,10 +1,15 @@
 import type { Catalog } from '../../../cluster/catalog/catalog.ts'
 import type { ProbeResults } from '../../../cluster/rpc/prober.ts'
 import { createWaker, runOnEachChange } from '../../../lib/async.ts'
+import type { BootRecord } from '../../node/boot.ts'
+import type { LocalEngine } from '../../node/local-node.ts'
+import { STATE_TABLE } from '../host-facts.ts'
+import { isOnOwnEngine } from './own-engine.ts'
 import type { Membership } from './twins.ts'
 
 export type MembershipSources = {
-  boot: { id: string }
+  boot: BootRecord
+  engine: LocalEngine
   catalog: Pick<Catalog, 'snapshot' | 'changes'>
   probes: Pick<ProbeResults, 'of' | 'changes'>
 }
@@ -12,8 +17,19 @@ export type MembershipSources = {
 /** Only deadlines pass without a change. */
 const RECHECK_MS = 500
 
-export const readMembership = ({ boot, catalog, probes }: MembershipSources): Membership => ({
-  members: catalog.snapshot().members,
+/** Without the other nodes that act as a host on this engine: one of them replaces the other. */
+export const readMembership = ({
+  boot,
+  engine,
+  catalog,
+  probes,
+}: MembershipSources): Membership => ({
+  members: catalog
+    .snapshot()
+    .members.filter(
+      ({ id, addr, tags }) =>
+        id === boot.id || !tags[STATE_TABLE] || !isOnOwnEngine(addr, boot, engine.inspect),
+    ),
   answers: (id) => {
     const { reach, misses } = probes.of(id)
     return id === boot.id || (reach === 'reachable' && misses === 0)

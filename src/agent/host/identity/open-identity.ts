@@ -15,7 +15,6 @@ import { createStateDecoder, hostCodec } from '../../../scheduler/codec.ts'
 import { SCHEDULER_RETENTION } from '../../../scheduler/storage/retention.ts'
 import { keepUsableEntries } from '../../../scheduler/storage/usable-entries.ts'
 import type { Settings } from '../../../spec/types.ts'
-import type { BootRecord } from '../../node/boot.ts'
 import { describeMachine, type LocalEngine } from '../../node/local-node.ts'
 import { CLUSTER_STATE_FILE, SERVICES_FILE, TUNNEL_PEERS_FILE } from '../../node/paths.ts'
 import { STATE_TABLE } from '../host-facts.ts'
@@ -26,8 +25,6 @@ import { judgeArrival, rankTags } from './standing.ts'
 
 export type IdentityOptions = MembershipSources & {
   settings: Pick<Settings, 'peers' | 'token'>
-  boot: BootRecord
-  engine: LocalEngine
   records: Pick<SharedTables, 'setTags' | 'fetchRecords'>
   onProblem(topic: string, problem: string | undefined): void
   signal: AbortSignal
