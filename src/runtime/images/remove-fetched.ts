@@ -22,6 +22,8 @@ type RemovalOptions = {
   /** The other live hosts. */
   others: readonly ImageHolder[]
   isOwnName(name: string, image: ImageInspect): boolean
+  /** Those of the fetched tags whose images stay for now, although no release needs them. */
+  spare?(tags: readonly string[], retained: RetainedImages): readonly string[]
   onRemoved(image: ImageInspect): void
 }
 
@@ -63,23 +65,29 @@ const remove = async (image: ImageInspect, options: RemovalOptions): Promise<voi
   if (!isUsers) onRemoved(image)
 }
 
-/** Resolves to whether an image was left only because a container uses it. */
+const listFetchedTags = ({ RepoTags }: { RepoTags: readonly string[] }): string[] =>
+  RepoTags.filter(isFetchedTag).map(withoutDefaultRegistry)
+
+/** Resolves to whether an image was left only because a container uses it, or is about to. */
 export const removeFetchedImages = async (
-  { everywhere, somewhere }: RetainedImages,
+  retained: RetainedImages,
   options: RemovalOptions,
 ): Promise<boolean> => {
   const { docker } = options
-  const keptTags = new Set(everywhere.map(fetchedTag))
-  const candidates = (await docker.listImages()).filter(({ RepoTags }) => {
-    const tags = RepoTags.filter(isFetchedTag).map(withoutDefaultRegistry)
+  const { everywhere, somewhere } = retained
+  const images = await docker.listImages()
+  const spared = options.spare?.(images.flatMap(listFetchedTags), retained) ?? []
+  const keptTags = new Set([...everywhere.map(fetchedTag), ...spared])
+  const candidates = images.filter((image) => {
+    const tags = listFetchedTags(image)
     return tags.length > 0 && !tags.some((tag) => keptTags.has(tag))
   })
-  let isAnyInUse = false
+  let isAnyInUse = spared.length > 0
   for (const { Id } of candidates) {
     const image = await docker.inspectImage(Id)
     if (!image || everywhere.some((identity) => isCopyOf(image, identity))) continue
-    const spare = somewhere.find((identity) => isCopyOf(image, identity))
-    if (spare && !(await isKeptElsewhere(image, spare, options))) continue
+    const lastCopy = somewhere.find((identity) => isCopyOf(image, identity))
+    if (lastCopy && !(await isKeptElsewhere(image, lastCopy, options))) continue
     const containers = await docker.listContainers({ all: true })
     if (containers.some(({ ImageID }) => ImageID === image.Id)) isAnyInUse = true
     else await remove(image, options)

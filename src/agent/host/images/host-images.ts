@@ -11,7 +11,9 @@ import { omitLayers } from '../../../drivers/docker/transfer/omit-layers.ts'
 import { createSerialQueue } from '../../../lib/async.ts'
 import { describeError } from '../../../lib/errors.ts'
 import type { Logger } from '../../../lib/log.ts'
+import { monotonicNow } from '../../../lib/time.ts'
 import { openImageNames } from '../../../runtime/images/image-names.ts'
+import { createRemovalGrace } from '../../../runtime/images/removal-grace.ts'
 import { type RetainedImages, removeFetchedImages } from '../../../runtime/images/remove-fetched.ts'
 import type { SuperviseReplicasOptions } from '../../../runtime/replicas/supervise-options.ts'
 import {
@@ -43,6 +45,7 @@ export const openHostImages = async (options: HostImagesOptions) => {
   const { docker, table, catalog, channel, log } = options
   const names = await openImageNames({ docker, file: IMAGE_NAMES_FILE, now: Date.now })
   const logins = createLentLogins()
+  const spare = createRemovalGrace(monotonicNow)
   const enqueue = createSerialQueue()
   let view: ClusterView | undefined
   let planned: { index: string; plan: ImagePlan } | undefined
@@ -65,6 +68,7 @@ export const openHostImages = async (options: HostImagesOptions) => {
       self: view.self,
       others: otherHosts(),
       isOwnName: names.isOwn,
+      spare,
       onRemoved: ({ Id }) => log.info({}, `removed image ${Id}, which is no longer needed`),
     })
   }
