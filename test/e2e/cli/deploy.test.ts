@@ -102,7 +102,8 @@ describe('an image that deploys itself', { skip: noLab() }, () => {
     assert.equal(await remoteNodeId(), before)
 
     // Send a new image to a full disk.
-    await h1!.exec(['sh', '-ec', 'docker build -q -t own-app --label new=1 - <<E\nFROM own-app\nE'])
+    const dockerfile = 'FROM own-app\nRUN head -c 3M /dev/urandom > /new'
+    await h1!.exec(['docker', 'build', '-q', '-t', 'own-app', '-'], { input: dockerfile })
     await h2!.exec(['mount', '-t', 'tmpfs', '-o', 'size=1m', 'tmpfs', '/var/lib/docker/tmp'])
     const full = await deploy()
     await h2!.exec(['umount', '/var/lib/docker/tmp'])

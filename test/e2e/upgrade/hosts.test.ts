@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { DIST } from '../../../scripts/setup/paths.ts'
-import type { HostView } from '../../../src/scheduler/placement-view.ts'
+import type { HostView, ReplicaView } from '../../../src/scheduler/placement-view.ts'
 import { untilEqual, untilMatch } from '../../support/eventually.ts'
 import { BASE, IMAGE, SOCKET } from '../../support/images.ts'
 import { commandOn } from '../../support/lab/command.ts'
@@ -151,8 +151,11 @@ describe(`a project on two hosts of release ${RELEASES.hosts}`, { skip: noLab() 
   test('is reported alike by the old host and the new one, to either command', async () => {
     const placement = async (cli: string, host: LabHost) => {
       const { hosts, replicas } = JSON.parse(await command(cli, host)('ps', '--services', '--json'))
-      // Only a new node reports capabilities.
-      return { hosts: hosts.map(({ capabilities: _, ...rest }: HostView) => rest), replicas }
+      // Only a new node reports these fields.
+      return {
+        hosts: hosts.map(({ capabilities: _, ...rest }: HostView) => rest),
+        replicas: replicas.map(({ image, version, release, ports, ...rest }: ReplicaView) => rest),
+      }
     }
     for (const cli of [release.cli, NEW_CLI]) {
       await untilEqual(async () => {

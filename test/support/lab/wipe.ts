@@ -7,7 +7,8 @@ import type { LabHost } from './host.ts'
  */
 export const wipeHost = async (host: LabHost): Promise<(token: string) => Promise<void>> => {
   const script = `docker rm -f serfnode-host
-    docker ps -aq | xargs -r docker rm -f
+    # The helpers of the node remove themselves.
+    while [ "$(docker ps -aq)" ]; do docker ps -aq | xargs -r docker rm -f || sleep 0.2; done
     docker volume ls -q | xargs -r docker volume rm`
   await host.exec(['sh', '-ec', script])
   return async (token) => {
