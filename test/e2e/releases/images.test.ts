@@ -142,7 +142,7 @@ describe('the images of releases on two hosts', { skip: noLab() }, () => {
   test('come from another host when their registry cannot be used', async () => {
     const image = `${registry.at}/later`
     await registry.publish('later', { text: 'later', runs: true })
-    await up(h1, { web: { image, ...on('h1') } })
+    await up(h1, { web: { ...idle, image: BASE, ...on('h1') } })
     // A drained host fetches nothing in advance.
     await run(h1, 'host', 'drain', 'h2')
     await up(h1, { web: { image } })
