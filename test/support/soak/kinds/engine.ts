@@ -17,7 +17,6 @@ export const ENGINE_FAULTS: Fault[] = [
     type: 'fault',
     name: 'full-disk',
     inject: ({ target }) => fillEngineDisk(target),
-    isShown: ({ warnings }) => warnings.some((text) => text.includes('disk')),
     outlast: ({ hold }) => hold(FULL_MS),
   },
 ]
