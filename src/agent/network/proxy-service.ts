@@ -72,6 +72,16 @@ export const applyProxyConfig = async (spec: ProxySpec, signal: AbortSignal): Pr
   await waitUntilApplied(target, signal)
 }
 
+/**
+ * Gives the running process a new certificate, ahead of the reload. A connection that it has accepted
+ * stays with it, and would retry in vain against a proxy that has already switched.
+ */
+export const swapCertificate = async (file: string, pem: string): Promise<void> => {
+  const stores = ['ca-file', 'cert']
+  for (const store of stores) await sendCommands([`set ssl ${store} ${file} <<\n${pem.trim()}\n`])
+  await sendCommands(stores.map((store) => `commit ssl ${store} ${file}`))
+}
+
 /** Updates the servers without a reload. Returns false if that is not enough. */
 const updateServers = async (target: ProxyTarget): Promise<boolean> => {
   const commands = await pendingCommands(target)

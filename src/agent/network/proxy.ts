@@ -30,7 +30,7 @@ import { PROXY_CERTIFICATE_FILE, PROXY_DIR, TUNNEL_SOCKET } from '../node/paths.
 import { toHelperEngine } from './advertise-context.ts'
 import { createNearbyMembers } from './nearby-members.ts'
 import { checkRemoteProxies } from './proxy-check.ts'
-import { applyProxyConfig, isProxyRunning, stopProxy } from './proxy-service.ts'
+import { applyProxyConfig, isProxyRunning, stopProxy, swapCertificate } from './proxy-service.ts'
 
 type NodeProxyOptions = {
   boot: BootRecord
@@ -227,8 +227,11 @@ export const createNodeProxy = (options: NodeProxyOptions) => {
     /** Provides the cluster secret, and each new one. Without it, other proxies cannot be authenticated. */
     useSecret: async (secret: Buffer | undefined): Promise<void> => {
       if (secret) {
+        const pem = createProxyCertificate(secret)
         await mkdir(PROXY_DIR, { recursive: true, mode: 0o700 })
-        await writeAtomic(PROXY_CERTIFICATE_FILE, createProxyCertificate(secret), 0o600)
+        await writeAtomic(PROXY_CERTIFICATE_FILE, pem, 0o600)
+        // It fails if no proxy runs, and the reload loads the file in any case.
+        if (certificateId) await swapCertificate(PROXY_CERTIFICATE_FILE, pem).catch(() => {})
       }
       certificateId = secret && clusterId(secret)
       wake.now()
