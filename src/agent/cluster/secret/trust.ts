@@ -111,7 +111,8 @@ export const createNodeTrust = (options: NodeTrustOptions) => {
   }
   const replace = async (exclude: readonly string[]) => {
     // Alone, it would be its own majority. With other members a refusal must not count: anyone can forge one.
-    if (watcher.isLeftBehind() && peers.candidates()?.length === 1) {
+    const isAlone = !peers.candidates()?.some(({ id }) => id !== boot.id)
+    if (isAlone && watcher.isLeftBehind()) {
       throw new ClusterError('conflict', LEFT_BEHIND_MESSAGE)
     }
     const { replaceSecret } = await import('../../../cluster/secret/replace/replace-secret.ts')
