@@ -47,7 +47,8 @@ export type ReplacementReport = {
 
 /** Long enough for Serf to notice a member that has just died, and for a new host to sync. */
 const AGREE_TIMEOUT_MS = 45_000
-const SWITCH_TIMEOUT_MS = 20_000
+/** Twice what a member allows its Serf for the restart. */
+const SWITCH_TIMEOUT_MS = 40_000
 const RETRY_MS = 500
 const SWITCH_POLL_MS = 250
 
