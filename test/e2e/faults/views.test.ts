@@ -65,7 +65,8 @@ describe('the views of a cluster', { skip: noLab() }, () => {
     lab = await openLab({ hosts: 3 })
     ;[h1, h2] = [lab.host('h1'), lab.host('h2')]
     const worker = script(`${waitFor('/crash')}; sleep 11; echo queue is gone; exit 3`)
-    await h1.write(BATCH_FILE, JSON.stringify({ services: { worker } }))
+    // Otherwise a slow restart of its host's node moves it, and its new container does not crash.
+    await h1.write(BATCH_FILE, JSON.stringify({ services: { worker: { ...worker, ...on('h1') } } }))
     await run(h1, 'up', '-f', BATCH_FILE)
     assert.match(
       await run(h1, 'ps'),
