@@ -77,7 +77,8 @@ export const applyProxyConfig = async (spec: ProxySpec, signal: AbortSignal): Pr
  * stays with it, and would retry in vain against a proxy that has already switched.
  */
 export const swapCertificate = async (file: string, pem: string): Promise<void> => {
-  const stores = ['ca-file', 'cert']
+  // In the other order, HAProxy 3.0 refuses all connections until it is reloaded.
+  const stores = ['cert', 'ca-file']
   for (const store of stores) await sendCommands([`set ssl ${store} ${file} <<\n${pem.trim()}\n`])
   await sendCommands(stores.map((store) => `commit ssl ${store} ${file}`))
 }
