@@ -1,4 +1,5 @@
-// @test tier=slow needs=docker
+// @test tier=slow needs=docker alone
+// The members have to switch within the 3 s for which a proxy retries, so it needs the processors.
 
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
