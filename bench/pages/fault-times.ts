@@ -3,7 +3,7 @@ import { formatValue } from '../report/format-value.ts'
 import { type SavedResults, selectScenarios } from './results.ts'
 
 /** The last columns of the table. */
-const MEASURES = ['shown', 'failed requests', 'recovered'] as const
+const MEASURES = ['shown', 'failed requests', 'longest wait', 'recovered'] as const
 
 /** A row whose first cell ends with the name of a kind of the soak test. */
 const FAULT_ROW = new RegExp(

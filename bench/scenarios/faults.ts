@@ -23,7 +23,7 @@ const toStep = (fault: Fault, index: number): Step => ({
 })
 
 const toFigures = (summary: KindSummary): Figure[] => {
-  const { kind, shownMs, serviceBackMs, databaseBackMs, recoveredMs } = summary
+  const { kind, shownMs, serviceBackMs, databaseBackMs, longestWaitMs, recoveredMs } = summary
   const toSeconds = (times: readonly number[]) => times.map((ms) => ms / 1000)
   const figures: Figure[] = [
     {
@@ -40,6 +40,13 @@ const toFigures = (summary: KindSummary): Figure[] => {
         'from the fault until the last request that failed for a client on another host, or 0 if none failed; each request writes a row through a published port',
       unit: 's',
       samples: toSeconds([...serviceBackMs, ...databaseBackMs]),
+    },
+    {
+      name: faultFigureName(kind, 'longest wait'),
+      measured:
+        'the slowest of those requests, whether it succeeded or not; a client gives up after 30 s',
+      unit: 's',
+      samples: toSeconds(longestWaitMs),
     },
     {
       name: faultFigureName(kind, 'recovered'),

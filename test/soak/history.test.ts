@@ -124,13 +124,18 @@ describe("the soak test's evidence", () => {
     assert.deepEqual(readHandledMarks(log(...lines)), ['12', '12'])
   })
 
-  test('gives each kind its count, and the time until the other hosts served again', () => {
+  test('gives each kind its count, and how long requests on the other hosts failed or waited', () => {
     const [fault, action] = selectKinds(['power-cut', 'update'])
     const record = (beganAt: number, hitsDatabase: boolean) => {
       const times = { beganAt, faultEndedAt: beganAt + 50, recoveredAt: beganAt + 80 }
       return { step: { fault, action } as Step, host: 'h1', hitsDatabase, ...times }
     }
-    const writes = [write(7, 'EPIPE', 'h2'), write(60, 'EPIPE'), write(155, 'EPIPE', 'h3')]
+    const writes = [
+      { ...write(7, 'EPIPE', 'h2'), end: 9 },
+      { ...write(20, undefined, 'h3'), end: 45 },
+      { ...write(60, 'EPIPE'), end: 99 },
+      { ...write(155, 'EPIPE', 'h3'), end: 158 },
+    ]
     const [cut, update] = summarizeKinds([record(0, false), record(100, true)], writes)
     assert.deepEqual(cut, {
       kind: 'power-cut',
@@ -138,6 +143,7 @@ describe("the soak test's evidence", () => {
       shownMs: [],
       serviceBackMs: [7],
       databaseBackMs: [55],
+      longestWaitMs: [25, 3],
       recoveredMs: [30, 30],
     })
     assert.deepEqual([update?.count, update?.recoveredMs], [2, []])

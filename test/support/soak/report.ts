@@ -2,7 +2,7 @@ import { max, median } from '../../../bench/report/stats.ts'
 import { renderTable } from '../../../bench/report/table.ts'
 import type { Write } from './evidence/writes.ts'
 import type { Trend } from './invariants/growth.ts'
-import { failedWithin } from './invariants/requests.ts'
+import { sentWithin } from './invariants/requests.ts'
 import { formatSeconds, type Step } from './plan.ts'
 
 /** Times are in Unix ms. Without a fault, it begins and ends when the action begins. */
@@ -29,6 +29,8 @@ export type KindSummary = {
   serviceBackMs: number[]
   /** The same if it does. Then the time for which the fault lasts is part of it. */
   databaseBackMs: number[]
+  /** The slowest request on the other hosts. A request that waits out a fault does not fail. */
+  longestWaitMs: number[]
   /** From the end of the fault, or the start of an action, until all was seen to be well. */
   recoveredMs: number[]
 }
@@ -43,12 +45,19 @@ export type Report = {
   failure?: { step: string; invariant: string; detail: string }
 }
 
+/** The requests of a step, without those of the client on the faulty host. */
+const selectWrites = (record: StepRecord, writes: readonly Write[]): Write[] =>
+  sentWithin(writes, { from: record.beganAt, to: record.recoveredAt }).filter(
+    ({ host }) => !record.step.fault || host !== record.host,
+  )
+
 export const measureOutage = (record: StepRecord, writes: readonly Write[]): number => {
-  const { step, host, beganAt, recoveredAt } = record
-  const failed = failedWithin(writes, { from: beganAt, to: recoveredAt })
-  const elsewhere = failed.filter((write) => !step.fault || write.host !== host)
-  return Math.max(0, ...elsewhere.map(({ at }) => at - beganAt))
+  const failed = selectWrites(record, writes).filter(({ error }) => error !== undefined)
+  return Math.max(0, ...failed.map(({ at }) => at - record.beganAt))
 }
+
+const measureLongestWait = (record: StepRecord, writes: readonly Write[]): number =>
+  Math.max(0, ...selectWrites(record, writes).map(({ at, end }) => end - at))
 
 export const summarizeKinds = (
   records: readonly StepRecord[],
@@ -71,6 +80,7 @@ export const summarizeKinds = (
       shownMs: own.flatMap(({ beganAt, shownAt }) => (shownAt ? shownAt - beganAt : [])),
       serviceBackMs: outages(false),
       databaseBackMs: outages(true),
+      longestWaitMs: own.map((record) => measureLongestWait(record, writes)),
       recoveredMs: own.map(({ faultEndedAt, recoveredAt }) => recoveredAt - faultEndedAt),
     }
   })
@@ -79,13 +89,21 @@ export const summarizeKinds = (
 const formatSpread = (times: readonly number[]): string =>
   times.length > 0 ? `${formatSeconds(median(times))} (${formatSeconds(max(times))})` : '-'
 
+const TIME_COLUMNS = [
+  ['in ps', 'shownMs'],
+  ['service back', 'serviceBackMs'],
+  ["if it hit the database's host", 'databaseBackMs'],
+  ['longest wait', 'longestWaitMs'],
+  ['all recovered', 'recoveredMs'],
+] as const
+
 const renderKinds = (kinds: readonly KindSummary[]): string =>
   renderTable(
-    ['kind', 'count', 'in ps', 'service back', "if it hit the database's host", 'all recovered'],
-    kinds.map(({ kind, count, shownMs, serviceBackMs, databaseBackMs, recoveredMs }) => [
-      kind,
-      `${count}`,
-      ...[shownMs, serviceBackMs, databaseBackMs, recoveredMs].map(formatSpread),
+    ['kind', 'count', ...TIME_COLUMNS.map(([title]) => title)],
+    kinds.map((summary) => [
+      summary.kind,
+      `${summary.count}`,
+      ...TIME_COLUMNS.map(([, field]) => formatSpread(summary[field])),
     ]),
   )
 

@@ -4,13 +4,14 @@ import { formatTime } from './violation.ts'
 /** In Unix ms. */
 export type Period = { from: number; to: number }
 
-export const failedWithin = (writes: readonly Write[], { from, to }: Period): Write[] =>
-  writes.filter(({ at, error }) => error !== undefined && at >= from && at <= to)
+export const sentWithin = (writes: readonly Write[], { from, to }: Period): Write[] =>
+  writes.filter(({ at }) => at >= from && at <= to)
 
 /** `calm` are the periods without a fault, in which no action of a user may cost a request. */
 export const findLostRequests = (writes: readonly Write[], calm: readonly Period[]): string[] =>
   calm
-    .flatMap((period) => failedWithin(writes, period))
+    .flatMap((period) => sentWithin(writes, period))
+    .filter(({ error }) => error !== undefined)
     .map(({ host, at, error }) => `the request of ${host} at ${formatTime(at)} failed: ${error}`)
 
 /** In a row, so that each of the web replicas has had its turn. */
