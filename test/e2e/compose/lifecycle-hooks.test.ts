@@ -185,7 +185,8 @@ describe('the lifecycle hooks of services', { skip: noLab() }, () => {
     assert.equal((await unread())[0], 'shared 2')
     const expected = ['each 2', 'each 2', 'shared 2', 'started 2', 'started 2', 'stopping 1']
     await expectReports(expected, { isOrdered: false })
-    assert.notEqual(await h2.docker('ps', '-q', '-f', 'name=shop-web'), '')
+    const onH2 = await h2.docker('ps', '-q', '-f', 'name=shop-web')
+    assert.notEqual(onH2, '', await run(h1, 'explain', 'web'))
   })
 
   test('stop and start on two hosts run the shared pre_start once', async () => {

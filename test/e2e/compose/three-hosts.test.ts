@@ -48,7 +48,7 @@ describe('three hosts that share a Compose file', { skip: noLab() }, () => {
 
   test('spread the replicas, and each host proxies to all of them and to the database', async () => {
     assert.equal(await run(h3, 'scale', 'web=3'), 'web  ready (3)')
-    assert.equal(await webHosts(), 'h1,h2,h3')
+    assert.equal(await webHosts(), 'h1,h2,h3', await run(h3, 'explain', 'web'))
     for (const host of lab.hosts) {
       const answers = new Set<string>()
       await untilEqual(async () => answers.add(await fetchShop(host)).size, 3)
