@@ -4,13 +4,13 @@ import type { RouterConfig, RouterNetwork } from '../router/router-config.ts'
 import { planDnsViews } from './dns-views.ts'
 import type { RouterContext } from './router-context.ts'
 import { listAddresses } from './services.ts'
-import type { Topology, TopologyNetwork } from './topology.ts'
+import type { Topology, TopologyNetwork, TopologyPeer } from './topology.ts'
 import { planVirtualAddresses } from './virtual-addresses.ts'
 
 /** The configuration of this host's router, except for its tunnel. */
 export const planRouter = (topology: Topology, context: RouterContext): RouterConfig => {
   const networks = new Map(topology.networks.map((network) => [network.name, network]))
-  const masqueraded = topology.peers.flatMap((peer) => (peer.isDegraded ? peer.addresses : []))
+  const masqueraded = topology.peers.filter(keepsOldRoutes).flatMap(({ addresses }) => addresses)
   return {
     networks: topology.networks.map((network) =>
       toRouterNetwork(network, context.dockerIds.get(network.name)),
@@ -20,6 +20,9 @@ export const planRouter = (topology: Topology, context: RouterContext): RouterCo
     ...(masqueraded.length > 0 && { masqueraded }),
   }
 }
+
+/** A host that is down may only lack its node. Its router then runs on, and learns no new address. */
+const keepsOldRoutes = ({ isUp, isDegraded }: TopologyPeer): boolean => !isUp || isDegraded === true
 
 /** Like `planRouter`, but plans only when the input has changed. Most passes change nothing. */
 export const createRouterPlanner = (): typeof planRouter => {
