@@ -15,6 +15,7 @@ import { recordWrites } from './evidence/writes.ts'
 import type { Knowledge } from './expectation.ts'
 import { findGrowth, listTrends, type Sample } from './invariants/growth.ts'
 import { expectExactly } from './invariants/replicas.ts'
+import { findLostRequests } from './invariants/requests.ts'
 import { assertHolds, formatTime, Violation } from './invariants/violation.ts'
 import { untilRecovered } from './observer.ts'
 import { describeStep, formatSeconds, type Step } from './plan.ts'
@@ -56,6 +57,8 @@ const runPlan = async (stage: Stage, options: SoakOptions, progress: Progress): 
     knowledge = learned
     progress.records.push(record)
     progress.samples.push(await sample(stage))
+    const period = { from: record.beganAt, to: record.recoveredAt }
+    for (const line of findLostRequests(stage.history.writes, [period])) stage.note(line)
     stage.note(`recovered: ${JSON.stringify([learned.current, progress.samples.at(-1)])}`)
     const outage = formatSeconds(measureOutage(record, stage.history.writes))
     const recovery = formatSeconds(record.recoveredAt - record.faultEndedAt)

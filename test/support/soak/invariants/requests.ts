@@ -7,9 +7,8 @@ export type Period = { from: number; to: number }
 export const sentWithin = (writes: readonly Write[], { from, to }: Period): Write[] =>
   writes.filter(({ at }) => at >= from && at <= to)
 
-/** `calm` are the periods without a fault, in which no action of a user may cost a request. */
-export const findLostRequests = (writes: readonly Write[], calm: readonly Period[]): string[] =>
-  calm
+export const findLostRequests = (writes: readonly Write[], periods: readonly Period[]): string[] =>
+  periods
     .flatMap((period) => sentWithin(writes, period))
     .filter(({ error }) => error !== undefined)
     .map(({ host, at, error }) => `the request of ${host} at ${formatTime(at)} failed: ${error}`)
