@@ -115,7 +115,9 @@ const isMetFor = (
   { condition }: ServiceDependency,
   liveness: LivenessMap,
 ): boolean =>
-  meetsCondition(slot, condition) && (!isJob(spec) || trustedReport(slot, liveness) !== undefined)
+  !slot.lacksVolume &&
+  meetsCondition(slot, condition) &&
+  (!isJob(spec) || trustedReport(slot, liveness) !== undefined)
 
 /** A version need not have converged: some of its replicas may have no host. */
 const hasRunBefore = (service: ServiceRecord, slots: readonly Slot[]): boolean => {

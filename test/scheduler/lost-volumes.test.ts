@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
+import { createDependencyChecker } from '../../src/scheduler/dependencies.ts'
 import { deleteServices } from '../../src/scheduler/desired-state.ts'
 import { placeOneOff } from '../../src/scheduler/place-one-off.ts'
 import type { VolumeRecord } from '../../src/scheduler/state.ts'
@@ -61,6 +62,18 @@ describe('a volume that is gone', () => {
       assert.deepEqual(sim.where('db'), ['h2'])
     })
   }
+
+  test('keeps a job from running, although the database has started before', () => {
+    const { needs } = needing('db', 'service_started')
+    const view = deployed({ db, migrate: job('job', { needs }) }, 1).host('h1').view!
+    const [database, migration] = view.slots
+    const slots = [{ ...database!, lacksVolume: true }, migration!]
+    const unmet = createDependencyChecker({ ...view, slots }).unmet(migration!)
+    assert.deepEqual(
+      unmet.map(({ obstacle }) => obstacle),
+      ['lacks-volume'],
+    )
+  })
 
   test('is noticed on a single host, also if it went while the host was off', () => {
     const sim = deployed({ db }, 1)
