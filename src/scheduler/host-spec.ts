@@ -3,8 +3,10 @@ import * as v from 'valibot'
 import type { Table } from '../cluster/store/table.ts'
 import { dictionary, nonArrayObject } from '../lib/json-schemas.ts'
 import { hostCodec, hostSpecCodec, putRecord } from './codec.ts'
+import { describeAbsence, hasAnnouncedLeave } from './departed-hosts.ts'
 import { SchedulerError } from './desired-state.ts'
 import { canShutOut } from './host-removal.ts'
+import { isDown } from './liveness.ts'
 import type { ClusterView } from './view.ts'
 import { forgetVolumes } from './volumes/volume-edits.ts'
 
@@ -31,7 +33,7 @@ export const updateHostSpec = (
   if ('identity' in update) {
     throw new SchedulerError('conflict', "identity: this node has no copy of another host's")
   }
-  const id = resolveHostId(view, nameOrId)
+  const id = resolveHostId(view, nameOrId, update.forget ? 'absent' : 'present')
   if (update.forget) {
     if (view.liveness.get(id) === 'up') {
       throw new SchedulerError('conflict', `${nameOrId} is up; first run there: serfnode leave`)
@@ -65,12 +67,23 @@ const forgetHost = (table: Table, { state }: ClusterView, id: string): void => {
 }
 
 /** Throws SchedulerError unless exactly one host matches. */
-export const resolveHostId = ({ state: { hosts } }: ClusterView, nameOrId: string): string => {
-  const [first, second] = [...hosts].flatMap(([id, { name }]) =>
+/** A machine that has left and joined again is two hosts with one name. `meant` says which it is. */
+export const resolveHostId = (
+  { state, liveness }: ClusterView,
+  nameOrId: string,
+  meant: 'present' | 'absent' = 'present',
+): string => {
+  const { hosts } = state
+  const named = [...hosts].flatMap(([id, { name }]) =>
     id === nameOrId || name === nameOrId ? id : [],
   )
+  const fitting = named.filter((id) => hasAnnouncedLeave(state, id) === (meant === 'absent'))
+  const [first, second] = fitting.length > 0 ? fitting : named
   if (second !== undefined) {
-    const message = `several hosts are called ${nameOrId}; use an id: ${first}, ${second}`
+    const list = named.map(
+      (id) => `${id} ${isDown(liveness.get(id)) ? describeAbsence(state, id) : 'is up'}`,
+    )
+    const message = `several hosts are called ${nameOrId}; use an id: ${list.join(', ')}`
     throw new SchedulerError('conflict', message)
   }
   if (first !== undefined) return first

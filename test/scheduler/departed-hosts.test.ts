@@ -3,7 +3,7 @@ import { describe, test } from 'node:test'
 import { observeCluster } from '../../src/history/observe-cluster.ts'
 import { toTopology } from '../../src/scheduler/addresses/topology.ts'
 import { isDepartedMember } from '../../src/scheduler/departed-hosts.ts'
-import { updateHostSpec } from '../../src/scheduler/host-spec.ts'
+import { resolveHostId, updateHostSpec } from '../../src/scheduler/host-spec.ts'
 import { toPlacementView } from '../../src/scheduler/placement-view.ts'
 import { isSyncing } from '../../src/scheduler/view.ts'
 import { capabilityLabels } from '../../src/spec/service/capabilities.ts'
@@ -37,6 +37,15 @@ describe('a host that has left', () => {
     assert.deepEqual(toTopology(view(sim)).peers, [])
     assert.equal(isDepartedMember(view(sim).state, { id: 'h2.1' }), true)
     assert.equal(isDepartedMember(view(sim).state, { id: 'h1.1', host: 'h1' }), false)
+  })
+
+  test('is told from its namesake that has joined since', () => {
+    const before = view(afterH2Went({ leaving: true }))
+    const hosts = new Map([...before.state.hosts].map(([id, host]) => [id, { ...host, name: 'x' }]))
+    const twins = { ...before, state: { ...before.state, hosts } }
+    assert.deepEqual([resolveHostId(twins, 'x'), resolveHostId(twins, 'x', 'absent')], ['h1', 'h2'])
+    const unannounced = { ...twins, state: { ...twins.state, hostSpecs: new Map() } }
+    assert.throws(() => resolveHostId(unannounced, 'x'), /id: h1 is up, h2 is unreachable$/)
   })
 
   test('does not delay the start of the others, and does not count in their majority', () => {
