@@ -93,9 +93,23 @@ const formatNames = (children: readonly { name: string }[]): string =>
     3,
   )
 
+type CountedMember = { name: string; status: string; tags?: Readonly<Record<string, string>> }
+
+/** Each start of a node makes a new member, and the earlier ones stay in Serf's list. */
+const withoutEarlierStarts = (all: readonly CountedMember[]): CountedMember[] => {
+  const startOf = ({ tags }: CountedMember): number => Number(tags?.['timestamp']) || 0
+  const alive = all.filter(({ status }) => status === 'alive')
+  const latest = new Map(
+    all.toSorted((a, b) => startOf(a) - startOf(b)).map((member) => [member.name, member]),
+  )
+  for (const { name } of alive) latest.delete(name)
+  return [...alive, ...latest.values()]
+}
+
 export const countMembers = (
-  memberList: readonly { name: string; status: string }[],
+  all: readonly CountedMember[],
 ): Required<Pick<NodeReport, 'members' | 'failed'>> => {
+  const memberList = withoutEarlierStarts(all)
   const members: Record<string, number> = { alive: 0, failed: 0, left: 0 }
   for (const { status } of memberList) members[status] = (members[status] ?? 0) + 1
   return {

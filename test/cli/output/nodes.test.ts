@@ -1,7 +1,11 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import type { EngineNodeView } from '../../../src/cli/engine/node-views.ts'
-import { hiddenServiceReason, type NodeReport } from '../../../src/cli/local/collect-report.ts'
+import {
+  countMembers,
+  hiddenServiceReason,
+  type NodeReport,
+} from '../../../src/cli/local/collect-report.ts'
 import type { ReportedChild } from '../../../src/cli/node-status.ts'
 import { renderReport } from '../../../src/cli/output/node-report.ts'
 import { renderNodes } from '../../../src/cli/output/node-table.ts'
@@ -205,5 +209,19 @@ describe('the status of a node', () => {
     assert.equal(reason({ phase: 'stopping' }), 'the node stops')
     assert.equal(reason({ children: [] }), 'it has just come up')
     assert.equal(reason({ children: [], phase: 'waiting' }), 'the node is waiting')
+  })
+})
+
+test('status counts a node once, in the state of its last start', () => {
+  const starts = (name: string, ...states: string[]) =>
+    states.map((status, index) => ({ name, status, tags: { timestamp: `${index + 1}` } })).reverse()
+  const all = [
+    ...starts('back', 'failed', 'left', 'alive'),
+    ...starts('stopped', 'failed', 'left', 'left'),
+    ...starts('dead', 'left', 'failed'),
+  ]
+  assert.deepEqual(countMembers(all), {
+    members: { alive: 1, failed: 1, left: 1 },
+    failed: ['dead'],
   })
 })
