@@ -9,6 +9,7 @@ import type { ProjectSpec, ServiceSpec } from '../../spec/service/service-spec.t
 import { placeReplicas } from '../choose-host.ts'
 import { planProject } from '../desired-state.ts'
 import { DRAINED } from '../filters.ts'
+import { listUnmetPlacements } from '../held-by-data.ts'
 import type { UpdateOptions } from '../recreate.ts'
 import type { Slot } from '../slots.ts'
 import { type ServiceEdit, splitServiceKey, volumeKey } from '../state.ts'
@@ -36,6 +37,8 @@ export type ServicePreview = {
   runs?: boolean
   /** Why a replica would get no host. */
   problem?: string
+  /** Why replicas would stay on a host that the Compose file rules out. */
+  misplaced?: readonly string[]
 }
 
 export type ProjectPreview = {
@@ -108,6 +111,7 @@ const previewService = (
   const scheduling = deployed ? diffScheduling(deployed.spec, spec) : []
   const isNew = isRelease(edit, before.state)
   const problem = slotsIn(after).find(isWithoutHost)?.blocked
+  const misplaced = listUnmetPlacements(slotsIn(after), after.state)
   return {
     name: splitServiceKey(serviceKey)[1],
     action: !deployed ? 'create' : isNew ? 'update' : scheduling.length > 0 ? 'configure' : 'keep',
@@ -116,6 +120,7 @@ const previewService = (
     replicas: { from: slotsIn(before).length, to: slotsIn(after).length },
     ...(run && { runs: run.id !== deployed?.run?.id && !spec.no_start }),
     ...(problem !== undefined && { problem }),
+    ...(misplaced.length > 0 && { misplaced }),
   }
 }
 

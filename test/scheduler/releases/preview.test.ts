@@ -107,6 +107,15 @@ describe('the preview of an up', () => {
     )
   })
 
+  test('tells a constraint that data keeps from holding', () => {
+    const sim = createSimulation(2)
+    const data = { has_data: true, volumes: ['data'] }
+    deploy(sim, 'h1', placed(data))
+    const constraints = [{ key: 'node.hostname', is: true, value: 'h2' }]
+    const { services } = preview(sim, { web: placed({ ...data, constraints }) })
+    assert.match(`${services[0]?.misplaced}`, /^stays with its data, though h1 does not meet/)
+  })
+
   test('tells new volumes, and that no host fits', () => {
     const sim = createSimulation(1)
     deploy(sim, 'h1', placed({ has_data: true, volumes: ['old'] }))

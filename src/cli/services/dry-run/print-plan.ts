@@ -3,6 +3,7 @@ import { CliError } from '../../cli-error.ts'
 import type { CommandContext } from '../../command.ts'
 import { printable } from '../../output/printable.ts'
 import { warn } from '../../output/screen.ts'
+import { warnOfMisplacement } from '../outcome.ts'
 import type { UpOptions } from '../up/options.ts'
 import { planUp, type UpPlan } from './plan-up.ts'
 import type { ServicePlan } from './service-plans.ts'
@@ -24,6 +25,7 @@ export const printUpPlan = async (
       err,
       'this host has no node yet, so subnets, placement and the ports of programs are unchecked',
     )
+  warnOfMisplacement(plan.services, err)
   const problems = plan.services.flatMap(({ name, problem }) =>
     problem === undefined ? [] : `${name} would not run: ${problem}`,
   )
@@ -53,14 +55,15 @@ export const describePlan = (plan: UpPlan): string[] => {
 }
 
 const describeService = (service: ServicePlan): string[] => {
-  const { name, action, release, changes, replicas, runs, restarts_with } = service
+  const { name, action, release, changes, replicas, runs, restarts_with, awaits_image } = service
   const settings = changes.join(', ')
   const lines = [
     action === 'create' &&
       `create ${name}${replicas.to === 1 ? '' : ` with ${replicas.to} replicas`}`,
-    action === 'update' && `update ${name} to release ${release}: ${settings || 'recreated'}`,
+    action === 'update' &&
+      `update ${name} to release ${release}: ${settings || 'recreated'}${awaits_image ? ', and its image if that changes' : ''}`,
     action === 'configure' && `change ${name} without replacing its containers: ${settings}`,
-    service.awaits_image && `update ${name} if its image changes`,
+    awaits_image && action !== 'update' && `update ${name} if its image changes`,
     action !== 'create' &&
       replicas.from !== replicas.to &&
       `scale ${name} from ${replicas.from} to ${replicas.to}`,

@@ -7,7 +7,7 @@ import { needsResume } from '../lifecycle/resume-replicas.ts'
 import type { Specs } from '../up/adjust-specs.ts'
 
 export type ServicePlan = ServicePreview & {
-  /** It is updated if a build or pull changes an image of it. */
+  /** A build or pull may change an image of it, and so update it. */
   awaits_image?: true
   /** Replicas of it that are stopped or have exited start again. */
   starts?: true
@@ -37,13 +37,17 @@ export const toServicePlans = (
   return corrected.map((preview) => {
     const { name, action } = preview
     const [spec, view] = [specs[name], viewOf(name)]
-    if (!spec || !view || action === 'create' || action === 'update') return preview
+    if (!spec || !view || action === 'create') return preview
+    const plan: ServicePlan = {
+      ...preview,
+      ...(awaitingImage.includes(name) && { awaits_image: true }),
+    }
+    if (action === 'update') return plan
     const causes = findRestartCauses(spec, view, replaced)
     const starts =
       !spec.no_start && view.replicas.some((each) => needsResume(each, spec, view.replicas))
     return {
-      ...preview,
-      ...(awaitingImage.includes(name) && { awaits_image: true }),
+      ...plan,
       ...(starts && { starts }),
       ...(causes.length > 0 && { restarts_with: causes }),
     }

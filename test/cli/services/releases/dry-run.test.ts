@@ -48,14 +48,14 @@ describe('--dry-run', () => {
       services: toServicePlans(services, {
         specs,
         deployed: views,
-        awaitingImage: ['built'],
+        awaitingImage: ['built', 'db'],
         renewed: [],
       }),
       orphans: [{ name: 'old', is_removed: false }],
     })
     assert.deepEqual(lines, [
       'would build image app',
-      'would update db to release 2: $PASSWORD',
+      'would update db to release 2: $PASSWORD, and its image if that changes',
       'would scale db from 1 to 2',
       'would restart web, because db would be replaced',
       'would start idle',
