@@ -42,6 +42,13 @@ export const printMoves = (
   if (moves.length === 0) out.line('no replica moves')
 }
 
+/** `count` includes `replica`. It changes too often for output that cannot be rewritten. */
+const describeMove = (replica: ReplicaView, count: number): string => {
+  const reason = replicaReason(replica)
+  const others = count > 1 ? ` and ${count - 1} more` : ''
+  return `moving ${replicaName(replica)}${others}${reason && `: ${reason}`}`
+}
+
 /** Posts an operation on hosts, waits until the replicas have moved, and prints where they went. */
 export const followMoves = async (
   host: HostClient,
@@ -64,9 +71,7 @@ export const followMoves = async (
       ({ status }) => status?.state === 'failed' || (status?.restarts ?? 0) > 2,
     )
     if (first && !failing && performance.now() < deadline) {
-      progress.update(
-        printable(`moving ${pending.map(replicaName).join(', ')} ${replicaReason(first)}`.trim()),
-      )
+      progress.update(printable(describeMove(first, progress.rewrites ? pending.length : 1)))
       continue
     }
     progress.done()

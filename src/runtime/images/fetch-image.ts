@@ -28,7 +28,7 @@ export type ImageSources = {
 
 export type FetchOptions = ImageSources & {
   docker: ImageReceiver & Pick<Docker, 'pullImage' | 'tagImage'>
-  /** For example `12 of 80 MB from h2`. */
+  /** For example `12 of at most 80 MB from h2`: layers that this host has are not sent. */
   onProgress(detail: string): void
   signal: AbortSignal
 }
@@ -65,7 +65,7 @@ const copyFrom = async (
   if (!image) return false
   const total = toMegabytes(image.Size)
   const onBytes = (bytes: number): void =>
-    onProgress(`${Math.min(total, toMegabytes(bytes))} of ${total} MB from ${remote.name}`)
+    onProgress(`${Math.min(total, toMegabytes(bytes))} of at most ${total} MB from ${remote.name}`)
   // By id, so that the archive has no name, which would replace one that a user has set here.
   const save = async (omission: LayerOmission | undefined, until: AbortSignal) => {
     const part = omission && (await remote.savePart?.(image.Id, omission, until))

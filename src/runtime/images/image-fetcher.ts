@@ -14,7 +14,7 @@ export type ImageFetcherOptions = Omit<FetchOptions, 'onProgress'> & {
 }
 
 export type ImageFetchProgress = {
-  /** For example `image shop-web (12 of 80 MB from h2)`. */
+  /** For example `image shop-web (12 of at most 80 MB from h2)`. */
   description: string
   /** It has failed so often that nobody should wait for it. */
   isStuck: boolean

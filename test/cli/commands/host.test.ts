@@ -178,7 +178,7 @@ describe('serfnode volume forget', () => {
   test('refuses a volume that is not missing', async () => {
     for (const name of ['shop_logs', 'shop_', 'f']) {
       const { stderr, posts } = await run('volume', 'forget', name, '--yes')
-      assert.match(stderr, /is missing/)
+      assert.match(stderr, /is missing\nmissing volumes: shop_data/)
       assert.deepEqual(posts, [])
     }
   })

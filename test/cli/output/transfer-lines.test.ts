@@ -5,6 +5,7 @@ import { createTransferLineFilter } from '../../../src/cli/output/transfer-lines
 test('a transfer of five minutes prints six lines, and the next step is printed at once', () => {
   for (const format of [
     'h2 is fetching image web (N of 325 MB from h1)',
+    'h2 is fetching image web (N of at most 325 MB from h1)',
     'sending: N MB of about 325 MB',
   ]) {
     let second = 0

@@ -26,10 +26,15 @@ export const volumeForget = defineCommand<{ name: string; yes?: boolean }>({
     const placement = await awaitCluster(host)
     const isSelected = (volume: VolumeView): boolean =>
       volume.state === 'lost' && hasName(volume, name)
-    const lost = (placement.volumes ?? []).filter(isSelected)
+    const { volumes = [] } = placement
+    const lost = volumes.filter(isSelected)
     if (lost.length === 0) {
-      throw new CliError('conflict', `no volume ${name} is missing`, {
-        hint: 'see what the replicas wait for with: serfnode ps',
+      const names = volumes.flatMap((volume) => (volume.state === 'lost' ? volume.name : []))
+      throw new CliError('conflict', `no volume called ${name} is missing`, {
+        hint:
+          names.length > 0
+            ? `missing volumes: ${[...new Set(names)].join(', ')}`
+            : 'see what the replicas wait for with: serfnode ps',
       })
     }
     const consequence = describeConsequence(name, lost, placement)

@@ -2,7 +2,7 @@ import { deadlineSignal } from '../../../lib/time.ts'
 import type { PlacementView, ReplicaView } from '../../../scheduler/placement-view.ts'
 import { describeUnreachable, isHostReachable } from '../../hosts/engines.ts'
 import type { ReplicaControl } from './replica-control.ts'
-import { findView, type ReplicaProblem, type ReplicaTarget } from './replica-target.ts'
+import { findView, type ReplicaProblem, type ReplicaTarget, targetName } from './replica-target.ts'
 
 /** True: the replica has arrived. False: not yet. A text says why it never will. */
 export type Verdict = boolean | string
@@ -25,8 +25,8 @@ export const awaitReplicas = async (
 ): Promise<ReplicaProblem[]> => {
   const pending = new Set(targets.filter(({ view }) => view))
   const problems: ReplicaProblem[] = []
-  const fail = (target: ReplicaTarget, text: string): void => {
-    const hint = `see why with: serfnode logs ${target.container}`
+  const fail = (target: ReplicaTarget, text: string, view = target.view): void => {
+    const hint = `see why with: serfnode ${view?.stuck ? 'explain' : 'logs'} ${targetName(target)}`
     problems.push({ target, message: `${target.container} ${text}`, hint, isInStatus: true })
   }
   if (pending.size === 0) return []
@@ -38,7 +38,7 @@ export const awaitReplicas = async (
         ? (await judge(view, target)) || (findHostProblem(view, placement) ?? false)
         : 'is no longer part of its project'
       if (verdict !== false) pending.delete(target)
-      if (typeof verdict === 'string') fail(target, verdict)
+      if (typeof verdict === 'string') fail(target, verdict, view)
     }
     if (pending.size === 0) break
   }
