@@ -81,6 +81,8 @@ describe('a command with --node', () => {
     await eventually(() => assert.match(output, /second/))
     remote.addEvent({ name: 'third' })
     await eventually(() => assert.match(output, /third/))
+    // Otherwise its next watch may arrive during the following test.
+    await eventually(() => assert.match(`${requests.at(-1)}`, /watch=\w+\.e3&/))
     stop.abort()
     assert.equal((await running).code, 130)
   })
