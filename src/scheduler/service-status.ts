@@ -23,7 +23,7 @@ import type { ClusterView } from './view.ts'
 
 export type ServiceState = 'ready' | 'starting' | 'updating' | 'stopping' | 'stopped' | 'failed'
 
-type ServiceStatus = { state: ServiceState; trouble?: ReplicaFailure }
+type ServiceStatus = { state: ServiceState; trouble?: ReplicaFailure; is_blocked?: boolean }
 
 export type StatusContext = {
   view: ClusterView
@@ -72,6 +72,11 @@ export const failed = ({ version }: { version: string }, reason: string): Servic
   trouble: { version, reason, lines: [] },
 })
 
+const blocked = (spec: { version: string }, reason: string): ServiceStatus => ({
+  ...failed(spec, reason),
+  is_blocked: true,
+})
+
 const beingDeleted: StatusRule = ({ service }) =>
   service.deleting ? { state: 'stopping' } : undefined
 
@@ -80,15 +85,15 @@ const globalWithoutHost: StatusRule = ({ service, slots }, { view, liveHosts }) 
   const rejections = liveHosts.map(
     ([id, { name }]) => `${name} ${checkConstraints(service, id, view.state)}`,
   )
-  return failed(service.spec, `no host fits: ${rejections.join(', ')}`)
+  return blocked(service.spec, `no host fits: ${rejections.join(', ')}`)
 }
 
 /** A replica that cannot leave a drained host keeps running there, which is no failure. */
 const blockedReplica: StatusRule = ({ service, slots }) => {
-  const slot = slots.find(
-    ({ blocked, owner }) => blocked !== undefined && owner?.evictionReason !== DRAINED,
-  )
-  return slot?.blocked ? failed(service.spec, slot.blocked) : undefined
+  const slot = slots.find((each) => each.blocked && each.owner?.evictionReason !== DRAINED)
+  if (!slot?.blocked) return undefined
+  // Only another `up` gives such a run a host.
+  return (slot.run?.state === 'unplaced' ? failed : blocked)(service.spec, slot.blocked)
 }
 
 /** The hosts clear `no_start` when every replica has its container. */
@@ -111,13 +116,13 @@ const failedDependency: StatusRule = ({ service, unfinished }, { dependencies })
     .find(({ obstacle }) => obstacle)
   if (!blocker?.obstacle) return undefined
   const cause = describeObstacle(blocker.service, blocker.obstacle)
-  return failed(service.spec, `cannot start: dependency ${cause}`)
+  return blocked(service.spec, `cannot start: dependency ${cause}`)
 }
 
 const missingNamespaceOwner: StatusRule = ({ serviceKey, service, unfinished }, context) => {
   if (unfinished.every(isStopped)) return undefined
   const cause = explainMissingOwner(serviceKey, service, context.view.state, context.slotsByService)
-  return cause ? failed(service.spec, `cannot start: dependency ${cause}`) : undefined
+  return cause ? blocked(service.spec, `cannot start: dependency ${cause}`) : undefined
 }
 
 const pausedReplica: StatusRule = ({ service, unfinished }) => {

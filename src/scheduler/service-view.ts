@@ -33,6 +33,8 @@ export type ServiceView = {
   ready: number
   /** Why the service failed, or why its last update was rolled back. */
   trouble?: ReplicaFailure
+  /** It has failed only for lack of a host, a volume or a dependency, and goes on once that is there. */
+  is_blocked?: boolean
   /** The ports that this host publishes, each with its address here: `8080`, `127.0.0.1:8080`. */
   open_at: readonly OpenPort[]
   /** The names of its Compose networks. Absent on the legacy network. */

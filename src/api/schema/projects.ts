@@ -27,6 +27,12 @@ export const ProjectServiceSchema = v.strictObject({
       'Why the service failed, or why its last update was rolled back.',
     ),
   ),
+  is_blocked: v.optional(
+    described(
+      v.boolean(),
+      'It has failed only for lack of a host, a volume or a dependency, and goes on once that is there.',
+    ),
+  ),
   open_at: v.array(
     v.strictObject({
       port: CountSchema,

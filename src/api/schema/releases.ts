@@ -25,6 +25,7 @@ export const ReleaseSchema = v.strictObject({
   rollback_to: v.optional(described(CountSchema, 'For a rollback: the release it returned to.')),
   outcome: v.picklist([
     'in-progress',
+    'waiting',
     'deployed',
     'failed',
     'rolled-back',
@@ -64,6 +65,9 @@ export const UpPreviewSchema = v.strictObject({
       replicas: v.strictObject({ from: CountSchema, to: CountSchema }),
       runs: v.optional(described(v.boolean(), 'For a job: whether it would get a new run.')),
       problem: v.optional(describedString('Why a replica would get no host.')),
+      misplaced: v.optional(
+        v.array(describedString('Why replicas would stay on a host that the file rules out.')),
+      ),
     }),
   ),
   volumes: v.array(describedString('A named volume that no host has yet.')),

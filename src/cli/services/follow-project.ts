@@ -1,4 +1,4 @@
-import { taskState } from '../../diagnosis/task-state.ts'
+import { CRASH_LOOP, taskState } from '../../diagnosis/task-state.ts'
 import { THE_ROUTER } from '../../runtime/networks/start-gate.ts'
 import type { ServiceView } from '../../scheduler/service-view.ts'
 import type { CommandContext } from '../command.ts'
@@ -28,6 +28,7 @@ const describeRun = ({ replicas }: ServiceView): string => {
 export const describeServiceState = (service: ServiceView): string => {
   const { state, wanted, replicas, trouble } = service
   if (state === 'ready') {
+    if (replicas.some(({ crash_loop }) => crash_loop)) return CRASH_LOOP
     const done = replicas.length > 0 && replicas.every((replica) => replica.state === 'done')
     return done ? 'done' : wanted === 1 ? 'ready' : `ready (${wanted})`
   }

@@ -1,6 +1,7 @@
 import { joinHostPort } from '../../lib/net.ts'
 import type { ServiceView } from '../../scheduler/service-view.ts'
 import { CliError } from '../cli-error.ts'
+import { formatChildReason } from '../output/node-table.ts'
 import { printable } from '../output/printable.ts'
 import { type Screen, warn } from '../output/screen.ts'
 
@@ -33,14 +34,22 @@ export const findServiceFailure = (
     const logTail = (trouble?.lines ?? []).map((line) => `\n  ${line}`).join('')
     return `${name} ${describeFailure(service)}: ${trouble?.reason ?? 'reason unknown'}${logTail}`
   })
-  const hint = `to see more: serfnode ${rootCause.replicas.length > 0 ? 'logs' : 'explain'} ${rootCause.name}`
+  const hasLog = rootCause.replicas.length > 0 && !rootCause.is_blocked
+  const hint = `to see more: serfnode ${hasLog ? 'logs' : 'explain'} ${rootCause.name}`
   return new CliError('failed', lines.join('\n'), { hint: [hint, ...advice].join('\n') })
 }
 
-const describeFailure = ({ state, run, replicas }: ServiceView): string => {
+const describeFailure = (service: ServiceView): string => {
+  const { state, run, replicas, ready, wanted, version, is_blocked } = service
   if (state !== 'failed') return 'was not updated and runs as before'
-  if (run === undefined) return 'does not run'
-  return replicas.some(({ state }) => state === 'failed') ? 'failed' : 'has not completed'
+  if (run !== undefined)
+    return replicas.some(({ state }) => state === 'failed') ? 'failed' : 'has not completed'
+  // It may well run on a host that does not report.
+  if (is_blocked && replicas.length === 0) return 'is not ready'
+  if (!is_blocked || ready === 0) return 'does not run'
+  return replicas.some((replica) => replica.version === version)
+    ? `has ${ready} of ${wanted} replicas ready`
+    : 'is not updated yet and runs as before'
 }
 
 /** Every service that depends on it starts without it. */
@@ -67,10 +76,23 @@ export const warnOfDependencies = (services: readonly ServiceView[], err: Screen
   }
 }
 
-export const warnOfMisplacement = (services: readonly ServiceView[], err: Screen): void => {
+export const warnOfMisplacement = (
+  services: readonly Pick<ServiceView, 'name' | 'misplaced'>[],
+  err: Screen,
+): void => {
   const hint = 'see "Moving a service with its data" in docs/guides/data.md'
   for (const { name, misplaced = [] } of services) {
     for (const reason of misplaced) warn(err, printable(`${name} ${reason}; ${hint}`))
+  }
+}
+
+/** Such a service is ready between its crashes, which is enough for `up`, as it is for Compose. */
+export const warnOfCrashLoops = (services: readonly ServiceView[], err: Screen): void => {
+  for (const { name, state, replicas } of services) {
+    const looping = state === 'ready' && replicas.find(({ crash_loop }) => crash_loop)
+    if (!looping) continue
+    const reason = formatChildReason(looping, Date.now())
+    warn(err, printable(`${name} is in a crash loop: ${reason}; see: serfnode logs ${name}`))
   }
 }
 

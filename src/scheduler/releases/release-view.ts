@@ -6,7 +6,7 @@ import { type ClusterState, type ServiceRecord, splitServiceKey } from '../state
 import { findCurrent, findLineage, findSpec } from './lineage.ts'
 import { hasOutcome, type Release, type ServiceHistory, type StoredOutcome } from './release.ts'
 
-export type ReleaseOutcome = StoredOutcome | 'in-progress' | 'superseded' | 'removed'
+export type ReleaseOutcome = StoredOutcome | 'in-progress' | 'waiting' | 'superseded' | 'removed'
 
 export type ReleaseView = {
   project: string
@@ -48,13 +48,20 @@ export const toReleaseViews = (
       if (project !== (filter.project ?? project) || name !== (filter.service ?? name)) return []
       const record = state.services.get(serviceKey)
       const service = record?.deleting ? undefined : record
-      const current = service && findCurrent(findLineage(history.releases, service), service)
+      const lineage = service ? findLineage(history.releases, service) : []
+      const current = service && findCurrent(lineage, service)
+      // Its replicas run until the update is complete.
+      const stable = lineage.findLast(({ version }) => version === service?.rollbackTarget?.version)
       const view = services.find((each) => each.project === project && each.name === name)
+      const judge = (release: Release): Verdict => {
+        if (release === current) return judgeCurrent(release, view)
+        return release === stable ? { outcome: 'deployed' } : judgePast(release, history)
+      }
       return history.releases.toReversed().map((release) => ({
         project,
         service: name,
         ...describeRelease(release),
-        ...(release === current ? judgeCurrent(release, view) : judgePast(release, history)),
+        ...judge(release),
         is_current: release === current,
         ...describeRestore(release, service, history),
       }))
@@ -85,7 +92,7 @@ const findFinalVerdict = (release: Release): Verdict | undefined => {
 const judgeCurrent = (release: Release, view: ServiceView | undefined): Verdict => {
   if (hasOutcome(release, 'deployed') || view?.state === 'ready') return { outcome: 'deployed' }
   if (view?.state === 'failed' && view.trouble)
-    return { outcome: 'failed', reason: view.trouble.reason }
+    return { outcome: view.is_blocked ? 'waiting' : 'failed', reason: view.trouble.reason }
   return findFinalVerdict(release) ?? { outcome: 'in-progress' }
 }
 

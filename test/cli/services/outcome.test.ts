@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { findServiceFailure } from '../../../src/cli/services/outcome.ts'
+import type { Screen } from '../../../src/cli/output/screen.ts'
+import { describeServiceState } from '../../../src/cli/services/follow-project.ts'
+import { findServiceFailure, warnOfCrashLoops } from '../../../src/cli/services/outcome.ts'
 import { guardRuns } from '../../../src/cli/services/up/guard-runs.ts'
 import { findStaleDependents } from '../../../src/cli/services/up/restart-dependents.ts'
 import type { ServiceView } from '../../../src/scheduler/service-view.ts'
@@ -40,6 +42,31 @@ describe('a service that has failed', () => {
     const services = [cache, tolerant, view('api', { needs: ['cache'] })]
     assert.equal(failure(services, 'cache', 'web', 'api'), 'cache does not run: oops')
   })
+
+  test('is not said to be down if it is only blocked, and its log is no help then', () => {
+    const blocked = { ...cache, is_blocked: true, wanted: 3 }
+    const replicas = cache.replicas.map((replica) => ({ ...replica, version: 'a' }))
+    assert.equal(failure([{ ...blocked, replicas: [] }], 'cache'), 'cache is not ready: oops')
+    const error = findServiceFailure([{ ...blocked, replicas }], new Map([['cache', 'a']]))
+    assert.deepEqual(
+      [error?.message, error?.facts['hint']],
+      ['cache has 1 of 3 replicas ready: oops', 'to see more: serfnode explain cache'],
+    )
+  })
+})
+
+test('a service that is ready between its crashes is reported as in a crash loop', () => {
+  const crash_loop = { crashes: 3, last_exit_at: new Date().toISOString() }
+  const web = view('web')
+  const worker = view('worker', { replicas: web.replicas.map((each) => ({ ...each, crash_loop })) })
+  const lines: string[] = []
+  const err = {
+    line: (text: string) => lines.push(text),
+    paint: (_: unknown, text: string) => text,
+  }
+  warnOfCrashLoops([web, worker], err as unknown as Screen)
+  assert.match(`${lines}`, /^warning: worker is in a crash loop: crashed 3 times.* logs worker$/)
+  assert.deepEqual([web, worker].map(describeServiceState), ['ready', 'crash-loop'])
 })
 
 describe('an up that waits for a job', () => {

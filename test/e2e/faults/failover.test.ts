@@ -74,6 +74,18 @@ describe('three hosts with a singleton, a migration and volumes', { skip: noLab(
     assert.match(table, /shop\/cron\.1 .*goes on unsupervised on h3/s)
   })
 
+  test('reach its database from replicas whose addresses it has never heard of', async () => {
+    await run(first, 'scale', 'web=6')
+    const ask = `fetch('http://db').then((r) => r.text()).then(console.log)`
+    const answers = [1, 2, 3, 4, 5, 6].map(async (number) => {
+      const name = `shop-web-${number}`
+      const host = (await first.docker('ps', '-q', '--filter', `name=^/${name}`)) ? first : second
+      return (await host.docker('exec', name, 'node', '-e', ask)).slice(0, 2)
+    })
+    assert.deepEqual(await Promise.all(answers), Array(6).fill('db'))
+    await run(first, 'scale', 'web=1')
+  })
+
   test('hold a replica back whose volume was removed, until it is restored and up is run', async () => {
     await first.write(VAULT_FILE, JSON.stringify(VAULT))
     await vault('up', '-d')
@@ -110,6 +122,10 @@ describe('three hosts with a singleton, a migration and volumes', { skip: noLab(
     await second.write(SHOP_FILE, JSON.stringify(shop('two')))
     const { code, stderr } = await commandOn(second, ['up', '-f', SHOP_FILE])
     assert.match(stderr, /migrate has not completed: cannot start: dependency db/)
+    assert.match(
+      stderr,
+      /release \d+ of web is waiting\n.*web is not updated yet and runs as before/s,
+    )
     assert.equal(code, 1)
     await untilOnOne('shop-cron', [first, second])
   })

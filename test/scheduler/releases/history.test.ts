@@ -32,7 +32,7 @@ describe('the history of a service', () => {
     deploy(sim, 'h1', version('a'))
     const services = { web: version('b', { image_mark: 'new' }) }
     sim.on('h2', (table, view) => applyProject(table, view, 'shop', { services }, { user: 'ann' }))
-    assert.deepEqual(summarize(sim, 'h2'), ['1 a superseded', '2 b in-progress*'])
+    assert.deepEqual(summarize(sim, 'h2'), ['1 a deployed', '2 b in-progress*'])
     sim.run(4_000)
     const [latest, first] = releasesOn(sim, 'h1')
     assert.deepEqual(
@@ -85,7 +85,19 @@ describe('the history of a service', () => {
   test('says that no host fits a release', () => {
     const sim = createSimulation(1)
     deploy(sim, 'h1', placed({ memory: 1e12 }))
-    assert.deepEqual(summarize(sim), ['1 a failed*'])
+    assert.deepEqual(summarize(sim), ['1 a waiting*'])
+  })
+
+  test('has the stable release as deployed for as long as the next one waits', () => {
+    const sim = createSimulation(1)
+    const needs = [{ service: 'db', condition: 'service_healthy' } as const]
+    deploy(sim, 'h1', version('a'))
+    sim.up('h1', { db: broken('c'), web: version('b', { needs }) })
+    sim.run(8_000)
+    assert.deepEqual(summarize(sim).slice(0, 2), ['1 a deployed', '2 b waiting*'])
+    sim.up('h1', { db: version('d') })
+    sim.run(8_000)
+    assert.deepEqual(summarize(sim).slice(0, 2), ['1 a superseded', '2 b deployed*'])
   })
 
   test("has a release for each version of a job, with its last run's outcome", () => {

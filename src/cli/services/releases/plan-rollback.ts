@@ -43,7 +43,9 @@ export const planRollback = (
   if (!previous) return { service }
   const { version, image, differs } = previous
   const ofVersion = releases.filter((each) => each.version === version)
-  const release = ofVersion.find(({ outcome }) => outcome === 'superseded') ?? ofVersion[0]
+  const release =
+    ofVersion.find(({ outcome }) => outcome === 'superseded' || outcome === 'deployed') ??
+    ofVersion[0]
   const oldSecrets =
     release?.restore?.old_secrets ?? differs.filter((setting) => SECRET_SETTING.test(setting))
   return {

@@ -8,6 +8,7 @@ const MAX_CHANGES_SHOWN = 6
 
 const OUTCOMES: Readonly<Record<ReleaseOutcome, { text: string; style?: Style }>> = {
   'in-progress': { text: 'in progress', style: 'yellow' },
+  waiting: { text: 'waiting', style: 'yellow' },
   deployed: { text: 'deployed', style: 'green' },
   failed: { text: 'failed', style: 'red' },
   'rolled-back': { text: 'rolled back', style: 'red' },

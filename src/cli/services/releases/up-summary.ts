@@ -11,7 +11,12 @@ type FinishedUp = {
   specs: Specs
 }
 
-type Ending = 'stands' | 'was rolled back' | 'has failed' | 'was replaced by another command'
+type Ending =
+  | 'stands'
+  | 'is waiting'
+  | 'was rolled back'
+  | 'has failed'
+  | 'was replaced by another command'
 
 /** One line for each release. */
 export const summarizeUp = ({ released, services, specs }: FinishedUp): string[] => {
@@ -45,8 +50,23 @@ export const adviseAfterRollback = ({ released, services }: FinishedUp): string[
   ]
 }
 
+/** A release that waits is still deployed later, which an error alone would not suggest. */
+export const adviseOfWaiting = ({ released, services }: FinishedUp): string[] => {
+  const names = released
+    .filter((release) => findEnding(release, services) === 'is waiting')
+    .map(({ service }) => service)
+  return names.length === 0
+    ? []
+    : [
+        `deployed later, without another up, once the cause is gone: ${names.join(', ')}; to cancel that, run up with the previous file`,
+      ]
+}
+
 const findEnding = ({ service, version }: NewRelease, services: readonly ServiceView[]): Ending => {
   const view = services.find(({ name }) => name === service)
-  if (view?.version === version) return view.state === 'failed' ? 'has failed' : 'stands'
+  if (view?.version === version) {
+    if (view.state !== 'failed') return 'stands'
+    return view.is_blocked ? 'is waiting' : 'has failed'
+  }
   return view?.trouble?.version === version ? 'was rolled back' : 'was replaced by another command'
 }

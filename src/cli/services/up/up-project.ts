@@ -15,9 +15,14 @@ import { createProgress, type Progress } from '../../output/progress.ts'
 import type { ClusterConnection } from '../images/cluster-images.ts'
 import { lendLogins } from '../images/lend-logins.ts'
 import { createOrphanRemover } from '../orphans.ts'
-import { findServiceFailure, warnOfDependencies, warnOfMisplacement } from '../outcome.ts'
+import {
+  findServiceFailure,
+  warnOfCrashLoops,
+  warnOfDependencies,
+  warnOfMisplacement,
+} from '../outcome.ts'
 import { describeCaller, keepsReleases } from '../releases/read-releases.ts'
-import { adviseAfterRollback, summarizeUp } from '../releases/up-summary.ts'
+import { adviseAfterRollback, adviseOfWaiting, summarizeUp } from '../releases/up-summary.ts'
 import { selectServices } from '../select-services.ts'
 import type { Specs } from './adjust-specs.ts'
 import { type ApplyOptions, applySpecs } from './apply-specs.ts'
@@ -127,12 +132,13 @@ export const applyUp = async (
   const requested = services.filter(({ name }) => requestedVersions.has(name))
   warnOfDependencies(requested, context.err)
   warnOfMisplacement(requested, context.err)
+  warnOfCrashLoops(requested, context.err)
   return {
     services: requested,
     failure: findServiceFailure(
       services,
       requestedVersions,
-      finished && adviseAfterRollback(finished),
+      finished && [...adviseAfterRollback(finished), ...adviseOfWaiting(finished)],
     ),
     summary: finished ? summarizeUp(finished) : [],
   }

@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
+import { findServiceFailure } from '../../../../src/cli/services/outcome.ts'
 import { planRollback } from '../../../../src/cli/services/releases/plan-rollback.ts'
 import { renderReleases } from '../../../../src/cli/services/releases/release-table.ts'
 import {
   adviseAfterRollback,
+  adviseOfWaiting,
   summarizeUp,
 } from '../../../../src/cli/services/releases/up-summary.ts'
 import { applyProject } from '../../../../src/scheduler/desired-state.ts'
@@ -44,6 +46,20 @@ describe('a finished up', () => {
     assert.deepEqual(summarizeUp(finished), ['deployed web: release 2, image app (1)'])
     assert.deepEqual(adviseAfterRollback(finished), [])
     assert.deepEqual(summarizeUp(finishUp(sim, specs)), ['no new release'])
+  })
+
+  test('says that a release which waits leaves the old one running, and goes on later', () => {
+    const sim = createSimulation(1)
+    const needs = [{ service: 'db', condition: 'service_healthy' } as const]
+    finishUp(sim, { web: version('a') })
+    const finished = finishUp(sim, { db: broken('c'), web: version('b', { needs }) })
+    assert.deepEqual(summarizeUp(finished), [
+      'release 1 of db has failed',
+      'release 2 of web is waiting',
+    ])
+    assert.match(`${adviseOfWaiting(finished)}`, /^deployed later, .*: web; to cancel/)
+    const failure = findServiceFailure(finished.services, new Map([['web', 'bbbbbbbb']]))
+    assert.match(`${failure?.message}`, /^web is not updated yet and runs as before: cannot start/)
   })
 
   test('says which services were not rolled back with another, and how to do that', () => {
