@@ -35,16 +35,25 @@ const ROUTER_TIMEOUT_MS = 60_000
 export const createStartGate = (router: RouterReadiness) => {
   /** By replica id. */
   let unroutedSince = new Map<string, number>()
+  let problemSince: number | undefined
 
   return (replicas: readonly NetworkedReplica[], input: GateInput) => {
     const { now } = input
     const waits = new Map<string, number>()
+    const problem = router.problem()
+    problemSince = problem === undefined ? undefined : (problemSince ?? now)
+
+    /** A slow router is no failure yet, so the time before its problem does not count as grace. */
+    const deadlineOf = (since: number): number =>
+      Math.min(
+        since + ROUTER_TIMEOUT_MS,
+        Math.max(since, problemSince ?? Number.POSITIVE_INFINITY) + ROUTER_PROBLEM_GRACE_MS,
+      )
 
     const waitForRouter = ({ id }: NetworkedReplica, blocks: TaskDependency['blocks']) => {
       const since = unroutedSince.get(id) ?? now
       waits.set(id, since)
-      const problem = router.problem()
-      const isOverdue = now - since >= (problem ? ROUTER_PROBLEM_GRACE_MS : ROUTER_TIMEOUT_MS)
+      const isOverdue = now >= deadlineOf(since)
       const failure = `the router of its host is not ready: ${problem ?? 'see serfnode status'}`
       return waitFor(THE_ROUTER, blocks, isOverdue ? failure : undefined)
     }
@@ -67,9 +76,7 @@ export const createStartGate = (router: RouterReadiness) => {
       }),
     )
     unroutedSince = waits
-    const deadlines = [...waits.values()]
-      .flatMap((since) => [since + ROUTER_PROBLEM_GRACE_MS, since + ROUTER_TIMEOUT_MS])
-      .filter((at) => at > now)
+    const deadlines = [...waits.values()].map(deadlineOf).filter((at) => at > now)
     return { dependencies, wakeAt: Math.min(...deadlines) }
   }
 }

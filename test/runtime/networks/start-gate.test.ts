@@ -29,11 +29,11 @@ const replica = (
   ...changes,
 })
 
-const openGate = (isRouted: boolean, problem?: string) => {
+const openGate = (isRouted: boolean, problem = (): string | undefined => undefined) => {
   const gate = createStartGate({
     isRouted: () => isRouted,
     isConfigured: () => true,
-    problem: () => problem,
+    problem,
   })
   const idle = {
     pending: new Map(),
@@ -83,9 +83,18 @@ describe('the start gate', () => {
   })
 
   test('fails with the problem of the router, unless that passes', () => {
-    const gate = openGate(false, 'nft is missing')
+    const gate = openGate(false, () => 'nft is missing')
     assert.equal(gate(unstarted, { now: 1_000 })?.[2], undefined)
     assert.match(gate(unstarted, { now: 11_000 })?.[2] ?? '', /router .* nft is missing/)
+  })
+
+  test('gives a problem time to pass, also after a long wait for a slow router', () => {
+    let problem: string | undefined
+    const gate = openGate(false, () => problem)
+    gate(unstarted, { now: 0 })
+    problem = 'it did not finish'
+    assert.equal(gate(unstarted, { now: 30_000 })?.[2], undefined)
+    assert.match(gate(unstarted, { now: 40_000 })?.[2] ?? '', /it did not finish/)
   })
 
   test('fails with the reason why a network or an address is missing', () => {
