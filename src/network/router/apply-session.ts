@@ -35,12 +35,14 @@ export const createApplySession = (
   }
 
   const apply = async (input: string): Promise<string> => {
+    const startedAt = performance.now()
     closeAfter(TIMEOUT_MS)
     exec ??= startExec(docker, name, signal)
     try {
       const response = await exec.request(input)
       const output = response.replace(EXIT_LINE, '')
-      if (EXIT_LINE.exec(response)?.[1] !== '0') throw toError(name, output)
+      const code = EXIT_LINE.exec(response)?.[1]
+      if (code !== '0') throw toError(name, output, describeEnd(code, startedAt))
       closeAfter(IDLE_MS)
       return output
     } catch (error) {
@@ -79,9 +81,15 @@ const startExec = (docker: Pick<Docker, 'execStream'>, name: string, signal: Abo
   return { request, end: (): void => ended.abort() }
 }
 
-const toError = (name: string, output: string): NetworkError => {
+const describeEnd = (code: string | undefined, startedAt: number): string =>
+  code === undefined
+    ? `it did not finish, after ${Math.round((performance.now() - startedAt) / 1000)} s`
+    : `exit code ${code}`
+
+/** `end` is the reason if the script has printed none. */
+const toError = (name: string, output: string, end: string): NetworkError => {
   const lines = output.split('\n').filter((line) => line && !/^(key|tunnel-problem) /.test(line))
-  const [reason = 'it did not finish'] = lines
+  const [reason = end] = lines
   return new NetworkError('router', `apply the configuration in ${name}: ${reason}`, {
     retryable: true,
   })

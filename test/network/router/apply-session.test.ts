@@ -52,6 +52,10 @@ test("a failure has the script's reason, and the next change gets a new exec", a
   assert.equal(execs.length, 2)
 })
 
+test('a failure without a reason has its exit code', async () => {
+  await assert.rejects(openSession(['\n#exit 141\n']).session.apply('a\n'), /: exit code 141$/)
+})
+
 test('an exec that ends before its answer is a failure', async () => {
   await assert.rejects(openSession().session.apply('a\n'), /it did not finish/)
 })
