@@ -5,7 +5,14 @@ import { isFinalState } from '../spec/task/status.ts'
 import { findObstacle, type Obstacle } from './dependency-obstacles.ts'
 import { isDegraded } from './health/host-health.ts'
 import { isDown, type LivenessMap } from './liveness.ts'
-import { currentReport, groupByService, isUpToDate, type Slot, trustedReport } from './slots.ts'
+import {
+  currentReport,
+  groupByService,
+  isAtRest,
+  isUpToDate,
+  type Slot,
+  trustedReport,
+} from './slots.ts'
 import { type Claim, type ServiceRecord, serviceRevision, siblingServiceKey } from './state.ts'
 import { type ClusterView, isWorking } from './view.ts'
 
@@ -108,16 +115,16 @@ export const createDependencyChecker = (view: ClusterView): DependencyChecker =>
   }
 }
 
-/** A job gets one attempt, so it does not rely on the last report of an unreachable host. */
+/** The last report of an unreachable host does not count. A job's run log needs no host. */
 const isMetFor = (
   { spec }: ServiceRecord,
   slot: Slot,
   { condition }: ServiceDependency,
   liveness: LivenessMap,
-): boolean =>
-  !slot.lacksVolume &&
-  meetsCondition(slot, condition) &&
-  (!isJob(spec) || trustedReport(slot, liveness) !== undefined)
+): boolean => {
+  if (slot.lacksVolume || !meetsCondition(slot, condition)) return false
+  return (slot.run !== undefined && !isJob(spec)) || trustedReport(slot, liveness) !== undefined
+}
 
 /** A version need not have converged: some of its replicas may have no host. */
 const hasRunBefore = (service: ServiceRecord, slots: readonly Slot[]): boolean => {
@@ -142,17 +149,19 @@ const isFailingOver = ({ claimants, service, run }: Slot, view: ClusterView): bo
       : isDown(view.liveness.get(host)) && hasServed(claim, service),
   )
 
-/** A version that has run before fails over without a later run of its job, and without lost hosts. */
+/**
+ * A version that has run before fails over without a later run of its job, and without lost hosts.
+ * A replica that a user starts again waits for both.
+ */
 const findBlockedReplicas = (
   { condition }: ServiceDependency,
   slots: readonly Slot[],
   view: ClusterView,
 ): DependencyCheck['blocks'] => {
   if (slots.some(({ run }) => run)) return 'resumed'
-  const canDoWithout =
-    slots.some((slot) => meetsCondition(slot, condition)) ||
-    slots.every((slot) => isLost(slot, view))
-  return canDoWithout ? undefined : 'all'
+  const meeting = slots.filter((slot) => meetsCondition(slot, condition))
+  if (meeting.some((slot) => !isLost(slot, view))) return undefined
+  return meeting.length > 0 || slots.every((slot) => isLost(slot, view)) ? 'resumed' : 'all'
 }
 
 const meetsCondition = (slot: Slot, condition: ServiceDependency['condition']): boolean => {
@@ -175,7 +184,9 @@ const isReadyUnchecked = (slot: Slot): boolean => {
 /** The reconciler acts on a user's request before it reports it, so a replica at rest counts too. */
 const mayBeResumed = (slot: Slot): boolean => {
   const report = currentReport(slot)
-  return report?.awaitsDependencies === true || isFinalState(report?.status.state)
+  if (report?.awaitsDependencies || isFinalState(report?.status.state)) return true
+  // Only a user starts a replica elsewhere that had come to rest on a host that is now down.
+  return !report?.hasRun && slot.claimants.some(({ claim }) => isAtRest(claim, slot.service))
 }
 
 const hasStarted = (slot: Slot): boolean => meetsCondition(slot, 'service_started')

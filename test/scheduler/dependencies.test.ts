@@ -2,7 +2,8 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import type { ServiceDependency, ServiceSpec } from '../../src/spec/service/service-spec.ts'
 import { placed, spec } from '../runtime/replicas/fixtures.ts'
-import { deployed, job, needing, serviceOn } from './job-fixtures.ts'
+import { deployed, job, needing, serviceOn, startsOf } from './job-fixtures.ts'
+import { createSimulation } from './simulation.ts'
 
 type Case = [ServiceDependency['condition'], Record<string, ServiceSpec>, cause: string]
 
@@ -78,4 +79,45 @@ test('an optional dependency is awaited while it may still succeed', () => {
   ]
   const sim = deployed({ migrate: job('slow'), web: spec({ needs }) }, 1)
   assert.deepEqual([sim.where('web'), serviceOn(sim, 'h1', 'web').state], [[], 'starting'])
+})
+
+describe('depends_on while the host of the dependency is away', () => {
+  const db = placed({ has_data: true, volumes: ['data'] })
+  /** All of it has run on h1, which is then off. */
+  const withoutDatabase = (services: Record<string, ServiceSpec>) => {
+    const sim = createSimulation(2)
+    sim.host('h2').kill()
+    sim.run(30_000)
+    sim.up('h1', { db, ...services })
+    sim.run(8_000)
+    sim.host('h2').boot()
+    sim.run(8_000)
+    sim.host('h1').kill()
+    sim.run(20_000)
+    return sim
+  }
+
+  test('holds a service that has finished, and that up starts again', () => {
+    const seed = needing('db', 'service_healthy', { image: 'job', restart: { policy: 'no' } })
+    const sim = withoutDatabase({ seed })
+    sim.up('h2', { db, seed })
+    sim.run(10_000)
+    assert.deepEqual(startsOf(sim, 'seed'), ['h1'])
+    assert.match(`${serviceOn(sim, 'h2', 'seed').trouble?.reason}`, /dependency db has no host/)
+    sim.host('h1').boot()
+    sim.run(10_000)
+    assert.deepEqual(startsOf(sim, 'seed'), ['h1', 'h2'])
+  })
+
+  test('holds a new version, while the one that has run fails over', () => {
+    const web = needing('db', 'service_healthy')
+    const sim = withoutDatabase({ web })
+    const running = () => serviceOn(sim, 'h2', 'web').replicas.map(({ version }) => version)
+    sim.up('h2', { db, web: { ...web, version: 'bbbbbbbb' } })
+    sim.run(10_000)
+    assert.deepEqual([sim.where('web'), running()], [['h2'], [web.version]])
+    sim.host('h1').boot()
+    sim.run(10_000)
+    assert.deepEqual(running(), ['bbbbbbbb'])
+  })
 })
