@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
+import { ROUTER_NAME, ROUTER_SCRIPTS } from '../../../src/network/router/router-container.ts'
 import { eventually, untilEqual, untilMatch } from '../../support/eventually.ts'
 import { commandOn } from '../../support/lab/command.ts'
 import type { LabHost } from '../../support/lab/host.ts'
@@ -14,6 +15,8 @@ const shop = (release: string) => ({
   services: {
     db: { ...serving('db'), volumes: ['data:/data'] },
     migrate: { ...serving(''), entrypoint: ['true'], expose: [], depends_on: ['db'] },
+    // Nothing waits for it, so it is no job.
+    seed: { ...serving(''), entrypoint: ['true'], expose: [], restart: 'no', depends_on: ['db'] },
     web: {
       ...serving(release),
       depends_on: { migrate: { condition: 'service_completed_successfully' } },
@@ -61,6 +64,11 @@ describe('three hosts with a singleton, a migration and volumes', { skip: noLab(
     h3 = lab.host('h3')
     await up(h3, shop('one'))
     await joinHosts(h3, [lab.host('h1'), lab.host('h2')])
+    // Its router must know the others before its node stops.
+    const format = '{{range .NetworkSettings.Networks}}{{.IPAddress}} {{end}}'
+    const addresses = (await h3.docker('inspect', '-f', format, 'shop-db-1')).trim().split(' ')
+    const ping = ['exec', ROUTER_NAME, `${ROUTER_SCRIPTS}/ping`, ...addresses]
+    for (const name of ['h1', 'h2']) await untilMatch(() => lab.host(name).docker(...ping), /\d/)
   })
   after(() => lab?.close())
 
@@ -122,6 +130,7 @@ describe('three hosts with a singleton, a migration and volumes', { skip: noLab(
     await second.write(SHOP_FILE, JSON.stringify(shop('two')))
     const { code, stderr } = await commandOn(second, ['up', '-f', SHOP_FILE])
     assert.match(stderr, /migrate has not completed: cannot start: dependency db/)
+    assert.match(stderr, /^seed .*: cannot start: dependency db/m)
     assert.match(
       stderr,
       /release \d+ of web is waiting\n.*web is not updated yet and runs as before/s,
