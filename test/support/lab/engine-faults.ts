@@ -68,13 +68,15 @@ ${change}`
 
 /**
  * The engine can create no container: "no space left on device". Only one of its folders is full,
- * since the lab's hosts share this machine's disk. Each removed container makes room for one more.
+ * since the lab's hosts share this machine's disk. Hard links keep a removed container from making room.
  */
 export const fillEngineDisk = async (host: LabHost): Promise<UndoFault> => {
   const fill = `
 mount -t tmpfs -o size=2m tmpfs "$records"
 cp -a /run/records/. "$records"
-cat /dev/zero >"$records/fill" 2>/dev/null || true`
+mkdir "$records/fill"
+for name in $(ls /run/records); do cp -al "$records/$name" "$records/fill"; done
+cat /dev/zero >"$records/fill/zeros" 2>/dev/null || true`
   const restore = `
 umount "$records"
 rm -rf "$records" /run/records/fill
