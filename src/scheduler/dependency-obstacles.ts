@@ -1,9 +1,8 @@
 // Why a dependency will not meet its condition without a user, and what the user can do about it.
 import type { ReplicaReport } from '../runtime/replicas/replica-report.ts'
 import type { ServiceDependency } from '../spec/service/service-spec.ts'
-import { DRAINED } from './filters.ts'
 import type { RunState } from './jobs/run-status.ts'
-import { currentFailure, currentReport, type Slot } from './slots.ts'
+import { currentFailure, currentReport, isWithoutHost, type Slot } from './slots.ts'
 
 /** Each text follows the name of the dependency, which is also the argument. */
 const OBSTACLES = {
@@ -36,10 +35,10 @@ const RUN_OBSTACLES: Partial<Record<RunState, Obstacle>> = {
 
 /** For a replica that does not meet the condition. Undefined if it may still do so. */
 export const findObstacle = (slot: Slot, dependency: ServiceDependency): Obstacle | undefined => {
-  const { run, blocked, owner, service } = slot
+  const { run, service } = slot
   if (slot.lacksVolume) return 'lacks-volume'
   if (run && RUN_OBSTACLES[run.state]) return RUN_OBSTACLES[run.state]
-  if (blocked !== undefined && owner?.evictionReason !== DRAINED) return 'unplaced'
+  if (isWithoutHost(slot)) return 'unplaced'
   // An update that fails is rolled back, and the dependent then waits for the old version.
   if (currentFailure(slot)) return service.rollbackTarget ? undefined : 'failed'
   const report = currentReport(slot)

@@ -66,8 +66,10 @@ const forgetHost = (table: Table, { state }: ClusterView, id: string): void => {
   table.put(hostCodec.key(id), undefined)
 }
 
-/** Throws SchedulerError unless exactly one host matches. */
-/** A machine that has left and joined again is two hosts with one name. `meant` says which it is. */
+/**
+ * A machine that has left and joined again is two hosts with one name, and `meant` says which it is.
+ * Throws SchedulerError unless exactly one host matches.
+ */
 export const resolveHostId = (
   { state, liveness }: ClusterView,
   nameOrId: string,

@@ -3,7 +3,7 @@ import type { ProjectPorts } from '../runtime/replicas/legacy/port-publisher.ts'
 import type { ReplicaFailure } from '../runtime/replicas/replica-report.ts'
 import type { DependencyChecker } from './dependencies.ts'
 import { describeObstacle } from './dependency-obstacles.ts'
-import { checkConstraints, DRAINED } from './filters.ts'
+import { checkConstraints } from './filters.ts'
 import { explainMissingOwner } from './groups/owner-obstacle.ts'
 import { recallReport } from './jobs/run-reports.ts'
 import { hasFailed } from './jobs/run-status.ts'
@@ -15,6 +15,7 @@ import {
   isOwnerUp,
   isStopped,
   isUpToDate,
+  isWithoutHost,
   type Slot,
   type SlotsByService,
 } from './slots.ts'
@@ -88,9 +89,8 @@ const globalWithoutHost: StatusRule = ({ service, slots }, { view, liveHosts }) 
   return blocked(service.spec, `no host fits: ${rejections.join(', ')}`)
 }
 
-/** A replica that cannot leave a drained host keeps running there, which is no failure. */
 const blockedReplica: StatusRule = ({ service, slots }) => {
-  const slot = slots.find((each) => each.blocked && each.owner?.evictionReason !== DRAINED)
+  const slot = slots.find(isWithoutHost)
   if (!slot?.blocked) return undefined
   // Only another `up` gives such a run a host.
   return (slot.run?.state === 'unplaced' ? failed : blocked)(service.spec, slot.blocked)

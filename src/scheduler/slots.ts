@@ -3,6 +3,7 @@ import { isJob } from '../spec/service/service-spec.ts'
 import { isFinalState } from '../spec/task/status.ts'
 import { type Claimant, compareClaimants } from './claim-precedence.ts'
 import { findUnfencedClaimant, toUnsupervised } from './fencing.ts'
+import { DRAINED } from './filters.ts'
 import {
   checkGroupConstraints,
   findGroups,
@@ -265,6 +266,10 @@ export const isUpToDate = (slot: Slot): boolean =>
 
 /** The replica was stopped in the desired version, or was created in it and not started. */
 export const isStopped = (slot: Slot): boolean => currentReport(slot)?.status.state === 'stopped'
+
+/** A replica that cannot leave a drained host keeps running there. */
+export const isWithoutHost = ({ blocked, owner }: Slot): boolean =>
+  blocked !== undefined && owner?.evictionReason !== DRAINED
 
 export const isOwnerUp = ({ owner }: Slot, liveness: LivenessMap): boolean =>
   owner !== undefined && liveness.get(owner.host) === 'up'

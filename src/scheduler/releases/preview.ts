@@ -8,10 +8,9 @@ import { diffSpecs } from '../../spec/service/diff-specs.ts'
 import type { ProjectSpec, ServiceSpec } from '../../spec/service/service-spec.ts'
 import { placeReplicas } from '../choose-host.ts'
 import { planProject } from '../desired-state.ts'
-import { DRAINED } from '../filters.ts'
 import { listUnmetPlacements } from '../held-by-data.ts'
 import type { UpdateOptions } from '../recreate.ts'
-import type { Slot } from '../slots.ts'
+import { isWithoutHost } from '../slots.ts'
 import { type ServiceEdit, splitServiceKey, volumeKey } from '../state.ts'
 import type { ClusterView } from '../view.ts'
 import { isLost } from '../volumes/lost-volumes.ts'
@@ -123,10 +122,6 @@ const previewService = (
     ...(misplaced.length > 0 && { misplaced }),
   }
 }
-
-/** A replica that cannot leave a drained host keeps running there. */
-const isWithoutHost = ({ blocked, owner }: Slot): boolean =>
-  blocked !== undefined && owner?.evictionReason !== DRAINED
 
 const diffScheduling = (first: ServiceSpec, second: ServiceSpec): string[] => {
   const [a, b] = [schedulingSettings(first), schedulingSettings(second)]
