@@ -12,9 +12,12 @@ type Feed<T> = {
 export const createFeed = <T>({
   limit,
   overflowItem,
+  onUse,
 }: {
   limit: number
   overflowItem: T
+  /** Called when the first reader arrives, and when the last one has left. */
+  onUse?(isUsed: boolean): void
 }): Feed<T> => {
   const readers = new Set<(items: readonly T[]) => void>()
 
@@ -27,12 +30,13 @@ export const createFeed = <T>({
       wake()
     }
     const unsubscribe = () => {
-      readers.delete(enqueue)
+      if (readers.delete(enqueue) && readers.size === 0) onUse?.(false)
       signal.removeEventListener('abort', unsubscribe)
       wake()
     }
     if (!signal.aborted) {
       readers.add(enqueue)
+      if (readers.size === 1) onUse?.(true)
       signal.addEventListener('abort', unsubscribe)
     }
     return (async function* () {
@@ -64,4 +68,25 @@ export const createFeed = <T>({
 export const createNotifier = () => {
   const feed = createFeed({ limit: 1, overflowItem: 'changed' })
   return { notify: (): void => feed.publish(['changed']), changes: feed.read }
+}
+
+type ChangeFeed = { changes(signal: AbortSignal): AsyncIterable<unknown> }
+
+/**
+ * Combines several sources into one that yields after a change of any. Bursts are coalesced. All
+ * readers share one subscription to each source, which ends with the last of them.
+ */
+export const mergeChanges = (sources: readonly ChangeFeed[]): ChangeFeed['changes'] => {
+  let subscriptions: AbortController | undefined
+  const forward = async (source: ChangeFeed, signal: AbortSignal): Promise<void> => {
+    for await (const _ of source.changes(signal)) feed.publish(['changed'])
+  }
+  const onUse = (isUsed: boolean): void => {
+    subscriptions?.abort()
+    if (!isUsed) return
+    subscriptions = new AbortController()
+    for (const source of sources) void forward(source, subscriptions.signal)
+  }
+  const feed = createFeed({ limit: 1, overflowItem: 'changed', onUse })
+  return feed.read
 }

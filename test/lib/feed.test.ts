@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { createFeed } from '../../src/lib/feed.ts'
+import { createFeed, createNotifier, mergeChanges } from '../../src/lib/feed.ts'
 
 const take = async <T>(source: AsyncIterable<T>, count: number): Promise<T[]> => {
   const items: T[] = []
@@ -63,4 +63,28 @@ describe('a feed', () => {
     publish(['b'])
     assert.equal((await items.next()).done, true)
   })
+})
+
+test('merged changes subscribe to a source once, and only while someone reads', async () => {
+  const { notify, changes } = createNotifier()
+  const subscriptions: AbortSignal[] = []
+  const source = {
+    changes: (signal: AbortSignal) => {
+      subscriptions.push(signal)
+      return changes(signal)
+    },
+  }
+  const merged = mergeChanges([source])
+  const countOpen = () => subscriptions.filter(({ aborted }) => !aborted).length
+  const leaving = new AbortController()
+  merged(leaving.signal)
+  const readers = [1, 2].map(() => take(merged(new AbortController().signal), 1))
+  leaving.abort()
+  assert.equal(countOpen(), 1)
+  notify()
+  await Promise.all(readers)
+  assert.equal(countOpen(), 0)
+  const later = take(merged(new AbortController().signal), 1)
+  notify()
+  assert.equal((await later).length, 1)
 })
