@@ -19,13 +19,25 @@ export type Tier = (typeof TIERS)[number]
  * - `ansible`: the images of the control machine and of a bare host
  * - `example:NAME`: the images of examples/NAME
  */
-export type Need = 'serf' | 'docker' | 'chromium' | 'compose' | 'ansible' | `example:${string}`
+export type Need =
+  | 'serf'
+  | 'docker'
+  | 'chromium'
+  | 'compose'
+  | 'consul'
+  | 'prometheus'
+  | 'traefik'
+  | 'ansible'
+  | `example:${string}`
 
 const NEEDS: readonly Need[] = [
   'serf',
   'docker',
   'chromium',
   'compose',
+  'consul',
+  'prometheus',
+  'traefik',
   'ansible',
   ...EXAMPLES.map(({ folder }) => `example:${folder}` as const),
 ]

@@ -1,6 +1,7 @@
 import { ensureAnsibleImage } from '../setup/ansible.ts'
 import { ensureChromium } from '../setup/chromium.ts'
 import { ensureCompose } from '../setup/compose.ts'
+import { ensureProgram, isCondaProgram } from '../setup/conda.ts'
 import { type BuildContext, EXAMPLES, ensureExample } from '../setup/example.ts'
 import type { Need } from './declaration.ts'
 
@@ -11,6 +12,7 @@ export const provide = async (
   signal: AbortSignal,
 ): Promise<void> => {
   if (need === 'chromium') await ensureChromium(context.steps, signal)
+  if (isCondaProgram(need)) await ensureProgram(need, context.steps, signal)
   if (need === 'compose') await ensureCompose(context.steps, signal)
   if (need === 'ansible') {
     await ensureAnsibleImage('control-machine', context, signal)
