@@ -16,10 +16,10 @@ const MAY_IMPORT: Record<string, string[]> = {
   spec: ['lib', 'drivers:types'],
   cluster: ['lib', 'drivers:types'],
   network: ['lib', 'drivers', 'cluster'],
-  events: ['lib', 'cluster', 'api/client:types'],
+  events: ['lib', 'spec', 'cluster', 'api/client:types'],
   runtime: ['lib', 'drivers', 'spec', 'network:types'],
   scheduler: ['lib', 'spec', 'cluster:types', 'network:types', 'runtime:types'],
-  diagnosis: ['spec:types', 'scheduler:types'],
+  diagnosis: ['spec', 'scheduler:types'],
   history: ['cluster', 'scheduler'],
   api: ['lib', 'spec', 'cluster', 'events:types', 'scheduler:types', 'history:types', 'api/client'],
   dashboard: [

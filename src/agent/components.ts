@@ -3,7 +3,9 @@ import { watchDuplicateNames } from '../cluster/diagnostics/duplicate-names.ts'
 import { wildcardAddress } from '../cluster/membership/serf-config.ts'
 import { waitForCatalog } from '../cluster/outputs/wait-for-catalog.ts'
 import { servePipe } from '../events/bus/pipe.ts'
+import { emitServiceEvents } from '../events/bus/service-events.ts'
 import { filesOutput } from '../events/files/files-output.ts'
+import { replicasFileOutput } from '../events/files/replicas-file.ts'
 import type { Logger } from '../lib/log.ts'
 import { untilAborted } from '../lib/time.ts'
 import { dnsOutput } from '../network/dns/dns-output.ts'
@@ -13,7 +15,11 @@ import { extraHosts } from '../runtime/children/extra-hosts.ts'
 import { removeOrphanedHelpers } from '../runtime/children/orphaned-helpers.ts'
 import { cleanUpAfterSwarmTask } from '../runtime/children/swarm-cleanup.ts'
 import type { Settings } from '../spec/types.ts'
-import { serveNodeHttp } from './api/http-api.ts'
+import { serveConsulDns } from './api/consul-dns.ts'
+import { serveNodeHttp, toCatalogApi } from './api/http-api.ts'
+import type { ChildDependencies } from './catalog/child-dependencies.ts'
+import type { NodeReplicas } from './catalog/node-replicas.ts'
+import type { ServiceNames } from './catalog/service-names.ts'
 import type { NodeClock } from './cluster/clock.ts'
 import { watchNodeDeaths } from './cluster/engine-deaths.ts'
 import type { Membership } from './cluster/membership.ts'
@@ -23,6 +29,7 @@ import type { NodeTrust } from './cluster/secret/trust.ts'
 import type { AgentEvents } from './events/events.ts'
 import type { NodeHandlers } from './events/handlers.ts'
 import type { NodeTemplates } from './events/templates.ts'
+import type { ApiCallers } from './host/projects/api-callers.ts'
 import type { SharedTables } from './host/shared-tables.ts'
 import { createUsageSampler } from './host/usage-sampler.ts'
 import type { NodeDns } from './network/dns.ts'
@@ -44,6 +51,10 @@ type ComponentsOptions = {
   engine: LocalEngine | undefined
   childControl: ChildControl
   catalog: Catalog
+  replicas: NodeReplicas
+  serviceNames: ServiceNames
+  dependencies: ChildDependencies
+  apiCallers: ApiCallers
   membership: Membership
   reachability: NodeReachability
   partition: NodePartition
@@ -74,6 +85,8 @@ export const createComponents = (
     boot,
     engine,
     catalog,
+    replicas,
+    serviceNames,
     membership,
     partition,
     events,
@@ -137,6 +150,20 @@ export const createComponents = (
       }),
     handlers: options.handlers.run,
     'member events': events.components.members,
+    'service events': () =>
+      emitServiceEvents({
+        replicas,
+        startedAt: Number(status.current().timestamp) * 1000,
+        publish: events.publishServiceEvent,
+        signal,
+      }),
+    ...replicas.components,
+    ...serviceNames.components(options.dns.opened),
+    ...options.dependencies.components,
+    'replicas file': () => replicasFileOutput.run({ catalog: replicas, signal, log }),
+    ...(settings.api.consul && {
+      'consul dns': () => serveConsulDns(toCatalogApi(options), signal),
+    }),
     'supervisor events': events.components.supervisor,
     hosts: async () => {
       await Promise.all([catalogReady.names, proxy.ready])
@@ -175,13 +202,17 @@ export const createComponents = (
         events,
         status,
         handlers: options.handlers.report,
-        names: proxy.names,
+        engine,
+        replicas,
+        serviceNames,
+        proxy,
+        replicaAccess: settings.host ? options.apiCallers.access : undefined,
         role: options.role,
         channel: options.channel,
         trust: options.trust.api,
         projects: options.services.api,
         records: options.records,
-        usage: usage.snapshot,
+        usage,
         channelTo: (id) => partition.probes.of(id).channel,
         peerAddress: { host: wildcardAddress(boot.serf_ip), port: boot.peer_bind },
         log,
@@ -195,7 +226,7 @@ export const createComponents = (
       !settings.host && {
         'host services': async () => {
           await options.dns.opened
-          await followHost({ engine, boot, log, signal })
+          await followHost({ engine, boot, onChange: serviceNames.setLocalHost, log, signal })
         },
       }),
     log: () => logMemberChanges(catalog, { log, signal }),

@@ -7,8 +7,11 @@ import { decodeToken } from '../cluster/secret/token.ts'
 import { describeError } from '../lib/errors.ts'
 import { createLog } from '../lib/log.ts'
 import { loadSettings } from '../spec/node-file/load-settings.ts'
+import { SHARED_TOKEN_FILE } from '../spec/settings/host-settings.ts'
+import type { Environment } from '../spec/types.ts'
 import { ConfigError } from '../spec/yaml/config-error.ts'
 import { readBytesFile, readTextFile } from '../spec/yaml/read-file.ts'
+import { withSharedSettings } from './host/settings/saved-settings.ts'
 import { LOGIN_FILES, PROJECT_FILE, STOPPING_FILE } from './node/paths.ts'
 import { runNode } from './run-node.ts'
 
@@ -35,23 +38,29 @@ const main = async (): Promise<number> => {
   const text = await readProjectText()
   // These files may hold tokens, passwords and registry credentials, so children do not get them.
   const privatePaths = [PROJECT_FILE, ...LOGIN_FILES.filter((path) => existsSync(path))]
-  const loaded = await loadSettings({
-    env: process.env,
-    ...(text === undefined ? {} : { file: { path: PROJECT_FILE, text } }),
-    readFile: (path) => {
-      privatePaths.push(path)
-      return readTextFile(path)
-    },
-    readBytes: (path) => {
-      privatePaths.push(path)
-      return readBytesFile(path)
-    },
-    isFile: async (path) => (await stat(path).catch(() => undefined))?.isFile() ?? false,
-  })
+  const load = (env: Environment, sharedToken?: string) =>
+    loadSettings({
+      env,
+      ...(text === undefined ? {} : { file: { path: PROJECT_FILE, text } }),
+      readFile: async (path) => {
+        if (path === SHARED_TOKEN_FILE && sharedToken !== undefined) return sharedToken
+        privatePaths.push(path)
+        return readTextFile(path)
+      },
+      readBytes: (path) => {
+        privatePaths.push(path)
+        return readBytesFile(path)
+      },
+      isFile: async (path) => (await stat(path).catch(() => undefined))?.isFile() ?? false,
+    })
+  const own = await load(process.env)
+  const loaded = await withSharedSettings(own, process.env, load)
   for (const token of configuredTokens(loaded.settings)) decodeToken(token)
   if (existsSync('/handler')) loaded.warnings.push(LEGACY_HANDLER_WARNING)
   if (loaded.settings.host && existsSync(OPEN_TO_HOSTS_FILE)) loaded.settings.reach ??= 'hosts'
   const log = createLog(loaded.settings.log_level)
+  // A shared setting changes without a restart of Serf, so it does not apply to Serf's own log.
+  loaded.settings.log_level = own.settings.log_level
   const exitAgent = new AbortController()
   const stopNode = new AbortController()
   // Without STOPPING_FILE, SIGTERM stops only the agent, as for an upgrade or a manual restart.

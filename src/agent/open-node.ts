@@ -6,6 +6,7 @@ import type { Logger } from '../lib/log.ts'
 import { VERSION } from '../lib/version.ts'
 import { makeReachableAtStartup } from '../network/advertise/make-reachable.ts'
 import { relayName } from '../network/advertise/relay/relay-container.ts'
+import { listDependencies } from '../runtime/children/dependencies.ts'
 import type { Settings } from '../spec/types.ts'
 import { toAdvertiseOptions, toHelperEngine } from './network/advertise-context.ts'
 import { connectLocalEngine, describeMachine, loadBoot, NO_SOCKET } from './node/local-node.ts'
@@ -46,7 +47,7 @@ export const openNode = async ({ settings, warnings, log, signal }: OpenNodeOpti
   const machine = await describeMachine(boot)
   const savedRole = resumeRole(await readSavedRole(), machine)
   const localNode = createLocalNodeState(settings, { ...boot, ...savedRole })
-  const needs = [...new Set(settings.children.flatMap((child) => [...child.needs, ...child.wants]))]
+  const needs = listDependencies(settings.children)
   const status = createStatusFile(
     {
       ...localNode.advertisement(),

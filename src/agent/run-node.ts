@@ -8,12 +8,12 @@ import { readPeers, savePeers } from '../cluster/partition/peers-file.ts'
 import type { PeerTimeListener } from '../cluster/rpc/probe.ts'
 import { answerBuiltinQuery } from '../events/bus/queries/builtin-queries.ts'
 import { deferred } from '../lib/async.ts'
-import { describeError } from '../lib/errors.ts'
 import type { Logger } from '../lib/log.ts'
 import { untilAborted } from '../lib/time.ts'
 import { waitForHelpers } from '../network/helper-container.ts'
 import { createChildControl } from '../runtime/children/child-control.ts'
 import type { Settings } from '../spec/types.ts'
+import { openComposeCatalog } from './catalog/compose-catalog.ts'
 import { createNodeClock } from './cluster/clock.ts'
 import { openEngineNodes } from './cluster/engine-nodes.ts'
 import { createMembership } from './cluster/membership.ts'
@@ -25,9 +25,10 @@ import { createAgentEvents } from './events/events.ts'
 import { createNodeHandlers } from './events/handlers.ts'
 import { createNodeTemplates } from './events/templates.ts'
 import type { PeerScreen } from './host/peer-screen.ts'
+import type { SharedSettings } from './host/settings/saved-settings.ts'
 import { createSharedTables } from './host/shared-tables.ts'
 import { keepRunning } from './keep-running.ts'
-import { createNodeDns } from './network/dns.ts'
+import { startNodeDns } from './network/dns.ts'
 import { createNodeProxy } from './network/proxy.ts'
 import { createNodeReachability } from './network/reachability.ts'
 import { describeLocalNode } from './node/local-node.ts'
@@ -44,6 +45,7 @@ const SERF_DOWN = 'serf is not running: the list of members may be out of date'
 
 type RunNodeOptions = {
   settings: Settings
+  shared: SharedSettings
   warnings: readonly string[]
   /** Files in the node that no child may see. */
   privatePaths: readonly string[]
@@ -70,6 +72,8 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
   const common = { settings, boot, engine, catalog, onProblem: status.setWarning, log, signal }
   const onTime: PeerTimeListener = (id, time) => clock.recordPeerTime(id, time)
   const channel = createPeerChannel({ ...common, onTime, onRetired: (at) => trust.onRetired(at) })
+  const proxy = createNodeProxy(common)
+  const compose = await openComposeCatalog({ ...common, channel, proxy })
   const engineNodes = openEngineNodes(engine, { boot, catalog, log })
   const up = deferred()
   const childControl = createChildControl({
@@ -86,10 +90,12 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
       raise: (...args) => events.raise(...args),
       ask: (...args) => events.ask(...args),
       snapshot: catalog.snapshot,
+      replicas: compose.listReplicas,
       children: () => status.current().children,
       restartChild: childControl.restart,
       lead: () => role.lead.take(),
     },
+    isReplicaOf: (project, child) => services.isReplicaOf(project, child),
     onHandled: (id, result) => events.onHandled(id, result),
     status,
   })
@@ -190,21 +196,9 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
     onTimestamp: (timestamp) => void republish(localNode.update({ timestamp })),
     onProblem: (problem) => status.setWarning('clock', problem),
   })
-  const dns = createNodeDns({
-    // A host's node has no children, and runs a separate DNS server for its services.
-    settings: { ...settings, dns: settings.dns && !settings.host },
-    isAgentRestart,
-    catalog,
-    self: describeLocalNode(settings, boot, engine),
-    onProblem: (problem) => status.setWarning('dns', problem),
-    log,
-    signal,
-  })
-  const dnsOpened = dns.open().catch((error: unknown) => {
-    log.error({ error: describeError(error) }, 'DNS could not be started, trying again')
-  })
+  const self = describeLocalNode(settings, boot, engine)
+  const dns = startNodeDns({ ...common, isAgentRestart, compose: compose.dnsRecords, self })
 
-  const proxy = createNodeProxy(common)
   const records = await createSharedTables({
     ...common,
     channel,
@@ -223,7 +217,7 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
     republish,
     onClockReset: events.history.resetClock,
   })
-  const templates = createNodeTemplates({ ...common, proxy, kv: records.kv })
+  const templates = createNodeTemplates({ ...common, ...compose, proxy, kv: records.kv })
   const children = createNodeChildren({
     status,
     events,
@@ -238,6 +232,12 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
     proxy,
     channel,
     records,
+    ...compose,
+    isAgentRestart,
+    kv: records.kv,
+    shared: options.shared,
+    restart: options.restart,
+    assignHandlers: handlers.assign,
     probes: partition.probes,
     stop,
     onChildren: children.setReplicas,
@@ -246,6 +246,7 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
   })
   const components = createComponents({
     ...common,
+    ...compose,
     isAgentRestart,
     childControl,
     membership,
@@ -270,11 +271,11 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
   )
 
   // Start DNS first, because children with an older libc read resolv.conf only once.
-  await dnsOpened
+  await dns.firstAttempt
   const supervision = await startChildSupervision({
     ...common,
     privatePaths: options.privatePaths,
-    names: proxy.names,
+    dependencies: compose.dependencies,
     templateFiles: templates.filesOf,
     startBlocker: role.startBlocker,
     isDrained: role.isDrained,

@@ -2,7 +2,7 @@
 // all show this diagnosis. The response may come from a node of an older release.
 import type { HostView, ReplicaView } from '../scheduler/placement-view.ts'
 import type { TaskStatus } from '../spec/task/status.ts'
-import { taskState, UNKNOWN } from './task-state.ts'
+import { taskState, UNKNOWN } from '../spec/task/task-state.ts'
 
 export type ReplicaDiagnosis = {
   /** A word of `taskState`. */

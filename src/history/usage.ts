@@ -4,6 +4,8 @@
 export type UsageReading = {
   id: string
   name: string
+  /** The container's own name. */
+  container?: string
   cpuMs: number
   memory: number
   /** Connections that the proxy has sent to the container, by proxy counter. */

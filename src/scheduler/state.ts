@@ -175,6 +175,8 @@ export type HostFacts = HostHealthFacts & {
   fetching: readonly string[]
   /** By service key. For legacy services: by project. */
   ports: Readonly<Record<string, PublishedPortsStatus>>
+  /** The shared settings that its node runs with, and what it could not apply. Absent for the defaults. */
+  appliedSettings?: { hash: string; problems: readonly string[] }
   /** Absent on a host that knows only the legacy network. */
   network?: HostNetworkFacts
 }

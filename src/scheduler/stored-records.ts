@@ -89,6 +89,7 @@ export const StoredHostSchema = v.object({
       absentAddresses: v.optional(StringListSchema),
     }),
   ),
+  appliedSettings: v.optional(v.object({ hash: v.string(), problems: StringListSchema })),
   used: dictionary(FiniteNumberSchema),
   claims: dictionary(StoredClaimSchema),
   ...STORED_HEALTH_ENTRIES,

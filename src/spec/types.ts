@@ -107,7 +107,7 @@ export type ChildSettings = SharedOptions & {
   /** Roles that must have a live member before this child starts. */
   needs: string[]
   /** Roles that this child uses if they exist. Informational only. */
-  wants: string[]
+  wants: SoftDependency[]
   ports: ChildPort[]
   expose: ChildPort[]
   stop_signal?: string
@@ -134,6 +134,9 @@ export type ChildSettings = SharedOptions & {
   /** Upstream servers of the node's DNS, for names outside the cluster. */
   dns?: string[]
 }
+
+/** A role or service that a child uses if it exists. `wait`: how long to wait for it, in milliseconds. */
+export type SoftDependency = { name: string; wait: number }
 
 /** A handler as declared in serfnode.yml. */
 export type HandlerSettings = {
@@ -164,6 +167,10 @@ export type ApiSettings = {
   /** The loopback port; absent if a child uses it. */
   port?: number
   publish?: { host: string; port: number; token: string }
+  /** Consul's API, if it is on. */
+  consul?: { port: number; publish?: { host: string; port: number; token: string } }
+  /** Serves only `/metrics`, without a token. */
+  metrics?: { host: string; port: number }
   /** Accepted host names, in addition to IP addresses and localhost. */
   hosts: string[]
 }

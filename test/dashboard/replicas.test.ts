@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { emptyClusterData } from '../../src/dashboard/cluster-data.ts'
-import { buildModel } from '../../src/dashboard/model/model.ts'
+import { buildModel, createImpactFinder } from '../../src/dashboard/model/model.ts'
 import type { ServiceView } from '../../src/scheduler/service-view.ts'
 import { PLACEMENT } from '../diagnosis/placement-fixture.ts'
-import { member } from './fake-cluster.ts'
+import { child, member, nodeStatus } from './fake-cluster.ts'
 
 const services = PLACEMENT.replicas.map(
   ({ project, service }): ServiceView => ({
@@ -46,5 +46,40 @@ describe('the dashboard agrees with ps', () => {
   test('that a host that has left is no problem, whatever Serf says of its node', () => {
     const { level, state } = items.get('host/h3') ?? {}
     assert.deepEqual([level, state], ['off', 'has left'])
+  })
+})
+
+describe('a node that needs Compose services', () => {
+  const members = [member('front', { role: 'front' }), member('api', { role: 'api' })]
+  const status = nodeStatus(members[0]!, {
+    needs: ['web', 'worker.shop', 'api', 'absent'],
+    children: [child('app', { state: 'waiting', waiting_for: ['service worker.shop'] })],
+  })
+  const nodes = new Map([['front.1', { status }]])
+  const { items } = buildModel({
+    ...emptyClusterData(),
+    members,
+    nodes,
+    hosts: PLACEMENT,
+    services,
+  })
+
+  test('is linked to them, unless a role has the name', () => {
+    assert.deepEqual(items.get('role/front')?.needs, [
+      'service/shop/web',
+      'service/shop/worker',
+      'role/api',
+      'role/absent',
+    ])
+    assert.deepEqual(
+      [...items.keys()].filter((id) => id.startsWith('role/')),
+      ['role/front', 'role/api', 'role/absent'],
+    )
+  })
+
+  test('is affected when one is down, and its waiting child is a warning', () => {
+    const findAffected = createImpactFinder(items)
+    assert.deepEqual(findAffected(items.get('service/shop/worker')!), ['role/front'])
+    assert.equal(items.get('child/front/app')?.level, 'warn')
   })
 })

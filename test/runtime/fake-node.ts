@@ -43,7 +43,7 @@ export const startFakeNode = async (
       const children = (await inspectChildren(docker, containerId)).map(toObservedContainer)
       const volumeSources = new Map(children.map(({ taskId, mounts }) => [taskId, mounts]))
       const desired = childContainer(settings, node, volumeSources)
-      const task = toChildTask(settings, { node, hasRole: () => true })
+      const task = toChildTask(settings, { node, listAwaited: () => [] })
       const replaces = children.filter(({ taskId }) => taskId === name)
       await executeStep(
         { type: 'create', task, desired, replaces },

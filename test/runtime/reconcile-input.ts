@@ -39,7 +39,8 @@ export const child = (
   task: {
     ...toChildTask(childSettings(name, settings), {
       node: parentNode(),
-      hasRole: (role) => roles.includes(role),
+      listAwaited: ({ needs }) =>
+        needs.flatMap((role) => (roles.includes(role) ? [] : `role ${role}`)),
     }),
     desired: desiredContainer(name),
     ...task,

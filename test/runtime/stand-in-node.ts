@@ -121,7 +121,7 @@ export const supervise = (
     docker,
     node,
     children,
-    roles: { has: () => true },
+    dependencies: { findMissing: () => undefined },
     advertiseAt: 'container',
     log,
     signal: control.signal,

@@ -1,5 +1,8 @@
 import { randomBytes } from 'node:crypto'
-import { configureListeners } from '../../api/server/listener/configure-listeners.ts'
+import {
+  configureListeners,
+  type ReplicaAccess,
+} from '../../api/server/listener/configure-listeners.ts'
 import type { ChannelView, LogLineView, NodeApi } from '../../api/server/node-api.ts'
 import { serveHttp } from '../../api/server/serve-http.ts'
 import type { Catalog } from '../../cluster/catalog/catalog.ts'
@@ -7,13 +10,18 @@ import type { ContainerLogLine } from '../../drivers/docker/log-lines.ts'
 import type { CountedEvents } from '../../events/bus/event-counts.ts'
 import type { EventHistory } from '../../events/bus/types.ts'
 import type { HandlerReport } from '../../events/handlers/types.ts'
+import { mergeChanges } from '../../lib/feed.ts'
 import type { Logger } from '../../lib/log.ts'
-import type { EndpointSource } from '../../network/endpoints/endpoint-view.ts'
 import type { ChildControl } from '../../runtime/children/child-control.ts'
 import type { Settings } from '../../spec/types.ts'
+import type { NodeReplicas } from '../catalog/node-replicas.ts'
+import type { ServiceNames } from '../catalog/service-names.ts'
 import type { PeerChannel } from '../cluster/peer-channel.ts'
+import type { NodeProxy } from '../network/proxy.ts'
+import type { LocalEngine } from '../node/local-node.ts'
 import { CONTROL_SOCKET } from '../node/paths.ts'
 import type { StatusFile } from '../node/status.ts'
+import { createEngineTunnels } from './engine-tunnels.ts'
 
 type NodeHttpOptions = {
   settings: Settings
@@ -22,14 +30,18 @@ type NodeHttpOptions = {
   events: CountedEvents & { history: EventHistory; body(digest: string): Buffer | undefined }
   status: StatusFile
   handlers(): readonly HandlerReport[]
-  names: EndpointSource
+  engine: LocalEngine | undefined
+  replicas: NodeReplicas
+  serviceNames: ServiceNames
+  proxy: Pick<NodeProxy, 'names' | 'ips'>
+  replicaAccess: ReplicaAccess | undefined
   role: { lead: { take: NodeApi['lead'] }; drain: NodeApi['drain'] }
   /** For requests to other nodes. */
   channel: PeerChannel
   channelTo(id: string): ChannelView['channel']
   trust: NodeApi['trust']
   projects: NodeApi['projects']
-  usage: NodeApi['usage']
+  usage: { snapshot: NodeApi['usage']; readings: NodeApi['containerUsage'] }
   records: Pick<NodeApi, 'kv' | 'table'>
   /** The address of the peer channel; port 0 disables it. */
   peerAddress: { host: string; port: number }
@@ -44,6 +56,7 @@ export const serveNodeHttp = (options: NodeHttpOptions): Promise<void> => {
     api: createNodeApi(options),
     listeners: configureListeners({
       api: settings.api,
+      replicas: options.replicaAccess,
       controlSocket: CONTROL_SOCKET,
       peerAddress,
       secure: channel.secure,
@@ -57,11 +70,27 @@ export const serveNodeHttp = (options: NodeHttpOptions): Promise<void> => {
   })
 }
 
+export const toCatalogApi = ({
+  catalog,
+  replicas,
+  serviceNames,
+  proxy,
+}: Pick<NodeHttpOptions, 'catalog' | 'replicas' | 'serviceNames' | 'proxy'>) => ({
+  catalog,
+  replicas,
+  isCatalogComplete: replicas.isComplete,
+  addresses: {
+    nodes: proxy.ips,
+    replicas: serviceNames.addresses,
+    changes: mergeChanges([proxy.names, serviceNames]),
+  },
+})
+
 const createNodeApi = (options: NodeHttpOptions): NodeApi => {
   const { childControl, catalog, events, status, handlers, channel, channelTo } = options
   return {
     instanceId: randomBytes(4).toString('hex'),
-    catalog,
+    ...toCatalogApi(options),
     node: { status: status.current, changes: status.changes },
     children: {
       ...childControl,
@@ -71,14 +100,16 @@ const createNodeApi = (options: NodeHttpOptions): NodeApi => {
     events,
     handlers,
     names: () =>
-      [...(options.names.snapshot().endpoints?.values() ?? [])].map(
+      [...(options.proxy.names.snapshot().endpoints?.values() ?? [])].map(
         ({ name, ip, isProxied, members }) => ({ name, ip, forwarded: isProxied, members }),
       ),
     lead: options.role.lead.take,
     drain: options.role.drain,
     trust: options.trust,
     projects: options.projects,
-    usage: options.usage,
+    openEngine: createEngineTunnels(options),
+    usage: options.usage.snapshot,
+    containerUsage: options.usage.readings,
     kv: options.records.kv,
     table: options.records.table,
     peers: {

@@ -12,6 +12,11 @@ import { type DeclaredHandler, findHandlers } from '../../events/handlers/find-h
 import { writeReports } from '../../events/handlers/write-reports.ts'
 import type { Logger } from '../../lib/log.ts'
 import type { HandlerSettings, Settings } from '../../spec/types.ts'
+import {
+  createProjectHandlers,
+  type HandlerAssignment,
+  type ProjectHandlers,
+} from '../host/projects/project-handlers.ts'
 import type { BootRecord } from '../node/boot.ts'
 import { HANDLER_DIRS, HANDLERS_DIR, HANDLERS_FILE, MODULE_HOST } from '../node/paths.ts'
 import type { StatusFile } from '../node/status.ts'
@@ -24,6 +29,8 @@ type NodeHandlersOptions = {
   socketPath: string | undefined
   /** The API that handler modules can call. Not used before the first event. */
   client: ModuleClient
+  /** Whether the child with this name is a replica of the project. */
+  isReplicaOf(project: string, child: string): boolean
   /** Receives warnings about handlers that cannot run. */
   status: StatusFile
   onHandled(eventId: string, handled: HandlerResult): void
@@ -32,6 +39,8 @@ type NodeHandlersOptions = {
 }
 
 export type NodeHandlers = EventHandlers & {
+  /** On a host: sets the handlers of the Compose projects. */
+  assign(assignment: HandlerAssignment): void
   report(): HandlerReport[]
   settle(ms: number): Promise<void>
   /** Runs until the signal aborts, and resolves when all handler processes have exited. */
@@ -52,8 +61,7 @@ export const createNodeHandlers = async (options: NodeHandlersOptions): Promise<
     log.warn({}, warning)
     status.setWarning(warning, warning)
   }
-  const handlers = createHandlerDispatcher({
-    specs,
+  const common = {
     self: () => ({
       id: boot.id,
       name: boot.name,
@@ -61,18 +69,47 @@ export const createNodeHandlers = async (options: NodeHandlersOptions): Promise<
       tags: encodeTags(localNode.advertisement()).tags,
     }),
     client,
-    sandboxes: await allocateSandboxes({ specs, dir: HANDLER_DIRS, socketPath }),
     host: MODULE_HOST,
     maxAnswerBytes: maxAnswerBytes(boot.id),
     onHandled,
     log,
     signal,
-  })
+  }
+  const sandboxes = await allocateSandboxes({ specs, dir: HANDLER_DIRS, socketPath })
+  const own = createHandlerDispatcher({ ...common, specs, sandboxes })
+  let projects: ProjectHandlers | undefined
+  const report = (): HandlerReport[] => [...own.report(), ...(projects?.report() ?? [])]
   return {
-    ...handlers,
+    dispatch: (event) => {
+      own.dispatch(event)
+      projects?.dispatch(event)
+    },
+    answer: async (query, until) => {
+      if (!projects) return own.answer(query, until)
+      const [first, others] = await Promise.all([
+        own.answer(query, until),
+        projects.answer(query, until),
+      ])
+      const answers = [first, ...others].filter((answer) => answer !== undefined)
+      return answers.find(({ length }) => length > 0) ?? answers[0]
+    },
+    assign: (assignment) => {
+      if (assignment.handlers.size > 0) {
+        const { isReplicaOf } = options
+        projects ??= createProjectHandlers({
+          ...common,
+          socketPath,
+          isReplicaOf,
+          onProblem: status.setWarning,
+        })
+      }
+      projects?.update(assignment)
+    },
+    report,
+    settle: own.settle,
     run: async () => {
-      const { report } = handlers
-      await Promise.all([handlers.run(), writeReports(HANDLERS_FILE, { report, log, signal })])
+      await Promise.all([own.run(), writeReports(HANDLERS_FILE, { report, log, signal })])
+      await projects?.ended()
     },
   }
 }

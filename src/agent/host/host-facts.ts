@@ -12,13 +12,16 @@ import type { ObservedMember } from '../../scheduler/liveness.ts'
 import type { HostFacts, HostRecord } from '../../scheduler/state.ts'
 import type { LocalVolumes } from '../../scheduler/volumes/volume-records.ts'
 import { capabilityLabels } from '../../spec/service/capabilities.ts'
-import type { BootRecord } from '../node/boot.ts'
 
 /** The name of the table that hosts share, and of the member tag that holds a host's id. */
 export const STATE_TABLE = 'work'
 
 /** The facts about a host that do not change while its agent runs. */
-export const readStaticFacts = async (docker: Docker, { id, forwarder_port }: BootRecord) => {
+export const readStaticFacts = async (
+  docker: Docker,
+  member: string,
+  proxyPort: number | undefined,
+) => {
   const [info, { Arch }] = await Promise.all([docker.info(), docker.version()])
   const labels = (info.Labels ?? []).map((label) => [
     label.split('=')[0],
@@ -26,11 +29,11 @@ export const readStaticFacts = async (docker: Docker, { id, forwarder_port }: Bo
   ])
   return {
     name: info.Name,
-    member: id,
+    member,
     arch: Arch,
     memory: info.MemTotal,
     cpus: info.NCPU,
-    ...(forwarder_port !== undefined && { proxyPort: forwarder_port }),
+    ...(proxyPort !== undefined && { proxyPort }),
     engineLabels: { ...Object.fromEntries(labels), ...capabilityLabels() },
   }
 }

@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { createSerialQueue } from '../../lib/async.ts'
 import { writeDnsmasqHosts } from '../../network/dns/write-dnsmasq-hosts.ts'
+import { API_KEY, listApiNetworks, planApiRoute } from '../../network/topology/api-route.ts'
 import { assignExportAddresses } from '../../network/topology/export-addresses.ts'
 import { assignLinkAddresses, type LinkAddresses } from '../../network/topology/link-addresses.ts'
 import {
@@ -8,6 +9,7 @@ import {
   listProxiedServices,
   listProxyKeys,
   planProxy,
+  planReplicaBackends,
   proxyKey,
 } from '../../network/topology/proxy-routes.ts'
 import type { RouterContext } from '../../network/topology/router-context.ts'
@@ -15,10 +17,18 @@ import type { Topology } from '../../network/topology/topology.ts'
 import { type HostStore, wasProxyUsed } from '../../runtime/replicas/host-store.ts'
 import { roleEndpoints, roleKey, roleTargets } from '../../runtime/replicas/role-endpoints.ts'
 import { allocateAddresses, type HostSubnet } from '../../runtime/replicas/service-addresses.ts'
+import {
+  API_PORT,
+  CONSUL_PORT,
+  NODE_API_NAME,
+  REPLICA_API_ADDRESS,
+} from '../../spec/settings/api-ports.ts'
+import type { Settings } from '../../spec/types.ts'
 import type { NodeProxy } from '../network/proxy.ts'
 import { DNS_DIR } from '../node/paths.ts'
 
 type HostNamesOptions = {
+  settings: Pick<Settings, 'api'>
   net: HostSubnet
   store: HostStore
   proxy: Pick<NodeProxy, 'names' | 'serveServices'>
@@ -32,6 +42,8 @@ type HostNamesInput = {
   isObserved: boolean
   /** The cluster has no other member. */
   isAlone: boolean
+  /** Some member is no host, so it may call single replicas. */
+  hasOtherNodes: boolean
   /** By name: the ids of the Docker networks that exist on this host. */
   dockerIds: ReadonlyMap<string, string>
 }
@@ -43,8 +55,16 @@ const PLAIN_HOST_ROLE = 'host'
  * Assigns and saves the addresses that services and roles have on this host only, and points the
  * node's proxy and DNS at them.
  */
-export const createHostNames = ({ net, store, proxy, onError }: HostNamesOptions) => {
+export const createHostNames = ({ settings, net, store, proxy, onError }: HostNamesOptions) => {
   const enqueue = createSerialQueue()
+  const apiTarget = {
+    name: NODE_API_NAME,
+    ip: REPLICA_API_ADDRESS,
+    ports: new Map([
+      [API_PORT, settings.api.port],
+      [CONSUL_PORT, settings.api.consul?.port],
+    ]),
+  }
   let lastWritten = ''
   let links: LinkAddresses | undefined
 
@@ -63,16 +83,19 @@ export const createHostNames = ({ net, store, proxy, onError }: HostNamesOptions
 
   /** Returns what `planRouter` needs, and the problems for `status`. */
   const update = (input: HostNamesInput): { context: RouterContext; problems: string[] } => {
-    const { topology, legacyServices, isObserved, isAlone, dockerIds } = input
+    const { topology, legacyServices, isObserved, isAlone, hasOtherNodes, dockerIds } = input
     const saved = store.current()
     const { services: nodes, endpoints: roles = new Map() } = proxy.names.snapshot()
     const services = listProxiedServices(topology, legacyServices)
-    const keys = [...listProxyKeys(services), ...[...roles.keys()].map(roleKey)]
+    const apiNetworks = listApiNetworks(topology)
+    const apiKeys = apiNetworks.length > 0 ? [API_KEY] : []
+    const keys = [...apiKeys, ...listProxyKeys(services), ...[...roles.keys()].map(roleKey)]
     const addresses = allocateAddresses(keys, saved.addresses, net)
     links = assignLinkAddresses(topology, links ?? { services: saved.linkAddresses ?? {} })
     const { routes, hosts, legacyBackends, ...planned } = planProxy(services, addresses, links)
     const ofRoles = roleTargets(roles, addresses)
-    const proxyTargets = [...ofRoles, ...planned.proxyTargets]
+    const api = planApiRoute(apiNetworks, addresses[API_KEY], apiTarget)
+    const proxyTargets = [...api.targets, ...ofRoles, ...planned.proxyTargets]
     const { exports, problems } = assignExportAddresses(
       topology,
       { dockerIds, proxyTargets },
@@ -80,7 +103,10 @@ export const createHostNames = ({ net, store, proxy, onError }: HostNamesOptions
     )
     // Other nodes use the services' names, and other hosts the proxy's port for their tunnels.
     const usesProxy =
-      legacyServices.length > 0 || !isAlone || nodes.some(({ role }) => role !== PLAIN_HOST_ROLE)
+      legacyServices.length > 0 ||
+      apiKeys.length > 0 ||
+      !isAlone ||
+      nodes.some(({ role }) => role !== PLAIN_HOST_ROLE)
     save({
       addresses,
       usesProxy: wasProxyUsed(saved),
@@ -90,14 +116,16 @@ export const createHostNames = ({ net, store, proxy, onError }: HostNamesOptions
     })
     // The proxy comes before the names, because a program may use a name at once.
     if (isObserved) {
-      const endpoints = [...routes, ...roleEndpoints(roles, addresses)]
+      const endpoints = [...routes, ...api.routes, ...roleEndpoints(roles, addresses)]
+      const replicas = hasOtherNodes ? planReplicaBackends(services, links) : undefined
       // A restarted agent may not know the other members yet.
       const isNeeded = usesProxy || wasProxyUsed(saved)
-      proxy.serveServices({ address: net.node, endpoints, isNeeded })
+      proxy.serveServices({ address: net.node, endpoints, replicas, isNeeded })
     }
     const roleNames = ofRoles.map(({ address, names }) => `${address} ${names.join(' ')}\n`)
     enqueue(() => writeNames(hosts, roleNames.join(''))).catch(onError)
-    return { context: { dockerIds, links, exports, proxyTargets, legacyBackends }, problems }
+    const context = { dockerIds, links, exports, proxyTargets, legacyBackends }
+    return { context: { ...context, hasConsulNames: settings.api.consul !== undefined }, problems }
   }
 
   return {

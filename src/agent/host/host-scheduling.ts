@@ -29,7 +29,7 @@ import type { Settings } from '../../spec/types.ts'
 import type { PeerChannel } from '../cluster/peer-channel.ts'
 import type { NodeProxy } from '../network/proxy.ts'
 import { readUsedAddresses } from '../network/proxy-service.ts'
-import type { BootRecord } from '../node/boot.ts'
+import { type BootRecord, findProxyPort } from '../node/boot.ts'
 import type { LocalEngine } from '../node/local-node.ts'
 import {
   HOOK_JOURNAL_FILE,
@@ -55,26 +55,28 @@ import { openHostLegacy } from './network/host-legacy.ts'
 import { openHostNetwork } from './network/host-network.ts'
 import { createHostOneOffs } from './network/host-one-offs.ts'
 import { createPeerScreen } from './peer-screen.ts'
+import { createHostExtensions, type HostExtensionsOptions } from './projects/host-extensions.ts'
 import { createRemovalWatcher, type RemovalActions } from './removal-watcher.ts'
 import { createRunLogSaver } from './run-log-saver.ts'
 import type { SharedTables } from './shared-tables.ts'
 
-export type HostSchedulingOptions = RemovalActions & {
-  settings: Pick<Settings, 'drain' | 'peers' | 'token'>
-  boot: BootRecord
-  engine: LocalEngine
-  identity: HostIdentity
-  net: HostSubnet
-  catalog: Catalog
-  probes: ProbeResults
-  channel: Pick<PeerChannel, 'tunnel' | 'get' | 'fetch'>
-  records: Omit<SharedTables, 'kv' | 'table' | 'run'>
-  /** Supplies the endpoints of other nodes' roles, and proxies connections to services. */
-  proxy: Pick<NodeProxy, 'names' | 'serveServices'>
-  onView(view: ClusterView, services: readonly ServiceView[]): void
-  log: Logger
-  signal: AbortSignal
-}
+export type HostSchedulingOptions = RemovalActions &
+  Omit<HostExtensionsOptions, 'table' | 'onChange'> & {
+    settings: Settings
+    boot: BootRecord
+    engine: LocalEngine
+    identity: HostIdentity
+    net: HostSubnet
+    catalog: Catalog
+    probes: ProbeResults
+    channel: Pick<PeerChannel, 'tunnel' | 'get' | 'fetch'>
+    records: Omit<SharedTables, 'kv' | 'table' | 'run'>
+    /** Supplies the endpoints of other nodes' roles, and proxies connections to services. */
+    proxy: Pick<NodeProxy, 'names' | 'serveServices'>
+    onView(view: ClusterView, services: readonly ServiceView[]): void
+    log: Logger
+    signal: AbortSignal
+  }
 
 /** The scheduler runs at least this often, even if nothing changes. */
 const MAX_IDLE_MS = 60_000
@@ -84,7 +86,7 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
   const { docker, inspect, socketPath } = engine
   const { self, store, table, isNew } = options.identity
   const watchRemoval = createRemovalWatcher({ ...options, store, isNew })
-  const staticFacts = await readStaticFacts(docker, boot)
+  const staticFacts = await readStaticFacts(docker, boot.id, findProxyPort(boot, settings))
   const hasPeer = hasConfiguredPeer(settings)
   const schedule = createScheduler({ self, table, hasPeer })
   const engines = createHostEngines({ ...options, socketPath })
@@ -101,6 +103,7 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
     onChange: wake.now,
     onRouted: () => replicas.wake(),
   })
+  const extensions = createHostExtensions({ ...options, table, onChange: wake.now })
   const isSaved = createRunLogSaver({ table, wake: wake.now, log, signal })
   let local: (Omit<LocalReplicas, 'reports'> & { data: readonly string[] }) | undefined
   let observed: ObservedReplicas | undefined
@@ -143,6 +146,7 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
         ...staticFacts,
         ...guard.facts(),
         ...healthFacts,
+        ...extensions.facts(),
         data: local.data,
         fetching: observed?.fetching ?? [],
         ports,
@@ -162,7 +166,11 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
       members.flatMap(({ id, addr, refused }) => (refused ? [] : [[id, addr] as const])),
     )
     const input = { view, assignments, observed, memberAddresses }
-    network.update({ ...input, legacyServices: legacy.findServices(input) })
+    const hasOtherNodes = members.some(
+      ({ tags, status }) => status === 'alive' && !tags[STATE_TABLE],
+    )
+    if (observed) extensions.update(view, memberAddresses)
+    network.update({ ...input, hasOtherNodes, legacyServices: legacy.findServices(input) })
     const next = legacy.withPortPublishers(assignments, {
       image: inspect.Config.Image,
       addressOf: network.proxyAddressOf,
@@ -192,6 +200,7 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
     restartsFile: REPLICA_RESTARTS_FILE,
     hookJournalFile: HOOK_JOURNAL_FILE,
     outcomesFile: REPLICA_OUTCOMES_FILE,
+    isAgentRestart: options.isAgentRestart,
     savedReports: toSavedReports(saved.hosts.get(self)),
     canConnect: canConnectTcp,
     usedAddresses: readUsedAddresses,
@@ -200,6 +209,7 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
     waitForHandover: network.ports.waitForHandover,
     logConfig: () => defaultLogConfig(inspect),
     fetching: images.fetching,
+    renderFiles: extensions.renderFiles,
     assignments: (containers, { data, names }) => {
       images.onContainers(containers.map(({ id }) => id))
       const previous = local
@@ -214,6 +224,7 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
     onObserved: (next) => {
       observed = next
       health.onObserved()
+      extensions.onObserved(next)
       wake.now()
     },
     onPassFailed: health.onPassFailed,
@@ -233,6 +244,7 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
       network.run(),
       guard.run(),
       health.run(),
+      extensions.run(),
       wakeOnDockerEvent({
         docker,
         event: 'volume',

@@ -29,14 +29,16 @@ export const createNodeDrain = (options: NodeDrainOptions) => {
 
   const setDrained = async (isDrained: boolean): Promise<void> => {
     drained = isDrained
-    await saveRole({ isDrained }).catch((error: unknown) => {
+    const saved = saveRole({ isDrained }).catch((error: unknown) => {
       log.warn(
         { error: describeError(error) },
         'could not save the drain state: a restart of this node will forget it',
       )
     })
     status.set({ phase: isDrained ? 'drained' : 'up' })
-    await republish(update(isDrained))
+    // A withdrawal does not wait for the disk.
+    if (!isDrained) await saved
+    await Promise.all([republish(update(isDrained)), saved])
   }
 
   return {

@@ -30,6 +30,8 @@ type UsageSamplerOptions = {
 /** The engine is not queried more often than this, however many callers there are. */
 const MIN_INTERVAL_MS = 5_000
 
+const SCRAPE_WAIT_MS = 2_000
+
 const usageName = ({ Labels }: ContainerSummary): string | undefined => {
   const replica = Labels[LABEL.replica]
   if (replica === undefined) return Labels[LABEL.child]
@@ -48,6 +50,7 @@ const leadsToRouter = (ip: string): boolean => isAddress(ip) && contains(LINK_RA
 export const createUsageSampler = ({ engine, isHost, log, signal }: UsageSamplerOptions) => {
   const usage = createUsageHistory()
   const enqueue = createSerialQueue()
+  let latest: readonly UsageReading[] = []
   let sampledAt = Number.NEGATIVE_INFINITY
 
   const countRouted =
@@ -76,6 +79,7 @@ export const createUsageSampler = ({ engine, isHost, log, signal }: UsageSampler
       return {
         id: container.Id,
         name,
+        container: container.Names[0]?.slice(1) ?? '',
         ips,
         counters: allCounters.filter(({ ip }) => ips.includes(ip)),
       }
@@ -84,6 +88,7 @@ export const createUsageSampler = ({ engine, isHost, log, signal }: UsageSampler
     const node = {
       id: inspect.Id,
       name: '',
+      container: inspect.Name.slice(1),
       ips: sources.flatMap(({ ips }) => ips),
       counters: allCounters.filter(({ ip }) => !leadsToRouter(ip)),
     }
@@ -106,8 +111,10 @@ export const createUsageSampler = ({ engine, isHost, log, signal }: UsageSampler
     enqueue(async () => {
       if (!engine || performance.now() - sampledAt < MIN_INTERVAL_MS) return
       try {
-        usage.add(await readAll(engine), Date.now())
+        latest = await readAll(engine)
+        usage.add(latest, Date.now())
       } catch (error) {
+        latest = []
         // The next sample covers this interval too.
         log.debug(
           { error: describeError(error) },
@@ -121,6 +128,13 @@ export const createUsageSampler = ({ engine, isHost, log, signal }: UsageSampler
     snapshot: async (): Promise<UsageHistory> => {
       await sample()
       return usage.snapshot()
+    },
+    /** Does not wait long for the engine: a scrape must also report that the engine hangs. */
+    readings: async (): Promise<readonly UsageReading[]> => {
+      const done = new AbortController()
+      await Promise.race([sample(), pause(SCRAPE_WAIT_MS, done.signal)])
+      done.abort()
+      return latest
     },
     run: async (): Promise<void> => {
       for (;;) {

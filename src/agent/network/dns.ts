@@ -1,8 +1,10 @@
 import { existsSync } from 'node:fs'
+import { writeFile } from 'node:fs/promises'
 import type { Catalog } from '../../cluster/catalog/catalog.ts'
+import { describeError } from '../../lib/errors.ts'
 import type { Logger } from '../../lib/log.ts'
 import { untilAborted } from '../../lib/time.ts'
-import { createLiveZone } from '../../network/dns/live-zone.ts'
+import { type ComposeRecords, createLiveZone } from '../../network/dns/live-zone.ts'
 import { type LocalDnsNode, writeLocalNames } from '../../network/dns/local-names.ts'
 import { createResolvConf } from '../../network/dns/resolv-conf.ts'
 import { runResponder } from '../../network/dns/responder.ts'
@@ -26,19 +28,22 @@ const DNS_SERVICE = 'dns'
 const ZONE_SERVICE = 'dns-zone'
 
 type NodeDnsOptions = {
-  settings: Pick<Settings, 'dns' | 'children'>
+  settings: Pick<Settings, 'dns' | 'children' | 'api' | 'host'>
   isAgentRestart: boolean
   catalog: Pick<Catalog, 'snapshot'>
+  compose: ComposeRecords
   self: LocalDnsNode
   /** Called with undefined when the problem is resolved. */
-  onProblem: (problem: string | undefined) => void
+  onProblem(topic: string, problem: string | undefined): void
   log: Logger
   signal: AbortSignal
 }
 
 /** Runs the node's DNS: two dnsmasq processes, and the part of the zone that the agent answers. */
-export const createNodeDns = (options: NodeDnsOptions) => {
+export const startNodeDns = (options: NodeDnsOptions) => {
   const { settings, log, signal } = options
+  // A host's node has no children, and runs a separate DNS server for its services.
+  const isEnabled = settings.dns && !settings.host
   const resolvConf = createResolvConf({
     path: RESOLV_CONF,
     folder: DNS_DIR,
@@ -47,12 +52,19 @@ export const createNodeDns = (options: NodeDnsOptions) => {
     overrides: [...new Set(settings.children.flatMap(({ dns = [] }) => dns))],
   })
   const upstream = createUpstreamMonitor({ resolvConf, answers: probeUpstream, log, signal })
+  const prepare = async (): Promise<string> => {
+    const probeName = await writeLocalNames(DNS_DIR, options.self)
+    // The script that starts dnsmasq looks for this file.
+    if (settings.api.consul) await writeFile(`${DNS_DIR}/consul`, '')
+    return probeName
+  }
   const { watch, open, opened, answered } = createDnsSupervisor({
     ...options,
-    isEnabled: settings.dns,
+    isEnabled,
+    onProblem: (problem) => options.onProblem('dns', problem),
     servers: {
       isStarted: isDnsStarted,
-      prepare: () => writeLocalNames(DNS_DIR, options.self),
+      prepare,
       start: startDns,
       stop: stopDns,
       answer: probeDnsmasq,
@@ -61,13 +73,16 @@ export const createNodeDns = (options: NodeDnsOptions) => {
     resolvConf,
     isStopping: () => existsSync(STOPPING_FILE),
   })
+  const openAndOrder = async (): Promise<void> => {
+    await open()
+    if (isEnabled) await upstream.order()
+  }
   return {
-    isEnabled: settings.dns,
+    isEnabled,
     /** Resolves when the children may start. */
-    open: async (): Promise<void> => {
-      await open()
-      if (settings.dns) await upstream.order()
-    },
+    firstAttempt: openAndOrder().catch((error: unknown) => {
+      log.error({ error: describeError(error) }, 'DNS could not be started, trying again')
+    }),
     opened,
     components: {
       watch,
@@ -76,15 +91,15 @@ export const createNodeDns = (options: NodeDnsOptions) => {
         // Wait until DNS works: on the host network, another server may be using these addresses.
         await Promise.race([answered, untilAborted(signal)])
         if (signal.aborted) return
-        const { catalog, self: localNode, isAgentRestart } = options
-        const zone = createLiveZone({ catalog, localNode, isAgentRestart })
+        const { catalog, compose, self: localNode, isAgentRestart } = options
+        const zone = createLiveZone({ catalog, compose, localNode, isAgentRestart })
         await runResponder({ host: AGENT_ADDRESS, port: DNS_PORT, zone, signal })
       },
     },
   }
 }
 
-export type NodeDns = ReturnType<typeof createNodeDns>
+export type NodeDns = ReturnType<typeof startNodeDns>
 
 /** Whether s6 wants the services up. A restarted agent may find them running. */
 const isDnsStarted = async (): Promise<boolean> =>

@@ -11,6 +11,7 @@ import { describeError } from '../../lib/errors.ts'
 import { createNotifier } from '../../lib/feed.ts'
 import { writeAtomic } from '../../lib/files.ts'
 import type { Logger } from '../../lib/log.ts'
+import { memoizeFrozen } from '../../lib/memoize.ts'
 import { type Endpoint, nodeAddresses, type ProxyRoute } from '../../network/endpoints/endpoint.ts'
 import type { EndpointSource } from '../../network/endpoints/endpoint-view.ts'
 import {
@@ -19,12 +20,13 @@ import {
 } from '../../network/endpoints/fallback-endpoints.ts'
 import { createMemberLocator } from '../../network/endpoints/member-locations.ts'
 import { createEndpointResolver } from '../../network/endpoints/resolve-endpoints.ts'
+import type { ServiceEndpoint } from '../../network/endpoints/service-endpoints.ts'
 import { findUnreachablePorts } from '../../network/endpoints/unreachable-ports.ts'
 import { VIRTUAL_SUBNET } from '../../network/endpoints/virtual-addresses.ts'
 import type { ProxySpec } from '../../network/proxy/haproxy-backends.ts'
 import { redirectToProxy } from '../../network/proxy/redirect.ts'
 import type { Settings } from '../../spec/types.ts'
-import type { BootRecord } from '../node/boot.ts'
+import { type BootRecord, findProxyPort } from '../node/boot.ts'
 import { containerAddress, type LocalEngine } from '../node/local-node.ts'
 import { PROXY_CERTIFICATE_FILE, PROXY_DIR, TUNNEL_SOCKET } from '../node/paths.ts'
 import { toHelperEngine } from './advertise-context.ts'
@@ -36,7 +38,7 @@ type NodeProxyOptions = {
   boot: BootRecord
   engine: LocalEngine | undefined
   catalog: Catalog
-  settings: Pick<Settings, 'children' | 'handlers' | 'forwarder_port' | 'names_port' | 'host'>
+  settings: Settings
   /** Called with undefined when the problem with `topic` is resolved. */
   onProblem(topic: string, problem: string | undefined): void
   log: Logger
@@ -50,7 +52,10 @@ const LINGER_MS = 600_000
 /** Marks that the redirect rule is installed. Both are gone when the container restarts. */
 const REDIRECT_MARKER_FILE = `${PROXY_DIR}/redirected`
 
-type HostServiceRoutes = { address: string; endpoints: readonly ProxyRoute[]; isNeeded: boolean }
+type HostServiceRoutes = Pick<ProxySpec, 'endpoints' | 'replicas'> & {
+  address: string
+  isNeeded: boolean
+}
 type PublishedNames = { services: readonly NodeInfo[]; endpoints: ReadonlyMap<string, Endpoint> }
 
 /**
@@ -65,7 +70,9 @@ export const createNodeProxy = (options: NodeProxyOptions) => {
   const [locateMembers, resolveEndpoints] = [createMemberLocator(), createEndpointResolver()]
   const firstPublish = deferred()
   const address = containerAddress(engine)
-  const usesNodeNames = children.some(({ templates }) => templates.length > 0)
+  const usesNodeNames =
+    settings.api.consul !== undefined || children.some(({ templates }) => templates.length > 0)
+  const servedPort = findProxyPort(boot, settings)
   const hasLocalClients = children.length + handlers.length > 0
   // On the host network, loopback belongs to the host, so the proxy cannot use virtual addresses.
   const proxyEngine = address && (hasLocalClients || settings.host) ? engine : undefined
@@ -75,6 +82,8 @@ export const createNodeProxy = (options: NodeProxyOptions) => {
   let routedServices: readonly NodeInfo[] = []
   let servedPorts: readonly number[] = []
   let hostRoutes: HostServiceRoutes | undefined
+  let wantedServices: readonly ServiceEndpoint[] = []
+  let serviceEndpoints = wantedServices
   let certificateId: string | undefined
   let unreachable: ReadonlySet<string> = new Set()
   let appliedInputs: unknown[] = []
@@ -105,14 +114,14 @@ export const createNodeProxy = (options: NodeProxyOptions) => {
     await writeFile(REDIRECT_MARKER_FILE, '')
   }
 
-  const toProxySpec = (endpoints: readonly Endpoint[]): ProxySpec => ({
+  const toProxySpec = (endpoints: readonly ProxyRoute[]): ProxySpec => ({
     port: names_port,
     // Without local clients, skip the node's own endpoints: each new one would cost a reload.
     endpoints: [...(hasLocalClients ? endpoints : []), ...(hostRoutes?.endpoints ?? [])],
-    ...(hostRoutes && { serviceAddress: hostRoutes.address }),
+    ...(hostRoutes && { serviceAddress: hostRoutes.address, replicas: hostRoutes.replicas }),
     unreachable,
     ...(certificateId && { certificate: PROXY_CERTIFICATE_FILE, certificateId }),
-    ...(boot.forwarder_port !== undefined &&
+    ...(servedPort !== undefined &&
       address && {
         served: {
           host: wildcardAddress(boot.serf_ip),
@@ -120,19 +129,24 @@ export const createNodeProxy = (options: NodeProxyOptions) => {
           address,
           ports: servedPorts,
           ...(settings.host && { tunnelSocket: TUNNEL_SOCKET }),
+          isEngineOnly: boot.forwarder_port === undefined,
         },
       }),
   })
 
   const isProxyNeeded = (endpoints: readonly Endpoint[]): boolean => {
-    if (endpoints.some(({ isProxied }) => isProxied)) lastNeededAt = performance.now()
+    if (wantedServices.length > 0 || endpoints.some(({ isProxied }) => isProxied))
+      lastNeededAt = performance.now()
     const isServing = boot.forwarder_port !== undefined && servedPorts.length > 0
     const idleMs = performance.now() - Math.max(lastNeededAt, hostLastNeededAt)
     return isServing || hostRoutes?.isNeeded === true || idleMs < LINGER_MS
   }
 
   /** Starts, updates or stops the proxy. Returns whether names may resolve to it. */
-  const syncProxy = async (endpoints: readonly Endpoint[], isNeeded: boolean): Promise<boolean> => {
+  const syncProxy = async (
+    endpoints: readonly ProxyRoute[],
+    isNeeded: boolean,
+  ): Promise<boolean> => {
     if (!proxyEngine) return false
     // Leave the previous agent's proxy running until the host's services are known.
     if (settings.host && !hostRoutes) return true
@@ -163,12 +177,21 @@ export const createNodeProxy = (options: NodeProxyOptions) => {
     })
     const endpoints = resolveEndpoints(services, locations)
     const isNeeded = isProxyNeeded(endpoints)
-    const inputs = [endpoints, servedPorts, hostRoutes, unreachable, certificateId, isNeeded]
+    const remote = wantedServices
+    const inputs = [
+      endpoints,
+      remote,
+      servedPorts,
+      hostRoutes,
+      unreachable,
+      certificateId,
+      isNeeded,
+    ]
     const isApplied = inputs.every((input, index) => input === appliedInputs[index])
     // Publish what needs no proxy change first, so that a dead member's name disappears at once.
     if (!isApplied)
       publish(services, endpointsUntilProxyUpdate(endpoints, published.endpoints, services))
-    const isUsable = isApplied || (await syncProxy(endpoints, isNeeded))
+    const isUsable = isApplied || (await syncProxy([...endpoints, ...remote], isNeeded))
     appliedInputs = isUsable ? inputs : []
     // If the proxy is running but slow to update, keep the names that it already serves.
     const isLagging = !isUsable && proxyEngine !== undefined && (await isProxyRunning())
@@ -177,8 +200,9 @@ export const createNodeProxy = (options: NodeProxyOptions) => {
       : endpointsWithoutProxy(services, endpoints)
     const usable = isUsable ? endpoints : fallback
     publish(services, usable)
-    if (usesNodeNames && routedServices !== services) notify()
+    if ((usesNodeNames && routedServices !== services) || serviceEndpoints !== remote) notify()
     routedServices = services
+    if (isUsable) serviceEndpoints = remote
     if (hasLocalClients) reportPortProblems(findUnreachablePorts(services, usable, locations))
     firstPublish.resolve()
   }
@@ -201,12 +225,14 @@ export const createNodeProxy = (options: NodeProxyOptions) => {
     }
   }
 
+  const toIps = memoizeFrozen((endpoints: PublishedNames['endpoints']) =>
+    nodeAddresses(endpoints).set(boot.id, address || boot.serf_ip),
+  )
   const names: EndpointSource = { snapshot: () => published, changes }
   return {
     names,
     /** For each member name, the address at which that node's ports have their own numbers. */
-    ips: (): ReadonlyMap<string, string> =>
-      nodeAddresses(published.endpoints).set(boot.id, address || boot.serf_ip),
+    ips: (): ReadonlyMap<string, string> => toIps(Object.freeze(published.endpoints)),
     /** The services for which the proxy has been configured, as far as they need it. */
     routedServices: (): readonly NodeInfo[] => routedServices,
     /** Resolves when `names` is first available. */
@@ -224,6 +250,15 @@ export const createNodeProxy = (options: NodeProxyOptions) => {
       hostRoutes = next
       wake.now()
     },
+    canRouteServices: proxyEngine !== undefined && hasLocalClients,
+    /** Sets the routes from this node's children to Compose services. */
+    routeServices: (next: readonly ServiceEndpoint[]): void => {
+      if (isDeepStrictEqual(next, wantedServices)) return
+      wantedServices = next
+      wake.now()
+    },
+    /** Those routes, as far as the proxy serves them. `names` yields when they change. */
+    serviceEndpoints: (): readonly ServiceEndpoint[] => serviceEndpoints,
     /** Provides the cluster secret, and each new one. Without it, other proxies cannot be authenticated. */
     useSecret: async (secret: Buffer | undefined): Promise<void> => {
       if (secret) {
@@ -245,7 +280,7 @@ export const createNodeProxy = (options: NodeProxyOptions) => {
         proxyEngine &&
         checkRemoteProxies({
           names,
-          services: () => hostRoutes?.endpoints ?? [],
+          services: () => hostRoutes?.endpoints ?? serviceEndpoints,
           onUnreachable,
           onProblem,
           signal,

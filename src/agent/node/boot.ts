@@ -7,6 +7,7 @@ import { saveJson } from '../../lib/files.ts'
 import { partlyChecked } from '../../lib/json-schemas.ts'
 import { readStateFile, type StateFile, salvageWhole } from '../../lib/state-file.ts'
 import type { Advertisement } from '../../network/advertise/advertisement.ts'
+import type { Settings } from '../../spec/types.ts'
 import { BOOT_FILE } from './paths.ts'
 
 /**
@@ -69,3 +70,10 @@ export const withNewAddress = (
 ): BootRecord => ({ ...unchanged, ...next, isRenamed: true })
 
 export const saveBoot = (boot: BootRecord): Promise<void> => saveJson(BOOT_FILE, boot)
+
+/** Where other nodes reach this one's proxy. A host that publishes no port serves those of its engine. */
+export const findProxyPort = (
+  boot: Pick<BootRecord, 'forwarder_port' | 'ports_at'>,
+  { host, insecure, forwarder_port }: Pick<Settings, 'host' | 'insecure' | 'forwarder_port'>,
+): number | undefined =>
+  boot.forwarder_port ?? (host && !insecure && boot.ports_at === 'own' ? forwarder_port : undefined)

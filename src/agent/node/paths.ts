@@ -8,6 +8,8 @@ export const OWN_INSPECT_FILE = `${RUN_DIR}/own.json`
 export const STATUS_FILE = `${RUN_DIR}/status.json`
 /** The event history. */
 export const EVENTS_FILE = `${RUN_DIR}/events.jsonl`
+/** The last known hosts, services and replicas. */
+export const REPLICA_LISTING_FILE = `${RUN_DIR}/listing.json`
 /** The payloads of large events. */
 export const BODIES_DIR = `${RUN_DIR}/bodies`
 /** The children that have exited for good. Survives a container restart. */
@@ -22,6 +24,8 @@ export const CLUSTER_STATE_FILE = `${STATE_DIR}/work.json`
 export const KV_FILE = `${STATE_DIR}/kv.json`
 /** The id of this host, and the virtual addresses of services on it. */
 export const SERVICES_FILE = `${STATE_DIR}/services.json`
+/** What `serfnode host set` has stored, as this host's agent last saw it. */
+export const HOST_SETTINGS_FILE = `${STATE_DIR}/host-settings.json`
 /** The last known addresses and WireGuard keys of the other hosts. */
 export const TUNNEL_PEERS_FILE = `${STATE_DIR}/tunnel-peers.json`
 /** The replicas that have exited for good. */
@@ -44,6 +48,8 @@ export const STOPPING_FILE = `${RUN_DIR}/stopping`
 export const HANDLERS_FILE = `${RUN_DIR}/handlers.json`
 /** Contains a private directory for each handler. */
 export const HANDLER_DIRS = `${RUN_DIR}/handlers`
+/** The code and the private directories of the handlers of Compose projects. */
+export const PROJECT_HANDLERS_DIR = `${RUN_DIR}/project-handlers`
 export const S6_SERVICES_DIR = '/run/service'
 /** Shared with the children, which may write to it. */
 export const SHARED_DIR = '/serfnode'
@@ -78,6 +84,8 @@ export const PROXY_UID = 60_002
 export const TUNNEL_SOCKET = `${RUN_DIR}/tunnel.sock`
 /** Serves the HTTP API with full rights. Children cannot see it. */
 export const CONTROL_SOCKET = `${RUN_DIR}/control.sock`
+/** Stands in for the Docker socket when another node runs a command in a child. */
+export const CHILDREN_ENGINE_SOCKET = `${RUN_DIR}/children.sock`
 /** Serf's uid and gid. It is high so that it never matches a group on the host. */
 export const SERF_UID = 60_000
 /** Exists in a Docker Swarm task, and makes PID 1 wait until the agent has removed the children. */

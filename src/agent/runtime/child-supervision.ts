@@ -2,7 +2,6 @@ import type { PortMap } from '../../drivers/docker/container-types.ts'
 import { describeError } from '../../lib/errors.ts'
 import { readFileIfExists, writeAtomic } from '../../lib/files.ts'
 import type { Logger } from '../../lib/log.ts'
-import { type EndpointSource, isRoleResolvable } from '../../network/endpoints/endpoint-view.ts'
 import type { ChildrenView } from '../../runtime/children/children-view.ts'
 import { STOP_TIMEOUT_FILE } from '../../runtime/children/stop-node-container.ts'
 import {
@@ -11,6 +10,7 @@ import {
 } from '../../runtime/children/supervise-children.ts'
 import { isSwarmTask } from '../../runtime/swarm-task.ts'
 import type { Settings } from '../../spec/types.ts'
+import type { ChildDependencies } from '../catalog/child-dependencies.ts'
 import type { NodeTemplates } from '../events/templates.ts'
 import type { BootRecord } from '../node/boot.ts'
 import { createLegacyFiles } from '../node/legacy-files.ts'
@@ -27,8 +27,7 @@ type ChildSupervisionOptions = {
   settings: Settings
   privatePaths: readonly string[]
   boot: BootRecord
-  /** The names that children can resolve. */
-  names: EndpointSource
+  dependencies: ChildDependencies
   /** The rendered templates that a child gets before each start. */
   templateFiles: NodeTemplates['filesOf']
   /** What all children wait for before their first start, if anything. */
@@ -63,7 +62,7 @@ export type ChildSupervision = {
 export const startChildSupervision = async (
   options: ChildSupervisionOptions,
 ): Promise<ChildSupervision> => {
-  const { engine, settings, boot, names, log, signal, onChange } = options
+  const { engine, settings, boot, dependencies, log, signal, onChange } = options
   if (!engine) {
     const since = new Date().toISOString()
     onChange({
@@ -108,10 +107,7 @@ export const startChildSupervision = async (
       inspect: engine.inspect,
     },
     children: settings.children,
-    roles: {
-      has: (role) => isRoleResolvable(names.snapshot(), role),
-      changes: (until) => names.changes(until),
-    },
+    dependencies,
     finalStatesFile: CHILD_EXITS_FILE,
     restartsFile: CHILD_RESTARTS_FILE,
     advertiseAt:

@@ -18,6 +18,8 @@ import { DNS_DIR, SERVICE_NAMES_FILE } from '../node/paths.ts'
 type FollowHostOptions = {
   engine: LocalEngine
   boot: BootRecord
+  /** Called with true while the host's node provides names. */
+  onChange(hasNames: boolean): void
   log: Logger
   signal: AbortSignal
 }
@@ -31,11 +33,13 @@ const ACTIVE_POLL_MS = 10_000
 const SETTLE_MS = 500
 
 /**
- * Lets this node's children reach the services on its host by name, as services reach each other.
+ * Lets this node's children reach services through the host's node on this machine. Unlike the way
+ * through their own proxy, that needs no peer channel, and works with a host of an older release.
  */
 export const followHost = async ({
   engine,
   boot,
+  onChange,
   log,
   signal,
 }: FollowHostOptions): Promise<void> => {
@@ -76,6 +80,7 @@ export const followHost = async ({
     if (names === currentNames) return
     await writeDnsmasqHosts(DNS_DIR, 'services', names)
     currentNames = names
+    onChange(names !== '')
   }
 
   while (!signal.aborted) {

@@ -5,7 +5,10 @@ import type {
   HandlerAskOptions,
   HandlerChild,
   HandlerMember,
+  HandlerReplica,
   HandlerService,
+  HandlerSubject,
+  ServiceEventName,
 } from './handler-types.ts'
 
 /** A member of the cluster. `refused` names an invalid field, because of which its service is not listed. */
@@ -17,6 +20,24 @@ export type Service = HandlerService
 /** A snapshot of members or services. `stale`: Serf is not responding, and this is the last known state. */
 export type Members = { index: string; stale: boolean; self: string; members: readonly Member[] }
 export type Services = { index: string; stale: boolean; services: readonly Service[] }
+
+/** A replica of a Compose service. */
+export type Replica = HandlerReplica
+
+/** The Compose services and their replicas. `stale`: no host is responding, and this is the last known state. */
+export type Replicas = {
+  index: string
+  stale: boolean
+  services: readonly {
+    readonly project: string
+    readonly name: string
+    readonly wanted: number
+    readonly ready: number
+    /** The name by which children reach it. Absent if nodes must not connect to it. */
+    readonly dns_name?: string
+  }[]
+  replicas: readonly Replica[]
+}
 
 /** What a name in the hosts file resolves to. `forwarded`: the address belongs to the node's proxy. */
 export type Name = {
@@ -109,7 +130,7 @@ export type NodeStatus = {
   readonly reach: 'engine' | 'hosts'
   /** The container that publishes the ports that the node has not published itself. */
   readonly relay?: string
-  /** The roles that its children need or want, if any. */
+  /** The roles and services that its children need or want, if any. */
   readonly needs?: readonly string[]
   readonly phase: 'waiting' | 'joining' | 'up' | 'drained' | 'stopping'
   readonly ports: Readonly<Record<string, readonly string[]>>
@@ -152,6 +173,7 @@ export type EventRecord = {
     | 'stop'
     | 'split'
     | 'healed'
+    | ServiceEventName
   readonly name?: string
   readonly ltime?: number
   readonly payload?: string
@@ -162,6 +184,8 @@ export type EventRecord = {
   readonly payload_digest?: string
   readonly members?: readonly Pick<Member, 'id' | 'name' | 'role' | 'addr' | 'status'>[]
   readonly more_members?: number
+  readonly subjects?: readonly HandlerSubject[]
+  readonly more_subjects?: number
   readonly origin?: string
   readonly via?: string
   readonly handled: readonly {
@@ -179,15 +203,23 @@ export type Change = {
 
 /**
  * A message of the stream. `reset` means that messages of `topic` were lost, so read it again. Pass
- * `id` as `after` to resume.
+ * `id` as `after` to resume. `replicas` has those that changed, or all of them if it is `complete`.
  */
 export type StreamMessage =
   | { type: 'catalog'; id: string; stale: boolean; changes: readonly Change[] }
   | { type: 'event'; id: string; event: EventRecord }
+  | {
+      type: 'replicas'
+      id: string
+      complete: boolean
+      replicas: readonly Replica[]
+      removed: readonly string[]
+    }
   | { type: 'reset'; id: string; topic: 'catalog' | 'events' }
 
 export type StreamOptions = {
-  topics?: readonly ('catalog' | 'events')[]
+  /** By default the first two. */
+  topics?: readonly ('catalog' | 'events' | 'replicas')[]
   /** Resumes after this message id. By default the stream starts now. */
   after?: string
   signal?: AbortSignal
@@ -198,7 +230,7 @@ export type AskOptions = HandlerAskOptions & { signal?: AbortSignal }
 export type ConnectOptions = {
   /** The node's control socket. */
   socketPath?: string
-  /** The URL of the API. Default: `http://127.0.0.1:7380`, which works in a child. */
+  /** The URL of the API. Default: `SERFNODE_API_URL` in a replica, and `http://127.0.0.1:7380` in a child. */
   baseUrl?: string
   /** For a published API. */
   token?: string

@@ -11,6 +11,7 @@ import type {
   Members,
   Name,
   NodeStatus,
+  Replicas,
   Services,
   StreamMessage,
   StreamOptions,
@@ -33,11 +34,16 @@ const ROTATE_TIMEOUT_MS = 90_000
 type Watchable = {
   members: Members
   services: Services
+  replicas: Replicas
   node: NodeStatus
   children: { index: string; children: readonly Child[] }
 }
 
-export type WatchOptions = {
+/** Selects replicas by the names of their project and their service. */
+export type ReplicaFilter = { project?: string; service?: string }
+
+/** The filter is only for `replicas`. */
+export type WatchOptions = ReplicaFilter & {
   /** Only for `services`. */
   role?: string
   signal?: AbortSignal
@@ -48,6 +54,8 @@ export type Serfnode = {
   members(): Promise<Members['members']>
   /** The services, optionally of one role, oldest first. */
   services(role?: string): Promise<Services['services']>
+  /** The replicas of Compose services, ready or not. */
+  replicas(filter?: ReplicaFilter): Promise<Replicas['replicas']>
   node(): Promise<NodeStatus>
   children(): Promise<readonly Child[]>
   /** What the role names resolve to on this node. */
@@ -131,13 +139,12 @@ export const connect = (options: ConnectOptions = {}): Serfnode => {
 
   async function* watch<W extends keyof Watchable>(
     what: W,
-    { role, signal: callerSignal }: WatchOptions = {},
+    { role, project, service, signal: callerSignal }: WatchOptions = {},
   ): AsyncGenerator<Watchable[W], void, undefined> {
     const signal = withCloseSignal(callerSignal)
-    const filter = role === undefined ? '' : `&role=${encodeURIComponent(role)}`
     let index = 'none'
     const poll = async function* (): AsyncGenerator<Watchable[W]> {
-      const path = `/v1/${what}?watch=${index}&wait=${WATCH_WAIT_MS}ms${filter}`
+      const path = `/v1/${what}${toQuery({ watch: index, wait: `${WATCH_WAIT_MS}ms`, role, project, service })}`
       const state = await get<Watchable[W]>(path, { timeoutMs: WATCH_WAIT_MS + timeoutMs, signal })
       const hasChanged = state.index !== index
       index = state.index
@@ -173,10 +180,9 @@ export const connect = (options: ConnectOptions = {}): Serfnode => {
 
   return {
     members: async () => (await get<Members>('/v1/members')).members,
-    services: async (role) => {
-      const query = role === undefined ? '' : `?role=${encodeURIComponent(role)}`
-      return (await get<Services>(`/v1/services${query}`)).services
-    },
+    services: async (role) => (await get<Services>(`/v1/services${toQuery({ role })}`)).services,
+    replicas: async ({ project, service } = {}) =>
+      (await get<Replicas>(`/v1/replicas${toQuery({ project, service })}`)).replicas,
     node: () => get('/v1/node'),
     children: async () => (await get<Watchable['children']>('/v1/children')).children,
     leaders: async () => (await get<{ leaders: Leader[] }>('/v1/leaders')).leaders,
@@ -185,12 +191,8 @@ export const connect = (options: ConnectOptions = {}): Serfnode => {
     undrain: () => post('/v1/undrain', undefined, DRAIN_TIMEOUT_MS),
     names: async () => (await get<{ names: Name[] }>('/v1/names')).names,
     channels: async () => (await get<{ channels: Channel[] }>('/v1/channels')).channels,
-    events: async ({ since, limit } = {}) => {
-      const query = new URLSearchParams()
-      if (since !== undefined) query.set('since', `${since}`)
-      if (limit !== undefined) query.set('limit', `${limit}`)
-      return (await get<{ events: EventRecord[] }>(`/v1/events?${query}`)).events
-    },
+    events: async ({ since, limit } = {}) =>
+      (await get<{ events: EventRecord[] }>(`/v1/events${toQuery({ since, limit })}`)).events,
     raise: (name, payload) => post('/v1/events', { name, ...encodePayload(payload) }),
     ask,
     restartChild: childAction('restart'),
@@ -210,6 +212,13 @@ export const connect = (options: ConnectOptions = {}): Serfnode => {
       transport.close()
     },
   }
+}
+
+const toQuery = (params: Readonly<Record<string, string | number | undefined>>): string => {
+  const pairs = Object.entries(params).flatMap(([name, value]) =>
+    value === undefined ? [] : `${name}=${encodeURIComponent(value)}`,
+  )
+  return pairs.length > 0 ? `?${pairs.join('&')}` : ''
 }
 
 /** Repeats a long poll without pausing in between. */
@@ -264,6 +273,8 @@ const toStreamMessage = ({
       return { type: 'catalog', id, stale: parsed.stale, changes: parsed.changes }
     case 'event':
       return { type: 'event', id, event: parsed }
+    case 'replicas':
+      return { type: 'replicas', id, ...parsed }
     case 'reset':
       return { type: 'reset', id, topic: parsed.topic }
     default:

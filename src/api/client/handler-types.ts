@@ -25,6 +25,37 @@ export type HandlerService = {
   readonly timestamp: string
 }
 
+/** A replica of a Compose service. */
+export type HandlerReplica = {
+  /** Such as `shop/web/2`. */
+  readonly id: string
+  readonly project: string
+  readonly service: string
+  readonly number: number
+  /** The name of its host. Absent while it has none. */
+  readonly host?: string
+  /** Only a `ready` replica gets connections. */
+  readonly health:
+    | 'waiting'
+    | 'starting'
+    | 'ready'
+    | 'unhealthy'
+    | 'crash-loop'
+    | 'stopped'
+    | 'done'
+    | 'unknown'
+  /** Why it is not ready. */
+  readonly reason?: string
+  /** Its address on its default or its first network, for the containers on that network. */
+  readonly address?: string
+  /** By network name. */
+  readonly addresses: Readonly<Record<string, string>>
+  /** The name by which children reach it. Absent if nodes must not connect to it. */
+  readonly dns_name?: string
+  readonly ports: Readonly<Record<string, readonly string[]>>
+  readonly labels: Readonly<Record<string, string>>
+}
+
 /** A snapshot of everything that this node knows about the cluster. */
 export type HandlerCatalog = {
   readonly version: number
@@ -94,7 +125,42 @@ export type HandlerSplitEvent = HandlerEventBase & {
   readonly members: readonly HandlerMember[]
 }
 
+export type ServiceEventName =
+  | 'host-lost'
+  | 'host-back'
+  | 'replica-moved'
+  | 'replica-started'
+  | 'replica-ready'
+  | 'replica-unhealthy'
+  | 'replica-crash-loop'
+  | 'replica-stopped'
+  | 'release-finished'
+  | 'release-rolled-back'
+  | 'release-failed'
+
+/** A replica, a service or a host that an event is about. */
+export type HandlerSubject = {
+  /** `shop/web/2`, `shop/web`, or the name of a host. */
+  readonly id: string
+  readonly project?: string
+  readonly service?: string
+  readonly number?: number
+  readonly host?: string
+  /** For `replica-moved`. */
+  readonly from_host?: string
+  /** The number of the release. */
+  readonly release?: number
+  readonly reason?: string
+}
+
+/** Replicas, releases or hosts that changed in the same way at the same moment. */
+export type HandlerServiceEvent = HandlerEventBase & {
+  readonly type: ServiceEventName
+  readonly subjects: readonly HandlerSubject[]
+}
+
 export type HandlerEvent =
+  | HandlerServiceEvent
   | HandlerMemberEvent
   | HandlerUserEvent
   | HandlerQuery
@@ -136,6 +202,8 @@ export type HandlerNode = {
   readonly self: { readonly id: string; readonly name: string; readonly role: string }
   /** The current catalog. It is transferred again only if it has changed. */
   catalog(): Promise<HandlerCatalog>
+  /** The replicas of all Compose services. */
+  replicas(): Promise<readonly HandlerReplica[]>
   /** Emits a user event. Rejects if it exceeds Serf's size limit or the node's rate limit. */
   raise(name: string, payload?: Payload): Promise<void>
   /** Queries the members. Yields answers as they arrive, then a final record. */
@@ -162,22 +230,25 @@ type MemberHandlers = {
     | 'reap']?: HandlerFunction<HandlerMemberEvent>
 }
 
+type ServiceHandlers = { [Name in ServiceEventName]?: HandlerFunction<HandlerServiceEvent> }
+
 /**
  * A handler module: `export default { 'user:deploy'(event, node) { ... } } satisfies Handlers`.
  * If several keys match an event, the most specific one handles it.
  */
-export type Handlers = MemberHandlers & {
-  [key: `user:${string}`]: HandlerFunction<HandlerUserEvent>
-  [key: `query:${string}`]: HandlerFunction<HandlerQuery>
-  /** Every user event, every query. */
-  user?: HandlerFunction<HandlerUserEvent>
-  query?: HandlerFunction<HandlerQuery>
-  /** State changes of children, on all nodes. */
-  supervisor?: HandlerFunction<HandlerUserEvent>
-  start?: HandlerFunction<HandlerLifeEvent>
-  stop?: HandlerFunction<HandlerLifeEvent>
-  split?: HandlerFunction<HandlerSplitEvent>
-  healed?: HandlerFunction<HandlerSplitEvent>
-  /** Every event. */
-  '*'?: HandlerFunction<HandlerEvent>
-}
+export type Handlers = MemberHandlers &
+  ServiceHandlers & {
+    [key: `user:${string}`]: HandlerFunction<HandlerUserEvent>
+    [key: `query:${string}`]: HandlerFunction<HandlerQuery>
+    /** Every user event, every query. */
+    user?: HandlerFunction<HandlerUserEvent>
+    query?: HandlerFunction<HandlerQuery>
+    /** State changes of children, on all nodes. */
+    supervisor?: HandlerFunction<HandlerUserEvent>
+    start?: HandlerFunction<HandlerLifeEvent>
+    stop?: HandlerFunction<HandlerLifeEvent>
+    split?: HandlerFunction<HandlerSplitEvent>
+    healed?: HandlerFunction<HandlerSplitEvent>
+    /** Every event. */
+    '*'?: HandlerFunction<HandlerEvent>
+  }

@@ -23,8 +23,16 @@ type Transport = {
 const DEFAULT_URL = 'http://127.0.0.1:7380'
 const MAX_RESPONSE_CHARS = 64 * 1024 * 1024
 
+/** A replica with `x-serfnode.api` has these variables. Its token goes to no other address. */
+const withReplicaDefaults = (options: ConnectOptions): ConnectOptions => {
+  const { SERFNODE_API_URL: baseUrl, SERFNODE_API_TOKEN: token } = process.env
+  const hasTarget = options.baseUrl !== undefined || options.socketPath !== undefined
+  return hasTarget || !baseUrl || !token ? options : { token, ...options, baseUrl }
+}
+
 /** HTTP over a unix socket or TCP, with keep-alive connections. */
-export const createTransport = (options: ConnectOptions): Transport => {
+export const createTransport = (given: ConnectOptions): Transport => {
+  const options = withReplicaDefaults(given)
   const url = new URL(
     options.socketPath === undefined ? (options.baseUrl ?? DEFAULT_URL) : 'http://localhost',
   )

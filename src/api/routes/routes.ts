@@ -12,16 +12,20 @@ import { nodeRoutes } from './node.ts'
 import { channelsRoute, forwardRoute } from './peers.ts'
 import { projectRoutes } from './projects.ts'
 import { recordRoutes } from './records.ts'
+import { replicaRoutes } from './replicas.ts'
+import { settingsRoutes } from './settings.ts'
 import { streamRoute } from './stream.ts'
 
 /** The router over all routes of the API. */
 export const createApiRouter = (metrics: ApiMetrics): Router => {
   const routes: readonly Route[] = [
     ...catalogRoutes,
+    ...replicaRoutes,
     ...nodeRoutes,
     ...eventRoutes,
     ...projectRoutes,
     ...hostRoutes,
+    ...settingsRoutes,
     ...imageRoutes,
     ...historyRoutes,
     ...recordRoutes,

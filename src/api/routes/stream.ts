@@ -1,6 +1,9 @@
 // `/v1/stream`: catalog changes and events as server-sent events. A client holds only a cursor into
 // the shared journal and the event history, and gets a `reset` if they no longer reach back to it.
 
+import type { ReplicaSnapshot } from '../../cluster/catalog/replicas/replica-catalog.ts'
+import { type ReplicaInfo, toReplicaInfos } from '../../cluster/catalog/replicas/replica-info.ts'
+import { memoizeFrozen } from '../../lib/memoize.ts'
 import type { NodeApi } from '../server/node-api.ts'
 import { EVENT_STREAM_TYPE, type Route, type RouteRequest } from '../server/route.ts'
 import type { ChangeTracker } from '../server/watch/change-tracker.ts'
@@ -9,8 +12,9 @@ const HEARTBEAT_MS = 15_000
 /** Events read from the history at a time. */
 const EVENT_BATCH_SIZE = 100
 
-type StreamTopic = 'catalog' | 'events'
-const TOPICS: readonly StreamTopic[] = ['catalog', 'events']
+type StreamTopic = 'catalog' | 'events' | 'replicas'
+const TOPICS: readonly StreamTopic[] = ['catalog', 'events', 'replicas']
+const DEFAULT_TOPICS = 'catalog,events'
 
 /** A client's position. Its message id is `<catalog index>~<event index>`. */
 type StreamCursor = { catalog: string; events: string }
@@ -73,6 +77,28 @@ function* eventMessages(
   if (records.length === 0) cursor.events = tracker.eventIndex(last)
 }
 
+/** Returns a function that gives all replicas at its first call, and after that what has changed. */
+const createReplicaDiffer = ({ replicas }: NodeApi) => {
+  let last: { version: number; texts: ReadonlyMap<string, string> } | undefined
+  return (): { complete: boolean; replicas: ReplicaInfo[]; removed: string[] } | undefined => {
+    const [before, snapshot] = [last, replicas.snapshot()]
+    if (before?.version === snapshot.version) return undefined
+    const all = toReplicaInfos(snapshot).replicas
+    const texts = serializeReplicas(snapshot)
+    last = { version: snapshot.version, texts }
+    const changed = all.filter(({ id }) => before?.texts.get(id) !== texts.get(id))
+    const removed = [...(before?.texts.keys() ?? [])].filter((id) => !texts.has(id))
+    if (before && changed.length + removed.length === 0) return undefined
+    return { complete: !before, replicas: changed, removed }
+  }
+}
+
+/** By replica id. All clients share it. */
+const serializeReplicas = memoizeFrozen(
+  (snapshot: ReplicaSnapshot): ReadonlyMap<string, string> =>
+    new Map(toReplicaInfos(snapshot).replicas.map((info) => [info.id, JSON.stringify(info)])),
+)
+
 /** Yields the messages for one client until it disconnects. */
 export async function* streamChanges(
   request: Pick<RouteRequest, 'api' | 'tracker' | 'signal' | 'header' | 'query'>,
@@ -82,6 +108,7 @@ export async function* streamChanges(
   const { api, tracker, signal } = request
   const lastId = request.header('last-event-id') || request.query['after']
   const cursor = lastId ? parseCursor(lastId) : currentCursor(tracker)
+  const diffReplicas = topics.includes('replicas') ? createReplicaDiffer(api) : undefined
   let heartbeatAt = performance.now() + heartbeatMs
   yield formatMessage('hello', cursor, JSON.stringify({ index: cursor.catalog }))
   while (!signal.aborted) {
@@ -90,6 +117,8 @@ export async function* streamChanges(
     else cursor.catalog = start.catalog
     if (topics.includes('events')) yield* eventMessages(api.events, tracker, cursor)
     else cursor.events = start.events
+    for (let change = diffReplicas?.(); change; change = diffReplicas?.())
+      yield formatMessage('replicas', cursor, JSON.stringify(change))
     const latest = currentCursor(tracker)
     if (cursor.catalog !== latest.catalog || cursor.events !== latest.events) continue
     await tracker.notifier.wait(Math.max(0, heartbeatAt - performance.now()), signal)
@@ -109,8 +138,9 @@ export const streamRoute: Route = {
     'Catalog changes and events as server-sent events. After a reconnect with `Last-Event-ID` the stream resumes. `reset` means that messages were lost in between.',
   query: {
     topics: {
-      pattern: /^(catalog|events|catalog,events|events,catalog)$/,
-      description: '`catalog`, `events`, or both, which is the default.',
+      pattern: /^(catalog|events|replicas)(,(?!\1)(catalog|events|replicas)){0,2}$/,
+      description:
+        'Any of `catalog`, `events` and `replicas`, separated by commas. The default is the first two.',
     },
     after: {
       pattern: /^[\w.~]{1,129}$/,
@@ -119,8 +149,8 @@ export const streamRoute: Route = {
   },
   produces: { [EVENT_STREAM_TYPE]: { type: 'string' } },
   handle: (request) => {
-    const requested = request.query['topics']?.split(',')
-    const topics = TOPICS.filter((topic) => requested?.includes(topic) ?? true)
+    const requested = (request.query['topics'] ?? DEFAULT_TOPICS).split(',')
+    const topics = TOPICS.filter((topic) => requested.includes(topic))
     return {
       type: EVENT_STREAM_TYPE,
       headers: { 'cache-control': 'no-store', 'x-accel-buffering': 'no' },

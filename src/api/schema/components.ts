@@ -12,6 +12,7 @@ import * as keys from './keys.ts'
 import * as node from './node.ts'
 import * as projects from './projects.ts'
 import * as releases from './releases.ts'
+import * as replicas from './replicas.ts'
 import * as requests from './requests.ts'
 
 export const components = {
@@ -19,6 +20,8 @@ export const components = {
   Members: catalog.MembersSchema,
   Service: catalog.ServiceSchema,
   Services: catalog.ServicesSchema,
+  CatalogReplica: replicas.CatalogReplicaSchema,
+  CatalogReplicas: replicas.CatalogReplicasSchema,
   Leaders: catalog.LeadersSchema,
   Lead: catalog.LeadSchema,
   Names: catalog.NamesSchema,
@@ -52,6 +55,8 @@ export const components = {
   Replica: projects.ReplicaSchema,
   Hosts: projects.HostsSchema,
   HostOrder: requests.HostUpdateBodySchema,
+  HostSettings: node.HostSettingsSchema,
+  HostSettingsChange: requests.HostSettingsBodySchema,
   VolumesForget: requests.VolumesForgetBodySchema,
   Kv: projects.KvSchema,
   KvPut: requests.KvPutBodySchema,

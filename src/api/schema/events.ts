@@ -1,4 +1,5 @@
 import * as v from 'valibot'
+import { SERVICE_EVENTS } from '../../spec/event-names.ts'
 import { MemberIdSchema, MemberStatusSchema } from './catalog.ts'
 import {
   CountSchema,
@@ -32,6 +33,7 @@ export const EventSchema = v.strictObject({
     'stop',
     'split',
     'healed',
+    ...SERVICE_EVENTS,
   ]),
   name: v.optional(v.string()),
   ltime: v.optional(described(CountSchema, "Serf's logical clock.")),
@@ -53,6 +55,24 @@ export const EventSchema = v.strictObject({
     ),
   ),
   more_members: v.optional(CountSchema),
+  subjects: v.optional(
+    described(
+      v.array(
+        v.strictObject({
+          id: describedString('A replica such as `shop/web/2`, a service, or the name of a host.'),
+          project: v.optional(v.string()),
+          service: v.optional(v.string()),
+          number: v.optional(CountSchema),
+          host: v.optional(v.string()),
+          from_host: v.optional(v.string()),
+          release: v.optional(CountSchema),
+          reason: v.optional(v.string()),
+        }),
+      ),
+      'The replicas, services or hosts that have changed; at most 100.',
+    ),
+  ),
+  more_subjects: v.optional(CountSchema),
   origin: v.optional(describedString('The node that emitted the event, if known.')),
   via: v.optional(describedString('How the event was submitted to this node, such as `http`.')),
   handled: v.array(

@@ -47,7 +47,7 @@ export const NodeSchema = v.strictObject({
     v.picklist(['engine', 'hosts']),
     'Where the node is reachable from: only its own Docker engine, or every host of the cluster.',
   ),
-  needs: v.optional(v.array(describedString('A role that its children need or want.'))),
+  needs: v.optional(v.array(describedString('A role or service that its children need or want.'))),
   relay: v.optional(
     describedString(
       'The container that publishes the ports that the node has not published itself.',
@@ -104,3 +104,14 @@ export const KeysSchema = v.strictObject({
 })
 
 export const HealthSchema = v.strictObject({ status: v.picklist(['ok']) })
+
+export const HostSettingsSchema = v.strictObject({
+  settings: described(v.record(v.string(), v.string()), 'Those that differ from the default.'),
+  hosts: v.array(
+    v.strictObject({
+      name: v.string(),
+      state: v.picklist(['applied', 'pending', 'unreachable', 'too-old']),
+      problems: v.array(describedString('What it could not apply.')),
+    }),
+  ),
+})

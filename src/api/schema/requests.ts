@@ -74,11 +74,17 @@ export const ProjectUpBodySchema = v.strictObject({
   ),
   recreate: v.optional(described(v.boolean(), 'False keeps the containers of changed services.')),
   rollback: v.optional(described(v.boolean(), 'False keeps a new version even if it fails.')),
+  handlers: v.optional(
+    described(
+      v.array(v.looseObject({})),
+      'Replaces the handlers of the project. Without it they stay.',
+    ),
+  ),
   user: UserSchema,
 })
 
 export const ProjectPreviewBodySchema = v.strictObject({
-  ...v.omit(ProjectUpBodySchema, ['user']).entries,
+  ...v.omit(ProjectUpBodySchema, ['user', 'handlers']).entries,
   without: v.optional(described(v.array(v.string()), 'The services that are removed first.')),
   replicas: v.optional(
     described(v.record(v.string(), CountSchema), 'The counts that `scale` sets afterwards.'),
@@ -152,4 +158,11 @@ export const VolumesForgetBodySchema = v.strictObject({
 export const KvPutBodySchema = v.strictObject({
   key: ShortStringSchema,
   value: described(v.nullable(v.string()), 'Null removes the key.'),
+})
+
+export const HostSettingsBodySchema = v.strictObject({
+  settings: described(
+    v.record(v.string(), v.pipe(v.string(), v.maxLength(1_024))),
+    'The settings to change. An empty value restores the default.',
+  ),
 })

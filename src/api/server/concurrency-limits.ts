@@ -10,6 +10,8 @@ const LIMITS = {
   log: { max: 32, label: 'log readers' },
   peerLog: { max: 32, label: 'log readers from other nodes' },
   forward: { max: 64, label: 'requests to other nodes' },
+  /** Leaves half of the peer channel's connections to the hosts. */
+  listing: { max: 128, label: 'watches of other nodes' },
   largeRequest: { max: 4, label: 'large requests' },
   /** An event payload read by a child of this or another node. */
   payload: { max: 4, label: 'downloads of large payloads' },

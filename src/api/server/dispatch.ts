@@ -94,7 +94,7 @@ export const createDispatcher = (
     let isLongPoll = false
     const result = await handle(request, closed.signal, (route) => {
       path = route.path
-      isLongPoll = /watch=|^\/v1\/records\//.test(request.url ?? '')
+      isLongPoll = /watch=|^\/v1\/(records\/|listing)/.test(request.url ?? '')
     }).catch((error: unknown) => toErrorResponse(error, request))
     // Lets the calling node detect that another node has taken over this address.
     if (isPeerRight(right)) {

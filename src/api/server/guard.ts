@@ -8,18 +8,20 @@ export type GuardOptions = {
   hosts?: readonly string[]
   /** The bearer token that clients must send, if any. */
   token?: string
+  /** Returns the service whose replica has this token. If present, clients must send such a token. */
+  findCaller?: (token: string) => string | undefined
   scheme?: 'http' | 'https'
 }
 
 /**
  * Checks a request's Host, Origin and token before anything else. A web page that points its own
  * name at this server (DNS rebinding) still sends that name as Host, so only IP addresses and known
- * names pass. Cross-origin requests never pass. Throws HttpError.
+ * names pass. Cross-origin requests never pass. Returns what `findCaller` does. Throws HttpError.
  */
-export const createGuard = ({ hosts, token, scheme = 'http' }: GuardOptions) => {
+export const createGuard = ({ hosts, token, findCaller, scheme = 'http' }: GuardOptions) => {
   const knownHosts = new Set(['localhost', ...(hosts ?? [])].map((name) => name.toLowerCase()))
   const tokenDigest = token === undefined ? undefined : digest(token)
-  return (headers: IncomingHttpHeaders): void => {
+  return (headers: IncomingHttpHeaders): string | undefined => {
     const { host = '', origin, authorization } = headers
     const name = parseHostName(host)
     if (hosts && (name === undefined || !(isIP(name) || knownHosts.has(name)))) {
@@ -33,7 +35,13 @@ export const createGuard = ({ hosts, token, scheme = 'http' }: GuardOptions) => 
     if (isCrossOrigin || site === 'cross-site' || site === 'same-site') {
       throw new HttpError('origin', 'cross-origin requests are not allowed')
     }
-    if (tokenDigest && !hasValidToken(authorization, tokenDigest)) {
+    const sent = /^bearer +(\S{1,1024})$/i.exec(authorization ?? '')?.[1] ?? ''
+    const caller = findCaller?.(sent)
+    // Digests have equal lengths, so the comparison time reveals nothing about the token.
+    if (
+      (findCaller && caller === undefined) ||
+      (tokenDigest && !timingSafeEqual(digest(sent), tokenDigest))
+    ) {
       throw new HttpError(
         'unauthorized',
         'the header "Authorization: Bearer <token>" is required',
@@ -42,13 +50,8 @@ export const createGuard = ({ hosts, token, scheme = 'http' }: GuardOptions) => 
         },
       )
     }
+    return caller
   }
-}
-
-// Digests have equal lengths, so the comparison time reveals nothing about the token.
-const hasValidToken = (header: string | undefined, tokenDigest: Buffer): boolean => {
-  const token = /^bearer +(\S{1,1024})$/i.exec(header ?? '')?.[1]
-  return timingSafeEqual(digest(token ?? ''), tokenDigest) && token !== undefined
 }
 
 const digest = (text: string): Buffer => createHash('sha256').update(text).digest()

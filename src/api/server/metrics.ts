@@ -4,6 +4,12 @@ import Gauge from 'prom-client/lib/gauge.js'
 import Histogram from 'prom-client/lib/histogram.js'
 import Registry from 'prom-client/lib/registry.js'
 import type { NodeApi } from './node-api.ts'
+import {
+  defineContainerMetrics,
+  defineServiceMetrics,
+  type MetricDefiners,
+  type ReportSample,
+} from './workload-metrics.ts'
 
 const MEMBER_STATUSES = ['alive', 'leaving', 'left', 'failed'] as const
 const CHANNEL_STATES = ['ok', 'unreachable', 'none', 'unknown'] as const
@@ -46,9 +52,12 @@ export const createMetrics = (api: NodeApi) => {
       },
     })
   const define = { gauge, total }
+  let containers: Awaited<ReturnType<NodeApi['containerUsage']>> = []
   defineClusterMetrics(api, define)
   defineNodeMetrics(api, define)
   defineHostMetrics(api, define)
+  defineServiceMetrics(api, define)
+  defineContainerMetrics(() => containers, define)
   defineHandlerMetrics(api, define)
   definePeerMetrics(api, define)
   definePartitionMetrics(api, define)
@@ -68,7 +77,10 @@ export const createMetrics = (api: NodeApi) => {
     registers,
   })
   return {
-    render: (): Promise<string> => registers[0]!.metrics(),
+    render: async (): Promise<string> => {
+      containers = await api.containerUsage()
+      return registers[0]!.metrics()
+    },
     contentType: registers[0]!.contentType,
     /** `route` must be a path from the route table, so that clients cannot create label values. */
     recordRequest: (route: string, status: number, seconds: number | undefined): void => {
@@ -79,15 +91,6 @@ export const createMetrics = (api: NodeApi) => {
 }
 
 export type ApiMetrics = ReturnType<typeof createMetrics>
-
-type ReportSample = (value: number, labels?: Record<string, string>) => void
-type DefineMetric = (
-  name: string,
-  help: string,
-  labelNames: string[],
-  collectSamples: (report: ReportSample) => void,
-) => unknown
-type MetricDefiners = { gauge: DefineMetric; total: DefineMetric }
 
 const defineClusterMetrics = ({ catalog }: NodeApi, { gauge }: MetricDefiners): void => {
   gauge('members', 'Members that this node knows of.', ['status'], (report) => {

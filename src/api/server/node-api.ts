@@ -1,6 +1,9 @@
 // What the HTTP API needs from the rest of the node. The agent implements it; tests pass a fake.
 
+import type { Duplex } from 'node:stream'
+import type { LocalAddresses } from '../../cluster/catalog/consul/models.ts'
 import type { Member } from '../../cluster/catalog/member.ts'
+import type { ReplicaSource } from '../../cluster/catalog/replicas/replica-catalog.ts'
 import type { CatalogSnapshot } from '../../cluster/catalog/snapshot.ts'
 import type { PeerRequest, PeerResponse } from '../../cluster/rpc/peer-client.ts'
 import type { SecretReply, SecretRequest } from '../../cluster/secret/replace/messages.ts'
@@ -9,7 +12,7 @@ import type { Kv } from '../../cluster/store/kv.ts'
 import type { Table } from '../../cluster/store/table.ts'
 import type { EmitEvent, EventHistory, RunQuery } from '../../events/bus/types.ts'
 import type { HandlerReport } from '../../events/handlers/types.ts'
-import type { UsageHistory } from '../../history/usage.ts'
+import type { UsageHistory, UsageReading } from '../../history/usage.ts'
 import type { ApiBody } from '../schema/components.ts'
 import type { ProjectsApi } from './projects-api.ts'
 
@@ -30,6 +33,10 @@ export type NodeApi = {
   /** Word characters that differ for each agent process, so that indexes are never reused. */
   instanceId: string
   catalog: ChangeSource & { snapshot(): CatalogSnapshot }
+  replicas: ReplicaSource
+  /** False while a node that has just started lacks the members, or the replicas of a live host. */
+  isCatalogComplete(): boolean
+  addresses: LocalAddresses
   node: ChangeSource & {
     /** Returns the same object as long as nothing changes. */
     status(): NodeView
@@ -76,7 +83,13 @@ export type NodeApi = {
   drain: { drain(): Promise<void>; undrain(): Promise<void> }
   /** The Compose services; undefined if this node runs none. */
   projects: ProjectsApi | undefined
+  /** Connects to what a `CONNECT` names; on another node only if `mayForward`. Undefined if refused. */
+  openEngine(target: string, mayForward: boolean): Promise<Duplex | undefined>
   usage(): Promise<UsageHistory>
+  /** The counters of the node's container and of those that it runs, at most a few seconds old. */
+  containerUsage(): Promise<
+    readonly Pick<UsageReading, 'name' | 'container' | 'cpuMs' | 'memory'>[]
+  >
   kv: Kv
   /** A replicated table, by name. With `peer`: as that member may read it. */
   table(name: string, peer?: string): Pick<Table, 'index' | 'since' | 'changes'> | undefined

@@ -19,7 +19,11 @@ export type HostMeasurements = {
 export type ProjectsApi = {
   list(): readonly ServiceView[]
   changes(signal: AbortSignal): AsyncIterable<unknown>
-  up(project: string, services: unknown, options: UpRequest): Promise<readonly NewRelease[]>
+  up(
+    project: string,
+    services: unknown,
+    options: UpRequest & { handlers?: unknown },
+  ): Promise<readonly NewRelease[]>
   preview(project: string, request: ApiBody<'ProjectPreview'>): Promise<ApiBody<'UpPreview'>>
   /** Chooses the host for a one-off container, and changes nothing. */
   place(project: string, request: ApiBody<'ProjectPlace'>): Promise<ApiBody<'OneOffHost'>>
@@ -41,6 +45,8 @@ export type ProjectsApi = {
   health(): HostMeasurements | undefined
   timeline(): readonly TimelineEntry[]
   updateHost(host: string, update: unknown): Promise<void>
+  settings(): Promise<ApiBody<'HostSettings'>>
+  updateSettings(changes: Readonly<Record<string, string>>): Promise<void>
   forgetVolumes(volumes: ApiBody<'VolumesForget'>['volumes']): Promise<void>
   rebalance(): Promise<void>
   images(): Promise<ImagesApi>

@@ -18,7 +18,7 @@ export const readJson = async (
   if (!/^application\/json\s*(;|$)/i.test(type)) {
     throw new HttpError('media-type', `the Content-Type must be ${JSON_TYPE}`)
   }
-  const text = await readText(request, maxBytes, onLarge)
+  const text = (await readBytes(request, maxBytes, onLarge)).toString('utf8')
   try {
     return JSON.parse(text)
   } catch (error) {
@@ -32,11 +32,12 @@ export const hasBody = ({ headers }: IncomingMessage): boolean =>
 const tooLargeError = (maxBytes: number): HttpError =>
   new HttpError('body-size', `the body is larger than ${maxBytes} bytes`)
 
-const readText = async (
+/** Like `readJson`, for a body of any type. */
+export const readBytes = async (
   request: IncomingMessage,
   maxBytes: number,
-  onLarge: () => void,
-): Promise<string> => {
+  onLarge = () => {},
+): Promise<Buffer> => {
   if (Number(request.headers['content-length'] ?? 0) > maxBytes) throw tooLargeError(maxBytes)
   const chunks: Buffer[] = []
   let size = 0
@@ -57,5 +58,5 @@ const readText = async (
     // The client disconnected or was too slow, which is not a server error.
     throw new HttpError('body-time', 'the body did not arrive completely', { cause: error })
   }
-  return Buffer.concat(chunks).toString('utf8')
+  return Buffer.concat(chunks)
 }

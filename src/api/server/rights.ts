@@ -4,9 +4,9 @@ export type RequiredRight = 'read' | 'events' | 'control' | 'run'
 /**
  * The right that a listener grants. Two are for other nodes, and no route requires them: `peer`
  * allows reading, but no events, control or forwarding. `gossip` applies when the API is off, and
- * allows only the routes that nodes need from each other.
+ * allows only the routes that nodes need from each other. `metrics` allows only `/metrics`.
  */
-export type GrantedRight = RequiredRight | 'peer' | 'gossip'
+export type GrantedRight = RequiredRight | 'peer' | 'gossip' | 'metrics'
 
 const IMPLIED_RIGHTS: Readonly<Record<Exclude<GrantedRight, 'gossip'>, readonly RequiredRight[]>> =
   {
@@ -15,11 +15,16 @@ const IMPLIED_RIGHTS: Readonly<Record<Exclude<GrantedRight, 'gossip'>, readonly 
     control: ['read', 'events', 'control'],
     run: ['read', 'events', 'control', 'run'],
     peer: ['read'],
+    metrics: [],
   }
 
-type RouteAccess = { right: RequiredRight; isNeededByPeers?: true }
+type RouteAccess = { right: RequiredRight; isNeededByPeers?: true; path?: string }
 
-export const hasRight = (granted: GrantedRight, { right, isNeededByPeers }: RouteAccess): boolean =>
+export const hasRight = (
+  granted: GrantedRight,
+  { right, isNeededByPeers, path }: RouteAccess,
+): boolean =>
+  (granted === 'metrics' && path === '/metrics') ||
   (isPeerRight(granted) && isNeededByPeers === true) ||
   (granted !== 'gossip' && IMPLIED_RIGHTS[granted].includes(right))
 

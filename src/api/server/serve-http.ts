@@ -7,6 +7,7 @@ import { backoffMs, pause, untilAborted } from '../../lib/time.ts'
 import { createApiRouter } from '../routes/routes.ts'
 import { createConcurrencyLimiter } from './concurrency-limits.ts'
 import { createDispatcher } from './dispatch.ts'
+import type { GuardOptions } from './guard.ts'
 import {
   type ListenAddress,
   type ListenerLimits,
@@ -27,6 +28,10 @@ export type ListenerConfig = {
   address: ListenAddress
   /** For a TLS listener. It starts once this resolves, and never if it resolves to undefined. */
   secure?: Promise<ListenerTls | undefined>
+  /** It starts once this resolves. */
+  when?: Promise<void>
+  /** It speaks Consul's API instead of ours. */
+  isConsul?: boolean
   /** The environment variable that sets the port. */
   setting?: string
   right: GrantedRight
@@ -34,6 +39,7 @@ export type ListenerConfig = {
   hosts?: readonly string[]
   /** The bearer token that clients must send, if any. */
   token?: string
+  findCaller?: NonNullable<GuardOptions['findCaller']>
   limits?: Partial<ListenerLimits>
 }
 
@@ -71,10 +77,14 @@ export const serveHttp = async (options: ServeHttpOptions): Promise<void> => {
   const keepListening = async ({ secure: pendingTls, ...listener }: ListenerConfig) => {
     const { name, address, right } = listener
     const aborted = untilAborted(signal).then(() => undefined)
+    if (listener.when) await Promise.race([listener.when, aborted])
     const secure = await Promise.race([pendingTls, aborted])
     if (pendingTls && !secure) return
     const limits = { ...DEFAULT_LIMITS, ...listener.limits }
-    const dispatch = createDispatcher(shared, { ...listener, ...limits })
+    const dispatch = (listener.isConsul ? loadConsulDispatcher : createDispatcher)(shared, {
+      ...listener,
+      ...limits,
+    })
     // Null until the first report, so that a successful start is reported too.
     let lastProblem: string | undefined | null = null
     const report = (problem: string | undefined): void => {
@@ -110,6 +120,17 @@ export const serveHttp = async (options: ServeHttpOptions): Promise<void> => {
   } finally {
     failed.abort()
     await serving
+  }
+}
+
+/** Consul's API is loaded at its first request. */
+const loadConsulDispatcher: typeof createDispatcher = (context, listener) => {
+  let loading: Promise<ReturnType<typeof createDispatcher>> | undefined
+  return async (request, response) => {
+    loading ??= import('../consul/dispatch.ts').then(({ createConsulDispatcher }) =>
+      createConsulDispatcher(context, listener),
+    )
+    return (await loading)(request, response)
   }
 }
 

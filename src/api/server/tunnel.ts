@@ -3,18 +3,21 @@ import { type Duplex, pipeline } from 'node:stream'
 import type { NodeApi } from './node-api.ts'
 import { type GrantedRight, isPeerRight } from './rights.ts'
 
+/** `CONNECT children:<member name>` asks for commands in the children of that node. */
+export const CHILDREN_TUNNEL_PREFIX = 'children:'
+
 /**
- * Handles `CONNECT <host id>`, a tunnel to that host's Docker engine. It is open to clients that can
- * run any container there anyway: the control socket, and nodes with the cluster secret. Others are disconnected.
+ * Handles that, and `CONNECT <host id>`, a tunnel to that host's Docker engine. Both are open to the
+ * control socket and to nodes with the cluster secret, which can run any container on a host anyway.
+ * Others are disconnected.
  */
 export const createTunnel =
-  ({ projects }: Pick<NodeApi, 'projects'>, right: GrantedRight) =>
+  (api: Pick<NodeApi, 'openEngine'>, right: GrantedRight) =>
   async ({ url = '' }: IncomingMessage, socket: Duplex): Promise<void> => {
     socket.on('error', () => socket.destroy())
     const isAllowed = right === 'run' || isPeerRight(right)
     // The error is dropped because the client knows which host it could not reach.
-    const engine =
-      isAllowed && (await projects?.engine(url, right === 'run').catch(() => undefined))
+    const engine = isAllowed && (await api.openEngine(url, right === 'run').catch(() => undefined))
     if (!engine) return void socket.destroy()
     const close = (): void => {
       socket.destroy()

@@ -1,4 +1,4 @@
-import type { EventRecord, HandlerResult } from '../../events/bus/types.ts'
+import type { EventRecord, EventSubject, HandlerResult } from '../../events/bus/types.ts'
 import { displayName, type Machines, NO_MACHINES } from '../output/machines.ts'
 import { printable } from '../output/printable.ts'
 import type { Screen } from '../output/screen.ts'
@@ -29,9 +29,27 @@ export const formatHandlerResult = (
   return paint(outcome === 'ok' ? 'green' : 'red', `${text}${reason}`)
 }
 
+const formatSubjects = (subjects: readonly EventSubject[], unlisted = 0): string => {
+  const listed = subjects.slice(0, MAX_NAMES).map(formatSubject)
+  const more = subjects.length - listed.length + unlisted
+  return printable([...listed, ...(more > 0 ? [`and ${more} more`] : [])].join(', '))
+}
+
+const formatSubject = ({ id, host, from_host, release, reason }: EventSubject): string =>
+  [
+    id,
+    release !== undefined && `release ${release}`,
+    from_host && `from ${from_host}`,
+    host && host !== id && `${from_host ? 'to' : 'on'} ${host}`,
+    reason && `(${reason})`,
+  ]
+    .filter(Boolean)
+    .join(' ')
+
 const formatDetails = (record: EventRecord, machines: Machines): string[] => {
   const formatName = (name: string): string => printable(displayName(machines, name))
   const { name, payload, payload_base64, members = [], more_members = 0 } = record
+  if (record.subjects) return [formatSubjects(record.subjects, record.more_subjects)]
   if (name === undefined) {
     const listed = members.slice(0, MAX_NAMES).map((member) => formatName(member.name))
     const more = members.length - listed.length + more_members

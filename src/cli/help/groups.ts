@@ -14,8 +14,7 @@ export const HELP_GROUPS: readonly HelpGroup[] = [
       [['history', 'rollback'], 'list the releases; return to an earlier one'],
       [['start', 'stop', 'restart'], 'start, stop or restart services'],
       [['scale', 'exec'], 'set the number of replicas; run a command in one'],
-      [['config'], 'print the resolved Compose file'],
-      [['compose'], "docker compose's commands, on all hosts"],
+      [['config', 'compose'], "print the resolved file; Compose's commands"],
     ],
   },
   {
@@ -24,6 +23,7 @@ export const HELP_GROUPS: readonly HelpGroup[] = [
       [['host ls', 'host label'], 'list the hosts; set their labels'],
       [['host add', 'host rm', 'leave'], 'add a machine; remove a lost one, or this one'],
       [['host drain', 'host undrain'], 'move the replicas off a host; use it again'],
+      [['host set', 'host settings'], 'API, metrics and log level of all hosts'],
       [['host reset', 'host takeover'], 'make a clone a new host, or the old one'],
       [['rebalance', 'what-if'], 'spread the replicas; simulate a dead host'],
       [['volume forget'], 'accept an empty volume in place of a lost one'],

@@ -2,6 +2,7 @@ import type { Member } from '../../api/client/api-types.ts'
 import type { HostView, PlacementView } from '../../scheduler/placement-view.ts'
 import {
   describeCapability,
+  HANDLERS_CAPABILITY,
   NETWORKS_CAPABILITY,
   requiredCapabilities,
 } from '../../spec/service/capabilities.ts'
@@ -69,7 +70,25 @@ export const findHostsWithout = (
         replicas.some((replica) => replica.project === project && replica.host === host.id)),
   )
 
-const hasCapability = ({ capabilities = [] }: HostView, capability: string): boolean =>
+/**
+ * Returns the handlers to send, or undefined if an older node would refuse even an empty list. Throws
+ * CliError `conflict` if a host would not run them.
+ */
+export const checkHandlerSupport = async <Handler>(
+  handlers: readonly Handler[],
+  client: HostClient,
+  cluster: Cluster & Pick<PlacementView, 'self'>,
+  project: string,
+): Promise<readonly Handler[] | undefined> => {
+  const outdated = findHostsWithout(HANDLERS_CAPABILITY, cluster, project)
+  if (handlers.length === 0) return outdated.some(({ id }) => id === cluster.self) ? undefined : []
+  if (outdated.length === 0) return handlers
+  const names = outdated.map(({ name }) => name).join(', ')
+  const message = `${project} uses x-serfnode.handlers, but the Serfnode on ${names} is too old for that`
+  throw new CliError('conflict', message, { hint: await describeUpdates(outdated, client) })
+}
+
+export const hasCapability = ({ capabilities = [] }: HostView, capability: string): boolean =>
   capabilities.includes(capability)
 
 /** How to bring these hosts up to date. */

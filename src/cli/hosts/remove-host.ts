@@ -1,3 +1,4 @@
+import type { ApiBody } from '../../api/schema/components.ts'
 import type { ContainerInspect, Docker } from '../../drivers/docker/client.ts'
 import { removeNode } from '../../runtime/children/remove-node.ts'
 import { removeUnusedFileVolumes } from '../../runtime/files/file-volume.ts'
@@ -9,27 +10,42 @@ import { inspectReplicas } from '../../runtime/replicas/observe-engine.ts'
 import { HOST_VOLUME_SCOPE } from '../../runtime/replicas/replica-container.ts'
 import { parseReplicaId } from '../../runtime/replicas/rollout.ts'
 import { removeVolumeIfFree } from '../../runtime/volumes/remove-volume.ts'
-import { REMOVAL_CAPABILITY } from '../../spec/service/capabilities.ts'
+import { REMOVAL_CAPABILITY, SETTINGS_CAPABILITY } from '../../spec/service/capabilities.ts'
+import { HOST_SETTING_NAMES } from '../../spec/settings/host-settings.ts'
 import { CliError } from '../cli-error.ts'
 import type { CommandContext } from '../command.ts'
 import { replicaName } from '../output/replica-table.ts'
 import { warn } from '../output/screen.ts'
 import { awaitCluster } from './await-cluster.ts'
+import { hasCapability } from './check-capabilities.ts'
 import { hostPath, setHostDrained } from './follow-moves.ts'
 import { createHostClient, type HostClient } from './host-client.ts'
 import { hasHostNetworking, removeHostNetworking } from './host-networking.ts'
 import { findHostNode, HOST_NODE } from './host-node.ts'
 
-/** Whether removing the node would lose nothing: no service, no other host, no stored value. */
-export const isHostIdle = async (host: HostClient): Promise<boolean> => {
-  const [services, { hosts }, { items }, containers, oneOffs] = await Promise.all([
+/**
+ * Undefined while the node has a service or another host. Otherwise what its removal would lose, each
+ * with the command that deletes it.
+ */
+export const listIdleHostData = async (host: HostClient): Promise<string[] | undefined> => {
+  const [services, { hosts }, containers, oneOffs] = await Promise.all([
     host.services(),
     host.hosts(),
-    host.get<{ items: unknown[] }>('/v1/kv'),
     host.docker.listContainers({ all: true, labels: [LABEL.replica] }),
     host.docker.listContainers({ labels: [LABEL.oneOff] }),
   ])
-  return hosts.length === 1 && [services, items, containers, oneOffs].flat().length === 0
+  if (hosts.length !== 1 || [services, containers, oneOffs].flat().length > 0) return undefined
+  const [{ items }, shared] = await Promise.all([
+    host.get<{ items: unknown[] }>('/v1/kv'),
+    hosts.every((own) => hasCapability(own, SETTINGS_CAPABILITY))
+      ? host.get<ApiBody<'HostSettings'>>('/v1/settings')
+      : undefined,
+  ])
+  const resets = HOST_SETTING_NAMES.flatMap((name) => (shared?.settings[name] ? `${name}=` : []))
+  return [
+    ...(items.length > 0 ? ['shared values (serfnode kv rm KEY)'] : []),
+    ...(resets.length > 0 ? [`settings (serfnode host set ${resets.join(' ')})`] : []),
+  ]
 }
 
 /**

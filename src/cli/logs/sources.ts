@@ -3,7 +3,8 @@ import { LABEL } from '../../runtime/labels.ts'
 import { CliError } from '../cli-error.ts'
 import type { CommandContext } from '../command.ts'
 import { findNodes, isOnEngine, resolveNode } from '../engine/nodes.ts'
-import { connectClusterEngines, readEachEngine } from '../services/containers/cluster-engines.ts'
+import { connectEnginesFromAnyMember } from '../remote/gateway.ts'
+import { readEachEngine } from '../services/containers/cluster-engines.ts'
 import {
   assertNotWaiting,
   currentProjectName,
@@ -78,17 +79,17 @@ const splitTarget = (target: string | undefined): [string | undefined, string | 
     : [target.slice(0, slash), target.slice(slash + 1)]
 }
 
-/** This engine for a node; the engines of all hosts for a service. */
+/** This engine for a node; the engines of all hosts for a service. Undefined if `target` is neither. */
 export const findLogEngines = async (
   target: string | undefined,
   context: CommandContext,
-): Promise<LogEngine<LogSource>[]> => {
+): Promise<LogEngine<LogSource>[] | undefined> => {
   const local = await context.docker()
-  const forNodes = [{ docker: local, find: () => findSources(local, target) }]
+  const forNodes = localLogEngines(local, target)
   if (target === undefined) return forNodes
   const [node = ''] = splitTarget(target)
   if (isOnEngine(await findNodes(local, [node]), node)) return forNodes
-  const { engines } = await connectClusterEngines(context)
+  const engines = await connectEnginesFromAnyMember(context)
   const list = async ({ docker }: { docker: Docker }) => [
     { docker, replicas: await listReplicas(docker) },
   ]
@@ -101,5 +102,10 @@ export const findLogEngines = async (
     return answers.map(({ docker }) => ({ docker, find: () => find(docker) }))
   }
   await assertNotWaiting(target, project, context)
-  return forNodes
+  return undefined
 }
+
+export const localLogEngines = (
+  docker: Docker,
+  target: string | undefined,
+): LogEngine<LogSource>[] => [{ docker, find: () => findSources(docker, target) }]

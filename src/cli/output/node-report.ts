@@ -1,5 +1,5 @@
 import { memberDisplayState, UNREACHABLE } from '../../cluster/catalog/display-state.ts'
-import { taskState } from '../../diagnosis/task-state.ts'
+import { taskState } from '../../spec/task/task-state.ts'
 import type { NodeReport, ProcessReport } from '../local/collect-report.ts'
 import type { ReportedChild } from '../node-status.ts'
 import { formatAge, formatList, formatPorts } from './format.ts'

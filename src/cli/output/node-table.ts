@@ -1,5 +1,5 @@
 import { memberDisplayState, UNREACHABLE } from '../../cluster/catalog/display-state.ts'
-import { CRASH_LOOP, taskState } from '../../diagnosis/task-state.ts'
+import { CRASH_LOOP, taskState } from '../../spec/task/task-state.ts'
 import type { EngineNodeView } from '../engine/node-views.ts'
 import type { ReportedChild } from '../node-status.ts'
 import { formatAge } from './format.ts'

@@ -1,7 +1,7 @@
 import { diagnoseReplica, type ReplicaDiagnosis } from '../../diagnosis/replica-diagnosis.ts'
-import { taskState, UNKNOWN } from '../../diagnosis/task-state.ts'
 import type { ReplicaView } from '../../scheduler/placement-view.ts'
 import type { VersionView } from '../../scheduler/replica-details.ts'
+import { taskState, UNKNOWN } from '../../spec/task/task-state.ts'
 import { hostState, type Machines } from './machines.ts'
 import { formatChildReason, formatImage } from './node-table.ts'
 

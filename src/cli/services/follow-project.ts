@@ -1,6 +1,6 @@
-import { CRASH_LOOP, taskState } from '../../diagnosis/task-state.ts'
 import { THE_ROUTER } from '../../runtime/networks/start-gate.ts'
 import type { ServiceView } from '../../scheduler/service-view.ts'
+import { CRASH_LOOP, taskState } from '../../spec/task/task-state.ts'
 import type { CommandContext } from '../command.ts'
 import type { ProjectProgress } from '../hosts/host-client.ts'
 import { printable } from '../output/printable.ts'

@@ -8,7 +8,8 @@ import { primaryContainerName } from '../engine/nodes.ts'
 import type { HostClient } from '../hosts/host-client.ts'
 import { findHost } from '../hosts/host-node.ts'
 import { replicaName, replicaReason } from '../output/replica-table.ts'
-import { connectClusterEngines, readEachEngine } from './containers/cluster-engines.ts'
+import { connectEnginesFromAnyMember } from '../remote/gateway.ts'
+import { readEachEngine } from './containers/cluster-engines.ts'
 import { findProject, type ProjectOptions } from './project-options.ts'
 
 /** A container of a service. */
@@ -144,8 +145,8 @@ export const selectReplicas = async (
   options: ProjectOptions,
   context: CommandContext,
 ): Promise<ReplicaContainer[]> => {
-  const [{ engines }, currentProject] = await Promise.all([
-    connectClusterEngines(context),
+  const [engines, currentProject] = await Promise.all([
+    connectEnginesFromAnyMember(context),
     currentProjectName(options, context),
   ])
   const replicas = await readEachEngine(engines, ({ docker }) => listReplicas(docker), context)

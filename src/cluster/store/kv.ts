@@ -44,6 +44,12 @@ export const createKv = (table: Omit<PersistedTable, 'purge'>) => {
       table.put(key, value ?? undefined)
       await table.save()
     },
+    remove: async (keys: readonly string[]): Promise<void> => {
+      for (const key of keys) table.put(key, undefined)
+      await table.save()
+    },
+    /** Changes with each write. */
+    index: table.index,
     changes: table.changes,
   }
 }

@@ -2,9 +2,9 @@
 
 import type { Child, Member } from '../../api/client/api-types.ts'
 import { UNREACHABLE } from '../../cluster/catalog/display-state.ts'
-import { CRASH_LOOP, taskState, UNKNOWN } from '../../diagnosis/task-state.ts'
 import { isProblem, type StatusLevel } from '../../history/timeline.ts'
 import { joinHostPort } from '../../lib/net.ts'
+import { CRASH_LOOP, taskState, UNKNOWN } from '../../spec/task/task-state.ts'
 import { type ClusterData, getPeerPort, hostToQuery, isAlive } from '../cluster-data.ts'
 import type { DashboardItem } from '../protocol.ts'
 
@@ -57,6 +57,12 @@ const CONTAINER_STATES = new Map<string, [StatusLevel, string, string?]>([
   ['paused', ['warn', 'is paused', 'On its host, run docker unpause.']],
 ])
 
+/** For a child that waits for something in its `needs`, which may never come by itself. */
+const NEEDS_ADVICE: readonly [RegExp, string][] = [
+  [/^role /, 'Start a node with that role, or check the one that has it.'],
+  [/^service \S+($| \()/, 'Check that service with serfnode ps.'],
+]
+
 /** The status of a child or a replica. `state` is its diagnosis. */
 export const containerItemStatus = (
   child: Child,
@@ -75,12 +81,11 @@ export const containerItemStatus = (
     }
   }
   if (waiting_for.length > 0) {
-    const isForRole = waiting_for.some((dependency) => dependency.startsWith('role '))
-    const advice = isForRole
-      ? 'Start a node with that role, or check the one that has it.'
-      : undefined
+    const advice = NEEDS_ADVICE.find(([pattern]) =>
+      waiting_for.some((dependency) => pattern.test(dependency)),
+    )?.[1]
     return {
-      level: isForRole ? 'warn' : 'busy',
+      level: advice ? 'warn' : 'busy',
       state: `waits for ${waiting_for.join(', ')}`,
       since,
       advice,

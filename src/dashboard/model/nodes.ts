@@ -1,5 +1,6 @@
 import type { Member, Service } from '../../api/client/api-types.ts'
 import { memberDisplayState } from '../../cluster/catalog/display-state.ts'
+import { matchServices } from '../../cluster/catalog/replicas/service-entries.ts'
 import {
   type ClusterData,
   getHostId,
@@ -141,7 +142,7 @@ const nodeItem = (
       advice: `Start its container on ${host.name} again; serfnode ps names it. If it is gone for good, run in any node: serf force-leave ${member.id}`,
     }),
     parents: [...(member.role === 'no_role' ? [] : [`role/${member.role}`]), host.id],
-    needs: (status?.needs ?? []).map((role) => `role/${role}`),
+    needs: (status?.needs ?? []).flatMap((name) => dependencyIds(name, data)),
     facts: toFacts({
       Member: member.id,
       Address: member.addr,
@@ -154,6 +155,16 @@ const nodeItem = (
         source: { member: member.id, usage: '' },
       }),
   }
+}
+
+/** The items that a name in `needs` means: a role, or else the Compose services of that name. */
+const dependencyIds = (name: string, { members, services = [] }: ClusterData): string[] => {
+  const entries = services.map((service) => ({ service }))
+  const ids = matchServices(entries, name).map(
+    ({ service }) => `service/${service.project}/${service.name}`,
+  )
+  const isRole = ids.length === 0 || members.some((node) => node.role === name && isAlive(node))
+  return isRole ? [`role/${name}`] : ids
 }
 
 const nodeStatus = (
@@ -182,11 +193,11 @@ const roleItems = (
   itemIds: ReadonlyMap<string, string>,
   data: ClusterData,
 ): DashboardItem[] => {
-  const nodesByRole = groupBy(items, ({ parents = [] }) =>
-    parents.filter((id) => id.startsWith('role/')),
-  )
+  const isRole = (id: string): boolean => id.startsWith('role/')
+  const nodesByRole = groupBy(items, ({ parents = [] }) => parents.filter(isRole))
   const servicesByRole = groupBy(data.serving, ({ role }) => [`role/${role}`])
-  const roleIds = new Set([...nodesByRole.keys(), ...items.flatMap(({ needs = [] }) => needs)])
+  const needed = items.flatMap(({ needs = [] }) => needs.filter(isRole))
+  const roleIds = new Set([...nodesByRole.keys(), ...needed])
   return [...roleIds].map((id) =>
     roleItem(
       id.slice('role/'.length),

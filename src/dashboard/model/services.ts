@@ -4,11 +4,11 @@ import {
   isHostReporting,
   type ReplicaDiagnosis,
 } from '../../diagnosis/replica-diagnosis.ts'
-import { UNKNOWN } from '../../diagnosis/task-state.ts'
 import { splitHostPort } from '../../lib/net.ts'
 import type { HostView, ReplicaView } from '../../scheduler/placement-view.ts'
 import type { VersionView } from '../../scheduler/replica-details.ts'
 import type { ServiceView } from '../../scheduler/service-view.ts'
+import { UNKNOWN } from '../../spec/task/task-state.ts'
 import { type ClusterData, machineAddress } from '../cluster-data.ts'
 import type { DashboardItem, PortLink } from '../protocol.ts'
 import {

@@ -30,6 +30,7 @@ import type {
   HandlerResult,
   PartitionEvent,
   RunQuery,
+  ServiceEvent,
 } from './types.ts'
 
 /** The part of the Serf client that the bus uses. */
@@ -81,6 +82,8 @@ type EventBus = {
   stop(): void
   /** Publishes that this node has lost members, or has them all back. */
   split(event: PartitionEvent): void
+  /** Publishes a change of replicas, releases or hosts on this node. */
+  publishServiceEvent(event: ServiceEvent): void
   /** Waits at most `ms` until all pending `supervisor` events are emitted. */
   settle(ms: number): Promise<void>
   /** Records a handler's result in the history. */
@@ -150,6 +153,7 @@ export const createEventBus = (options: EventBusOptions): EventBus => {
     start: receiver.start,
     stop: receiver.stop,
     split: (event) => receiver.publish(event),
+    publishServiceEvent: (event) => receiver.publish(event),
     settle: supervisor.settle,
     onHandled: history.addResult,
     components: {

@@ -196,8 +196,8 @@ const memberChanges = (raw: RawEvent): { members?: readonly Member[]; gone?: str
   return { gone: raw.members.map(({ id }) => id) }
 }
 
-/** A record lists at most so many members, since a whole cluster may join at once. */
-const MAX_MEMBERS_PER_RECORD = 100
+/** A record lists at most so many members or subjects, since a whole cluster may change at once. */
+const MAX_ITEMS_PER_RECORD = 100
 
 const toEventRecord = (
   event: NodeEvent,
@@ -209,11 +209,16 @@ const toEventRecord = (
 
 const recordDetails = (event: RawEvent): Partial<EventRecord> => {
   if ('members' in event) {
-    const more_members = event.members.length - MAX_MEMBERS_PER_RECORD
+    const more_members = event.members.length - MAX_ITEMS_PER_RECORD
     const members = event.members
-      .slice(0, MAX_MEMBERS_PER_RECORD)
+      .slice(0, MAX_ITEMS_PER_RECORD)
       .map(({ id, name, role, addr, status }) => ({ id, name, role, addr, status }))
     return { members, ...(more_members > 0 && { more_members }) }
+  }
+  if ('subjects' in event) {
+    const more_subjects = event.subjects.length - MAX_ITEMS_PER_RECORD
+    const subjects = event.subjects.slice(0, MAX_ITEMS_PER_RECORD)
+    return { subjects, ...(more_subjects > 0 && { more_subjects }) }
   }
   if (!('payload' in event)) return {}
   const { name, ltime, payload } = event

@@ -1,5 +1,6 @@
 import type { MemberChangeType } from '../../cluster/catalog/change.ts'
 import type { Member } from '../../cluster/catalog/member.ts'
+import type { ServiceEventType } from '../../spec/event-names.ts'
 
 /** Members that joined, left, failed, changed or were reaped, grouped by moment. */
 export type MemberEvent = {
@@ -37,8 +38,31 @@ export type PartitionEvent = { type: 'split' | 'healed'; members: readonly Membe
 /** A local event: the node is up and its children run (once in its life), or it is stopping. */
 export type LifecycleEvent = { type: 'start' | 'stop' }
 
+/** A replica, a service or a host that an event is about. */
+export type EventSubject = Readonly<{
+  /** `shop/web/2`, `shop/web`, or the name of a host. */
+  id: string
+  project?: string
+  service?: string
+  number?: number
+  host?: string
+  from_host?: string
+  /** The number of the release. */
+  release?: number
+  reason?: string
+}>
+
+/** Replicas, releases or hosts that changed in the same way, grouped by moment. */
+export type ServiceEvent = { type: ServiceEventType; subjects: readonly EventSubject[] }
+
 /** An event before this node has numbered it. */
-export type RawEvent = MemberEvent | UserEvent | QueryEvent | LifecycleEvent | PartitionEvent
+export type RawEvent =
+  | ServiceEvent
+  | MemberEvent
+  | UserEvent
+  | QueryEvent
+  | LifecycleEvent
+  | PartitionEvent
 
 /**
  * A numbered event. The `id` of a user event or query is `<ltime>-<8 hex of name and payload>`, the
@@ -84,6 +108,9 @@ export type EventRecord = {
   members?: readonly RecordedMember[]
   /** The number of members beyond those listed. */
   more_members?: number
+  /** At most 100. */
+  subjects?: readonly EventSubject[]
+  more_subjects?: number
   /** The name of the emitting node. Known only for local events. */
   origin?: string
   /** How a local event was emitted, such as `pipe`. */

@@ -9,12 +9,16 @@ import type { HandlerSpec } from './types.ts'
 export const FIRST_UID = 60_100
 export const LAST_UID = 60_999
 
+type UidRange = { first: number; last: number }
+
 type AllocateSandboxesOptions = {
   specs: readonly HandlerSpec[]
   /** Holds a folder for each handler. */
   dir: string
   /** The Docker socket, for handlers that request it. */
   socketPath?: string | undefined
+  /** By default those of the node's own handlers. */
+  uids?: UidRange
 }
 
 /**
@@ -24,19 +28,19 @@ type AllocateSandboxesOptions = {
 export const allocateSandboxes = async (
   options: AllocateSandboxesOptions,
 ): Promise<SandboxLookup> => {
-  const { specs, dir, socketPath } = options
-  await killLeftovers()
+  const { specs, dir, socketPath, uids = { first: FIRST_UID, last: LAST_UID } } = options
+  await killLeftovers(uids)
   // Each handler can reach its own folder, but cannot list the others.
   await mkdir(dir, { recursive: true })
   await chmod(dir, 0o711)
   const bySpec = new Map<HandlerSpec, Sandbox[]>()
   const names = new Set<string>()
-  let uid = FIRST_UID
+  let uid = uids.first
   for (const spec of specs) {
     const gid = uid
     const count = sandboxCount(spec)
-    if (uid + count - 1 > LAST_UID) {
-      throw new RangeError(`more than ${LAST_UID - FIRST_UID + 1} handlers at the same time`)
+    if (uid + count - 1 > uids.last) {
+      throw new RangeError(`more than ${uids.last - uids.first + 1} handlers at the same time`)
     }
     const handlerDir = join(dir, folderName(spec.name, names))
     await mkdir(handlerDir, { recursive: true })
@@ -73,13 +77,13 @@ const folderName = (name: string, taken: Set<string>): string => {
   return folder
 }
 
-/** Kills every process in this container that has a handler's uid. */
-const killLeftovers = async (): Promise<void> => {
+/** Kills every process in this container that has one of these uids. */
+const killLeftovers = async ({ first, last }: UidRange): Promise<void> => {
   const uids = new Set<number>()
   for (const name of await readdir('/proc')) {
     if (!/^\d+$/.test(name)) continue
     const { uid } = (await lstat(`/proc/${name}`).catch(() => undefined)) ?? {}
-    if (uid !== undefined && uid >= FIRST_UID && uid <= LAST_UID) uids.add(uid)
+    if (uid !== undefined && uid >= first && uid <= last) uids.add(uid)
   }
   const sandboxes = [...uids].map((uid) =>
     createSandbox({ uid, gid: uid, groups: [], dir: '/', env: {} }),

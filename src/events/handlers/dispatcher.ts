@@ -18,7 +18,7 @@ import type { HandlerReport, HandlerRunner, HandlerSpec } from './types.ts'
 export type { ModuleClient } from './module/module-calls.ts'
 export type { HandlerReport } from './types.ts'
 
-type DispatcherOptions = {
+export type DispatcherOptions = {
   specs: readonly HandlerSpec[]
   /** This node's current member data. */
   self: () => SelfMember

@@ -1,29 +1,9 @@
-const ALIASES: Readonly<Record<string, string>> = {
-  join: 'member-join',
-  leave: 'member-leave',
-  fail: 'member-failed',
-  update: 'member-update',
-  reap: 'member-reap',
-  supervisor: 'user:supervisor',
-  all: '*',
-}
-const LOCAL_EVENTS = ['start', 'stop', 'split', 'healed']
-const FIXED_KEYS = [...Object.values(ALIASES), 'user', 'query', ...LOCAL_EVENTS]
+import { parseEventKey } from '../../spec/event-names.ts'
 
 /** File extensions, which are not part of the event's name. */
 const EXTENSIONS = new Set(
   'sh bash dash zsh py rb pl lua php awk tcl js mjs cjs ts mts cts bin exe'.split(' '),
 )
-
-/**
- * Normalizes the key by which a handler subscribes. Keys are Serf's (`member-join`, `user:deploy`,
- * `query:load`, `user` or `query` for all of a type, `*`), the local events, and the aliases above.
- * Undefined for anything else.
- */
-export const parseEventKey = (text: string): string | undefined => {
-  if (Object.hasOwn(ALIASES, text)) return ALIASES[text]
-  return FIXED_KEYS.includes(text) || /^(user|query):[!-~]{1,64}$/.test(text) ? text : undefined
-}
 
 /**
  * The key in a file name: `member-join.sh`, `user.deploy.sh`, `query.load.py`, `all.sh`, or `user.sh`

@@ -20,7 +20,7 @@ export type DeclaredHandler = {
 
 type DiscoveredHandlers = { specs: HandlerSpec[]; warnings: string[] }
 
-const DEFAULT_TIMEOUT_MS = 30_000
+export const DEFAULT_TIMEOUT_MS = 30_000
 const MAX_SANDBOXES = LAST_UID - FIRST_UID + 1
 const MODULE_EXTENSIONS = new Set(['.ts', '.mts', '.cts', '.js', '.mjs', '.cjs'])
 /** Files that are not handlers: helpers such as `_shared.ts`, hidden files, and data. */

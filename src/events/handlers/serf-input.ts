@@ -43,6 +43,7 @@ const NEWLINE = 0x0a
 
 /**
  * What Serf writes to a handler's stdin: a line per member, or the payload with a final newline.
+ * The events of services have a line per subject in the same style: its id, host and reason.
  */
 export const serfInput = (event: NodeEvent): Buffer => {
   if ('members' in event) {
@@ -50,6 +51,12 @@ export const serfInput = (event: NodeEvent): Buffer => {
       const pairs = Object.entries(tags).map(([name, value]) => `${name}=${value}`)
       return `${[escapeField(id), addr, escapeField(role), escapeField(pairs.join())].join('\t')}\n`
     })
+    return Buffer.from(lines.join(''))
+  }
+  if ('subjects' in event) {
+    const lines = event.subjects.map(
+      ({ id, host = '', reason = '' }) => `${[id, host, reason].map(escapeField).join('\t')}\n`,
+    )
     return Buffer.from(lines.join(''))
   }
   if (!('payload' in event) || event.payload.length === 0) return Buffer.alloc(0)

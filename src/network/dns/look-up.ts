@@ -13,6 +13,8 @@ const [NXDOMAIN, NOTIMP, REFUSED] = [3, 4, 5] as const
 
 export type LookupContext = {
   zone: Zone
+  /** The name of the zone; `serf` by default. */
+  origin?: string
   /** Increases with each change of the zone. */
   serial: number
   /** Returns a number in [0, 1), to shuffle the answers. */
@@ -31,19 +33,19 @@ export type LookupResult = {
  */
 export const lookUp = (
   question: DnsQuestion,
-  { zone, serial, random }: LookupContext,
+  { zone, origin = ZONE, serial, random }: LookupContext,
 ): LookupResult => {
   const name = question.name.toLowerCase()
-  const isInZone = name === ZONE || name.endsWith(`.${ZONE}`)
+  const isInZone = name === origin || name.endsWith(`.${origin}`)
   const isTransfer = question.type === 'AXFR' || question.type === 'IXFR'
   // REFUSED makes dnsmasq try another server while its client waits, so only foreign names get it.
   if (isTransfer || question.class !== 'IN') return negative(NOTIMP)
   if (!isInZone) return negative(REFUSED)
   const records = zone.get(name)
-  if (records === undefined) return negative(NXDOMAIN, soa(ZONE, serial))
+  if (records === undefined) return negative(NXDOMAIN, soa(origin, serial))
   const answers = toAnswers(question, records, random)
-  if (name === ZONE && /^(SOA|ANY)$/.test(question.type)) answers.push(soa(question.name, serial))
-  if (answers.length === 0) return negative(0, soa(ZONE, serial))
+  if (name === origin && /^(SOA|ANY)$/.test(question.type)) answers.push(soa(question.name, serial))
+  if (answers.length === 0) return negative(0, soa(origin, serial))
   return { rcode: 0, answers, authorities: [], glue: glueRecords(answers, zone) }
 }
 

@@ -8,7 +8,7 @@ type ResponderOptions = {
   host: string
   port: number
   /** The current zone. While it is undefined, nothing is answered. */
-  zone: () => Pick<DnsRequestContext, 'zone' | 'serial'> | undefined
+  zone: () => Pick<DnsRequestContext, 'zone' | 'origin' | 'serial'> | undefined
   /** How long an idle TCP connection stays open. */
   idleMs?: number
   signal: AbortSignal

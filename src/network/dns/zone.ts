@@ -12,6 +12,8 @@ export type ZoneRecords = { a: string[]; aaaa: string[]; srv: SrvRecord[]; txt: 
 /** Every name that exists, in lower case and without the trailing dot. */
 export type Zone = ReadonlyMap<string, ZoneRecords>
 
+export type WritableZone = Map<string, ZoneRecords>
+
 /** A member's tags become TXT records of its node's names. */
 type ZoneMember = Pick<Member, 'id' | 'tags'>
 
@@ -23,8 +25,8 @@ export const buildZone = (
   { services }: ZoneNames,
   members: readonly ZoneMember[],
   localNode?: LocalDnsNode,
-): Zone => {
-  const zone = new Map<string, ZoneRecords>()
+): WritableZone => {
+  const zone: WritableZone = new Map()
   ensureName(zone, ZONE)
   const tags = new Map(members.map((member) => [member.id, member.tags]))
   const localName = localNode && nodeDnsName(localNode.name)
@@ -40,7 +42,7 @@ export const buildZone = (
   return zone
 }
 
-const ensureName = (zone: Map<string, ZoneRecords>, name: string): ZoneRecords => {
+export const ensureName = (zone: WritableZone, name: string): ZoneRecords => {
   const existing = zone.get(name)
   if (existing) return existing
   const records: ZoneRecords = { a: [], aaaa: [], srv: [], txt: [] }
@@ -50,7 +52,7 @@ const ensureName = (zone: Map<string, ZoneRecords>, name: string): ZoneRecords =
   return records
 }
 
-const addAddress = (zone: Map<string, ZoneRecords>, names: readonly string[], ip: string): void => {
+export const addAddress = (zone: WritableZone, names: readonly string[], ip: string): void => {
   const type = isIPv6(ip) ? 'aaaa' : 'a'
   for (const name of names) {
     const addresses = ensureName(zone, name)[type]
@@ -60,7 +62,7 @@ const addAddress = (zone: Map<string, ZoneRecords>, names: readonly string[], ip
 }
 
 const addSrvRecords = (
-  zone: Map<string, ZoneRecords>,
+  zone: WritableZone,
   { service, role, canonical }: NamedService,
   isLocal: boolean,
 ): void => {
@@ -74,7 +76,7 @@ const addSrvRecords = (
 }
 
 /** One record per tag, split into strings of at most 255 bytes, which readers concatenate. */
-const toTxtRecords = (tags: Readonly<Record<string, string>>): string[][] =>
+export const toTxtRecords = (tags: Readonly<Record<string, string>>): string[][] =>
   Object.entries(tags).map(([key, value]) => splitTxt(`${key}=${value}`))
 
 const splitTxt = (text: string): string[] => {

@@ -5,13 +5,13 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import type { NodeInfo } from '../../cluster/catalog/node-info.ts'
-import type { Backend, Endpoint } from './endpoint.ts'
 import {
   type AdvertisedPort,
   isRemapped,
-  type MemberLocation,
   servicePorts,
-} from './member-locations.ts'
+} from '../../cluster/catalog/service-ports.ts'
+import type { Backend, Endpoint } from './endpoint.ts'
+import type { MemberLocation } from './member-locations.ts'
 
 /** A member that a name may resolve to. */
 export type EndpointMember = {

@@ -35,9 +35,9 @@ export type Backend = {
 export type ProxyRoute = Pick<Endpoint, 'virtualAddress' | 'backends' | 'ports'> & {
   /**
    * For a Compose service: the id by which other hosts request it, and its backends on this host.
-   * Without those, the route is not offered to other hosts.
+   * Without those, the route is not offered to other hosts. `isRemote`: this node is no host.
    */
-  service?: { id: string; localBackends?: readonly Backend[] }
+  service?: { id: string; localBackends?: readonly Backend[]; isRemote?: boolean }
 }
 
 /** The name that balances connections over all members of a role. */

@@ -1,7 +1,7 @@
 import { getLeaderEpoch } from '../../cluster/catalog/leader.ts'
 import type { Member } from '../../cluster/catalog/member.ts'
-import type { NodeInfo } from '../../cluster/catalog/node-info.ts'
-import { FOUNDED_TAG, PEER_PORT } from '../../cluster/catalog/tags.ts'
+import { parseNodePorts } from '../../cluster/catalog/service-ports.ts'
+import { FOUNDED_TAG } from '../../cluster/catalog/tags.ts'
 
 /** What this node knows about reaching a member, beyond the member's catalog entry. */
 export type MemberLocation = {
@@ -77,29 +77,10 @@ const parseLocationTags = (
     .map(Number)
     .filter((number) => number > 0)
   const leaderEpoch = getLeaderEpoch({ tags })
-  const nodePorts = [port, tags['peer_port'] ?? PEER_PORT, tags['fwd'] ?? ''].map(String)
   return {
     ...(hasProxy && refused === undefined && hasCertificate && { proxyPort }),
     ...(leaderEpoch !== undefined && { leaderEpoch }),
     ...(unhealthyPorts.length > 0 && { unhealthyPorts: new Set(unhealthyPorts) }),
-    nodePorts: new Set(nodePorts),
+    nodePorts: parseNodePorts({ port, tags }),
   }
 }
-
-/** A port that a service listens on, and the numbers under which `service_ip` publishes it. */
-export type AdvertisedPort = { container: number; protocol: string; published: readonly number[] }
-
-/** The ports of a service, without those of its node. */
-export const servicePorts = (
-  { ports }: NodeInfo,
-  { nodePorts }: MemberLocation,
-): AdvertisedPort[] =>
-  Object.entries(ports).flatMap(([key, numbers]) => {
-    const [container = '', protocol = ''] = key.split('/')
-    const published = numbers.filter((number) => !nodePorts.has(number))
-    if (published.length === 0) return []
-    return [{ container: Number(container), protocol, published: published.map(Number) }]
-  })
-
-export const isRemapped = ({ container, published }: AdvertisedPort): boolean =>
-  !published.includes(container)

@@ -1,11 +1,7 @@
 import type { NodeInfo } from '../../cluster/catalog/node-info.ts'
+import { isRemapped, servicePorts } from '../../cluster/catalog/service-ports.ts'
 import type { Endpoint } from './endpoint.ts'
-import {
-  isRemapped,
-  type MemberLocation,
-  type MemberLocations,
-  servicePorts,
-} from './member-locations.ts'
+import type { MemberLocation, MemberLocations } from './member-locations.ts'
 
 /** A warning for each role whose name does not reach all ports of its service from this node. */
 export const findUnreachablePorts = (

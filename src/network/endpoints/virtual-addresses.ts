@@ -1,6 +1,9 @@
 /** All of 127.0.0.0/8 is loopback, and no other software is known to use this part of it. */
 export const VIRTUAL_PREFIX = '127.77.'
-export const VIRTUAL_SUBNET = `${VIRTUAL_PREFIX}0.0/16`
+/** The addresses of Compose services and their replicas. */
+export const SERVICE_SUBNET = '127.76.0.0/16'
+/** Both of these. */
+export const VIRTUAL_SUBNET = '127.76.0.0/15'
 
 const SUBNET_SIZE = 0x10000
 

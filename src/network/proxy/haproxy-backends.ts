@@ -7,6 +7,8 @@ export type ProxySpec = {
   /** The port to which the kernel redirects connections to `VIRTUAL_SUBNET`. */
   port: number
   endpoints: readonly ProxyRoute[]
+  /** On a host: the backend of each replica that other nodes may request, by its id. */
+  replicas?: ReadonlyMap<string, readonly Backend[]> | undefined
   /** An address of this node at which other containers also reach `port`. */
   serviceAddress?: string
   /** Unpublished ports of this node, served to the proxies of other nodes. */
@@ -19,6 +21,8 @@ export type ProxySpec = {
     ports: readonly number[]
     /** On a host: the agent's socket for the TCP fallback of the tunnel. */
     tunnelSocket?: string
+    /** Only the nodes of this engine reach it, so no other host has replicas. */
+    isEngineOnly?: boolean
   }
   /**
    * The path of the cluster's certificate and key. Without it there is no traffic between proxies.
@@ -50,7 +54,15 @@ export const tlsOptions = (certificate: string): string =>
   `ssl crt ${certificate} ca-file ${certificate} verify required`
 
 /** One backend per name, preceded by one for each port that has its own backends. */
-export const toHaproxyBackends = ({
+export const toHaproxyBackends = (spec: ProxySpec): HaproxyBackend[] => [
+  ...toNameBackends(spec),
+  ...[...((spec.served && spec.replicas) ?? [])].map(([id, backends]) => ({
+    name: `here-${id}`,
+    servers: toServers(backends, spec.certificate),
+  })),
+]
+
+const toNameBackends = ({
   endpoints,
   certificate,
   unreachable,
@@ -65,7 +77,12 @@ export const toHaproxyBackends = ({
     {
       name: virtualAddress,
       to: { ip: virtualAddress },
-      ...(service && { waits: served ? ('remote' as const) : ('local' as const) }),
+      ...(service && {
+        waits:
+          service.isRemote || (served && !served.isEngineOnly)
+            ? ('remote' as const)
+            : ('local' as const),
+      }),
       servers: toServers(
         preferReachable(backends, unreachable),
         certificate,

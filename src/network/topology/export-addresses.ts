@@ -52,16 +52,19 @@ const listExports = (
   { name, isInternal }: TopologyNetwork,
   known: { topology: Topology; networks: NetworksByName; proxyTargets: readonly ProxyTarget[] },
 ): string[] => {
-  const { topology, networks, proxyTargets } = known
+  const { topology, networks } = known
+  const proxyTargets = known.proxyTargets.filter(
+    (target) => target.networks?.includes(name) ?? true,
+  )
   const members = topology.services.filter((service) => findAttachment(service, name))
   const projects = new Set<string | undefined>(members.map(({ project }) => project))
   // While a project moves off the legacy network, its services must still reach each other.
-  const ownLegacy = proxyTargets.filter(({ project }) => projects.has(project))
-  if (isInternal) return ownLegacy.map(({ key }) => key)
+  const own = proxyTargets.filter((target) => target.networks || projects.has(target.project))
+  if (isInternal) return own.map(({ key }) => key)
   const services = topology.services.filter(
     (service) => !findAttachment(service, name) && findExportedAttachment(service, networks),
   )
-  const targetKeys = new Set([...ownLegacy, ...proxyTargets].map(({ key }) => key))
+  const targetKeys = new Set([...own, ...proxyTargets].map(({ key }) => key))
   return [...targetKeys, ...services.map(serviceKeyOf)]
 }
 

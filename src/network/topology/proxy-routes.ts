@@ -6,7 +6,7 @@ import type { LinkAddresses } from './link-addresses.ts'
 import type { RouterContext } from './router-context.ts'
 import { selectBackends } from './select-endpoints.ts'
 import { findExportedAttachment, serviceKeyOf, serviceZoneNames, zoneNamesOf } from './services.ts'
-import type { Topology, TopologyService } from './topology.ts'
+import type { Topology, TopologyEndpoint, TopologyService } from './topology.ts'
 
 export type BackendCandidate = { backend: Backend; isReady: boolean }
 
@@ -67,6 +67,28 @@ export const listProxiedServices = (
 /** The key of the service's address on the legacy network. Other hosts request it by its hash. */
 export const proxyKey = ({ project, name }: { project: string; name: string }): string =>
   `${name}.${project}`
+
+/** The id by which a node requests one replica, such as `shop/web/2`, from the proxy of its host. */
+export const replicaProxyId = (replicaKey: string): string => stableHash(`replica ${replicaKey}`)
+
+/** By `replicaProxyId`. During an update a replica has two containers, and the better one counts. */
+export const planReplicaBackends = (
+  services: readonly ProxiedService[],
+  links: LinkAddresses,
+): Map<string, Backend[]> => {
+  const groups = new Map<string, TopologyEndpoint[]>()
+  for (const endpoint of services.flatMap(({ routed }) => routed?.endpoints ?? [])) {
+    if (endpoint.location !== 'local' || endpoint.oneOff) continue
+    const id = replicaProxyId(endpoint.id.split('/', 3).join('/'))
+    groups.set(id, [...(groups.get(id) ?? []), endpoint])
+  }
+  return new Map(
+    [...groups].map(([id, group]) => [
+      id,
+      toLocalCandidates(group, links).map(({ backend }) => backend),
+    ]),
+  )
+}
 
 /**
  * The router reaches the legacy replicas of a moving service at a second address. The first one
@@ -147,12 +169,7 @@ const toRoute = (
     replicas.some(({ state }) => state === 'ready'),
   )
   // Another host's proxy gets only local replicas, so that no connection passes between hosts twice.
-  const local = selectBackends(replicas.filter(({ location }) => location === 'local')).flatMap(
-    ({ addresses, state }) => {
-      const [own] = Object.values(addresses)
-      return toCandidate(own && links.ofEndpoint(own.ipv4), state === 'ready')
-    },
-  )
+  const local = toLocalCandidates(replicas, links)
   return {
     virtualAddress,
     backends: preferReady([...legacyCandidates(service), ...link]),
@@ -163,6 +180,17 @@ const toRoute = (
     },
   }
 }
+
+const toLocalCandidates = (
+  endpoints: readonly TopologyEndpoint[],
+  links: LinkAddresses,
+): BackendCandidate[] =>
+  selectBackends(endpoints.filter(({ location }) => location === 'local')).flatMap(
+    ({ addresses, state }) => {
+      const [own] = Object.values(addresses)
+      return toCandidate(own && links.ofEndpoint(own.ipv4), state === 'ready')
+    },
+  )
 
 const toCandidate = (ip: string | undefined, isReady: boolean): BackendCandidate[] =>
   ip === undefined ? [] : [{ backend: { id: ip, ip, isRemoteProxy: false }, isReady }]

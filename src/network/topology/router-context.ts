@@ -2,7 +2,7 @@
 import type { AddressesByKey } from './assign-addresses.ts'
 import type { LinkAddresses } from './link-addresses.ts'
 
-/** A role, or a service on the legacy network. Its connections go through the node's proxy. */
+/** A role, a service on the legacy network, or the node's API. Its connections go through the node's proxy. */
 export type ProxyTarget = {
   /** `role NAME`, or `PROJECT/SERVICE`. */
   key: string
@@ -12,6 +12,8 @@ export type ProxyTarget = {
   names: readonly string[]
   /** Its address on the router's uplink. */
   address: string
+  /** If present, these networks reach it, internal ones too, and no others. */
+  networks?: readonly string[]
 }
 
 /** The address on the uplink that leads to the legacy replicas of a service, and to no others. */
@@ -28,4 +30,6 @@ export type RouterContext = {
   proxyTargets: readonly ProxyTarget[]
   /** By service key, for services of the topology that still have legacy replicas. */
   legacyBackends: ReadonlyMap<string, LegacyBackend>
+  /** Services and roles also have names that end in `.service.consul`. */
+  hasConsulNames?: boolean
 }

@@ -1,4 +1,11 @@
 // The names in the zone `serf`: roles, and `SERVICE.PROJECT.serf`.
+
+import {
+  consulDnsName,
+  consulServiceName,
+  toConsulName,
+} from '../../cluster/catalog/consul/names.ts'
+import { serviceDnsName } from '../../cluster/catalog/replicas/service-entries.ts'
 import { type NameEntry, type NameTable, overlayTables, toNameTable } from './name-table.ts'
 import { resolveService } from './network-names.ts'
 import type { RouterContext } from './router-context.ts'
@@ -34,14 +41,42 @@ export const findZoneNames = (
   })
   const ownLegacy: NameEntry[] = []
   const others: NameEntry[] = []
-  for (const { key, project, names } of context.proxyTargets) {
+  for (const { key, project, names, networks: only } of context.proxyTargets) {
     const isOwn = project !== undefined && project === client.project
-    const addresses = findExportAddress(key, isOwn ? client.networks : uplinks(client), context)
+    const addresses = findExportAddress(
+      key,
+      isOwn || only ? client.networks : uplinks(client),
+      context,
+    )
     ;(isOwn ? ownLegacy : others).push(...names.map((name): NameEntry => [name, addresses]))
   }
   const names = toNameTable([...ofServices, ...ownLegacy, ...others])
   const bareNames = withoutSuffix(toNameTable(ownLegacy), `.${client.project}.serf`)
-  return overlayTables([names, bareNames, withoutSuffix(names, '.serf')])
+  const consulNames = context.hasConsulNames
+    ? [findConsulNames(client, services, names, context)]
+    : []
+  return overlayTables([names, bareNames, withoutSuffix(names, '.serf'), ...consulNames])
+}
+
+/** `shop-web.service.consul` and `ROLE.service.consul`, with the address that balances over all instances. */
+const findConsulNames = (
+  client: DnsClient,
+  services: readonly TopologyService[],
+  names: NameTable,
+  { proxyTargets }: RouterContext,
+): NameTable => {
+  const ofServices = services.map((service): NameEntry => {
+    const shared = client.networks.find(({ name }) => findAttachment(service, name))
+    const addresses = shared
+      ? resolveService(service, shared.name)
+      : names.get(serviceDnsName(service))
+    return [consulDnsName(consulServiceName(service)), addresses ?? []]
+  })
+  const ofRoles = proxyTargets.flatMap(({ key, names: [first = ''] }): NameEntry[] => {
+    const role = /^role all\.(.*)/.exec(key)?.[1]
+    return role === undefined ? [] : [[consulDnsName(toConsulName(role)), names.get(first) ?? []]]
+  })
+  return toNameTable([...ofServices, ...ofRoles])
 }
 
 const resolveZoneName = (

@@ -15,8 +15,8 @@ import type { ParentNode } from './parent-node.ts'
 
 type ChildTaskContext = {
   node: ParentNode
-  /** Whether another node serves this role now. */
-  hasRole(role: string): boolean
+  /** Describes the roles and services that a child has to wait for now. */
+  listAwaited(child: ChildSettings): readonly string[]
   /** What all children wait for before their first start. */
   startBlocker?: string | undefined
   /** Files for a child besides its configs and secrets, by path from the root. */
@@ -72,16 +72,11 @@ export const toChildTask = (settings: ChildSettings, context: ChildTaskContext):
 
 const toStartDependencies = (
   settings: ChildSettings,
-  { hasRole, startBlocker }: ChildTaskContext,
+  { listAwaited, startBlocker }: ChildTaskContext,
 ): TaskDependency[] => {
   const blocks = 'first-start'
   const siblings = [...impliedDependencies(settings), ...settings.depends_on]
-  const missingRoles = settings.needs.filter((role) => !hasRole(role))
-  // The dashboard recognizes the prefix `role `.
-  const external = [
-    ...missingRoles.map((role) => `role ${role}`),
-    ...(startBlocker ? [startBlocker] : []),
-  ]
+  const external = [...listAwaited(settings), ...(startBlocker ? [startBlocker] : [])]
   return [
     ...siblings.map(
       ({ child, condition }) => ({ type: 'task', taskId: child, condition, blocks }) as const,

@@ -167,7 +167,7 @@ export const createViewPublisher = (options: ChildrenViewOptions): ChildrenViewP
 }
 
 const waitingForEngine = (settings: ChildSettings, node: ParentNode): TaskResult => ({
-  task: toChildTask(settings, { node, hasRole: () => false }),
+  task: toChildTask(settings, { node, listAwaited: () => [] }),
   containers: [],
   history: newHistory(),
   decision: { state: 'waiting', waitingFor: ['the Docker engine'] },

@@ -3,6 +3,7 @@ import type { FileToWrite } from '../../drivers/docker/api/archive.ts'
 import { isEngineOff } from '../../drivers/docker/errors.ts'
 import { describeError } from '../../lib/errors.ts'
 import { monotonicNow } from '../../lib/time.ts'
+import type { ChildSettings } from '../../spec/types.ts'
 import type { RuntimeDocker } from '../docker.ts'
 import { LABEL } from '../labels.ts'
 import { isUp, parseEngineTime } from '../observed-container.ts'
@@ -22,6 +23,7 @@ import {
   type ChildrenViewPublisher,
   createViewPublisher,
 } from './children-view.ts'
+import { listAwaited, type MissingLookup, nextWaitEnd } from './dependencies.ts'
 import { type ObservedChildren, observeChildren } from './observe-children.ts'
 import { createOrphanSweeper } from './orphans.ts'
 import { stopChildren, waitAtMost } from './stop-children.ts'
@@ -29,10 +31,10 @@ import { removeChildrenOfSwarmTask } from './swarm-cleanup.ts'
 
 export type SuperviseChildrenOptions = Omit<ChildrenViewOptions, 'now'> & {
   docker: RuntimeDocker
-  roles: {
-    /** Whether another node serves this role now. */
-    has: (role: string) => boolean
-    /** Yields whenever the answer of `has` may have changed. */
+  /** The roles and services that the children need or want. */
+  dependencies: {
+    findMissing: MissingLookup
+    /** Yields whenever the answer of `findMissing` may have changed. */
     changes?: (signal: AbortSignal) => AsyncIterable<unknown>
   }
   /** What all children wait for before their first start, if anything. */
@@ -77,7 +79,7 @@ const RESYNC_MS = 10_000
  * No error of the engine ends the supervision; only `signal` and `stopAll` do.
  */
 export const superviseChildren = (options: SuperviseChildrenOptions): ChildSupervisor => {
-  const { docker, node, roles, log, random, finalStatesFile, now = monotonicNow } = options
+  const { docker, node, dependencies, log, random, finalStatesFile, now = monotonicNow } = options
   const halt = new AbortController()
   const signal = AbortSignal.any([options.signal, halt.signal])
   const publisher = createViewPublisher({ ...options, now })
@@ -96,11 +98,11 @@ export const superviseChildren = (options: SuperviseChildrenOptions): ChildSuper
     now,
     random,
   })
-  const followRoles = async (): Promise<void> => {
-    for await (const _ of roles.changes?.(signal) ?? []) reconciler.wake()
+  const followDependencies = async (): Promise<void> => {
+    for await (const _ of dependencies.changes?.(signal) ?? []) reconciler.wake()
   }
-  const source = createChildSource({ ...options, signal }, reconciler, publisher)
-  const done = Promise.all([reconciler.run(source), followRoles()]).then(() => {})
+  const source = createChildSource({ ...options, now, signal }, reconciler, publisher)
+  const done = Promise.all([reconciler.run(source), followDependencies()]).then(() => {})
   const ended = done.catch(() => {
     // Callers that await `done` get the error. Shutdown only needs to know that it has settled.
   })
@@ -117,11 +119,13 @@ export const superviseChildren = (options: SuperviseChildrenOptions): ChildSuper
 }
 
 const createChildSource = (
-  options: SuperviseChildrenOptions,
+  options: SuperviseChildrenOptions & { now: () => number },
   reconciler: ReconcilerHandle,
   publisher: ChildrenViewPublisher,
 ): TaskSource<ObservedChildren, DesiredTasks & { observed: ObservedChildren }> => {
-  const { docker, node, children, roles, extraFiles } = options
+  const { docker, node, children, dependencies, extraFiles, now } = options
+  const startedAt = now()
+  let elapsedMs = 0
   let hasStaleMeFiles = node.isRenamed ?? false
 
   /** Tells children that are already running the node's new member name. */
@@ -137,9 +141,11 @@ const createChildSource = (
     prepare: createOrphanSweeper(options),
     observe: () => observeChildren(docker, node.containerId, children),
     desiredTasks: (observed) => {
+      elapsedMs = now() - startedAt
       const context = {
         node,
-        hasRole: roles.has,
+        listAwaited: (child: ChildSettings) =>
+          listAwaited(child, dependencies.findMissing, elapsedMs),
         startBlocker: options.startBlocker?.(),
         extraFiles,
       }
@@ -148,7 +154,7 @@ const createChildSource = (
     report: ({ observed }, { tasks }) => {
       if (hasStaleMeFiles) refreshMeFiles(tasks)
       publisher.update(tasks, observed)
-      return undefined
+      return startedAt + nextWaitEnd(children, elapsedMs)
     },
     onPassSucceeded: () => publisher.setEngineError(undefined),
     onPassFailed: publisher.setEngineError,

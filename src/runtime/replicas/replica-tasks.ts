@@ -1,5 +1,6 @@
 // Turns the replicas of a rollout plan into tasks for the reconciler.
 
+import type { FileToWrite } from '../../drivers/docker/api/archive.ts'
 import { DEFAULT_UNHEALTHY_RESTARTS } from '../../spec/container/restart.ts'
 import { boundHostPorts, canPublish, type HostPort } from '../../spec/service/host-ports.ts'
 import { isJob, isRestartedWhenUnhealthy } from '../../spec/service/service-spec.ts'
@@ -8,6 +9,7 @@ import type { ImageFetchProgress } from '../images/image-fetcher.ts'
 import { withNetworks } from '../networks/container-networks.ts'
 import type { ReplicaNetworking } from '../networks/replica-networks.ts'
 import type { DesiredContainer, Task, TaskDependency } from '../reconciler/task.ts'
+import { newApiToken, withApiAccess } from './api-access.ts'
 import type { HostAssignments } from './assignments.ts'
 import { joinNamespaces, type OwnerContext } from './join-namespaces.ts'
 import { type ReplicaEnvironment, replicaContainer, replicaName } from './replica-container.ts'
@@ -23,6 +25,8 @@ export type ReplicaTaskContext = ReplicaEnvironment & {
   /** By replica id. */
   networking?: ReadonlyMap<string, ReplicaNetworking>
   owners?: OwnerContext
+  /** Renders the templates of a replica. */
+  renderFiles?: ((replica: Replica) => Promise<readonly FileToWrite[]>) | undefined
   /** Resolves when the container `id` can have these host ports. */
   waitForHandover?:
     | ((id: string, ports: readonly HostPort[], signal: AbortSignal) => Promise<void>)
@@ -31,6 +35,7 @@ export type ReplicaTaskContext = ReplicaEnvironment & {
 
 export const toReplicaTask = (replica: Replica, context: ReplicaTaskContext): Task => {
   const { id, project, service, number, spec, intent } = replica
+  const { renderFiles } = context
   const name = replicaName(replica)
   const desired = intent === 'run' ? toDesiredContainer(replica, context) : undefined
   const task: Task = {
@@ -52,6 +57,7 @@ export const toReplicaTask = (replica: Replica, context: ReplicaTaskContext): Ta
     desiredState: intent === 'run' ? context.desiredStates?.get(id) : 'created',
     restartUnhealthy: toUnhealthyRestarts(replica),
     preStart: intent === 'run' ? toPreStart(replica, context) : undefined,
+    ...(spec.templates && renderFiles && { renderedFiles: () => renderFiles(replica) }),
     sharesNodeNetwork: false,
     persistsManualStop: true,
   }
@@ -59,7 +65,10 @@ export const toReplicaTask = (replica: Replica, context: ReplicaTaskContext): Ta
 }
 
 const toDesiredContainer = (replica: Replica, context: ReplicaTaskContext): DesiredContainer => {
-  const desired = replicaContainer(replica, context)
+  const plain = replicaContainer(replica, context)
+  const desired = replica.spec.uses_api
+    ? { ...plain, body: withApiAccess(plain.body, newApiToken()) }
+    : plain
   const settings = context.networking?.get(replica.id)?.settings
   return settings ? { ...desired, ...withNetworks(desired.body, settings) } : desired
 }

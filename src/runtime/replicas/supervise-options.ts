@@ -31,12 +31,15 @@ export type SuperviseReplicasOptions = Pick<
   /** The addresses to which the proxy has open or very recent connections. */
   usedAddresses(): Promise<ReadonlySet<string>>
   waitForHandover?: ReplicaTaskContext['waitForHandover']
+  renderFiles?: ReplicaTaskContext['renderFiles']
   /** Where the replicas that have finished are saved for the next start of the node. */
   finalStatesFile: string
   /** Where their outcomes are saved, which outlast their containers. */
   outcomesFile: string
-  /** By replica key: what the host reported before it started, in case that file is lost. */
+  /** By replica key: what the host reported before this agent started. */
   savedReports?: ReadonlyMap<string, ReplicaReport> | undefined
+  /** The node's container has kept running. */
+  isAgentRestart: boolean
   /** Where their restarts are saved. */
   restartsFile: string
   /** Where the progress of their hooks is saved. */

@@ -31,14 +31,8 @@ import {
 } from './observe-engine.ts'
 import { type ObservedReplica, toObservedReplica } from './observed-replicas.ts'
 import { createOutcomeKeeper, type OutcomeKeeper } from './outcomes/outcome-keeper.ts'
-import {
-  createPortProbes,
-  isReady,
-  needsPortProbe,
-  probeAddresses,
-  servingAddresses,
-  toPortProbe,
-} from './readiness.ts'
+import { createPortProbes } from './port-probes.ts'
+import { isReady, servingAddresses } from './readiness.ts'
 import { HOST_VOLUME_SCOPE } from './replica-container.ts'
 import { toReplicaTask } from './replica-tasks.ts'
 import { findImageFetch } from './required-images.ts'
@@ -112,8 +106,8 @@ const createReplicaSource = (
   cache: EngineCache,
   outcomes: OutcomeKeeper,
 ): TaskSource<HostObservation, DesiredReplicas> => {
-  const { docker, node, dns, gateway, drainMs, routing, log, signal } = options
-  const { memory, wake, onProbeSuccess } = reconciler
+  const { docker, node, dns, gateway, drainMs, log, signal } = options
+  const { memory, wake } = reconciler
   const fetcher = createImageFetcher({
     docker,
     ...options.fetching,
@@ -124,11 +118,7 @@ const createReplicaSource = (
     log,
     signal,
   })
-  const portProbes = createPortProbes({
-    canConnect: options.canConnect,
-    onReady: onProbeSuccess,
-    signal,
-  })
+  const portProbes = createPortProbes(options, reconciler)
   const statusTracker = createStatusTracker(log, monotonicNow)
   const names = createNameKeeper(docker, log)
   const networks = createReplicaNetworks({ ...options, wake })
@@ -211,6 +201,7 @@ const createReplicaSource = (
       dns,
       logConfig: options.logConfig(),
       waitForHandover: options.waitForHandover,
+      renderFiles: options.renderFiles,
     }
     const replicas = new Map(rollout.replicas.map((replica) => [replica.id, replica]))
     const tasks = [...replicas.values()].map((replica) => toReplicaTask(replica, context))
@@ -226,16 +217,6 @@ const createReplicaSource = (
       fetching,
     }
   }
-
-  const probePorts = ({ containers, replicas, inspects }: DesiredReplicas): void =>
-    portProbes.sync(
-      containers.flatMap((container) => {
-        const replica = replicas.get(container.taskId)
-        if (!replica || !needsPortProbe(container, memory)) return []
-        const addresses = probeAddresses(inspects.get(container.id), gateway, routing)
-        return addresses ? toPortProbe(container, replica, addresses) : []
-      }),
-    )
 
   const publish = (
     desired: DesiredReplicas,
@@ -268,7 +249,7 @@ const createReplicaSource = (
   }
 
   const report = (desired: DesiredReplicas, result: PassResult): number => {
-    probePorts(desired)
+    portProbes.sync(desired)
     const readyIds = desired.containers.filter(isContainerReady).map(({ id }) => id)
     publish(desired, result, readyIds)
     // The rollout was planned with the readiness from before this pass, so a change needs another

@@ -98,6 +98,7 @@ const toService = (
     hasOtherUplink: (networking?.attachments ?? []).some(
       ({ network }) => network.scope === 'host' && !network.internal,
     ),
+    ...((spec.uses_api || service.rollbackTarget?.uses_api) && { usesApi: true }),
     endpoints,
   }
 }

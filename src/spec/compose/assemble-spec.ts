@@ -11,6 +11,7 @@ import {
   SERVICE_NAME_PATTERN,
   type ServiceSpec,
 } from '../service/service-spec.ts'
+import type { TemplateSettings } from '../types.ts'
 import { toDependencies, withJobSettings } from './dependencies.ts'
 import { type HookImages, toServiceHooks } from './hooks.ts'
 import type { ComposeMount, ComposePort, ComposeProject, ComposeService } from './model.ts'
@@ -43,6 +44,7 @@ export type ServiceImageInfo = {
 export type ServiceInputs = {
   image: ServiceImageInfo
   files: readonly ReplicaFile[]
+  templates?: readonly TemplateSettings[]
   hookImages?: HookImages
 }
 
@@ -65,7 +67,7 @@ export const assembleSpec = (
   project: ComposeProject,
   name: string,
   service: ComposeService,
-  { image, files, hookImages = new Map() }: ServiceInputs,
+  { image, files, templates = [], hookImages = new Map() }: ServiceInputs,
   connection: Connection,
 ): ServiceSpec => {
   const toFields = (form: ComposeService) =>
@@ -74,16 +76,22 @@ export const assembleSpec = (
   const versioned = toFields(toVersionedForm(service, image.variables ?? []))
   const { arch } = image.platform ?? image
   const hooks = toServiceHooks(service, hookImages)
+  const extensions = {
+    ...(templates.length > 0 && { templates }),
+    ...(service['x-serfnode']?.api && { uses_api: true }),
+  }
   // An extra that does not apply leaves the version as earlier releases computed it.
   const versionedExtras = [
     ...(arch === image.arch ? [] : [arch]),
     ...(hooks ? [hooksFingerprint(hooks)] : []),
     ...(files.some(({ path }) => isCopyUseless(body.host, path)) ? ['file mounts'] : []),
     ...(connection.fingerprint ? [connection.fingerprint] : []),
+    ...Object.entries(extensions),
   ]
   const spec = withJobSettings(project, name, {
     ...body,
     ...(hooks && { hooks }),
+    ...extensions,
     ...toIdentityFields(image),
     version: stableHash([versioned, image.mark, ...versionedExtras]),
     placement: toPlacement(project, name, {

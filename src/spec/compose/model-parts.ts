@@ -205,9 +205,46 @@ export type ComposeNetworkAttachment = {
 export type ComposeEnvFile = { path: string; required: boolean; format?: string }
 
 /** `x-serfnode`. A service's setting overrides the project's. */
-export type SerfnodeExtension = {
+type SerfnodeExtension = {
   /** Which sides of a network partition run the service. */
   on_cut?: 'both' | 'majority'
   /** `never` is read as `times: 0`. */
   restart_unhealthy?: { after: ComposeDuration; times: number }
+}
+
+export type SubnetPoolSetting = { subnet_pool?: string }
+
+export type ServiceExtension = SerfnodeExtension & {
+  /** Its replicas may call the APIs of their host's node. */
+  api?: boolean
+  templates?: ComposeTemplate[]
+}
+
+export type ProjectExtension = SerfnodeExtension &
+  SubnetPoolSetting & {
+    /** By the event's key as it is written. */
+    handlers?: Record<string, ComposeHandler>
+  }
+
+/** It has `source`, which is absolute, or `content`. `mode` is octal. */
+export type ComposeTemplate = {
+  check?: string[]
+  signal?: string
+  command?: string[]
+  uid?: number
+  gid?: number
+  source?: string
+  content?: string
+  target: string
+  every?: ComposeDuration
+  mode?: string
+}
+
+/** `file` is absolute. */
+export type ComposeHandler = {
+  file: string
+  run_on?: 'all' | 'one'
+  timeout?: ComposeDuration
+  concurrency?: number
+  docker_socket?: boolean
 }

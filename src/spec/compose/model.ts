@@ -22,8 +22,10 @@ import type {
   ComposeUlimits,
   ComposeVariables,
   ComposeWatchRule,
-  SerfnodeExtension,
+  ProjectExtension,
+  ServiceExtension,
   StringMap,
+  SubnetPoolSetting,
 } from './model-parts.ts'
 
 export type * from './model-parts.ts'
@@ -130,7 +132,7 @@ export type ComposeService = {
   volumes?: readonly ComposeMount[]
   volumes_from?: readonly string[]
   working_dir?: string
-  'x-serfnode'?: SerfnodeExtension
+  'x-serfnode'?: ServiceExtension
 }
 
 /** What all top-level resources have. `name` is the name that the engine knows. */
@@ -159,7 +161,6 @@ export type ComposeNetwork = ComposeResource & {
 }
 
 /** The IPv4 range from which networks without a subnet get one. A network's overrides the project's. */
-export type SubnetPoolSetting = { subnet_pool?: string }
 
 export type ComposeConfig = ComposeResource & {
   /** An absolute path. */
@@ -190,5 +191,5 @@ export type ComposeProject = {
   configs?: Readonly<Record<string, ComposeConfig>>
   secrets?: Readonly<Record<string, ComposeSecret>>
   models?: Readonly<Record<string, ComposeModel>>
-  'x-serfnode'?: SerfnodeExtension & SubnetPoolSetting
+  'x-serfnode'?: ProjectExtension
 }

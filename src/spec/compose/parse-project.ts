@@ -7,7 +7,7 @@ import { findInconsistencies, listReferences, type ResourceKind } from './check-
 import type { ComposeMapping } from './compose-value.ts'
 import type { ComposeProject, ComposeService } from './model.ts'
 import { locateFinding, type ParseContext, toYamlValue } from './parse/context.ts'
-import { projectExtension } from './parse/lifecycle.ts'
+import { projectExtension } from './parse/extension.ts'
 import { keyName, resourceParsers } from './parse/resources.ts'
 import { serviceParser } from './parse/service.ts'
 import { struct } from './parse/values.ts'
@@ -66,7 +66,7 @@ const parseSections = (tree: ComposeMapping, name: string, context: ParseContext
     include: readElsewhere,
     version: readElsewhere,
     ...resourceParsers(name, context),
-    'x-serfnode': projectExtension,
+    'x-serfnode': projectExtension(context),
   })
   return parser.read(root) ?? {}
 }

@@ -9,6 +9,7 @@ import type {
   ExtraHost,
   HealthCheck,
   SharedOptions,
+  SoftDependency,
 } from '../types.ts'
 import { isHostName, matching } from '../yaml/scalars.ts'
 import { Hint, type Located, scalar } from '../yaml/value-parser.ts'
@@ -39,7 +40,7 @@ export type RawChild = Required<SharedOptions> & {
   healthcheck: HealthCheck
   restart_unhealthy: ChildSettings['restart_unhealthy']
   needs: Located<string>[]
-  wants: string[]
+  wants: SoftDependency[]
   working_dir: string
   user: string
   privileged: boolean

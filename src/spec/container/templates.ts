@@ -24,7 +24,7 @@ export type RawTemplate = Omit<TemplateSettings, 'text' | 'path'> & {
   target: string
 }
 
-const fields: FieldSpecs<Required<RawTemplate>> = {
+export const templateKeys: FieldSpecs<Required<RawTemplate>> = {
   source: { parser: filePath, description: 'The template file, relative to serfnode.yml.' },
   content: {
     parser: string('a template', 500_000),
@@ -53,8 +53,8 @@ const fields: FieldSpecs<Required<RawTemplate>> = {
 
 const template: ValueParser<Partial<RawTemplate>> = {
   expected: 'a map with source and target',
-  schema: fieldsSchema(fields),
-  read: (value) => readFields<Required<RawTemplate>>(value, fields),
+  schema: fieldsSchema(templateKeys),
+  read: (value) => readFields<Required<RawTemplate>>(value, templateKeys),
 }
 
 export const templates: ValueParser<Located<Partial<RawTemplate>>[]> = listOf(located(template))

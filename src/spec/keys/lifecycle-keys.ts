@@ -2,6 +2,7 @@ import { dependsOn } from '../container/depends-on.ts'
 import { healthcheck } from '../container/healthcheck.ts'
 import { roleName } from '../container/raw-child.ts'
 import { restart, restartUnhealthy } from '../container/restart.ts'
+import { wants } from '../container/wants.ts'
 import { integer } from '../yaml/combinators.ts'
 import { duration, signal } from '../yaml/scalars.ts'
 import { listOf, located } from '../yaml/value-parser.ts'
@@ -24,14 +25,15 @@ export const LIFECYCLE_KEYS = {
   needs: {
     child: {
       parser: listOf(located(roleName), { allowSingle: true }),
-      description: 'Roles of other nodes that must have a live member before this child starts.',
+      description:
+        'Roles of other nodes, and Compose services (`web` or `web.shop`), that must be up before this child starts.',
     },
   },
   wants: {
     child: {
-      parser: listOf(roleName, { allowSingle: true }),
+      parser: wants,
       description:
-        'Roles that this child uses if they exist. Informational only: it has no effect.',
+        'Roles and Compose services that this child uses if they exist; `serfnode status` shows which are missing. With `[db]` it starts at once. With `{db: 30s}` it waits that long for `db`, and then starts without it.',
     },
   },
   restart: {
@@ -89,5 +91,12 @@ export const LIFECYCLE_KEYS = {
     support: ignored('only `docker compose watch` uses it'),
     child: NOT_FOR_CHILDREN,
   },
-  'x-serfnode': { parser: (compose) => compose.extension, child: NOT_FOR_CHILDREN },
+  'x-serfnode': {
+    parser: (compose) => compose.extension,
+    support: {
+      level: 'supported',
+      note: 'ours: [`on_cut`](../operate/failures.md#what-must-not-run-twice), [`restart_unhealthy`](../guides/stopping.md), [`templates` and `api`](../guides/cluster-aware-apps.md)',
+    },
+    child: NOT_FOR_CHILDREN,
+  },
 } satisfies Partial<KeyTable>

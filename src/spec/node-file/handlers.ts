@@ -1,4 +1,5 @@
 import { posix } from 'node:path'
+import { FIXED_EVENT_KEYS, NAMED_EVENT_KEY, parseEventKey } from '../event-names.ts'
 import type { HandlerSettings } from '../types.ts'
 import { quoteValue } from '../yaml/sanitize.ts'
 import { boolean, duration, filePath } from '../yaml/scalars.ts'
@@ -61,30 +62,16 @@ export const handlerKeys: FieldSpecs<HandlerKeys> = {
   },
 }
 
-/**
- * Aliases of event names, from Serfnode 2015 and Serf. A test keeps them equal to those of the
- * handlers.
- */
-const EVENT_ALIASES: Readonly<Record<string, string>> = {
-  join: 'member-join',
-  leave: 'member-leave',
-  fail: 'member-failed',
-  update: 'member-update',
-  reap: 'member-reap',
-  supervisor: 'user:supervisor',
-  all: '*',
-}
-const LIFECYCLE_EVENTS = ['start', 'stop', 'split', 'healed']
-const EVENT_NAMES = [...Object.values(EVENT_ALIASES), 'user', 'query', ...LIFECYCLE_EVENTS]
-const NAMED_EVENT = /^(user|query):[!-~]{1,64}$/
-
-const readEvent = (value: YamlValue, key: string): string | undefined => {
-  const event = Object.hasOwn(EVENT_ALIASES, key) ? EVENT_ALIASES[key] : key
-  if (event !== undefined && (EVENT_NAMES.includes(event) || NAMED_EVENT.test(event))) return event
+/** Reports an unknown key. */
+export const readEvent = (value: YamlValue, key: string): string | undefined => {
+  const event = parseEventKey(key)
+  if (event !== undefined) return event
+  const [, kind, name] = /^(user|query)[\W_](.+)$/.exec(key) ?? []
+  const meant = kind && parseEventKey(`${kind}:${name}`) && `; did you mean "${kind}:${name}"?`
   const customHint = /^[\w.-]{1,64}$/.test(key)
     ? `; a custom event is "user:${key}", a query "query:${key}"`
     : ''
-  const suggestion = suggest(key, [...EVENT_NAMES, ...Object.keys(EVENT_ALIASES)])
+  const suggestion = meant || suggest(key, FIXED_EVENT_KEYS)
   return report(value, `unknown event ${quoteValue(key)}${suggestion || customHint}`)
 }
 
@@ -112,9 +99,8 @@ export const handlersParser: ValueParser<RawHandler[]> = {
   schema: {
     type: ['object', 'null'],
     patternProperties: {
-      [`^(${[...EVENT_NAMES, ...Object.keys(EVENT_ALIASES)].join('|').replace('*', '\\*')})$`]:
-        handlerSchema(),
-      [NAMED_EVENT.source]: handlerSchema(),
+      [`^(${FIXED_EVENT_KEYS.join('|').replace('*', '\\*')})$`]: handlerSchema(),
+      [NAMED_EVENT_KEY.source]: handlerSchema(),
     },
     additionalProperties: false,
   },

@@ -67,7 +67,11 @@ export const loadSettings = async (options: LoadSettingsOptions): Promise<Loaded
   const api = await resolveApiSettings(values, { children, readFile, diagnostics })
   const handlers = await resolveHandlers(fromFile?.handlers ?? [], context.folder, isFile)
   diagnostics.throwIfAny()
-  const taken = [...children.flatMap(containerPorts), api.port, api.publish?.port]
+  const taken = [
+    ...children.flatMap(containerPorts),
+    api.port,
+    ...[api.publish, api.consul, api.consul?.publish, api.metrics].map((each) => each?.port),
+  ]
   const peer_port = values.peer_port ?? nextFreePort(PEER_PORT, values, taken)
   const forwarder_port = nextFreePort(PROXY_PORT, values, [...taken, peer_port])
   const settings: Settings = {
@@ -118,6 +122,8 @@ type OptionalSetting =
   | 'api_publish'
   | 'api_token_file'
   | 'api_hosts'
+  | 'consul_publish'
+  | 'metrics_publish'
 type MergedValues = Omit<NodeValues, OptionalSetting> & Partial<Pick<NodeValues, OptionalSetting>>
 
 const CONFIGURABLE_PORTS = ['serf_port', 'rpc_port', 'peer_port'] as const

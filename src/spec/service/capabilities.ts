@@ -30,6 +30,12 @@ export const IMAGES_CAPABILITY = 'images'
 /** The host heeds the rejections and the disk warnings of other hosts when it places replicas. */
 export const HEALTH_CAPABILITY = 'host-health'
 
+/** The host runs the handlers of projects. */
+export const HANDLERS_CAPABILITY = 'handlers'
+
+/** The host applies what `serfnode host set` has stored. */
+export const SETTINGS_CAPABILITY = 'settings'
+
 /** The names are stored and sent to other hosts. Add an entry for each feature that hosts must understand. */
 const CAPABILITIES: Readonly<Record<string, Capability>> = {
   [OUTCOMES_CAPABILITY]: {
@@ -44,6 +50,13 @@ const CAPABILITIES: Readonly<Record<string, Capability>> = {
   [RELEASES_CAPABILITY]: { feature: 'the history of releases', isNeededBy: () => false },
   [IMAGES_CAPABILITY]: { feature: 'image names that all hosts share', isNeededBy: () => false },
   [HEALTH_CAPABILITY]: { feature: 'moving replicas off a failing host', isNeededBy: () => false },
+  [HANDLERS_CAPABILITY]: { feature: 'x-serfnode.handlers', isNeededBy: () => false },
+  [SETTINGS_CAPABILITY]: { feature: 'serfnode host set', isNeededBy: () => false },
+  templates: {
+    feature: 'x-serfnode.templates',
+    isNeededBy: (spec) => spec.templates !== undefined,
+  },
+  api: { feature: 'x-serfnode.api', isNeededBy: (spec) => spec.uses_api === true },
   hooks: {
     feature: 'pre_start, post_start or pre_stop',
     isNeededBy: (spec) => spec.hooks !== undefined,

@@ -63,6 +63,7 @@ const containerSettings = (spec: ServiceSpec): Settings => {
     links: [networking?.links ?? [], networking?.external_links, Links],
     container_name: spec.container_name,
     hooks: spec.hooks && hooksFingerprint(spec.hooks),
+    'x-serfnode': [spec.templates, spec.uses_api],
     ...byComposeKey({ ...container, ...host }),
     ...variables(spec.container.Env),
     ...Object.fromEntries(spec.files.map((file) => [fileName(file.path), file])),

@@ -2,6 +2,7 @@
 import * as v from 'valibot'
 import { SerfnodeError } from '../../lib/errors.ts'
 import { dictionary, isJsonObject } from '../../lib/json-schemas.ts'
+import { type ProjectHandler, ProjectHandlersSchema } from './project-handlers.ts'
 import {
   MAX_REPLICAS,
   type ProjectSpec,
@@ -53,6 +54,13 @@ export const parseServiceSpec = (name: string, spec: unknown): ServiceSpec => {
   const { issues } = v.safeParse(ServiceSpecSchema, spec, { abortEarly: true })
   if (issues) throw invalid(`${name}: ${String(issues[0].path?.[0].key)} is not valid`)
   return spec as ServiceSpec
+}
+
+/** Throws SpecError. */
+export const parseProjectHandlers = (handlers: unknown): ProjectHandler[] => {
+  const { success, output } = v.safeParse(ProjectHandlersSchema, handlers)
+  if (success) return output
+  throw new SpecError('payload', 'handlers: expected the handlers that serfnode up sends')
 }
 
 /** Replica counts by service name. Throws SpecError. */

@@ -11,7 +11,7 @@ import {
   readonlyArray,
   StringListSchema,
 } from '../../lib/json-schemas.ts'
-import type { RestartPolicy, UnhealthyRestarts } from '../types.ts'
+import type { RestartPolicy, TemplateSettings, UnhealthyRestarts } from '../types.ts'
 import { ServiceHooksSchema } from './hooks.ts'
 import { hasFixedAddress, ServiceNetworkingSchema } from './networking.ts'
 
@@ -113,6 +113,15 @@ export const ServiceSpecSchema = v.object({
     partlyChecked<ReplicaFile>(v.object({ path: v.string(), content: v.string() })),
   ),
   hooks: v.optional(ServiceHooksSchema),
+  templates: v.optional(
+    readonlyArray(
+      partlyChecked<TemplateSettings>(
+        v.object({ text: v.string(), path: v.string(), every: FiniteNumberSchema }),
+      ),
+    ),
+  ),
+  /** `x-serfnode.api`. */
+  uses_api: v.optional(v.boolean()),
   /** TCP ports on which the service listens, according to the Compose file. */
   listens: readonlyArray(IntegerSchema),
   /** TCP ports that the image exposes. Another command of the same image may listen on none. */

@@ -2,8 +2,9 @@ import { isIP } from 'node:net'
 import type { ApiSettings, ChildSettings } from '../types.ts'
 import type { Diagnostics } from '../yaml/config-error.ts'
 import { tryReadText } from '../yaml/read-file.ts'
-import { absolutePath, oneOf, parsePort, portNumber } from '../yaml/scalars.ts'
+import { absolutePath, boolean, oneOf, parsePort, portNumber } from '../yaml/scalars.ts'
 import { scalar } from '../yaml/value-parser.ts'
+import { API_PORT, CONSUL_PORT } from './api-ports.ts'
 import type { Setting } from './setting.ts'
 
 export type ApiValues = {
@@ -12,6 +13,10 @@ export type ApiValues = {
   api_publish: { host: string; port: number }
   api_token_file: string
   api_hosts: string[]
+  consul: boolean
+  consul_port: number
+  consul_publish: { host: string; port: number }
+  metrics_publish: { host: string; port: number }
 }
 
 const listenAddress = scalar({
@@ -42,13 +47,13 @@ export const apiSettings: { readonly [K in keyof ApiValues]: Setting<ApiValues[K
     key: true,
     default: 'events',
     description:
-      'What children may do through the HTTP API: `read`; `events` (also send events and queries); `control` (also restart, stop and start children); or `off` (nothing, and other nodes cannot read this node). See docs/reference/http-api.md.',
+      'What children may do through the HTTP API: `read` (and `serfnode exec` from other machines is refused); `events` (also send events and queries); `control` (also restart, stop and start children); or `off` (nothing, and other nodes cannot read this node). See docs/reference/http-api.md.',
     parser: oneOf(['events', 'read', 'control', 'off']),
   },
   api_port: {
     variables: ['SERFNODE_API_PORT'],
     key: true,
-    default: 7380,
+    default: API_PORT,
     description: 'The port of the HTTP API, on loopback only.',
     parser: portNumber(1),
   },
@@ -76,6 +81,38 @@ export const apiSettings: { readonly [K in keyof ApiValues]: Setting<ApiValues[K
       'Host names that clients may use for the HTTP API, separated by commas or spaces. IP addresses and `localhost` always work.',
     parser: hostNames,
   },
+  consul: {
+    variables: ['SERFNODE_CONSUL'],
+    key: true,
+    default: false,
+    defaultText: 'off',
+    description:
+      "`on` serves Consul's HTTP API and the DNS zone `consul`, with the permissions of `SERFNODE_API`. See docs/reference/consul-api.md.",
+    parser: boolean,
+  },
+  consul_port: {
+    variables: ['SERFNODE_CONSUL_PORT'],
+    key: true,
+    default: CONSUL_PORT,
+    description: "The port of Consul's API, on loopback only.",
+    parser: portNumber(1),
+  },
+  consul_publish: {
+    variables: ['SERFNODE_CONSUL_PUBLISH'],
+    key: true,
+    defaultText: 'not published',
+    description:
+      "A port or `address:port` on which to serve Consul's API to outside clients. They need the token in `SERFNODE_API_TOKEN_FILE`.",
+    parser: listenAddress,
+  },
+  metrics_publish: {
+    variables: ['SERFNODE_METRICS_PUBLISH'],
+    key: true,
+    defaultText: 'not published',
+    description:
+      'A port or `address:port` on which to serve `/metrics` and nothing else, without a token.',
+    parser: listenAddress,
+  },
 }
 
 type ApiInput = Partial<ApiValues> & { serf_port: number; rpc_port: number }
@@ -93,33 +130,14 @@ export const resolveApiSettings = async (
     diagnostics: Diagnostics
   },
 ): Promise<ApiSettings> => {
-  const { api = 'events', api_port: port = 7380, api_publish: publish, api_hosts = [] } = values
+  const { api = 'events', api_port: port = API_PORT, api_publish, api_hosts = [] } = values
+  const { consul, consul_port = CONSUL_PORT, consul_publish, metrics_publish: metrics } = values
   const problem = (message: string): void => diagnostics.problem({ file: 'environment', message })
   const warn = (message: string): void => diagnostics.warning({ file: 'environment', message })
   const token = await readToken(values, { readFile, problem })
-  const listeners = [
-    ...(api === 'off' ? [] : [['SERFNODE_API_PORT', port] as const]),
-    ...(publish ? [['SERFNODE_API_PUBLISH', publish.port] as const] : []),
-  ]
-  const taken = new Map([
-    [values.serf_port, 'SERF_PORT'],
-    [values.rpc_port, 'RPC_PORT'],
-  ])
-  for (const [name, listenPort] of listeners) {
-    const other = taken.get(listenPort)
-    if (other !== undefined)
-      problem(`${name} and ${other} are both ${listenPort}; change one of them`)
-    taken.set(listenPort, name)
-  }
-  if (publish && api === 'off') {
-    problem('SERFNODE_API_PUBLISH is set although SERFNODE_API is off; remove one of them')
-  }
-  if (publish && values.api_token_file === undefined) {
-    problem(
-      'SERFNODE_API_PUBLISH needs a token: set SERFNODE_API_TOKEN_FILE to a file that contains one',
-    )
-  }
-  if (!publish && values.api_token_file !== undefined) {
+  for (const message of [...findPortConflicts(values, children), ...findMissingSettings(values)])
+    problem(message)
+  if (!api_publish && !consul_publish && values.api_token_file !== undefined) {
     warn('SERFNODE_API_TOKEN_FILE has no effect without SERFNODE_API_PUBLISH')
   }
   const portOwner = findChildOnPort(children, port)
@@ -128,17 +146,61 @@ export const resolveApiSettings = async (
       `child "${portOwner}" has port ${port}, the port of the HTTP API, so children cannot use the API; choose another SERFNODE_API_PORT`,
     )
   }
-  const publishOwner = publish && findChildOnPort(children, publish.port)
-  if (publishOwner !== undefined) {
-    problem(
-      `SERFNODE_API_PUBLISH: child "${publishOwner}" has port ${publish?.port}; choose another port`,
-    )
-  }
+  const withToken = (address: ApiValues['api_publish'] | undefined) =>
+    address && token !== undefined && { publish: { ...address, token } }
   return {
     hosts: api_hosts,
     ...(api !== 'off' && { right: api, ...(portOwner === undefined && { port }) }),
-    ...(publish && token !== undefined && { publish: { ...publish, token } }),
+    ...withToken(api_publish),
+    ...(consul && { consul: { port: consul_port, ...withToken(consul_publish) } }),
+    ...(metrics && { metrics }),
   }
+}
+
+const findPortConflicts = (
+  values: ApiInput,
+  children: readonly Pick<ChildSettings, 'name' | 'ports' | 'expose'>[],
+): string[] => {
+  const { api, api_port = API_PORT, consul, consul_port = CONSUL_PORT } = values
+  const ports = Object.entries({
+    SERFNODE_API_PORT: api === 'off' ? undefined : api_port,
+    SERFNODE_API_PUBLISH: values.api_publish?.port,
+    SERFNODE_CONSUL_PORT: consul ? consul_port : undefined,
+    SERFNODE_CONSUL_PUBLISH: values.consul_publish?.port,
+    SERFNODE_METRICS_PUBLISH: values.metrics_publish?.port,
+  })
+  const taken = new Map([
+    [values.serf_port, 'SERF_PORT'],
+    [values.rpc_port, 'RPC_PORT'],
+  ])
+  return ports.flatMap(([name, port]) => {
+    if (port === undefined) return []
+    const other = taken.get(port)
+    taken.set(port, name)
+    // A child that has the default port of the API only gets a warning.
+    const child = name === 'SERFNODE_API_PORT' ? undefined : findChildOnPort(children, port)
+    return [
+      ...(other ? [`${name} and ${other} are both ${port}; change one of them`] : []),
+      ...(child ? [`${name}: child "${child}" has port ${port}; choose another port`] : []),
+    ]
+  })
+}
+
+const findMissingSettings = (values: ApiInput): string[] => {
+  const { api, api_publish, consul, consul_publish, api_token_file } = values
+  const withoutApi = (name: string) =>
+    `${name} is set although SERFNODE_API is off; remove one of them`
+  const withoutToken = (name: string) =>
+    `${name} needs a token: set SERFNODE_API_TOKEN_FILE to a file that contains one`
+  return [
+    api_publish && api === 'off' && withoutApi('SERFNODE_API_PUBLISH'),
+    consul && api === 'off' && withoutApi('SERFNODE_CONSUL'),
+    api_publish && !api_token_file && withoutToken('SERFNODE_API_PUBLISH'),
+    consul_publish && !api_token_file && withoutToken('SERFNODE_CONSUL_PUBLISH'),
+    consul_publish &&
+      !consul &&
+      'SERFNODE_CONSUL_PUBLISH is set although SERFNODE_CONSUL is off; set both or neither',
+  ].filter((message) => typeof message === 'string')
 }
 
 const findChildOnPort = (

@@ -5,6 +5,7 @@ import { mkdir, mkdtemp, readdir, readFile, rm, stat, symlink, writeFile } from 
 import { tmpdir } from 'node:os'
 import { basename, dirname, join } from 'node:path'
 import { after, describe, test } from 'node:test'
+import { readSavedSettings } from '../../../src/agent/host/settings/saved-settings.ts'
 import { readBoot } from '../../../src/agent/node/boot.ts'
 import { readOwnInspect } from '../../../src/agent/node/local-node.ts'
 import * as paths from '../../../src/agent/node/paths.ts'
@@ -47,6 +48,7 @@ const READERS: Record<string, (path: string) => Promise<unknown>> = {
   'restarts.json': readRestartRecords,
   'service-restarts.json': readRestartRecords,
   'image-names.json': readNameNotes,
+  'host-settings.json': readSavedSettings,
   'role.json': readSavedRole,
   'boot.json': readBoot,
   'own.json': readOwnInspect,

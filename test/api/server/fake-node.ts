@@ -5,6 +5,7 @@ import type { KeysView, LogLineView, NodeApi, NodeView } from '../../../src/api/
 import { type ListenerConfig, serveHttp } from '../../../src/api/server/serve-http.ts'
 import { createCatalog } from '../../../src/cluster/catalog/catalog.ts'
 import type { Member } from '../../../src/cluster/catalog/member.ts'
+import { createReplicaCatalog } from '../../../src/cluster/catalog/replicas/replica-catalog.ts'
 import type { PeerRequest, PeerResponse } from '../../../src/cluster/rpc/peer-client.ts'
 import { answerRequest } from '../../../src/cluster/secret/replace/secret-state.ts'
 import { newSecret } from '../../../src/cluster/secret/secret.ts'
@@ -18,6 +19,7 @@ import type {
 } from '../../../src/events/bus/types.ts'
 import { createFeed } from '../../../src/lib/feed.ts'
 import type { TaskStatus } from '../../../src/spec/task/status.ts'
+import { shopListing } from '../../cluster/catalog/listings.ts'
 import { listedMember } from '../../cluster/catalog/random.ts'
 import { eventually, PATIENCE_MS } from '../../support/eventually.ts'
 import { recordingLogger } from '../../support/recording-logger.ts'
@@ -94,9 +96,26 @@ export const createFakeNode = (instanceId = 'life1') => {
   }
   const table = createTable({ by: 'web-1', incarnation: 'a', now: Date.now })
   table.put('banner', 'Sale')
+  const replicas = createReplicaCatalog()
+  replicas.apply(shopListing())
+  const nodeAddresses = new Map<string, string>()
+  const replicaAddresses = { 'shop/web/1': '127.76.0.1', 'shop/web/2': '127.76.0.2' }
   const api: NodeApi = {
     instanceId,
     catalog,
+    replicas,
+    isCatalogComplete: () => catalog.snapshot().version > 0,
+    addresses: {
+      nodes: () => nodeAddresses,
+      replicas: () => replicaAddresses,
+      changes: statusFeed.read,
+    },
+    openEngine: async (target, mayForward) => api.projects?.engine(target, mayForward),
+    containerUsage: async () => [
+      { name: '', container: 'web1', cpuMs: 500, memory: 3e7 },
+      { name: 'db', container: 'db_app_web1', cpuMs: 1_500, memory: 1e6 },
+      { name: 'shop/web/2', container: 'shop-web-2', cpuMs: 250, memory: 2e6 },
+    ],
     node: { status: () => status, changes: (signal) => statusFeed.read(signal) },
     children: {
       logs: async (_name, { follow, signal }) => {
@@ -190,6 +209,7 @@ export const createFakeNode = (instanceId = 'life1') => {
   return {
     api,
     catalog,
+    replicas,
     actions,
     receivedQueries,
     emitted,

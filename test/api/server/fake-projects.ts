@@ -30,6 +30,11 @@ export const createFakeProjects = (
     return moments.list()
   },
   changes,
+  settings: async () => ({
+    settings: { consul: 'on' },
+    hosts: [{ name: 'h1', state: 'applied', problems: [] }],
+  }),
+  updateSettings: async (changes) => void actions.push(`settings ${Object.keys(changes)}`),
   rollback: async (project) => void actions.push(`rollback ${project}`),
   refreshFiles: async () => ({
     version: spec().version,

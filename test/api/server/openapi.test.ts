@@ -51,6 +51,12 @@ const CASES: Record<
 > = {
   get_members: [{ path: '/v1/members' }],
   get_services: [{ path: '/v1/services' }, { path: '/v1/services?role=my%20role' }],
+  get_replicas: [{ path: '/v1/replicas' }, { path: '/v1/replicas?project=shop&service=db' }],
+  get_listing: [{ path: '/v1/listing' }],
+  get_settings: [{ path: '/v1/settings' }],
+  post_settings: [
+    { path: '/v1/settings', status: 204, request: { body: { settings: { consul: 'on' } } } },
+  ],
   get_names: [{ path: '/v1/names' }],
   get_leaders: [{ path: '/v1/leaders' }],
   post_drain: [{ path: '/v1/drain', status: 204 }],

@@ -9,7 +9,7 @@ import { get, openRequest } from './http-request.ts'
 /** The rights that may call each route. A new route fails the test until it is listed here. */
 const ALLOWED: Record<string, string> = {
   'GET /healthz': 'read events control peer gossip',
-  'GET /metrics': 'read events control peer',
+  'GET /metrics': 'read events control peer metrics',
   'GET /readyz': 'read events control peer',
   'GET /v1/bodies/{digest}': 'read events control peer gossip',
   'GET /v1/channels': 'read events control peer',
@@ -27,6 +27,11 @@ const ALLOWED: Record<string, string> = {
   'GET /v1/nodes/{node}/{path}': 'read events control',
   'GET /v1/projects': 'read events control peer',
   'GET /v1/openapi.json': 'read events control peer',
+  'GET /v1/replicas': 'read events control peer',
+  'GET /v1/listing': 'run peer gossip',
+  // They include the token of the published API.
+  'GET /v1/settings': 'run',
+  'POST /v1/settings': 'run',
   'GET /v1/services': 'read events control peer',
   'GET /v1/stream': 'read events control peer',
   'POST /v1/children/{child}/restart': 'control',
@@ -67,7 +72,15 @@ const ALLOWED: Record<string, string> = {
   'POST /v1/projects/{project}/up': 'run',
 }
 
-const RIGHTS: readonly GrantedRight[] = ['read', 'events', 'control', 'run', 'peer', 'gossip']
+const RIGHTS: readonly GrantedRight[] = [
+  'read',
+  'events',
+  'control',
+  'run',
+  'peer',
+  'gossip',
+  'metrics',
+]
 const PATH_PARAMS: Record<string, string> = {
   '{digest}': 'a'.repeat(43),
   '{child}': 'web',

@@ -48,7 +48,18 @@ describe('bash completion', () => {
   })
 
   test('offers subcommands, and then their options', async () => {
-    const subcommands = ['ls', 'add', 'rm', 'drain', 'undrain', 'label', 'reset', 'takeover']
+    const subcommands = [
+      'ls',
+      'add',
+      'rm',
+      'drain',
+      'undrain',
+      'label',
+      'set',
+      'settings',
+      'reset',
+      'takeover',
+    ]
     assert.deepEqual(await offered('serfnode', 'host', ''), subcommands)
     assert.deepEqual(await offered('serfnode', '-c', 'far', 'host', 'l'), ['ls', 'label'])
     assert.deepEqual(await offered('serfnode', 'context', ''), ['ls'])

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { formatChildReason } from '../../../src/cli/output/node-table.ts'
-import { taskState } from '../../../src/diagnosis/task-state.ts'
 import { toTaskStatus } from '../../../src/runtime/reconciler/task-status.ts'
+import { taskState } from '../../../src/spec/task/task-state.ts'
 import { container } from '../../runtime/fixtures.ts'
 import { child, NOW, RUN } from '../../runtime/reconcile-input.ts'
 

@@ -252,6 +252,13 @@ describe('serfnode up', () => {
     await untilEqual(async () => (await containers()).length, 1)
   })
 
+  test('keeps the node after down while it has settings', async () => {
+    assert.equal((await run('host', 'set', 'log_level=warn')).code, 0)
+    assert.match((await run('down')).stderr, /stays until .*serfnode host set log_level=\)/)
+    assert.match((await run('host', 'settings')).stdout, /log_level +warn/)
+    assert.equal((await run('host', 'set', 'log_level=')).code, 0)
+  })
+
   test('leaves nothing behind after down -v', async () => {
     const { code, stderr } = await run('down', '-v')
     assert.equal(code, 0, stderr)

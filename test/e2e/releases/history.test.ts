@@ -83,6 +83,9 @@ describe('the releases of a project', { skip: noLab() }, () => {
     const [dry, real] = [await up(file, '--dry-run'), await up(file)]
     assert.match(real.stderr, /shop_tiny/)
     assert.deepEqual([dry.code, dry.stderr], [real.code, real.stderr])
+    const handlers = { 'x-serfnode': { handlers: { 'host-lost': 'gone.sh' } } }
+    const { stderr } = await up({ ...shop('one', 'one'), ...handlers }, '--dry-run')
+    assert.match(stderr, /gone\.sh: no such file/)
   })
 
   test('are predicted for an update, and a failed up names what was not rolled back', async () => {

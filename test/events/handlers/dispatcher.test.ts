@@ -33,6 +33,7 @@ describe('the handlers of a node', () => {
         raise: async () => {},
         ask: async function* () {},
         snapshot: createCatalog({ self: SELF.id }).snapshot,
+        replicas: () => [],
         children: () => [],
         lead: async () => ({ role: 'web', epoch: 7 }),
         restartChild: async () => {},

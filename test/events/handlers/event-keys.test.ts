@@ -1,10 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import {
-  eventKeyFromFileName,
-  findMatchingKey,
-  parseEventKey,
-} from '../../../src/events/handlers/event-keys.ts'
+import { eventKeyFromFileName, findMatchingKey } from '../../../src/events/handlers/event-keys.ts'
+import { parseEventKey } from '../../../src/spec/event-names.ts'
 import { load } from '../../spec/load.ts'
 import { joinEvent, queryEvent, userEvent } from './samples.ts'
 

@@ -81,6 +81,7 @@ describe('the process of a module', () => {
         raise: async () => {},
         ask: async function* () {},
         snapshot: createCatalog({ self: SELF.id }).snapshot,
+        replicas: () => [],
         children: () => [],
         lead: async () => ({ role: 'web', epoch: 7 }),
         restartChild: async () => {},

@@ -53,6 +53,7 @@ const start = (source: string) => {
         calls.push('catalog')
         return catalog.snapshot()
       },
+      replicas: () => [],
       children: () => [
         { name: 'db', container: 'db_app_x', image: 'x', state: 'running', restarts: 0 },
       ],

@@ -101,7 +101,7 @@ describe('the container of a child', () => {
       { pull: 'always' as const },
       { needs: ['x'] },
       { ports: [] },
-      { wants: ['y'] },
+      { wants: [{ name: 'y', wait: 0 }] },
     ]) {
       assert.equal(hash(same), baseline)
     }

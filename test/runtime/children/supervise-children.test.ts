@@ -174,7 +174,7 @@ describe('children on a real engine', { concurrency: 3 }, () => {
         sleeper('next'),
         sleeper('after', { links: [{ child: 'app', alias: 'a' }] }),
       ],
-      { roles: { has: (role) => live.has(role) } },
+      { dependencies: { findMissing: (role) => (live.has(role) ? undefined : `role ${role}`) } },
     )
     await run.until('next', { state: 'running' })
     assert.deepEqual(run.status('app').waiting_for, ['role mysql'])

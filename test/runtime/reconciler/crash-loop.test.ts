@@ -3,7 +3,6 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, test } from 'node:test'
-import { taskState } from '../../../src/diagnosis/task-state.ts'
 import type { ObservedContainer } from '../../../src/runtime/observed-container.ts'
 import { newMemory, trackTasks, updateHistory } from '../../../src/runtime/reconciler/memory.ts'
 import { plan } from '../../../src/runtime/reconciler/plan.ts'
@@ -14,6 +13,7 @@ import {
   saveRestartRecords,
 } from '../../../src/runtime/reconciler/restart-records.ts'
 import { toTaskStatus } from '../../../src/runtime/reconciler/task-status.ts'
+import { taskState } from '../../../src/spec/task/task-state.ts'
 import { container } from '../fixtures.ts'
 import { child, desiredContainer, NODE_STARTED_AT, NOW } from '../reconcile-input.ts'
 

@@ -29,7 +29,10 @@ const countAttempts = (ms: number, spec: (current: string) => string): number =>
     [LABEL.spec]: spec(childContainer(settings, node).specHash),
   }
   const child = inspected({ Id: 'db', Name: '/db_app_web', Config: { ...Config, Labels } })
-  const desired = toChildTasks([settings], observedChildren([child]), { node, hasRole: () => true })
+  const desired = toChildTasks([settings], observedChildren([child]), {
+    node,
+    listAwaited: () => [],
+  })
   const memory: ReconcilerMemory = {
     ...newMemory(),
     histories: new Map([['db', { ...newHistory(), hasStarted: true }]]),

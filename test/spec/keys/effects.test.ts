@@ -131,7 +131,10 @@ describe('the keys of a child', () => {
     return {
       create: desired.body,
       files: await desired.files?.(),
-      task: toChildTask(settings, { node, hasRole: () => false }),
+      task: toChildTask(settings, {
+        node,
+        listAwaited: ({ needs }) => needs.map((role) => `role ${role}`),
+      }),
       settings,
     }
   }

@@ -103,7 +103,10 @@ describe('children', () => {
       restart: { policy: 'always' },
       restart_unhealthy: { after: 60_000, times: 3 },
       needs: ['mysql main'],
-      wants: ['cache', 'queue'],
+      wants: [
+        { name: 'cache', wait: 0 },
+        { name: 'queue', wait: 0 },
+      ],
       ports: [
         { container: 80, protocol: 'tcp' },
         { container: 443, protocol: 'tcp', host: 8443, address: '127.0.0.1' },

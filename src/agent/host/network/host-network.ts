@@ -19,6 +19,7 @@ import { toTopology } from '../../../scheduler/addresses/topology.ts'
 import { findAbsentPeers } from '../../../scheduler/fencing.ts'
 import type { HostNetworkFacts } from '../../../scheduler/state.ts'
 import { type ClusterView, lacksRecords } from '../../../scheduler/view.ts'
+import type { Settings } from '../../../spec/types.ts'
 import type { NodeProxy } from '../../network/proxy.ts'
 import type { BootRecord } from '../../node/boot.ts'
 import type { LocalEngine } from '../../node/local-node.ts'
@@ -30,6 +31,7 @@ import { createHostTunnel } from './host-tunnel.ts'
 type HostNetworkOptions = {
   /** This host's id. */
   self: string
+  settings: Pick<Settings, 'api'>
   boot: BootRecord
   engine: LocalEngine
   net: HostSubnet
@@ -51,6 +53,8 @@ type HostNetworkInput = {
   observed: ObservedReplicas | undefined
   /** By member name. */
   memberAddresses: ReadonlyMap<string, string>
+  /** Some member is no host. */
+  hasOtherNodes: boolean
   legacyServices: readonly LegacyService[]
 }
 
@@ -94,6 +98,7 @@ export const openHostNetwork = async (options: HostNetworkOptions) => {
       legacyServices,
       isObserved: observed !== undefined,
       isAlone: memberAddresses.size <= 1,
+      hasOtherNodes: input.hasOtherNodes,
       topology,
       dockerIds: observed?.networks ?? new Map(),
     })

@@ -5,7 +5,7 @@ import type { ChangeSource, NodeApi, NodeView } from '../node-api.ts'
 import { type CatalogJournal, createJournal } from './journal.ts'
 import { createNotifier, type Notifier } from './notifier.ts'
 
-export type WatchTopic = 'catalog' | 'node' | 'events'
+export type WatchTopic = 'catalog' | 'replicas' | 'node' | 'events'
 
 export type ChangeTracker = {
   /**
@@ -39,6 +39,7 @@ export const createChangeTracker = (api: NodeApi): ChangeTracker => {
 
   const currentIndex = (topic: WatchTopic): string => {
     if (topic === 'catalog') return catalogIndex(api.catalog.snapshot().version)
+    if (topic === 'replicas') return `${api.instanceId}.r${api.replicas.snapshot().version}`
     if (topic === 'events') return eventIndex(api.events.history.last)
     const status = api.node.status()
     if (status !== lastStatus) statusVersion++
@@ -71,7 +72,7 @@ export const createChangeTracker = (api: NodeApi): ChangeTracker => {
       }
     },
     run: async (signal) => {
-      const sources: ChangeSource[] = [api.catalog, api.node, api.events.history]
+      const sources: ChangeSource[] = [api.catalog, api.replicas, api.node, api.events.history]
       await Promise.all(sources.map((source) => follow(source, signal)))
     },
   }

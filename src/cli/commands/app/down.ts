@@ -6,7 +6,7 @@ import { type ProjectOptions, projectOptions } from '../../services/project-opti
 export const down = defineCommand<ProjectOptions & DownFlags>({
   summary: 'stop and remove the services of a Compose file',
   description:
-    'Removes the containers of the project in this folder from all hosts, dependents before their dependencies. Its volumes stay, unless --volumes is given. When no project and no other host is left, the node that managed the services is removed too.',
+    'Removes the containers of the project in this folder from all hosts, dependents before their dependencies. Its volumes stay, unless --volumes is given. When no project and no other host is left, the node that managed the services is removed too, unless it has shared values or settings of `host set`.',
   arguments: [argument('[services...]', 'only these services')],
   options: [...projectOptions(), ...downOptions()],
   examples: [

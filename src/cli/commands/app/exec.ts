@@ -1,21 +1,25 @@
 import { CliError } from '../../cli-error.ts'
-import { argument, defineCommand } from '../../command.ts'
+import { argument, type CommandContext, defineCommand } from '../../command.ts'
+import { type ChildContainer, findChildContainer } from '../../remote/find-child.ts'
 import {
   type ExecFlags,
   execInContainer,
   execOptions,
 } from '../../services/containers/exec-command.ts'
 import { type ProjectOptions, projectOptions } from '../../services/project-options.ts'
-import { selectReplicas } from '../../services/replicas.ts'
+import { type ReplicaContainer, selectReplicas } from '../../services/replicas.ts'
 
 type ExecCommandOptions = ProjectOptions & ExecFlags & { service: string }
 
 export const exec = defineCommand<ExecCommandOptions>({
-  summary: 'run a command in a container of a service',
+  summary: 'run a command in a container of a service or role',
   description:
-    'Runs the command in a running replica on any host. It gets a TTY if you run it from a terminal.',
+    'Runs the command in a running replica, or in a child of a node, on any machine of the cluster. Of a role it takes the oldest node, or the one that --index counts from there. It gets a TTY if you run it from a terminal.',
   arguments: [
-    argument('<service>', 'SERVICE, PROJECT/SERVICE, a replica such as web.2, or a container name'),
+    argument(
+      '<service>',
+      'SERVICE, PROJECT/SERVICE, a replica such as web.2, a container name, or NODE or ROLE with an optional /CHILD',
+    ),
     argument('<command...>', 'the command with its arguments'),
   ],
   options: [...projectOptions(), ...execOptions()],
@@ -25,16 +29,29 @@ export const exec = defineCommand<ExecCommandOptions>({
   ],
   runsIn: 'anywhere',
   passThrough: true,
-  run: async (options, context) => {
-    const { service, index } = options
-    const replicas = await selectReplicas(service, options, context)
-    const replica = replicas.find(({ isUp, number }) => isUp && number === (index ?? number))
-    if (!replica) {
-      const name = index === undefined ? service : `${service}.${index}`
-      throw new CliError('conflict', `no container of ${name} is running`, {
-        hint: 'see why with: serfnode ps',
-      })
-    }
-    return execInContainer(replica, options, context.env, context)
-  },
+  run: async (options, context) =>
+    execInContainer(await findContainer(options, context), options, context.env, context),
 })
+
+/** A service takes precedence over a node or role of its name. */
+const findContainer = async (
+  options: ExecCommandOptions,
+  context: CommandContext,
+): Promise<ChildContainer> => {
+  const { service, index } = options
+  let replicas: ReplicaContainer[]
+  try {
+    replicas = await selectReplicas(service, options, context)
+  } catch (error) {
+    const isUnknown = error instanceof CliError && error.code === 'not-found'
+    const child = isUnknown && (await findChildContainer(service, index, context))
+    if (child) return child
+    throw error
+  }
+  const replica = replicas.find(({ isUp, number }) => isUp && number === (index ?? number))
+  if (replica) return replica
+  const name = index === undefined ? service : `${service}.${index}`
+  throw new CliError('conflict', `no container of ${name} is running`, {
+    hint: 'see why with: serfnode ps',
+  })
+}

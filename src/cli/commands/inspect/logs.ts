@@ -15,8 +15,9 @@ import { type LogRangeOptions, logRangeOptions, toLogRange } from '../../logs/lo
 import { type LogStyle, logStyleOptions } from '../../logs/log-style.ts'
 import { createLogPrinter } from '../../logs/printer.ts'
 import { printLogs } from '../../logs/read-logs.ts'
-import { findLogEngines, type LogSource } from '../../logs/sources.ts'
+import { findLogEngines, type LogSource, localLogEngines } from '../../logs/sources.ts'
 import { displayName } from '../../output/machines.ts'
+import { findGateway, findMembers } from '../../remote/gateway.ts'
 import { printRemoteLogs } from '../../remote/remote-logs.ts'
 import { isLocalNode, openRemoteNode } from '../../remote/remote-node.ts'
 
@@ -28,7 +29,7 @@ const printIfRemote = async (
   options: LogsCommandOptions,
   context: CommandContext,
 ): Promise<number | undefined> => {
-  const { node, target, follow } = options
+  const { node, target } = options
   if (node === undefined) return undefined
   if (target?.includes('/')) {
     throw new CliError('usage', `with --node ${node}, give only the name of a child, not ${target}`)
@@ -38,24 +39,42 @@ const printIfRemote = async (
     return runInNode(context.argv, { node, stdin: false, allowsRemoteNode: true }, context)
   }
   if (await isLocalNode(node, context)) return undefined
-  const remote = openRemoteNode(node, context)
-  const printer = createLogPrinter(context, options, target !== undefined)
-  try {
-    const { signal } = context
-    const machine = displayName(await fetchMachines(context), node)
-    const request = {
-      node,
-      machine,
-      child: target,
-      ...toLogRange(options),
-      follow: follow ?? false,
-      signal,
-    }
-    await printRemoteLogs(remote, request, printer)
-  } finally {
-    remote.close()
+  return printMemberLogs([{ id: node, name: node }], target, options, context)
+}
+
+/** In a node: prints the logs of these members, or of one child of each. */
+const printMemberLogs = async (
+  members: readonly { id: string; name: string }[],
+  child: string | undefined,
+  options: LogsCommandOptions,
+  context: CommandContext,
+): Promise<number> => {
+  const { signal } = context
+  const printer = createLogPrinter(context, options, child !== undefined && members.length === 1)
+  const machines = await fetchMachines(context)
+  const request = { child, ...toLogRange(options), follow: options.follow ?? false, signal }
+  const print = async ({ id, name }: { id: string; name: string }): Promise<void> => {
+    const remote = openRemoteNode(id, context)
+    const source = { node: name, machine: displayName(machines, name) }
+    await printRemoteLogs(remote, { ...request, ...source }, printer).finally(remote.close)
   }
-  return context.signal.aborted ? 130 : 0
+  await Promise.all(members.map(print))
+  return signal.aborted ? 130 : 0
+}
+
+/** Prints the logs of a role, or of a node on another engine. Undefined if `target` is neither. */
+const printIfMembers = async (
+  target: string,
+  options: LogsCommandOptions,
+  context: CommandContext,
+): Promise<number | undefined> => {
+  const [name = '', child] = target.split('/')
+  const gateway = await findGateway(context)
+  const members = gateway ? await findMembers(gateway, name) : []
+  if (!gateway || members.length === 0) return undefined
+  return context.inNode
+    ? printMemberLogs(members, child, options, context)
+    : runInNode(context.argv, { node: gateway.id, stdin: false }, context)
 }
 
 const toTarget = ({ node, target }: LogsCommandOptions): string | undefined => {
@@ -66,9 +85,12 @@ const toTarget = ({ node, target }: LogsCommandOptions): string | undefined => {
 export const logs = defineCommand<LogsCommandOptions>({
   summary: 'print the logs of nodes, children and services',
   description:
-    'Prints the logs of all nodes and services on this Docker engine, of one node and its children, of one child, or of one service on all hosts.',
+    'Prints the logs of all nodes and services on this Docker engine, or those of one node, child, role or service, wherever in the cluster it runs.',
   arguments: [
-    argument('[target]', 'NODE, NODE/CHILD or a service; default: all. With --node: CHILD'),
+    argument(
+      '[target]',
+      'a service, NODE, ROLE, NODE/CHILD or ROLE/CHILD; default: all. With --node: CHILD',
+    ),
   ],
   options: [
     anyNodeOption(),
@@ -91,7 +113,10 @@ export const logs = defineCommand<LogsCommandOptions>({
     if (code !== undefined) return code
     const target = toTarget(parsed)
     const options = { ...parsed, ...(target !== undefined && { target }) }
-    const engines = await findLogEngines(target, context)
+    const found = await findLogEngines(target, context)
+    const ofMembers = found ? undefined : await printIfMembers(target ?? '', options, context)
+    if (ofMembers !== undefined) return ofMembers
+    const engines = found ?? localLogEngines(await context.docker(), target)
     const printer = createLogPrinter(context, options, /\/./.test(target ?? ''))
     const range = toLogRange(options)
     const { signal } = context

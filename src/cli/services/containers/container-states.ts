@@ -1,9 +1,9 @@
 // What `compose ps` and `ls` list: the containers, and the replicas that have none which can be
 // seen, each with its state in Docker's words.
 
-import { taskState } from '../../../diagnosis/task-state.ts'
 import type { PlacementView, ReplicaView } from '../../../scheduler/placement-view.ts'
 import { isFinalState, type TaskStatus } from '../../../spec/task/status.ts'
+import { taskState } from '../../../spec/task/task-state.ts'
 import { isHostReachable } from '../../hosts/engines.ts'
 import { replicaReason } from '../../output/replica-table.ts'
 import { type ContainerSelection, isSelected, type ProjectContainer } from './project-containers.ts'

@@ -8,7 +8,7 @@ import { connectOtherEngines, describeUnreachable, isHostReachable } from '../..
 import { createHostClient, type HostClient } from '../../hosts/host-client.ts'
 import { needsHostNetworking, removeHostNetworking } from '../../hosts/host-networking.ts'
 import { findHostNode, HOST_NODE, STARTED_BY_UP_LABEL } from '../../hosts/host-node.ts'
-import { isHostIdle, removeHost, removeReplicas } from '../../hosts/remove-host.ts'
+import { listIdleHostData, removeHost, removeReplicas } from '../../hosts/remove-host.ts'
 import { secondsOption } from '../../input/duration.ts'
 import { printable } from '../../output/printable.ts'
 import { createProgress } from '../../output/progress.ts'
@@ -79,7 +79,9 @@ export const downProject = async (
     for (const engine of [docker, ...(await connectOtherEngines(host))])
       await cleanEngine(engine, target, flags, context)
   }
-  const isIdle = host && node.Config.Labels[STARTED_BY_UP_LABEL] && (await isHostIdle(host))
+  const data =
+    host && node.Config.Labels[STARTED_BY_UP_LABEL] ? await listIdleHostData(host) : undefined
+  const isIdle = node && data?.length === 0
   if (isIdle) await removeHost(docker, node, context)
   // The next node sets up again whatever it needs.
   if (!node && networks.length > 0 && !(await needsHostNetworking(docker, name))) {
@@ -88,6 +90,8 @@ export const downProject = async (
   await awaitNetworkRemoval(name, networks, { docker, host: isIdle ? undefined : host }, context)
   if (isIdle) {
     context.err.line(`removed ${HOST_NODE} and its own volumes, since nothing else uses this host`)
+  } else if (data) {
+    context.err.line(`${HOST_NODE} stays until you delete its ${data.join(' and ')}`)
   }
 }
 

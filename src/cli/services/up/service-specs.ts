@@ -9,6 +9,7 @@ import {
 import { checkTotalFileSize, readServiceFiles } from '../service-files.ts'
 import type { SpecConverter } from './choose-networks.ts'
 import { checkImageMounts, withLocalResources } from './local-resources.ts'
+import { checkExtensions, readTemplates } from './project-code.ts'
 
 /** Builds or pulls the images of the named services while `converter` is chosen, and converts them. */
 export const buildServiceSpecs = async (
@@ -26,9 +27,12 @@ export const buildServiceSpecs = async (
   const specs = await Promise.all(
     names.map(async (name) => {
       const files = await readServiceFiles(project, name, (label) => variablesFor(loaded, label))
+      const templates = await readTemplates(loaded, name)
       const serviceImages = images.get(name)
       if (!serviceImages) throw new Error(`no image for ${name}`)
-      return [name, convert(project, name, { ...serviceImages, files })] as const
+      const spec = convert(project, name, { ...serviceImages, files, templates })
+      checkExtensions(loaded, name, spec)
+      return [name, spec] as const
     }),
   )
   checkTotalFileSize(specs.map(([, spec]) => spec))

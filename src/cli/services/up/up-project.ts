@@ -4,6 +4,7 @@ import type { Docker } from '../../../drivers/docker/client.ts'
 import type { PlacementView } from '../../../scheduler/placement-view.ts'
 import type { ServiceView } from '../../../scheduler/service-view.ts'
 import type { LoadedProject } from '../../../spec/compose/load/open-project.ts'
+import type { ProjectHandler } from '../../../spec/service/project-handlers.ts'
 import type { CliError } from '../../cli-error.ts'
 import type { CommandContext } from '../../command.ts'
 import { localRegistryLogins } from '../../engine/connect.ts'
@@ -37,6 +38,8 @@ export type PreparedUp = {
   /** As it was before this command. */
   cluster: PlacementView
   specs: Specs
+  /** Undefined if this host's node is too old for handlers, and the project has none. */
+  handlers: readonly ProjectHandler[] | undefined
   /** For further services of the project. */
   convert: SpecConverter
   orphans: ReturnType<typeof createOrphanRemover>
@@ -76,7 +79,7 @@ export const prepareUp = async (
   context: CommandContext,
 ): Promise<PreparedUp> => {
   const progress = createProgress(context.err)
-  const { host, cluster, specs, convert, renewable } = await resolveUp(
+  const { host, cluster, specs, handlers, convert, renewable } = await resolveUp(
     project,
     selected,
     options,
@@ -94,7 +97,7 @@ export const prepareUp = async (
   if (options.renewAnonVolumes) await disownAnonymousVolumes(project.name, renewable, deps)
   progress.done()
   const hasReplicas = cluster.replicas.some((replica) => replica.project === project.name)
-  return { project, host, cluster, specs, convert, orphans, hasReplicas }
+  return { project, host, cluster, specs, handlers, convert, orphans, hasReplicas }
 }
 
 /** Starts or upgrades the host's node if need be. */
@@ -109,7 +112,7 @@ const connect = async (
 }
 
 export const applyUp = async (
-  { project, host, cluster, specs, orphans, hasReplicas }: PreparedUp,
+  { project, host, cluster, specs, handlers, orphans, hasReplicas }: PreparedUp,
   options: ApplyOptions,
   context: CommandContext,
 ): Promise<UpResult> => {
@@ -119,6 +122,7 @@ export const applyUp = async (
   const request = {
     ...options,
     hasReplicas,
+    handlers,
     ...(keepsReleases(cluster) && describeCaller(context)),
   }
   const { services, released } = await applySpecs(project.name, specs, request, deps)

@@ -3,6 +3,7 @@ import type {
   HandlerCatalog,
   HandlerChild,
   HandlerNode,
+  HandlerReplica,
   Payload,
 } from '../../../api/client/handler-types.ts'
 import { MAX_LARGE_PAYLOAD_BYTES } from '../../bus/limits.ts'
@@ -56,6 +57,7 @@ export const createNodeClient = (send: (message: FromModule) => void) => {
       return catalogRequest
     },
     raise: async (name, payload) => request<void>('raise', name, encodePayload(payload)),
+    replicas: () => request<readonly HandlerReplica[]>('replicas'),
     children: () => request<readonly HandlerChild[]>('children'),
     lead: () => request<{ role: string; epoch: number }>('lead'),
     restartChild: (name) => request<void>('restartChild', name),

@@ -1,5 +1,6 @@
 import type { HandlerEvent, HandlerNode } from '../../../api/client/handler-types.ts'
-import { findMatchingKey, parseEventKey } from '../event-keys.ts'
+import { parseEventKey } from '../../../spec/event-names.ts'
+import { findMatchingKey } from '../event-keys.ts'
 
 type ExportedHandler = (event: HandlerEvent, node: HandlerNode) => unknown
 

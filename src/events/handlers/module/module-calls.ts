@@ -1,4 +1,5 @@
 import type { HandlerChild } from '../../../api/client/handler-types.ts'
+import type { ReplicaInfo } from '../../../cluster/catalog/replicas/replica-info.ts'
 import type { CatalogSnapshot } from '../../../cluster/catalog/snapshot.ts'
 import { describeError } from '../../../lib/errors.ts'
 import type { EmitEvent, MemberQueryFilter, MemberQueryRequest, RunQuery } from '../../bus/types.ts'
@@ -10,6 +11,7 @@ export type ModuleClient = {
   raise: EmitEvent
   ask: RunQuery
   snapshot(): CatalogSnapshot
+  replicas(): readonly ReplicaInfo[]
   children(): readonly HandlerChild[]
   restartChild(name: string): Promise<void>
   lead(): Promise<{ role: string; epoch: number }>
@@ -35,6 +37,7 @@ export const createModuleCalls = ({ client, origin, send }: ModuleCallsOptions) 
   ): Promise<unknown> => {
     const [first, second, third] = args
     if (method === 'catalog') return newerThan(first, client.snapshot())
+    if (method === 'replicas') return client.replicas()
     if (method === 'children') return client.children()
     if (method === 'lead') return client.lead()
     if (method === 'raise') return client.raise(parseName(first), parsePayload(second), { origin })

@@ -2,10 +2,11 @@ import { type Deferred, deferred } from '../../../lib/async.ts'
 import { describeError } from '../../../lib/errors.ts'
 import type { Logger } from '../../../lib/log.ts'
 import { backoffMs, pause } from '../../../lib/time.ts'
+import { parseEventKey } from '../../../spec/event-names.ts'
 import type { NodeEvent } from '../../bus/types.ts'
 import { truncateUtf8 } from '../capture.ts'
 import { HandlerError } from '../errors.ts'
-import { findMatchingKey, parseEventKey } from '../event-keys.ts'
+import { findMatchingKey } from '../event-keys.ts'
 import { createLineLogger } from '../logging.ts'
 import type { Sandbox } from '../sandbox.ts'
 import type { SelfMember } from '../serf-input.ts'
@@ -165,6 +166,7 @@ const toRunResult = (answer: string | undefined, limit: number): HandlerRunResul
 const toWireEvent = (event: NodeEvent): WireEvent => {
   const { id, time, type } = event
   if ('members' in event) return { id, time, type, members: event.members }
+  if ('subjects' in event) return { id, time, type, subjects: event.subjects }
   if (!('payload' in event)) return { id, time, type }
   const { name, ltime, payload } = event
   return { id, time, type, name, ltime, payload: Buffer.from(payload).toString('base64') }

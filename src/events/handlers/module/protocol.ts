@@ -12,6 +12,7 @@ export type WireEvent = {
   ltime?: number
   payload?: string
   members?: readonly object[]
+  subjects?: readonly object[]
 }
 
 export type ToModule =

@@ -7,7 +7,15 @@ export const RELAY_OF = 'io.serfnode.relay-of'
 /** The label with the hash of the forwarded ports and their target. */
 const SPEC_LABEL = 'io.serfnode.spec'
 
+/** Each published API has a relay of its own, so that a taken port closes no other. */
+export type RelayPurpose = 'api' | 'consul' | 'metrics' | undefined
+
+/** The label that ties a relay to its node. */
+export const ownerLabel = (purpose: RelayPurpose): string =>
+  purpose ? `io.serfnode.${purpose}-relay-of` : RELAY_OF
+
 export type RelaySpec = {
+  purpose?: RelayPurpose
   /** The node's container. */
   node: { id: string; name: string; image: string }
   /** Extra labels for the relay. */
@@ -18,12 +26,13 @@ export type RelaySpec = {
   ports: readonly RelayPort[]
 }
 
-export const relayName = ({ node }: Pick<RelaySpec, 'node'>): string => `${node.name}_relay`
+export const relayName = ({ node, purpose }: Pick<RelaySpec, 'node' | 'purpose'>): string =>
+  `${node.name}_${purpose ?? 'relay'}`
 
-/** Leaves out the host ports, which are chosen when the relay starts. */
-const specHash = ({ network, target, ports }: RelaySpec): string =>
+/** Leaves out the host ports, which are chosen when the relay starts, except those of the API. */
+const specHash = ({ purpose, network, target, ports }: RelaySpec): string =>
   createHash('sha256')
-    .update(JSON.stringify([network, target, ...ports.map(portKey)]))
+    .update(JSON.stringify([network, target, ...ports.map(portKey), ...(purpose ? ports : [])]))
     .digest('hex')
     .slice(0, 16)
 
@@ -51,7 +60,7 @@ export const relayContainerConfig = (spec: RelaySpec): ContainerCreate => {
     User: '0:0',
     Entrypoint: ['/usr/lib/serfnode/relay'],
     Cmd: [target, ...names],
-    Labels: { ...labels, [RELAY_OF]: node.id, [SPEC_LABEL]: specHash(spec) },
+    Labels: { ...labels, [ownerLabel(spec.purpose)]: node.id, [SPEC_LABEL]: specHash(spec) },
     ExposedPorts: Object.fromEntries(names.map((name) => [name, {}])),
     Healthcheck: { Test: ['NONE'] },
     HostConfig: {

@@ -15,7 +15,8 @@ import { isPortHolder } from '../../tunnel/port-holder.ts'
 import { boundPorts } from '../published-ports.ts'
 import {
   matchesRelaySpec,
-  RELAY_OF,
+  ownerLabel,
+  type RelayPurpose,
   type RelaySpec,
   relayContainerConfig,
   relayName,
@@ -47,7 +48,7 @@ export const startRelay = async (
   spec: RelaySpec,
   signal: AbortSignal,
 ): Promise<Relay> => {
-  await removeRelays(docker, spec.node.id)
+  await removeRelays(docker, spec.node.id, spec.purpose)
   const taken = await takenPorts(docker)
   for (let attempt = 0; ; attempt++) {
     signal.throwIfAborted()
@@ -86,7 +87,7 @@ export const findRelay = async (
   docker: RelayDocker,
   spec: RelaySpec,
 ): Promise<Relay | undefined> => {
-  const [relay] = await listRelays(docker, spec.node.id)
+  const [relay] = await listRelays(docker, spec.node.id, spec.purpose)
   if (relay?.State !== 'running' || !matchesRelaySpec(relay.Labels, spec)) return undefined
   const inspect = await inspectIfExists(docker, relay.Id)
   return inspect?.State.Running
@@ -97,12 +98,16 @@ export const findRelay = async (
 export const removeRelays = async (
   docker: Pick<RelayDocker, 'listContainers' | 'removeContainer'>,
   nodeId: string,
+  purpose?: RelayPurpose,
 ): Promise<void> => {
-  for (const { Id } of await listRelays(docker, nodeId)) await removeContainer(docker, Id)
+  for (const { Id } of await listRelays(docker, nodeId, purpose)) await removeContainer(docker, Id)
 }
 
-const listRelays = (docker: Pick<RelayDocker, 'listContainers'>, nodeId: string) =>
-  docker.listContainers({ all: true, labels: [`${RELAY_OF}=${nodeId}`] })
+const listRelays = (
+  docker: Pick<RelayDocker, 'listContainers'>,
+  nodeId: string,
+  purpose: RelayPurpose,
+) => docker.listContainers({ all: true, labels: [`${ownerLabel(purpose)}=${nodeId}`] })
 
 const createRelay = async (docker: RelayDocker, spec: RelaySpec): Promise<string> => {
   const name = relayName(spec)
@@ -112,7 +117,7 @@ const createRelay = async (docker: RelayDocker, spec: RelaySpec): Promise<string
     if (!isDockerError(error, 'conflict')) throw error
     const holder = await inspectIfExists(docker, name)
     // The name is held by the relay of a removed node, or by our last one, which is being removed.
-    const isRelay = holder?.Config.Labels[RELAY_OF] !== undefined
+    const isRelay = holder?.Config.Labels[ownerLabel(spec.purpose)] !== undefined
     if (holder && isRelay) await removeContainer(docker, holder.Id)
     if (holder && !isRelay) {
       const reason = `another container has the name ${name}; rename or remove it`

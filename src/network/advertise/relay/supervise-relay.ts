@@ -6,17 +6,19 @@ import { describeError } from '../../../lib/errors.ts'
 import type { Logger } from '../../../lib/log.ts'
 import { backoffMs } from '../../../lib/time.ts'
 import { ensureRelay, type RelayDocker, removeRelays } from './relay.ts'
-import { RELAY_OF, type RelaySpec } from './relay-container.ts'
+import { ownerLabel, type RelayPurpose, type RelaySpec } from './relay-container.ts'
 
 type SuperviseRelayOptions = {
   docker: RelayDocker & Pick<Docker, 'events'>
   nodeId: string
+  purpose?: RelayPurpose
   /** The desired relay; undefined while there is nothing to forward to. */
   spec(): Promise<RelaySpec | undefined>
   /** Receives the ports of the running relay. */
   onRelay(published: PortMap): void
   /** Receives the reason why there is no relay, and undefined on recovery. */
   onProblem(problem: string | undefined): void
+  describeFailure?(error: unknown): string
   /** Woken when the node's address may have changed. */
   wake: ReturnType<typeof createWaker>
   log: Logger
@@ -25,11 +27,19 @@ type SuperviseRelayOptions = {
 
 const CHECK_MS = 30_000
 
+const describeClosedPorts = (error: unknown): string =>
+  `other hosts cannot reach some ports of this node: ${describeError(error)}`
+
 /** Keeps the node's relay running and up to date until the signal aborts. The relay stays then. */
 export const superviseRelay = async (options: SuperviseRelayOptions): Promise<void> => {
-  const { docker, nodeId, wake, log, signal } = options
+  const { docker, nodeId, purpose, wake, log, signal } = options
+  const { describeFailure = describeClosedPorts } = options
   // A relay that dies is replaced at once.
-  const watching = wakeOnDockerEvent({ ...options, event: 'die', label: `${RELAY_OF}=${nodeId}` })
+  const watching = wakeOnDockerEvent({
+    ...options,
+    event: 'die',
+    label: `${ownerLabel(purpose)}=${nodeId}`,
+  })
   let problem: string | undefined
   const report = (next: string | undefined): void => {
     if (next === problem) return
@@ -42,13 +52,13 @@ export const superviseRelay = async (options: SuperviseRelayOptions): Promise<vo
     let waitMs = CHECK_MS
     try {
       const spec = await options.spec()
-      if (spec === undefined) await removeRelays(docker, nodeId)
+      if (spec === undefined) await removeRelays(docker, nodeId, purpose)
       else options.onRelay((await ensureRelay(docker, spec, signal)).published)
       failures = 0
       report(undefined)
     } catch (error) {
       if (signal.aborted) break
-      report(`other hosts cannot reach some ports of this node: ${describeError(error)}`)
+      report(describeFailure(error))
       waitMs = backoffMs(failures++, { firstMs: 500, maxMs: 30_000 })
     }
     await wake.next(waitMs, signal)

@@ -97,5 +97,7 @@ const PATHS: Record<string, Relocate> = {
   'services.*.env_file': oneOrMany(pathOrMap('path')),
   'services.*.label_file': oneOrMany(path),
   'services.*.volumes.*': mount,
+  'services.*.x-serfnode.templates.*.source': path,
   'volumes.*': volume,
+  'x-serfnode.handlers.*': pathOrMap('file'),
 }

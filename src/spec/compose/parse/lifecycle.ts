@@ -1,6 +1,5 @@
-import { restart as restartPolicy, restartUnhealthy } from '../../container/restart.ts'
+import { restart as restartPolicy } from '../../container/restart.ts'
 import { text } from '../../keys/value-parsers.ts'
-import { formatGoDuration } from '../../units.ts'
 import { integer, transform } from '../../yaml/combinators.ts'
 import { boolean, oneOf } from '../../yaml/scalars.ts'
 import { listOf, type ValueParser } from '../../yaml/value-parser.ts'
@@ -10,11 +9,8 @@ import type {
   ComposeHealthcheck,
   ComposeHook,
   ComposePreStartHook,
-  SerfnodeExtension,
-  SubnetPoolSetting,
 } from '../model.ts'
 import { command } from './command.ts'
-import { subnetPool } from './network.ts'
 import { duration, namesOrMap, orNull, struct, unlessBlank, variables } from './values.ts'
 
 export const DEFAULT_DEPENDENCY: ComposeDependency = {
@@ -85,18 +81,3 @@ export const preStartHook: ValueParser<ComposePreStartHook> = transform(
   ),
   (options) => ({ command: null, ...options }),
 )
-
-const extensionFields = {
-  on_cut: unlessBlank(oneOf(['both', 'majority'] as const)),
-  restart_unhealthy: transform(restartUnhealthy, ({ after, times }) => ({
-    after: formatGoDuration(after * 1e6),
-    times,
-  })),
-}
-
-export const extension = struct<SerfnodeExtension>(extensionFields)
-
-export const projectExtension = struct<SerfnodeExtension & SubnetPoolSetting>({
-  ...extensionFields,
-  subnet_pool: subnetPool,
-})

@@ -72,7 +72,7 @@ const warnAboutUnknownFlags = (flags: readonly string[], at: YamlValue): void =>
 }
 
 /** YAML has already read an unquoted `0440` as a number; a string is octal. */
-const fileMode: ValueParser<number> = {
+export const fileMode: ValueParser<number> = {
   ...integer(0, 0o7777),
   read: (value) => {
     const isNumber = isScalar(value.node) && typeof value.node.value === 'number'

@@ -7,7 +7,8 @@ import { build } from './build.ts'
 import { command } from './command.ts'
 import type { ParseContext } from './context.ts'
 import { deploy } from './deploy.ts'
-import { dependencies, extension, healthcheck, hook, preStartHook, restart } from './lifecycle.ts'
+import { serviceExtension } from './extension.ts'
+import { dependencies, healthcheck, hook, preStartHook, restart } from './lifecycle.ts'
 import { fileReferences, mounts, tmpfs, volumeSources } from './mounts.ts'
 import { expose, extraHosts, networks, ports } from './network.ts'
 import {
@@ -48,7 +49,7 @@ export const createComposeParsers = (context: ParseContext) => {
     duration,
     envFiles: listOf(envFile(path), { allowSingle: true }),
     expose,
-    extension,
+    extension: serviceExtension(context),
     extraHosts,
     healthcheck,
     hooks: listOf(hook),

@@ -1,0 +1,203 @@
+// The calls of the projects API that need a running host: they read its view, or edit the shared table.
+import type { ProjectsApi } from '../../api/server/projects-api.ts'
+import type { Table } from '../../cluster/store/table.ts'
+import { networksToLayOut } from '../../scheduler/addresses/plan-edits.ts'
+import {
+  applyProject,
+  deleteServices,
+  refreshServiceFiles,
+  rollbackService,
+  SchedulerError,
+  scaleServices,
+} from '../../scheduler/desired-state.ts'
+import { isRemovedHost, REMOVED_HOST_MESSAGE } from '../../scheduler/host-removal.ts'
+import {
+  planHostSettings,
+  readHostSettings,
+  toSettingsStatuses,
+  writeHostSettings,
+} from '../../scheduler/host-settings.ts'
+import { updateHostSpec } from '../../scheduler/host-spec.ts'
+import { recordDeployedImages } from '../../scheduler/images/deployed-images.ts'
+import { placeOneOff } from '../../scheduler/place-one-off.ts'
+import { toPlacementView } from '../../scheduler/placement-view.ts'
+import { setProjectHandlers } from '../../scheduler/project-handlers.ts'
+import { rebalance } from '../../scheduler/rebalance.ts'
+import { toReleaseViews } from '../../scheduler/releases/release-view.ts'
+import type { ServiceView } from '../../scheduler/service-view.ts'
+import { simulate } from '../../scheduler/simulate.ts'
+import { hostName } from '../../scheduler/state.ts'
+import type { ClusterView } from '../../scheduler/view.ts'
+import {
+  acceptRestoredVolumes,
+  findRestoredVolumes,
+  forgetVolumes,
+} from '../../scheduler/volumes/volume-edits.ts'
+import {
+  checkProjectName,
+  parseProjectHandlers,
+  parseProjectSpec,
+  parseReplicaCounts,
+  parseServiceSpec,
+} from '../../spec/service/schema.ts'
+import type { ServiceSpec } from '../../spec/service/service-spec.ts'
+import type { HostScheduling } from './host-scheduling.ts'
+import type { Standby } from './identity/standby.ts'
+
+type ProjectActionsOptions = {
+  /** With `mustBeSynced`, also waits until this host has the records of the other hosts. */
+  awaitHost(mustBeSynced?: boolean): Promise<{ host: HostScheduling; view: ClusterView }>
+  serviceViews(): readonly ServiceView[]
+  /** Present while this machine has a copy of another host's identity. */
+  activeStandby(): Standby | undefined
+}
+
+export const createProjectActions = ({
+  awaitHost,
+  serviceViews,
+  activeStandby,
+}: ProjectActionsOptions): Omit<ProjectsApi, 'list' | 'changes' | 'health' | 'timeline'> => {
+  const awaitEditableHost = async (): ReturnType<typeof awaitHost> => {
+    const { host, view } = await awaitHost(true)
+    if (isRemovedHost(view.state, view.self))
+      throw new SchedulerError('conflict', REMOVED_HOST_MESSAGE)
+    return { host, view }
+  }
+
+  const updateState = async <Result>(
+    write: (table: Table, view: ClusterView) => Result,
+  ): Promise<Result> => {
+    const { host, view } = await awaitEditableHost()
+    const result = write(host.table, view)
+    host.step()
+    await host.table.save()
+    return result
+  }
+
+  /** A new subnet must not collide with a route that this host has gained. */
+  const learnRoutes = async (specs: readonly ServiceSpec[]): Promise<void> => {
+    const { host, view } = await awaitHost(true)
+    const networks = networksToLayOut(specs, view.state)
+    if (networks.length === 0) return
+    await host.refreshRoutes(networks)
+    host.step()
+  }
+
+  /** This is an edit of its own, so that the jobs of the `up` are bound with the volumes back. */
+  const acceptVolumes = async (project: string): Promise<void> => {
+    const { view } = await awaitHost(true)
+    if (findRestoredVolumes(view, project).length === 0) return
+    await updateState((table, current) => acceptRestoredVolumes(table, current, project))
+  }
+
+  return {
+    up: async (project, services, { handlers, ...update }) => {
+      const [name, spec] = [checkProjectName(project), parseProjectSpec(services)]
+      const parsedHandlers = handlers === undefined ? undefined : parseProjectHandlers(handlers)
+      await learnRoutes(Object.values(spec.services))
+      await acceptVolumes(name)
+      return updateState((table, view) => {
+        const releases = applyProject(table, view, name, spec, update)
+        recordDeployedImages(table, view, name, spec)
+        if (parsedHandlers) setProjectHandlers(table, name, parsedHandlers)
+        return releases
+      })
+    },
+    preview: async (project, { services, replicas = {}, ...request }) => {
+      const [name, spec] = [checkProjectName(project), parseProjectSpec(services)]
+      const counts = parseReplicaCounts(replicas)
+      const { previewProject } = await import('../../scheduler/releases/preview.ts')
+      const { host, view } = await awaitEditableHost()
+      return previewProject(host.table, view, name, spec, { ...request, replicas: counts })
+    },
+    place: async (project, { service, spec, uses_local_path: usesLocalPath = false }) => {
+      const serviceKey = `${checkProjectName(project)}/${service}`
+      const request = { serviceKey, spec: parseServiceSpec(service, spec), usesLocalPath }
+      const { view } = await awaitHost(true)
+      const id = placeOneOff(view, request)
+      return { id, name: hostName(view.state, id), is_local: id === view.self }
+    },
+    reserve: async (project, { service, spec, name, use_aliases: usesAliases = false }) => {
+      const request = { project: checkProjectName(project), service, name, usesAliases }
+      const parsed = parseServiceSpec(service, spec)
+      await learnRoutes([parsed])
+      const { host, view } = await awaitHost(true)
+      return host.reserveOneOff(view, { ...request, spec: parsed })
+    },
+    scale: (project, replicas) =>
+      updateState((table, view) =>
+        scaleServices(table, view, project, parseReplicaCounts(replicas)),
+      ),
+    down: (project, only) =>
+      updateState((table, view) => {
+        deleteServices(table, view, project, only)
+        if (!only) setProjectHandlers(table, project, [])
+      }),
+    refreshFiles: (project, { service, files }) =>
+      updateState((table, view) =>
+        refreshServiceFiles(table, view, `${project}/${service}`, files),
+      ),
+    rollback: (project, { service, ...request }) =>
+      updateState((table, view) => rollbackService(table, view, `${project}/${service}`, request)),
+    releases: async (filter) =>
+      toReleaseViews((await awaitHost(true)).view.state, serviceViews(), filter),
+    controlReplicas: async (project, { replicas, after_dependencies, ...rest }) => {
+      const request = { ...rest, awaitsDependencies: after_dependencies }
+      const keys = replicas.map(({ service, number }) => `${project}/${service}/${number}`)
+      const { host, view } = await awaitHost()
+      const unknown = keys.find((key) => !view.slots.some((slot) => slot.key === key))
+      if (unknown) throw new SchedulerError('not-found', `there is no replica ${unknown}`)
+      await Promise.all(keys.map((key) => host.requestReplica({ ...request, key })))
+      if (request.action === 'remove' && request.volumes) {
+        forgetVolumes(
+          host.table,
+          (await awaitHost()).view,
+          ({ service, anonymous, ...volume }) =>
+            volume.host === view.self && keys.includes(`${service}/${anonymous?.number}`),
+        )
+      }
+      // The client reads the new state next.
+      host.step()
+    },
+    hosts: async (hypothesis) => {
+      try {
+        return toPlacementView(
+          simulate((await awaitHost()).view, hypothesis),
+          Date.now(),
+          serviceViews(),
+        )
+      } catch (error) {
+        const standby = activeStandby()
+        if (standby) return standby.placement()
+        throw error
+      }
+    },
+    updateHost: (name, changes) =>
+      activeStandby()?.decide(name, changes) ??
+      updateState((table, view) => updateHostSpec(table, view, name, changes)),
+    settings: async () => {
+      const { host, view } = await awaitHost()
+      const settings = readHostSettings(host.table)
+      return { settings, hosts: toSettingsStatuses(view, settings) }
+    },
+    updateSettings: async (changes) => {
+      const { host, view } = await awaitEditableHost()
+      const next = await planHostSettings(readHostSettings(host.table), changes, view.state)
+      await updateState((table) => writeHostSettings(table, next))
+    },
+    forgetVolumes: (volumes) =>
+      updateState((table, view) =>
+        forgetVolumes(table, view, ({ host, name }) =>
+          volumes.some((each) => each.host === host && each.name === name),
+        ),
+      ),
+    rebalance: () => updateState(rebalance),
+    images: async () => (await awaitHost(true)).host.images,
+    engine: async (id, mayForward) => {
+      const { host, view } = await awaitHost()
+      if (!mayForward && id !== view.self)
+        throw new SchedulerError('not-found', 'the request is for another host')
+      return host.openEngine(view, id)
+    },
+  }
+}

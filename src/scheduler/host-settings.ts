@@ -1,0 +1,125 @@
+// `setting/NAME`: what users have set for the nodes of all hosts. Each setting is a record of its
+// own, so that two users who change different ones both succeed.
+import { randomBytes } from 'node:crypto'
+import type { Table } from '../cluster/store/table.ts'
+import { stableHash } from '../lib/hash.ts'
+import { loadSettings } from '../spec/node-file/load-settings.ts'
+import { advertisedCapabilities, SETTINGS_CAPABILITY } from '../spec/service/capabilities.ts'
+import { portsOnEveryHost } from '../spec/service/host-ports.ts'
+import { CONSUL_DNS_PORT } from '../spec/settings/api-ports.ts'
+import {
+  HOST_SETTING_NAMES,
+  type HostSettings,
+  listHostPorts,
+  needsToken,
+  STORED_SETTING_NAMES,
+  settingVariable,
+  toEnvironment,
+} from '../spec/settings/host-settings.ts'
+import { ConfigError } from '../spec/yaml/config-error.ts'
+import { SchedulerError } from './desired-state.ts'
+import { isDown } from './liveness.ts'
+import type { ClusterState } from './state.ts'
+import type { ClusterView } from './view.ts'
+
+/** How far a host has come with the settings. */
+export type HostSettingsStatus = {
+  name: string
+  state: 'applied' | 'pending' | 'unreachable' | 'too-old'
+  problems: readonly string[]
+}
+
+/** A host's node or its tunnel listens on these. */
+const RESERVED_PORTS = [53, 7840, 7841, 7947, CONSUL_DNS_PORT]
+
+const recordKey = (name: string): string => `setting/${name}`
+
+export const readHostSettings = (table: Pick<Table, 'get'>): HostSettings =>
+  Object.fromEntries(
+    STORED_SETTING_NAMES.flatMap((name) => {
+      const value = table.get(recordKey(name))?.value
+      return typeof value === 'string' ? [[name, value]] : []
+    }),
+  )
+
+export const writeHostSettings = (table: Table, settings: HostSettings): void => {
+  for (const name of STORED_SETTING_NAMES) {
+    if (table.get(recordKey(name))?.value !== settings[name])
+      table.put(recordKey(name), settings[name])
+  }
+}
+
+/** An empty value restores the default, or for `api_token` makes a new one. Throws SchedulerError. */
+export const planHostSettings = async (
+  current: HostSettings,
+  changes: Readonly<Record<string, string>>,
+  state: ClusterState,
+): Promise<HostSettings> => {
+  const unknown = Object.keys(changes).find(
+    (name) => !STORED_SETTING_NAMES.some((each) => each === name),
+  )
+  if (unknown !== undefined) {
+    const message = `there is no setting ${unknown.slice(0, 40)}; there are: ${STORED_SETTING_NAMES.join(', ')}`
+    throw new SchedulerError('payload', message)
+  }
+  const entries = Object.entries({ ...current, ...changes }).filter(([, value]) => value !== '')
+  const merged: HostSettings = Object.fromEntries(entries)
+  const next = needsToken(merged)
+    ? { api_token: randomBytes(24).toString('base64url'), ...merged }
+    : merged
+  const problem = (await findInvalidValue(next)) ?? findPortConflict(next, state)
+  if (problem !== undefined) throw new SchedulerError('payload', problem)
+  return next
+}
+
+const findInvalidValue = async (settings: HostSettings): Promise<string | undefined> => {
+  try {
+    const env = toEnvironment(settings, { keepsAddresses: true })
+    await loadSettings({ env, readFile: async () => settings.api_token ?? '' })
+    return undefined
+  } catch (error) {
+    if (!(error instanceof ConfigError)) throw error
+    const message = error.message.replaceAll('environment: ', '')
+    if (message.includes('SERFNODE_API_TOKEN_FILE'))
+      return 'api_token: expected one word of 16 characters or more'
+    return HOST_SETTING_NAMES.reduce(
+      (text, name) => text.replace(new RegExp(`\\b${settingVariable(name)}\\b`, 'g'), name),
+      message,
+    )
+  }
+}
+
+const findPortConflict = (
+  settings: HostSettings,
+  { services }: ClusterState,
+): string | undefined => {
+  for (const { port } of listHostPorts(settings)) {
+    if (RESERVED_PORTS.includes(port)) return `the node itself uses port ${port}; choose another`
+    const [publisher] =
+      [...services].find(([, { spec }]) =>
+        portsOnEveryHost(spec).some((each) => each.port === port && each.protocol === 'tcp'),
+      ) ?? []
+    if (publisher) return `${publisher} publishes port ${port}; choose another`
+  }
+  return undefined
+}
+
+/** What a host reports once it runs with these settings. Undefined for the defaults. */
+export const settingsHash = (settings: HostSettings): string | undefined =>
+  Object.keys(settings).length > 0 ? stableHash(settings) : undefined
+
+export const toSettingsStatuses = (
+  { state, liveness }: ClusterView,
+  settings: HostSettings,
+): HostSettingsStatus[] =>
+  [...state.hosts]
+    .filter(([id]) => liveness.get(id) !== 'left')
+    .map(([id, { name, engineLabels, appliedSettings }]): HostSettingsStatus => {
+      const status = { name, problems: [] }
+      if (!advertisedCapabilities(engineLabels).includes(SETTINGS_CAPABILITY))
+        return { ...status, state: 'too-old' }
+      if (appliedSettings?.hash === settingsHash(settings))
+        return { name, state: 'applied', problems: appliedSettings?.problems ?? [] }
+      return { ...status, state: isDown(liveness.get(id)) ? 'unreachable' : 'pending' }
+    })
+    .sort((a, b) => (a.name < b.name ? -1 : 1))

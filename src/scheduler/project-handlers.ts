@@ -1,0 +1,62 @@
+// `handlers/PROJECT`: the handlers of a project, and which host runs those that want only one.
+import * as v from 'valibot'
+import type { Table } from '../cluster/store/table.ts'
+import { advertisedCapabilities, HANDLERS_CAPABILITY } from '../spec/service/capabilities.ts'
+import { type ProjectHandler, ProjectHandlersSchema } from '../spec/service/project-handlers.ts'
+import { isDown } from './liveness.ts'
+import { splitServiceKey } from './state.ts'
+import type { ClusterView } from './view.ts'
+
+const recordKey = (project: string): string => `handlers/${project}`
+
+/** Writes only a change. An empty list removes the record. */
+export const setProjectHandlers = (
+  table: Table,
+  project: string,
+  handlers: readonly ProjectHandler[],
+): void => {
+  const value = handlers.length > 0 ? handlers : undefined
+  const stored = table.get(recordKey(project))?.value
+  if (JSON.stringify(stored) !== JSON.stringify(value)) table.put(recordKey(project), value)
+}
+
+/**
+ * By project. A list keeps its identity until it changes. The record of a project without services
+ * does not count: an older host leaves it behind at `down`.
+ */
+export const readProjectHandlers = (
+  table: Pick<Table, 'get'>,
+  { state }: Pick<ClusterView, 'state'>,
+): Map<string, readonly ProjectHandler[]> => {
+  const projects = new Set(
+    [...state.services].flatMap(([key, { deleting }]) => (deleting ? [] : splitServiceKey(key)[0])),
+  )
+  return new Map(
+    [...projects].flatMap((project) => {
+      const handlers = table.get(recordKey(project))?.value
+      return handlers && v.is(ProjectHandlersSchema, handlers) ? [[project, handlers]] : []
+    }),
+  )
+}
+
+/**
+ * The ids of the hosts that can run a handler with `run_on: one`, in the order in which they do.
+ * The node that has run longest comes first, so a host that returns does not take the job back.
+ * `startedAt` is by member name.
+ */
+export const rankHandlerHosts = (
+  { state, liveness }: Pick<ClusterView, 'state' | 'liveness'>,
+  startedAt: ReadonlyMap<string, number>,
+): { id: string; name: string }[] =>
+  [...state.hosts]
+    .filter(
+      ([id, { engineLabels }]) =>
+        !isDown(liveness.get(id)) &&
+        advertisedCapabilities(engineLabels).includes(HANDLERS_CAPABILITY),
+    )
+    .map(([id, { name, member }]) => ({
+      id,
+      name,
+      since: startedAt.get(member) ?? Number.MAX_VALUE,
+    }))
+    .sort((a, b) => a.since - b.since || (a.id < b.id ? -1 : 1))

@@ -1,0 +1,107 @@
+// `x-serfnode`, at the top of a Compose file and in a service.
+import { restartUnhealthy } from '../../container/restart.ts'
+import { type RawTemplate, templateKeys } from '../../container/templates.ts'
+import { text } from '../../keys/value-parsers.ts'
+import { handlerKeys, readEvent } from '../../node-file/handlers.ts'
+import { MAX_PROJECT_HANDLERS } from '../../service/project-handlers.ts'
+import { formatGoDuration } from '../../units.ts'
+import { fieldsOf, recordOf, transform } from '../../yaml/combinators.ts'
+import { boolean, oneOf } from '../../yaml/scalars.ts'
+import { listOf, shortOrLong, type ValueParser } from '../../yaml/value-parser.ts'
+import { report } from '../../yaml/yaml-value.ts'
+import type {
+  ComposeHandler,
+  ComposeTemplate,
+  ProjectExtension,
+  ServiceExtension,
+} from '../model-parts.ts'
+import type { ParseContext } from './context.ts'
+import { fileMode } from './mounts.ts'
+import { subnetPool } from './network.ts'
+import { struct, unlessBlank } from './values.ts'
+
+const toDuration = (ms: number): string => formatGoDuration(ms * 1e6)
+
+const commonFields = {
+  on_cut: unlessBlank(oneOf(['both', 'majority'] as const)),
+  restart_unhealthy: transform(restartUnhealthy, ({ after, times }) => ({
+    after: toDuration(after),
+    times,
+  })),
+}
+
+export const serviceExtension = (context: ParseContext): ValueParser<ServiceExtension> =>
+  struct<ServiceExtension>({ ...commonFields, api: boolean, templates: listOf(template(context)) })
+
+export const projectExtension = (context: ParseContext): ValueParser<ProjectExtension> =>
+  struct<ProjectExtension>({
+    ...commonFields,
+    subnet_pool: subnetPool,
+    handlers: handlers(context),
+  })
+
+const template = ({ resolve }: ParseContext): ValueParser<ComposeTemplate> =>
+  transform(
+    fieldsOf<Partial<RawTemplate> & { target: string }>({
+      ...templateKeys,
+      source: { parser: transform(text, resolve), description: '' },
+      mode: { parser: fileMode, description: '' },
+    } as never),
+    ({ every, mode, ...rest }, at) => {
+      if ((rest.source === undefined) === (rest.content === undefined))
+        return report(at, 'expected one of source and content')
+      return {
+        ...rest,
+        ...(every !== undefined && { every: toDuration(every) }),
+        ...(mode !== undefined && { mode: `0${mode.toString(8)}` }),
+      }
+    },
+  )
+
+const eventKey: ValueParser<string> = transform(text, (key, at) =>
+  key === 'start' || key === 'stop'
+    ? report(
+        at,
+        `"${key}" is an event of a node; a project has release-finished and replica-${key === 'stop' ? 'stopped' : 'started'}`,
+      )
+    : readEvent(at, key),
+)
+
+const handlers = ({ resolve }: ParseContext): ValueParser<Record<string, ComposeHandler>> => {
+  const file = transform(text, resolve)
+  const handler = shortOrLong<ComposeHandler>(
+    transform(file, (path) => ({ file: path })),
+    struct<ComposeHandler>(
+      {
+        file,
+        run_on: oneOf(['all', 'one'] as const),
+        timeout: transform(handlerKeys.timeout.parser, toDuration),
+        concurrency: handlerKeys.concurrency.parser,
+        docker_socket: boolean,
+      },
+      { required: ['file'] },
+    ),
+  )
+  return transform(recordOf('a map from events to files', handler, eventKey), (byEvent, at) => {
+    const conflict = findConflict(Object.values(byEvent))
+    if (conflict) return report(at, conflict)
+    const files = new Set(Object.values(byEvent).map((each) => each.file))
+    return files.size > MAX_PROJECT_HANDLERS
+      ? report(at, `a project may have ${MAX_PROJECT_HANDLERS} handler files, not ${files.size}`)
+      : byEvent
+  })
+}
+
+/** Events that name the same file share one handler, and with it its options. */
+const findConflict = (all: readonly ComposeHandler[]): string | undefined => {
+  for (const handler of all) {
+    const sharing = all.filter(({ file }) => file === handler.file)
+    if (handler.run_on === 'one' && sharing.some(({ run_on }) => run_on !== 'one'))
+      return `${handler.file} runs on one host for some events and on all for others; give each the same run_on, or use two files`
+    for (const [key, value] of Object.entries(handler)) {
+      if (sharing.some((other) => (other[key as keyof ComposeHandler] ?? value) !== value))
+        return `${key} of ${handler.file} is given twice, with different values`
+    }
+  }
+  return undefined
+}
