@@ -49,7 +49,7 @@ export const SECTIONS: readonly FigureSection[] = [
   },
   {
     title: 'The HTTP API',
-    scenarios: ['http', 'tombstones'],
+    scenarios: ['http', 'consul', 'tombstones'],
     about: 'A watcher is a client that waits for changes to the member list.',
   },
   {

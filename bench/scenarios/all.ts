@@ -3,6 +3,7 @@ import { address } from './address.ts'
 import { agent } from './agent.ts'
 import { bursts } from './bursts.ts'
 import { child } from './child.ts'
+import { consul } from './consul.ts'
 import { crowd } from './crowd.ts'
 import { dashboard } from './dashboard.ts'
 import { deploy } from './deploy.ts'
@@ -52,6 +53,7 @@ export const SCENARIOS: readonly Scenario[] = [
   events,
   bursts,
   http,
+  consul,
   tombstones,
   dns,
   image,
