@@ -42,6 +42,7 @@ export const openNodeReplicas = async (options: NodeReplicasOptions) => {
     followHosts({
       self: boot.id,
       hosts,
+      hostIdOf: ({ tags }) => tags[STATE_TABLE],
       changes: catalog.changes,
       poll: async (host, index, until) => {
         const path = `/v1/listing${index ? `?since=${encodeURIComponent(index)}` : ''}`

@@ -11,7 +11,14 @@ import type { LabHost } from '../../support/lab/host.ts'
 import type { Lab } from '../../support/lab/lab.ts'
 import { noLab } from '../../support/lab/requirements.ts'
 import { run, SHOP_FILE, untilSettled, up } from '../../support/lab/shop.ts'
-import { fetchEach, handlerLines, observeShop, openShopLab, shop } from './shop-lab.ts'
+import {
+  controlAgents,
+  fetchEach,
+  handlerLines,
+  observeShop,
+  openShopLab,
+  shop,
+} from './shop-lab.ts'
 
 describe('two hosts with a Compose project, and a machine with only a node', {
   skip: noLab(),
@@ -21,6 +28,8 @@ describe('two hosts with a Compose project, and a machine with only a node', {
   let h2: LabHost
   let h3: LabHost
   const { inChild, inReplica, readApi, heard } = observeShop(() => lab)
+  const curl = (...args: string[]) =>
+    h3.exec(['curl', '-sS', '--noproxy', '*', '-m', '10', ...args])
 
   before(async () => {
     lab = await openShopLab()
@@ -192,33 +201,31 @@ describe('two hosts with a Compose project, and a machine with only a node', {
     assert.deepEqual(await observe(), before)
   })
 
+  test('while the agents of all hosts are down, no host is lost and services keep their names', async () => {
+    await controlAgents([h1, h2], '-d')
+    await untilEqual(async () => (await readApi('/v1/replicas')).stale, true)
+    const answer = await inChild('curl -sS http://web || true')
+    await controlAgents([h1, h2], '-u')
+    await untilEqual(async () => (await readApi('/v1/replicas')).stale, false)
+    assert.deepEqual(await heard('host-lost'), [])
+    assert.match(answer, /^one /)
+  })
+
   test('a port that is taken on a host is reported under its setting, and the others are published', async () => {
     const holder = await h2.docker('run', '-d', '-p', '9381:80', TOOLS, 'sleep', 'infinity')
     const ports = ['api_publish=7381', 'metrics_publish=9381']
     const { code, stderr } = await commandOn(h1, ['host', 'set', ...ports])
     assert.equal(code, 1)
     assert.match(stderr, /h2: port 9381 is taken.*serfnode host set metrics_publish=/)
-    const url = `http://${h2.address}:7381/v1/node`
-    assert.match(await h3.exec(['curl', '-sS', '--noproxy', '*', '-m', '10', url]), /unauthorized/)
+    assert.match(await curl(`${h2.address}:7381/v1/node`), /unauthorized/)
     await h2.docker('rm', '-f', holder)
-    const metrics = ['curl', '-sS', '--noproxy', '*', '-m', '10', `${h2.address}:9381/metrics`]
-    await untilMatch(() => h3.exec(metrics), /serfnode_info/)
+    await untilMatch(() => curl(`${h2.address}:9381/metrics`), /serfnode_info/)
   })
 
   test('one command publishes API and metrics on all hosts, and a replaced node keeps that', async () => {
     await run(h1, 'host', 'set', 'api_publish=7381', 'metrics_publish=9380')
     const get = (port: number, path: string, token = '') =>
-      h3.exec([
-        'curl',
-        '-sS',
-        '--noproxy',
-        '*',
-        '-m',
-        '10',
-        '-H',
-        `Authorization: Bearer ${token}`,
-        `http://${h2.address}:${port}${path}`,
-      ])
+      curl('-H', `Authorization: Bearer ${token}`, `http://${h2.address}:${port}${path}`)
     const token = await run(h1, 'host', 'settings', '--token')
     assert.doesNotMatch(await run(h1, 'host', 'settings', '--json'), new RegExp(token))
     assert.match(await get(7381, '/v1/node', token), /"role":"host"/)
@@ -242,19 +249,12 @@ describe('two hosts with a Compose project, and a machine with only a node', {
     // An upgrade replaces the node's container when its image has changed.
     const nodeId = () => h1.docker('inspect', '-f', '{{.Id}}', 'serfnode-host')
     const oldId = await nodeId()
-    await h1.exec([
-      'sh',
-      '-c',
-      `printf 'FROM ${IMAGE}\\nLABEL newer=1\\n' | docker build -q -t ${IMAGE} -`,
-    ])
+    const build = `printf 'FROM ${IMAGE}\\nLABEL newer=1\\n' | docker build -q -t ${IMAGE} -`
+    await h1.exec(['sh', '-c', build])
     await h1.write(SHOP_FILE, JSON.stringify(shop('one')))
     await run(h1, 'up', '-f', SHOP_FILE, 'balancer')
     assert.notEqual(await nodeId(), oldId)
-    const url = `http://${h1.address}:9380/metrics`
-    await untilMatch(
-      () => h3.exec(['curl', '-sS', '--noproxy', '*', '-m', '10', url]),
-      /serfnode_info/,
-    )
+    await untilMatch(() => curl(`${h1.address}:9380/metrics`), /serfnode_info/)
     assert.match(
       await inReplica(
         'balancer',

@@ -107,3 +107,9 @@ export const fetchEach = async (list: string, shell: (script: string) => Promise
 
 export const handlerLines = async (host: LabHost, pattern: RegExp): Promise<string[]> =>
   (await host.exec(['sh', '-c', 'docker logs serfnode-host 2>&1'])).match(pattern) ?? []
+
+/** `-d` stops the hosts' agents, which leaves Serf running, and `-u` starts them. */
+export const controlAgents = (hosts: readonly LabHost[], flag: string) =>
+  Promise.all(
+    hosts.map((host) => host.docker('exec', 'serfnode-host', 's6-svc', flag, '/run/service/agent')),
+  )

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import {
   createReplicaCatalog,
-  withAllHostsLost,
+  withLostHosts,
 } from '../../../src/cluster/catalog/replicas/replica-catalog.ts'
 import type {
   CatalogReplica,
@@ -105,8 +105,8 @@ test('a new node hears only of what has happened since it started', () => {
 
 test('a host is lost once and back once, and one that leaves is not lost', () => {
   const { types } = follow(shopListing())
-  assert.deepEqual(types(withAllHostsLost(shopListing())), ['host-lost'])
-  assert.deepEqual(types(withAllHostsLost(shopListing())), [])
+  assert.deepEqual(types(withLostHosts(shopListing(), () => true)), ['host-lost'])
+  assert.deepEqual(types(withLostHosts(shopListing(), () => true)), [])
   assert.deepEqual(types(shopListing()), ['host-back'])
   assert.deepEqual(
     types(shopListing({ hosts: [catalogHost(1), catalogHost(2, { state: 'left' })] })),

@@ -6,14 +6,15 @@ import { describeError } from '../../../lib/errors.ts'
 import { quickHash } from '../../../lib/hash.ts'
 import { backoffMs, pause } from '../../../lib/time.ts'
 import type { Member } from '../member.ts'
-import { type ReplicaCatalog, withAllHostsLost } from './replica-catalog.ts'
-import { ReplicaListingSchema } from './schema.ts'
+import { type ReplicaCatalog, withLostHosts } from './replica-catalog.ts'
+import { type CatalogHost, ReplicaListingSchema } from './schema.ts'
 
 type FollowHostsOptions = {
   /** This node's member name. */
   self: string
   /** The live members that run services. */
   hosts(): readonly Member[]
+  hostIdOf(member: Member): string | undefined
   /** Yields when `hosts` may have changed. */
   changes(signal: AbortSignal): AsyncIterable<unknown>
   /** Resolves to the host's response once it differs from `index`, or after a while. */
@@ -31,7 +32,7 @@ const ResponseSchema = v.object({ index: v.string(), listing: v.optional(Replica
 const GRACE_MS = 10_000
 /** Limits the load on a host while many replicas change. */
 const MIN_INTERVAL_MS = 20
-const RETRY = { firstMs: 200, maxMs: 5_000 }
+const RETRY = { firstMs: 200, maxMs: 2_000 }
 const LONGEST_TIMER_MS = 2 ** 31 - 1
 
 /** Keeps `replicas` equal to the listing of some host, until the signal aborts. */
@@ -76,13 +77,17 @@ export const followHosts = async (options: FollowHostsOptions): Promise<void> =>
     }
   }
 
+  /** As among hosts, Serf decides: replicas go on while an agent restarts, however long that takes. */
+  const isLost = ({ id, member }: CatalogHost): boolean =>
+    !options.hosts().some((live) => live.id === member || options.hostIdOf(live) === id)
+
   /** Returns how long the listing still counts. */
   const expire = (): number => {
     const snapshot = replicas.snapshot()
     const remainingMs = silentSince + graceMs - performance.now()
     if (snapshot.version === 0) return LONGEST_TIMER_MS
     if (remainingMs > 0) return remainingMs
-    replicas.apply(withAllHostsLost(snapshot), { stale: true })
+    replicas.apply(withLostHosts(snapshot, isLost), { stale: true })
     return LONGEST_TIMER_MS
   }
 

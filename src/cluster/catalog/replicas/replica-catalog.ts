@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import { createNotifier } from '../../../lib/feed.ts'
-import type { ReplicaListing } from './schema.ts'
+import type { CatalogHost, ReplicaListing } from './schema.ts'
 
 /** An immutable view of the hosts, services and replicas at one moment. */
 export type ReplicaSnapshot = Readonly<
@@ -69,17 +69,19 @@ export const indexById = <Item extends { id: string }>(
   items: readonly Item[],
 ): ReadonlyMap<string, Item> => new Map(items.map((item) => [item.id, item]))
 
-/** The listing of a cluster whose hosts are all out of reach. */
-export const withAllHostsLost = ({
-  hosts,
-  services,
-  replicas,
-}: ReplicaListing): ReplicaListing => ({
-  hosts: hosts.map((host) => (host.state === 'up' ? { ...host, state: 'lost' } : host)),
-  services,
-  replicas: replicas.map((replica) =>
-    replica.host === undefined || replica.health === 'done'
-      ? replica
-      : { ...replica, health: 'unknown', reason: 'no host answers' },
-  ),
-})
+/** The last listing, with what a node can tell without a host: which hosts are no live members. */
+export const withLostHosts = (
+  { hosts, services, replicas }: ReplicaListing,
+  isLost: (host: CatalogHost) => boolean,
+): ReplicaListing => {
+  const lost = indexById(hosts.filter((host) => host.state === 'up' && isLost(host)))
+  return {
+    hosts: hosts.map((host) => (lost.has(host.id) ? { ...host, state: 'lost' } : host)),
+    services,
+    replicas: replicas.map((replica) =>
+      lost.has(replica.host ?? '') && replica.health !== 'done'
+        ? { ...replica, health: 'unknown', reason: 'no host answers' }
+        : replica,
+    ),
+  }
+}

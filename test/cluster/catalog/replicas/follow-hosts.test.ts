@@ -19,6 +19,7 @@ const start = (context: TestContext, listings: Record<string, object>, numbers: 
   const running = followHosts({
     self: 'me',
     hosts: () => catalog.snapshot().members,
+    hostIdOf: () => undefined,
     changes: catalog.changes,
     poll: async ({ name }, index, signal) => {
       state.polls++
@@ -79,4 +80,16 @@ test('a listing whose address would break the configuration of the proxy is refu
   setHosts([2])
   await untilMatch(() => state.problem, /cannot read the Compose services from web-2/)
   assert.equal(replicas.snapshot().hosts[0]?.address, '192.168.0.1')
+})
+
+test('a host whose agent is silent is not lost for as long as it is a live member', async (context) => {
+  const listings: Record<string, object> = { 'web-1': shopListing() }
+  const { replicas, setHosts, health } = start(context, listings, [1, 2])
+  const states = () => replicas.snapshot().hosts.map(({ state }) => state)
+  await untilEqual(health, 'ready')
+  setHosts([2])
+  await untilEqual(() => replicas.snapshot().stale, true)
+  assert.deepEqual([states(), health()], [['lost', 'up'], 'ready'])
+  setHosts([])
+  await untilEqual(() => [states(), health()], [['lost', 'lost'], 'unknown'])
 })
