@@ -79,7 +79,8 @@ const findInvalidValue = async (settings: HostSettings): Promise<string | undefi
     return undefined
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error
-    const message = error.message.replaceAll('environment: ', '')
+    // An invalid value counts as unset, so later problems may only follow from the first.
+    const [message = ''] = error.message.replaceAll('environment: ', '').split('\n')
     if (message.includes('SERFNODE_API_TOKEN_FILE'))
       return 'api_token: expected one word of 16 characters or more'
     return HOST_SETTING_NAMES.reduce(

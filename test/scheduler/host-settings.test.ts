@@ -27,6 +27,7 @@ test('what a node would not start with is refused under the name of the setting'
   const refusals: [Record<string, string>, RegExp][] = [
     [{ loglevel: 'debug' }, /there is no setting loglevel; there are: api, /],
     [{ log_level: 'loud' }, /^log_level: .*expected/],
+    [{ consul: 'yes!', consul_publish: '8501' }, /^consul: [^\n]*$/],
     [{ consul_publish: '8501' }, /^consul_publish is set although consul is off/],
     [
       { api_publish: '9000', metrics_publish: '9000' },

@@ -132,7 +132,9 @@ export const drainAndRemoveHost = async (
     throw new CliError(
       'conflict',
       `${pinned.map(replicaName).join(', ')} cannot move off that host, so the host is drained but not removed`,
-      { hint: 'see "Moving a service with its data" in docs/guides/data.md' },
+      {
+        hint: `to see why: serfnode explain ${pinned.map(replicaName)[0]}\nif it has data, see "Moving a service with its data" in docs/guides/data.md`,
+      },
     )
   }
   // An older node refuses the request.

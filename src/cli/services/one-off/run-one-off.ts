@@ -10,6 +10,7 @@ import { resolveEngineAddress } from '../../engine/connect.ts'
 import type { HostClient } from '../../hosts/host-client.ts'
 import { printable } from '../../output/printable.ts'
 import { createProgress } from '../../output/progress.ts'
+import { warn } from '../../output/screen.ts'
 import { selectServices } from '../select-services.ts'
 import { refuseCombination, type UpOptions } from '../up/options.ts'
 import { buildServiceSpecs } from '../up/service-specs.ts'
@@ -62,6 +63,8 @@ export const runOneOff = async (
     service
   ]!
   progress.done()
+  if (spec.templates || spec.uses_api)
+    warn(err, 'a one-off container gets no templates and no API token from x-serfnode')
   const failure = selected.length > 0 && (await applyUp(prepared, {}, context)).failure
   if (failure) throw failure
 
