@@ -1,4 +1,5 @@
 // Derives the Compose half of the catalog from a host's view of the cluster.
+
 import { isIP } from 'node:net'
 import type {
   CatalogHost,
@@ -12,6 +13,7 @@ import type { ReplicaReport } from '../runtime/replicas/replica-report.ts'
 import { routedAttachments } from '../spec/service/networking.ts'
 import { isOneOffSpec, type ServiceSpec } from '../spec/service/service-spec.ts'
 import { CRASH_LOOP, taskState, UNKNOWN } from '../spec/task/task-state.ts'
+import { toCatalogPorts } from './catalog-ports.ts'
 import { hasAnnouncedLeave } from './departed-hosts.ts'
 import { isDown } from './liveness.ts'
 import { findLineage, historyOf } from './releases/lineage.ts'
@@ -29,8 +31,6 @@ type ListingContext = {
   endpoints: ReadonlyMap<string, readonly ContainerEndpoint[]>
 }
 
-/** A range in `expose` would otherwise repeat thousands of ports for each replica. */
-const MAX_PORTS = 64
 const MAX_REASON_LENGTH = 200
 
 export const toReplicaListing = (view: ClusterView, addresses: MemberAddresses): ReplicaListing => {
@@ -81,33 +81,12 @@ const toService = (id: string, spec: ServiceSpec): Omit<CatalogService, 'wanted'
     exported: spec.networking
       ? attachments.some(({ is_default, network }) => is_default && !network.internal)
       : spec.host.NetworkMode === undefined,
-    ports: toPorts(spec),
+    ports: toCatalogPorts(spec),
     labels: Object.fromEntries(
       Object.entries(spec.container.Labels ?? {}).map(([key, value]) => [key, `${value}`]),
     ),
   }
 }
-
-/** An image often exposes ports that the service does not use, so the file's take their place. */
-const toPorts = ({ container, exposes, networking }: ServiceSpec): CatalogService['ports'] => {
-  const declared = Object.keys(container.ExposedPorts ?? {})
-  const keys = (declared.length > 0 ? declared : exposes.map(String)).map((key) =>
-    key.includes('/') ? key : `${key}/tcp`,
-  )
-  return [...new Set(keys)].slice(0, MAX_PORTS).flatMap((key) => {
-    const [digits, protocol] = key.split('/')
-    const number = Number(digits)
-    if (!isPort(number) || (protocol !== 'tcp' && protocol !== 'udp')) return []
-    const binding = networking?.ports.find(
-      (port) => port.target === number && port.protocol === protocol && !port.address,
-    )
-    const published = Number(binding?.published)
-    return { number, protocol, ...(isPort(published) && { published }) }
-  })
-}
-
-const isPort = (number: number): boolean =>
-  Number.isInteger(number) && number > 0 && number < 65_536
 
 const findEndedRelease = (
   serviceKey: string,
@@ -187,12 +166,13 @@ const HEALTH_BY_STATE: Readonly<Record<string, ReplicaHealth>> = {
   done: 'done',
 }
 
-const toHealth = ({ predecessor, status, serves }: ReplicaReport): ReplicaHealth => {
+const toHealth = ({ predecessor, status, serves, wasReady }: ReplicaReport): ReplicaHealth => {
   const current = predecessor?.status ?? status
   const state = taskState(current)
   // The container is still being created or started.
   if (state === 'starting' && current.state !== 'running' && !serves) return 'waiting'
-  if (serves === 'ready' && state !== CRASH_LOOP && state !== UNKNOWN) return 'ready'
+  const isServing = serves === 'ready' || (serves === 'runs' && wasReady === true)
+  if (isServing && state !== CRASH_LOOP && state !== UNKNOWN) return 'ready'
   return Object.hasOwn(HEALTH_BY_STATE, state) ? (HEALTH_BY_STATE[state] ?? 'stopped') : 'stopped'
 }
 

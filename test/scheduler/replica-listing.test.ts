@@ -73,3 +73,18 @@ test('handlers reach the other hosts, and count only while their project has a s
   sim.run(3_000)
   assert.equal(onSecond(), first, 'an up without a change does not restart them')
 })
+
+test('a replica stays ready while a new node probes it again', () => {
+  const sim = createSimulation(1)
+  sim.up('h1', { web: spec() })
+  sim.run(10_000)
+  const view = sim.host('h1').view!
+  const healthWith = (change: object) => {
+    const slot = view.slots[0]!
+    const { claim } = slot.owner!
+    const report = { ...claim.report!, isReady: false, serves: 'runs' as const, ...change }
+    const slots = [{ ...slot, owner: { ...slot.owner!, claim: { ...claim, report } } }]
+    return toReplicaListing({ ...view, slots }, new Map()).replicas[0]?.health
+  }
+  assert.deepEqual([healthWith({}), healthWith({ wasReady: true })], ['starting', 'ready'])
+})

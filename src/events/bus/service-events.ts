@@ -88,7 +88,7 @@ const rememberReplicas = (
     }),
   )
 
-/** A node that replaces another probes the replicas that it adopts. */
+/** A new node probes the replicas that it adopts, and one of an older release does not say so. */
 const isProbedAgain = (before: CatalogReplica, after: CatalogReplica): boolean =>
   before.health === 'ready' &&
   after.health === 'starting' &&

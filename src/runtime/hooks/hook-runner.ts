@@ -3,12 +3,12 @@
 // replaced or removed. `pre_stop` is part of the step that stops the container.
 import { isDockerError } from '../../drivers/docker/errors.ts'
 import { describeError } from '../../lib/errors.ts'
+import { createKeyedJobs } from '../../lib/keyed-jobs.ts'
 import type { Logger } from '../../lib/log.ts'
 import { backoffMs, pause } from '../../lib/time.ts'
 import type { HookKind } from '../../spec/service/hooks.ts'
 import { isFinalState } from '../../spec/task/status.ts'
 import type { RuntimeDocker } from '../docker.ts'
-import { createKeyedJobs } from '../keyed-jobs.ts'
 import { isUp, type ObservedContainer, runKey } from '../observed-container.ts'
 import type { PlannedTask } from '../reconciler/plan-types.ts'
 import { removeInitContainers } from '../remove-container.ts'

@@ -1,8 +1,8 @@
 import { describeError } from '../../lib/errors.ts'
+import { createKeyedJobs } from '../../lib/keyed-jobs.ts'
 import type { Logger } from '../../lib/log.ts'
 import { backoffMs, pause } from '../../lib/time.ts'
 import type { ImageIdentity } from '../../spec/service/image-identity.ts'
-import { createKeyedJobs } from '../keyed-jobs.ts'
 import { type FetchOptions, fetchImage } from './fetch-image.ts'
 
 export type ImageFetcherOptions = Omit<FetchOptions, 'onProgress'> & {

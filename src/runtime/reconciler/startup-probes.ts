@@ -1,7 +1,7 @@
 import type { ContainerInspect } from '../../drivers/docker/container-types.ts'
+import { createKeyedJobs } from '../../lib/keyed-jobs.ts'
 import { backoffMs, pause } from '../../lib/time.ts'
 import type { RuntimeDocker } from '../docker.ts'
-import { createKeyedJobs } from '../keyed-jobs.ts'
 import { type ObservedContainer, runKey } from '../observed-container.ts'
 import type { PlannedTask } from './plan-types.ts'
 

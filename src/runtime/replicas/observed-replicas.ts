@@ -14,6 +14,8 @@ export type ObservedReplica = {
   version?: string
   /** It may get connections, or has completed. */
   isReady: boolean
+  /** It was ready under the host's previous node, and is being probed again. */
+  wasReady?: boolean
   /** Its container is about to get the replica's name. */
   awaitsName?: boolean
   /** Its container has run since this agent started. */
@@ -53,11 +55,13 @@ export const toObservedReplica = (
   {
     container,
     isReady,
+    wasReady = false,
     awaitsName = false,
     image,
   }: {
     container: ContainerInspect | undefined
     isReady: boolean
+    wasReady?: boolean
     awaitsName?: boolean
     image: ImageFetchProgress | undefined
   },
@@ -68,6 +72,7 @@ export const toObservedReplica = (
     status: withActualImage(result, container),
     hasRun: hasRun(result),
     isReady: isReady && !isLeftBehind(result),
+    ...(wasReady && { wasReady }),
     ...(awaitsName && { awaitsName }),
     ...failure,
     ...(container && { container }),

@@ -1,8 +1,8 @@
 // Finds out when a replica without a health check accepts connections.
 import type { ContainerInspect } from '../../drivers/docker/container-types.ts'
+import { createKeyedJobs } from '../../lib/keyed-jobs.ts'
 import { joinHostPort } from '../../lib/net.ts'
 import { pause } from '../../lib/time.ts'
-import { createKeyedJobs } from '../keyed-jobs.ts'
 import { type ObservedContainer, runKey } from '../observed-container.ts'
 import { getHistory, type ReconcilerMemory } from '../reconciler/memory.ts'
 import type { ReconcilerHandle } from '../reconciler/reconciler.ts'
@@ -39,8 +39,7 @@ export const createPortProbes = (
   { memory, onProbeSuccess }: ReconcilerHandle,
 ) => {
   const { canConnect, gateway, routing, signal } = options
-  // A new node may replace the router, so only a restarted agent can rely on the earlier probes.
-  const earlierReports = options.isAgentRestart ? options.savedReports : undefined
+  const probedAgain = new Set<string>()
 
   const jobs = createKeyedJobs<PortProbe>(async ({ container, addresses, timeoutMs }, stop) => {
     const deadline = performance.now() + timeoutMs
@@ -56,17 +55,23 @@ export const createPortProbes = (
   }, signal)
 
   return {
+    /** Whether the container was ready under the previous node, and its probe has not ended. */
+    isProbedAgain: (containerId: string): boolean => probedAgain.has(containerId),
     /** Probes the containers that need it, and cancels all other probes. */
     sync: ({ containers, replicas, inspects }: ProbeInput): void => {
       const probes = new Map<string, PortProbe>()
+      probedAgain.clear()
       for (const container of containers) {
         const replica = replicas.get(container.taskId)
         if (!replica || !needsPortProbe(container, memory)) continue
         const isTracked = getHistory(memory, container.taskId).run?.key === runKey(container)
-        if (isTracked && wasReady(container, earlierReports?.get(replicaKey(replica)))) {
+        const hasPassedBefore = wasReady(container, options.savedReports?.get(replicaKey(replica)))
+        // A new node may replace the router, so only a restarted agent can rely on an earlier probe.
+        if (isTracked && hasPassedBefore && options.isAgentRestart) {
           onProbeSuccess(container)
           continue
         }
+        if (hasPassedBefore) probedAgain.add(container.id)
         const addresses = probeAddresses(inspects.get(container.id), gateway, routing)
         const probe = addresses && toPortProbe(container, replica, addresses)
         if (probe) probes.set(`${runKey(container)} ${probe.addresses}`, probe)

@@ -19,6 +19,8 @@ export type ReplicaReport = {
   hasRun: boolean
   /** It may get connections, or has completed. */
   isReady: boolean
+  /** It was ready under the host's previous node, and is being probed again. */
+  wasReady?: boolean
   status: TaskStatus
   /** The best that any of its containers can offer for connections. */
   serves?: 'ready' | 'runs'
@@ -52,6 +54,7 @@ export const toReplicaReports = ({
       hasRun,
       // `up` returns when this is true, and by then the name must mean the new container.
       isReady: isReady && !awaitsName,
+      ...(observed.wasReady && { wasReady: true }),
       status,
       ...(observed.awaitsDependencies && { awaitsDependencies: true }),
       ...(replica.intent === 'run' &&

@@ -233,6 +233,7 @@ const createReplicaSource = (
       const details = {
         container: inspects.get(containerId),
         isReady: readyIds.includes(containerId),
+        wasReady: portProbes.isProbedAgain(containerId),
         awaitsName: unnamed.some((handover) => handover.containerId === containerId),
         image,
       }
