@@ -19,6 +19,7 @@ import { serveConsulDns } from './api/consul-dns.ts'
 import { serveNodeHttp, toCatalogApi } from './api/http-api.ts'
 import type { ChildDependencies } from './catalog/child-dependencies.ts'
 import type { NodeReplicas } from './catalog/node-replicas.ts'
+import type { NodeRoleDetails } from './catalog/node-role-details.ts'
 import type { ServiceNames } from './catalog/service-names.ts'
 import type { NodeClock } from './cluster/clock.ts'
 import { watchNodeDeaths } from './cluster/engine-deaths.ts'
@@ -52,6 +53,7 @@ type ComponentsOptions = {
   childControl: ChildControl
   catalog: Catalog
   replicas: NodeReplicas
+  roleDetails: NodeRoleDetails
   serviceNames: ServiceNames
   dependencies: ChildDependencies
   apiCallers: ApiCallers
@@ -158,6 +160,7 @@ export const createComponents = (
         signal,
       }),
     ...replicas.components,
+    ...options.roleDetails.components,
     ...serviceNames.components(options.dns.opened),
     ...options.dependencies.components,
     'replicas file': () => replicasFileOutput.run({ catalog: replicas, signal, log }),
@@ -204,6 +207,7 @@ export const createComponents = (
         handlers: options.handlers.report,
         engine,
         replicas,
+        roleDetails: options.roleDetails,
         serviceNames,
         proxy,
         replicaAccess: settings.host ? options.apiCallers.access : undefined,

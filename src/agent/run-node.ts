@@ -14,6 +14,7 @@ import { waitForHelpers } from '../network/helper-container.ts'
 import { createChildControl } from '../runtime/children/child-control.ts'
 import type { Settings } from '../spec/types.ts'
 import { openComposeCatalog } from './catalog/compose-catalog.ts'
+import { openRoleDetails } from './catalog/node-role-details.ts'
 import { createNodeClock } from './cluster/clock.ts'
 import { openEngineNodes } from './cluster/engine-nodes.ts'
 import { createMembership } from './cluster/membership.ts'
@@ -74,6 +75,7 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
   const channel = createPeerChannel({ ...common, onTime, onRetired: (at) => trust.onRetired(at) })
   const proxy = createNodeProxy(common)
   const compose = await openComposeCatalog({ ...common, channel, proxy })
+  const roleDetails = await openRoleDetails({ ...common, channel, localNode })
   const engineNodes = openEngineNodes(engine, { boot, catalog, log })
   const up = deferred()
   const childControl = createChildControl({
@@ -218,15 +220,7 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
     onClockReset: events.history.resetClock,
   })
   const templates = createNodeTemplates({ ...common, ...compose, proxy, kv: records.kv })
-  const children = createNodeChildren({
-    status,
-    events,
-    role,
-    proxy,
-    localNode,
-    membership,
-    stop,
-  })
+  const children = createNodeChildren({ ...node, settings, events, role, proxy, membership, stop })
   const services = createNodeServices({
     ...common,
     proxy,
@@ -248,6 +242,7 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
     ...common,
     ...compose,
     isAgentRestart,
+    roleDetails,
     childControl,
     membership,
     reachability,

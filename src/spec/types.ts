@@ -106,7 +106,7 @@ export type ChildSettings = SharedOptions & {
   restart_unhealthy: UnhealthyRestarts
   /** Roles that must have a live member before this child starts. */
   needs: string[]
-  /** Roles that this child uses if they exist. Informational only. */
+  /** Roles or services that this child uses if they exist. */
   wants: SoftDependency[]
   ports: ChildPort[]
   expose: ChildPort[]

@@ -15,6 +15,7 @@ import type { Logger } from '../../lib/log.ts'
 import type { ChildControl } from '../../runtime/children/child-control.ts'
 import type { Settings } from '../../spec/types.ts'
 import type { NodeReplicas } from '../catalog/node-replicas.ts'
+import type { NodeRoleDetails } from '../catalog/node-role-details.ts'
 import type { ServiceNames } from '../catalog/service-names.ts'
 import type { PeerChannel } from '../cluster/peer-channel.ts'
 import type { NodeProxy } from '../network/proxy.ts'
@@ -32,6 +33,7 @@ type NodeHttpOptions = {
   handlers(): readonly HandlerReport[]
   engine: LocalEngine | undefined
   replicas: NodeReplicas
+  roleDetails: NodeRoleDetails
   serviceNames: ServiceNames
   proxy: Pick<NodeProxy, 'names' | 'ips'>
   replicaAccess: ReplicaAccess | undefined
@@ -73,12 +75,14 @@ export const serveNodeHttp = (options: NodeHttpOptions): Promise<void> => {
 export const toCatalogApi = ({
   catalog,
   replicas,
+  roleDetails,
   serviceNames,
   proxy,
-}: Pick<NodeHttpOptions, 'catalog' | 'replicas' | 'serviceNames' | 'proxy'>) => ({
+}: Pick<NodeHttpOptions, 'catalog' | 'replicas' | 'roleDetails' | 'serviceNames' | 'proxy'>) => ({
   catalog,
   replicas,
-  isCatalogComplete: replicas.isComplete,
+  roleDetails,
+  isCatalogComplete: () => replicas.isComplete() && roleDetails.isComplete(),
   addresses: {
     nodes: proxy.ips,
     replicas: serviceNames.addresses,

@@ -89,6 +89,7 @@ export const createStatusFile = (initial: NodeStatus, log: Logger, path = STATUS
     setAdvertised: ({
       tables: _tables,
       stopping: _stopping,
+      details: _details,
       ...advertised
     }: NodeAdvertisement): void => {
       const { service_ip: _, ...rest } = current

@@ -1,6 +1,8 @@
 import type { LocalNodeState } from '../../cluster/catalog/local-node-state.ts'
+import { toRoleDetails } from '../../cluster/catalog/role-details.ts'
 import { toServiceState } from '../../runtime/children/service-state.ts'
 import type { TaskStatus } from '../../spec/task/status.ts'
+import type { Settings } from '../../spec/types.ts'
 import type { Membership } from '../cluster/membership.ts'
 import type { AgentEvents } from '../events/events.ts'
 import type { NodeProxy } from '../network/proxy.ts'
@@ -9,6 +11,7 @@ import type { NodeRole } from '../role/role.ts'
 import type { ChildrenSummary } from './child-supervision.ts'
 
 type NodeChildrenOptions = {
+  settings: Pick<Settings, 'children'>
   status: StatusFile
   events: Pick<AgentEvents, 'updateChildren'>
   role: Pick<NodeRole, 'founding'>
@@ -43,7 +46,11 @@ export const createNodeChildren = (options: NodeChildrenOptions) => {
       if (!service) return
       if (service.up) role.founding.up()
       proxy.serve(view.proxiedPorts)
-      const advertised = localNode.update({ ...service, isProxied: view.proxiedPorts.length > 0 })
+      const advertised = localNode.update({
+        ...service,
+        isProxied: view.proxiedPorts.length > 0,
+        details: toRoleDetails(options.settings.children, view.proxiedPorts),
+      })
       status.setAdvertised(advertised)
       void membership.publish(advertised)
     },

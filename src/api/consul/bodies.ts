@@ -3,9 +3,9 @@
 import {
   type ConsulInstance,
   type ConsulNode,
-  DATACENTER,
   nodeMeta,
 } from '../../cluster/catalog/consul/model.ts'
+import { DATACENTER } from '../../cluster/catalog/consul/names.ts'
 import type { Member } from '../../cluster/catalog/member.ts'
 
 /** Only the index in the header changes. One in the body would change the answer with it. */

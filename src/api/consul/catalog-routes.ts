@@ -4,10 +4,10 @@ import {
   type ConsulInstance,
   type ConsulModel,
   type ConsulNode,
-  DATACENTER,
   isPassing,
   nodeMeta,
 } from '../../cluster/catalog/consul/model.ts'
+import { DATACENTER } from '../../cluster/catalog/consul/names.ts'
 import { joinHostPort } from '../../lib/net.ts'
 import {
   CONSUL_VERSION,

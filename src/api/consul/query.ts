@@ -1,6 +1,6 @@
 // The parameters that all of Consul's routes share. What cannot be honoured is refused, not ignored.
 
-import { DATACENTER } from '../../cluster/catalog/consul/model.ts'
+import { DATACENTER } from '../../cluster/catalog/consul/names.ts'
 import { parseDuration } from '../../spec/units.ts'
 
 /** Consul answers an error with a status and one line of text. */

@@ -75,4 +75,18 @@ export const replicaRoutes: readonly Route[] = [
         : { type: JSON_TYPE, body: renderListing(snapshot, index) }
     },
   },
+  {
+    method: 'GET',
+    path: '/v1/details',
+    right: 'run',
+    isNeededByPeers: true,
+    summary: "For other nodes: the labels and proxied ports of this node's children.",
+    produces: { [JSON_TYPE]: { type: 'object' } },
+    statuses: { 503: 'This node has not observed its children yet.' },
+    handle: async ({ api }) => {
+      const details = api.roleDetails.own()
+      if (details) return json(details)
+      throw new HttpError('not-known', 'the children are not known yet', { retryable: true })
+    },
+  },
 ]

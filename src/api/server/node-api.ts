@@ -4,6 +4,7 @@ import type { Duplex } from 'node:stream'
 import type { LocalAddresses } from '../../cluster/catalog/consul/models.ts'
 import type { Member } from '../../cluster/catalog/member.ts'
 import type { ReplicaSource } from '../../cluster/catalog/replicas/replica-catalog.ts'
+import type { RoleDetails, RoleDetailsSource } from '../../cluster/catalog/role-details.ts'
 import type { CatalogSnapshot } from '../../cluster/catalog/snapshot.ts'
 import type { PeerRequest, PeerResponse } from '../../cluster/rpc/peer-client.ts'
 import type { SecretReply, SecretRequest } from '../../cluster/secret/replace/messages.ts'
@@ -34,6 +35,7 @@ export type NodeApi = {
   instanceId: string
   catalog: ChangeSource & { snapshot(): CatalogSnapshot }
   replicas: ReplicaSource
+  roleDetails: RoleDetailsSource & { own(): RoleDetails | undefined }
   /** False while a node that has just started lacks the members, or the replicas of a live host. */
   isCatalogComplete(): boolean
   addresses: LocalAddresses

@@ -1,4 +1,5 @@
 import type { NodeInfo } from './node-info.ts'
+import { detailsDigest, type RoleDetails } from './role-details.ts'
 import type { NodeAdvertisement } from './tags.ts'
 
 /** The properties of this node that are fixed when its agent starts. */
@@ -30,6 +31,7 @@ export const createLocalNodeState = (settings: ServiceAddressSettings, node: Loc
   let keyEpoch = 0
   let timestamp = node.timestamp
   let isProxied = false
+  let details: RoleDetails | undefined
   let unhealthyPorts: readonly string[] = []
   let leaderEpoch = node.lead
   let isFounded = false
@@ -58,11 +60,13 @@ export const createLocalNodeState = (settings: ServiceAddressSettings, node: Loc
     ...(tables && { tables }),
     ...encodeUnhealthyPorts(isServing ? unhealthyPorts : []),
     ...(keyEpoch === 0 ? {} : { epoch: `${keyEpoch}` }),
-    ...(isServing ? { service_ip } : {}),
+    ...(isServing ? { service_ip, ...encodeDetails(details) } : {}),
   })
   const advertisement = (): NodeAdvertisement => toAdvertisement(up && !isDrained)
   return {
     advertisement,
+    /** Undefined until the children have been observed. */
+    details: () => details,
     update: (change: {
       up?: boolean
       ports?: NodeInfo['ports']
@@ -70,6 +74,7 @@ export const createLocalNodeState = (settings: ServiceAddressSettings, node: Loc
       timestamp?: string
       /** Whether some ports are reached through the proxy of this node. */
       isProxied?: boolean
+      details?: RoleDetails
       /** The ports of unhealthy children, such as `80/tcp`. */
       out?: readonly string[]
       /** 0 withdraws the claim to lead. */
@@ -85,6 +90,7 @@ export const createLocalNodeState = (settings: ServiceAddressSettings, node: Loc
       keyEpoch = change.keyEpoch ?? keyEpoch
       timestamp = change.timestamp ?? timestamp
       isProxied = change.isProxied ?? isProxied
+      details = change.details ?? details
       tables = change.tables ?? tables
       unhealthyPorts = change.out ?? unhealthyPorts
       isFounded = change.isFounded ?? isFounded
@@ -103,6 +109,11 @@ export const createLocalNodeState = (settings: ServiceAddressSettings, node: Loc
       rpc_port: node.rpc_port,
     }),
   }
+}
+
+const encodeDetails = (details: RoleDetails | undefined): Pick<NodeAdvertisement, 'details'> => {
+  const digest = details && detailsDigest(details)
+  return digest ? { details: digest } : {}
 }
 
 const encodeUnhealthyPorts = (ports: readonly string[]): Pick<NodeAdvertisement, 'out'> => {

@@ -26,6 +26,8 @@ export type NodeAdvertisement = Omit<NodeInfo, 'id' | 'service_ip'> & {
   forwarder_port?: string
   /** The TCP ports of unhealthy children, such as `80|443`. */
   out?: string
+  /** The digest of its `RoleDetails`, if it has any. */
+  details?: string
   /** The leader epoch, if the node claims to lead its role. */
   lead?: string
   /** `1` if the node founds or has joined its role's cluster: see membership/founding.ts. */
@@ -54,7 +56,7 @@ type ParsedTags = { name: string; role: string; service?: NodeInfo }
  * Throws `tags-too-long` if the tags do not fit even without ports.
  */
 export const encodeTags = (node: NodeAdvertisement): EncodedTags => {
-  const tags = tagsWithoutPorts(node)
+  const tags = withDetails(tagsWithoutPorts(node), node)
   assertFit(tags, node)
   const servicePorts = node.service_ip === undefined ? {} : node.ports
   const advertised = advertisablePorts(servicePorts)
@@ -69,6 +71,16 @@ export const encodeTags = (node: NodeAdvertisement): EncodedTags => {
   const omitted = without(advertised, inTags)
   const more_ports = encodeMorePorts(Object.keys(omitted).length, advertised)
   return { tags: { ...fitted, more_ports }, omitted, unadvertised }
+}
+
+/** Left out where it would take the room of the tag `more_ports`, or of a required one. */
+const withDetails = (
+  tags: Record<string, string>,
+  { details }: NodeAdvertisement,
+): Record<string, string> => {
+  if (details === undefined) return tags
+  const size = tagsSize({ ...tags, details, more_ports: encodeMorePorts(9_999, {}) })
+  return size <= MAX_TAGS_BYTES ? { ...tags, details } : tags
 }
 
 const assertFit = (tags: Record<string, string>, { name, role }: NodeAdvertisement): void => {

@@ -26,6 +26,7 @@ const OPTIONAL_TAGS = [
   'ports',
   'more_ports',
   'out',
+  'details',
   'peer_port',
   'fwd',
   'epoch',

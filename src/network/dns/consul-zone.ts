@@ -1,14 +1,14 @@
 // The zone `consul`, with the names that a Consul agent answers.
+
 import { isIP, isIPv4 } from 'node:net'
 import {
   type ConsulInstance,
   type ConsulModel,
-  DATACENTER,
   isPassing,
   nodeMeta,
 } from '../../cluster/catalog/consul/model.ts'
 import { createConsulModels, type ModelSources } from '../../cluster/catalog/consul/models.ts'
-import { CONSUL_ZONE } from '../../cluster/catalog/consul/names.ts'
+import { addressLabel, CONSUL_ZONE, DATACENTER } from '../../cluster/catalog/consul/names.ts'
 import { memoizeFrozen } from '../../lib/memoize.ts'
 import { addAddress, ensureName, toTxtRecords, type WritableZone, type Zone } from './zone.ts'
 
@@ -50,14 +50,10 @@ const addInstance = (zone: WritableZone, { name, tags, address, port, node }: Co
     ['tcp', ...tags].flatMap((tag) => [`_${name}._${tag}.service`, `_${name}._${tag}`]),
   )
   const [, target] = qualify([
-    address !== node.member.addr && isIPv4(address)
-      ? `${toHex(address)}.addr`
-      : `${node.name}.node`,
+    address !== node.member.addr && isIPv4(address) ? addressLabel(address) : `${node.name}.node`,
   ])
   addAddress(zone, plain, address)
   if (target === undefined) return
   addAddress(zone, [target], address)
   for (const owner of [...plain, ...standard]) ensureName(zone, owner).srv.push({ port, target })
 }
-
-const toHex = (ipv4: string): string => Buffer.from(ipv4.split('.').map(Number)).toString('hex')

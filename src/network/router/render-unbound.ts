@@ -104,8 +104,14 @@ const renderZoneClause = ({ name, isTagged, lines }: PolicyZone): string[] => [
   ...(isTagged ? [`  tags: ${name}`] : []),
 ]
 
-const renderZone = ({ records, pointers }: DnsView): string[] => [
+const renderZone = ({ records, locations = [], pointers }: DnsView): string[] => [
   ...records.filter(({ name }) => !isPolicySyntax(name)).flatMap(renderRecord),
+  ...locations.flatMap(({ names, port, target, address }) => [
+    ...renderRecord({ name: target, addresses: [address] }),
+    ...names
+      .flatMap((name) => toZoneFileName(name) ?? [])
+      .map((name) => `${name.slice(0, -1)} 0 SRV 1 1 ${port} ${toZoneFileName(target)}`),
+  ]),
   ...pointers.flatMap(({ address, name: text }) => {
     const name = toZoneFileName(text)
     return name && isAddress(address) ? `${toReverseName(address)} 0 PTR ${name}` : []

@@ -46,6 +46,8 @@ export type DnsView = {
   records: readonly DnsRecord[]
   /** Records that only some of the clients have. Each replaces the view's record of its name. */
   overrides?: readonly DnsOverride[]
+  /** An SRV record at each of `names`, and the address of its target. */
+  locations?: readonly { names: readonly string[]; port: number; target: string; address: string }[]
   /** For reverse lookups. */
   pointers: readonly { address: string; name: string }[]
   /**

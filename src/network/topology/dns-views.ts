@@ -1,5 +1,7 @@
 // What DNS answers to each container on this host.
+
 import type { DnsRecord, DnsView } from '../router/router-config.ts'
+import { findConsulLocations } from './consul-records.ts'
 import {
   type NameEntry,
   type NameTable,
@@ -60,6 +62,7 @@ export const planDnsViews = (
       clients: overrides.flatMap(({ clients }) => clients),
       records: toRecords(names),
       overrides,
+      ...(context.hasConsulNames && { locations: findConsulLocations(audience, services) }),
       pointers: own.flatMap(({ pointers }) => pointers),
       otherNames: audience.otherNames,
     }

@@ -65,6 +65,8 @@ export type TopologyService = {
   hasOwnDns: boolean
   /** It is also on a network that exists on one host only, and is not internal. */
   hasOtherUplink?: boolean
+  /** Its first TCP port. */
+  firstPort?: number
   /** It may call the APIs of its host's node. */
   usesApi?: boolean
   endpoints: readonly TopologyEndpoint[]

@@ -1,5 +1,6 @@
 // Derives the topology from the replicated state. What hosts report about their containers counts
 // only as far as they own the addresses.
+
 import type {
   Addresses,
   ContainerEndpoint,
@@ -10,6 +11,7 @@ import type {
   TopologyService,
 } from '../../network/topology/topology.ts'
 import { type NetworkLayout, withIpv6 } from '../../spec/service/network-layout.ts'
+import { toCatalogPorts } from '../catalog-ports.ts'
 import { PHASE_RANKS } from '../claim-precedence.ts'
 import { isDown } from '../liveness.ts'
 import { isOwnerUp } from '../slots.ts'
@@ -87,6 +89,7 @@ const toService = (
   const [project, name] = splitServiceKey(serviceKey)
   const { spec } = service
   const networking = spec.networking ?? service.rollbackTarget?.networking
+  const firstPort = toCatalogPorts(spec).find(({ protocol }) => protocol === 'tcp')?.number
   return {
     project,
     name,
@@ -98,6 +101,7 @@ const toService = (
     hasOtherUplink: (networking?.attachments ?? []).some(
       ({ network }) => network.scope === 'host' && !network.internal,
     ),
+    ...(firstPort && { firstPort }),
     ...((spec.uses_api || service.rollbackTarget?.uses_api) && { usesApi: true }),
     endpoints,
   }

@@ -28,6 +28,23 @@ describe("Consul's catalog", () => {
     })
   })
 
+  test("gives a role its children's labels as tags, and the ports behind its proxy", async () => {
+    await using consul = await serveConsul()
+    const member = listedMember(1, { tags: { details: '00000001', ports: '' } })
+    const instances = async () =>
+      (await consul.get('catalog/service/web')).map((each: Record<string, unknown>) => [
+        each['ServicePort'],
+        each['ServiceTags'],
+      ])
+    consul.node.catalog.apply([member])
+    const addresses = new Map([[member.name, '127.77.0.1']])
+    consul.node.api.addresses.nodes = () => addresses
+    assert.deepEqual(await instances(), [[0, ['traefik.enable=false']]])
+    const known = new Map([[member.name, { labels: { tier: 'front' }, ports: [8080] }]])
+    consul.node.api.roleDetails.snapshot = () => known
+    assert.deepEqual(await instances(), [[8080, ['tier=front']]])
+  })
+
   test('gives each kind of client the addresses that it can reach', async () => {
     await using local = await serveConsul()
     assert.deepEqual(endpoints(await local.get('health/service/shop-web')), [

@@ -58,6 +58,8 @@ const NODE: NodeView = {
 
 type ReceivedQuery = MemberQueryRequest & { signal: AbortSignal }
 
+const NO_DETAILS = new Map()
+
 /** An in-memory NodeApi that records what was done to it. Tests override its behaviour through `stubs`. */
 export const createFakeNode = (instanceId = 'life1') => {
   const catalog = createCatalog({ self: NODE.id })
@@ -105,6 +107,11 @@ export const createFakeNode = (instanceId = 'life1') => {
     catalog,
     replicas,
     isCatalogComplete: () => catalog.snapshot().version > 0,
+    roleDetails: {
+      own: () => ({ labels: { tier: 'front' }, ports: [] }),
+      snapshot: () => NO_DETAILS,
+      changes: statusFeed.read,
+    },
     addresses: {
       nodes: () => nodeAddresses,
       replicas: () => replicaAddresses,

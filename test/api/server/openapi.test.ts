@@ -53,6 +53,7 @@ const CASES: Record<
   get_services: [{ path: '/v1/services' }, { path: '/v1/services?role=my%20role' }],
   get_replicas: [{ path: '/v1/replicas' }, { path: '/v1/replicas?project=shop&service=db' }],
   get_listing: [{ path: '/v1/listing' }],
+  get_details: [{ path: '/v1/details' }],
   get_settings: [{ path: '/v1/settings' }],
   post_settings: [
     { path: '/v1/settings', status: 204, request: { body: { settings: { consul: 'on' } } } },

@@ -29,6 +29,7 @@ const ALLOWED: Record<string, string> = {
   'GET /v1/openapi.json': 'read events control peer',
   'GET /v1/replicas': 'read events control peer',
   'GET /v1/listing': 'run peer gossip',
+  'GET /v1/details': 'run peer gossip',
   // They include the token of the published API.
   'GET /v1/settings': 'run',
   'POST /v1/settings': 'run',

@@ -65,6 +65,7 @@ const CACHE_NODE = {
       ...cache,
       entrypoint: cache.entrypoint.map((word) => word.replaceAll('$$', '$')),
       tmpfs: [],
+      labels: { 'traefik.enable': 'true', 'traefik.http.routers.cache.rule': 'Host(`cache`)' },
     },
     tools: { image: TOOLS, init: true, command: ['sleep', 'infinity'] },
   },
@@ -128,7 +129,7 @@ describe("Consul's clients on three hosts", { skip: noLab() }, () => {
     token = await run(h1, 'host', 'settings', '--token')
     await h2.write('/srv/cache.yml', JSON.stringify(CACHE_NODE))
     const env = { PEER: await run(h1, 'token'), NODE_NAME: 'cache-1', SERFNODE_CONSUL: 'on' }
-    const args = ['-v', '/srv/cache.yml:/serfnode.yml:ro', '-p', '18080:80']
+    const args = ['-v', '/srv/cache.yml:/serfnode.yml:ro']
     await startNode(h2, { role: 'cache', env, args })
     await up(h1, shop())
     await untilSettled(h1, 3)
@@ -152,6 +153,10 @@ describe("Consul's clients on three hosts", { skip: noLab() }, () => {
 
   test('Traefik routes by labels to the replicas on all hosts', async () => {
     await untilEqual(routedReplicas, 3)
+  })
+
+  test('Traefik routes to a role by the labels of its child, whose port is not published', async () => {
+    await untilMatch(() => curl('-H', 'Host: cache', 'http://127.0.0.1/'), /^# cache /)
   })
 
   test('the consul command lists members, services and keys, and is refused a lock', async () => {
@@ -185,6 +190,8 @@ describe("Consul's clients on three hosts", { skip: noLab() }, () => {
     assert.match(await inReplica('shop-web'), /^# web /)
     assert.match(await inReplica('cache'), /^# cache /)
     await assert.rejects(inReplica('shop-vault'), /Could not resolve/)
+    const bySrv = `dig +short _shop-web._tcp.service.consul SRV | while read -r _ _ port name; do curl -fsS $name:$port; echo; done | sort -u | wc -l`
+    await untilEqual(() => h1.docker('exec', 'shop-prometheus-1', 'sh', '-ec', bySrv), '3')
   })
 
   test('all follow a scale, and the npm client a key too', async () => {

@@ -1,16 +1,16 @@
 // The catalog in Consul's terms. A member is a node. A role or a Compose service is a service, with
 // an instance for each of its nodes or replicas.
+
 import { createHash } from 'node:crypto'
 import type { Member } from '../member.ts'
 import type { NodeInfo } from '../node-info.ts'
 import { nodeDnsNames } from '../node-names.ts'
 import { type CatalogService, HOST_NETWORK, type ReplicaListing } from '../replicas/schema.ts'
 import { addressOn, listServiceEntries, type ReplicaEntry } from '../replicas/service-entries.ts'
+import { DETAILS_TAG, type RoleDetails } from '../role-details.ts'
 import { parseNodePorts, servicePorts } from '../service-ports.ts'
 import type { CatalogSnapshot } from '../snapshot.ts'
 import { consulServiceName, toConsulName } from './names.ts'
-
-export const DATACENTER = 'dc1'
 
 /** Who asks, which decides the addresses that it gets. `service` is `PROJECT/NAME`. */
 export type ConsulClient = { type: 'local' | 'outside' } | { type: 'replica'; service: string }
@@ -18,6 +18,8 @@ export type ConsulClient = { type: 'local' | 'outside' } | { type: 'replica'; se
 export type ConsulSources = {
   catalog: CatalogSnapshot
   listing: ReplicaListing
+  /** By member name. */
+  roleDetails: ReadonlyMap<string, RoleDetails>
   /** By member name: the address at which this node reaches each port under its own number. */
   nodeAddresses: ReadonlyMap<string, string>
   /** By replica id: the address at which this node's children reach it. */
@@ -124,8 +126,11 @@ const toInstances = ({ targets, ...workload }: Workload): ConsulInstance[] => {
 const isRouted = ({ tags }: Pick<Workload, 'tags'>): boolean =>
   tags.some((tag) => tag.startsWith('traefik.'))
 
+const toTags = (labels: Readonly<Record<string, string>>): string[] =>
+  Object.entries(labels).map(([key, value]) => (value ? `${key}=${value}` : key))
+
 const listRoles = (
-  { catalog, nodeAddresses }: ConsulSources,
+  { catalog, nodeAddresses, roleDetails }: ConsulSources,
   nodes: ReadonlyMap<string, ConsulNode>,
   client: ConsulClient,
 ): Workload[] => {
@@ -147,10 +152,18 @@ const listRoles = (
         port,
         at: { address, port: direct ? port : published },
       }))
+    const hasDetails = DETAILS_TAG in node.member.tags
+    const details = hasDetails ? roleDetails.get(service.id) : undefined
+    for (const port of (direct && details?.ports) || []) {
+      if (!targets.some((target) => target.port === port))
+        targets.push({ port, at: { address, port } })
+    }
+    // Labels that have not arrived yet may keep Traefik away, or ask for a password.
+    const tags = hasDetails && !details ? [NOT_FOR_TRAEFIK] : toTags(details?.labels ?? {})
     // The node of a host is a node, but offers no service.
     if (service.role === 'host' && targets.length === 0) return []
     const name = toConsulName(service.role)
-    return [{ id: node.name, name, node, address, targets, tags: [], meta: { role: service.role } }]
+    return [{ id: node.name, name, node, address, targets, tags, meta: { role: service.role } }]
   })
 }
 
@@ -162,9 +175,7 @@ const listReplicas = (
   listServiceEntries(sources.listing).flatMap(({ service, replicas }) => {
     const name = consulServiceName(service)
     const locate = createLocator(service, sources, client)
-    const tags = Object.entries(service.labels).map(([key, value]) =>
-      value ? `${key}=${value}` : key,
-    )
+    const tags = toTags(service.labels)
     return replicas.flatMap((entry): Workload[] => {
       const { instance, health, reason, number } = entry.replica
       const [node, location] = [nodes.get(entry.host?.member ?? ''), locate(entry)]

@@ -1,6 +1,7 @@
 import { mergeChanges } from '../../../lib/feed.ts'
 import type { Catalog } from '../catalog.ts'
 import type { ReplicaSource } from '../replicas/replica-catalog.ts'
+import type { RoleDetailsSource } from '../role-details.ts'
 import { type ConsulClient, type ConsulModel, toConsulModel } from './model.ts'
 
 /** Where this node's children reach each port under its own number. Both keep their identity. */
@@ -15,11 +16,12 @@ export type LocalAddresses = {
 export type ModelSources = {
   catalog: Pick<Catalog, 'snapshot'> & Pick<LocalAddresses, 'changes'>
   replicas: ReplicaSource
+  roleDetails: RoleDetailsSource
   addresses: LocalAddresses
 }
 
 /** Builds the model of each kind of client when it is first read after a change. */
-export const createConsulModels = ({ catalog, replicas, addresses }: ModelSources) => {
+export const createConsulModels = ({ catalog, replicas, roleDetails, addresses }: ModelSources) => {
   const models = new Map<string, ConsulModel>()
   let inputs: readonly unknown[] = []
   return {
@@ -28,6 +30,7 @@ export const createConsulModels = ({ catalog, replicas, addresses }: ModelSource
       const sources = {
         catalog: catalog.snapshot(),
         listing: replicas.snapshot(),
+        roleDetails: roleDetails.snapshot(),
         nodeAddresses: addresses.nodes(),
         replicaAddresses: addresses.replicas(),
       }
@@ -37,7 +40,7 @@ export const createConsulModels = ({ catalog, replicas, addresses }: ModelSource
       models.set(clientKey(client), model)
       return model
     },
-    changes: mergeChanges([catalog, replicas, addresses]),
+    changes: mergeChanges([catalog, replicas, roleDetails, addresses]),
   }
 }
 
