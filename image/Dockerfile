@@ -1,5 +1,5 @@
 # The `serfnode` image. scripts/image.ts prepares the build context: node (the official binary), the
-# bundles of src/ (agent.cjs, cli.cjs, module-host.cjs, host-address.cjs) and rootfs/ (image/rootfs
+# bundles of src/ (*.cjs) and rootfs/ (image/rootfs
 # with fixed modes).
 ARG BASE=debian:trixie-slim
 
@@ -52,7 +52,9 @@ RUN set -eu; \
       /etc/rc?.d/*serf /etc/init.d/serf /etc/systemd/system/multi-user.target.wants/serf.service
 COPY --from=strip /node /usr/local/bin/node
 COPY rootfs/ /
-COPY agent.cjs cli.cjs module-host.cjs host-address.cjs /usr/lib/serfnode/
+COPY *.cjs /usr/lib/serfnode/
+# V8's code caches, which are valid only for the same binary and flags.
+RUN /usr/lib/serfnode/service/agent/run __compile 3>/dev/null && serfnode --help >/dev/null
 
 ARG VERSION=dev
 LABEL io.serfnode.image="${VERSION}" \

@@ -2,7 +2,8 @@ import { mkdir, rename, stat, writeFile } from 'node:fs/promises'
 import { basename, join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { build, type Plugin } from 'esbuild'
-import { BUNDLES } from '../../src/cli/image/bundles.ts'
+import { BUNDLES, CACHED_BUNDLES } from '../../src/cli/image/bundles.ts'
+import { stableHash } from '../../src/lib/hash.ts'
 import { DIST, ROOT } from './paths.ts'
 
 // CommonJS has no import.meta.
@@ -27,7 +28,11 @@ const recordTimes = (times: ModifiedTimes): Plugin => ({
 })
 
 /** Replaces a file atomically: other processes may be reading or rebuilding it. */
-const replace = async (file: string, contents: Uint8Array, times: ModifiedTimes): Promise<void> => {
+const replace = async (
+  file: string,
+  contents: Uint8Array | string,
+  times: ModifiedTimes,
+): Promise<void> => {
   const temporary = join(DIST, `${basename(file)}.${process.pid}`)
   await writeFile(temporary, contents)
   times[relative(ROOT, file)] = await modifiedMs(temporary)
@@ -53,6 +58,29 @@ const bundleDashboard = async (times: ModifiedTimes): Promise<void> => {
     logLevel: 'silent',
   })
   for (const { path, contents } of outputFiles) await replace(path, contents, times)
+}
+
+/** esbuild leaves other characters in regular expressions, and one doubles the source in memory. */
+const toAscii = (code: string): string =>
+  code.replace(/[^\0-~]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`)
+
+/** Writes the program in the form that `src/lib/launcher` runs, and the launcher as `outfile`. */
+const writeWithLauncher = async (
+  outfile: string,
+  program: string,
+  times: ModifiedTimes,
+): Promise<void> => {
+  const wrapped = `//${stableHash(program)}\n(function(require,__filename,__dirname){${toAscii(program)}})`
+  await replace(outfile.replace(/\.cjs$/, '.bundle.cjs'), wrapped, times)
+  const { outputFiles } = await build({
+    entryPoints: [join(ROOT, 'src/lib/launcher/main.ts')],
+    write: false,
+    platform: 'node',
+    format: 'cjs',
+    plugins: [recordTimes(times)],
+    logLevel: 'silent',
+  })
+  for (const { contents } of outputFiles) await replace(outfile, contents, times)
 }
 
 /**
@@ -93,7 +121,8 @@ export const bundle = async (names = Object.keys(BUNDLES) as BundleName[]): Prom
       logLevel: 'silent',
     })
     if (name === 'cli') await bundleDashboard(times)
-    for (const { contents } of outputFiles) await replace(outfile, contents, times)
+    const write = CACHED_BUNDLES.includes(name) ? writeWithLauncher : replace
+    for (const { text } of outputFiles) await write(outfile, text, times)
     await writeFile(join(DIST, `${name}.sources`), JSON.stringify(times))
   }
 }

@@ -47,6 +47,15 @@ describe('the CLI of a checkout', () => {
     assert.match(await serfnode('version'), /^changed\n/)
   })
 
+  test('runs no cached code of a bundle of the same length, and survives a damaged cache', async () => {
+    const file = join(root, 'src/cli/commands/version.ts')
+    await writeFile(file, (await readFile(file, 'utf8')).replace("'changed'", "'altered'"))
+    assert.match(await serfnode('version'), /^altered\n/)
+    const cache = join(root, 'dist/cli.cache')
+    await writeFile(cache, (await readFile(cache)).subarray(1_000))
+    assert.match(await serfnode('version'), /^altered\n/)
+  })
+
   test('is not bundled again after a full build', async () => {
     const bundle = "import('./scripts/setup/bundle.ts').then(({ bundle }) => bundle())"
     await run('--import', 'tsx', '-e', bundle)

@@ -8,3 +8,6 @@ export const BUNDLES = {
   'module-host': 'events/handlers/module-host',
   'host-address': 'network/advertise/host-address',
 }
+
+/** For these, `NAME.cjs` is the launcher, and the program is in `NAME.bundle.cjs`. */
+export const CACHED_BUNDLES: readonly string[] = ['agent', 'cli']

@@ -12,6 +12,9 @@ type ImageFile = { path: string; name: string; mode: number }
 const isNonExecutable = (name: string): boolean =>
   /\/down$|\.cjs$|Dockerfile$|\/(templates|page)\//.test(name)
 
+const isBundle = (file: string): boolean =>
+  file.endsWith('.cjs') && Object.hasOwn(BUNDLES, file.replace(/(\.bundle)?\.cjs$/, ''))
+
 const listFilesRecursively = async (folder: string): Promise<string[]> => {
   const entries = await readdir(folder, { recursive: true, withFileTypes: true })
   const files = entries.filter((entry) => entry.isFile())
@@ -32,7 +35,7 @@ export const listImageFiles = async (root: string): Promise<ImageFile[]> => {
     const files = await listFilesRecursively(join(root, from))
     return files.map((path) => ({ path, name: join(to, relative(join(root, from), path)) }))
   })
-  const bundles = Object.keys(BUNDLES).map((name) => `${name}.cjs`)
+  const bundles = (await readdir(join(root, 'dist'))).filter(isBundle).sort()
   return [
     { path: join(root, 'image/Dockerfile'), name: 'Dockerfile' },
     ...bundles.map((name) => ({ path: join(root, 'dist', name), name })),

@@ -58,6 +58,7 @@ const NODE: NodeView = {
 
 type ReceivedQuery = MemberQueryRequest & { signal: AbortSignal }
 
+const OWN_DETAILS = { labels: { tier: 'front' }, ports: [] }
 const NO_DETAILS = new Map()
 
 /** An in-memory NodeApi that records what was done to it. Tests override its behaviour through `stubs`. */
@@ -107,11 +108,7 @@ export const createFakeNode = (instanceId = 'life1') => {
     catalog,
     replicas,
     isCatalogComplete: () => catalog.snapshot().version > 0,
-    roleDetails: {
-      own: () => ({ labels: { tier: 'front' }, ports: [] }),
-      snapshot: () => NO_DETAILS,
-      changes: statusFeed.read,
-    },
+    roleDetails: { own: () => OWN_DETAILS, snapshot: () => NO_DETAILS, changes: statusFeed.read },
     addresses: {
       nodes: () => nodeAddresses,
       replicas: () => replicaAddresses,
