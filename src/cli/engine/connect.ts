@@ -31,9 +31,10 @@ export const openEngine = async (
   options: SshOptions & { logins: CredentialStore },
 ): Promise<ConnectedEngine> => {
   const endpoint = await openEndpoint(address, options)
-  const timeout = address.type === 'unix' ? {} : { timeoutMs: REMOTE_TIMEOUT_MS }
+  const isLocalRoot = process.getuid?.() === 0
+  const locality = address.type === 'unix' ? { isLocalRoot } : { timeoutMs: REMOTE_TIMEOUT_MS }
   return {
-    docker: connectDocker({ endpoint, logins: options.logins, ...timeout }),
+    docker: connectDocker({ endpoint, logins: options.logins, ...locality }),
     close: async () => endpoint.close?.(),
   }
 }

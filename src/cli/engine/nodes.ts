@@ -45,17 +45,36 @@ export const listNodes = async (docker: NodeListEngine): Promise<ContainerSummar
   (await docker.listContainers({ all: true, labels: [LABEL.image] })).filter(isNode)
 
 /**
- * The engine's nodes, oldest first, including stopped ones. If all `names` are container names of
- * nodes, only those are read and returned, which saves an exec in each of the others.
+ * The engine's nodes, oldest first, including stopped ones. If all `names` are those of nodes or of
+ * their containers, other nodes may be left out, which saves an exec in each.
  */
 export const findNodes = async (
   docker: NodeListEngine,
   names: readonly (string | undefined)[] = [],
 ): Promise<NodeOnEngine[]> => {
   const containers = await listNodes(docker)
-  const named = containers.filter((container) => names.includes(primaryContainerName(container)))
-  const areAllNamed = named.length > 0 && named.length === new Set(names).size
-  return describeNodes(docker, areAllNamed ? named : containers)
+  const isNamed = (container: ContainerSummary) => names.includes(primaryContainerName(container))
+  const named = containers.filter(isNamed)
+  if (names.length === 0 || names.includes(undefined)) return describeNodes(docker, containers)
+  if (named.length === new Set(names).size) return describeNodes(docker, named)
+  const others = await findOtherNodeIds(docker, names)
+  const likely = await describeNodes(
+    docker,
+    containers.filter((each) => isNamed(each) || !others.has(each.Id)),
+  )
+  if (names.every((name = '') => isOnEngine(likely, name))) return likely
+  return describeNodes(
+    docker,
+    containers,
+    new Map(likely.map((node) => [node.containerId, node.boot])),
+  )
+}
+
+/** The labels of children have the name of their node. */
+const findOtherNodeIds = async (docker: NodeListEngine, names: readonly (string | undefined)[]) => {
+  const children = await docker.listContainers({ all: true, labels: [LABEL.child] })
+  const ofOthers = children.filter(({ Labels }) => !names.includes(Labels[LABEL.node]))
+  return new Set(ofOthers.map(({ Labels }) => Labels[LABEL.owner]))
 }
 
 /**

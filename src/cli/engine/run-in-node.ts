@@ -3,7 +3,7 @@ import { CliError } from '../cli-error.ts'
 import type { CommandContext } from '../command.ts'
 import { ENDS_WITH_STDIN, readStdin } from '../input/stdin.ts'
 import {
-  describeNodes,
+  findNodes,
   findUnambiguousNode,
   isOnEngine,
   listNodes,
@@ -74,7 +74,7 @@ const chooseContainer = async (
   const listed = await listNodes(docker)
   const unambiguous = findUnambiguousNode(listed, name)
   if (unambiguous !== undefined) return { containerId: unambiguous, isRemote: false }
-  const nodes = await describeNodes(docker, listed)
+  const nodes = await findNodes(docker, [name])
   const isRemote = allowsRemoteNode && name !== undefined && !isOnEngine(nodes, name)
   const chooseHint = `run the command inside a node: docker exec NODE serfnode ${argv.join(' ')}`
   const { containerId } = isRemote

@@ -57,7 +57,7 @@ async function* callHost<Line = ProjectProgress>(
   throw new CliError('failed', errorDetail(stderr))
 }
 
-/** What Node's HTTP client says when the agent dies during a request. */
+/** What `call` says, in this release or an older one, when the agent dies during a request. */
 const CONNECTION_LOST = /^(aborted|socket hang up|read ECONNRESET)$/
 
 /** The `detail` of an API error, or the whole output of any other failure. */

@@ -25,7 +25,7 @@ export const findChildContainer = async (
 ): Promise<ChildContainer | undefined> => {
   const [name = '', child] = target.split('/')
   const docker = await context.docker()
-  const nodes = await findNodes(docker)
+  const nodes = await findNodes(docker, index === undefined ? [name] : [])
   if (isOnEngine(nodes, name) && index === undefined)
     return findLocalChild(docker, resolveNode(nodes, name), child)
   const gateway = await findGateway(context)

@@ -56,24 +56,28 @@ export type Docker = SystemApi &
 export const connectDocker = ({
   timeoutMs = 5000,
   logins,
+  isLocalRoot = false,
   ...target
 }: ({ socketPath: string } | { endpoint: EngineEndpoint }) & {
   timeoutMs?: number
   logins?: CredentialStore
+  /** This process is root, and probably on the engine's machine. */
+  isLocalRoot?: boolean
 }): Docker => {
   const engine = createConnection(
     'endpoint' in target ? target.endpoint : unixEndpoint(target.socketPath),
     timeoutMs,
   )
+  const containers = createContainerApi(engine)
   const containerAccess = { ...createExecApi(engine), ...createArchiveApi(engine) }
   return {
     ...createSystemApi(engine),
-    ...createContainerApi(engine),
+    ...containers,
     ...createAttachApi(engine),
     ...createLogApi(engine),
     ...createStatsApi(engine),
     ...containerAccess,
-    ...createReadTextApi(containerAccess),
+    ...createReadTextApi(containerAccess, isLocalRoot ? containers.inspectContainer : undefined),
     ...createImageApi(engine),
     ...createImageArchiveApi(engine),
     ...createPullApi(engine, logins),

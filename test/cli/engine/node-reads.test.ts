@@ -8,6 +8,7 @@ import {
   resolveNode,
 } from '../../../src/cli/engine/nodes.ts'
 import type { ContainerSummary } from '../../../src/drivers/docker/container-types.ts'
+import { LABEL } from '../../../src/runtime/labels.ts'
 import { childContainer, container, fakeEngine, id } from './fake-engine.ts'
 
 const box = (letter: string, change: Partial<ContainerSummary> = {}) =>
@@ -39,6 +40,17 @@ describe('a command that names nodes', () => {
     const nodes = await findNodes(docker, ['box-c', 'box-a', 'box-c'])
     assert.equal(resolveNode(nodes, 'box-c').name, 'web-c')
     assert.deepEqual(read, ['a', 'c'])
+  })
+
+  test('reads no node whose children show that it has another name', async () => {
+    const children = three.map(({ Id }) => {
+      const child = childContainer(Id, 'app')
+      return { ...child, Labels: { ...child.Labels, [LABEL.node]: `web-${Id[0]}` } }
+    })
+    const { docker, read } = recordingEngine([...three, ...children])
+    assert.equal(resolveNode(await findNodes(docker, ['web-b']), 'web-b').container, 'box-b')
+    assert.deepEqual(read, ['b'])
+    assert.equal((await findNodes(docker, ['unknown'])).length, 3)
   })
 
   test('searches all nodes for any other name', async () => {

@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { before, describe, test } from 'node:test'
+import { readLocalText } from '../../../src/drivers/docker/api/read-local-text.ts'
 import { docker as run } from '../../support/docker.ts'
 import { realEngine } from './real-engine.ts'
 
@@ -29,6 +30,19 @@ describe("a file in a container that mounts the host's root", () => {
     assert.equal(await docker.readText(NAME, '/a/b'), undefined)
     await assert.rejects(docker.readText(NAME, '/folder'), { code: 'bad-request' })
     await assert.rejects(docker.readText(`${NAME}-none`, '/a'), { code: 'not-found' })
+  })
+
+  test('is read by root without an exec, but never through a link or from another process', async () => {
+    await run('exec', NAME, 'ln', '-s', '/etc', '/link')
+    const container = await docker.inspectContainer(NAME)
+    assert.equal(
+      readLocalText(container, '/a', 100),
+      process.getuid?.() === 0 ? 'hällo\n' : undefined,
+    )
+    for (const path of ['/link/passwd', '/folder', '/none'])
+      assert.equal(readLocalText(container, path, 1e6), undefined, path)
+    const elsewhere = { ...container, State: { ...container.State, Pid: process.pid } }
+    assert.equal(readLocalText(elsewhere, '/etc/passwd', 1e6), undefined)
   })
 
   test('is read from its layer when the container is stopped', async () => {

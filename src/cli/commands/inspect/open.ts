@@ -53,7 +53,7 @@ export const open = defineCommand<OpenCommandOptions>({
       })
     const docker = await context.docker()
     const address = await resolveEngineAddress(context)
-    const entryNode = selectRunningNode(await findNodes(docker), node)
+    const entryNode = selectRunningNode(await findNodes(docker, [node]), node)
     const links = await openLinks(
       docker,
       entryNode,

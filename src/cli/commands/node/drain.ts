@@ -14,7 +14,7 @@ const findTargetHost = async (name: string | undefined, context: CommandContext)
   if (context.inNode && !isHostNode(context.env)) return undefined
   const client = await findHost(context)
   if (!client) return undefined
-  const nodes = await findNodes(client.docker)
+  const nodes = await findNodes(client.docker, [name])
   if (name !== undefined && !isOnEngine(nodes, name)) return { client, name }
   const isLocalHost =
     name === undefined

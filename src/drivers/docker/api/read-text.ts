@@ -1,6 +1,8 @@
+import type { ContainerInspect } from '../container-types.ts'
 import { DockerError, isDockerError } from '../errors.ts'
 import type { ArchiveApi } from './archive.ts'
 import type { ExecApi } from './exec.ts'
+import { readLocalText } from './read-local-text.ts'
 
 const MAX_FILE_BYTES = 1 << 20
 const READ_TIMEOUT_MS = 5_000
@@ -14,11 +16,14 @@ export type ReadTextApi = {
   readText(id: string, path: string): Promise<string | undefined>
 }
 
-export const createReadTextApi = ({
-  exec,
-  readFile,
-}: Pick<ExecApi, 'exec'> & Pick<ArchiveApi, 'readFile'>): ReadTextApi => ({
+export const createReadTextApi = (
+  { exec, readFile }: Pick<ExecApi, 'exec'> & Pick<ArchiveApi, 'readFile'>,
+  /** Given if this process may be able to see the engine's containers. */
+  inspectLocal?: (id: string) => Promise<ContainerInspect>,
+): ReadTextApi => ({
   async readText(id, path) {
+    const local = inspectLocal && readLocalText(await inspectLocal(id), path, MAX_FILE_BYTES)
+    if (local !== undefined) return local
     const options = { cmd: ['cat', '--', path], env: ['LC_ALL=C'], timeoutMs: READ_TIMEOUT_MS }
     const result = await exec(id, options).catch((error: unknown) => {
       if (isDockerError(error, 'conflict')) return undefined
