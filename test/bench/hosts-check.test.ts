@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { findFault } from '../../bench/hosts-reader/check.ts'
-import { layOut, parseHosts } from '../../src/network/hosts-file/managed-block.ts'
+import { layOut, parseHosts, toManagedLine } from '../../src/network/hosts-file/managed-block.ts'
 
 const docker = '127.0.0.1\tlocalhost\n::1\tlocalhost ip6-localhost\n172.17.0.2\tabc\n'
 const foreign = new Set(docker.split('\n'))
@@ -10,19 +10,16 @@ const names = new Map([
   ['db', '10.0.0.2'],
   ['queue', '10.0.0.3'],
 ])
-const lines = new Map([
-  ['web', '10.0.0.1 web-1.node.serf web'],
-  ['db', '10.0.0.2 db'],
-  ['queue', '10.0.0.3 queue'],
-])
-const complete = layOut(parseHosts(docker), lines)
+const lines = [
+  toManagedLine('10.0.0.1 web-1.node.serf', 'web'),
+  toManagedLine('10.0.0.2', 'db'),
+  toManagedLine('10.0.0.3', 'queue'),
+]
+const complete = layOut(parseHosts(docker), lines).text
 const check = (text: string) => findFault(text, foreign, (name) => names.get(name))
 
 test('a valid hosts file has no fault, even with a gap or trailing padding', () => {
-  const withHole = layOut(
-    parseHosts(complete),
-    new Map([...lines].filter(([name]) => name !== 'web')),
-  )
+  const withHole = layOut(parseHosts(complete), lines.slice(1)).text
   for (const text of [docker, complete, withHole, `${complete}\n\n\n`])
     assert.equal(check(text), undefined)
 })

@@ -78,7 +78,9 @@ export const createCatalog = ({ self }: { self: string }): Catalog => {
       isMarkedDead(member) ? { ...member, status: 'failed' } : member,
     )
   const replaceAll = (members: readonly ListedMember[], stale: boolean): void => {
-    const next = new Map(members.map((member) => [member.name, toEntry(member)]))
+    // In order, so that each snapshot has next to nothing to sort.
+    const sorted = members.toSorted((a, b) => Number(a.name > b.name) - Number(a.name < b.name))
+    const next = new Map(sorted.map((member) => [member.name, toEntry(member)]))
     commit(next, new Set([...entries.keys(), ...next.keys()]), stale)
   }
 
@@ -89,12 +91,14 @@ export const createCatalog = ({ self }: { self: string }): Catalog => {
       replaceAll(members, false)
     },
     update: (names, members) => {
-      const next = new Map(entries)
-      for (const name of names) next.delete(name)
-      for (const member of members) {
-        if (names.includes(member.name)) next.set(member.name, toEntry(member))
-      }
-      commit(next, new Set(names), current.stale)
+      const changes = [...new Set(names)].flatMap((name) => {
+        const before = entries.get(name)?.parsed.member
+        const listed = members.findLast((member) => member.name === name)
+        if (listed) entries.set(name, toEntry(listed))
+        else entries.delete(name)
+        return diffMember(before, entries.get(name)?.parsed.member) ?? []
+      })
+      if (changes.length > 0) publish(current.stale, changes)
     },
     markDead: (addresses, diedAt) => {
       const members = [...entries.values()].map(({ listed }) => listed)

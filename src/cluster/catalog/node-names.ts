@@ -13,26 +13,30 @@ export const nodeDnsName = (name: string): string | undefined =>
 
 export const isNodeDnsName = (name: string): boolean => name.endsWith(`.node.${ZONE}`)
 
-const serviceDnsName = memoizeFrozen(({ name }: NodeInfo) => nodeDnsName(name))
+/** The name of a service's node; empty if it is invalid in DNS. */
+export const ownDnsNames = memoizeFrozen(({ name }: NodeInfo): readonly string[] =>
+  [nodeDnsName(name) ?? []].flat(),
+)
+
+const withMemberName = memoizeFrozen((service: NodeInfo): readonly string[] => [
+  ...new Set([nodeDnsName(service.id) ?? [], ownDnsNames(service)].flat()),
+])
 
 /**
  * The DNS names of each service's node. The first is unique and is used for reverse lookups. If two
- * nodes share a name, it is derived from the member name.
+ * nodes share a name, it is derived from the member name. Unchanged lists keep their identity.
  */
 export const nodeDnsNames = memoizeFrozen(
   (services: readonly NodeInfo[]): ReadonlyMap<NodeInfo, readonly string[]> => {
-    const counts = new Map<string | undefined, number>()
-    for (const dnsName of services.map(serviceDnsName))
-      counts.set(dnsName, (counts.get(dnsName) ?? 0) + 1)
-    return new Map(
-      services.map((service) => {
-        const dnsName = serviceDnsName(service)
-        if (dnsName !== undefined && counts.get(dnsName) === 1) return [service, [dnsName]]
-        return [
-          service,
-          [...new Set([nodeDnsName(service.id), dnsName].filter((name) => name !== undefined))],
-        ]
-      }),
-    )
+    const names = new Map<NodeInfo, readonly string[]>()
+    const holders = new Map<string | undefined, NodeInfo>()
+    for (const service of services) {
+      const own = ownDnsNames(service)
+      const holder = holders.get(own[0])
+      if (holder) names.set(holder, withMemberName(holder))
+      else holders.set(own[0], service)
+      names.set(service, holder || own.length === 0 ? withMemberName(service) : own)
+    }
+    return names
   },
 )

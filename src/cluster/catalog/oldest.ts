@@ -1,4 +1,5 @@
-import { memoizeFrozen } from '../../lib/memoize.ts'
+import { memoizeByKey, memoizeFrozen } from '../../lib/memoize.ts'
+import { isHostName } from './host-name.ts'
 import type { NodeInfo } from './node-info.ts'
 
 /**
@@ -8,35 +9,58 @@ import type { NodeInfo } from './node-info.ts'
 export const findOldest = (services: readonly NodeInfo[], role: string): NodeInfo | undefined =>
   groupByRole(services).get(role)?.[0]
 
-type ServicesByRole = ReadonlyMap<string, readonly NodeInfo[]>
+/** Keeps its identity while its services do, so that what is derived from a role can be cached. */
+export type RoleGroup = Readonly<{
+  role: string
+  /** The role in lower case. Undefined if it cannot be a host name. */
+  hostName: string | undefined
+  /**
+   * Oldest first. A service whose name a newer one has taken comes last, because a restarted node
+   * appears before Serf has detected that its previous member is dead.
+   */
+  services: readonly NodeInfo[]
+  oldest: NodeInfo
+  /** The start of `oldest`, in Unix seconds. */
+  since: number
+}>
 
-/**
- * Groups services by role, with roles in alphabetical order and services oldest first. A service
- * whose name a newer one has taken comes last, because a restarted node appears before Serf has
- * detected that its previous member is dead.
- */
-export const groupByRole = memoizeFrozen((services: readonly NodeInfo[]): ServicesByRole => {
-  const roles = new Map<string, NodeInfo[]>()
-  for (const service of [...services].sort(byRoleAndAge)) {
+const toRoleGroup = memoizeByKey((first: NodeInfo, ...others: NodeInfo[]): RoleGroup => {
+  const sorted = [first, ...others].sort(byAge)
+  const newest = new Map(sorted.map((service) => [service.name, service]))
+  const isLatest = (service: NodeInfo) => newest.get(service.name) === service
+  const replaced = sorted.filter((service) => !isLatest(service)).reverse()
+  const services = Object.freeze([...sorted.filter(isLatest), ...replaced])
+  const [oldest = first] = services
+  const { role } = first
+  const hostName = isHostName(role) ? role.toLowerCase() : undefined
+  return Object.freeze({ role, hostName, services, oldest, since: Number(oldest.timestamp) })
+})
+
+/** In alphabetical order. */
+export const listRoles = memoizeFrozen((services: readonly NodeInfo[]): readonly RoleGroup[] => {
+  const roles = new Map<string, [NodeInfo, ...NodeInfo[]]>()
+  for (const service of services) {
     const list = roles.get(service.role)
     if (list) list.push(service)
     else roles.set(service.role, [service])
   }
-  for (const [role, list] of roles) {
-    if (list.length === 1) continue
-    const newest = new Map(list.map((service) => [service.name, service]))
-    const isLatest = (service: NodeInfo) => newest.get(service.name) === service
-    if (newest.size === list.length) continue
-    const replaced = list.filter((service) => !isLatest(service)).reverse()
-    roles.set(role, [...list.filter(isLatest), ...replaced])
-  }
-  return roles
+  return [...roles.values()]
+    .map((list) => toRoleGroup(...list))
+    .sort((a, b) => compare(a.role, b.role))
 })
+
+/** Of two roles that differ only in case, the older gets the name. */
+export const listRolesByAge = memoizeFrozen((services: readonly NodeInfo[]): readonly RoleGroup[] =>
+  listRoles(services).toSorted((a, b) => a.since - b.since),
+)
+
+export const groupByRole = memoizeFrozen(
+  (services: readonly NodeInfo[]): ReadonlyMap<string, readonly NodeInfo[]> =>
+    new Map(listRoles(services).map((group) => [group.role, group.services])),
+)
 
 // Timestamps compare as numbers, and ids by code unit so that every node gets the same order.
 const byAge = (a: NodeInfo, b: NodeInfo): number =>
   Number(a.timestamp) - Number(b.timestamp) || compare(a.id, b.id)
-
-const byRoleAndAge = (a: NodeInfo, b: NodeInfo): number => compare(a.role, b.role) || byAge(a, b)
 
 const compare = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0)

@@ -1,3 +1,4 @@
+import { memoizeFrozen } from '../../lib/memoize.ts'
 import { FIELD_VALIDATORS, type MemberField } from './fields.ts'
 import { MEMBER_STATUSES, type Member, type MemberStatus, type ParsedMember } from './member.ts'
 import type { IncompletePorts } from './more-ports.ts'
@@ -43,8 +44,8 @@ export const createSnapshot = (
   const superseded = findSupersededIds(members)
   const isHidden = (id: string): boolean => superseded.has(id) || (suspected?.has(id) ?? false)
   const serving = sorted.filter(({ member }) => !isHidden(member.id))
-  const services = Object.freeze(serving.flatMap(({ service }) => service ?? []))
-  const incomplete = Object.freeze(serving.flatMap((parsed) => parsed.incomplete ?? []))
+  const services = Object.freeze(serving.map(({ service }) => service).filter(isPresent))
+  const incomplete = Object.freeze(serving.map((parsed) => parsed.incomplete).filter(isPresent))
   const refused = Object.freeze(
     members.flatMap(({ id, refused }) => (refused ? Object.freeze({ id, reason: refused }) : [])),
   )
@@ -72,18 +73,27 @@ export const createSnapshot = (
 const findSupersededIds = (members: readonly Member[]): Set<string> => {
   const newest = new Map<string, { id: string; started: number }>()
   const superseded = new Set<string>()
-  for (const { id, addr, port, status, tags, refused } of members) {
-    const started = Number(tags['timestamp'])
+  for (const member of members) {
+    const { id, status, refused } = member
+    const claim = toAddressClaim(member)
+    const { address, started } = claim
     // Skip refused members: one could evict another with a false address and a future start time.
     if (refused || status !== 'alive' || !Number.isFinite(started)) continue
-    const address = `${addr} ${port}`
     const other = newest.get(address)
     if (other && other.started >= started) superseded.add(id)
-    else newest.set(address, { id, started })
+    else newest.set(address, claim)
     if (other && other.started < started) superseded.add(other.id)
   }
   return superseded
 }
+
+const toAddressClaim = memoizeFrozen(({ id, addr, port, tags }: Member) => ({
+  id,
+  address: `${addr} ${port}`,
+  started: Number(tags['timestamp']),
+}))
+
+const isPresent = <T>(value: T | undefined): value is T => value !== undefined
 
 const tally = <K extends string>(keys: readonly K[], values: readonly K[]): Record<K, number> => {
   const counts = Object.fromEntries(keys.map((key) => [key, 0])) as Record<K, number>

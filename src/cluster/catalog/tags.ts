@@ -17,6 +17,9 @@ export const PEER_PORT = 7947
 /** Marks a member that founds the application cluster of its role, or has joined it. */
 export const FOUNDED_TAG = 'founded'
 
+/** The name of the table that hosts share, and of the member tag that holds a host's id. */
+export const STATE_TABLE = 'work'
+
 /** What a node advertises about itself. Without `service_ip`, it is a member with no service. */
 export type NodeAdvertisement = Omit<NodeInfo, 'id' | 'service_ip'> & {
   service_ip?: string

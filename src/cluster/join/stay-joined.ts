@@ -150,8 +150,7 @@ const watchChanges = async (
 ): Promise<void> => {
   for await (const _ of changes(signal)) {
     const alive = members().filter(({ id, status }) => status === 'alive' && id !== self)
-    const present = new Set(alive.map(gossipAddress))
-    retainProblems((peer) => !present.has(peer))
+    retainProblems((peer) => !alive.some((member) => gossipAddress(member) === peer))
     const withService = alive.filter((member) => hadService.has(member.id) || isServing(member))
     hadService.clear()
     for (const { id } of withService) hadService.add(id)

@@ -57,8 +57,10 @@ const replace = async (file: FileHandle, current: string, next: string): Promise
     )
   }
   const [oldText, newText] = [current.padEnd(length, '\n'), next.padEnd(length, '\n')]
-  const from = findLargest(length, (n) => oldText.startsWith(newText.slice(0, n)))
-  const to = length - findLargest(length - from, (n) => oldText.endsWith(newText.slice(length - n)))
+  const from = findLargest(length, (n) => oldText.slice(0, n) === newText.slice(0, n))
+  const to =
+    length -
+    findLargest(length - from, (n) => oldText.slice(length - n) === newText.slice(length - n))
   await writeAt(file, newText.slice(from, to), from)
   if (next.length < length) await file.truncate(next.length)
 }

@@ -19,6 +19,7 @@ export const updateDepartedMembers = (
   before: readonly KnownMember[],
   { known, members, hasDeparted, now }: DepartureInput,
 ): KnownMember[] => {
+  if (!hasDeparted && before.length === 0) return []
   const alive = members.filter(({ status }) => status === 'alive')
   const isReplaced = ({ id, addr, port }: KnownMember): boolean =>
     alive.some((other) => other.id === id || (other.addr === addr && other.port === port))

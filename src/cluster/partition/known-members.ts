@@ -53,6 +53,11 @@ export const updateKnownMembers = (
     const { id, name, role, addr, port, tags, status } = member
     if (id === self || member.refused || status === 'left' || status === 'none') continue
     const previous = before.get(id)
+    // The catalog keeps the tags of a member for as long as nothing about it changes.
+    if (previous?.tags === tags && previous.status === 'alive' && status === 'alive') {
+      next.set(id, previous)
+      continue
+    }
     const fields = { id, name, role, addr, port, tags, firstSeen: previous?.firstSeen ?? now }
     if (status !== 'failed') next.set(id, { ...fields, status: 'alive', isWitnessed: true })
     else if (!isDead(member)) {
@@ -60,12 +65,14 @@ export const updateKnownMembers = (
       next.set(id, { ...fields, status, lostAt: previous?.lostAt ?? now, isWitnessed })
     }
   }
-  for (const [id, previous] of before) {
+  for (const previous of before.values()) {
+    const { id } = previous
     if (listed.has(id) || isDead(previous)) continue
     next.set(id, { ...previous, status: 'forgotten', lostAt: previous.lostAt ?? now })
   }
   const local = members.filter(({ id }) => id === self)
   const alive = [...next.values()].filter(({ status }) => status === 'alive')
+  if (alive.length === next.size) return next
   return pruneLostMembers(
     next,
     [...alive, ...local.map((member) => ({ ...member, firstSeen: startedAt }))],

@@ -1,28 +1,14 @@
 import type { NodeInfo } from '../../cluster/catalog/node-info.ts'
-import { groupByRole } from '../../cluster/catalog/oldest.ts'
+import { listRoles, type RoleGroup } from '../../cluster/catalog/oldest.ts'
 import { memoizeFrozen } from '../../lib/memoize.ts'
 
 /** The text of `serfnodes_by_id.json`: member name to node info. */
 export const renderById = (services: readonly NodeInfo[]): string =>
-  renderObject(toSortedObject(services.map((service) => [service.id, renderInObject(service)])))
+  renderObject(services.toSorted((a, b) => (a.id < b.id ? -1 : 1)).map(renderIdEntry))
 
 /** The text of `serfnodes_by_role.json`: role to its node infos, oldest first. */
 export const renderByRole = (services: readonly NodeInfo[]): string =>
-  renderObject(
-    toSortedObject(
-      [...groupByRole(services)].map(([role, members]) => [
-        role,
-        `[\n    ${members.map(renderInList).join(',\n    ')}\n  ]`,
-      ]),
-    ),
-  )
-
-// Without a prototype, a role named `__proto__` is an ordinary key.
-const toSortedObject = <T>(entries: [string, T][]): Record<string, T> => {
-  const object: Record<string, T> = Object.create(null)
-  for (const [key, value] of entries.sort(([a], [b]) => (a < b ? -1 : 1))) object[key] = value
-  return object
-}
+  renderObject(listRoles(services).map(renderRoleEntry))
 
 // A fixed field order gives the same bytes for the same members on every node.
 const withFixedFieldOrder = (service: NodeInfo): NodeInfo => ({
@@ -37,14 +23,21 @@ const withFixedFieldOrder = (service: NodeInfo): NodeInfo => ({
   timestamp: service.timestamp,
 })
 
-const createRenderer = (indent: string) =>
-  memoizeFrozen((service: NodeInfo) =>
-    JSON.stringify(withFixedFieldOrder(service), null, 2).replaceAll('\n', `\n${indent}`),
-  )
-const [renderInObject, renderInList] = [createRenderer('  '), createRenderer('    ')]
+const renderEntry = (key: string, value: unknown): string =>
+  JSON.stringify({ [key]: value }, null, 2).slice('{\n'.length, -'\n}'.length)
 
-/** Like `JSON.stringify` with two spaces, for values that are already rendered. */
-const renderObject = (texts: Record<string, string>): string => {
-  const lines = Object.keys(texts).map((key) => `  ${JSON.stringify(key)}: ${texts[key]}`)
-  return lines.length === 0 ? '{}\n' : `{\n${lines.join(',\n')}\n}\n`
+const renderIdEntry = memoizeFrozen((service: NodeInfo) =>
+  renderEntry(service.id, withFixedFieldOrder(service)),
+)
+
+const renderRoleEntry = memoizeFrozen(({ role, services }: RoleGroup) =>
+  renderEntry(role, services.map(withFixedFieldOrder)),
+)
+
+/** The braces join the outer entries, because adding them to the whole text would copy it. */
+const renderObject = (entries: string[]): string => {
+  if (entries.length === 0) return '{}\n'
+  entries[0] = `{\n${entries[0]}`
+  entries[entries.length - 1] += '\n}\n'
+  return entries.join(',\n')
 }

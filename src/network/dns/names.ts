@@ -1,7 +1,7 @@
-import { isHostName } from '../../cluster/catalog/host-name.ts'
 import type { NodeInfo } from '../../cluster/catalog/node-info.ts'
-import { nodeDnsName, nodeDnsNames, ZONE } from '../../cluster/catalog/node-names.ts'
-import { groupByRole } from '../../cluster/catalog/oldest.ts'
+import { nodeDnsNames, ownDnsNames, ZONE } from '../../cluster/catalog/node-names.ts'
+import { listRolesByAge } from '../../cluster/catalog/oldest.ts'
+import { memoizeByKey } from '../../lib/memoize.ts'
 
 /** A node whose name is not valid in DNS. */
 export type OmittedDnsName = { name: string; reason: 'not a DNS name' }
@@ -32,40 +32,44 @@ export type ZoneNames = { services: readonly NamedService[]; omitted: readonly O
  */
 export const nameServices = (services: readonly NodeInfo[]): ZoneNames => {
   const nodes = nodeDnsNames(services)
-  const nodeNames = new Set([...nodes.values()].flat())
-  const taken = new Set<string>()
-  const named = rolesByAge(services).flatMap(([role, members]) => {
-    const label = role.toLowerCase()
-    const roleName = isHostName(role) && !taken.has(label) ? `${label}.${ZONE}` : undefined
-    taken.add(label)
+  const taken = new Set<string | undefined>()
+  const named: NamedService[] = []
+  for (const { hostName, oldest, services: members } of listRolesByAge(services)) {
+    const label = taken.has(hostName) ? undefined : hostName
+    taken.add(hostName)
     // A node named `oldest` takes precedence over `oldest.` of a role named `node`.
-    const oldestNames = [`oldest.${roleName}`, `leader.${roleName}`].filter(
-      (name) => !nodeNames.has(name),
-    )
-    return members.map((service, age): NamedService => {
-      const node = nodes.get(service) ?? []
-      const [canonical] = node
-      const roleNames = roleName === undefined ? [] : [roleName, ...(age === 0 ? oldestNames : [])]
-      return {
-        service,
-        ...(roleName === undefined ? {} : { role: roleName }),
-        ...(canonical === undefined ? {} : { canonical }),
-        node,
-        names: [...node, ...roleNames],
-      }
-    })
-  })
-  const invalid = services
-    .filter(({ name }) => nodeDnsName(name) === undefined)
-    .map(({ name }) => name)
-  const omitted = [...new Set(invalid)].map(
+    const reserved = label === 'node' ? [...nodes.values()].flat() : NONE
+    for (const service of members)
+      named.push(
+        nameService(service, nodes.get(service) ?? NONE, label, service === oldest, reserved),
+      )
+  }
+  const invalid = services.filter((service) => ownDnsNames(service).length === 0)
+  const omitted = [...new Set(invalid.map(({ name }) => name))].map(
     (name): OmittedDnsName => ({ name, reason: 'not a DNS name' }),
   )
   return { services: named, omitted }
 }
 
-// Of two roles that differ only in case, the older keeps the name, as in the hosts file.
-const rolesByAge = (services: readonly NodeInfo[]): [string, readonly NodeInfo[]][] =>
-  [...groupByRole(services)].sort(
-    ([, [a]], [, [b]]) => Number(a?.timestamp ?? 0) - Number(b?.timestamp ?? 0),
-  )
+const NONE: readonly string[] = []
+
+const nameService = memoizeByKey(
+  (
+    service: NodeInfo,
+    node: readonly string[],
+    label: string | undefined,
+    isOldest: boolean,
+    reserved: readonly string[],
+  ): NamedService => {
+    const [canonical] = node
+    const own = { service, ...(canonical !== undefined && { canonical }), node }
+    if (label === undefined) return { ...own, names: node }
+    const role = `${label}.${ZONE}`
+    const ofOldest = isOldest ? [`oldest.${role}`, `leader.${role}`] : []
+    return {
+      ...own,
+      role,
+      names: [...node, role, ...ofOldest.filter((name) => !reserved.includes(name))],
+    }
+  },
+)

@@ -1,4 +1,5 @@
 import { isNodeDnsName, nodeDnsName, ZONE } from '../../cluster/catalog/node-names.ts'
+import { memoizeByKey } from '../../lib/memoize.ts'
 import { allMembersName, type Endpoint, leaderName } from '../endpoints/endpoint.ts'
 import { hasEndpoint } from '../endpoints/endpoint-view.ts'
 import type { LocalDnsNode } from './local-names.ts'
@@ -25,31 +26,44 @@ export const renderDnsmasqHosts = (
   localNode?: LocalDnsNode,
 ): Map<string, string> => {
   const files = new Map<string, string>()
-  const add = (address: string, names: readonly string[]): void => {
-    if (names.length === 0) return
-    const file = fileForAddress(address)
-    files.set(file, `${files.get(file) ?? ''}${address} ${names.join(' ')}\n`)
+  const add = ({ file, text }: HostsLine): void => {
+    if (text !== '') files.set(file, (files.get(file) ?? '') + text)
   }
-  const nodeNames = new Set(services.flatMap(({ node }) => node))
-  const overrides = new Map(
-    [...(endpoints?.values() ?? [])].flatMap((endpoint) =>
-      isNodeDnsName(endpoint.name)
-        ? nodeOverrides(endpoint)
-        : roleOverrides(endpoint).filter(([name]) => !nodeNames.has(name)),
-    ),
-  )
+  const isNodeName = (name: string): boolean =>
+    isNodeDnsName(name) && services.some(({ node }) => node.includes(name))
+  const overrides = new Map<string, HostsLine>()
+  endpoints?.forEach((endpoint) => {
+    for (const { name, line, isOfRole } of listOverrides(endpoint))
+      if (!(isOfRole && isNodeName(name))) overrides.set(name, line)
+  })
+  const localName = localNode && nodeDnsName(localNode.name)
   for (const { service, node, names } of services) {
     const resolvable = hasEndpoint(endpoints, service.role) ? names : node
-    const localName =
-      localNode && service.id === localNode.id ? nodeDnsName(localNode.name) : undefined
-    add(
-      service.service_ip,
-      resolvable.filter((name) => !overrides.has(name) && name !== localName),
-    )
+    const isElsewhere = (name: string): boolean =>
+      overrides.has(name) || (service.id === localNode?.id && name === localName)
+    add(toServiceLine(service, ...resolvable.filter((name) => !isElsewhere(name))))
   }
-  for (const [name, ip] of overrides) add(ip, [name])
+  overrides.forEach(add)
   return files
 }
+
+/** `text` is empty without a name. */
+type HostsLine = { file: string; text: string }
+
+const toLine = (address: string, names: readonly string[]): HostsLine => ({
+  file: fileForAddress(address),
+  text: names.length > 0 ? `${address} ${names.join(' ')}\n` : '',
+})
+
+const toServiceLine = memoizeByKey(({ service_ip }: NamedService['service'], ...names: string[]) =>
+  toLine(service_ip, names),
+)
+
+const listOverrides = memoizeByKey((endpoint: Endpoint) => {
+  const isOfRole = !isNodeDnsName(endpoint.name)
+  const overrides = isOfRole ? roleOverrides(endpoint) : nodeOverrides(endpoint)
+  return overrides.map(([name, ip]) => ({ name, line: toLine(ip, [name]), isOfRole }))
+})
 
 const nodeOverrides = ({ name, ip, isAtServiceIp }: Endpoint): [string, string][] =>
   isAtServiceIp ? [] : [[name, ip]]

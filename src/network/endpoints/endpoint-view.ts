@@ -12,7 +12,7 @@ export type EndpointSource = CatalogSource<EndpointView>
 
 /** Whether the name of a role that has a service is ready to be published. */
 export const hasEndpoint = (endpoints: EndpointView['endpoints'], role: string): boolean =>
-  !endpoints || !isHostName(role) || endpoints.has(role)
+  !endpoints || endpoints.has(role) || !isHostName(role)
 
 /** Whether the role has a service, and its name resolves. */
 export const isRoleResolvable = ({ services, endpoints }: EndpointView, role: string): boolean =>

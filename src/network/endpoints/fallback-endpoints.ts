@@ -8,7 +8,8 @@ import { allMembersName, type Endpoint } from './endpoint.ts'
 export const endpointsWithoutProxy = (
   services: readonly NodeInfo[],
   endpoints: readonly Endpoint[],
-): Endpoint[] => {
+): readonly Endpoint[] => {
+  if (!endpoints.some(({ isProxied }) => isProxied)) return endpoints
   const byId = new Map(services.map((service) => [service.id, service]))
   return endpoints.flatMap((endpoint) => {
     const service = byId.get(endpoint.members[0] ?? '')
@@ -26,7 +27,9 @@ export const endpointsUntilProxyUpdate = (
   endpoints: readonly Endpoint[],
   published: ReadonlyMap<string, Endpoint>,
   services: readonly NodeInfo[],
-): Endpoint[] => {
+): readonly Endpoint[] => {
+  if (endpoints.every(({ name, isProxied }) => published.get(name)?.isProxied === isProxied))
+    return endpoints
   const liveIds = new Set(services.map(({ id }) => id))
   const isProxyRunning = [...published.values()].some(({ isProxied }) => isProxied)
   const proxiedNames = new Set(endpoints.flatMap(({ name, isProxied }) => (isProxied ? name : [])))

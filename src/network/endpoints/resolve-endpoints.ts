@@ -3,22 +3,16 @@
  * `address-rules.ts` gives each name its address. The hosts file, DNS and the proxy are all
  * rendered from the result. There is no I/O here.
  */
-import { isHostName } from '../../cluster/catalog/host-name.ts'
+
 import { electLeader } from '../../cluster/catalog/leader.ts'
 import type { NodeInfo } from '../../cluster/catalog/node-info.ts'
 import { nodeDnsNames } from '../../cluster/catalog/node-names.ts'
-import { groupByRole } from '../../cluster/catalog/oldest.ts'
+import { listRoles, type RoleGroup } from '../../cluster/catalog/oldest.ts'
+import { hasSameItems, memoizeByKey } from '../../lib/memoize.ts'
 import { type EndpointSpec, toEndpoint, toEndpointMember } from './address-rules.ts'
 import { allMembersName, type Endpoint, leaderName } from './endpoint.ts'
 import type { MemberLocation, MemberLocations } from './member-locations.ts'
 import { assignVirtualAddresses } from './virtual-addresses.ts'
-
-/** The endpoints of a role, with the inputs that they were computed from. */
-type ResolvedRole = {
-  services: readonly NodeInfo[]
-  locations: readonly MemberLocation[]
-  endpoints: readonly Endpoint[]
-}
 
 const UNKNOWN_LOCATION: MemberLocation = { nodePorts: new Set() }
 
@@ -27,42 +21,33 @@ const UNKNOWN_LOCATION: MemberLocation = { nodePorts: new Set() }
  * changed roles are recomputed, and unchanged results keep their identity.
  */
 export const createEndpointResolver = () => {
-  let cache = new Map<string, ResolvedRole>()
   let endpoints: readonly Endpoint[] = []
   let addresses: ReadonlyMap<string, string> = new Map()
 
-  const resolveRole = (
-    role: string,
-    services: readonly NodeInfo[],
-    allLocations: MemberLocations,
-  ): ResolvedRole => {
-    const cached = cache.get(role)
-    const locations = services.map(({ id }) => allLocations.get(id) ?? UNKNOWN_LOCATION)
-    const isCurrent =
-      cached?.endpoints.every(
-        ({ name, virtualAddress }) => virtualAddress === addresses.get(name),
-      ) &&
-      hasSameItems(cached.services, services) &&
-      hasSameItems(cached.locations, locations)
-    if (cached && isCurrent) return cached
-    const resolved = endpointSpecs(role, services, allLocations).map((spec) =>
-      toEndpoint(spec, addresses.get(spec.name) ?? ''),
-    )
-    return { services, locations, endpoints: resolved }
-  }
-
   return (services: readonly NodeInfo[], locations: MemberLocations): readonly Endpoint[] => {
-    const roles = [...groupByRole(services)].filter(([role]) => isHostName(role))
-    const names = roles.flatMap(([role, members]) => endpointNames(role, members, locations))
-    if (names.length !== addresses.size || names.some((name) => !addresses.has(name))) {
-      addresses = assignVirtualAddresses(names)
+    const locate = ({ id }: NodeInfo): MemberLocation => locations.get(id) ?? UNKNOWN_LOCATION
+    const specs: EndpointSpec[] = []
+    for (const group of listRoles(services)) {
+      if (group.hostName !== undefined) specs.push(...toSpecs(group, ...group.services.map(locate)))
     }
-    cache = new Map(roles.map(([role, members]) => [role, resolveRole(role, members, locations)]))
-    const next = [...cache.values()].flatMap((resolved) => resolved.endpoints)
+    if (specs.length !== addresses.size || specs.some(({ name }) => !addresses.has(name)))
+      addresses = assignVirtualAddresses(specs.map(({ name }) => name))
+    const next = specs.map((spec) => resolveSpec(spec, addresses.get(spec.name) ?? ''))
     if (!hasSameItems(endpoints, next)) endpoints = next
     return endpoints
   }
 }
+
+const resolveSpec = memoizeByKey(toEndpoint)
+
+/** `locations` are those of the role's services, in their order. */
+const toSpecs = memoizeByKey(({ role, services }: RoleGroup, ...locations: MemberLocation[]) =>
+  endpointSpecs(
+    role,
+    services,
+    new Map(services.map(({ id }, i) => [id, locations[i] ?? UNKNOWN_LOCATION])),
+  ),
+)
 
 /**
  * The names of a role, whose `services` are sorted oldest first: `ROLE` is the oldest member,
@@ -93,17 +78,6 @@ const endpointSpecs = (
   ]
 }
 
-/** The names in `endpointSpecs`, without the cost of parsing every member's ports. */
-const endpointNames = (
-  role: string,
-  services: readonly NodeInfo[],
-  locations: MemberLocations,
-): string[] => {
-  const hasLeader = services.some(({ id }) => locations.get(id)?.leaderEpoch !== undefined)
-  const nodeNames = namedNodes(services, locations).values()
-  return [role, allMembersName(role), ...(hasLeader ? [leaderName(role)] : []), ...nodeNames]
-}
-
 /** The members that programs address by node name, with that name. */
 const namedNodes = (
   services: readonly NodeInfo[],
@@ -117,6 +91,3 @@ const namedNodes = (
     ),
   )
 }
-
-const hasSameItems = <T>(a: readonly T[], b: readonly T[]): boolean =>
-  a.length === b.length && a.every((item, i) => item === b[i])

@@ -1,5 +1,7 @@
 import type { NodeInfo } from '../../cluster/catalog/node-info.ts'
+import { listRoles } from '../../cluster/catalog/oldest.ts'
 import { isRemapped, servicePorts } from '../../cluster/catalog/service-ports.ts'
+import { memoizeByKey } from '../../lib/memoize.ts'
 import type { Endpoint } from './endpoint.ts'
 import type { MemberLocation, MemberLocations } from './member-locations.ts'
 
@@ -9,16 +11,15 @@ export const findUnreachablePorts = (
   endpoints: readonly Endpoint[],
   locations: MemberLocations,
 ): ReadonlyMap<string, string> => {
-  const byId = new Map(services.map((service) => [service.id, service]))
-  return new Map(
-    endpoints.flatMap((endpoint) => {
-      const service = byId.get(endpoint.members[0] ?? '')
-      const location = locations.get(service?.id ?? '')
-      if (!service || !location || endpoint.name !== service.role) return []
-      const problem = describeProblem(endpoint, service, location)
-      return problem === undefined ? [] : [[endpoint.name, problem]]
-    }),
-  )
+  const roles = new Map(listRoles(services).map(({ role, oldest }) => [role, oldest]))
+  const problems = new Map<string, string>()
+  for (const endpoint of endpoints) {
+    const service = roles.get(endpoint.name)
+    const location = service && service.id === endpoint.members[0] && locations.get(service.id)
+    const problem = location && findProblem(endpoint, service, location)
+    if (problem) problems.set(endpoint.name, problem)
+  }
+  return problems
 }
 
 const describeProblem = (
@@ -43,3 +44,5 @@ const describeProblem = (
   const problem = `${name} does not reach port ${ports} of ${node}, which is published under another port number`
   return [`${problem}: publish it with ${flags}`, ...unpublished].join('; ')
 }
+
+const findProblem = memoizeByKey(describeProblem)

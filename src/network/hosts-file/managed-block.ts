@@ -24,7 +24,18 @@ const SLOT_BYTES = 64
 const SPARE_SLOTS = 16
 
 /** A parsed hosts file: the foreign lines verbatim, and our slots in order. */
-type ParsedHosts = { foreign: string; slots: { name: string; size: number }[] }
+export type ParsedHosts = { foreign: string; slots: readonly Slot[] }
+
+/** A hole has an empty name. */
+type Slot = { name: string; size: number }
+
+/** One of our lines, padded to its slot. `key` is its name in lower case. */
+export type ManagedLine = Slot & { key: string; text: string }
+
+export const toManagedLine = (prefix: string, name: string): ManagedLine => {
+  const text = toSlot(`${prefix} ${name}`)
+  return { name, key: name.toLowerCase(), size: text.length, text }
+}
 
 /**
  * Every line that is not ours is foreign, wherever it stands. `text` is latin1. `unmarkedLines` are
@@ -35,7 +46,7 @@ export const parseHosts = (text: string, unmarkedLines: readonly string[] = []):
   const lines = text.split('\n')
   const unterminated = lines.pop() ?? ''
   const foreign: string[] = []
-  const slots: ParsedHosts['slots'] = []
+  const slots: Slot[] = []
   let previous = ''
   for (const line of lines) {
     // Blank lines after ours are ours: a shrinking write pads with them before it truncates.
@@ -63,29 +74,32 @@ export const foreignNames = (foreign: string): Set<string> =>
       .map((name) => name.toLowerCase()),
   )
 
-/**
- * Renders the foreign lines, then our block. `names` maps a name to its line, which ends with it.
- */
+/** Renders the foreign lines, then our block. `layout` is what `parseHosts` would find in `text`. */
 export const layOut = (
   { foreign, slots }: ParsedHosts,
-  names: ReadonlyMap<string, string>,
-): string => {
-  if (names.size === 0) return foreign
-  const unplaced = new Map([...names].map(([name, line]) => [name, toSlot(line)]))
-  const placed = slots.map(({ name, size }) => {
+  lines: readonly ManagedLine[],
+): { text: string; layout: ParsedHosts } => {
+  if (lines.length === 0) return { text: foreign, layout: { foreign, slots: [] } }
+  const unplaced = new Map<string, ManagedLine>()
+  for (const line of lines) unplaced.set(line.name, line)
+  const holes: number[] = []
+  const placed = slots.map(({ name, size }, index): ManagedLine => {
     const line = unplaced.get(name)
-    if (line?.length !== size) return { line: '', size }
-    unplaced.delete(name)
-    return { line, size }
+    if (line?.size === size && unplaced.delete(name)) return line
+    holes.push(index)
+    return { name: '', key: '', size, text: padLine('', size) }
   })
   for (const line of unplaced.values()) {
-    const hole = placed.find((candidate) => candidate.line === '' && candidate.size === line.length)
-    if (hole) hole.line = line
-    else placed.push({ line, size: line.length })
+    const fitting = holes.findIndex((index) => placed[index]?.size === line.size)
+    const [index = placed.length] = fitting < 0 ? [] : holes.splice(fitting, 1)
+    placed[index] = line
   }
-  placed.splice(placed.findLastIndex(({ line }) => line !== '') + 1 + SPARE_SLOTS)
-  const lines = placed.map(({ line, size }) => line || padLine('', size))
-  return [foreign, beginLine(foreign.length), ...lines, toSlot(END)].join('')
+  placed.splice(placed.findLastIndex(({ name }) => name !== '') + 1 + SPARE_SLOTS)
+  const texts = [foreign, beginLine(foreign.length)].concat(
+    placed.map(({ text }) => text),
+    toSlot(END),
+  )
+  return { text: texts.join(''), layout: { foreign, slots: placed } }
 }
 
 // A line whose start was overwritten may consist of only the end of the mark.

@@ -1,10 +1,18 @@
 import { isHostName } from '../../cluster/catalog/host-name.ts'
 import type { NodeInfo } from '../../cluster/catalog/node-info.ts'
 import { nodeDnsName, nodeDnsNames } from '../../cluster/catalog/node-names.ts'
-import { groupByRole } from '../../cluster/catalog/oldest.ts'
+import { listRolesByAge } from '../../cluster/catalog/oldest.ts'
+import { memoizeByKey } from '../../lib/memoize.ts'
 import { allMembersName, type Endpoint } from '../endpoints/endpoint.ts'
 import { hasEndpoint } from '../endpoints/endpoint-view.ts'
-import { foreignNames, layOut, parseHosts } from './managed-block.ts'
+import {
+  foreignNames,
+  layOut,
+  type ManagedLine,
+  type ParsedHosts,
+  parseHosts,
+  toManagedLine,
+} from './managed-block.ts'
 
 /** Why a name is not in the file. */
 export type OmissionReason =
@@ -30,6 +38,8 @@ type DesiredHosts = {
   endpoints?: ReadonlyMap<string, Endpoint>
 }
 
+export type RenderedHosts = { text: string; layout: ParsedHosts; omitted: OmittedHostName[] }
+
 const CASE_CONFLICT = 'another role differs only in case'
 
 /**
@@ -40,62 +50,56 @@ const CASE_CONFLICT = 'another role differs only in case'
 export const renderHosts = (
   current: string,
   desired: DesiredHosts,
-): { text: string; omitted: OmittedHostName[] } => {
-  const { aliases, extra = [] } = desired
+  /** The previous result, which saves parsing a file that nobody else has changed. */
+  previous?: RenderedHosts,
+): RenderedHosts => {
+  const { aliases, extra = [], endpoints } = desired
   const localNode = desired.localNode ? [desired.localNode] : []
   const fixed = [...aliases.map((name) => ({ name, ip: '127.0.0.1' })), ...extra, ...localNode]
-  const parsed = parseHosts(
-    current,
-    fixed.map(({ name, ip }) => `${ip}\t${name}`),
-  )
+  const parsed =
+    previous?.text === current
+      ? previous.layout
+      : parseHosts(
+          current,
+          fixed.map(({ name, ip }) => `${ip}\t${name}`),
+        )
   const foreign = foreignNames(parsed.foreign)
-  const names = new Map<string, string>()
+  const unlessForeign = (name: string | undefined) => (foreign.has(name ?? '') ? undefined : name)
+  const lines: ManagedLine[] = []
   const taken = new Map<string, OmissionReason>(
     [...foreign].map((name) => [name, 'defined by a line that is not ours']),
   )
   const omitted: OmittedHostName[] = []
-  const add = (name: string, prefix: string, conflictReason: OmissionReason): void => {
-    const reason = isHostName(name) ? taken.get(name.toLowerCase()) : 'not a host name'
-    if (reason) omitted.push({ name, reason })
-    else names.set(name, `${prefix} ${name}`)
-    if (!reason) taken.set(name.toLowerCase(), conflictReason)
+  const addIfFree = (line: ManagedLine, conflictReason: OmissionReason): void => {
+    if (taken.has(line.key)) return
+    lines.push(line)
+    taken.set(line.key, conflictReason)
   }
-  for (const alias of [...new Set(desired.aliases)].sort()) {
-    add(alias, '127.0.0.1', 'an alias of this node')
+  const add = (line: ManagedLine, isValid: boolean, conflictReason: OmissionReason): void => {
+    const reason = isValid ? taken.get(line.key) : 'not a host name'
+    if (reason) omitted.push({ name: line.name, reason })
+    else addIfFree(line, conflictReason)
   }
-  for (const { name, ip } of extra) {
-    if (taken.has(name.toLowerCase())) continue
-    names.set(name, `${ip} ${name}`)
-    taken.set(name.toLowerCase(), 'given an address by extra_hosts')
-  }
+  for (const alias of [...new Set(aliases)].sort())
+    add(toManagedLine('127.0.0.1', alias), isHostName(alias), 'an alias of this node')
+  for (const { name, ip } of extra)
+    addIfFree(toManagedLine(ip, name), 'given an address by extra_hosts')
   const nodes = nodeDnsNames(desired.services)
-  for (const [role, service] of rolesByAge(desired.services)) {
+  for (const { role, hostName, oldest } of listRolesByAge(desired.services)) {
     // Without an endpoint, the name might reach another service.
-    if (!hasEndpoint(desired.endpoints, role)) continue
-    const [node] = nodes.get(service) ?? []
-    const linePrefix = (endpoint: Endpoint | undefined): string => {
-      const ip = endpoint?.ip ?? service.service_ip
-      return endpoint?.isProxied || node === undefined || foreign.has(node) ? ip : `${ip} ${node}`
-    }
-    add(role, linePrefix(desired.endpoints?.get(role)), CASE_CONFLICT)
-    const allMembers = desired.endpoints?.get(allMembersName(role))
-    if (!allMembers || taken.has(allMembers.name.toLowerCase())) continue
-    names.set(allMembers.name, `${linePrefix(allMembers)} ${allMembers.name}`)
-    taken.set(allMembers.name.toLowerCase(), CASE_CONFLICT)
+    if (!hasEndpoint(endpoints, role)) continue
+    const node = unlessForeign(nodes.get(oldest)?.[0])
+    const endpoint = endpoints?.get(role) ?? { name: role, ip: oldest.service_ip }
+    add(toEndpointLine(endpoint, node), hostName !== undefined, CASE_CONFLICT)
+    const allMembers = endpoints?.get(allMembersName(role))
+    if (allMembers) addIfFree(toEndpointLine(allMembers, node), CASE_CONFLICT)
   }
-  for (const { name, ip } of localNode) {
-    const node = nodeDnsName(name)
-    if (taken.has(name.toLowerCase())) continue
-    names.set(
-      name,
-      node === undefined || foreign.has(node) ? `${ip} ${name}` : `${ip} ${node} ${name}`,
-    )
-  }
-  return { text: layOut(parsed, names), omitted }
+  for (const entry of localNode)
+    addIfFree(toEndpointLine(entry, unlessForeign(nodeDnsName(entry.name))), CASE_CONFLICT)
+  return { ...layOut(parsed, lines), omitted }
 }
 
-// Of two roles that differ only in case, the older keeps the name.
-const rolesByAge = (services: readonly NodeInfo[]): [string, NodeInfo][] =>
-  [...groupByRole(services)]
-    .flatMap(([role, [first]]): [string, NodeInfo][] => (first ? [[role, first]] : []))
-    .sort(([, a], [, b]) => Number(a.timestamp) - Number(b.timestamp))
+const toEndpointLine = memoizeByKey(
+  ({ name, ip, isProxied }: HostsEntry & { isProxied?: boolean }, node: string | undefined) =>
+    toManagedLine(isProxied || node === undefined ? ip : `${ip} ${node}`, name),
+)

@@ -62,9 +62,9 @@ export const createJournal = (
 export type CatalogJournal = ReturnType<typeof createJournal>
 
 const diffSnapshots = (before: CatalogSnapshot, after: CatalogSnapshot): CatalogChange[] => {
-  const previous = new Map(before.members.map((member) => [member.id, member]))
+  const previous = new Map(withoutSame(before, after).map((member) => [member.id, member]))
   const changes: CatalogChange[] = []
-  for (const member of after.members) {
+  for (const member of withoutSame(after, before)) {
     const change = diffMember(previous.get(member.id), member)
     previous.delete(member.id)
     if (change) changes.push(change)
@@ -72,3 +72,7 @@ const diffSnapshots = (before: CatalogSnapshot, after: CatalogSnapshot): Catalog
   for (const reaped of previous.values()) changes.push({ type: 'member-reap', member: reaped })
   return changes
 }
+
+/** Most changes leave all other members in their places. */
+const withoutSame = ({ members }: CatalogSnapshot, other: CatalogSnapshot) =>
+  members.filter((member, index) => member !== other.members[index])
