@@ -14,6 +14,8 @@ export type ProbeState = {
   hasAnswered: boolean
   /** The number of consecutive probes that it answered on neither port. */
   misses: number
+  /** Its misses began on a network that had lost no probe for a minute, and none has been lost since. */
+  isSuddenlySilent?: boolean
 }
 
 export type ProbeResults = {
@@ -34,6 +36,8 @@ export type ProberOptions<Member extends ProbeTarget> = {
   channel(member: Member, signal: AbortSignal): Promise<boolean> | undefined
   /** Whether the member's gossip port accepts a connection. */
   gossip(member: Member, signal: AbortSignal): Promise<boolean>
+  /** Whether gossip sees no reason to doubt any member. */
+  isCalm?(): boolean
   signal: AbortSignal
   now?: () => number
   random?: () => number
@@ -48,6 +52,8 @@ const MIN_MISSES = 2
 const ISOLATION_ROUNDS = 3
 /** In a cluster too large for one round, a sample spans several rounds, up to 25 members. */
 const SAMPLE_ROUNDS = 5
+/** After a short run of misses, the network counts as lossy for this long. */
+const LOSSY_MS = 60_000
 const UNKNOWN: ProbeState = {
   channel: 'unknown',
   reach: 'unknown',
@@ -57,7 +63,8 @@ const UNKNOWN: ProbeState = {
 }
 
 /**
- * Probes the other members round-robin, a few every two seconds. Serf takes up to 40 s to notice
+ * Probes the other members round-robin, a few every two seconds, or four while all is well.
+ * Serf takes up to 40 s to notice
  * that it is isolated, and never reports it. A member whose peer channel does not answer is tried
  * on its gossip port, so that one blocked port is not mistaken for a partition.
  */
@@ -71,6 +78,7 @@ export const createProber = <Member extends ProbeTarget>(options: ProberOptions<
   let lastGoodRoundAt: number | undefined
   let isolatedAt: number | undefined
   let badRounds = 0
+  let lossyUntil = Number.NEGATIVE_INFINITY
 
   /** Picks the next batch. The rotation is shuffled, because members of one role may die together. */
   const nextBatch = (): Member[] => {
@@ -96,7 +104,11 @@ export const createProber = <Member extends ProbeTarget>(options: ProberOptions<
     const before = states.get(id)
     const misses = answered ? 0 : (before?.misses ?? 0) + 1
     const channelMisses = channelAnswered ? 0 : (before?.channelMisses ?? 0) + 1
+    if (channelProbe && isPacketLoss(before, channelAnswered, answered))
+      lossyUntil = now() + LOSSY_MS
+    const isSudden = misses === 1 ? before?.channel === 'ok' : before?.isSuddenlySilent
     const next = {
+      ...(!answered && isSudden && now() > lossyUntil && { isSuddenlySilent: true }),
       channel: channelProbe
         ? nextChannelState(channelAnswered, channelMisses, before?.channel)
         : ('none' as const),
@@ -132,6 +144,12 @@ export const createProber = <Member extends ProbeTarget>(options: ProberOptions<
     if (hasChanged || wasIsolated !== isIsolated()) notify()
   }
   const isIsolated = (): boolean => badRounds >= ISOLATION_ROUNDS
+  const isAllWell = (): boolean =>
+    options.isCalm?.() === true &&
+    [...states.values()].every(
+      ({ misses, channel, channelMisses }) =>
+        misses === 0 && (channel === 'none' || channelMisses === 0),
+    )
 
   return {
     of: (id: string): ProbeState => states.get(id) ?? UNKNOWN,
@@ -144,9 +162,22 @@ export const createProber = <Member extends ProbeTarget>(options: ProberOptions<
         await runRound()
         // Measured from start to start, so that silent members do not slow the probing down.
         await wait(Math.max(0, ROUND_MS - (now() - start)), signal)
+        // Three misses still fit into the 10 s after which a silent member is reported.
+        if (isAllWell()) await wait(ROUND_MS, signal)
       }
     },
   } satisfies ProbeResults & { run(): Promise<void> }
+}
+
+/** A partition lasts longer than a probe or two. */
+const isPacketLoss = (
+  before: (ProbeState & { channelMisses: number }) | undefined,
+  channelAnswered: boolean,
+  answered: boolean,
+): boolean => {
+  if (!before?.hasAnswered || !answered) return false
+  const endedMisses = channelAnswered ? before.channelMisses : before.misses
+  return endedMisses > 0 && endedMisses <= MIN_MISSES
 }
 
 const isMinority = (reached: number, total: number): boolean => total - reached > reached
@@ -173,4 +204,7 @@ const nextReachState = (
 const hasVerdictChanged = (
   before: ProbeState | undefined,
   after: ProbeState | undefined,
-): boolean => before?.channel !== after?.channel || before?.reach !== after?.reach
+): boolean =>
+  before?.channel !== after?.channel ||
+  before?.reach !== after?.reach ||
+  before?.isSuddenlySilent !== after?.isSuddenlySilent

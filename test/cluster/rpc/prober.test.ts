@@ -68,6 +68,31 @@ describe('the prober', () => {
     assert.deepEqual([channel, reach, answeredAt], ['unreachable', 'unreachable', 1_000_000])
   })
 
+  test('skips every other round while gossip is calm and all answer', async () => {
+    const countProbes = async (isCalm: boolean, answers: boolean) => {
+      let count = 0
+      const channel = async () => ++count > 0 && answers
+      await runRounds(6, { members: () => targets('a'), channel, isCalm: () => isCalm })
+      return count
+    }
+    assert.equal(await countProbes(true, true), 3)
+    assert.equal(await countProbes(false, true), 6)
+    assert.equal(await countProbes(true, false), 6)
+  })
+
+  test('tells a sudden silence from packet loss', async () => {
+    const isSudden = async (pattern: string) => {
+      const answers = [...pattern]
+      const channel = async () => answers.shift() === '+'
+      const probes = await runRounds(pattern.length, { members: () => targets('a'), channel })
+      return probes.of('a').isSuddenlySilent === true
+    }
+    for (const pattern of ['++-', '++---', '+----++-', `+-${'+'.repeat(32)}-`])
+      assert.equal(await isSudden(pattern), true, pattern)
+    for (const pattern of ['+++', '---', '+-++--', '++--+'])
+      assert.equal(await isSudden(pattern), false, pattern)
+  })
+
   test('treats a probe that throws as a miss', async () => {
     const fail = async (): Promise<boolean> => {
       throw new Error('no way')
@@ -213,7 +238,7 @@ describe('the prober', () => {
     })()
     await probes.run()
     await counting
-    // Reachable, unreachable, isolated.
-    assert.equal(notifications, 3)
+    // Reachable, suddenly silent, unreachable, isolated.
+    assert.equal(notifications, 4)
   })
 })
