@@ -27,12 +27,12 @@ import type { Membership } from './cluster/membership.ts'
 import type { NodePartition } from './cluster/partition.ts'
 import type { PeerChannel } from './cluster/peer-channel.ts'
 import type { NodeTrust } from './cluster/secret/trust.ts'
+import type { SharedTables } from './cluster/shared-tables.ts'
 import type { AgentEvents } from './events/events.ts'
 import type { NodeHandlers } from './events/handlers.ts'
 import type { NodeTemplates } from './events/templates.ts'
+import type { HostServices } from './host/host-services.ts'
 import type { ApiCallers } from './host/projects/api-callers.ts'
-import type { SharedTables } from './host/shared-tables.ts'
-import { createUsageSampler } from './host/usage-sampler.ts'
 import type { NodeDns } from './network/dns.ts'
 import type { NodeProxy } from './network/proxy.ts'
 import type { NodeReachability } from './network/reachability.ts'
@@ -43,7 +43,7 @@ import { DNS_DIR, HOSTS_FILE, SHARED_DIR } from './node/paths.ts'
 import type { StatusFile } from './node/status.ts'
 import type { NodeRole } from './role/role.ts'
 import { followHost } from './runtime/follow-host.ts'
-import type { NodeServices } from './runtime/node-services.ts'
+import { createUsageSampler } from './runtime/usage-sampler.ts'
 
 type ComponentsOptions = {
   settings: Settings
@@ -69,7 +69,7 @@ type ComponentsOptions = {
   proxy: NodeProxy
   role: NodeRole
   templates: NodeTemplates
-  services: NodeServices
+  services: HostServices
   records: SharedTables
   status: StatusFile
   /** Resolves when Serf first answers. */

@@ -20,14 +20,14 @@ import { openEngineNodes } from './cluster/engine-nodes.ts'
 import { createMembership } from './cluster/membership.ts'
 import { createNodePartition } from './cluster/partition.ts'
 import { createPeerChannel } from './cluster/peer-channel.ts'
+import type { PeerScreen } from './cluster/screen-table.ts'
 import { createNodeTrust, type NodeTrust } from './cluster/secret/trust.ts'
+import { createSharedTables } from './cluster/shared-tables.ts'
 import { createComponents } from './components.ts'
 import { createAgentEvents } from './events/events.ts'
 import { createNodeHandlers } from './events/handlers.ts'
 import { createNodeTemplates } from './events/templates.ts'
-import type { PeerScreen } from './host/peer-screen.ts'
 import type { SharedSettings } from './host/settings/saved-settings.ts'
-import { createSharedTables } from './host/shared-tables.ts'
 import { keepRunning } from './keep-running.ts'
 import { startNodeDns } from './network/dns.ts'
 import { createNodeProxy } from './network/proxy.ts'
@@ -38,7 +38,7 @@ import { openNode } from './open-node.ts'
 import { createNodeRole } from './role/role.ts'
 import { startChildSupervision } from './runtime/child-supervision.ts'
 import { createNodeChildren } from './runtime/node-children.ts'
-import { createNodeServices } from './runtime/node-services.ts'
+import { openNodeServices } from './runtime/node-services.ts'
 import { createSerfLog } from './serf/serf-log.ts'
 import { stopNode } from './stop-node.ts'
 
@@ -219,9 +219,9 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
     republish,
     onClockReset: events.history.resetClock,
   })
-  const templates = createNodeTemplates({ ...common, ...compose, proxy, kv: records.kv })
+  const templates = await createNodeTemplates({ ...common, ...compose, proxy, kv: records.kv })
   const children = createNodeChildren({ ...node, settings, events, role, proxy, membership, stop })
-  const services = createNodeServices({
+  const services = await openNodeServices({
     ...common,
     proxy,
     channel,

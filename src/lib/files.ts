@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process'
-import { constants, lstatSync } from 'node:fs'
+import { constants } from 'node:fs'
 import { type FileHandle, lstat, mkdir, open, readFile, rename, unlink } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { promisify } from 'node:util'
@@ -92,39 +92,4 @@ export const replaceFile = async (path: string, text: string | Buffer): Promise<
   const existing = await lstat(path).catch(() => undefined)
   if (existing?.isDirectory()) await removePath(path)
   await writeAtomic(path, text)
-}
-
-/** Two changes within one tick of the kernel's clock have the same timestamp. */
-const TICK_MS = 100
-
-type FileStamp = { text: string; changedMs: number }
-
-/** Differs after any change of the files. It uses ctime, the one timestamp that nobody can set. */
-const readStamp = (paths: readonly string[]): FileStamp => {
-  const stats = paths.map((path) => lstatSync(path, { bigint: true, throwIfNoEntry: false }))
-  const times = stats.map((stat) => Number(stat?.ctimeMs ?? 0))
-  const texts = stats.map((stat) => `${stat?.ino} ${stat?.ctimeNs} ${stat?.size}`)
-  return { text: texts.join(), changedMs: Math.max(...times) }
-}
-
-/**
- * Skips the check of files that have not changed since they last passed it. In Node, opening and
- * reading a small file costs a dozen times as much as a stat.
- */
-export const createFileChangeGuard = (paths: readonly string[]) => {
-  let verifiedStamp: string | undefined
-  return {
-    /** Runs `check`, which says whether the files are correct, unless they are unchanged and `isNew` is false. */
-    runIfChanged: async (
-      check: () => Promise<boolean>,
-      { isNew }: { isNew: boolean },
-    ): Promise<void> => {
-      const before = readStamp(paths)
-      if (!isNew && before.text === verifiedStamp) return
-      verifiedStamp = undefined
-      const isSettled = Date.now() - before.changedMs > TICK_MS
-      if ((await check()) && isSettled && readStamp(paths).text === before.text)
-        verifiedStamp = before.text
-    },
-  }
 }

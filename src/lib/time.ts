@@ -19,6 +19,11 @@ export const deadlineSignal = (ms: number, signal?: AbortSignal): AbortSignal =>
   return signal ? AbortSignal.any([signal, deadline.signal]) : deadline.signal
 }
 
+/** The period of the checks that no event can replace. They share it, so that they wake the agent once. */
+export const TICK_MS = 4_000
+/** How often something that follows events is checked anyway, in case one was lost. */
+export const RESYNC_MS = 60_000
+
 /**
  * A delay of about `ms` that ends on a multiple of `ms`. Periodic checks then fire together, and wake
  * the process and the CPU once.

@@ -1,7 +1,8 @@
-import { STATE_TABLE } from '../../src/agent/host/host-facts.ts'
-import { createPeerScreen, screenTable } from '../../src/agent/host/peer-screen.ts'
+import { screenTable } from '../../src/agent/cluster/screen-table.ts'
+import { createPeerScreen } from '../../src/agent/host/peer-screen.ts'
 import type { Member } from '../../src/cluster/catalog/member.ts'
 import type { CatalogSnapshot } from '../../src/cluster/catalog/snapshot.ts'
+import { STATE_TABLE } from '../../src/cluster/catalog/tags.ts'
 import { hostSpecCodec } from '../../src/scheduler/codec.ts'
 import type { SimulatedHost } from './simulated-host.ts'
 

@@ -7,6 +7,7 @@ import type { PeerClient } from '../../cluster/rpc/peer-client.ts'
 import type { Probe } from '../../cluster/rpc/probe.ts'
 import type { Seed } from '../../cluster/secret/token.ts'
 import type { Logger } from '../../lib/log.ts'
+import { wallClockOffsetMs } from '../../lib/time.ts'
 import { type BootRecord, formatTimestamp } from '../node/boot.ts'
 
 /** How long startup may wait for a seed that does not answer. */
@@ -39,7 +40,7 @@ export const createNodeClock = ({
     ...options,
     started: { advertised: 1000 * Number(boot.timestamp), monotonic: 1000 * boot.hostUp },
     now: Date.now,
-    monotonic: () => 1000 * uptime(),
+    monotonic: createUptimeClock(),
     others: () => others().map(({ id }) => id),
     changes: (until) => catalog.changes(until),
     probe: (id, until) => {
@@ -69,6 +70,17 @@ export const createNodeClock = ({
       const time = await Promise.any(seeds.slice(0, 3).map(fetchSeedTime)).catch(() => undefined)
       if (time !== undefined) clock.setSeedTime(time)
     },
+  }
+}
+
+/** The host's uptime in ms. It is read again only after the wall clock has jumped, as at a suspend. */
+const createUptimeClock = () => {
+  let reading = { wallOffset: Number.NaN, origin: 0 }
+  return (): number => {
+    const wallOffset = wallClockOffsetMs()
+    if (wallOffset !== reading.wallOffset)
+      reading = { wallOffset, origin: 1000 * uptime() - performance.now() }
+    return reading.origin + performance.now()
   }
 }
 

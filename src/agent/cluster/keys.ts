@@ -9,10 +9,12 @@ import { findPeerAddress } from '../../cluster/rpc/peer-address.ts'
 import type { PeerClient } from '../../cluster/rpc/peer-client.ts'
 import { type ClusterSecret, gossipKeys, type KeyEpochs } from '../../cluster/secret/secret.ts'
 import type { SerfLogLine } from '../../drivers/serf/log-line.ts'
-import { createWaker } from '../../lib/async.ts'
+import { createWaker, runOnEachChange } from '../../lib/async.ts'
+import { createFileChangeGuard } from '../../lib/file-change-guard.ts'
 import type { Logger } from '../../lib/log.ts'
-import { monotonicNow } from '../../lib/time.ts'
+import { monotonicNow, RESYNC_MS } from '../../lib/time.ts'
 import type { BootRecord } from '../node/boot.ts'
+import { SERF_KEYRING_FILE } from '../node/paths.ts'
 import { readSerfKeys } from '../serf/serf-service.ts'
 import type { SerfSession } from '../serf/serf-session.ts'
 import type { Membership } from './membership.ts'
@@ -20,7 +22,7 @@ import type { NodePartition } from './partition.ts'
 
 type NodeKeysOptions = {
   boot: Pick<BootRecord, 'id'>
-  catalog: Pick<Catalog, 'snapshot'>
+  catalog: Pick<Catalog, 'snapshot' | 'changes'>
   membership: Pick<Membership, 'session' | 'seeds' | 'useKeys' | 'joinNow'>
   partition: Pick<NodePartition, 'known' | 'probes'>
   getClient(): PeerClient | undefined
@@ -72,6 +74,18 @@ export const createNodeKeys = (options: NodeKeysOptions) => {
     for (const result of results) if (result.status === 'rejected') throw result.reason
   }
 
+  const changed = createWaker()
+  const keyringFile = createFileChangeGuard([SERF_KEYRING_FILE])
+  const readKeys = async (): Promise<readonly string[] | undefined> => {
+    let keys: readonly string[] | undefined
+    const read = async (): Promise<boolean> => {
+      keys = await readSerfKeys()
+      return keys !== undefined
+    }
+    await keyringFile.runIfChanged(read, { isNew: true })
+    return keys
+  }
+
   const createManager = ({ secret, epoch, epochs }: ClusterSecret, until: AbortSignal) =>
     createKeyManager({
       self: boot.id,
@@ -79,7 +93,10 @@ export const createNodeKeys = (options: NodeKeysOptions) => {
       epochs: { epoch, epochs },
       serf: () => toKeySerf(membership.session.withConnection, until),
       isReachable: (id) => options.partition.probes.of(id).channel === 'ok',
-      readKeys: async () => (until.aborted ? undefined : readSerfKeys()),
+      readKeys: async () => (until.aborted ? undefined : readKeys()),
+      untilChanged: async () => {
+        if (keyringFile.watch(changed.now)) await changed.next(RESYNC_MS, until)
+      },
       members: alive,
       absent: () => listAbsentNodes(absenceInput()),
       seeds: () => listFallbackPeers(absenceInput(), { alive: alive(), seeds: membership.seeds() }),
@@ -112,11 +129,16 @@ export const createNodeKeys = (options: NodeKeysOptions) => {
       if (refusal) log.warn({ from: refusal.from }, refusal.message)
     },
     status: () => requireManager().status(),
-    rotate: (until: AbortSignal) => requireManager().rotate(until),
+    rotate: (until: AbortSignal) => {
+      changed.now()
+      return requireManager().rotate(until).finally(changed.now)
+    },
     refused: refusals.counts,
     /** Runs until the signal aborts. */
     run: async (): Promise<void> => {
+      const following = runOnEachChange(catalog.changes(signal), changed.now)
       while (!signal.aborted) await (manager ? manager.run() : wake.next(IDLE_MS, signal))
+      await following
     },
   }
 }

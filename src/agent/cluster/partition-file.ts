@@ -1,7 +1,8 @@
 import type { Partition } from '../../cluster/partition/partition.ts'
 import { hasContent } from '../../events/files/has-content.ts'
 import { describeError } from '../../lib/errors.ts'
-import { createFileChangeGuard, replaceFile } from '../../lib/files.ts'
+import { createFileChangeGuard } from '../../lib/file-change-guard.ts'
+import { replaceFile } from '../../lib/files.ts'
 import type { Logger } from '../../lib/log.ts'
 import { SHARED_DIR } from '../node/paths.ts'
 
@@ -17,7 +18,7 @@ export const createPartitionFile = ({
 }) => {
   const changeGuard = createFileChangeGuard([path])
   let last: Partition | undefined
-  return async (partition: Partition): Promise<void> => {
+  const write = async (partition: Partition): Promise<void> => {
     const isNew = partition !== last
     last = partition
     const ensureContent = async (): Promise<boolean> => {
@@ -33,4 +34,5 @@ export const createPartitionFile = ({
       )
     })
   }
+  return { write, watchFile: changeGuard.watch }
 }

@@ -9,6 +9,7 @@ import { createPartitionReporter } from '../../cluster/partition/partition-repor
 import { createPartitionWatcher } from '../../cluster/partition/partition-watcher.ts'
 import type { Probe } from '../../cluster/rpc/probe.ts'
 import { createProber } from '../../cluster/rpc/prober.ts'
+import type { SerfLogLine } from '../../drivers/serf/log-line.ts'
 import type { EventRecord, PartitionEvent } from '../../events/bus/types.ts'
 import type { Logger } from '../../lib/log.ts'
 import { canConnectTcp, joinHostPort } from '../../lib/net.ts'
@@ -39,12 +40,15 @@ export type NodePartitionOptions = {
   path?: string
 }
 
+/** Since Serf last suspected a member, or reported a change of one. */
+const CALM_AFTER_MS = 20_000
 const GOSSIP_PROBE_TIMEOUT_MS = 1_000
 
 /** Wires partition detection to the catalog, the status, partition.json and the event bus. */
 export const createNodePartition = (options: NodePartitionOptions) => {
   const { catalog, log, signal, path } = options
   const tracker = createMemberTracker(options)
+  let disturbedAt = monotonicNow()
   const probes =
     options.probes ??
     createProber<KnownMember>({
@@ -52,6 +56,7 @@ export const createNodePartition = (options: NodePartitionOptions) => {
       channel: options.probe,
       gossip: ({ addr, port }, until) =>
         canConnectTcp(joinHostPort(addr, port), GOSSIP_PROBE_TIMEOUT_MS, until),
+      isCalm: () => monotonicNow() - disturbedAt > CALM_AFTER_MS,
       signal,
     })
   const watcher = createPartitionWatcher({
@@ -61,7 +66,7 @@ export const createNodePartition = (options: NodePartitionOptions) => {
     log,
     signal,
     onChange: options.onChange,
-    write: createPartitionFile({ log, ...(path && { path }) }),
+    ...createPartitionFile({ log, ...(path && { path }) }),
     report: createPartitionReporter({ ...options, report: options.emit }),
     onAnswer: options.onAnswer,
   })
@@ -84,7 +89,10 @@ export const createNodePartition = (options: NodePartitionOptions) => {
     setDeparted: (hasDeparted: DepartureTest): void => {
       if (tracker.setDeparted(hasDeparted)) watcher.wake()
     },
-    onSerfLine: watcher.onSerfLine,
+    onSerfLine: (line: SerfLogLine): void => {
+      if (line.type === 'suspect' || line.type === 'member') disturbedAt = monotonicNow()
+      watcher.onSerfLine(line)
+    },
     /** Like the catalog's `markDead`: the local engine saw the nodes at these addresses exit. */
     markDead: (addresses: readonly string[], diedAt: number): void => {
       tracker.markDead(addresses, diedAt)

@@ -2,21 +2,13 @@ import type { LocalNodeState } from '../../cluster/catalog/local-node-state.ts'
 import { encodeTags } from '../../cluster/catalog/tags.ts'
 import { maxAnswerBytes } from '../../events/bus/limits.ts'
 import type { EventHandlers, HandlerResult } from '../../events/bus/types.ts'
-import { allocateSandboxes } from '../../events/handlers/allocate-sandboxes.ts'
-import {
-  createHandlerDispatcher,
-  type HandlerReport,
-  type ModuleClient,
-} from '../../events/handlers/dispatcher.ts'
+import type { HandlerReport, ModuleClient } from '../../events/handlers/dispatcher.ts'
 import { type DeclaredHandler, findHandlers } from '../../events/handlers/find-handlers.ts'
 import { writeReports } from '../../events/handlers/write-reports.ts'
+import { deferred } from '../../lib/async.ts'
 import type { Logger } from '../../lib/log.ts'
 import type { HandlerSettings, Settings } from '../../spec/types.ts'
-import {
-  createProjectHandlers,
-  type HandlerAssignment,
-  type ProjectHandlers,
-} from '../host/projects/project-handlers.ts'
+import type { HandlerAssignment, ProjectHandlers } from '../host/projects/project-handlers.ts'
 import type { BootRecord } from '../node/boot.ts'
 import { HANDLER_DIRS, HANDLERS_DIR, HANDLERS_FILE, MODULE_HOST } from '../node/paths.ts'
 import type { StatusFile } from '../node/status.ts'
@@ -47,6 +39,14 @@ export type NodeHandlers = EventHandlers & {
   run(): Promise<void>
 }
 
+const NO_HANDLERS: Omit<NodeHandlers, 'run'> = {
+  dispatch: () => {},
+  answer: async () => undefined,
+  assign: () => {},
+  report: () => [],
+  settle: async () => {},
+}
+
 /** Loads the handlers in /handlers and in serfnode.yml, each with a sandbox of its own. */
 export const createNodeHandlers = async (options: NodeHandlersOptions): Promise<NodeHandlers> => {
   const { settings, boot, localNode, socketPath, client, status, onHandled, log, signal } = options
@@ -61,6 +61,18 @@ export const createNodeHandlers = async (options: NodeHandlersOptions): Promise<
     log.warn({}, warning)
     status.setWarning(warning, warning)
   }
+  const firstHandler = deferred()
+  const reporting = { whenUsed: firstHandler.promise, log, signal }
+  if (specs.length > 0) firstHandler.resolve()
+  else if (!settings.host)
+    return {
+      ...NO_HANDLERS,
+      run: () => writeReports(HANDLERS_FILE, { ...reporting, report: () => [] }),
+    }
+
+  const { allocateSandboxes } = await import('../../events/handlers/allocate-sandboxes.ts')
+  const { createHandlerDispatcher } = await import('../../events/handlers/dispatcher.ts')
+  const { createProjectHandlers } = await import('../host/projects/project-handlers.ts')
   const common = {
     self: () => ({
       id: boot.id,
@@ -96,6 +108,7 @@ export const createNodeHandlers = async (options: NodeHandlersOptions): Promise<
     assign: (assignment) => {
       if (assignment.handlers.size > 0) {
         const { isReplicaOf } = options
+        firstHandler.resolve()
         projects ??= createProjectHandlers({
           ...common,
           socketPath,
@@ -108,7 +121,7 @@ export const createNodeHandlers = async (options: NodeHandlersOptions): Promise<
     report,
     settle: own.settle,
     run: async () => {
-      await Promise.all([own.run(), writeReports(HANDLERS_FILE, { report, log, signal })])
+      await Promise.all([own.run(), writeReports(HANDLERS_FILE, { ...reporting, report })])
       await projects?.ended()
     },
   }

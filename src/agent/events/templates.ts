@@ -4,7 +4,6 @@ import type { Kv } from '../../cluster/store/kv.ts'
 import type { FileToWrite } from '../../drivers/docker/api/archive.ts'
 import { untilJoined } from '../../events/bus/until-joined.ts'
 import type { TemplateSource } from '../../events/templates/template-data.ts'
-import { createTemplates } from '../../events/templates/templates.ts'
 import { mergeChanges } from '../../lib/feed.ts'
 import type { Logger } from '../../lib/log.ts'
 import { pause, untilAborted } from '../../lib/time.ts'
@@ -15,7 +14,7 @@ import type { ServiceNames } from '../catalog/service-names.ts'
 import type { NodeProxy } from '../network/proxy.ts'
 import type { BootRecord } from '../node/boot.ts'
 import type { LocalEngine } from '../node/local-node.ts'
-import { type ConfiguredTemplate, createTemplateDelivery, toFile } from './template-delivery.ts'
+import type { ConfiguredTemplate } from './template-delivery.ts'
 
 const ROUTING_TIMEOUT_MS = 30_000
 
@@ -41,7 +40,9 @@ export type NodeTemplates = {
 }
 
 /** Renders the children's templates, and installs the files in their containers. */
-export const createNodeTemplates = (options: NodeTemplatesOptions): NodeTemplates => {
+export const createNodeTemplates = async (
+  options: NodeTemplatesOptions,
+): Promise<NodeTemplates> => {
   const { settings, boot, engine, catalog, replicas, serviceNames, kv, proxy, log, signal } =
     options
   const templates = settings.children.flatMap(({ name, templates }) =>
@@ -49,6 +50,8 @@ export const createNodeTemplates = (options: NodeTemplatesOptions): NodeTemplate
   )
   if (!engine || templates.length === 0)
     return { filesOf: async () => [], run: () => untilAborted(signal) }
+  const { createTemplates } = await import('../../events/templates/templates.ts')
+  const { createTemplateDelivery, toFile } = await import('./template-delivery.ts')
 
   const findContainer = async (child: string): Promise<string | undefined> => {
     const containers = await inspectChildren(engine.docker, engine.inspect.Id)

@@ -1,11 +1,12 @@
 // Tells the rest of a node which hosts are gone for good, so that nothing reports or awaits them.
+
 import type { Catalog } from '../../cluster/catalog/catalog.ts'
+import { STATE_TABLE } from '../../cluster/catalog/tags.ts'
 import type { DepartureTest } from '../../cluster/partition/departed-members.ts'
 import { describeError } from '../../lib/errors.ts'
 import type { Logger } from '../../lib/log.ts'
 import { isDepartedMember } from '../../scheduler/departed-hosts.ts'
 import type { ClusterState } from '../../scheduler/state.ts'
-import { STATE_TABLE } from './host-facts.ts'
 
 export type DepartureActions = {
   /** Keeps the members that pass the test out of partitions, joins and key rotations. */

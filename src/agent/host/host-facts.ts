@@ -1,6 +1,7 @@
 // Converts what the engine, the reconciler and Serf report into the scheduler's input.
 
 import type { Member } from '../../cluster/catalog/member.ts'
+import { STATE_TABLE } from '../../cluster/catalog/tags.ts'
 import type { ProbeResults } from '../../cluster/rpc/prober.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
 import type { ObservedContainer } from '../../runtime/observed-container.ts'
@@ -12,9 +13,6 @@ import type { ObservedMember } from '../../scheduler/liveness.ts'
 import type { HostFacts, HostRecord } from '../../scheduler/state.ts'
 import type { LocalVolumes } from '../../scheduler/volumes/volume-records.ts'
 import { capabilityLabels } from '../../spec/service/capabilities.ts'
-
-/** The name of the table that hosts share, and of the member tag that holds a host's id. */
-export const STATE_TABLE = 'work'
 
 /** The facts about a host that do not change while its agent runs. */
 export const readStaticFacts = async (
@@ -101,6 +99,11 @@ export const observeMembers = (
   const isIsolated = probes.isolatedSince() !== undefined
   return members.map(({ id, status, tags }) => {
     const isUnreachable = isIsolated && status === 'alive' && probes.of(id).reach === 'unreachable'
-    return { id, status: isUnreachable ? 'failed' : status, host: tags[STATE_TABLE] }
+    return {
+      id,
+      status: isUnreachable ? 'failed' : status,
+      host: tags[STATE_TABLE],
+      ...(probes.of(id).isSuddenlySilent && { isSilent: true }),
+    }
   })
 }

@@ -3,6 +3,7 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import type { Catalog } from '../../cluster/catalog/catalog.ts'
+import { STATE_TABLE } from '../../cluster/catalog/tags.ts'
 import type { ProbeResults } from '../../cluster/rpc/prober.ts'
 import { wakeOnDockerEvent } from '../../drivers/docker/wake-on-event.ts'
 import { createWaker } from '../../lib/async.ts'
@@ -27,6 +28,7 @@ import {
 import { type ClusterView, isSyncing } from '../../scheduler/view.ts'
 import type { Settings } from '../../spec/types.ts'
 import type { PeerChannel } from '../cluster/peer-channel.ts'
+import type { SharedTables } from '../cluster/shared-tables.ts'
 import type { NodeProxy } from '../network/proxy.ts'
 import { readUsedAddresses } from '../network/proxy-service.ts'
 import { type BootRecord, findProxyPort } from '../node/boot.ts'
@@ -41,7 +43,6 @@ import { createHostEngines } from './host-engines.ts'
 import {
   observeMembers,
   readStaticFacts,
-  STATE_TABLE,
   toLocalContainers,
   toLocalVolumes,
   toPortStatuses,
@@ -58,7 +59,6 @@ import { createPeerScreen } from './peer-screen.ts'
 import { createHostExtensions, type HostExtensionsOptions } from './projects/host-extensions.ts'
 import { createRemovalWatcher, type RemovalActions } from './removal-watcher.ts'
 import { createRunLogSaver } from './run-log-saver.ts'
-import type { SharedTables } from './shared-tables.ts'
 
 export type HostSchedulingOptions = RemovalActions &
   Omit<HostExtensionsOptions, 'table' | 'onChange'> & {

@@ -16,7 +16,7 @@ import type { NodeProxy } from '../network/proxy.ts'
 import type { BootRecord } from '../node/boot.ts'
 import type { LocalEngine } from '../node/local-node.ts'
 import { DNS_DIR, PROXY_DIR, SERVICES_FILE } from '../node/paths.ts'
-import { controlService } from '../node/s6.ts'
+import { startService } from '../node/s6.ts'
 
 type ServiceNetworkOptions = {
   settings: Pick<Settings, 'names_port'>
@@ -87,7 +87,7 @@ export const createServiceNetwork = (options: ServiceNetworkOptions) => {
     if (!existsSync(SUBNET_CLAIMED_FILE)) await holdConnections(net)
     // This comes last, because a node that this one replaces holds the address until then.
     await joinHostNetwork(engine.docker, engine.inspect.Id, net)
-    await controlService('dns-services', ['-u'])
+    await startService('dns-services')
     const route = { net: LINK_RANGE, via: net.router }
     const routesSet = existsSync(SUBNET_CLAIMED_FILE)
       ? routeServiceSubnet(helper, route)

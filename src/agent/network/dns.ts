@@ -21,7 +21,7 @@ import { createDnsSupervisor } from '../../network/dns/supervise-dns.ts'
 import { createUpstreamMonitor } from '../../network/dns/upstream.ts'
 import type { Settings } from '../../spec/types.ts'
 import { DNS_DIR, RESOLV_CONF, STOPPING_FILE } from '../node/paths.ts'
-import { controlService, readServiceState } from '../node/s6.ts'
+import { controlService, readServiceState, startService } from '../node/s6.ts'
 
 /** The s6 services of the two dnsmasq processes. */
 const DNS_SERVICE = 'dns'
@@ -106,7 +106,7 @@ const isDnsStarted = async (): Promise<boolean> =>
   (await readServiceState(DNS_SERVICE, 'wantedup')) === 'true'
 
 const startDns = async (): Promise<void> => {
-  await Promise.all([ZONE_SERVICE, DNS_SERVICE].map((service) => controlService(service, ['-u'])))
+  await Promise.all([ZONE_SERVICE, DNS_SERVICE].map(startService))
 }
 
 /** Resolves when both have exited, or after 2 s. */

@@ -18,19 +18,21 @@ import {
   planRuntimeCommands,
 } from '../../network/proxy/haproxy-runtime-api.ts'
 import { PROXY_DIR } from '../node/paths.ts'
-import { controlService, readServiceState } from '../node/s6.ts'
+import { controlService, readServiceState, startService } from '../node/s6.ts'
 
 const S6_SERVICE = 'forward'
 const CONFIG_FILE = `${PROXY_DIR}/haproxy.cfg`
 const RUNTIME_SOCKET = `${PROXY_DIR}/control.sock`
 const MASTER_SOCKET = `${PROXY_DIR}/master.sock`
+/** Exists while HAProxy waits for its first connection. It reads its configuration afterwards. */
+const STANDBY_FILE = `${PROXY_DIR}/standby`
 const READY_TIMEOUT_MS = 10_000
 /** HAProxy misses a reload signal while it is starting or reading its configuration. */
 const RESIGNAL_MS = 500
 /** HAProxy reads a line of at most 16 KiB. */
 const COMMANDS_PER_LINE = 20
 
-/** Whether HAProxy is running, possibly with an outdated configuration. */
+/** Whether HAProxy is running or on standby, possibly with an outdated configuration. */
 export const isProxyRunning = async (): Promise<boolean> =>
   (await readServiceState(S6_SERVICE, 'up')) === 'true'
 
@@ -46,7 +48,13 @@ const sendCommands = async (
   return text(socket)
 }
 
-type ProxyTarget = Pick<ProxySpec, 'certificateId'> & { backends: readonly HaproxyBackend[] }
+type ProxyTarget = Pick<ProxySpec, 'certificateId'> & {
+  backends: readonly HaproxyBackend[]
+  servesOtherHosts: boolean
+}
+
+const isServedOnStandby = ({ servesOtherHosts }: ProxyTarget): boolean =>
+  !servesOtherHosts && existsSync(STANDBY_FILE)
 
 /** The runtime commands that the running proxy still needs. Undefined if it needs a reload. */
 const pendingCommands = async ({
@@ -62,13 +70,14 @@ const pendingCommands = async ({
 /** Applies `spec` and resolves when new connections use it. Open connections are not affected. */
 export const applyProxyConfig = async (spec: ProxySpec, signal: AbortSignal): Promise<void> => {
   await mkdir(PROXY_DIR, { recursive: true, mode: 0o700 })
-  const { fixed, names, backends } = renderHaproxyConfig(spec, RUNTIME_SOCKET)
-  const target = { backends, certificateId: spec.certificateId }
+  const { fixed, names, ...rendered } = renderHaproxyConfig(spec, RUNTIME_SOCKET)
+  const target = { ...rendered, certificateId: spec.certificateId }
   const previous = await readFileIfExists(CONFIG_FILE)
   if (previous !== fixed + names) await writeAtomic(CONFIG_FILE, fixed + names, 0o600)
+  if (isServedOnStandby(target)) return
   const isRunning = await isProxyRunning()
   if (isRunning && previous?.startsWith(fixed) && (await updateServers(target))) return
-  await controlService(S6_SERVICE, [isRunning ? '-2' : '-u'])
+  await (isRunning ? controlService(S6_SERVICE, ['-2']) : startService(S6_SERVICE))
   await waitUntilApplied(target, signal)
 }
 
@@ -85,7 +94,8 @@ export const swapCertificate = async (file: string, pem: string): Promise<void> 
 
 /** Updates the servers without a reload. Returns false if that is not enough. */
 const updateServers = async (target: ProxyTarget): Promise<boolean> => {
-  const commands = await pendingCommands(target)
+  // It does not answer yet if a connection has just started it.
+  const commands = await pendingCommands(target).catch(() => undefined)
   if (!commands) return false
   for (const batch of toBatches(commands)) await sendCommands(batch)
   return isApplied(await pendingCommands(target))
@@ -103,7 +113,7 @@ const toBatches = (commands: readonly string[]): string[][] =>
 const waitUntilApplied = async (target: ProxyTarget, signal: AbortSignal): Promise<void> => {
   const deadline = performance.now() + READY_TIMEOUT_MS
   let resignalAt = performance.now() + RESIGNAL_MS
-  for (;;) {
+  while (!isServedOnStandby(target)) {
     if (isApplied(await pendingCommands(target).catch(() => undefined))) return
     const now = performance.now()
     if (now > deadline) throw new Error('HAProxy did not load its new configuration')

@@ -12,6 +12,7 @@ import { createNotifier } from '../../lib/feed.ts'
 import { writeAtomic } from '../../lib/files.ts'
 import type { Logger } from '../../lib/log.ts'
 import { memoizeFrozen } from '../../lib/memoize.ts'
+import { RESYNC_MS } from '../../lib/time.ts'
 import { type Endpoint, nodeAddresses, type ProxyRoute } from '../../network/endpoints/endpoint.ts'
 import type { EndpointSource } from '../../network/endpoints/endpoint-view.ts'
 import {
@@ -45,7 +46,6 @@ type NodeProxyOptions = {
   signal: AbortSignal
 }
 
-const RESYNC_MS = 30_000
 const RETRY_MS = 2_000
 /** The proxy keeps running this long after its last use, because programs cache addresses. */
 const LINGER_MS = 600_000
@@ -116,6 +116,7 @@ export const createNodeProxy = (options: NodeProxyOptions) => {
 
   const toProxySpec = (endpoints: readonly ProxyRoute[]): ProxySpec => ({
     port: names_port,
+    isSocketActivated: !settings.host,
     // Without local clients, skip the node's own endpoints: each new one would cost a reload.
     endpoints: [...(hasLocalClients ? endpoints : []), ...(hostRoutes?.endpoints ?? [])],
     ...(hostRoutes && { serviceAddress: hostRoutes.address, replicas: hostRoutes.replicas }),
@@ -195,10 +196,11 @@ export const createNodeProxy = (options: NodeProxyOptions) => {
     appliedInputs = isUsable ? inputs : []
     // If the proxy is running but slow to update, keep the names that it already serves.
     const isLagging = !isUsable && proxyEngine !== undefined && (await isProxyRunning())
-    const fallback = isLagging
-      ? endpointsUntilProxyUpdate(endpoints, published.endpoints, services)
-      : endpointsWithoutProxy(services, endpoints)
-    const usable = isUsable ? endpoints : fallback
+    const fallback = () =>
+      isLagging
+        ? endpointsUntilProxyUpdate(endpoints, published.endpoints, services)
+        : endpointsWithoutProxy(services, endpoints)
+    const usable = isUsable ? endpoints : fallback()
     publish(services, usable)
     if ((usesNodeNames && routedServices !== services) || serviceEndpoints !== remote) notify()
     routedServices = services

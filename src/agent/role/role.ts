@@ -6,13 +6,13 @@ import type { EmitEvent, EventRecord } from '../../events/bus/types.ts'
 import type { Logger } from '../../lib/log.ts'
 import type { ChildControl } from '../../runtime/children/child-control.ts'
 import type { Settings } from '../../spec/types.ts'
-import { createNodeDrain } from '../host/node-drain.ts'
 import type { BootRecord } from '../node/boot.ts'
 import type { LocalEngine } from '../node/local-node.ts'
 import type { SavedRole } from '../node/saved-role.ts'
 import type { StatusFile } from '../node/status.ts'
 import { createNodeFounding } from './founding.ts'
 import { createLeadership } from './leadership.ts'
+import { createNodeDrain } from './node-drain.ts'
 
 type NodeRoleOptions = {
   settings: Settings

@@ -10,7 +10,7 @@ import { toProblem } from '../server/problem.ts'
 import { hasBody, readBytes } from '../server/read-body.ts'
 import { type GrantedRight, hasRight } from '../server/rights.ts'
 import type { RouteResponse } from '../server/route.ts'
-import { sendResponse } from '../server/send.ts'
+import { closeSignal, sendResponse } from '../server/send.ts'
 import { type BlockingRequest, createBlockingQueries, jsonAnswer } from './blocking.ts'
 import { BLOCKING_ROUTES, PLAIN_ROUTES } from './catalog-routes.ts'
 import { deleteKv, readKv, writeKv } from './kv-routes.ts'
@@ -117,9 +117,7 @@ export const createConsulDispatcher = (
   }
 
   return async (message: IncomingMessage, response: ServerResponse): Promise<void> => {
-    const closed = new AbortController()
-    for (const event of ['close', 'error']) response.on(event, () => closed.abort())
-    const result = await handle(message, closed.signal).catch((error: unknown) =>
+    const result = await handle(message, closeSignal(response)).catch((error: unknown) =>
       toErrorResponse(error, message),
     )
     await sendResponse(response, result, {

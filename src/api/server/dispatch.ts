@@ -5,6 +5,7 @@ import { MEMBER_HEADER } from '../../cluster/rpc/peer-client.ts'
 import { callerOf } from '../../cluster/rpc/tls.ts'
 import { describeError, SerfnodeError } from '../../lib/errors.ts'
 import type { Logger } from '../../lib/log.ts'
+import type { RouterLoader } from '../routes/load-router.ts'
 import type { ConcurrencyLimiter } from './concurrency-limits.ts'
 import { createGuard, type GuardOptions } from './guard.ts'
 import { HttpError } from './http-error.ts'
@@ -15,8 +16,7 @@ import { parseQuery } from './query.ts'
 import { hasBody, readJson } from './read-body.ts'
 import { type GrantedRight, hasRight, isPeerRight } from './rights.ts'
 import type { Route, RouteResponse } from './route.ts'
-import type { Router } from './router.ts'
-import { sendResponse } from './send.ts'
+import { closeSignal, sendResponse } from './send.ts'
 import type { ChangeTracker } from './watch/change-tracker.ts'
 
 const MAX_URL_LENGTH = 2_048
@@ -27,13 +27,13 @@ type DispatchContext = {
   tracker: ChangeTracker
   limiter: ConcurrencyLimiter
   metrics: ApiMetrics
-  router: Router
+  loadRouter: RouterLoader
   log: Logger
 }
 
 /** Returns the request handler of one listener. It never rejects. */
 export const createDispatcher = (
-  { api, tracker, limiter, metrics, router, log }: DispatchContext,
+  { api, tracker, limiter, metrics, loadRouter, log }: DispatchContext,
   { right, stalledMs, ...guardOptions }: GuardOptions & { right: GrantedRight; stalledMs: number },
 ) => {
   const guard = createGuard(guardOptions)
@@ -49,7 +49,8 @@ export const createDispatcher = (
     }
     guard(headers)
     const queryStart = url.indexOf('?')
-    const { route, params } = router(method, queryStart < 0 ? url : url.slice(0, queryStart))
+    const path = queryStart < 0 ? url : url.slice(0, queryStart)
+    const { route, params } = (await loadRouter(path))(method, path)
     onRouted(route)
     if (!hasRight(right, route)) throw forbiddenError(right, route)
     const search = queryStart < 0 ? '' : url.slice(queryStart + 1)
@@ -86,13 +87,9 @@ export const createDispatcher = (
 
   return async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
     const startedAt = performance.now()
-    const closed = new AbortController()
-    response.on('close', () => closed.abort())
-    // A client that resets its connection is not a server error.
-    response.on('error', () => closed.abort())
     let path = 'none'
     let isLongPoll = false
-    const result = await handle(request, closed.signal, (route) => {
+    const result = await handle(request, closeSignal(response), (route) => {
       path = route.path
       isLongPoll = /watch=|^\/v1\/(records\/|listing)/.test(request.url ?? '')
     }).catch((error: unknown) => toErrorResponse(error, request))

@@ -39,7 +39,7 @@ const matchPath = (
   const params: Record<string, string> = {}
   for (const [position, part] of pattern.entries()) {
     const segment = parts[position] ?? ''
-    const name = /^\{(\w+)\}$/.exec(part)?.[1]
+    const name = part.startsWith('{') ? part.slice(1, -1) : undefined
     if (name === undefined) {
       if (part !== segment) return undefined
       continue

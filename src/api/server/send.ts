@@ -56,6 +56,18 @@ export const sendResponse = async (
   return waitForEvent(response, 'finish', stalledMs)
 }
 
+/** Without a reason, each abort would create an exception with a stack trace. */
+const CLOSED = new DOMException('This operation was aborted', 'AbortError')
+
+/** Aborts when the response is complete, or its client is gone. */
+export const closeSignal = (response: ServerResponse): AbortSignal => {
+  const closed = new AbortController()
+  const abort = (): void => closed.abort(CLOSED)
+  // A client that resets its connection is not a server error.
+  response.on('close', abort).on('error', abort)
+  return closed.signal
+}
+
 /** Waits for the event or for the connection to close. Destroys it after `stalledMs`. */
 const waitForEvent = (
   response: ServerResponse,

@@ -4,7 +4,7 @@
 import { describeError } from '../../lib/errors.ts'
 import type { Logger } from '../../lib/log.ts'
 import { backoffMs, pause, untilAborted } from '../../lib/time.ts'
-import { createApiRouter } from '../routes/routes.ts'
+import { createRouterLoader } from '../routes/load-router.ts'
 import { createConcurrencyLimiter } from './concurrency-limits.ts'
 import { createDispatcher } from './dispatch.ts'
 import type { GuardOptions } from './guard.ts'
@@ -72,7 +72,7 @@ export const serveHttp = async (options: ServeHttpOptions): Promise<void> => {
   const tracker = createChangeTracker(api)
   const metrics = createMetrics(api)
   const limiter = createConcurrencyLimiter()
-  const shared = { api, tracker, limiter, metrics, router: createApiRouter(metrics), log }
+  const shared = { api, tracker, limiter, metrics, loadRouter: createRouterLoader(metrics), log }
 
   const keepListening = async ({ secure: pendingTls, ...listener }: ListenerConfig) => {
     const { name, address, right } = listener

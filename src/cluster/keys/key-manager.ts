@@ -33,6 +33,8 @@ export type KeyManagerOptions = KeyringTrackerOptions & {
   joinNow(): void
   signal: AbortSignal
   pollMs?: number
+  /** Resolves if the members or Serf's keys may have changed since it last resolved. */
+  untilChanged?(signal: AbortSignal): Promise<void>
   rotateMs?: number
   /** Returns a number in [0, 1). */
   random?: () => number
@@ -136,6 +138,11 @@ export const createKeyManager = (options: KeyManagerOptions) => {
     })
   }
 
+  /** One key, and nobody who may have another. */
+  const isSettled = (): boolean =>
+    keyring().epochs.length === 1 &&
+    advertisedNewerEpochs().length + options.absent().length + options.seeds().length === 0
+
   const status = (): KeyringStatus => {
     const { epoch, epochs } = keyring()
     const kept_for = epochs.length > 1 ? options.absent().map(({ name }) => name) : []
@@ -164,7 +171,9 @@ export const createKeyManager = (options: KeyManagerOptions) => {
           lastError = message
         }
         options.onOldKeysKept(describeRetainedKeys(status()))
+        const isIdle = lastError === '' && isSettled()
         await wake.next(options.pollMs ?? 3_000, signal)
+        if (isIdle && !isUnfinished) await options.untilChanged?.(signal)
       }
     },
     /**

@@ -1,6 +1,6 @@
 import { createWaker } from '../../lib/async.ts'
 import type { Logger } from '../../lib/log.ts'
-import { alignedDelayMs } from '../../lib/time.ts'
+import { alignedDelayMs, TICK_MS } from '../../lib/time.ts'
 
 type ClusterClockOptions = {
   /** The start time of this node: as advertised (unix ms), and on the monotonic clock. */
@@ -24,7 +24,6 @@ type ClusterClockOptions = {
 
 /** Smaller differences in age do not matter, and a response may be a second or two late. */
 const MAX_SKEW_MS = 60_000
-const CHECK_INTERVAL_MS = 2_000
 const INITIAL_SAMPLE_SIZE = 3
 
 /**
@@ -87,7 +86,7 @@ export const createClusterClock = (options: ClusterClockOptions) => {
         await Promise.all(sample.map((id) => options.probe(id, signal)))
         hasSampled ||= sample.length > 0
         check()
-        await wake.next(alignedDelayMs(CHECK_INTERVAL_MS), signal)
+        await wake.next(alignedDelayMs(TICK_MS), signal)
       }
       await watching
     },

@@ -1,6 +1,7 @@
 import type { SerfEvent, SerfMember } from '../../drivers/serf/client.ts'
 import type { SerfLogLine } from '../../drivers/serf/log-line.ts'
 import { createWaker } from '../../lib/async.ts'
+import { alignedDelayMs, TICK_MS } from '../../lib/time.ts'
 import { createChangedMembers } from './changed-members.ts'
 
 /** The part of the Serf client that `followSerf` uses. */
@@ -31,8 +32,10 @@ type FollowSerfOptions = {
   pollMs?: number
 }
 
-/** A long list is polled less often, to use at most 1% of the time, but at least this often. */
-const MAX_POLL_MS = 10_000
+/** A list is read in full at every poll up to this length, and a longer one less often. */
+const MEMBERS_PER_POLL = 64
+const NO_MEMBER = '-'
+const TIMER_TOLERANCE_MS = 5
 
 /**
  * Keeps the catalog in sync with Serf's member list until the signal aborts. Throws when the
@@ -43,7 +46,7 @@ const MAX_POLL_MS = 10_000
  * delays member events by 1 to 3 s and drops them for a slow reader; its log has them at once.
  */
 export const followSerf = async (options: FollowSerfOptions): Promise<void> => {
-  const { serf, apply, update, onMessage, pollMs = 3_000 } = options
+  const { serf, apply, update, onMessage, pollMs = TICK_MS } = options
   const ended = new AbortController()
   const signal = AbortSignal.any([options.signal, ended.signal])
   const wake = createWaker()
@@ -66,18 +69,21 @@ export const followSerf = async (options: FollowSerfOptions): Promise<void> => {
   }
   const readMembers = async (): Promise<void> => {
     await options.prepared
-    let fullListDueAt = 0
+    let pollAt = 0
+    let pollsUntilFullList = 0
     while (!signal.aborted) {
       const names = changed.take()
-      const start = performance.now()
-      if (names === undefined || start >= fullListDueAt) {
-        apply(await serf.members())
-        const now = performance.now()
-        fullListDueAt = now + Math.max(pollMs, Math.min(100 * (now - start), MAX_POLL_MS))
-      } else if (names.length > 0) {
-        update(names, await serf.membersNamed(names))
+      const isPoll = performance.now() >= pollAt - TIMER_TOLERANCE_MS
+      if (names === undefined || (isPoll && --pollsUntilFullList <= 0)) {
+        const members = await serf.members()
+        apply(members)
+        pollsUntilFullList = Math.ceil(members.length / MEMBERS_PER_POLL)
+      } else if (names.length > 0 || isPoll) {
+        // Without a name, this only finds out whether Serf hangs.
+        update(names, await serf.membersNamed(names.length > 0 ? names : [NO_MEMBER]))
       }
-      await wake.next(Math.max(0, fullListDueAt - performance.now()), signal)
+      if (isPoll) pollAt = performance.now() + alignedDelayMs(pollMs)
+      await wake.next(Math.max(0, pollAt - performance.now()), signal)
     }
   }
   try {

@@ -5,7 +5,7 @@
 import { deferred } from '../../lib/async.ts'
 import { describeError, SerfnodeError } from '../../lib/errors.ts'
 import type { Logger } from '../../lib/log.ts'
-import { alignedDelayMs } from '../../lib/time.ts'
+import { alignedDelayMs, RESYNC_MS } from '../../lib/time.ts'
 import type { NodeInfo } from '../catalog/node-info.ts'
 
 /** The part of the catalog that every output reads. */
@@ -33,13 +33,21 @@ type OutputErrorCode = 'catalog-ended' | 'not-written'
 
 export class OutputError extends SerfnodeError<OutputErrorCode> {}
 
+type OutputLoop = {
+  name: string
+  checkMs: number
+  update(): Promise<void>
+  /** Returns whether it will report any damage to the output, so that `checkMs` does not apply. */
+  watch?(onChange: () => void): boolean
+}
+
 /**
  * Calls `update` at once, after each change and every `checkMs`, never concurrently, until `signal`
  * aborts. A failed update is logged once and retried. Throws when the catalog ends.
  */
 export const runOutputLoop = async (
   { catalog, signal, log }: OutputContext<unknown>,
-  { name, checkMs, update }: { name: string; checkMs: number; update: () => Promise<void> },
+  { name, checkMs, update, watch }: OutputLoop,
 ): Promise<void> => {
   const stop = new AbortController()
   const running = AbortSignal.any([signal, stop.signal])
@@ -56,7 +64,8 @@ export const runOutputLoop = async (
     while (!running.aborted) {
       wake = deferred()
       await update().then(() => report(undefined), report)
-      const timer = setTimeout(() => wake.resolve(), alignedDelayMs(checkMs))
+      const isWatched = watch?.(() => wake.resolve())
+      const timer = setTimeout(wake.resolve, alignedDelayMs(isWatched ? RESYNC_MS : checkMs))
       await wake.promise
       clearTimeout(timer)
     }

@@ -29,14 +29,15 @@ export const createPartitionReporter = ({
   const startedAt = monotonicNow()
   let reportedIds: Set<string> | undefined
   let isIsolationReported = false
-  return (partition: Partition, members: KnownMembers): void => {
+  return (partition: Partition, members: KnownMembers): boolean => {
     reportedIds ??= isAgentRestart ? reportedMissingIds(history()) : new Set()
     const { seen, known, isolated } = partition
     const reported = { ids: reportedIds, isolated: isIsolationReported }
     const change = diffPartition(reported, partition, monotonicNow() + wallClockOffsetMs())
     isIsolationReported = isolated
     const isWarmingUp = isAgentRestart && monotonicNow() - startedAt < WARM_UP_MS
-    if (!change || (isWarmingUp && change.type === 'healed')) return
+    if (!change) return false
+    if (isWarmingUp && change.type === 'healed') return true
     const affected = change.ids.flatMap((id) => {
       const member = members.get(id)
       return member ? [toMember(member)] : []
@@ -47,6 +48,7 @@ export const createPartitionReporter = ({
     if (change.type === 'split') log.warn({ seen, known, missing: names }, 'split')
     else log.info({ seen, known }, 'healed')
     report({ type: change.type, members: affected })
+    return false
   }
 }
 

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util'
 import type { SerfLogLine } from '../../drivers/serf/log-line.ts'
 import { createWaker } from '../../lib/async.ts'
 import type { Logger } from '../../lib/log.ts'
-import { alignedDelayMs, monotonicNow, wallClockOffsetMs } from '../../lib/time.ts'
+import { alignedDelayMs, monotonicNow, RESYNC_MS, wallClockOffsetMs } from '../../lib/time.ts'
 import type { Catalog } from '../catalog/catalog.ts'
 import type { ProbeResults } from '../rpc/prober.ts'
 import type { MemberTracker } from './member-tracker.ts'
@@ -16,15 +16,17 @@ type PartitionWatcherOptions = {
   onChange(partition: Partition): void
   /** Writes the file that children read, if its content differs. */
   write(partition: Partition): Promise<void>
-  /** Emits an event if the missing members have changed. */
-  report(partition: Partition, known: ReturnType<MemberTracker['known']>): void
+  /** Returns whether it will report a change of that file. */
+  watchFile(onChange: () => void): boolean
+  /** Emits an event if the missing members have changed. Returns whether one is held back. */
+  report(partition: Partition, known: ReturnType<MemberTracker['known']>): boolean
   /** Called when a missing member answers a probe, which is the moment to join it. */
   onAnswer(): void
   log: Logger
   signal: AbortSignal
 }
 
-/** If a child changes the file, it is restored within this time. */
+/** While a member is in doubt, or the file is not watched. */
 const CHECK_INTERVAL_MS = 2_000
 const ISOLATED_WARNING = 'this node is isolated: it reaches less than half of the other members'
 
@@ -67,8 +69,11 @@ export const createPartitionWatcher = (options: PartitionWatcherOptions) => {
     }
     // Write the file before emitting the event, because handlers of the event read it.
     await options.write(partition ?? assessment.partition)
-    if (tracker.isSynced()) options.report(assessment.partition, tracker.known())
-    return Math.min(assessment.recheckMs ?? CHECK_INTERVAL_MS, alignedDelayMs(CHECK_INTERVAL_MS))
+    const isReportDue = !tracker.isSynced() || options.report(assessment.partition, tracker.known())
+    const { recheckMs } = assessment
+    const isIdle = recheckMs === undefined && !isReportDue && options.watchFile(wake.now)
+    if (isIdle) return alignedDelayMs(RESYNC_MS)
+    return Math.min(recheckMs ?? CHECK_INTERVAL_MS, alignedDelayMs(CHECK_INTERVAL_MS))
   }
 
   const detectReturningMembers = (): void => {

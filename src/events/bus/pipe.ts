@@ -3,10 +3,12 @@ import { closeSync, constants, fstatSync, openSync } from 'node:fs'
 import { lstat } from 'node:fs/promises'
 import { Socket } from 'node:net'
 import { promisify } from 'node:util'
+import { createWaker } from '../../lib/async.ts'
 import { describeError, SerfnodeError } from '../../lib/errors.ts'
+import { createFileChangeGuard } from '../../lib/file-change-guard.ts'
 import { removePath } from '../../lib/files.ts'
 import type { Logger } from '../../lib/log.ts'
-import { pause } from '../../lib/time.ts'
+import { pause, RESYNC_MS } from '../../lib/time.ts'
 
 /** A line is buffered until it ends. Larger payloads must use HTTP or the CLI. */
 const MAX_LINE_LENGTH = 64 * 1024
@@ -116,10 +118,19 @@ const readPipe = async ({ path, emit, log, signal }: EventPipeOptions): Promise<
     socket.setEncoding('utf8')
     socket.on('data', split)
     socket.once('error', () => broken.abort())
-    while (!reading.aborted) {
+    const guard = createFileChangeGuard([path])
+    const wake = createWaker()
+    let isInPlace = true
+    const check = async (): Promise<boolean> => {
+      isInPlace = (await lstat(path).catch(() => undefined))?.ino === opened.ino
+      return isInPlace
+    }
+    while (isInPlace && !reading.aborted) {
       await pause(CHECK_MS, reading)
       warnings.flush()
-      if ((await lstat(path).catch(() => undefined))?.ino !== opened.ino) return
+      await guard.runIfChanged(check, { isNew: false })
+      // A write counts as a change too.
+      if (guard.watch(wake.now)) await wake.next(RESYNC_MS, reading)
     }
   } finally {
     socket.destroy()

@@ -2,7 +2,8 @@ import { join } from 'node:path'
 import type { NodeInfo } from '../../cluster/catalog/node-info.ts'
 import { type CatalogOutput, OutputError, runOutputLoop } from '../../cluster/outputs/output.ts'
 import { describeError } from '../../lib/errors.ts'
-import { createFileChangeGuard, replaceFile } from '../../lib/files.ts'
+import { createFileChangeGuard } from '../../lib/file-change-guard.ts'
+import { replaceFile } from '../../lib/files.ts'
 import { hasContent } from './has-content.ts'
 import { renderById, renderByRole } from './render-json.ts'
 
@@ -20,7 +21,8 @@ export const filesOutput: CatalogOutput<FilesOutputOptions> = {
   name: 'files',
   run: async ({ folders = ['/', '/serfnode'], checkMs = 1_000, ...context }) => {
     let renderedServices: readonly NodeInfo[] | undefined
-    let contents: [string, Buffer][] = []
+    /** In the order of `FILE_NAMES`. */
+    let contents: Buffer[] = []
 
     const guard = createFileChangeGuard(
       folders.flatMap((folder) => FILE_NAMES.map((name) => join(folder, name))),
@@ -31,34 +33,32 @@ export const filesOutput: CatalogOutput<FilesOutputOptions> = {
     /** Resolves to true if all files were already up to date. */
     const sync = async (): Promise<boolean> => {
       const { services } = context.catalog.snapshot()
-      // The array keeps its identity until it changes, so a large cluster is not rendered every
-      // second.
+      const previous = contents
       if (services !== renderedServices) {
-        contents = [
-          [FILE_NAMES[0], Buffer.from(renderById(services))],
-          [FILE_NAMES[1], Buffer.from(renderByRole(services))],
-        ]
+        contents = [renderById, renderByRole].map((render) => Buffer.from(render(services)))
         renderedServices = services
       }
       const problems: string[] = []
       let isCurrent = true
-      for (const folder of folders) {
-        for (const [name, text] of contents) {
-          // A folder that cannot be written must not block the others.
-          const path = join(folder, name)
-          if (await hasContent(path, text)) continue
-          isCurrent = false
-          await replaceFile(path, text).catch((error) => {
-            problems.push(`write ${path}: ${describeError(error)}`)
-          })
-        }
+      const write = async (folder: string, text: Buffer, index: number): Promise<void> => {
+        const path = join(folder, FILE_NAMES[index] ?? '')
+        const hasChanged = previous[index]?.equals(text) === false
+        if (!hasChanged && (await hasContent(path, text))) return
+        isCurrent = false
+        // A folder that cannot be written must not block the others.
+        await replaceFile(path, text).catch((error) => {
+          problems.push(`write ${path}: ${describeError(error)}`)
+        })
       }
+      await Promise.all(
+        folders.flatMap((folder) => contents.map((text, index) => write(folder, text, index))),
+      )
       if (problems.length > 0) {
-        throw new OutputError('not-written', problems.join('; '), { retryable: true })
+        throw new OutputError('not-written', problems.sort().join('; '), { retryable: true })
       }
       return isCurrent
     }
 
-    await runOutputLoop(context, { name: 'files', checkMs, update })
+    await runOutputLoop(context, { name: 'files', checkMs, update, watch: guard.watch })
   },
 }

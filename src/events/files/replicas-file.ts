@@ -2,7 +2,8 @@ import { join } from 'node:path'
 import type { ReplicaSnapshot } from '../../cluster/catalog/replicas/replica-catalog.ts'
 import { toReplicaInfos } from '../../cluster/catalog/replicas/replica-info.ts'
 import { type CatalogOutput, runOutputLoop } from '../../cluster/outputs/output.ts'
-import { createFileChangeGuard, replaceFile } from '../../lib/files.ts'
+import { createFileChangeGuard } from '../../lib/file-change-guard.ts'
+import { replaceFile } from '../../lib/files.ts'
 import { hasContent } from './has-content.ts'
 
 const FILE_NAME = 'serfnode_replicas.json'
@@ -13,7 +14,7 @@ export const replicasFileOutput: CatalogOutput<
   ReplicaSnapshot
 > = {
   name: 'replicas file',
-  run: async ({ folders = ['/', '/serfnode'], checkMs = 60_000, ...context }) => {
+  run: async ({ folders = ['/', '/serfnode'], checkMs = 1_000, ...context }) => {
     const paths = folders.map((folder) => join(folder, FILE_NAME))
     const guard = createFileChangeGuard(paths)
     let rendered: ReplicaSnapshot | undefined
@@ -33,6 +34,6 @@ export const replicasFileOutput: CatalogOutput<
 
     const update = (): Promise<void> =>
       guard.runIfChanged(sync, { isNew: context.catalog.snapshot() !== rendered })
-    await runOutputLoop(context, { name: FILE_NAME, checkMs, update })
+    await runOutputLoop(context, { name: FILE_NAME, checkMs, update, watch: guard.watch })
   },
 }

@@ -1,8 +1,16 @@
 import { describeError } from '../../lib/errors.ts'
 import { writeAtomic } from '../../lib/files.ts'
 import type { Logger } from '../../lib/log.ts'
-import { pause } from '../../lib/time.ts'
+import { pause, untilAborted } from '../../lib/time.ts'
 import type { HandlerReport } from './types.ts'
+
+type WriteReportsOptions = {
+  report(): HandlerReport[]
+  /** Resolves when there is a handler. Until then the reports cannot change. */
+  whenUsed: Promise<void>
+  log: Logger
+  signal: AbortSignal
+}
 
 const INTERVAL_MS = 1_000
 
@@ -12,10 +20,11 @@ const INTERVAL_MS = 1_000
  */
 export const writeReports = async (
   path: string,
-  { report, log, signal }: { report: () => HandlerReport[]; log: Logger; signal: AbortSignal },
+  { report, whenUsed, log, signal }: WriteReportsOptions,
 ): Promise<void> => {
   let written: string | undefined
   let hasWarned = false
+  const idle = Promise.race([whenUsed, untilAborted(signal)])
   while (!signal.aborted) {
     const text = `${JSON.stringify(report())}\n`
     if (text !== written) {
@@ -33,6 +42,7 @@ export const writeReports = async (
         hasWarned = true
       }
     }
+    if (written !== undefined) await idle
     await pause(INTERVAL_MS, signal)
   }
 }

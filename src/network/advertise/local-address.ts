@@ -2,7 +2,7 @@ import { createSocket } from 'node:dgram'
 import { readFile } from 'node:fs/promises'
 import { BlockList, isIP, isIPv4 } from 'node:net'
 import { type NetworkInterfaceInfo, networkInterfaces } from 'node:os'
-import { alignedDelayMs, pause } from '../../lib/time.ts'
+import { alignedDelayMs, pause, TICK_MS } from '../../lib/time.ts'
 
 type Interfaces = NodeJS.Dict<NetworkInterfaceInfo[]>
 
@@ -90,8 +90,6 @@ export const sourceAddressFor = (target: string): Promise<string | undefined> =>
     socket.connect(9, target)
   })
 
-const POLL_MS = 2_000
-
 /** Calls `onChange` whenever the local addresses change, until the signal aborts. */
 export const watchLocalAddresses = async (
   onChange: () => void,
@@ -99,7 +97,7 @@ export const watchLocalAddresses = async (
 ): Promise<void> => {
   let previous = localAddresses().join()
   while (!signal.aborted) {
-    await pause(alignedDelayMs(POLL_MS), signal)
+    await pause(alignedDelayMs(TICK_MS), signal)
     const current = localAddresses().join()
     if (current === previous || signal.aborted) continue
     previous = current

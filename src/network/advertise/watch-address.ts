@@ -1,6 +1,6 @@
 import { describeError } from '../../lib/errors.ts'
 import type { Logger } from '../../lib/log.ts'
-import { alignedDelayMs, backoffMs, pause, untilAborted } from '../../lib/time.ts'
+import { alignedDelayMs, backoffMs, pause, TICK_MS, untilAborted } from '../../lib/time.ts'
 
 export type WatchAddressOptions = {
   /** The advertised address, and whether it is the container's or the host's. */
@@ -19,7 +19,8 @@ export type WatchAddressOptions = {
   waitMs?: (failures: number) => number
 }
 
-const POLL_MS = 2_000
+/** The first misses are checked again sooner. */
+const RECHECKS_PER_POLL = 4
 /** A single miss may be a lost packet, or an interface that is being reconfigured. */
 const MAX_MISSES = 2
 /** Probing the host starts a container, so fruitless probes back off. */
@@ -34,14 +35,15 @@ const defaultWaitMs = (failures: number) =>
  * probed only if the connection fails.
  */
 export const watchAdvertiseAddress = async (options: WatchAddressOptions): Promise<void> => {
-  const { advertised, signal, everyMs = POLL_MS, waitMs = defaultWaitMs } = options
+  const { advertised, signal, everyMs = TICK_MS, waitMs = defaultWaitMs } = options
   const currentAddress =
     advertised.at === 'own' ? createContainerAddressCheck(options) : createHostAddressCheck(options)
   const tryMove = createMoveAttempt(options)
   let misses = 0
   let failures = 0
   while (!signal.aborted) {
-    await pause(alignedDelayMs(everyMs), signal)
+    const isInDoubt = misses > 0 && misses <= RECHECKS_PER_POLL
+    await pause(isInDoubt ? everyMs / RECHECKS_PER_POLL : alignedDelayMs(everyMs), signal)
     if (signal.aborted) return
     const address = await currentAddress()
     misses = address === advertised.serf_ip ? 0 : misses + 1

@@ -5,7 +5,7 @@ import {
   createOmittedNamesWarning,
   runOutputLoop,
 } from '../../cluster/outputs/output.ts'
-import { pause } from '../../lib/time.ts'
+import { pause, TICK_MS } from '../../lib/time.ts'
 import { type EndpointView, isSameView } from '../endpoints/endpoint-view.ts'
 import type { LocalDnsNode } from './local-names.ts'
 import { nameServices } from './names.ts'
@@ -30,7 +30,7 @@ type DnsOutputOptions = {
  */
 export const dnsOutput: CatalogOutput<DnsOutputOptions, EndpointView> = {
   name: 'dns',
-  run: async ({ folder, localNode, checkMs = 10_000, ...context }) => {
+  run: async ({ folder, localNode, checkMs = 2 * TICK_MS, ...context }) => {
     const hostsFolder = join(folder, 'hosts')
     const warn = createOmittedNamesWarning('dns', context.log)
     let lastView: EndpointView | undefined

@@ -4,7 +4,8 @@ import { join } from 'node:path'
 import { OutputError } from '../../cluster/outputs/output.ts'
 import { writeInPlace } from '../../cluster/outputs/write-in-place.ts'
 import { createSerialQueue } from '../../lib/async.ts'
-import { createFileChangeGuard, readFileIfExists } from '../../lib/files.ts'
+import { createFileChangeGuard } from '../../lib/file-change-guard.ts'
+import { readFileIfExists } from '../../lib/files.ts'
 
 /** Far larger than any real resolv.conf. */
 const MAX_BYTES = 64 * 1024
@@ -27,6 +28,7 @@ export const createResolvConf = (options: ResolvConfOptions) => {
   const { path, folder, address, localAddresses, overrides = [] } = options
   const originalPath = join(folder, 'resolv.conf')
   const upstreamPath = join(folder, 'upstream')
+  let saved: string | undefined
   let wasEmpty = false
   let demoted: ReadonlySet<string> = new Set()
   // Two concurrent writers would share a temporary file.
@@ -39,9 +41,10 @@ export const createResolvConf = (options: ResolvConfOptions) => {
     serialized(async () => {
       await replaceAtomically(upstreamPath, renderUpstream(serversIn(original), demoted))
       await replaceAtomically(originalPath, original)
+      saved = original
     })
   const servers = async (): Promise<string[]> =>
-    serversIn((await readFileIfExists(originalPath, 'latin1')) ?? '')
+    serversIn(saved ?? (await readFileIfExists(originalPath, 'latin1')) ?? '')
 
   const guard = createFileChangeGuard([path, originalPath])
 
@@ -90,6 +93,7 @@ export const createResolvConf = (options: ResolvConfOptions) => {
       }),
     /** Points the file at the node's DNS server, even if another program has rewritten it. */
     takeOver: (): Promise<void> => guard.runIfChanged(applyManaged, { isNew: false }),
+    watch: guard.watch,
     restore: async (): Promise<void> => {
       const original = await readFileIfExists(originalPath, 'latin1')
       if (original === undefined) return

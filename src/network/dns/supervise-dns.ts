@@ -1,6 +1,6 @@
-import { deferred } from '../../lib/async.ts'
+import { createWaker, deferred } from '../../lib/async.ts'
 import type { Logger } from '../../lib/log.ts'
-import { alignedDelayMs, pause } from '../../lib/time.ts'
+import { alignedDelayMs, pause, TICK_MS } from '../../lib/time.ts'
 import type { ResolvConf } from './resolv-conf.ts'
 
 /** The node's dnsmasq processes, which s6 runs. */
@@ -19,7 +19,10 @@ type DnsServers = {
 
 type DnsSupervisorOptions = {
   servers: DnsServers
-  resolvConf: Pick<ResolvConf, 'findWriteProblem' | 'saveOriginal' | 'takeOver' | 'restore'>
+  resolvConf: Pick<
+    ResolvConf,
+    'findWriteProblem' | 'saveOriginal' | 'takeOver' | 'watch' | 'restore'
+  >
   isEnabled: boolean
   isAgentRestart: boolean
   /** Whether the node is being stopped. */
@@ -33,6 +36,8 @@ type DnsSupervisorOptions = {
 /** The longest that the start of the children waits for DNS. */
 const START_TIMEOUT_MS = 2_000
 const CHECK_MS = 1_000
+/** While the servers answer, and a change of resolv.conf would be noticed. */
+const IDLE_CHECK_MS = 3 * TICK_MS
 /** Every check verifies resolv.conf, but healthy servers are probed only this often. */
 const PROBE_INTERVAL_MS = 5_000
 /** Failed checks before DNS counts as broken. A killed dnsmasq is back within a second. */
@@ -116,6 +121,12 @@ export const createDnsSupervisor = (options: DnsSupervisorOptions) => {
     }
   }
 
+  const wake = createWaker()
+  const checkIntervalMs = (): number => {
+    if (problem !== undefined) return RETRY_MS
+    return failures === 0 && resolvConf.watch(wake.now) ? IDLE_CHECK_MS : CHECK_MS
+  }
+
   return {
     /** Call once. Resolves when the children may start, because DNS answers or is off. */
     open: async (): Promise<void> => {
@@ -135,7 +146,7 @@ export const createDnsSupervisor = (options: DnsSupervisorOptions) => {
       // A check must not run concurrently with `open`.
       await opened.promise
       while (!signal.aborted) {
-        await pause(alignedDelayMs(problem === undefined ? CHECK_MS : RETRY_MS), signal)
+        await wake.next(alignedDelayMs(checkIntervalMs()), signal)
         // While the node stops, s6 restores resolv.conf, whether this agent exits or hangs.
         if (!signal.aborted && !options.isStopping()) await check()
       }

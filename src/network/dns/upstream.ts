@@ -1,5 +1,5 @@
 import type { Logger } from '../../lib/log.ts'
-import { pause } from '../../lib/time.ts'
+import { alignedDelayMs, pause, TICK_MS } from '../../lib/time.ts'
 import type { ResolvConf } from './resolv-conf.ts'
 
 type UpstreamMonitorOptions = {
@@ -20,7 +20,7 @@ const PROBE_ATTEMPTS = 2
  * answer wins, which may be a failure, or come from a server that lacks a private network's names.
  */
 export const createUpstreamMonitor = (options: UpstreamMonitorOptions) => {
-  const { resolvConf, answers, log, signal, intervalMs = 5_000 } = options
+  const { resolvConf, answers, log, signal, intervalMs = TICK_MS } = options
   let reported = ''
 
   const isDead = async (server: string): Promise<boolean> => {
@@ -55,7 +55,7 @@ export const createUpstreamMonitor = (options: UpstreamMonitorOptions) => {
     /** Repeats `order` until the signal aborts. */
     watch: async (): Promise<void> => {
       while (!signal.aborted) {
-        await pause(intervalMs, signal)
+        await pause(alignedDelayMs(intervalMs), signal)
         if (!signal.aborted) await order()
       }
     },

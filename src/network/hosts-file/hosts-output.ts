@@ -4,9 +4,14 @@ import {
   runOutputLoop,
 } from '../../cluster/outputs/output.ts'
 import { writeInPlace } from '../../cluster/outputs/write-in-place.ts'
-import { createFileChangeGuard } from '../../lib/files.ts'
+import { createFileChangeGuard } from '../../lib/file-change-guard.ts'
 import { type EndpointView, isSameView } from '../endpoints/endpoint-view.ts'
-import { type HostsEntry, type OmittedHostName, renderHosts } from './render-hosts.ts'
+import {
+  type HostsEntry,
+  type OmittedHostName,
+  type RenderedHosts,
+  renderHosts,
+} from './render-hosts.ts'
 
 type HostsOutputOptions = {
   /** The aliases in the children's `links`, which resolve to this node. */
@@ -29,7 +34,7 @@ export const hostsOutput: CatalogOutput<HostsOutputOptions, EndpointView> = {
     const { aliases = [], extra = [], localNode, onFirstWrite = () => {} } = context
     const { catalog, log } = context
     let wasEmpty = false
-    let written: { text: string; view: EndpointView } | undefined
+    let written: (RenderedHosts & { view: EndpointView }) | undefined
 
     const warn = createOmittedNamesWarning('hosts', log)
     const guard = createFileChangeGuard([path])
@@ -47,14 +52,18 @@ export const hostsOutput: CatalogOutput<HostsOutputOptions, EndpointView> = {
         const mustWait = isEmpty && !wasEmpty
         wasEmpty = isEmpty
         if (mustWait) return text
-        const rendered = renderHosts(text, {
-          ...view,
-          aliases,
-          extra,
-          ...(localNode && { localNode }),
-        })
+        const rendered = renderHosts(
+          text,
+          {
+            ...view,
+            aliases,
+            extra,
+            ...(localNode && { localNode }),
+          },
+          written,
+        )
         omitted = rendered.omitted
-        written = { text: rendered.text, view }
+        written = { ...rendered, view }
         return rendered.text
       })
       if (omitted) warn(omitted)
@@ -69,6 +78,6 @@ export const hostsOutput: CatalogOutput<HostsOutputOptions, EndpointView> = {
         afterUpdate = () => {}
       })
     }
-    await runOutputLoop(context, { name: 'hosts', checkMs, update })
+    await runOutputLoop(context, { name: 'hosts', checkMs, update, watch: guard.watch })
   },
 }

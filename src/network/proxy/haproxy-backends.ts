@@ -6,6 +6,8 @@ import type { Backend, ProxyRoute } from '../endpoints/endpoint.ts'
 export type ProxySpec = {
   /** The port to which the kernel redirects connections to `VIRTUAL_SUBNET`. */
   port: number
+  /** HAProxy inherits the socket of `port`, from a script that waits for the first connection. */
+  isSocketActivated?: boolean
   endpoints: readonly ProxyRoute[]
   /** On a host: the backend of each replica that other nodes may request, by its id. */
   replicas?: ReadonlyMap<string, readonly Backend[]> | undefined

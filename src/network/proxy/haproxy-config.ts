@@ -31,7 +31,12 @@ const DEFAULTS_SECTION = `defaults
 `
 
 /** The file is `fixed` + `names`. A change in `fixed` always needs a reload. */
-type HaproxyConfig = { fixed: string; names: string; backends: readonly HaproxyBackend[] }
+type HaproxyConfig = {
+  fixed: string
+  names: string
+  backends: readonly HaproxyBackend[]
+  servesOtherHosts: boolean
+}
 
 /**
  * A connection to a dead member moves on after a second. `controlSocket` is HAProxy's admin socket.
@@ -40,7 +45,7 @@ export const renderHaproxyConfig = (spec: ProxySpec, controlSocket: string): Hap
   const backends = toHaproxyBackends(spec)
   const names = [
     'frontend names',
-    `  bind 127.0.0.1:${spec.port}`,
+    spec.isSocketActivated ? `  bind fd@3 # port ${spec.port}` : `  bind 127.0.0.1:${spec.port}`,
     ...(spec.serviceAddress ? [`  bind ${spec.serviceAddress}:${spec.port}`] : []),
     ...backends.flatMap(({ name, to }) => {
       if (!to) return []
@@ -57,8 +62,10 @@ export const renderHaproxyConfig = (spec: ProxySpec, controlSocket: string): Hap
   ssl-default-bind-ciphersuites TLS_AES_128_GCM_SHA256
   stats socket ${controlSocket} mode 600 level admin
 ${spec.certificateId ? `  description ${spec.certificateId}\n` : ''}`
+  const hosts = hostsFrontendLines(spec)
   return {
-    fixed: `${global}${DEFAULTS_SECTION}${joinLines(hostsFrontendLines(spec))}`,
+    servesOtherHosts: hosts.length > 0,
+    fixed: `${global}${DEFAULTS_SECTION}${joinLines(hosts)}`,
     names: joinLines(names),
     backends,
   }

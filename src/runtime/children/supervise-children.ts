@@ -1,8 +1,10 @@
 // Feeds a node's children to the reconciler, publishes their state, and stops them with the node.
+
 import type { FileToWrite } from '../../drivers/docker/api/archive.ts'
 import { isEngineOff } from '../../drivers/docker/errors.ts'
 import { describeError } from '../../lib/errors.ts'
-import { monotonicNow } from '../../lib/time.ts'
+import { monotonicNow, RESYNC_MS } from '../../lib/time.ts'
+import { isFinalState, type TaskStatus } from '../../spec/task/status.ts'
 import type { ChildSettings } from '../../spec/types.ts'
 import type { RuntimeDocker } from '../docker.ts'
 import { LABEL } from '../labels.ts'
@@ -72,7 +74,10 @@ export type ChildSupervisor = {
   done: Promise<void>
 }
 
-const RESYNC_MS = 10_000
+/** No event says that another container has appeared, or has stopped writing to a child's volume. */
+const RECHECK_MS = 10_000
+/** Such a container is usually there when the child starts. */
+const NEW_RUN_MS = 30_000
 
 /**
  * Starts the node's children and keeps them running, adopting the containers of an earlier agent.
@@ -154,12 +159,18 @@ const createChildSource = (
     report: ({ observed }, { tasks }) => {
       if (hasStaleMeFiles) refreshMeFiles(tasks)
       publisher.update(tasks, observed)
-      return startedAt + nextWaitEnd(children, elapsedMs)
+      const isIdle = publisher.current().children.every((child) => isAtRest(child, Date.now()))
+      const recheckAt = isIdle ? Number.POSITIVE_INFINITY : now() + RECHECK_MS
+      return Math.min(startedAt + nextWaitEnd(children, elapsedMs), recheckAt)
     },
     onPassSucceeded: () => publisher.setEngineError(undefined),
     onPassFailed: publisher.setEngineError,
   }
 }
+
+const isAtRest = ({ state, since, warnings }: TaskStatus, nowMs: number): boolean =>
+  isFinalState(state) ||
+  (state === 'running' && warnings.length === 0 && nowMs - Date.parse(since) > NEW_RUN_MS)
 
 const shutDown = async (
   { docker, node, children, log, now }: SuperviseChildrenOptions & { now: () => number },

@@ -227,6 +227,7 @@ export const createReconciler = (options: ReconcilerOptions) => {
       label: options.label,
       since: (options.eventsSince ?? now()) / 1000,
       onOpen: waker.now,
+      onBroken: waker.now,
       onEvent: (event) => {
         recordManualAction(memory.manualActions, event, executor.isStopping)
         recordExitEvent(memory.exitEvents, event, executor.isStopping)

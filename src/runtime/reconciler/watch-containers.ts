@@ -36,6 +36,8 @@ export const watchContainers = async (
     /** Unix seconds. */
     since: number
     onOpen: () => void
+    /** The engine may have stopped. */
+    onBroken?: () => void
     onEvent: (event: DockerEvent) => void
     log: Logger
     signal: AbortSignal
@@ -64,6 +66,7 @@ export const watchContainers = async (
         'the stream of Docker container events broke off; retrying',
       )
     }
+    options.onBroken?.()
     if (performance.now() - start > STABLE_STREAM_MS) failures = 0
     await pause(backoffMs(failures, { firstMs: 200, maxMs: 10_000 }), signal)
   }

@@ -3,7 +3,7 @@
 // the proxy.
 
 import type { ContainerInspect } from '../../drivers/docker/container-types.ts'
-import { monotonicNow } from '../../lib/time.ts'
+import { monotonicNow, RESYNC_MS } from '../../lib/time.ts'
 import type { LocalImageNames } from '../images/find-image.ts'
 import { createImageFetcher, type ImageFetchProgress } from '../images/image-fetcher.ts'
 import { LABEL } from '../labels.ts'
@@ -66,9 +66,6 @@ type DesiredReplicas = DesiredTasks &
     fetching: ReadonlyMap<string, ImageFetchProgress>
     network: NetworkPass
   }
-
-/** Docker events trigger a pass for every change, so this only covers lost events. */
-const RESYNC_MS = 60_000
 
 /** Keeps this host's replicas as they are assigned. They keep running when the signal aborts. */
 export const superviseReplicas = (options: SuperviseReplicasOptions) => {

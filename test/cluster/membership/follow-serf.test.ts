@@ -56,20 +56,20 @@ const run = (serf: FollowedSerf, pollMs = 1e9) => {
 }
 
 describe('following Serf', () => {
-  test('polls a slow list less often', async () => {
+  test('reads a long list less often, and in between only checks that Serf answers', async () => {
+    const checksBefore: number[] = []
     const serf = fakeSerf({
       members: async () => {
-        serf.lists++
-        await pause(30)
-        return []
+        checksBefore.push(serf.lookedUp.length)
+        return new Array(640)
       },
     })
     const following = run(serf, 1)
-    await pause(500)
-    following.end()
+    await eventually(() => assert.deepEqual(checksBefore.slice(0, 3), [0, 9, 18])).finally(
+      following.end,
+    )
     await following.done
-    // The first read measures the duration. The next would be due after 3 s.
-    assert.equal(serf.lists, 1)
+    assert.deepEqual(following.updated, [])
   })
 
   test('reads the full list at once, and then only the members that the log mentions', async () => {

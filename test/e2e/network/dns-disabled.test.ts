@@ -39,7 +39,7 @@ describe('the DNS server of a node', () => {
     await cluster.start('own', { role: 'own', env: { SERFNODE_DNS: 'off' } })
     await inside(own, '/me')
     assert.equal(await resolvConf(own), original)
-    assert.equal(await inside(own, 's6-svstat', '-o', 'up', '/run/service/dns'), 'false')
+    assert.equal(await inside(own, 'sh', '-c', 'pidof dnsmasq || echo none'), 'none')
     await untilEqual(warnings, [])
   })
 
@@ -79,7 +79,7 @@ describe('the DNS server of a node', () => {
     const args = ['-v', `${path}:/etc/resolv.conf:ro`]
     await cluster.start('own', { role: 'own', args })
     await untilWarned(/DNS is off: \/etc\/resolv\.conf cannot be written: EROFS/)
-    await untilEqual(() => inside(own, 's6-svstat', '-o', 'up', '/run/service/dns'), 'false')
+    await untilEqual(() => inside(own, 'sh', '-c', 'pidof dnsmasq || echo none'), 'none')
     assert.doesNotMatch(await readLog(own), /dns watch/)
   })
 

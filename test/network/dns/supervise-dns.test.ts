@@ -26,6 +26,7 @@ const supervised = (change: { isAgentRestart?: boolean; isEnabled?: boolean } = 
       findWriteProblem: async () => undefined,
       saveOriginal: step('save'),
       takeOver: step('take over'),
+      watch: () => false,
       restore: step('restore'),
     },
     isEnabled: true,

@@ -5,6 +5,7 @@ import type { NodeApi } from '../../../api/server/node-api.ts'
 import type { Catalog } from '../../../cluster/catalog/catalog.ts'
 import type { LocalNodeState } from '../../../cluster/catalog/local-node-state.ts'
 import type { NodeAdvertisement } from '../../../cluster/catalog/tags.ts'
+import { STATE_TABLE } from '../../../cluster/catalog/tags.ts'
 import { ClusterError } from '../../../cluster/cluster-error.ts'
 import type { AcquiredSecret, SecretEngine } from '../../../cluster/secret/acquire-secret.ts'
 import { rejoinWithToken } from '../../../cluster/secret/replace/catch-up.ts'
@@ -20,15 +21,13 @@ import { createSerialQueue, deferred } from '../../../lib/async.ts'
 import type { Logger } from '../../../lib/log.ts'
 import { monotonicNow, pause, untilAborted } from '../../../lib/time.ts'
 import type { Settings } from '../../../spec/types.ts'
-import { STATE_TABLE } from '../../host/host-facts.ts'
-import type { SharedTables } from '../../host/shared-tables.ts'
 import type { NodeProxy } from '../../network/proxy.ts'
 import type { BootRecord } from '../../node/boot.ts'
 import { createNodeKeys } from '../keys.ts'
 import type { Membership } from '../membership.ts'
 import type { NodePartition } from '../partition.ts'
 import type { PeerChannel } from '../peer-channel.ts'
-import { readHostRoster } from './host-roster.ts'
+import type { SharedTables } from '../shared-tables.ts'
 import { createSecretPeers } from './secret-peers.ts'
 import { createSecretSwitch } from './secret-switch.ts'
 
@@ -84,12 +83,13 @@ export const createNodeTrust = (options: NodeTrustOptions) => {
 
   const answerSecretRequest = async (request: SecretRequest) => {
     const entries = options.records.entries(STATE_TABLE)
+    const roster = entries && (await import('./host-roster.ts')).readHostRoster(entries)
     const { reply } = await requireStore().update((current) =>
       answerRequest(current, request, {
         isSwitching: secretSwitch.isPending(),
         isStarting: settings.host && hostId() === undefined,
         host: hostId(),
-        roster: entries && readHostRoster(entries),
+        roster,
       }),
     )
     return reply

@@ -1,7 +1,7 @@
 // Runs beside the scheduler, and watches for other machines with this host's identity.
+import { STATE_TABLE } from '../../../cluster/catalog/tags.ts'
 import type { HostFacts } from '../../../scheduler/state.ts'
 import { followDamageWarnings } from '../../node/state-files.ts'
-import { STATE_TABLE } from '../host-facts.ts'
 import { followMembership, readMembership } from './membership.ts'
 import type { HostIdentity, IdentityOptions } from './open-identity.ts'
 import { nextStanding, rankOf, rankTags } from './standing.ts'

@@ -1,9 +1,9 @@
 import type { Catalog } from '../../../cluster/catalog/catalog.ts'
+import { STATE_TABLE } from '../../../cluster/catalog/tags.ts'
 import type { ProbeResults } from '../../../cluster/rpc/prober.ts'
 import { createWaker, runOnEachChange } from '../../../lib/async.ts'
 import type { BootRecord } from '../../node/boot.ts'
 import type { LocalEngine } from '../../node/local-node.ts'
-import { STATE_TABLE } from '../host-facts.ts'
 import { isOnOwnEngine } from './own-engine.ts'
 import type { Membership } from './twins.ts'
 

@@ -1,5 +1,6 @@
 // The first step of a host: finds out which host this machine is, and gets back the records that it
 // has lost, before anything is scheduled. An unchanged machine with intact files waits for nothing.
+import { STATE_TABLE } from '../../../cluster/catalog/tags.ts'
 import { readPeers } from '../../../cluster/partition/peers-file.ts'
 import { STATE_DIR } from '../../../cluster/secret/secret-file.ts'
 import type { TableEntry } from '../../../cluster/store/entry.ts'
@@ -15,10 +16,9 @@ import { createStateDecoder, hostCodec } from '../../../scheduler/codec.ts'
 import { SCHEDULER_RETENTION } from '../../../scheduler/storage/retention.ts'
 import { keepUsableEntries } from '../../../scheduler/storage/usable-entries.ts'
 import type { Settings } from '../../../spec/types.ts'
+import type { SharedTables } from '../../cluster/shared-tables.ts'
 import { describeMachine, type LocalEngine } from '../../node/local-node.ts'
 import { CLUSTER_STATE_FILE, SERVICES_FILE, TUNNEL_PEERS_FILE } from '../../node/paths.ts'
-import { STATE_TABLE } from '../host-facts.ts'
-import type { SharedTables } from '../shared-tables.ts'
 import { awaitMembership, type MembershipSources } from './membership.ts'
 import { recoverHostId } from './recover-id.ts'
 import { judgeArrival, rankTags } from './standing.ts'

@@ -1,6 +1,8 @@
 // A clone stays a member, so that both machines can report it, and waits for the user's decision.
+
 import { randomBytes } from 'node:crypto'
 import * as v from 'valibot'
+import { STATE_TABLE } from '../../../cluster/catalog/tags.ts'
 import { createSerialQueue } from '../../../lib/async.ts'
 import { describeError } from '../../../lib/errors.ts'
 import { removePath } from '../../../lib/files.ts'
@@ -14,7 +16,6 @@ import {
   REPLICA_EXITS_FILE,
   REPLICA_OUTCOMES_FILE,
 } from '../../node/paths.ts'
-import { STATE_TABLE } from '../host-facts.ts'
 import { followMembership, readMembership } from './membership.ts'
 import type { HostIdentity, IdentityOptions } from './open-identity.ts'
 import { CLONE_TAG, describeClone, findTwins, RANK_TAG } from './twins.ts'

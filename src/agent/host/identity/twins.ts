@@ -1,7 +1,8 @@
 // Twins are members that claim one host id, because a machine was cloned or restored beside its
 // original. Each decides from the members' tags alone which of them is the host. Pure.
+
 import type { Member } from '../../../cluster/catalog/member.ts'
-import { STATE_TABLE } from '../host-facts.ts'
+import { STATE_TABLE } from '../../../cluster/catalog/tags.ts'
 
 /** Of twins, the one with the highest rank is the host. Absent for 0. */
 export const RANK_TAG = 'work_rank'

@@ -4,6 +4,7 @@ import { createServer as createTlsServer, type Server as TlsServer } from 'node:
 import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import type { TlsOptions } from 'node:tls'
+import { TICK_MS } from '../../../lib/time.ts'
 import { createProblem } from '../problem.ts'
 import { PROBLEM_TYPE } from '../route.ts'
 import { createConnectionLimit } from './connection-limit.ts'
@@ -55,7 +56,7 @@ export const listen = async (options: ListenerOptions): Promise<void> => {
     headersTimeout: limits.headersMs,
     requestTimeout: limits.requestMs,
     keepAliveTimeout: 20_000,
-    connectionsCheckingInterval: Math.min(1_000, limits.headersMs),
+    connectionsCheckingInterval: Math.min(TICK_MS, limits.headersMs),
     noDelay: true,
   }
   const onRequest = rejectPipelining(options.onRequest)

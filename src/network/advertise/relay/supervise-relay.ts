@@ -4,7 +4,7 @@ import { wakeOnDockerEvent } from '../../../drivers/docker/wake-on-event.ts'
 import type { createWaker } from '../../../lib/async.ts'
 import { describeError } from '../../../lib/errors.ts'
 import type { Logger } from '../../../lib/log.ts'
-import { backoffMs } from '../../../lib/time.ts'
+import { backoffMs, RESYNC_MS } from '../../../lib/time.ts'
 import { ensureRelay, type RelayDocker, removeRelays } from './relay.ts'
 import { ownerLabel, type RelayPurpose, type RelaySpec } from './relay-container.ts'
 
@@ -24,8 +24,6 @@ type SuperviseRelayOptions = {
   log: Logger
   signal: AbortSignal
 }
-
-const CHECK_MS = 30_000
 
 const describeClosedPorts = (error: unknown): string =>
   `other hosts cannot reach some ports of this node: ${describeError(error)}`
@@ -49,7 +47,7 @@ export const superviseRelay = async (options: SuperviseRelayOptions): Promise<vo
     else log.info({}, 'the relay container runs again')
   }
   for (let failures = 0; !signal.aborted; ) {
-    let waitMs = CHECK_MS
+    let waitMs = RESYNC_MS
     try {
       const spec = await options.spec()
       if (spec === undefined) await removeRelays(docker, nodeId, purpose)

@@ -11,7 +11,7 @@ import { deadlineSignal, pause } from '../../lib/time.ts'
 import type { PeerChannel } from '../cluster/peer-channel.ts'
 import type { BootRecord } from '../node/boot.ts'
 import { KV_FILE } from '../node/paths.ts'
-import { type PeerScreen, screenTable } from './peer-screen.ts'
+import { type PeerScreen, screenTable } from './screen-table.ts'
 
 type SharedTablesOptions = {
   boot: BootRecord
