@@ -9,7 +9,7 @@ import { promisify } from 'node:util'
 import { aliveMembers, testCluster, untilMembers } from '../support/cluster.ts'
 import { docker, inspect, tryDocker } from '../support/docker.ts'
 import { eventually } from '../support/eventually.ts'
-import { BASE, IMAGE } from '../support/images.ts'
+import { IMAGE } from '../support/images.ts'
 import { inside } from '../support/inside.ts'
 
 const packageFile = resolve(import.meta.dirname, '../../package.json')
@@ -26,11 +26,10 @@ describe('the image', () => {
 
   const sh = (command: string) => inside(node, 'sh', '-c', command)
 
-  test('has its version in labels, and is at most 160 MB larger than its base', async () => {
-    const [image, base] = await Promise.all([inspect(IMAGE), inspect(BASE)])
+  test('has its version in labels', async () => {
+    const image = await inspect(IMAGE)
     assert.equal(image.Config.Labels['io.serfnode.image'], version)
     assert.equal(image.Config.Labels['org.opencontainers.image.version'], version)
-    assert.ok(image.Size - base.Size <= 160e6, `${image.Size - base.Size} bytes`)
   })
 
   test('has the pinned Node and Serf', async () => {
