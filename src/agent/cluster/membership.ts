@@ -115,7 +115,10 @@ export const createMembership = (options: MembershipOptions) => {
       // Join before sending the tags, which can take a second: Serf receives nothing until it has joined.
       joiner.now()
       up.resolve()
-      await Promise.all([tagPublisher.flush(), finishRestart(serf)])
+      const published = tagPublisher.flush()
+      // The previous agent's Serf has nearly the same tags, so its members are read without that wait.
+      const isAdopted = options.isAgentRestart && catalog.snapshot().version === 0
+      await Promise.all([isAdopted || published, finishRestart(serf)])
       options.onUp()
     },
     onMessage: options.onMessage,
