@@ -47,7 +47,11 @@ export const createTemplateDelivery = (options: TemplateDeliveryOptions) => {
         id,
         check.map((arg) => arg.replaceAll('{file}', tempPath)),
       ))
-    if (failure) throw new TemplateError('check', `${path} was not updated: ${failure}`)
+    if (failure) {
+      // A program that reads its whole folder must not find it.
+      await exec(id, ['rm', '-f', tempPath])
+      throw new TemplateError('check', `${path} was not updated: ${failure}`)
+    }
     // Rename, so that no reader sees a partial file. In an image without `mv`, write in place.
     const isMoved = (await exec(id, ['mv', '-f', tempPath, path])) === undefined
     if (!isMoved) await docker.writeFiles(id, '/', [toFile(template, text, path)])

@@ -90,5 +90,6 @@ describe('nginx with a template', () => {
     await eventually(async () => {
       assert.doesNotMatch(await inside(node, 'serfnode', 'status'), /was not updated/)
     })
+    assert.doesNotMatch(await inside(child, 'ls', '/etc/nginx'), /serfnode-new/)
   })
 })
