@@ -126,11 +126,10 @@ const readPipe = async ({ path, emit, log, signal }: EventPipeOptions): Promise<
       return isInPlace
     }
     while (isInPlace && !reading.aborted) {
-      await pause(CHECK_MS, reading)
+      // A write counts as a change too.
+      await wake.next(guard.watch(wake.now) ? RESYNC_MS : CHECK_MS, reading)
       warnings.flush()
       await guard.runIfChanged(check, { isNew: false })
-      // A write counts as a change too.
-      if (guard.watch(wake.now)) await wake.next(RESYNC_MS, reading)
     }
   } finally {
     socket.destroy()
