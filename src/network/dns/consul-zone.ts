@@ -8,11 +8,10 @@ import {
   nodeMeta,
 } from '../../cluster/catalog/consul/model.ts'
 import { createConsulModels, type ModelSources } from '../../cluster/catalog/consul/models.ts'
-import { addressLabel, CONSUL_ZONE, DATACENTER } from '../../cluster/catalog/consul/names.ts'
+import { addressLabel, CONSUL_SUFFIXES, CONSUL_ZONE } from '../../cluster/catalog/consul/names.ts'
 import { memoizeFrozen } from '../../lib/memoize.ts'
 import { addAddress, ensureName, toTxtRecords, type WritableZone, type Zone } from './zone.ts'
 
-const SUFFIXES = [CONSUL_ZONE, `${DATACENTER}.${CONSUL_ZONE}`]
 const LABELS = /^[\w-]{1,63}(\.[\w-]{1,63})*$/
 
 /** Returns a function that gives the current zone, as this node's children can use it. */
@@ -42,7 +41,7 @@ export const buildConsulZone = ({ nodes, instances }: ConsulModel): Zone => {
 const qualify = (names: readonly string[]): string[] =>
   names
     .filter((name) => name.length < 240 && LABELS.test(name))
-    .flatMap((name) => SUFFIXES.map((suffix) => `${name}.${suffix}`.toLowerCase()))
+    .flatMap((name) => CONSUL_SUFFIXES.map((suffix) => `${name}.${suffix}`.toLowerCase()))
 
 const addInstance = (zone: WritableZone, { name, tags, address, port, node }: ConsulInstance) => {
   const plain = qualify([`${name}.service`, ...tags.map((tag) => `${tag}.${name}.service`)])

@@ -2,7 +2,7 @@
 import {
   addressLabel,
   CONSUL_ZONE,
-  consulDnsName,
+  consulDnsNames,
   consulServiceName,
   DATACENTER,
 } from '../../cluster/catalog/consul/names.ts'
@@ -22,7 +22,7 @@ export const findConsulLocations = (
     const { firstPort: port } = service
     if (!shared || port === undefined) return []
     const name = consulServiceName(service)
-    const names = [consulDnsName(name), consulDnsName(`_${name}._tcp`)]
+    const names = [name, `_${name}._tcp`].flatMap(consulDnsNames)
     return selectBackends(service.endpoints.filter(answersForService)).flatMap(({ addresses }) => {
       const address = addresses[shared.name]?.ipv4
       if (address === undefined) return []

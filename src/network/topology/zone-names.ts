@@ -1,7 +1,7 @@
 // The names in the zone `serf`: roles, and `SERVICE.PROJECT.serf`.
 
 import {
-  consulDnsName,
+  consulDnsNames,
   consulServiceName,
   toConsulName,
 } from '../../cluster/catalog/consul/names.ts'
@@ -70,13 +70,17 @@ const findConsulNames = (
     const addresses = shared
       ? resolveService(service, shared.name)
       : names.get(serviceDnsName(service))
-    return [consulDnsName(consulServiceName(service)), addresses ?? []]
+    return [consulServiceName(service), addresses ?? []]
   })
   const ofRoles = proxyTargets.flatMap(({ key, names: [first = ''] }): NameEntry[] => {
     const role = /^role all\.(.*)/.exec(key)?.[1]
-    return role === undefined ? [] : [[consulDnsName(toConsulName(role)), names.get(first) ?? []]]
+    return role === undefined ? [] : [[toConsulName(role), names.get(first) ?? []]]
   })
-  return toNameTable([...ofServices, ...ofRoles])
+  return toNameTable(
+    [...ofServices, ...ofRoles].flatMap(([name, addresses]) =>
+      consulDnsNames(name).map((each): NameEntry => [each, addresses]),
+    ),
+  )
 }
 
 const resolveZoneName = (

@@ -190,7 +190,7 @@ describe("Consul's clients on three hosts", { skip: noLab() }, () => {
     assert.match(await inReplica('shop-web'), /^# web /)
     assert.match(await inReplica('cache'), /^# cache /)
     await assert.rejects(inReplica('shop-vault'), /Could not resolve/)
-    const bySrv = `dig +short _shop-web._tcp.service.consul SRV | while read -r _ _ port name; do curl -fsS $name:$port; echo; done | sort -u | wc -l`
+    const bySrv = `dig +short _shop-web._tcp.service.dc1.consul SRV | while read -r _ _ port name; do curl -fsS $name:$port; echo; done | sort -u | wc -l`
     await untilEqual(() => h1.docker('exec', 'shop-prometheus-1', 'sh', '-ec', bySrv), '3')
   })
 

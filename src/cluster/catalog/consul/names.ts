@@ -10,8 +10,10 @@ export const toConsulName = (name: string): string => name.replace(/[^\w-]/g, '-
 export const consulServiceName = ({ project, name }: { project: string; name: string }): string =>
   toConsulName(`${project}-${name}`)
 
-export const consulDnsName = (name: string): string =>
-  `${name}.service.${CONSUL_ZONE}`.toLowerCase()
+export const CONSUL_SUFFIXES = [CONSUL_ZONE, `${DATACENTER}.${CONSUL_ZONE}`]
+
+export const consulDnsNames = (name: string): string[] =>
+  CONSUL_SUFFIXES.map((suffix) => `${name}.service.${suffix}`.toLowerCase())
 
 /** `0ad00015.addr`, the target of an SRV record whose instance has an address of its own. */
 export const addressLabel = (ipv4: string): string =>
