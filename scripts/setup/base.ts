@@ -5,6 +5,7 @@ import { readFileIfExists } from '../../src/lib/files.ts'
 import { aptInstall, hasApt } from './apt.ts'
 import { type DockerCli, imageId } from './docker.ts'
 import { SetupError } from './errors.ts'
+import { importForeignImage } from './import-image.ts'
 import { CACHE } from './paths.ts'
 import { run, tryRun } from './run.ts'
 import type { ReportProgress, Steps } from './steps.ts'
@@ -94,6 +95,8 @@ const bootstrap = async (
   const args = [
     '--variant=minbase',
     `--architectures=${debian}`,
+    // Its check needs arch-test and binfmt-support. `ensureEmulator` has done the same.
+    ...(arch === process.arch ? [] : ['--skip=check/qemu']),
     ...excluded,
     '--aptopt=Acquire::Languages "none"',
     `--customize-hook=${clearAptCache}`,
@@ -107,11 +110,18 @@ const bootstrap = async (
       ? [`deb [${keyring}] ${security} ${suite}-security main`]
       : []),
   ]
-  await run('mmdebstrap', args, { timeoutMs: 900_000, onLine: note, signal })
-  await docker(['import', '--platform', `linux/${debian}`, '--change', 'CMD ["bash"]', tar, name], {
-    timeoutMs: 300_000,
-    signal,
-  })
+  // qemu's default processor has pointer authentication, which is slow to emulate.
+  const env = { QEMU_CPU: 'cortex-a72' }
+  await run('mmdebstrap', args, { env, timeoutMs: 900_000, onLine: note, signal })
+  if (arch === process.arch) {
+    await docker(
+      ['import', '--platform', `linux/${debian}`, '--change', 'CMD ["bash"]', tar, name],
+      {
+        timeoutMs: 300_000,
+        signal,
+      },
+    )
+  } else await importForeignImage(docker, { tar, name, architecture: debian }, signal)
   await rm(tar)
 }
 

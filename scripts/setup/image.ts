@@ -1,4 +1,3 @@
-import { existsSync } from 'node:fs'
 import { mkdir, rename } from 'node:fs/promises'
 import { join } from 'node:path'
 import { buildBaseImage } from '../../src/cli/image/build-base-image.ts'
@@ -8,12 +7,10 @@ import { readFileIfExists, writeAtomic } from '../../src/lib/files.ts'
 import { ensureBase } from './base.ts'
 import { bundle } from './bundle.ts'
 import type { DockerCli } from './docker.ts'
+import { ensureEmulator } from './emulator.ts'
 import { SetupError } from './errors.ts'
 import { CACHE, ROOT } from './paths.ts'
 import type { Steps } from './steps.ts'
-
-/** Exists if the kernel runs arm64 programs through qemu. */
-const EMULATOR = '/proc/sys/fs/binfmt_misc/qemu-aarch64'
 
 /** How much the unpacked image may add to its base. */
 const LIMIT_MB = 160
@@ -29,7 +26,7 @@ const checkSize = async (docker: DockerCli, name: string, base: string): Promise
 
 /**
  * Builds `serfnode` from this checkout unless it is up to date. On another architecture, `serfnode:arm64`
- * needs an engine that can run arm64 programs (binfmt and qemu).
+ * is built under an emulator.
  */
 export const ensureImage = async (
   { docker, arch, steps }: { docker: DockerCli; arch: Arch; steps: Steps },
@@ -37,10 +34,7 @@ export const ensureImage = async (
 ): Promise<{ name: string; base: string }> => {
   const foreign = arch === 'arm64' && process.arch !== 'arm64'
   const name = foreign ? 'serfnode:arm64' : 'serfnode'
-  if (foreign && !existsSync(EMULATOR)) {
-    const hint = 'install qemu-user-static and binfmt-support, or build on such a machine'
-    throw new SetupError('not_ready', `build ${name}: this machine cannot run arm64: ${hint}`)
-  }
+  if (foreign) await ensureEmulator(steps, signal)
   const base = await ensureBase({ docker, arch, steps }, signal)
   const node = await steps.step('Node runtime', (note) =>
     fetchNodeRuntime({ root: ROOT, folder: CACHE, arch }, { note, signal }),

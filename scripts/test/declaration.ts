@@ -17,6 +17,7 @@ export type Tier = (typeof TIERS)[number]
  * - `chromium`: a browser
  * - `compose`: the real Docker Compose
  * - `ansible`: the images of the control machine and of a bare host
+ * - `arm64`: the image `serfnode:arm64` with its base, and an emulator for them
  * - `example:NAME`: the images of examples/NAME
  */
 export type Need =
@@ -28,6 +29,7 @@ export type Need =
   | 'prometheus'
   | 'traefik'
   | 'ansible'
+  | 'arm64'
   | `example:${string}`
 
 const NEEDS: readonly Need[] = [
@@ -39,6 +41,7 @@ const NEEDS: readonly Need[] = [
   'prometheus',
   'traefik',
   'ansible',
+  'arm64',
   ...EXAMPLES.map(({ folder }) => `example:${folder}` as const),
 ]
 
