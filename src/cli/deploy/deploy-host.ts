@@ -3,6 +3,7 @@ import type { Docker } from '../../drivers/docker/client.ts'
 import { CliError } from '../cli-error.ts'
 import type { CommandContext } from '../command.ts'
 import { findNodes } from '../engine/nodes.ts'
+import { assertRunsRemoteNodes } from '../engine/security-modes.ts'
 import { awaitCluster } from '../hosts/await-cluster.ts'
 import { isHostReachable } from '../hosts/engines.ts'
 import { hostPath } from '../hosts/follow-moves.ts'
@@ -16,11 +17,12 @@ import {
   requireHost,
 } from '../hosts/host-node.ts'
 import { drainAndRemoveHost, removeDeadHost, removeHost } from '../hosts/remove-host.ts'
-import { ensureSerfnodeImage, SERFNODE_IMAGE } from '../image/base-image.ts'
+import { SERFNODE_IMAGE } from '../image/base-image.ts'
 import { printable } from '../output/printable.ts'
 import { createProgress } from '../output/progress.ts'
 import { requestToken } from './cluster-token.ts'
 import { type DeployNodeOptions, deploy } from './deploy.ts'
+import { planHostImage } from './host-image.ts'
 
 const JOIN_TIMEOUT_MS = 60_000
 
@@ -36,6 +38,9 @@ export const deployHost = async (
   const local = await context.docker()
   const hasExplicitCluster = options.peer !== undefined || options.tokenFile !== undefined
   const localHost = hasExplicitCluster ? undefined : await requireHost(context)
+  if (localHost) assertRunsRemoteNodes(await local.info())
+  assertRunsRemoteNodes(await target.docker.info())
+  const provideImage = await planHostImage(target, context)
   await clearExcludedHost(target.docker, context)
   const existing = await findHostNode(target.docker)
   if (existing && existing.Name !== `/${HOST_NODE}`) {
@@ -44,6 +49,7 @@ export const deployHost = async (
       `${target.host.at} is already a host: it runs the node ${existing.Name.slice(1)}`,
     )
   }
+  const imageEngine = await provideImage()
   const progress = createProgress(context.err)
   progress.update('getting the token of this cluster')
   const peer = localHost && (await requestToken(local, localHost.id)).stdout.trim()
@@ -54,13 +60,13 @@ export const deployHost = async (
     })
   const cluster = (await findNodes(local)).find(({ containerId }) => containerId === localHost?.id)
     ?.boot?.cluster
-  await ensureSerfnodeImage(local, context)
   const nodeOptions = {
     name: HOST_NODE,
     ...(cluster && { cluster }),
     ...options,
     ...(peer && { peer }),
     image: SERFNODE_IMAGE,
+    imageEngine,
     env: [...HOST_ENV, ...(options.env ?? [])],
     volume: [HOST_VOLUME, ...(options.volume ?? [])],
   }

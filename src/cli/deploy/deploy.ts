@@ -3,6 +3,7 @@ import { parseEngineAddress } from '../../drivers/docker/endpoint/address.ts'
 import type { SshHost } from '../../drivers/docker/endpoint/ssh.ts'
 import { CliError } from '../cli-error.ts'
 import type { CommandContext } from '../command.ts'
+import { assertRunsRemoteNodes, nodeSecurityOptions } from '../engine/security-modes.ts'
 import { printable } from '../output/printable.ts'
 import { createProgress } from '../output/progress.ts'
 import { warn } from '../output/screen.ts'
@@ -20,6 +21,8 @@ import { createUndoLog } from './undo-log.ts'
 
 export type DeployNodeOptions = Omit<NodeRunOptions, 'image' | 'peer' | 'yaml'> & {
   image?: string
+  /** The engine that has `image`, if not the local one. */
+  imageEngine?: Docker
   peer?: string
   tokenFile?: string
   timeout: number
@@ -48,12 +51,19 @@ const assertSameArchitecture = async (
 export const deploy = async (
   { docker: remote, host }: { docker: Docker; host: SshHost },
   local: Docker,
-  { image: requestedImage, peer, tokenFile, timeout, ...options }: DeployNodeOptions,
+  {
+    image: requestedImage,
+    imageEngine = local,
+    peer,
+    tokenFile,
+    timeout,
+    ...options
+  }: DeployNodeOptions,
   context: CommandContext,
 ): Promise<string> => {
   const { err, env, cwd, signal } = context
   const progress = createProgress(err)
-  const nodeImage = await findImageToDeploy(local, requestedImage)
+  const nodeImage = await findImageToDeploy(imageEngine, requestedImage)
   const cluster = await findClusterToJoin(local, {
     ...(peer !== undefined && { peer }),
     ...(tokenFile !== undefined && { tokenFile }),
@@ -72,7 +82,7 @@ export const deploy = async (
     ...(await withoutLocalPaths(spec, options.volume ?? [], parseEngineAddress(host.at))),
     name,
   }
-  const { settings, warnings } = await checkNode(local, node, nodeImage.image.Config.Env)
+  const { settings, warnings } = await checkNode(imageEngine, node, nodeImage.image.Config.Env)
   for (const warning of warnings) {
     warn(err, printable(warning))
   }
@@ -80,6 +90,8 @@ export const deploy = async (
     err.line('no node is running on this Docker engine, so the new node starts a new cluster')
 
   await assertSameArchitecture(nodeImage, remote, host.at)
+  const engine = await remote.info()
+  assertRunsRemoteNodes(engine)
   const undo = createUndoLog(context)
   try {
     const engines = { local, remote, progress, signal }
@@ -88,7 +100,13 @@ export const deploy = async (
     await transferImages(missing, transfer, context)
     const volumes = [`${DEFAULT_DOCKER_SOCKET}:${DEFAULT_DOCKER_SOCKET}`, ...node.volumes]
     const images = await imageFingerprints(nodeImage, settings.children, local)
-    const deployment = { node: { ...node, volumes }, settings, images, cluster, timeoutMs: timeout }
+    const deployment = {
+      node: { ...node, volumes, ...nodeSecurityOptions(engine) },
+      settings,
+      images,
+      cluster,
+      timeoutMs: timeout,
+    }
     return await ensureNode(remote, deployment, { undo, progress }, context)
   } catch (error) {
     progress.done()

@@ -11,9 +11,10 @@ import { CliError } from '../cli-error.ts'
 import type { CommandContext } from '../command.ts'
 import { resolveEngineAddress } from '../engine/connect.ts'
 import { isNode } from '../engine/nodes.ts'
+import { assertRunsNodes } from '../engine/security-modes.ts'
 import { ensureSerfnodeImage, SERFNODE_IMAGE } from '../image/base-image.ts'
 import type { Progress } from '../output/progress.ts'
-import { DEFAULT_DOCKER_SOCKET, findHostSocketPath } from '../run/host-path.ts'
+import { findEngineAccess } from '../run/engine-access.ts'
 import { createHostClient, type HostClient } from './host-client.ts'
 import { replaceHostNode } from './replace-host-node.ts'
 
@@ -155,14 +156,19 @@ const createHostNode = async (
   env: readonly string[],
   context: CommandContext,
 ): Promise<{ id: string; isOwn: boolean }> => {
+  const engine = await docker.info()
+  assertRunsNodes(engine)
   await ensureSerfnodeImage(docker, context, 'current-version')
   const address = await resolveEngineAddress(context)
+  const target = { address, engine, image: SERFNODE_IMAGE }
+  const { socketMount, securityOpt } = await findEngineAccess(docker, target, context.signal)
   const body = {
     Image: SERFNODE_IMAGE,
     Env: [...env],
     Labels: { [STARTED_BY_UP_LABEL]: '1' },
     HostConfig: {
-      Binds: [`${await findHostSocketPath(docker, address)}:${DEFAULT_DOCKER_SOCKET}`, HOST_VOLUME],
+      Binds: [socketMount, HOST_VOLUME],
+      ...(securityOpt && { SecurityOpt: securityOpt }),
       RestartPolicy: { Name: 'unless-stopped' },
     },
   }

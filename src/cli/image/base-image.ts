@@ -22,6 +22,10 @@ const DEBIAN_IMAGES = ['debian:trixie-slim', 'serfnode-base:trixie']
 
 const NODE_ARCH_BY_DOCKER_ARCH: Record<string, Arch> = { amd64: 'x64', arm64: 'arm64' }
 
+/** `arch` is Docker's name. */
+export const isSupportedArch = (arch: string): boolean =>
+  Object.hasOwn(NODE_ARCH_BY_DOCKER_ARCH, arch)
+
 export const isSerfnodeImage = (name: string): boolean =>
   name === SERFNODE_IMAGE || name === `${SERFNODE_IMAGE}:latest`
 
@@ -36,8 +40,8 @@ export const ensureSerfnodeImage = async (
   { env, err, signal }: BuildEnvironment,
   required: 'any-version' | 'current-version' = 'any-version',
 ): Promise<void> => {
-  const dockerfile = findInstalledFile('image/Dockerfile')
-  if (dockerfile === undefined) return
+  const root = findImageSources()
+  if (root === undefined) return
   const existing = await docker.inspectImage(SERFNODE_IMAGE)
   const version = existing?.Config.Labels[LABEL.image] ?? ''
   // Never downgrade: an older CLI on another machine may manage the same host.
@@ -48,10 +52,24 @@ export const ensureSerfnodeImage = async (
   err.line(
     `This engine has no image ${name} yet. Building it takes a minute or two and happens only once.`,
   )
+  await buildSerfnodeImage(docker, root, { env, err, signal })
+}
+
+/** The root of this installation, if it has the files that the image is built from. */
+export const findImageSources = (): string | undefined => {
+  const dockerfile = findInstalledFile('image/Dockerfile')
+  return dockerfile && dirname(dirname(dockerfile))
+}
+
+/** Builds the `serfnode` image on an engine, for the engine's processor. */
+export const buildSerfnodeImage = async (
+  docker: Docker,
+  root: string,
+  { env, err, signal }: BuildEnvironment,
+): Promise<void> => {
   const progress = createProgress(err)
   const folder = await mkdtemp(join(tmpdir(), 'serfnode-image-'))
   try {
-    const root = dirname(dirname(dockerfile))
     const arch = await engineArch(docker)
     const base = await findBase(docker, env['SERFNODE_BASE'], { progress, signal })
     const control = { note: progress.update, signal }

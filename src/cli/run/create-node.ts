@@ -29,6 +29,7 @@ export const toContainerCreate = (node: NodeRunSpec): ContainerCreate => {
       NetworkMode: node.network ?? 'default',
       Binds: binds,
       ...(node.privileged && { Privileged: true }),
+      ...(node.securityOpt && { SecurityOpt: node.securityOpt }),
       PortBindings: bindings,
       RestartPolicy: parseRestartPolicy(node.restart),
     },

@@ -17,6 +17,7 @@ export type NodeRunSpec = {
   network?: string
   restart: string
   privileged?: boolean
+  securityOpt?: string[]
   /** A file to mount over the image's serfnode.yml. */
   yaml?: string
   /** Files to copy into the container before it starts. Their paths have no leading slash. */
@@ -32,6 +33,7 @@ export const formatDockerRun = (node: NodeRunSpec): string => {
     ...(node.name === undefined ? [] : [['--name', node.name] as [string, string]]),
     ['--restart', node.restart],
     ...(node.network === undefined ? [] : [['--network', node.network] as [string, string]]),
+    ...(node.securityOpt ?? []).map((option): [string, string] => ['--security-opt', option]),
     ...node.labels.map((label): [string, string] => ['--label', label]),
     ...node.volumes.map((volume): [string, string] => ['-v', volume]),
     ...(node.yaml === undefined

@@ -54,7 +54,7 @@ export const startAutoRemoveHelper = async (
 }
 
 const helperBody = (
-  { Id, Image, State }: ContainerInspect,
+  { Id, Image, State, HostConfig }: ContainerInspect,
   socket: string,
   cluster: string,
 ): ContainerCreate => ({
@@ -65,10 +65,17 @@ const helperBody = (
     AutoRemove: true,
     NetworkMode: 'none',
     Binds: [`${socket}:${SOCKET}`],
+    // Under SELinux it needs the node's label to use the socket.
+    ...labelOptions(HostConfig.SecurityOpt ?? []),
     // Otherwise the volume that the image declares at /serfnode would be left behind.
     Tmpfs: { '/serfnode': 'size=4k' },
   },
 })
+
+const labelOptions = (options: readonly string[]): { SecurityOpt?: string[] } => {
+  const SecurityOpt = options.filter((option) => /^label[=:]/.test(option))
+  return SecurityOpt.length > 0 ? { SecurityOpt } : {}
+}
 
 /**
  * Runs in the helper. `run` is `<container id>@<start time>` of the node. If the node is removed,

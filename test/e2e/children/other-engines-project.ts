@@ -53,7 +53,7 @@ const ask = async (socket: Socket): Promise<string> => {
 }
 
 /** The part of the engine story that runs a Compose file. DOCKER_HOST names the engine. */
-export const describeComposeProject = (engine: () => OtherEngine, isPodman: boolean): void => {
+export const describeComposeProject = (engine: () => OtherEngine, hidesClients: boolean): void => {
   describe('a Compose project', () => {
     const serfnode = async (...argv: string[]): Promise<void> => {
       const options = { cwd: engine().folder, timeoutMs: 300_000 }
@@ -78,12 +78,12 @@ export const describeComposeProject = (engine: () => OtherEngine, isPodman: bool
       for (const target of ['db', dbAddress]) assert.equal(await call('web', target), 'unreachable')
     })
 
-    test(`publishes TCP and UDP ports, and ${isPodman ? 'says that it hides' : 'keeps'} the client's address`, async (t) => {
+    test(`publishes TCP and UDP ports, and ${hidesClients ? 'says that it hides' : 'keeps'} the client's address`, async (t) => {
       const [tcp, udp] = [connectToWeb(), createSocket('udp4')]
       t.after(() => [tcp.destroy(), udp.close()])
       const tcpAnswer = await ask(tcp)
       const routerAddress = '{{.NetworkSettings.Networks.shop_front.IPAddress}}'
-      const client = isPodman
+      const client = hidesClients
         ? await docker('inspect', '-f', routerAddress, 'serfnode-router')
         : tcp.localAddress
       assert.equal(tcpAnswer, `web ${client}`)
@@ -92,8 +92,10 @@ export const describeComposeProject = (engine: () => OtherEngine, isPodman: bool
         return once(udp, 'message', { signal: AbortSignal.timeout(1_000) })
       })
       assert.equal(String(answer[0]), `web ${client}`)
-      const { stdout } = await tryDocker(['exec', 'serfnode-host', 'serfnode', 'status'])
-      assert.equal(/addresses are hidden/.test(stdout), isPodman, stdout)
+      await eventually(async () => {
+        const { stdout } = await tryDocker(['exec', 'serfnode-host', 'serfnode', 'status'])
+        assert.equal(/addresses are hidden/.test(stdout), hidesClients, stdout)
+      })
     })
 
     test('keeps connections, names and ports while the node is stopped', async (t) => {

@@ -1,6 +1,7 @@
 // @test tier=proof needs=docker
 
 import assert from 'node:assert/strict'
+import { chmodSync } from 'node:fs'
 import { after, before, describe, test } from 'node:test'
 import {
   containerAddress,
@@ -73,6 +74,8 @@ for (const name of engineNames) {
         console.log(`engine ${name}: ${ENGINES[name].title} ${engine.version}`)
       }
       cluster = testCluster('engine')
+      // A rootless engine has to read the files that it mounts.
+      chmodSync(cluster.folder, 0o755)
       api = await cluster.start('api', { role: 'api' })
       db = await cluster.start('db', { role: 'db', yml })
     })
@@ -139,21 +142,28 @@ for (const name of engineNames) {
       await eventually(async () => assert.ok((await countRows()) > before))
     })
 
-    test('is reachable from other hosts through relays, which are removed with their nodes', async () => {
-      const reach = { env: { SERFNODE_REACH: 'hosts', SERFNODE_CLUSTER: `${cluster.cluster}-far` } }
-      const one = await cluster.start('one', { role: 'one', ...reach })
-      const two = await cluster.start('two', { role: 'two', ...reach })
-      await untilMembers(one, 2)
-      await untilMembers(two, 2)
-      for (const node of [one, two]) await untilState(`${node}_relay`, 'running')
-      await serfnode('rm', one, two)
-      await eventually(async () => {
-        const { stdout } = await tryDocker(['ps', '-a', '--format', '{{.Names}}'])
-        assert.doesNotMatch(stdout, new RegExp(`${one}|${two}`))
-      })
-    })
+    const relays = { skip: name === 'docker-rootless' && 'it serves a single machine' }
+    test(
+      'is reachable from other hosts through relays, which are removed with their nodes',
+      relays,
+      async () => {
+        const reach = {
+          env: { SERFNODE_REACH: 'hosts', SERFNODE_CLUSTER: `${cluster.cluster}-far` },
+        }
+        const one = await cluster.start('one', { role: 'one', ...reach })
+        const two = await cluster.start('two', { role: 'two', ...reach })
+        await untilMembers(one, 2)
+        await untilMembers(two, 2)
+        for (const node of [one, two]) await untilState(`${node}_relay`, 'running')
+        await serfnode('rm', one, two)
+        await eventually(async () => {
+          const { stdout } = await tryDocker(['ps', '-a', '--format', '{{.Names}}'])
+          assert.doesNotMatch(stdout, new RegExp(`${one}|${two}`))
+        })
+      },
+    )
 
     // A host's node is unique on its engine, and the local one is shared with other tests.
-    if (name !== undefined) describeComposeProject(() => engine!, name.startsWith('podman'))
+    if (name !== undefined) describeComposeProject(() => engine!, /podman|rootless/.test(name))
   })
 }

@@ -18,8 +18,12 @@ const { signal } = new AbortController()
 
 describe('a node that stops', () => {
   /** The helper that the node starts, if any. */
-  const startHelper = async (node: { AutoRemove?: boolean; Labels?: Record<string, string> }) => {
-    const { AutoRemove = false, Labels = {} } = node
+  const startHelper = async (node: {
+    AutoRemove?: boolean
+    Labels?: Record<string, string>
+    SecurityOpt?: string[]
+  }) => {
+    const { AutoRemove = false, Labels = {}, SecurityOpt = [] } = node
     const mounts = [bind('/run/docker.sock', '/var/run/docker.sock')]
     const inspect = inspected({ Mounts: mounts })
     const created: ContainerCreate[] = []
@@ -28,7 +32,7 @@ describe('a node that stops', () => {
       inspectContainer: async () => ({
         ...inspect,
         Config: { ...inspect.Config, Labels },
-        HostConfig: { ...inspect.HostConfig, AutoRemove },
+        HostConfig: { ...inspect.HostConfig, AutoRemove, SecurityOpt },
       }),
       createContainer: async (_: string, body: ContainerCreate) => {
         created.push(body)
@@ -48,6 +52,12 @@ describe('a node that stops', () => {
     const helper = await startHelper({ AutoRemove: true })
     assert.equal(helper?.Cmd?.[1], '--after')
     assert.deepEqual(helper?.HostConfig?.Binds, ['/run/docker.sock:/var/run/docker.sock'])
+  })
+
+  test('gives the helper its SELinux options, and no others', async () => {
+    const SecurityOpt = ['label=disable', 'seccomp=unconfined']
+    const helper = await startHelper({ AutoRemove: true, SecurityOpt })
+    assert.deepEqual(helper?.HostConfig?.SecurityOpt, ['label=disable'])
   })
 
   test('starts no helper without AutoRemove, or as a Swarm task', async () => {

@@ -13,10 +13,7 @@ const PRIVILEGES = [
   ...['SYS_ADMIN', 'NET_ADMIN', 'SYS_PTRACE', 'DAC_READ_SEARCH', 'IPC_LOCK'].flatMap(
     (capability) => ['--cap-add', capability],
   ),
-  ...['seccomp', 'apparmor', 'systempaths'].flatMap((option) => [
-    '--security-opt',
-    `${option}=unconfined`,
-  ]),
+  ...['apparmor', 'systempaths'].flatMap((option) => ['--security-opt', `${option}=unconfined`]),
   '--device-cgroup-rule',
   'a *:* rwm',
   '--cgroupns',
@@ -54,6 +51,9 @@ const buildEngine = async (name: EngineName): Promise<string> => {
 const copyImages = async (images: readonly string[], host: string, archive: string) => {
   await docker('save', '-o', archive, ...images)
   await docker('-H', host, 'load', '-i', archive)
+  // `up` knows the image by this name, whatever SERFNODE_IMAGE says.
+  if (IMAGE !== 'serfnode' && images.includes(IMAGE))
+    await docker('-H', host, 'tag', IMAGE, 'serfnode')
   rmSync(archive)
 }
 
@@ -69,6 +69,7 @@ export const startOtherEngine = async (
   { images = [IMAGE, BASE], daemonConfig = {} }: OtherEngineOptions = {},
 ): Promise<OtherEngine> => {
   const image = await buildEngine(name)
+  const { seccomp }: EngineKind = ENGINES[name]
   const folder = mkdtempSync(join(tmpdir(), `${TEST_PREFIX}engine-`))
   const socket = join(folder, 'docker.sock')
   const host = `unix://${socket}`
@@ -88,6 +89,8 @@ export const startOtherEngine = async (
       '--label',
       `${TEST_LABEL}=${container}`,
       ...PRIVILEGES,
+      '--security-opt',
+      `seccomp=${seccomp ? join(import.meta.dirname, seccomp) : 'unconfined'}`,
       // The engine's data cannot be on an overlay file system.
       '-v',
       '/var/lib/docker',

@@ -2,7 +2,9 @@ import { CliError } from '../../cli-error.ts'
 import { argument, defineCommand, listOption, option } from '../../command.ts'
 import type { DeployNodeOptions } from '../../deploy/deploy.ts'
 import { deployHost } from '../../deploy/deploy-host.ts'
+import { checkBareMachine } from '../../deploy/host-image.ts'
 import { installDocker } from '../../deploy/install-docker.ts'
+import { assertRunsRemoteNodes } from '../../engine/security-modes.ts'
 import { type SshLoginOptions, sshLoginOptions, withSshEngine } from '../../engine/ssh-engine.ts'
 import { requireHost } from '../../hosts/host-node.ts'
 import { parseDurationOption } from '../../input/duration.ts'
@@ -48,10 +50,16 @@ export const hostAdd = defineCommand<HostAddCommandOptions>({
   run: async ({ address, docker: installsDocker, ...options }, context) => {
     const login = { ...options, ...parseSshAddress(address, options.user) }
     // Fail before anything is installed if there is no cluster to join.
-    if ((options.peer ?? options.tokenFile) === undefined) await requireHost(context)
+    if ((options.peer ?? options.tokenFile) === undefined) {
+      const { docker } = await requireHost(context)
+      assertRunsRemoteNodes(await docker.info())
+    }
     if (installsDocker) {
       const progress = createProgress(context.err)
-      await withSshEngine(login, context, ({ host }) => installDocker(host, progress, context))
+      await withSshEngine(login, context, async ({ host }) => {
+        await checkBareMachine(host, context)
+        await installDocker(host, progress, context)
+      })
     }
     // A new login: the first one does not have the rights of the new group `docker` yet.
     const node = { ...options, restart: 'unless-stopped' }

@@ -8,6 +8,7 @@ import { replaceNode } from '../../deploy/replace-node.ts'
 import { createUndoLog } from '../../deploy/undo-log.ts'
 import { resolveEngineAddress } from '../../engine/connect.ts'
 import { listNodes, primaryContainerName } from '../../engine/nodes.ts'
+import { assertRunsNodes } from '../../engine/security-modes.ts'
 import { ensureSerfnodeImage, isSerfnodeImage } from '../../image/base-image.ts'
 import { parseDurationOption } from '../../input/duration.ts'
 import { printable } from '../../output/printable.ts'
@@ -17,8 +18,8 @@ import { checkChildren } from '../../run/check-children.ts'
 import { assertNodeImage, checkNode } from '../../run/check-node.ts'
 import { desiredNode, type NodeRunOptions } from '../../run/desired-node.ts'
 import { formatDockerRun } from '../../run/docker-run-line.ts'
+import { findEngineAccess } from '../../run/engine-access.ts'
 import { explainStartFailure, nextStepHint } from '../../run/explain-failure.ts'
-import { DEFAULT_DOCKER_SOCKET, findHostSocketPath } from '../../run/host-path.ts'
 import { withoutLocalPaths } from '../../run/local-paths.ts'
 import { refuseServiceAsImage } from '../../run/refuse-service.ts'
 import { startNode } from '../../run/start-node.ts'
@@ -108,6 +109,8 @@ export const run = defineCommand<RunCommandOptions>({
     const docker = await context.docker()
     const address = await resolveEngineAddress(context)
     const requested = desiredNode(options, { cwd, env })
+    const engine = await docker.info()
+    assertRunsNodes(engine)
     const progress = createProgress(err)
     if (isSerfnodeImage(requested.image)) await ensureSerfnodeImage(docker, context)
     const image = await requireImage(docker, requested.image, progress, signal)
@@ -116,11 +119,12 @@ export const run = defineCommand<RunCommandOptions>({
       warn(err, printable(warning))
     }
     const portable = await withoutLocalPaths(requested, options.volume ?? [], address)
-    const mounts = [
-      `${await findHostSocketPath(docker, address)}:${DEFAULT_DOCKER_SOCKET}`,
-      ...portable.volumes,
-    ]
-    const spec = { ...portable, volumes: mounts }
+    const { socketMount, ...security } = await findEngineAccess(
+      docker,
+      { address, engine, image: requested.image },
+      signal,
+    )
+    const spec = { ...portable, ...security, volumes: [socketMount, ...portable.volumes] }
     const printResult = (up: { id: string; container: string; address: string }): void =>
       out.line(options.json ? JSON.stringify(up) : up.address)
     const { name: requestedName } = spec
