@@ -5,6 +5,8 @@ ARG BASE=debian:trixie-slim
 
 FROM ${BASE} AS strip
 LABEL io.serfnode.stage=strip
+# For an arm64 build under qemu, whose default processor is many times slower to emulate.
+ARG QEMU_CPU=cortex-a72
 RUN apt-get update \
  && apt-get install -y --no-install-recommends binutils \
  && rm -rf /var/lib/apt/lists/*
@@ -12,10 +14,12 @@ COPY node /node
 RUN strip --strip-unneeded /node && chmod 0755 /node && /node --version
 
 FROM ${BASE}
+ARG QEMU_CPU=cortex-a72
 # One layer, so that the files removed at the end take no space. The policy stops the package from
 # starting its own Serf during the build. Only ssh is kept of OpenSSH (for remote engines), only the
 # extensions that our rules use of iptables, and only `ip` of iproute2. Unbound is linked with
-# Python's library, but runs no Python here, so the standard library goes.
+# Python's library, but runs no Python here, so the standard library goes. nft and conntrack fail
+# under qemu, which has no netfilter socket, so only a missing library (127) counts for them.
 RUN set -eu; \
     policy=/usr/sbin/policy-rc.d; \
     if [ -e "$policy" ]; then policy=; else printf '#!/bin/sh\nexit 101\n' > "$policy"; chmod 755 "$policy"; fi; \
@@ -43,7 +47,8 @@ RUN set -eu; \
     rm -r /usr/lib/python3* /etc/python3* /usr/sbin/unbound-* /etc/unbound /usr/bin/wg-quick \
       /usr/lib/*/libreadline.so.* /usr/lib/*/libhistory.so.* /usr/lib/*/libncursesw.so.* /usr/lib/*/lib[fmp]*w.so.6* /etc/mime.types; \
     dpkg -L iproute2 | grep 'bin/[^/]*$' | grep -v '/ip$' | xargs rm -f; \
-    ssh -V; ip -V; haproxy -v; nft -v; unbound -V; wg -v; conntrack --version; arping -V; \
+    ssh -V; ip -V; haproxy -v; unbound -V; wg -v; arping -V; \
+    nft -v || [ $? != 127 ]; conntrack --version || [ $? != 127 ]; \
     find /usr/lib/*/xtables ! -type d ! -name 'libxt_[tu][cd]p.so' ! -name 'libxt_standard.so' \
       ! -name 'libxt_*NAT.so' ! -name 'libxt_MASQUERADE.so' -delete; \
     rm -rf /var/lib/apt/lists/* /var/cache/apt/*.bin /var/cache/apt/archives/*.deb \
