@@ -70,8 +70,10 @@ export const composeProject = (
   }
   mkdirSync(cwd)
   writeFileSync(join(cwd, 'compose.yaml'), JSON.stringify({ name, services }))
+  // Node.js reads these certificates at each start, and few users have the variable.
+  const { NODE_EXTRA_CA_CERTS: _, ...env } = process.env
   const inFolder = async (command: string, argv: readonly string[]): Promise<string> =>
-    (await run(command, [...argv], { cwd, timeout: WITHIN_MS })).stdout
+    (await run(command, [...argv], { cwd, env, timeout: WITHIN_MS })).stdout
   return {
     name,
     port,

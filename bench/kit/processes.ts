@@ -9,7 +9,7 @@ export type NodeProcess = { pid: number; component: NodeComponent }
 /** The kernel's USER_HZ, which is 100 wherever Linux runs Docker. */
 const TICKS_PER_S = 100
 
-const read = (pid: number, file: string): string => {
+export const readProcessFile = (pid: number, file: string): string => {
   try {
     return readFileSync(`/proc/${pid}/${file}`, 'latin1')
   } catch {
@@ -26,10 +26,10 @@ const readPidNamespace = (pid: number): string => {
 }
 
 const identifyComponent = (pid: number): NodeComponent => {
-  if (read(pid, 'comm').startsWith('s6-')) return 's6'
-  const [program = '', first = ''] = read(pid, 'cmdline').split('\0')
+  if (readProcessFile(pid, 'comm').startsWith('s6-')) return 's6'
+  const [program = '', first = ''] = readProcessFile(pid, 'cmdline').split('\0')
   if (/\/dnsmasq$/.test(program)) return 'dns'
-  if (/module-host/.test(read(pid, 'cmdline'))) return 'module'
+  if (/module-host/.test(readProcessFile(pid, 'cmdline'))) return 'module'
   return /\/serf$/.test(program) || /\/serf$/.test(first) ? 'serf' : 'agent'
 }
 
@@ -37,7 +37,7 @@ export const getContainerPid = async (container: string): Promise<number> =>
   Number(await docker('inspect', '-f', '{{.State.Pid}}', container))
 
 const readParentPid = (pid: number): number =>
-  Number(/^PPid:\s+(\d+)/m.exec(read(pid, 'status'))?.[1])
+  Number(/^PPid:\s+(\d+)/m.exec(readProcessFile(pid, 'status'))?.[1])
 
 /**
  * Lists a container's PID 1 and its descendants. That excludes processes started by `docker exec`,
@@ -70,9 +70,9 @@ const kilobytes = (text: string, field: string): number =>
   Number(new RegExp(`^${field}:\\s+(\\d+)`, 'm').exec(text)?.[1] ?? 0)
 
 /** Sums the RSS and PSS of the processes, in megabytes (10^6 bytes). */
-export const readMemory = (processes: readonly NodeProcess[]): { rss: number; pss: number } => {
+export const readMemory = (processes: readonly { pid: number }[]): { rss: number; pss: number } => {
   const sum = (file: string, field: string) =>
-    processes.reduce((total, { pid }) => total + kilobytes(read(pid, file), field), 0)
+    processes.reduce((total, { pid }) => total + kilobytes(readProcessFile(pid, file), field), 0)
   return {
     rss: (sum('status', 'VmRSS') * 1024) / 1e6,
     pss: (sum('smaps_rollup', 'Pss') * 1024) / 1e6,
@@ -89,7 +89,7 @@ export const createCpuMeter = (processes: readonly NodeProcess[]): (() => number
 const readCpuSeconds = (processes: readonly NodeProcess[]): number =>
   processes.reduce((total, { pid }) => {
     // The name in parentheses may contain anything.
-    const fields = read(pid, 'stat')
+    const fields = readProcessFile(pid, 'stat')
       .replace(/^.*\) /s, '')
       .split(' ')
     const [user = 0, system = 0, childrenUser = 0, childrenSystem = 0] = fields

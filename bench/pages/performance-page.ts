@@ -4,9 +4,10 @@ import { countTargets, type SavedResults } from './results.ts'
 
 /** The rows of the table: a label, and the name of the figure in results.json. */
 const HEADLINES: readonly (readonly [label: string, figure: string])[] = [
-  ['memory of an idle node (RSS)', 'memory of an idle node (RSS)'],
-  ['the same, with shared memory divided (PSS)', 'memory of an idle node (PSS)'],
+  ['memory of an idle node', 'memory of an idle node'],
+  ['the same as RSS, with the files that all nodes share', 'memory of an idle node (RSS)'],
   ['CPU of an idle node, of one core', 'CPU of an idle node'],
+  ['memory of an idle host: its node and router', 'memory of an idle host'],
   ['size of the image above its Debian base', 'size of the image above its Debian base'],
   ['the same, compressed', 'compressed size of the image above its Debian base'],
   ['a node with one child starts', 'start of a node with one child'],

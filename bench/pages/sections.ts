@@ -10,9 +10,9 @@ export type FigureSection = {
 export const SECTIONS: readonly FigureSection[] = [
   {
     title: 'An idle node',
-    scenarios: ['idle'],
+    scenarios: ['idle', 'idle-host'],
     about:
-      'RSS counts shared memory once per process; PSS divides it among the processes. CPU is in percent of one core.',
+      "Memory is what the kernel charges to the container, without cache. RSS also has the programs' files, and counts shared memory once per process; PSS divides it among the processes. CPU is in percent of one core.",
   },
   { title: 'The image', scenarios: ['image'], about: 'All nodes on a host share the image.' },
   { title: 'Starting and stopping nodes', scenarios: ['start', 'join', 'stop'] },
@@ -54,7 +54,7 @@ export const SECTIONS: readonly FigureSection[] = [
   },
   {
     title: 'Compose services on one host',
-    scenarios: ['services'],
+    scenarios: ['services', 'commands'],
     about:
       '[`serfnode up`](../docs/guides/compose-apps.md) and Docker Compose start the same file on one host.',
   },
@@ -66,7 +66,7 @@ export const SECTIONS: readonly FigureSection[] = [
   },
   {
     title: 'Compose services on several hosts',
-    scenarios: ['takeover', 'takeover-two', 'image-update', 'host-cost', 'hundred-hosts'],
+    scenarios: ['takeover', 'takeover-two', 'image-update', 'host-cost', 'hundred-hosts', 'growth'],
     about:
       'Docker Swarm runs the same file as [Serfnode](../docs/guides/adding-hosts.md) in a second lab, with its default timeouts and `endpoint_mode: dnsrr`. All hosts share the CPUs of one machine.',
   },

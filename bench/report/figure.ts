@@ -1,6 +1,6 @@
 import { max, median, p95, p99 } from './stats.ts'
 
-export type Unit = 's' | 'ms' | 'µs' | 'MB' | 'MB/s' | '%' | ''
+export type Unit = 's' | 'ms' | 'µs' | 'MB' | 'MB/s' | '%' | '×' | ''
 
 export type FigureTarget = {
   of: 'median' | 'p95' | 'p99' | 'max'
@@ -45,3 +45,15 @@ export const overhead = (figure: Figure, name: string, target?: FigureTarget): F
     ...(target && { target }),
   }
 }
+
+/** The figure, and its ratio to the median of its baseline. */
+export const withRatio = (figure: Figure, atMost: number): Figure[] => [
+  figure,
+  {
+    name: `${figure.name}: ratio`,
+    measured: 'each sample divided by the median of the compared figure',
+    unit: '×',
+    samples: figure.samples.map((sample) => sample / median(figure.plain?.samples ?? [])),
+    target: { of: 'median', atMost },
+  },
+]

@@ -1,6 +1,15 @@
 import type { Unit } from './figure.ts'
 
-const DECIMALS: Record<Unit, number> = { s: 2, ms: 1, µs: 1, MB: 1, 'MB/s': 0, '%': 2, '': 0 }
+const DECIMALS: Record<Unit, number> = {
+  s: 2,
+  ms: 1,
+  µs: 1,
+  MB: 1,
+  'MB/s': 0,
+  '%': 2,
+  '×': 2,
+  '': 0,
+}
 
 /** The placeholder for a number that was not recorded. */
 export const MISSING = '–'

@@ -3,6 +3,7 @@ import { address } from './address.ts'
 import { agent } from './agent.ts'
 import { bursts } from './bursts.ts'
 import { child } from './child.ts'
+import { commands } from './commands.ts'
 import { consul } from './consul.ts'
 import { crowd } from './crowd.ts'
 import { dashboard } from './dashboard.ts'
@@ -10,11 +11,12 @@ import { deploy } from './deploy.ts'
 import { dns } from './dns.ts'
 import { events } from './events.ts'
 import { faults } from './faults.ts'
+import { growth } from './growth.ts'
 import { health } from './health.ts'
 import { hostCost, hundredHosts } from './host-cost.ts'
 import { hostKilled } from './host-killed.ts'
 import { http } from './http.ts'
-import { idle } from './idle.ts'
+import { idle, idleHost } from './idle.ts'
 import { image } from './image.ts'
 import { imageUpdate } from './image-update.ts'
 import { join } from './join.ts'
@@ -47,6 +49,7 @@ export const SCENARIOS: readonly Scenario[] = [
   crowd,
   keys,
   idle,
+  idleHost,
   largeCluster,
   reads,
   query,
@@ -62,6 +65,7 @@ export const SCENARIOS: readonly Scenario[] = [
   longPartition,
   address,
   services,
+  commands,
   networks,
   takeover,
   takeoverTwoHosts,
@@ -69,6 +73,7 @@ export const SCENARIOS: readonly Scenario[] = [
   imageUpdate,
   hostCost,
   hundredHosts,
+  growth,
   dashboard,
   relay,
   roleFailover,

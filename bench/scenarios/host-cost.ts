@@ -3,7 +3,6 @@ import { pause } from '../../src/lib/time.ts'
 import { spec } from '../../test/runtime/replicas/fixtures.ts'
 import { isUp } from '../../test/scheduler/simulated-host.ts'
 import { createSimulation, TICK_MS } from '../../test/scheduler/simulation.ts'
-import { IMAGE } from '../../test/support/images.ts'
 import type { LabHost } from '../../test/support/lab/host.ts'
 import { bundleProgram } from '../kit/fake-serf.ts'
 import type { Scenario, ScenarioContext } from '../kit/scenario.ts'
@@ -21,7 +20,6 @@ import { withLab } from '../lab/with-lab.ts'
 import type { Figure } from '../report/figure.ts'
 import type { TrafficResult } from '../traffic/main.ts'
 
-const NODE_PIDS = 'docker top serfnode-host -o pid | tail -n +2'
 const ENGINE_PIDS = 'pgrep -x dockerd'
 
 /** The memory (MB) and CPU (percent of a core) of the processes that the `pids` command lists. */
@@ -43,29 +41,21 @@ const idle = async (
   await pause(amount(40_000, 1_000), signal)
   const measureHosts = ({ lab }: Orchestrator, pids: string) =>
     Promise.all(lab.hosts.map((host) => measureCost(host, pids, amount(60, 3))))
-  const [node, engine, swarmEngine] = await Promise.all([
-    measureHosts(serfnode, NODE_PIDS),
+  const [engine, swarmEngine] = await Promise.all([
     measureHosts(serfnode, ENGINE_PIDS),
     measureHosts(swarm, ENGINE_PIDS),
   ])
   const kinds = [
-    ['rss', 'memory', 'MB', 120],
-    ['cpu', 'CPU', '%', 1.2],
+    ['rss', 'memory', 'MB'],
+    ['cpu', 'CPU', '%'],
   ] as const
-  return kinds.flatMap(([key, label, unit, atMost]): Figure[] => {
-    const pick = (costs: typeof node) => costs.map((cost) => cost[key])
+  return kinds.flatMap(([key, label, unit]): Figure[] => {
+    const pick = (costs: typeof engine) => costs.map((cost) => cost[key])
     const measured =
       'each of three idle hosts with eight replicas in all; RSS, and percent of one core over a minute'
     return [
       {
-        name: `${label} of the node of one of three hosts`,
-        measured,
-        unit,
-        samples: pick(node),
-        target: { of: 'median', atMost },
-      },
-      {
-        name: `${label} of dockerd on that host`,
+        name: `${label} of dockerd on one of three hosts`,
         measured,
         unit,
         samples: pick(engine),
@@ -79,25 +69,7 @@ const traffic = async (
   context: ScenarioContext,
   serfnode: Orchestrator,
   swarm: Orchestrator,
-  program: string,
 ): Promise<Figure[]> => {
-  const serverHost = serfnode.lab.host('h2')
-  await serverHost.docker(
-    'run',
-    '-d',
-    '-p',
-    '9000:80',
-    '-v',
-    `${program}:/traffic:ro`,
-    '--label',
-    'io.serfnode.helper=bench',
-    '--entrypoint',
-    'node',
-    IMAGE,
-    '/traffic',
-    'serve',
-    '80',
-  )
   const load = async ({ lab }: Orchestrator, host: string, port: string): Promise<number> => {
     const client = await clientExec(lab.host('h1'))
     const result: TrafficResult = JSON.parse(
@@ -105,12 +77,11 @@ const traffic = async (
     )
     return (result.downMbPerS + result.upMbPerS) / 2
   }
-  const runs: Record<'name' | 'port' | 'overlay', number>[] = []
+  const runs: Record<'name' | 'overlay', number>[] = []
   for (let count = 0; count < context.runs(10); count++) {
     runs.push({
       name: await load(serfnode, 'server', '80'),
       overlay: await load(swarm, 'server', '80'),
-      port: await load(serfnode, serverHost.address, '9000'),
     })
   }
   const measured = 'four TCP streams between two containers, the mean of both directions'
@@ -122,13 +93,6 @@ const traffic = async (
       unit: 'MB/s',
       samples,
       plain: { what: 'Swarm, not encrypted', samples: runs.map(({ overlay }) => overlay) },
-    },
-    {
-      name: 'throughput loss to a replica on another host',
-      measured: `${measured}; against a published port, run by run`,
-      unit: '%',
-      samples: runs.map(({ name, port }) => 100 * (1 - name / port)),
-      target: { of: 'median', atMost: 40 },
     },
   ]
 }
@@ -163,7 +127,7 @@ export const hostCost: Scenario = {
         }
         return [
           ...(await idle(context, serfnode, swarm)),
-          ...(await traffic(context, serfnode, swarm, program)),
+          ...(await traffic(context, serfnode, swarm)),
         ]
       }),
     ),

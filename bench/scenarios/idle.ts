@@ -1,109 +1,98 @@
 import { pause } from '../../src/lib/time.ts'
+import { docker } from '../../test/support/docker.ts'
+import { serving } from '../../test/support/lab/shop.ts'
+import { type Cgroup, CHARGED_MEMORY, openCgroup } from '../kit/cgroup.ts'
 import { startNodes } from '../kit/nodes.ts'
 import { createPlainSerfs } from '../kit/plain-serfs.ts'
-import { createCpuMeter, listProcesses, type NodeComponent, readMemory } from '../kit/processes.ts'
-import type { Scenario } from '../kit/scenario.ts'
-import type { Figure } from '../report/figure.ts'
+import type { Scenario, ScenarioContext } from '../kit/scenario.ts'
+import { SERF_CONTAINER, startSerfs } from '../lab/lab-serfs.ts'
+import { setUpSerfnode } from '../lab/orchestrators.ts'
+import { withLab } from '../lab/with-lab.ts'
+import { type Figure, withRatio } from '../report/figure.ts'
 
-const COMPONENTS: readonly NodeComponent[] = ['s6', 'serf', 'dns', 'agent']
-/** The time until a node counts as idle: caches are warm and V8 has collected garbage once. */
-const SETTLE_S = 30
-const EVERY_MS = 2_000
+/** The time until a node counts as idle: the checks that follow a start have ended. */
+const SETTLE_S = 60
+const WATCH_S = 60
+const EVERY_S = 2
+const SERVICES = 20
 
-/** Measures the memory and CPU of three idle nodes, and of three bare Serf agents. */
+/** Each subject is a list of container ids, whose costs are added. */
+type Subjects = readonly (readonly string[])[]
+
+const watchCost = async ({ amount, signal }: ScenarioContext, subjects: Subjects) => {
+  await pause(amount(SETTLE_S, 3) * 1000, signal)
+  const groups = subjects.map((ids) => ids.map(openCgroup))
+  const sums = (read: (cgroup: Cgroup) => number): number[] =>
+    groups.map((group) => group.reduce((sum, cgroup) => sum + read(cgroup), 0))
+  const memory = { charged: [] as number[], rss: [] as number[], pss: [] as number[] }
+  for (let seconds = 0; seconds < amount(WATCH_S, 4); seconds += EVERY_S) {
+    await pause(EVERY_S * 1000, signal)
+    signal.throwIfAborted()
+    for (const kind of ['charged', 'rss', 'pss'] as const)
+      memory[kind].push(...sums((cgroup) => cgroup.memory()[kind]))
+  }
+  return { ...memory, cpu: sums((cgroup) => cgroup.cpu()) }
+}
+
+const compareWithSerf = async (
+  context: ScenarioContext,
+  subject: { name: string; setup: string; maxMb: number; maxCpuRatio: number },
+  ours: Subjects,
+  serfs: Subjects,
+): Promise<Figure[]> => {
+  const [cost, bare] = await Promise.all([watchCost(context, ours), watchCost(context, serfs)])
+  const toFigure = (kind: keyof typeof cost, name: string, measured: string): Figure => ({
+    name,
+    measured,
+    unit: kind === 'cpu' ? '%' : 'MB',
+    samples: cost[kind],
+    plain: { what: 'bare Serf', samples: bare[kind] },
+  })
+  const memory = `memory of ${subject.name}`
+  const method = `${CHARGED_MEMORY}, of ${subject.setup}, every ${EVERY_S} s for ${WATCH_S} s; compared: a bare Serf agent from the same image in a cluster of three`
+  const cpuMethod = 'the CPU time of the same cgroups during that time, in percent of one core'
+  return [
+    { ...toFigure('charged', memory, method), target: { of: 'median', atMost: subject.maxMb } },
+    toFigure('rss', `${memory} (RSS)`, 'the sum of VmRSS of its processes'),
+    toFigure('pss', `${memory} (PSS)`, 'the sum of their Pss'),
+    ...withRatio(toFigure('cpu', `CPU of ${subject.name}`, cpuMethod), subject.maxCpuRatio),
+  ]
+}
+
+const findIds = async (engine: typeof docker, ...names: string[]): Promise<string[]> =>
+  (await engine('inspect', '--type', 'container', '-f', '{{.Id}}', ...names)).split('\n')
+
 export const idle: Scenario = {
   name: 'idle',
   title: 'three nodes with one child each, idle',
   run: async (context) => {
-    const { amount, signal, note } = context
-    const running = await startNodes(context, ['one', 'two', 'three'])
-    const plain = await createPlainSerfs(context).startAll(['serf1', 'serf2', 'serf3'])
-    note('settling')
-    await pause(amount(SETTLE_S, 3) * 1000, signal)
-    const nodes = await Promise.all(running.map(({ container }) => listProcesses(container)))
-    const serfs = await Promise.all(plain.map(({ container }) => listProcesses(container)))
-    const meters = { nodes: nodes.map(createCpuMeter), serfs: serfs.map(createCpuMeter) }
-    const componentMeters = COMPONENTS.map((component) =>
-      nodes.map((processes) =>
-        createCpuMeter(processes.filter((process) => process.component === component)),
-      ),
+    const toIds = (started: readonly { container: string }[]) =>
+      Promise.all(started.map(({ container }) => findIds(docker, container)))
+    return compareWithSerf(
+      context,
+      { name: 'an idle node', setup: 'each of three nodes', maxMb: 30, maxCpuRatio: 2 },
+      await toIds(await startNodes(context, ['one', 'two', 'three'])),
+      await toIds(await createPlainSerfs(context).startAll(['serf1', 'serf2', 'serf3'])),
     )
-
-    const memory = { rss: [] as number[], pss: [] as number[] }
-    const withoutDns: number[] = []
-    const plainMemory = { rss: [] as number[], pss: [] as number[] }
-    const componentMemory: Record<string, number[]> = Object.fromEntries(
-      COMPONENTS.map((component) => [component, []]),
-    )
-    const rounds = Math.ceil((amount(60, 4) * 1000) / EVERY_MS)
-    for (let round = 0; round < rounds; round += 1) {
-      note(`${(round * EVERY_MS) / 1000} s`)
-      await pause(EVERY_MS, signal)
-      signal.throwIfAborted()
-      for (const processes of nodes) {
-        const { rss, pss } = readMemory(processes)
-        memory.rss.push(rss)
-        memory.pss.push(pss)
-        withoutDns.push(readMemory(processes.filter(({ component }) => component !== 'dns')).rss)
-        for (const component of COMPONENTS) {
-          componentMemory[component]?.push(
-            readMemory(processes.filter((process) => process.component === component)).rss,
-          )
-        }
-      }
-      for (const processes of serfs) {
-        const { rss, pss } = readMemory(processes)
-        plainMemory.rss.push(rss)
-        plainMemory.pss.push(pss)
-      }
-    }
-    const cpu = { nodes: meters.nodes.map((read) => read()), serfs: meters.serfs.map((r) => r()) }
-    const componentCpu = Object.fromEntries(
-      componentMeters.map((nodeMeters, index) => [
-        COMPONENTS[index],
-        nodeMeters.map((read) => read()),
-      ]),
-    )
-    const processesAfter = await Promise.all(
-      running.map(({ container }) => listProcesses(container)),
-    )
-    if (JSON.stringify(processesAfter) !== JSON.stringify(nodes)) {
-      throw new Error("a node's process exited during the measurement, so the node was not idle")
-    }
-    const seconds = (rounds * EVERY_MS) / 1000
-    const figures: Figure[] = [
-      {
-        name: 'memory of an idle node (RSS)',
-        measured: `the sum of VmRSS of PID 1, the supervisors, Serf, both dnsmasq and the agent, for each of three nodes every ${EVERY_MS / 1000} s for ${seconds} s; memory that processes share counts in each of them; compared: a bare Serf agent from the same image in a cluster of three`,
-        unit: 'MB',
-        samples: memory.rss,
-        plain: { what: 'bare Serf', samples: plainMemory.rss },
-        target: { of: 'median', atMost: 90 },
-        steps: componentMemory,
-      },
-      {
-        name: 'memory of an idle node without dnsmasq',
-        measured: 'the sum for PID 1, the supervisors, Serf and the agent alone',
-        unit: 'MB',
-        samples: withoutDns,
-      },
-      {
-        name: 'memory of an idle node (PSS)',
-        measured: 'memory that processes share, also with other nodes, is divided among them',
-        unit: 'MB',
-        samples: memory.pss,
-        plain: { what: 'bare Serf', samples: plainMemory.pss },
-      },
-      {
-        name: 'CPU of an idle node',
-        measured: `user and system time of the same processes over ${seconds} s, in percent of one core, one sample a node`,
-        unit: '%',
-        samples: cpu.nodes,
-        plain: { what: 'bare Serf', samples: cpu.serfs },
-        target: { of: 'median', atMost: 0.7 },
-        steps: componentCpu,
-      },
-    ]
-    return figures
   },
+}
+
+export const idleHost: Scenario = {
+  name: 'idle-host',
+  title: `three hosts with ${SERVICES} services, idle`,
+  run: (context) =>
+    withLab(context, 3, async (lab) => {
+      const services = Array.from({ length: SERVICES }, (_, index) => [`s${index}`, serving('ok')])
+      await (await setUpSerfnode(lab)).up(Object.fromEntries(services))
+      await startSerfs(lab, context.signal)
+      const toIds = (...names: string[]) =>
+        Promise.all(lab.hosts.map((host) => findIds(host.docker, ...names)))
+      const setup = `the node and the router of each of three hosts with ${SERVICES} services in all, and with wireguard-go`
+      return compareWithSerf(
+        context,
+        { name: 'an idle host', setup, maxMb: 50, maxCpuRatio: 3 },
+        await toIds('serfnode-host', 'serfnode-router'),
+        await toIds(SERF_CONTAINER),
+      )
+    }),
 }

@@ -145,7 +145,7 @@ export const largeCluster: Scenario = {
       return [
         {
           name: name('memory of the agent (RSS)'),
-          measured: `VmRSS of the agent, every 2 s for ${seconds} s while nothing changes. The agent reads the list of members, each with a unique role, every 3 s, and a long list at intervals of up to 10 s`,
+          measured: `VmRSS of the agent, every 2 s for ${seconds} s while nothing changes. Each member has a role of its own`,
           unit: 'MB',
           samples: measured.memory.idle,
           plain: { what, samples: small.memory.idle },
@@ -172,6 +172,7 @@ export const largeCluster: Scenario = {
           unit: '%',
           samples: [measured.cpu.changing],
           plain: { what, samples: [small.cpu.changing] },
+          ...(measured.size === LARGEST && { target: { of: 'median', atMost: 5 } as const }),
         },
         {
           name: name('until a change is in the hosts file'),

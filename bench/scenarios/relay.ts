@@ -109,7 +109,8 @@ type RouteSamples = Record<TrafficRoute, TrafficResult[]>
 type RouteTargets = {
   name: string
   route: TrafficRoute
-  lostSpeed: number
+  /** Absent for a route that encrypts, which a published port does not. */
+  lostSpeed?: number
   extraTime: Pick<Figure, 'unit' | 'target'>
 }
 
@@ -143,7 +144,10 @@ const toFigures = (
     }),
     ...(target && { target }),
   })
-  const speed = { unit: '%', target: { of: 'median', atMost: lostSpeed } } as const
+  const speed: Pick<Figure, 'unit' | 'target'> = {
+    unit: '%',
+    ...(lostSpeed && { target: { of: 'median', atMost: lostSpeed } }),
+  }
   const setup = `between containers on two hosts, ${STREAMS} TCP streams, ${mb} MB in all; both ends are Node programs, and both hosts share the processors of one machine, which limit the speed`
   const requestMethod = `round-trip time of a request, 100 bytes each: ${requests} of them, sent sequentially over one connection, one sample a run`
   return [
@@ -202,7 +206,6 @@ export const relay: Scenario = {
       const proxied: RouteTargets = {
         name: 'proxy',
         route: 'proxied',
-        lostSpeed: 30,
         extraTime: { unit: 'µs', target: { of: 'median', atMost: 200 } },
       }
       return [
@@ -218,6 +221,16 @@ export const relay: Scenario = {
             what: 'docker run -p',
             samples: limited.published.map(({ downMbPerS }) => downMbPerS),
           },
+        },
+        {
+          name: 'proxy over 1 Gbit/s: throughput loss',
+          measured:
+            'against the published port, run by run; the link limits both, and not the cipher',
+          unit: '%',
+          samples: limited.proxied.map(
+            ({ downMbPerS }, run) => 100 * (1 - downMbPerS / limited.published[run]!.downMbPerS),
+          ),
+          target: { of: 'median', atMost: 5 },
         },
         {
           name: 'memory of the proxy',

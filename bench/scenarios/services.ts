@@ -7,15 +7,12 @@ import {
   httpService,
   requestSucceeds,
 } from '../kit/compose-project.ts'
-import { createCpuMeter, listProcesses, readMemory } from '../kit/processes.ts'
 import type { Scenario, ScenarioContext } from '../kit/scenario.ts'
 import { type Figure, overhead } from '../report/figure.ts'
 
-const [HOST, ROUTER] = ['serfnode-host', 'serfnode-router']
 const NODE = '/usr/local/bin/node'
 const IDLE_SERVICES = 20
 const PAIR = 18_084
-const SETTLE_S = 30
 const COMPOSE = 'docker compose up -d'
 
 /** Seconds from calling `act` until `end`. Resolves when both are done. */
@@ -25,24 +22,23 @@ const timed = async (act: () => Promise<unknown>, end?: () => Promise<number>): 
   return ((ended ?? acted) - startedAt) / 1000
 }
 
-/** Times `up` on a new host, on a host with a node, and with nothing to do, against Compose. */
+/** Times `up` on a new host and on a host with a node, against Compose. */
 const measureStarts = async (
   context: ScenarioContext,
   first: ComposeProject,
   second: ComposeProject,
 ): Promise<Figure[]> => {
-  const times = { first: [], second: [], again: [], compose: [] } as Record<string, number[]>
+  const times = { first: [], second: [], compose: [] } as Record<string, number[]>
   for (let run = 1; run <= context.runs(10); run += 1) {
     context.note(`up, run ${run}`)
     times['first']?.push(await timed(() => first.serfnode('up'), first.untilResponds))
     times['second']?.push(await timed(() => second.serfnode('up'), second.untilResponds))
-    times['again']?.push(await timed(() => second.serfnode('up')))
     await second.serfnode('down', '-v')
     await first.serfnode('down', '-v')
     times['compose']?.push(await timed(() => first.compose('up', '-d'), first.untilResponds))
     await first.compose('down', '-v', '-t', '0')
   }
-  const { first: firstTimes = [], second: secondTimes = [], again = [], compose = [] } = times
+  const { first: firstTimes = [], second: secondTimes = [], compose = [] } = times
   const plain = { what: COMPOSE, samples: compose }
   const measured = 'from the call until an app with three services responds to HTTP'
   const onNew: Figure = {
@@ -64,13 +60,6 @@ const measureStarts = async (
     overhead(onNew, 'extra time on a new host', { of: 'median', atMost: 1 }),
     onHost,
     overhead(onHost, 'extra time where the node runs', { of: 'median', atMost: 0.3 }),
-    {
-      name: '`serfnode up` with nothing to do',
-      measured: 'the whole command, when everything already matches the file',
-      unit: 's',
-      samples: again,
-      target: { of: 'median', atMost: 0.6 },
-    },
   ]
 }
 
@@ -120,43 +109,7 @@ const measureKill = async (
   ]
 }
 
-const measureIdleHost = async ({ amount, note, signal }: ScenarioContext): Promise<Figure[]> => {
-  note('idle')
-  await pause(amount(SETTLE_S, 3) * 1000, signal)
-  const processes = await listProcesses(HOST)
-  const router = await listProcesses(ROUTER)
-  const cpu = createCpuMeter([...processes, ...router])
-  const [memory, routerMemory]: [number[], number[]] = [[], []]
-  for (let round = 0; round < amount(30, 2); round += 1) {
-    await pause(2_000, signal)
-    memory.push(readMemory(processes).rss)
-    routerMemory.push(readMemory(router).rss)
-  }
-  return [
-    {
-      name: `memory of the node of a host with ${IDLE_SERVICES} services (RSS)`,
-      measured: 'the sum of VmRSS of all its processes, including its proxy, every 2 s',
-      unit: 'MB',
-      samples: memory,
-      target: { of: 'median', atMost: 120 },
-    },
-    {
-      name: 'memory of its router (RSS)',
-      measured: 'the same sum for the router, which has no tunnel on a single host',
-      unit: 'MB',
-      samples: routerMemory,
-    },
-    {
-      name: `CPU of the node and router of a host with ${IDLE_SERVICES} services`,
-      measured: 'user and system time of these processes, in percent of one core',
-      unit: '%',
-      samples: [cpu()],
-      target: { of: 'median', atMost: 1 },
-    },
-  ]
-}
-
-/** Compares `serfnode up` with Docker Compose, and measures the cost of the host's node. */
+/** Compares `serfnode up` with Docker Compose, and kills a replica. */
 export const services: Scenario = {
   name: 'services',
   title: 'the services of a Compose file',
@@ -181,10 +134,6 @@ export const services: Scenario = {
     })
     const figures = await measureStarts(context, first, second)
     await many.serfnode('up')
-    return [
-      ...figures,
-      ...(await measureKill(context, { ...many, port: PAIR })),
-      ...(await measureIdleHost(context)),
-    ]
+    return [...figures, ...(await measureKill(context, { ...many, port: PAIR }))]
   },
 }

@@ -79,6 +79,6 @@ export const start: Scenario = {
       steps: steps.samples,
     }
     const overheadName = 'extra time to start a node, over `docker run -d`'
-    return [figure, overhead(figure, overheadName, { of: 'max', atMost: 1.5 })]
+    return [figure, overhead(figure, overheadName, { of: 'median', atMost: 0.6 })]
   },
 }

@@ -121,7 +121,7 @@ const measureThreeHosts = (context: ScenarioContext) =>
           'from the power loss until a client has an answer from each service of that host, most of which have one replica',
         unit: 's',
         ...compare('seconds'),
-        target: { of: 'p95', atMost: 12 },
+        target: { of: 'p95', atMost: 9 },
       },
       {
         name: 'requests lost during the failover',
