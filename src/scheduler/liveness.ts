@@ -17,15 +17,8 @@ export type HostLiveness = 'up' | 'suspect' | 'down' | 'unattended' | 'fenced' |
 export type LivenessMap = ReadonlyMap<string, HostLiveness>
 
 /** A member of the cluster. `host` is the host id in its tags, if it runs replicas. */
-export type ObservedMember = {
-  id: string
-  status: string
-  host?: string | undefined
-  /** It has stopped answering this host's own probes, and packet loss does not explain that. */
-  isSilent?: boolean
-}
+export type ObservedMember = { id: string; status: string; host?: string | undefined }
 
-/** Lets a member refute its failure. A host whose own probes confirm the failure does not wait. */
 const FAILED_GRACE_MS = 2_000
 /** A node that leaves may only be restarting, while its replicas keep running. */
 const LEFT_GRACE_MS = 10_000
@@ -56,7 +49,7 @@ type LivenessOptions = {
 }
 
 /** `record` is the host's record when the outage began. */
-type Outage = { since: number; record: HostRecord; returnedAt?: number; isConfirmed: boolean }
+type Outage = { since: number; record: HostRecord; returnedAt?: number }
 
 /** A host's liveness, and the times at which it may change without any event. */
 type Assessment = { liveness: HostLiveness; deadlines: readonly number[] }
@@ -86,41 +79,37 @@ export const createLivenessTracker = ({ self, hasPeer, hasSynced }: LivenessOpti
     return { liveness: status === 'alive' ? 'up' : 'suspect', deadlines: [] }
   }
 
-  const gracePeriodMs = (id: string, status: string | undefined, isConfirmed: boolean): number => {
+  const gracePeriodMs = (id: string, status: string | undefined): number => {
     if (!seenAlive.has(id)) return STARTUP_GRACE_MS
-    if (status !== 'failed') return LEFT_GRACE_MS
-    return isConfirmed ? 0 : FAILED_GRACE_MS
+    return status === 'failed' ? FAILED_GRACE_MS : LEFT_GRACE_MS
   }
 
   const assessAbsent = (
     id: string,
     record: HostRecord,
-    member: ObservedMember | undefined,
+    status: string | undefined,
     now: number,
   ): Assessment => {
     const outage = outages.get(id)
-    const ongoing = outage?.returnedAt === undefined ? outage : undefined
-    const since = ongoing?.since ?? now
-    const isConfirmed = Boolean(ongoing?.isConfirmed || member?.isSilent)
-    outages.set(id, { since, record: outage?.record ?? record, isConfirmed })
-    const downAt = since + gracePeriodMs(id, member?.status, isConfirmed)
+    const since = outage && outage.returnedAt === undefined ? outage.since : now
+    outages.set(id, { since, record: outage?.record ?? record })
+    const downAt = since + gracePeriodMs(id, status)
     return { liveness: now >= downAt ? 'down' : 'suspect', deadlines: [downAt] }
   }
 
   return (state: ClusterState, members: readonly ObservedMember[], now: number) => {
     startedAt ??= now
-    const membersById = new Map(members.map((member) => [member.id, member]))
+    const statuses = new Map(members.map(({ id, status }) => [id, status]))
     const aliveMembers = members.filter(({ status }) => status === 'alive')
     const advertisedHosts = new Set(aliveMembers.flatMap(({ host }) => host ?? []))
 
     const assess = (id: string, record: HostRecord): Assessment => {
       if (id === self) return { liveness: 'up', deadlines: [] }
-      const member = membersById.get(record.member)
-      const status = member?.status
+      const status = statuses.get(record.member)
       if (status === 'alive' || advertisedHosts.has(id))
         return assessPresent(id, record, status, now)
       // The outage is timed in any case, since an older host that joins ends the agreement.
-      const absence = assessAbsent(id, record, member, now)
+      const absence = assessAbsent(id, record, status, now)
       return isLeaveAgreed(state, id) ? { liveness: 'left', deadlines: [] } : absence
     }
 

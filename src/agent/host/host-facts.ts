@@ -99,11 +99,6 @@ export const observeMembers = (
   const isIsolated = probes.isolatedSince() !== undefined
   return members.map(({ id, status, tags }) => {
     const isUnreachable = isIsolated && status === 'alive' && probes.of(id).reach === 'unreachable'
-    return {
-      id,
-      status: isUnreachable ? 'failed' : status,
-      host: tags[STATE_TABLE],
-      ...(probes.of(id).isSuddenlySilent && { isSilent: true }),
-    }
+    return { id, status: isUnreachable ? 'failed' : status, host: tags[STATE_TABLE] }
   })
 }

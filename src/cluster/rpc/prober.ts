@@ -14,8 +14,6 @@ export type ProbeState = {
   hasAnswered: boolean
   /** The number of consecutive probes that it answered on neither port. */
   misses: number
-  /** Its misses began on a network that had lost no probe for a minute, and none has been lost since. */
-  isSuddenlySilent?: boolean
 }
 
 export type ProbeResults = {
@@ -52,8 +50,6 @@ const MIN_MISSES = 2
 const ISOLATION_ROUNDS = 3
 /** In a cluster too large for one round, a sample spans several rounds, up to 25 members. */
 const SAMPLE_ROUNDS = 5
-/** After a short run of misses, the network counts as lossy for this long. */
-const LOSSY_MS = 60_000
 const UNKNOWN: ProbeState = {
   channel: 'unknown',
   reach: 'unknown',
@@ -64,9 +60,9 @@ const UNKNOWN: ProbeState = {
 
 /**
  * Probes the other members round-robin, a few every two seconds, or four while all is well.
- * Serf takes up to 40 s to notice
- * that it is isolated, and never reports it. A member whose peer channel does not answer is tried
- * on its gossip port, so that one blocked port is not mistaken for a partition.
+ * Serf takes up to 40 s to notice that it is isolated, and never reports it. A member whose peer
+ * channel does not answer is tried on its gossip port, so that one blocked port is not mistaken for
+ * a partition.
  */
 export const createProber = <Member extends ProbeTarget>(options: ProberOptions<Member>) => {
   const { members, channel, gossip, signal } = options
@@ -78,7 +74,6 @@ export const createProber = <Member extends ProbeTarget>(options: ProberOptions<
   let lastGoodRoundAt: number | undefined
   let isolatedAt: number | undefined
   let badRounds = 0
-  let lossyUntil = Number.NEGATIVE_INFINITY
 
   /** Picks the next batch. The rotation is shuffled, because members of one role may die together. */
   const nextBatch = (): Member[] => {
@@ -104,11 +99,7 @@ export const createProber = <Member extends ProbeTarget>(options: ProberOptions<
     const before = states.get(id)
     const misses = answered ? 0 : (before?.misses ?? 0) + 1
     const channelMisses = channelAnswered ? 0 : (before?.channelMisses ?? 0) + 1
-    if (channelProbe && isPacketLoss(before, channelAnswered, answered))
-      lossyUntil = now() + LOSSY_MS
-    const isSudden = misses === 1 ? before?.channel === 'ok' : before?.isSuddenlySilent
     const next = {
-      ...(!answered && isSudden && now() > lossyUntil && { isSuddenlySilent: true }),
       channel: channelProbe
         ? nextChannelState(channelAnswered, channelMisses, before?.channel)
         : ('none' as const),
@@ -169,17 +160,6 @@ export const createProber = <Member extends ProbeTarget>(options: ProberOptions<
   } satisfies ProbeResults & { run(): Promise<void> }
 }
 
-/** A partition lasts longer than a probe or two. */
-const isPacketLoss = (
-  before: (ProbeState & { channelMisses: number }) | undefined,
-  channelAnswered: boolean,
-  answered: boolean,
-): boolean => {
-  if (!before?.hasAnswered || !answered) return false
-  const endedMisses = channelAnswered ? before.channelMisses : before.misses
-  return endedMisses > 0 && endedMisses <= MIN_MISSES
-}
-
 const isMinority = (reached: number, total: number): boolean => total - reached > reached
 
 const nextChannelState = (
@@ -204,7 +184,4 @@ const nextReachState = (
 const hasVerdictChanged = (
   before: ProbeState | undefined,
   after: ProbeState | undefined,
-): boolean =>
-  before?.channel !== after?.channel ||
-  before?.reach !== after?.reach ||
-  before?.isSuddenlySilent !== after?.isSuddenlySilent
+): boolean => before?.channel !== after?.channel || before?.reach !== after?.reach

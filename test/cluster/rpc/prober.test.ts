@@ -80,19 +80,6 @@ describe('the prober', () => {
     assert.equal(await countProbes(true, false), 6)
   })
 
-  test('tells a sudden silence from packet loss', async () => {
-    const isSudden = async (pattern: string) => {
-      const answers = [...pattern]
-      const channel = async () => answers.shift() === '+'
-      const probes = await runRounds(pattern.length, { members: () => targets('a'), channel })
-      return probes.of('a').isSuddenlySilent === true
-    }
-    for (const pattern of ['++-', '++---', '+----++-', `+-${'+'.repeat(32)}-`])
-      assert.equal(await isSudden(pattern), true, pattern)
-    for (const pattern of ['+++', '---', '+-++--', '++--+'])
-      assert.equal(await isSudden(pattern), false, pattern)
-  })
-
   test('treats a probe that throws as a miss', async () => {
     const fail = async (): Promise<boolean> => {
       throw new Error('no way')
@@ -238,7 +225,7 @@ describe('the prober', () => {
     })()
     await probes.run()
     await counting
-    // Reachable, suddenly silent, unreachable, isolated.
-    assert.equal(notifications, 4)
+    // Reachable, unreachable, isolated.
+    assert.equal(notifications, 3)
   })
 })
