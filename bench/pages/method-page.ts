@@ -27,7 +27,7 @@ This page describes the numbers in [figures.md](figures.md). Both pages are gene
 - **Other tools**: Serfnode is compared with plain Docker, bare Serf agents, Docker Compose and Docker
   Swarm. A row that names none of them has no comparison.
 - **Swarm's encrypted overlay and virtual addresses**: the machine's kernel has neither ESP nor IPVS.
-- **arm64**: no such machine was available, so the image was never built there.
+- **arm64**: the image has run only under emulation, which says nothing about its speed.
 - **Two machines on a real network**: the relay's throughput is limited by the CPUs that the lab's hosts share.
 - **Repeated waits for bare Serf**: where it never rejoins, the benchmark waits for it only once per lab. A killed
   bare Serf agent takes about half a minute to rejoin, so it is measured in every eighth run.`
