@@ -1,4 +1,4 @@
-// @test tier=slow needs=docker,example:jobs
+// @test tier=proof needs=docker,example:jobs
 
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'

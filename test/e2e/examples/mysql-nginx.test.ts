@@ -1,4 +1,4 @@
-// @test tier=slow needs=docker,example:mysql-nginx
+// @test tier=proof needs=docker,example:mysql-nginx
 
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
