@@ -45,7 +45,7 @@ export const createAgentEvents = (options: AgentEventsOptions) => {
     serf: () => session().commands(),
     respond: (id, payload) => session().respond(id, payload),
     isSettled: (ltime) => session().isSettled(ltime),
-    mayReplayOldEvents: () => session().mayReplayOldEvents?.(),
+    mayReplayOldEvents: (ltime) => session().mayReplayOldEvents?.(ltime),
     catalog,
     localNode: localNode.answer,
     handlers,

@@ -8,6 +8,14 @@ const MAX_JOIN_ADDRESSES = 2
 
 type ReplayGuardSerf = Pick<SerfConnection, 'members' | 'stats'>
 
+/** A join that suppresses old events. Serf does that only while it runs the command. */
+type SuppressingJoin = {
+  /** Serf's event clock at the start of the command. */
+  clock: Promise<number>
+  /** Set when the command has ended: whether it has joined an older member. */
+  hasJoinedOlder?: Promise<boolean>
+}
+
 /**
  * Keeps a new node from handling events that predate it. Every Serf remembers the last 512 events and
  * replays them to each member that joins. A join can ask for new events only, but the joined member
@@ -17,6 +25,7 @@ type ReplayGuardSerf = Pick<SerfConnection, 'members' | 'stats'>
 export const createReplayGuard = ({ started }: { started(): number }) => {
   let isNew = true
   let since = 0
+  let suppressing: SuppressingJoin | undefined
   let pending: Promise<string[]> | undefined
 
   const olderAddresses = (members: readonly SerfMember[]): string[] =>
@@ -36,6 +45,18 @@ export const createReplayGuard = ({ started }: { started(): number }) => {
         pending = undefined
       })
     return (await pending).slice(0, MAX_JOIN_ADDRESSES)
+  }
+
+  const includesOlder = async (serf: ReplayGuardSerf, addresses: readonly string[]) => {
+    // The join has succeeded even if Serf exits now.
+    const members = isNew ? await serf.members().catch(() => []) : []
+    return olderAddresses(members).some((address) => addresses.includes(address))
+  }
+
+  const isReplayedAround = async (join: SuppressingJoin, serf: ReplayGuardSerf, ltime: number) => {
+    // After this round trip, a response that Serf sent before the event has been read too.
+    if (olderAddresses(await serf.members().catch(() => [])).length === 0) return false
+    return ltime < (await join.clock) || (await join.hasJoinedOlder) === false
   }
 
   return {
@@ -61,16 +82,36 @@ export const createReplayGuard = ({ started }: { started(): number }) => {
       )
         return true
       // Events that other members have replayed may be read from the stream only after the join.
-      since = Math.max(since, Number((await serf.stats())['serf']?.['event_time']) || 0)
+      since = Math.max(since, await readEventClock(serf))
       return false
     },
-    /** Records that these addresses were joined with old events suppressed. */
-    joined: async (serf: ReplayGuardSerf, addresses: readonly string[]): Promise<void> => {
-      // The join has succeeded even if Serf exits now.
-      const members = isNew ? await serf.members().catch(() => []) : []
-      if (olderAddresses(members).some((address) => addresses.includes(address))) isNew = false
+    isSuppressing: (): boolean => suppressing !== undefined,
+    /** Runs `join`, which must at once ask `serf` to join these addresses without their old events. */
+    suppress: async (
+      serf: ReplayGuardSerf,
+      addresses: readonly string[],
+      join: () => Promise<number>,
+    ): Promise<number> => {
+      // Not awaited, so that Serf runs both commands with no round trip between them.
+      const current: SuppressingJoin = { clock: readEventClock(serf).catch(() => 0) }
+      suppressing = current
+      try {
+        const joinedCount = await join()
+        current.hasJoinedOlder = includesOlder(serf, addresses)
+        if (await current.hasJoinedOlder) isNew = false
+        return joinedCount
+      } finally {
+        current.hasJoinedOlder ??= Promise.resolve(false)
+        suppressing = undefined
+      }
     },
+    /** During `suppress`: whether an event may have been replayed just before or after the command. */
+    hasEscapedSuppression: (serf: ReplayGuardSerf, ltime: number): Promise<boolean> | undefined =>
+      suppressing && isReplayedAround(suppressing, serf, ltime),
   }
 }
+
+const readEventClock = async (serf: ReplayGuardSerf): Promise<number> =>
+  Number((await serf.stats())['serf']?.['event_time']) || 0
 
 const toAddress = ({ addr, port }: SerfMember): string => joinHostPort(addr, port)

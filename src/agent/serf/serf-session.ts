@@ -82,8 +82,6 @@ export const createSerfSession = (options: SerfSessionOptions) => {
   let generation = 0
   let hasJoined = false
   let isSettled = false
-  /** The number of joins in progress that suppress old events. */
-  let suppressingJoins = 0
   const replayGuard = createReplayGuard(options)
   let timers: NodeJS.Timeout[] = []
   const requireUp = (serf: SerfConnection | undefined): SerfConnection => {
@@ -181,16 +179,14 @@ export const createSerfSession = (options: SerfSessionOptions) => {
   const join = async (addresses: string[]): Promise<number> => {
     const serf = requireUp(joining)
     const replay = (await replayGuard.mayReplay(serf, addresses)) && hasJoined
-    suppressingJoins += replay ? 0 : 1
-    try {
-      const joinedCount = await serf.join(addresses, { replay, timeoutMs: 15_000 })
+    const send = async (): Promise<number> => {
+      const count = await serf.join(addresses, { replay, timeoutMs: 15_000 })
       markJoined()
-      if (!replay) await replayGuard.joined(serf, addresses)
-      if (replayGuard.isNew()) void joinOlderMembers()
-      return joinedCount
-    } finally {
-      suppressingJoins -= replay ? 0 : 1
+      return count
     }
+    const joinedCount = await (replay ? send() : replayGuard.suppress(serf, addresses, send))
+    if (replayGuard.isNew()) void joinOlderMembers()
+    return joinedCount
   }
   /** Joins older members so that Serf suppresses old events. Returns whether there are any. */
   const joinOlderMembers = async (): Promise<boolean> => {
@@ -234,10 +230,12 @@ export const createSerfSession = (options: SerfSessionOptions) => {
      * replay old events to it. During its own join, Serf drops those itself.
      */
     isSettled: (ltime = Number.POSITIVE_INFINITY): boolean =>
-      (isSettled || suppressingJoins > 0) && ltime >= replayGuard.since(),
+      (isSettled || replayGuard.isSuppressing()) && ltime >= replayGuard.since(),
     /** Whether an event may predate this node even though Serf has joined. Undefined: certainly not. */
-    mayReplayOldEvents: (): Promise<boolean> | undefined =>
-      replayGuard.isNew() && suppressingJoins === 0 ? joinOlderMembers() : undefined,
+    mayReplayOldEvents: (ltime = Number.POSITIVE_INFINITY): Promise<boolean> | undefined => {
+      if (!replayGuard.isNew() || !commands) return undefined
+      return replayGuard.hasEscapedSuppression(commands, ltime) ?? joinOlderMembers()
+    },
     run: async (): Promise<void> => {
       const { signal, log } = options
       let lastWarning = ''

@@ -46,7 +46,12 @@ export const openConnection = async (options: RpcConnectionOptions): Promise<Rpc
     assertOpen: () => {
       if (reason) throw new SerfError('closed', 'serf connection is closed', { cause: reason })
     },
-    send: (command, seq, body) => socket.write(encodeRequest(command, seq, body)),
+    send: (command, seq, body) => {
+      // Requests of one tick leave together, so that Serf runs them back to back.
+      socket.cork()
+      process.nextTick(() => socket.uncork())
+      socket.write(encodeRequest(command, seq, body))
+    },
     close: (error) => end(error, false),
   }
   readResponses(socket, pending)

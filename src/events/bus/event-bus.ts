@@ -48,7 +48,7 @@ export type EventBusOptions = {
   /** Whether the current Serf process had joined when the event with this Lamport time arrived. */
   isSettled(ltime: number): boolean
   /** Whether a member may still replay old events; undefined if certainly not. */
-  mayReplayOldEvents?(): Promise<boolean> | undefined
+  mayReplayOldEvents?(ltime: number): Promise<boolean> | undefined
   catalog: { snapshot(): CatalogSnapshot; changes(signal: AbortSignal): AsyncIterable<unknown> }
   localNode(): LocalNodeInfo
   handlers: EventHandlers

@@ -44,8 +44,8 @@ type EventReceiverOptions = {
    * replays.
    */
   isSettled(ltime: number): boolean
-  /** Whether a member may still replay old events; undefined if certainly not. */
-  mayReplayOldEvents?(): Promise<boolean> | undefined
+  /** Whether a member may have replayed this event all the same; undefined if certainly not. */
+  mayReplayOldEvents?(ltime: number): Promise<boolean> | undefined
   log: Logger
   signal: AbortSignal
   wait?: typeof pause
@@ -130,7 +130,8 @@ export const createEventReceiver = (options: EventReceiverOptions) => {
     const isSettled = options.isSettled(event.ltime)
     const isOld = history.hasSeen(eventId(event.ltime, hash)) || (!isSettled && mayBeOld(event))
     if (isOld && !local) return void acceptIfStillAlone(event)
-    const isReplayed = !local && mayBeOld(event) ? options.mayReplayOldEvents?.() : undefined
+    const isReplayed =
+      !local && mayBeOld(event) ? options.mayReplayOldEvents?.(event.ltime) : undefined
     if (isReplayed) void acceptUnlessReplayed(event, isReplayed)
     else
       accept(event, local && { origin: self, ...(local.via !== undefined && { via: local.via }) })

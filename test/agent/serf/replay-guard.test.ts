@@ -1,6 +1,8 @@
 // @test tier=fast needs=serf
 
 import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { type AddressInfo, connect, createServer } from 'node:net'
 import { test } from 'node:test'
 import type { SerfSessionOptions } from '../../../src/agent/serf/serf-session.ts'
 import { deferred } from '../../../src/lib/async.ts'
@@ -132,11 +134,42 @@ test('events replayed to a new Serf are delivered before its join, not after', a
   }
 })
 
+type RpcProxy = Awaited<ReturnType<typeof startRpcProxy>>
+
+/** Lets a test delay the agent's requests, as a busy machine does. */
+const startRpcProxy = async (port: number) => {
+  let held: { command: string; until(): Promise<unknown> } | undefined
+  const server = createServer((agent) => {
+    const serf = connect(port, '127.0.0.1').on('error', () => agent.destroy())
+    serf.pipe(agent).on('error', () => serf.destroy())
+    agent.on('close', () => serf.destroy())
+    agent.on('data', async (chunk) => {
+      if (held && chunk.includes(held.command)) {
+        const { until } = held
+        held = undefined
+        agent.pause()
+        await until()
+        agent.resume()
+      }
+      serf.write(chunk)
+    })
+  }).listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  return {
+    port: (server.address() as AddressInfo).port,
+    /** Holds back the next `command`, with what was sent along with it. */
+    hold: (command: string, until: () => Promise<unknown>) => {
+      held = { command, until }
+    },
+    [Symbol.dispose]: () => void server.close(),
+  }
+}
+
 /** Returns the events that a new node treats as new after `meet`, given an old member with old events. */
 const newEventsAfter = async (
   meet: (
     session: ReturnType<typeof runningSession>['session'],
-    at: { serf: RunningSerf; twin: RunningSerf; old: RunningSerf; come: () => Promise<unknown> },
+    at: { twin: RunningSerf; old: RunningSerf; come: () => Promise<unknown>; rpc: RpcProxy },
   ) => Promise<unknown>,
 ): Promise<string[]> => {
   const startedAgo = (seconds: number) => ({
@@ -149,11 +182,13 @@ const newEventsAfter = async (
   await emitter.event('long-ago')
   const newEvents: string[] = []
   let others = 0
+  using rpc = await startRpcProxy(serf.rpcPort)
   await using running = runningSession({
-    port: serf.rpcPort,
+    port: rpc.port,
     onMessage: async (message) => {
       if (message.type !== 'user') return
-      const isOld = !session.isSettled(message.ltime) || (await session.mayReplayOldEvents())
+      const isOld =
+        !session.isSettled(message.ltime) || (await session.mayReplayOldEvents(message.ltime))
       if (!isOld) newEvents.push(message.name)
     },
     update: (_, members) => {
@@ -162,7 +197,7 @@ const newEventsAfter = async (
   })
   const { session } = running
   await eventually(() => session.commands())
-  await meet(session, { serf, twin, old, come: () => emitter.join([serf.address]) })
+  await meet(session, { rpc, twin, old, come: () => emitter.join([serf.address]) })
   await eventually(() => assert.ok(others > 0))
   // By now it has joined the old member, however they met.
   await eventually(() => assert.equal(session.mayReplayOldEvents(), undefined))
@@ -192,6 +227,28 @@ test('old events are ignored if a node joins an old member after a new one', asy
     await session.join([twin.address])
     await eventually(() => assert.equal(session.isSettled(), true))
     await session.join([old.address])
+  })
+  assert.deepEqual(newEvents, ['now'])
+})
+
+/** Resolves when the old member's events have been replayed to the node's Serf. */
+const untilReplayed = (session: ReturnType<typeof runningSession>['session']) =>
+  eventually(async () => {
+    assert.notEqual((await session.commands().stats())['serf']?.['event_time'], '1')
+  })
+
+test("old events are ignored if an old member joins just before the node's own join", async () => {
+  const newEvents = await newEventsAfter(async (session, { rpc, old, come }) => {
+    rpc.hold('join', () => come().then(() => untilReplayed(session)))
+    await session.join([old.address])
+  })
+  assert.deepEqual(newEvents, ['now'])
+})
+
+test('old events are ignored if an old member joins just after the node has joined a new one', async () => {
+  const newEvents = await newEventsAfter(async (session, { rpc, twin, come }) => {
+    rpc.hold('join', async () => rpc.hold('members', come))
+    await session.join([twin.address])
   })
   assert.deepEqual(newEvents, ['now'])
 })
