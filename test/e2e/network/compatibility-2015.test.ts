@@ -163,7 +163,8 @@ describe('software built on the Serfnode of 2015', () => {
   test('finds the Serf tags of 2015, with the ports in their old encoding', async () => {
     const { members } = JSON.parse(await inside(b, 'serf', 'members', '-format=json'))
     const { tags } = members.find(({ name }: { name: string }) => name.startsWith('hare.'))
-    const { timestamp, ports, ...rest } = tags
+    const { timestamp, ports, details, ...rest } = tags
+    assert.match(details, /^[0-9a-f]{8}$/)
     assert.deepEqual(rest, {
       name: 'hare',
       role: 'rabbit',
