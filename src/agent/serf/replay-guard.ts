@@ -27,6 +27,7 @@ export const createReplayGuard = ({ started }: { started(): number }) => {
   let since = 0
   let suppressing: SuppressingJoin | undefined
   let pending: Promise<string[]> | undefined
+  let latest: Promise<unknown> = Promise.resolve()
 
   const olderAddresses = (members: readonly SerfMember[]): string[] =>
     members
@@ -37,13 +38,12 @@ export const createReplayGuard = ({ started }: { started(): number }) => {
 
   /** The addresses of a few older members. */
   const older = async (serf: ReplayGuardSerf): Promise<string[]> => {
-    // A burst of events shares one request.
-    pending ??= serf
-      .members()
-      .then(olderAddresses, () => [])
-      .finally(() => {
-        pending = undefined
-      })
+    // A burst of events shares one request, but none that was sent before an event arrived.
+    pending ??= latest.then(() => {
+      pending = undefined
+      return serf.members().then(olderAddresses, () => [])
+    })
+    latest = pending
     return (await pending).slice(0, MAX_JOIN_ADDRESSES)
   }
 
@@ -98,7 +98,10 @@ export const createReplayGuard = ({ started }: { started(): number }) => {
       try {
         const joinedCount = await join()
         current.hasJoinedOlder = includesOlder(serf, addresses)
-        if (await current.hasJoinedOlder) isNew = false
+        if (await current.hasJoinedOlder) {
+          since = Math.max(since, await current.clock)
+          isNew = false
+        }
         return joinedCount
       } finally {
         current.hasJoinedOlder ??= Promise.resolve(false)

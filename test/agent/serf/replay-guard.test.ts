@@ -139,8 +139,10 @@ type RpcProxy = Awaited<ReturnType<typeof startRpcProxy>>
 /** Lets a test delay the agent's requests, as a busy machine does. */
 const startRpcProxy = async (port: number) => {
   let held: { command: string; until(): Promise<unknown> } | undefined
-  const server = createServer((agent) => {
+  const server = createServer({ noDelay: true }, (agent) => {
     const serf = connect(port, '127.0.0.1').on('error', () => agent.destroy())
+    // Like Serf and the agent, which never hold back a small write.
+    serf.setNoDelay()
     serf.pipe(agent).on('error', () => serf.destroy())
     agent.on('close', () => serf.destroy())
     agent.on('data', async (chunk) => {
