@@ -12,7 +12,7 @@ import { parseNodePorts, servicePorts } from '../service-ports.ts'
 import type { CatalogSnapshot } from '../snapshot.ts'
 import { consulServiceName, toConsulName } from './names.ts'
 
-/** Who asks, which decides the addresses that it gets. `service` is `PROJECT/NAME`. */
+/** The client of a request. Addresses in the response depend on it. `service` is `PROJECT/NAME`. */
 export type ConsulClient = { type: 'local' | 'outside' } | { type: 'replica'; service: string }
 
 export type ConsulSources = {
