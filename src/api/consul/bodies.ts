@@ -7,6 +7,7 @@ import {
 } from '../../cluster/catalog/consul/model.ts'
 import { DATACENTER } from '../../cluster/catalog/consul/names.ts'
 import type { Member } from '../../cluster/catalog/member.ts'
+import { joinHostPort } from '../../lib/net.ts'
 
 /** Only the index in the header changes. One in the body would change the answer with it. */
 const INDEXES = { CreateIndex: 1, ModifyIndex: 1 }
@@ -73,11 +74,17 @@ export const toNodeCheck = ({ name, member }: ConsulNode) => {
 
 export type ConsulCheck = ReturnType<typeof toNodeCheck>
 
+/**
+ * Traefik reads an instance again only when the checks or the names of services change, so the
+ * output has the address.
+ */
 export const toInstanceCheck = ({
   node,
   id,
   name,
   tags,
+  address,
+  port,
   failure,
 }: ConsulInstance): ConsulCheck => ({
   Node: node.name,
@@ -85,7 +92,7 @@ export const toInstanceCheck = ({
   Name: `Service '${name}' check`,
   Status: failure === undefined ? 'passing' : 'critical',
   Notes: '',
-  Output: failure ?? 'ready',
+  Output: failure ?? `ready at ${joinHostPort(address, port)}`,
   ServiceID: id,
   ServiceName: name,
   ServiceTags: tags,

@@ -45,6 +45,16 @@ describe("Consul's catalog", () => {
     assert.deepEqual(await instances(), [[8080, ['tier=front']]])
   })
 
+  test("changes the checks, which Traefik watches, when only an instance's address changes", async () => {
+    await using consul = await serveConsul()
+    const member = listedMember(1)
+    consul.node.catalog.apply([member])
+    const before = await consul.get('health/state/any')
+    const addresses = new Map([[member.name, '127.77.0.1']])
+    consul.node.api.addresses.nodes = () => addresses
+    assert.notDeepEqual(await consul.get('health/state/any'), before)
+  })
+
   test('gives each kind of client the addresses that it can reach', async () => {
     await using local = await serveConsul()
     assert.deepEqual(endpoints(await local.get('health/service/shop-web')), [

@@ -47,6 +47,7 @@ const shop = () => {
       },
       traefik: {
         ...routing.traefik,
+        deploy: { mode: 'global' },
         image: TOOLS,
         entrypoint: ['/traefik', '--global.checkNewVersion=false'],
         volumes: [`${programPath('traefik')}:/traefik:ro`],
@@ -127,12 +128,14 @@ describe("Consul's clients on three hosts", { skip: noLab() }, () => {
     await joinHosts(h1, [h2, h3])
     await run(h1, 'host', 'set', 'consul=on', 'consul_publish=8501')
     token = await run(h1, 'host', 'settings', '--token')
+    await up(h1, shop())
+    await untilSettled(h1, 3)
+    await untilEqual(routedReplicas, 3)
+    // The role comes last, so that no later change makes Traefik read the catalog again.
     await h2.write('/srv/cache.yml', JSON.stringify(CACHE_NODE))
     const env = { PEER: await run(h1, 'token'), NODE_NAME: 'cache-1', SERFNODE_CONSUL: 'on' }
     const args = ['-v', '/srv/cache.yml:/serfnode.yml:ro']
     await startNode(h2, { role: 'cache', env, args })
-    await up(h1, shop())
-    await untilSettled(h1, 3)
     await h1.write('/srv/watch.cjs', WATCHER)
     await h1.exec([
       'sh',
@@ -156,7 +159,11 @@ describe("Consul's clients on three hosts", { skip: noLab() }, () => {
   })
 
   test('Traefik routes to a role by the labels of its child, whose port is not published', async () => {
-    await untilMatch(() => curl('-H', 'Host: cache', 'http://127.0.0.1/'), /^# cache /)
+    // On h2, the role's node is on the same engine as Traefik.
+    for (const host of [h1, h2, h3]) {
+      const request = ['curl', '-fsS', '-m', '10', '-H', 'Host: cache', 'http://127.0.0.1/']
+      await untilMatch(() => host.docker('exec', 'shop-traefik-1', ...request), /^# cache /)
+    }
   })
 
   test('the consul command lists members, services and keys, and is refused a lock', async () => {
