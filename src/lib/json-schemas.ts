@@ -32,3 +32,9 @@ export const nonArrayObject = <Entries extends v.ObjectEntries>(entries: Entries
 /** Gives the type `Type` to a value of which `schema` checks only a part. */
 export const partlyChecked = <Type>(schema: v.GenericSchema) =>
   v.custom<Type>((input) => v.is(schema, input))
+
+/** Within the range of a `Date`. */
+const MAX_TIME_MS = 8e15
+
+/** In Unix ms. */
+export const UnixTimeSchema = v.pipe(v.number(), v.gtValue(-MAX_TIME_MS), v.ltValue(MAX_TIME_MS))

@@ -18,6 +18,7 @@ import type { ComposeMount, ComposePort, ComposeProject, ComposeService } from '
 import { toMounts } from './mounts.ts'
 import { tcpPorts, toPortBindings } from './networks/ports.ts'
 import { hasData, imageHasData, partitionPolicy, replicaCount, toPlacement } from './placement.ts'
+import { withPolicies } from './policies.ts'
 import { toRestartPolicy, withUnhealthyRestarts } from './restart-policy.ts'
 import { toVersionedForm } from './versioned-form.ts'
 
@@ -110,7 +111,7 @@ export const assembleSpec = (
     restart: toRestartPolicy(service),
     in_place: connection.isExclusive || mustStopFirst(project, service, image),
   })
-  return withUnhealthyRestarts(project, name, spec)
+  return withUnhealthyRestarts(project, name, withPolicies(service, spec))
 }
 
 export const toIdentityFields = (image: ServiceImageInfo): Omit<ImageIdentity, 'image'> => ({

@@ -1,10 +1,11 @@
 // Checks what no single value shows: references to services and resources, and keys that contradict
-// each other. Compose refuses the same.
+// each other. Compose refuses the same, except for what is in `x-serfnode`.
 
 import { sharedService } from '../keys/key.ts'
 import type { KeyPath } from './compose-value.ts'
 import type { ComposeProject, ComposeService } from './model.ts'
 import { type Finding, findIf } from './parse/context.ts'
+import { replicaCount } from './placement.ts'
 
 type Services = ComposeProject['services']
 
@@ -145,6 +146,24 @@ const buildContextsExist: Rule = ({ build }, { all }) =>
     )
   })
 
+const scheduleRunsOnce: Rule = (service) => {
+  const { schedule, autoscale } = service['x-serfnode'] ?? {}
+  return findIf(
+    schedule && (autoscale || replicaCount(service) > 1 || service.deploy?.mode === 'global'),
+    ['x-serfnode', 'schedule'],
+    'a scheduled job runs once in the cluster, so it cannot have several replicas, mode: global or autoscale',
+  )
+}
+
+const awaitsNoSchedule: Rule = (service, { all }) =>
+  Object.keys(service.depends_on ?? {}).flatMap((other) =>
+    findIf(
+      all[other]?.['x-serfnode']?.schedule,
+      [dependencyKey(service, other)],
+      `${other} runs only by its schedule, so no service can depend on it`,
+    ),
+  )
+
 const RULES: readonly Rule[] = [
   hasImage,
   resourcesExist,
@@ -156,6 +175,8 @@ const RULES: readonly Rule[] = [
   devicesAreChosenOneWay,
   buildsItsPlatform,
   buildContextsExist,
+  scheduleRunsOnce,
+  awaitsNoSchedule,
 ]
 
 /** Finds a cycle in `depends_on`. The first name is repeated at the end. */

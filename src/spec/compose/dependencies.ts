@@ -12,7 +12,7 @@ export const toDependencies = ({ depends_on = {} }: ComposeService): ServiceDepe
     ...(restart && { restart }),
   }))
 
-/** Makes the service a job if any other service of the project waits for it to complete. */
+/** Makes the service a job if it has a schedule, or another service waits for it to complete. */
 export const withJobSettings = (
   project: ComposeProject,
   name: string,
@@ -21,7 +21,7 @@ export const withJobSettings = (
   const isAwaited = Object.values(project.services).some(
     ({ depends_on }) => depends_on?.[name]?.condition === 'service_completed_successfully',
   )
-  if (!isAwaited) return spec
+  if (!isAwaited && !project.services[name]?.['x-serfnode']?.schedule) return spec
   const restart = toRetryPolicy(project.services[name] ?? {}, spec.restart)
   return { ...spec, is_job: true, in_place: true, restart }
 }

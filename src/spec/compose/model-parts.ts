@@ -218,12 +218,41 @@ export type ServiceExtension = SerfnodeExtension & {
   /** Its replicas may call the APIs of their host's node. */
   api?: boolean
   templates?: ComposeTemplate[]
+  schedule?: ComposeSchedule
+  autoscale?: ComposeAutoscale
+}
+
+export type ComposeSchedule = {
+  cron: string
+  timezone?: string
+  deadline?: string
+  timeout?: string
+}
+
+/** It has `cpu` or `connections`. */
+export type ComposeAutoscale = {
+  min: number
+  max: number
+  cpu?: number
+  connections?: number
+  scale_down_after?: string
+}
+
+/** A URL is empty if its variable is. */
+export type ComposeAlerts = {
+  webhook?: string[]
+  ntfy?: string[]
+  slack?: string[]
+  heartbeat?: string[]
+  heartbeat_interval?: string
+  resolve_after?: string
 }
 
 export type ProjectExtension = SerfnodeExtension &
   SubnetPoolSetting & {
     /** By the event's key as it is written. */
     handlers?: Record<string, ComposeHandler>
+    alerts?: ComposeAlerts
   }
 
 /** It has `source`, which is absolute, or `content`. `mode` is octal. */

@@ -1,4 +1,4 @@
-import { toNanoseconds } from '../keys/conversions.ts'
+import { toMilliseconds } from '../keys/conversions.ts'
 import { isRestartedWhenUnhealthy, type ServiceSpec } from '../service/service-spec.ts'
 import type { RestartPolicy } from '../types.ts'
 import type { ComposeProject, ComposeService } from './model.ts'
@@ -39,6 +39,6 @@ export const withUnhealthyRestarts = (
   const setting =
     project.services[name]?.['x-serfnode']?.restart_unhealthy ?? inherited?.restart_unhealthy
   if (!setting) return spec
-  const after = toNanoseconds(setting.after) / 1e6
+  const after = toMilliseconds(setting.after)
   return { ...spec, restart_unhealthy: { after, times: setting.times } }
 }

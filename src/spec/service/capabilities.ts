@@ -4,7 +4,7 @@
 // A capability is stored as an engine label of the host, and a need as a placement constraint on
 // that label. Every release evaluates those, so even an old host that joins later stays away.
 import { isCopyUseless } from '../container/file-targets.ts'
-import { isJob, type PlacementConstraint, type ServiceSpec } from './service-spec.ts'
+import { type PlacementConstraint, runsAtUp, type ServiceSpec } from './service-spec.ts'
 
 type Capability = {
   /** What the user wrote, for messages: `post_start`. */
@@ -36,6 +36,13 @@ export const HANDLERS_CAPABILITY = 'handlers'
 /** The host applies what `serfnode host set` has stored. */
 export const SETTINGS_CAPABILITY = 'settings'
 
+/** The host sends alerts and heartbeats. */
+export const ALERTS_CAPABILITY = 'alerts'
+
+export const SCHEDULES_CAPABILITY = 'schedules'
+
+export const AUTOSCALE_CAPABILITY = 'autoscale'
+
 /** The names are stored and sent to other hosts. Add an entry for each feature that hosts must understand. */
 const CAPABILITIES: Readonly<Record<string, Capability>> = {
   [OUTCOMES_CAPABILITY]: {
@@ -52,6 +59,15 @@ const CAPABILITIES: Readonly<Record<string, Capability>> = {
   [HEALTH_CAPABILITY]: { feature: 'moving replicas off a failing host', isNeededBy: () => false },
   [HANDLERS_CAPABILITY]: { feature: 'x-serfnode.handlers', isNeededBy: () => false },
   [SETTINGS_CAPABILITY]: { feature: 'serfnode host set', isNeededBy: () => false },
+  [ALERTS_CAPABILITY]: { feature: 'x-serfnode.alerts', isNeededBy: () => false },
+  [SCHEDULES_CAPABILITY]: {
+    feature: 'x-serfnode.schedule',
+    isNeededBy: (spec) => spec.schedule !== undefined,
+  },
+  [AUTOSCALE_CAPABILITY]: {
+    feature: 'x-serfnode.autoscale',
+    isNeededBy: (spec) => spec.autoscale !== undefined,
+  },
   templates: {
     feature: 'x-serfnode.templates',
     isNeededBy: (spec) => spec.templates !== undefined,
@@ -76,7 +92,7 @@ const CAPABILITIES: Readonly<Record<string, Capability>> = {
   jobs: {
     feature: 'service_completed_successfully',
     isNeededBy: (spec) =>
-      isJob(spec) ||
+      runsAtUp(spec) ||
       spec.needs.some(({ condition }) => condition === 'service_completed_successfully'),
   },
   'optional-dependencies': {

@@ -1,7 +1,9 @@
 // Validates the project names, services and replica counts that clients send to the HTTP API.
+
 import * as v from 'valibot'
 import { SerfnodeError } from '../../lib/errors.ts'
 import { dictionary, isJsonObject } from '../../lib/json-schemas.ts'
+import { type AlertSettings, AlertSettingsSchema } from './policies.ts'
 import { type ProjectHandler, ProjectHandlersSchema } from './project-handlers.ts'
 import {
   MAX_REPLICAS,
@@ -61,6 +63,13 @@ export const parseProjectHandlers = (handlers: unknown): ProjectHandler[] => {
   const { success, output } = v.safeParse(ProjectHandlersSchema, handlers)
   if (success) return output
   throw new SpecError('payload', 'handlers: expected the handlers that serfnode up sends')
+}
+
+/** Throws SpecError. */
+export const parseAlertSettings = (alerts: unknown): AlertSettings => {
+  const { success, output } = v.safeParse(AlertSettingsSchema, alerts)
+  if (success) return output
+  throw new SpecError('payload', 'alerts: expected the settings that serfnode up sends')
 }
 
 /** Replica counts by service name. Throws SpecError. */

@@ -1,6 +1,7 @@
 // A Compose service in the form that hosts share. The CLI sends it as the body of a request, hashes
 // it, and hosts store and replicate it, so its field names are fixed. Where a name says too little,
 // read the field through the functions at the end of this file.
+
 import * as v from 'valibot'
 import type { ContainerConfig, HostConfig } from '../../drivers/docker/container-types.ts'
 import {
@@ -14,6 +15,7 @@ import {
 import type { RestartPolicy, TemplateSettings, UnhealthyRestarts } from '../types.ts'
 import { ServiceHooksSchema } from './hooks.ts'
 import { hasFixedAddress, ServiceNetworkingSchema } from './networking.ts'
+import { AutoscaleSchema, ScheduleSchema } from './policies.ts'
 
 /** More than one host can run, and few enough to report in one response. */
 export const MAX_REPLICAS = 1_000
@@ -158,6 +160,10 @@ export const ServiceSpecSchema = v.object({
   in_place: v.boolean(),
   /** See `isJob`. */
   is_job: v.optional(v.boolean()),
+  /** Makes it a job that runs by the clock. It does not count towards `version`. */
+  schedule: v.optional(ScheduleSchema),
+  /** The hosts set `replicas`. It does not count towards `version`. */
+  autoscale: v.optional(AutoscaleSchema),
   /** The name of a service of the project; see `isOneOffSpec`. */
   one_off_of: v.optional(v.string()),
 })
@@ -183,8 +189,15 @@ export const DEFAULT_PLACEMENT: PlacementSpec = {
 /** `on_cut: majority`: during a partition the service runs only on the side with most hosts. */
 export const needsQuorum = ({ placement }: ServiceSpec): boolean => placement.is_once
 
-/** Other services wait for it to complete, so it runs once for each `serfnode up`. */
+/** It runs to completion: by its schedule, or else once for each `serfnode up`. */
 export const isJob = ({ is_job }: Pick<ServiceSpec, 'is_job'>): boolean => is_job === true
+
+/** Other services wait for it to complete. */
+export const runsAtUp = (spec: ServiceSpec): boolean => isJob(spec) && !spec.schedule
+
+/** For a scheduled job: it was scaled to 0, or only created. */
+export const isSuspended = ({ replicas, no_start }: ServiceSpec): boolean =>
+  replicas === 0 || no_start === true
 
 /** It is no service of a user, and only holds the networks of one-off containers. */
 export const isOneOffSpec = ({ one_off_of }: ServiceSpec): boolean => one_off_of !== undefined
@@ -210,8 +223,10 @@ export const findScalingObstacle = ({
   container_name,
   host,
   networking,
+  schedule,
 }: ServiceSpec): string | undefined => {
   if (placement.is_global) return 'mode: global'
+  if (schedule) return 'a schedule'
   if (container_name !== undefined) return 'a container_name'
   if (!networking) return host.PortBindings ? 'a UDP port' : undefined
   if (networking.attachments.some(hasFixedAddress)) return 'a fixed address'

@@ -1,4 +1,5 @@
 // Reads what `x-serfnode` refers to and what travels with a project: its handlers and templates.
+
 import { readFile } from 'node:fs/promises'
 import { extname, posix, relative } from 'node:path'
 import { describeError } from '../../../lib/errors.ts'
@@ -7,9 +8,10 @@ import type { KeyPath } from '../../../spec/compose/compose-value.ts'
 import type { LoadedProject } from '../../../spec/compose/load/open-project.ts'
 import type { ComposeHandler, ComposeTemplate } from '../../../spec/compose/model-parts.ts'
 import { locateFinding } from '../../../spec/compose/parse/context.ts'
+import { findAutoscaleObstacle } from '../../../spec/compose/policies.ts'
 import { isCopyUseless } from '../../../spec/container/file-targets.ts'
 import { parseEventKey } from '../../../spec/event-names.ts'
-import { toNanoseconds } from '../../../spec/keys/conversions.ts'
+import { toMilliseconds } from '../../../spec/keys/conversions.ts'
 import { routedAttachments } from '../../../spec/service/networking.ts'
 import {
   type ProjectHandler,
@@ -25,8 +27,6 @@ import { CliError } from '../../cli-error.ts'
 /** Every host keeps the handlers of all projects in memory. */
 const MAX_HANDLER_BYTES = 2 * 1024 * 1024
 const MAX_TEMPLATE_LENGTH = 500_000
-
-const toMs = (duration: string): number => toNanoseconds(duration) / 1e6
 
 /** Makes the error for a value of the Compose file. */
 type Refusal = (message: string, hint?: string) => CliError
@@ -70,7 +70,15 @@ const readTemplate = async (
     throw refuse(`${name}: ${describeError(error)}`)
   })
   const path = posix.normalize(target)
-  return { uid: 0, gid: 0, ...rest, text, path, every: toMs(every), mode: Number.parseInt(mode, 8) }
+  return {
+    uid: 0,
+    gid: 0,
+    ...rest,
+    text,
+    path,
+    every: toMilliseconds(every),
+    mode: Number.parseInt(mode, 8),
+  }
 }
 
 /** Refuses what `x-serfnode` asks for and the service cannot have. */
@@ -82,6 +90,8 @@ export const checkExtensions = (project: LoadedProject, name: string, spec: Serv
       'add it to one, such as default, or publish the API: serfnode host set api_publish=7381',
     )
   }
+  const obstacle = spec.autoscale && findAutoscaleObstacle(spec)
+  if (obstacle) throw at('autoscale')(`${name} cannot be autoscaled, because ${obstacle}`)
   const hidden = spec.templates?.find(({ path }) => isCopyUseless(spec.host, path))
   if (hidden)
     throw at('templates')(
@@ -106,7 +116,7 @@ export const readHandlers = async (project: LoadedProject): Promise<ProjectHandl
       const name = relative(dir, file)
       const refuse = refusalAt(project, [...HANDLERS_PATH, key])
       const { code, ...kind } = await readCode(file, dir, refuse)
-      const limits = timeout === undefined ? {} : { timeout: toMs(timeout) }
+      const limits = timeout === undefined ? {} : { timeout: toMilliseconds(timeout) }
       return { name, ...options, ...kind, ...limits, run_on, content: code.toString('base64') }
     }),
   )

@@ -1,4 +1,5 @@
 // `x-serfnode`, at the top of a Compose file and in a service.
+
 import { restartUnhealthy } from '../../container/restart.ts'
 import { type RawTemplate, templateKeys } from '../../container/templates.ts'
 import { text } from '../../keys/value-parsers.ts'
@@ -18,6 +19,7 @@ import type {
 import type { ParseContext } from './context.ts'
 import { fileMode } from './mounts.ts'
 import { subnetPool } from './network.ts'
+import { alerts, autoscale, schedule } from './policies.ts'
 import { struct, unlessBlank } from './values.ts'
 
 const toDuration = (ms: number): string => formatGoDuration(ms * 1e6)
@@ -31,13 +33,20 @@ const commonFields = {
 }
 
 export const serviceExtension = (context: ParseContext): ValueParser<ServiceExtension> =>
-  struct<ServiceExtension>({ ...commonFields, api: boolean, templates: listOf(template(context)) })
+  struct<ServiceExtension>({
+    ...commonFields,
+    api: boolean,
+    templates: listOf(template(context)),
+    schedule,
+    autoscale,
+  })
 
 export const projectExtension = (context: ParseContext): ValueParser<ProjectExtension> =>
   struct<ProjectExtension>({
     ...commonFields,
     subnet_pool: subnetPool,
     handlers: handlers(context),
+    alerts,
   })
 
 const template = ({ resolve }: ParseContext): ValueParser<ComposeTemplate> =>
