@@ -66,7 +66,12 @@ const toAssignment = (
   const hooks = hasSharedInitHooks(spec.hooks) && {
     sharedHookRoles: findSharedHookRoles(slots, view),
   }
-  if (isJob(spec)) return { ...toJobAssignment(service, slots, context), ...hooks }
+  if (isJob(spec)) {
+    const standby = spec.schedule && {
+      isStandby: !checkConstraints(service, view.self, view.state),
+    }
+    return { ...toJobAssignment(service, slots, context), ...hooks, ...standby }
+  }
   const waitingFor: Record<number, string[]> = {}
   for (const slot of slots) {
     const blockers = findStartBlockers(slot, context)

@@ -2,11 +2,14 @@
 // `state.ts`. Hosts of different releases share one table, so the stored format is fixed, and
 // fields that this release does not know pass through unchanged. Only this file and
 // `stored-records.ts` know stored names.
+import { isDeepStrictEqual } from 'node:util'
 import * as v from 'valibot'
 import type { TableEntry } from '../cluster/store/entry.ts'
 import type { Table } from '../cluster/store/table.ts'
 import { isServiceKey } from '../spec/service/schema.ts'
 import { withValidHostNetwork, withValidMemberships } from './addresses/stored-networks.ts'
+import { withScheduledRuns } from './jobs/scheduled-runs.ts'
+import { AutoscaleRecordSchema, ScheduleRecordSchema } from './policy-records.ts'
 import { createHistoryDecoder, isHistoryEntry } from './releases/history-codec.ts'
 import {
   type Claim,
@@ -148,6 +151,34 @@ export const noticeCodec = createCodec<ClusterNotice>(
 export const runLogCodec = createCodec<RunLog>('run/', StoredRunLogSchema, (log) => log)
 export const volumeCodec = createCodec<VolumeRecord>('volume/', StoredVolumeSchema, (each) => each)
 
+/** For a record that is stored as it is in memory. */
+export const plainCodec = <Value extends Fields>(
+  prefix: string,
+  schema: v.GenericSchema<unknown, Value>,
+): RecordCodec<Value> => createCodec<Value>(prefix, schema, (fields) => fields)
+
+export const scheduleCodec = plainCodec('schedule/', ScheduleRecordSchema)
+export const autoscaleCodec = plainCodec('autoscale/', AutoscaleRecordSchema)
+
+export const getRecord = <Decoded>(
+  table: Pick<Table, 'get'>,
+  codec: RecordCodec<Decoded, never>,
+  name: string,
+): Decoded | undefined => codec.decode(table.get(codec.key(name))?.value)
+
+/** Writes only a change. Undefined removes the record. */
+export const updateRecord = <Encodable>(
+  table: Table,
+  codec: RecordCodec<unknown, Encodable>,
+  name: string,
+  value: NoInfer<Encodable> | undefined,
+): void => {
+  // As the peers get it: without undefined fields.
+  const stored = value && JSON.parse(JSON.stringify(codec.encode(value)))
+  if (!isDeepStrictEqual(table.get(codec.key(name))?.value, stored))
+    table.put(codec.key(name), stored)
+}
+
 export const putRecord = <Encodable>(
   table: Table,
   codec: RecordCodec<unknown, Encodable>,
@@ -196,8 +227,9 @@ export const createStateDecoder = () => {
     const hostSpecs = decodeAll(sorted, hostSpecCodec)
     // A host that had not heard of a removal may have passed on a newer record of the removed one.
     const hosts = [...decodeAll(sorted, hostCodec)].filter(([id]) => !hostSpecs.get(id)?.removed)
+    const schedules = decodeAll(sorted, scheduleCodec)
     return {
-      services: decodeAll(services, serviceCodec),
+      services: withScheduledRuns(decodeAll(services, serviceCodec), schedules),
       projects: new Set(services.map(({ key }) => splitServiceKey(key.slice(prefix.length))[0])),
       hosts: new Map(hosts),
       hostSpecs,
@@ -205,6 +237,8 @@ export const createStateDecoder = () => {
       notices: decodeAll(sorted, noticeCodec),
       runLogs: decodeAll(sorted, runLogCodec),
       volumes: decodeAll(sorted, volumeCodec),
+      schedules,
+      autoscalers: decodeAll(sorted, autoscaleCodec),
       histories: decodeHistories(entries),
     }
   }

@@ -3,13 +3,8 @@
 
 import type { Table } from '../cluster/store/table.ts'
 import { SerfnodeError } from '../lib/errors.ts'
-import {
-  formatHostPort,
-  type HostPort,
-  portsCollide,
-  portsOnEveryHost,
-} from '../spec/service/host-ports.ts'
 import { leavesOwnersNetwork } from '../spec/service/namespaces.ts'
+import { clampReplicas } from '../spec/service/policies.ts'
 import {
   findScalingObstacle,
   hostBoundResources,
@@ -19,10 +14,18 @@ import {
   type ServiceSpec,
 } from '../spec/service/service-spec.ts'
 import { canRollBack, withNetworks } from './addresses/plan-edits.ts'
-import { putRecord, readVersionVector, serviceCodec } from './codec.ts'
+import {
+  autoscaleCodec,
+  putRecord,
+  readVersionVector,
+  scheduleCodec,
+  serviceCodec,
+  updateRecord,
+} from './codec.ts'
 import { checkDataLoss } from './data-locality.ts'
 import { isServingFirstVersion } from './held-update.ts'
 import { bindRuns } from './jobs/bind-runs.ts'
+import { findPortConflict } from './port-conflicts.ts'
 import { resolveSpec, type UpdateOptions } from './recreate.ts'
 import { type FileContent, type RefreshedFiles, refreshFiles } from './refresh-files.ts'
 import { type NewRelease, recordReleases } from './releases/new-release.ts'
@@ -194,6 +197,9 @@ export const writeEdits = (table: Table, self: string, edits: readonly ServiceEd
     const counts = readVersionVector(table, serviceKey)
     const versionVector = { ...counts, [self]: (counts[self] ?? 0) + 1 }
     putRecord(table, serviceCodec, serviceKey, { ...service, versionVector })
+    const { schedule, autoscale }: Partial<ServiceSpec> = service.deleting ? {} : service.spec
+    if (!schedule) updateRecord(table, scheduleCodec, serviceKey, undefined)
+    if (!autoscale) updateRecord(table, autoscaleCodec, serviceKey, undefined)
   }
 }
 
@@ -209,11 +215,16 @@ const planUpdate = (
 
   // `serfnode scale` stays in effect until the count in the Compose file changes.
   const keepsScale =
-    current.fileReplicas === requested.replicas && findScalingObstacle(requested) === undefined
+    current.fileReplicas === requested.replicas &&
+    !current.spec.autoscale &&
+    findScalingObstacle(requested) === undefined
   // No rollback may run the old version of a job, so none is kept.
   const keepsVersions = !isJob(requested) && !isJob(current.spec)
+  const replicas = requested.autoscale
+    ? clampReplicas(current.spec.replicas, requested.autoscale)
+    : (keepsScale ? current.spec : requested).replicas
   const next = {
-    spec: keepsScale ? { ...requested, replicas: current.spec.replicas } : requested,
+    spec: { ...requested, replicas },
     home: chooseHome(serviceKey, current, requested, origin, view.state),
     ...(keepsScale && { fileReplicas: requested.replicas }),
     ...(keepsVersions && current.lastStable && { lastStable: current.lastStable }),
@@ -251,28 +262,9 @@ const chooseHome = (
   throw new SchedulerError('conflict', `${reason}; run serfnode up on ${home}`)
 }
 
-/** A published port is open on every host, so only one service in the cluster can have it. */
-const assertNoPortConflict = (
-  edits: readonly ServiceEdit[],
-  state: ClusterState,
-  project: string,
-): void => {
-  const isInProject = (serviceKey: string): boolean => splitServiceKey(serviceKey)[0] === project
-  const services = new Map<string, DesiredService>([...state.services, ...edits])
-  const publishers = new Map<number, { serviceKey: string; port: HostPort }[]>()
-  for (const [serviceKey, { spec, deleting }] of services) {
-    for (const port of deleting ? [] : portsOnEveryHost(spec)) {
-      const earlier = publishers.get(port.port) ?? []
-      publishers.set(port.port, [...earlier, { serviceKey, port }])
-      const other = earlier.find((entry) => portsCollide(port, entry.port))?.serviceKey
-      if (other && (isInProject(serviceKey) || isInProject(other))) {
-        throw new SchedulerError(
-          'conflict',
-          `${serviceKey} and ${other} both publish port ${formatHostPort({ ...port, address: undefined })}; change the port of one, or add --remove-orphans if one is no longer in the file`,
-        )
-      }
-    }
-  }
+const assertNoPortConflict = (...args: Parameters<typeof findPortConflict>): void => {
+  const conflict = findPortConflict(...args)
+  if (conflict) throw new SchedulerError('conflict', conflict)
 }
 
 const requireService = (serviceKey: string, { services }: ClusterState): ServiceRecord => {
@@ -291,6 +283,11 @@ export const withReplicaCount = (
   const obstacle = findScalingObstacle(spec)
   if (obstacle && (replicas > 1 || spec.placement.is_global)) {
     const message = `${serviceKey} cannot be scaled, because it has ${obstacle}`
+    throw new SchedulerError('conflict', message)
+  }
+  const { min, max } = spec.autoscale ?? { min: 0, max: replicas }
+  if (replicas > 0 && (replicas < min || replicas > max)) {
+    const message = `${serviceKey} is autoscaled from ${min} to ${max} replicas; change min or max in the Compose file`
     throw new SchedulerError('conflict', message)
   }
   return { ...service, spec: { ...spec, replicas }, fileReplicas: fileReplicas ?? spec.replicas }

@@ -38,6 +38,8 @@ export const withoutCluster = ({ projects, hostSpecs }: ClusterState): ClusterSt
   notices: new Map(),
   runLogs: new Map(),
   volumes: new Map(),
+  schedules: new Map(),
+  autoscalers: new Map(),
   histories: new Map(),
 })
 

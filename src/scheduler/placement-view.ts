@@ -1,5 +1,6 @@
 // The response of `GET /v1/hosts`: which replica runs where, and why. Field names and the values of
 // `state` are part of the HTTP API.
+
 import { advertisedCapabilities } from '../spec/service/capabilities.ts'
 import { HOST_BINDING_OPTION } from '../spec/service/host-ports.ts'
 import type { TaskStatus } from '../spec/task/status.ts'
@@ -14,6 +15,7 @@ import { explainHeldByData } from './held-by-data.ts'
 import { isRemovedHost, REMOVED_HOST_MESSAGE } from './host-removal.ts'
 import type { RunState, RunStatus } from './jobs/run-status.ts'
 import { isDown } from './liveness.ts'
+import { type AutoscalerView, type JobView, toAutoscalerViews, toJobViews } from './policy-views.ts'
 import { type DetailsContext, type ReplicaDetails, toReplicaDetails } from './replica-details.ts'
 import type { ServiceView } from './service-view.ts'
 import { type Slot, trustedReport } from './slots.ts'
@@ -33,6 +35,12 @@ export type HostView = {
   state: 'up' | 'starting' | 'degraded' | 'drained' | 'missing' | 'gone'
   /** It is missing or gone because it has run `serfnode leave`. */
   left?: true
+  /** It is drained, although `state` says something more urgent. */
+  drained?: true
+  /** Those of its `warnings` that are about a disk. */
+  disk_warnings?: readonly string[]
+  /** The ids of the hosts that it cannot reach, although others can. */
+  unreached?: readonly string[]
   labels: Readonly<Record<string, string>>
   /** Absent in the response of an older node. */
   capabilities?: readonly string[]
@@ -86,6 +94,9 @@ export type PlacementView = {
   networks?: readonly NetworkView[]
   /** Absent in the response of an older node. */
   volumes?: readonly VolumeView[]
+  /** The scheduled jobs. Absent in the response of an older node, like `autoscalers`. */
+  jobs?: readonly JobView[]
+  autoscalers?: readonly AutoscalerView[]
   notices: readonly { text: string; time: string }[]
 }
 
@@ -105,6 +116,8 @@ export const toPlacementView = (
   replicas: toReplicaViews({ view, services, dependencies: createDependencyChecker(view) }),
   networks: [...clusterNetworks(view.state.services).values()].map(toNetworkView),
   volumes: toVolumeViews(view.state),
+  jobs: toJobViews(view),
+  autoscalers: toAutoscalerViews(view),
   notices: currentNotices(view, clock),
 })
 
@@ -118,13 +131,17 @@ export const currentNotices = ({ state }: ClusterView, clock: number): Placement
 
 const toHostView = (id: string, host: HostRecord, view: ClusterView): HostView => {
   const isUp = view.liveness.get(id) === 'up'
+  const state = toHostState(id, host, view)
   return {
     id,
     name: host.name,
     member: host.member,
     labels: view.state.hostSpecs.get(id)?.labels ?? {},
     capabilities: advertisedCapabilities(host.engineLabels),
-    state: toHostState(id, host, view),
+    state,
+    ...(state !== 'drained' && view.state.hostSpecs.get(id)?.isDrained && { drained: true }),
+    ...(isUp && host.diskWarnings && { disk_warnings: host.diskWarnings }),
+    ...(isUp && host.unreachedHosts && { unreached: host.unreachedHosts }),
     ...(!isUp && hasAnnouncedLeave(view.state, id) && { left: true }),
     replicas: isUp ? Object.keys(host.claims).length : 0,
     fetching: isUp ? host.fetching : [],

@@ -36,6 +36,14 @@ export const resolveSpec = (
 
 /** Takes over only what is no part of a container. */
 const keepContainers = (
-  { no_start: _, ...stored }: ServiceSpec,
-  { replicas, needs, restart, no_start }: ServiceSpec,
-): ServiceSpec => ({ ...stored, replicas, needs, restart, ...(no_start && { no_start }) })
+  { no_start: _, autoscale: __, ...stored }: ServiceSpec,
+  { replicas, needs, restart, no_start, autoscale, schedule }: ServiceSpec,
+): ServiceSpec => ({
+  ...stored,
+  replicas,
+  needs,
+  restart,
+  ...(no_start && { no_start }),
+  ...(autoscale && !stored.placement.has_data && { autoscale }),
+  ...(schedule && stored.schedule && { schedule }),
+})

@@ -41,6 +41,8 @@ export const advanceRollouts = (view: ClusterView): ServiceAmendment[] => {
       const hasReplicas = servicesWithClaims(view).has(serviceKey)
       return hasReplicas ? [] : { serviceKey, record: toTombstone(service), weight: 2 }
     }
+    // Its `no_start` suspends it until the next `up`.
+    if (service.spec.schedule) return []
     const slots = slotsByService.get(serviceKey) ?? []
     if (service.spec.no_start && slots.every(isCreated)) {
       return { serviceKey, record: completeCreation(service), weight: 1 }

@@ -3,7 +3,7 @@ import type { ProjectPorts } from '../runtime/replicas/legacy/port-publisher.ts'
 import type { ReplicaFailure } from '../runtime/replicas/replica-report.ts'
 import type { DependencyChecker } from './dependencies.ts'
 import { describeObstacle } from './dependency-obstacles.ts'
-import { checkConstraints } from './filters.ts'
+import { checkConstraints, DRAINED } from './filters.ts'
 import { explainMissingOwner } from './groups/owner-obstacle.ts'
 import { recallReport } from './jobs/run-reports.ts'
 import { hasFailed } from './jobs/run-status.ts'
@@ -80,6 +80,17 @@ const blocked = (spec: { version: string }, reason: string): ServiceStatus => ({
 
 const beingDeleted: StatusRule = ({ service }) =>
   service.deleting ? { state: 'stopping' } : undefined
+
+/** `up` does not wait for a run, and an earlier failure is not its own. */
+const scheduled: StatusRule = ({ service }, { view: { state } }) => {
+  if (!service.spec.schedule) return undefined
+  const rejections = [...state.hosts].flatMap(([id, { name }]) => {
+    const reason = checkConstraints(service, id, state)
+    return reason === undefined || reason === DRAINED ? [] : `${name} ${reason}`
+  })
+  if (rejections.length < state.hosts.size) return { state: 'ready' }
+  return blocked(service.spec, `no host fits: ${rejections.join(', ')}`)
+}
 
 const globalWithoutHost: StatusRule = ({ service, slots }, { view, liveHosts }) => {
   if (slots.length > 0 || !service.spec.placement.is_global) return undefined
@@ -175,6 +186,7 @@ const removingReplicas: StatusRule = ({ serviceKey }, { releasing }) =>
 /** The first rule that applies decides. If none does, the service is ready. */
 const STATUS_RULES = [
   beingDeleted,
+  scheduled,
   globalWithoutHost,
   blockedReplica,
   failedRun,

@@ -5,7 +5,8 @@ import type { OpenPort, ServicePorts } from '../runtime/ports/port-status.ts'
 import type { ProjectPorts } from '../runtime/replicas/legacy/port-publisher.ts'
 import type { ReplicaFailure } from '../runtime/replicas/replica-report.ts'
 import { diffSpecs } from '../spec/service/diff-specs.ts'
-import { isOneOffSpec } from '../spec/service/service-spec.ts'
+import { formatSchedule } from '../spec/service/policies.ts'
+import { isOneOffSpec, isSuspended } from '../spec/service/service-spec.ts'
 import type { TaskStatus } from '../spec/task/status.ts'
 import { createDependencyChecker, formatDependency } from './dependencies.ts'
 import { describeObstacle } from './dependency-obstacles.ts'
@@ -51,6 +52,8 @@ export type ServiceView = {
   misplaced?: readonly string[]
   /** For a job: the id of the run that the last `serfnode up` asked for. */
   run?: string
+  /** For a scheduled job: its expression and zone. `wanted` is 0 while it is suspended. */
+  schedule?: string
   /** `version` is that of the replica's newest container. An older node does not send it. */
   replicas: readonly (TaskStatus & { version?: string })[]
 }
@@ -113,6 +116,10 @@ const toServiceView = (
     ...describeDependencies(serviceKey, service, context),
     ...(misplaced.length > 0 && { misplaced }),
     ...(service.run && { run: service.run.id }),
+    ...(spec.schedule && {
+      schedule: formatSchedule(spec.schedule),
+      wanted: isSuspended(spec) ? 0 : 1,
+    }),
     replicas: slots.flatMap((slot) => describeReplica(slot, context) ?? []),
   }
 }

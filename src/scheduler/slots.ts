@@ -172,7 +172,8 @@ const buildJobSlots = (
       const claimants = findClaimants(key, replica, context)
       const owner = claimants.find((each) => each.host === host && each.claim.phase !== 'releasing')
       const target = host && !owner && isInProgress(run.state) && { host, reason }
-      const blocked = explainStalledRun(run, context.state)
+      // The next scheduled run needs no user.
+      const blocked = !service.spec.schedule && explainStalledRun(run, context.state)
       const group = groupOfReplica(context.groups.get(serviceKey), serviceKey, number)
       return {
         ...replica,

@@ -1,5 +1,6 @@
 // The replicated cluster state as the scheduler holds it in memory. Each type here is the value of
 // one kind of record in the table that hosts share; `codec.ts` has the stored names.
+
 import type { Machine } from '../lib/machine.ts'
 import type { ContainerEndpoint, TunnelIdentity } from '../network/topology/topology.ts'
 import type { ReplicaFailure, ReplicaReport } from '../runtime/replicas/replica-report.ts'
@@ -7,6 +8,7 @@ import type { InterfaceAddresses, NetworkLayout } from '../spec/service/network-
 import type { NetworkDefinition } from '../spec/service/networking.ts'
 import type { ServiceSpec } from '../spec/service/service-spec.ts'
 import type { HostHealthFacts, Rejections } from './health/records.ts'
+import type { AutoscaleRecord, RunTrigger, ScheduleRecord } from './policy-records.ts'
 import type { ServiceHistory } from './releases/release.ts'
 
 /** User edits per host. Detects concurrent edits. */
@@ -53,7 +55,7 @@ export type ServiceRecord = {
   rolloutFailure?: ReplicaFailure
   /** By network name: the cluster networks of `spec`, of `rollbackTarget` and of older containers. */
   networks?: Readonly<Record<string, NetworkMembership>>
-  /** For a job: the run that the last `serfnode up` asked for. */
+  /** For a job: the run that the last `serfnode up` asked for, or that of its `ScheduleRecord`. */
   run?: JobRun
   /** For the record of one-off containers: `down` found one running, and it ends with the last. */
   isAbandoned?: boolean
@@ -65,7 +67,12 @@ export type DesiredService = Omit<ServiceRecord, 'versionVector'>
 
 export type ServiceEdit = readonly [serviceKey: string, service: DesiredService]
 
-export type JobRun = { id: string; bindings: readonly RunBinding[] }
+export type JobRun = {
+  id: string
+  bindings: readonly RunBinding[]
+  trigger?: RunTrigger
+  awaitsVotes?: boolean | undefined
+}
 
 /** The host that runs one replica of a job, and why. Without a host, `reason` is why none could. */
 export type RunBinding = { number: number; host?: string; reason: string }
@@ -86,6 +93,16 @@ export type RunRecord = {
   reason?: string
   /** What it logged before it failed. */
   lines?: readonly string[]
+  scheduled?: ScheduledRunDetails
+}
+
+/** What the log keeps of a scheduled job's run, across its retries. */
+export type ScheduledRunDetails = RunTrigger & {
+  beganAt: number
+  /** Why its host stops it. */
+  stopReason?: string
+  /** Its last lines. Absent until its host has read them. */
+  output?: readonly string[]
 }
 
 /** `run/PROJECT/SERVICE/NUMBER/HOST`: written only by that host. The latest run comes last. */
@@ -241,6 +258,8 @@ export type ClusterState = {
   notices: ReadonlyMap<string, ClusterNotice>
   runLogs: ReadonlyMap<string, RunLog>
   volumes: ReadonlyMap<string, VolumeRecord>
+  schedules: ReadonlyMap<string, ScheduleRecord>
+  autoscalers: ReadonlyMap<string, AutoscaleRecord>
   /** By service key. Includes removed services. */
   histories: ReadonlyMap<string, ServiceHistory>
 }

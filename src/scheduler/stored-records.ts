@@ -1,4 +1,5 @@
 // What a stored record must look like, in its stored names, for this host to use it.
+
 import * as v from 'valibot'
 import {
   dictionary,
@@ -6,11 +7,13 @@ import {
   IntegerSchema,
   nonArrayObject,
   StringListSchema,
+  UnixTimeSchema,
 } from '../lib/json-schemas.ts'
 import { MachineSchema } from '../lib/machine.ts'
 import { ServiceSpecSchema } from '../spec/service/service-spec.ts'
 import { TolerantTaskStatusSchema } from '../spec/task/status.ts'
 import { STORED_HEALTH_ENTRIES } from './health/records.ts'
+import { RunTriggerSchema } from './policy-records.ts'
 
 export const STORED_PHASES = {
   pending: 'new',
@@ -114,12 +117,7 @@ export const StoredVolumeSchema = v.object({
 
 export const StoredMoveSchema = v.object({ born: FiniteNumberSchema, to: v.string() })
 
-/** Within the range of a `Date`. */
-const MAX_TIME_MS = 8e15
-
-const TimeSchema = v.pipe(v.number(), v.gtValue(-MAX_TIME_MS), v.ltValue(MAX_TIME_MS))
-
-export const StoredNoticeSchema = v.object({ text: v.string(), at: TimeSchema })
+export const StoredNoticeSchema = v.object({ text: v.string(), at: UnixTimeSchema })
 
 export const StoredRunLogSchema = v.object({
   runs: v.array(
@@ -128,11 +126,19 @@ export const StoredRunLogSchema = v.object({
       version: v.string(),
       state: v.picklist(['running', 'succeeded', 'failed', 'interrupted']),
       member: v.string(),
-      startedAt: TimeSchema,
-      endedAt: v.optional(TimeSchema),
+      startedAt: UnixTimeSchema,
+      endedAt: v.optional(UnixTimeSchema),
       exitCode: v.optional(IntegerSchema),
       reason: v.optional(v.string()),
       lines: v.optional(StringListSchema),
+      scheduled: v.optional(
+        v.object({
+          ...RunTriggerSchema.entries,
+          beganAt: UnixTimeSchema,
+          stopReason: v.optional(v.string()),
+          output: v.optional(StringListSchema),
+        }),
+      ),
     }),
   ),
 })

@@ -102,3 +102,14 @@ export const observeMembers = (
     return { id, status: isUnreachable ? 'failed' : status, host: tags[STATE_TABLE] }
   })
 }
+
+export const toReachFacts = (
+  members: readonly Member[],
+  probes: ProbeResults,
+): Pick<HostFacts, 'unreachedHosts'> => {
+  const unreachedHosts = members.flatMap(
+    ({ id, status, tags }) =>
+      (status === 'alive' && probes.of(id).reach === 'unreachable' && tags[STATE_TABLE]) || [],
+  )
+  return unreachedHosts.length > 0 ? { unreachedHosts } : {}
+}

@@ -46,6 +46,7 @@ import {
   toLocalContainers,
   toLocalVolumes,
   toPortStatuses,
+  toReachFacts,
   toSavedReports,
 } from './host-facts.ts'
 import { openHostHealth } from './host-health.ts'
@@ -146,6 +147,7 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
         ...staticFacts,
         ...guard.facts(),
         ...healthFacts,
+        ...toReachFacts(members, probes),
         ...extensions.facts(),
         data: local.data,
         fetching: observed?.fetching ?? [],

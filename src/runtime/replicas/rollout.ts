@@ -166,9 +166,9 @@ const retireSlot = (state: SlotState, input: RolloutInput): RolloutDecision[] =>
   return containers.map((container) => drain(state, container, drainMs, input))
 }
 
-/** A deleted service has no clients to wait for, and one that must run only once may not linger. */
+/** A deleted service or a scheduled job has no clients, and a singleton may not linger. */
 const mustStopAtOnce = ({ deletion, spec }: ServiceAssignment): boolean =>
-  deletion !== undefined || needsQuorum(spec)
+  deletion !== undefined || spec.schedule !== undefined || needsQuorum(spec)
 
 const keep = (
   { slot, assignment: { spec } }: SlotState,

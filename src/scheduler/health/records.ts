@@ -16,6 +16,8 @@ export type HostHealthFacts = {
   engineFault?: EngineFault
   /** One for each disk that is nearly full. */
   diskWarnings?: readonly string[]
+  /** The ids of the hosts that Serf lists as alive, and that answer none of its probes. */
+  unreachedHosts?: readonly string[]
 }
 
 /** The host could not create or start a replica of a service, for a reason of its own. */
@@ -40,6 +42,7 @@ export const STORED_HEALTH_ENTRIES = {
     v.object({ reason: v.string(), isLasting: v.boolean(), silent: StringListSchema }),
   ),
   diskWarnings: v.optional(StringListSchema),
+  unreachedHosts: v.optional(StringListSchema),
   rejections: v.optional(
     dictionary(
       v.object({

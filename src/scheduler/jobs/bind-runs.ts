@@ -1,5 +1,6 @@
-// Gives each job of an `up` a new run, and binds each of its replicas to a host. Nothing else does,
-// so no failover, drain, rebalance or rollback can start a job.
+// Gives each job of an `up` a new run, and binds each of its replicas to a host. Only a schedule
+// does that too, so no failover, drain, rebalance or rollback can start a job.
+
 import { stableHash } from '../../lib/hash.ts'
 import { isJob, type ServiceSpec } from '../../spec/service/service-spec.ts'
 import { NO_QUORUM, placeReplicas } from '../choose-host.ts'
@@ -10,6 +11,7 @@ import { isDown, type LivenessMap, quorumMargin } from '../liveness.ts'
 import type { Slot } from '../slots.ts'
 import { type ClusterState, hostName, type RunBinding, type ServiceEdit } from '../state.ts'
 import type { ClusterView } from '../view.ts'
+import { NO_RUN } from './scheduled-runs.ts'
 
 /** `nonce` must differ for each `up` on this host. */
 export const bindRuns = (
@@ -36,11 +38,26 @@ export const bindRuns = (
   })
 }
 
+/** Where a new run of a scheduled job would go now. Undefined if it is scaled to 0. */
+export const placeScheduledRun = (
+  serviceKey: string,
+  view: ClusterView,
+): { slot: Slot; binding: RunBinding } | undefined => {
+  const current = view.state.services.get(serviceKey)
+  if (!current) return undefined
+  const { run: _, ...service } = current
+  const services = new Map(view.state.services).set(serviceKey, service)
+  const state = withoutUnfitJobClaims({ ...view.state, services }, view.slots)
+  const slot = placeReplicas(state, view.liveness).find((each) => each.serviceKey === serviceKey)
+  return slot && { slot, binding: toBinding(slot, state, view.liveness) }
+}
+
 /** As in Compose, `up` waits for an unchanged job that is running, and `create` leaves one alone. */
 const joinCurrentRun = (edit: ServiceEdit, { state, slots }: ClusterView): ServiceEdit => {
   const mayBeRunning = (slot: Slot): boolean =>
     slot.run?.state === 'running' || isOnUnreachableHost(slot, state)
   const [serviceKey, service] = edit
+  if (service.spec.schedule) return [serviceKey, { ...service, run: NO_RUN }]
   const { no_start, ...spec } = service.spec
   const run = state.services.get(serviceKey)?.run
   const current = slots.filter((slot) => slot.serviceKey === serviceKey)

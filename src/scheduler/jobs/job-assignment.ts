@@ -1,5 +1,6 @@
 // What the reconciler may do for a job. It gets the run's id as the version, so that each run has a
 // container of its own, and `waitingFor` keeps it from every start that the run log does not allow.
+
 import type { ServiceAssignment } from '../../runtime/replicas/assignments.ts'
 import type { LocalContainer, LocalReplicas } from '../claims.ts'
 import { type DependencyChecker, formatDependency } from '../dependencies.ts'
@@ -8,6 +9,7 @@ import type { Slot } from '../slots.ts'
 import { runLogKey, type ServiceRecord } from '../state.ts'
 import { type ClusterView, isSyncing } from '../view.ts'
 import { findRunRecord } from './run-status.ts'
+import { hasBegunAnywhere } from './scheduled-runs.ts'
 
 export type LocalRuns = Pick<LocalReplicas, 'containers'> & {
   /** Whether the current content of this run log is on this host's disk. */
@@ -44,6 +46,7 @@ const findStartBlockers = (slot: Slot, context: JobContext): readonly string[] |
   const phase = slot.claimants.find(({ host }) => host === view.self)?.claim.phase
   if (phase !== 'active' && phase !== 'suspended') return undefined
   if (run?.host !== view.self) return NEXT_UP
+  if (run.record?.scheduled?.stopReason !== undefined) return undefined
   const container = local.containers.get(slot.key)
   if (run.record) return findRestartBlockers(slot, container, context)
   if (container && container.version !== run.id) {
@@ -87,5 +90,9 @@ export const findRunBlockers = (
     (other) => other.host !== view.self && mayStillRun(slot, other, view),
   )
   if (isElsewhere) return PREVIOUS_RUN
+  if (service.run?.awaitsVotes) return ['the other hosts to agree']
+  // Two hosts may each have taken the same scheduled time.
+  if (service.run?.trigger && hasBegunAnywhere(view.state, slot.serviceKey, service.run.id))
+    return ['its next scheduled time']
   return service.spec.no_start ? [] : dependencies.unmet(slot).map(formatDependency)
 }

@@ -46,7 +46,11 @@ export const advanceRunLogs = (
     const others = (view.state.runLogs.get(key)?.runs ?? [])
       .filter((run) => run.id !== id)
       .map(({ lines: _, ...run }) => run)
-    changed.set(key, { runs: [...others, next].slice(-MAX_LOGGED_RUNS) })
+    const trigger = slot.service.run?.trigger
+    const scheduled = record?.scheduled ?? (trigger && { ...trigger, beganAt: clock })
+    changed.set(key, {
+      runs: [...others, { ...next, ...(scheduled && { scheduled }) }].slice(-MAX_LOGGED_RUNS),
+    })
   }
   return changed
 }
@@ -97,9 +101,15 @@ const followRun = (record: RunRecord, facts: RunFacts): RunRecord => {
   const { member, container } = facts
   // A new node takes over the retries of a container that is still running.
   if (container?.isRunning) return record.member === member ? record : { ...record, member }
-  const outcome = findExit(facts) ?? findInterruption(record, facts)
+  const outcome = findStop(record) ?? findExit(facts) ?? findInterruption(record, facts)
   return outcome ? { ...record, ...outcome, endedAt: facts.clock } : record
 }
+
+/** Its exit code does not count: many programs exit with 0 when they are stopped. */
+const findStop = ({ scheduled }: RunRecord): RunOutcome | undefined =>
+  scheduled?.stopReason === undefined
+    ? undefined
+    : { state: 'failed', reason: scheduled.stopReason }
 
 const findExit = ({ container, status, startFailure }: RunFacts): RunOutcome | undefined => {
   if (container?.startedAt === 0) return startFailure

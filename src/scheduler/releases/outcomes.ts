@@ -1,5 +1,5 @@
 // A service's record knows only how its last rollout went. These rules copy that to the release.
-import { isJob } from '../../spec/service/service-spec.ts'
+import { runsAtUp } from '../../spec/service/service-spec.ts'
 import { hasFailed } from '../jobs/run-status.ts'
 import { findFailedReplica } from '../rollout.ts'
 import type { Slot } from '../slots.ts'
@@ -42,8 +42,8 @@ const judgeCurrent = (
   service: ServiceRecord,
   slots: readonly Slot[],
 ): Verdict | undefined => {
-  if (isJob(service.spec)) return judgeRun(slots)
-  if (service.converged) return { outcome: 'deployed' }
+  if (runsAtUp(service.spec)) return judgeRun(slots)
+  if (service.converged || service.spec.schedule) return { outcome: 'deployed' }
   const failure = outcome === undefined ? findFailedReplica(service, slots) : undefined
   return failure && { outcome: 'failed', reason: failure.reason }
 }

@@ -116,8 +116,10 @@ const previewService = (
     action: !deployed ? 'create' : isNew ? 'update' : scheduling.length > 0 ? 'configure' : 'keep',
     ...(isNew && { release: nextReleaseNumber(before.state, serviceKey) }),
     changes: [...(deployed && isNew ? diffSpecs(spec, deployed.spec) : []), ...scheduling],
-    replicas: { from: slotsIn(before).length, to: slotsIn(after).length },
-    ...(run && { runs: run.id !== deployed?.run?.id && !spec.no_start }),
+    replicas: spec.schedule
+      ? { from: deployed?.spec.replicas ?? 0, to: spec.replicas }
+      : { from: slotsIn(before).length, to: slotsIn(after).length },
+    ...(run && !spec.schedule && { runs: run.id !== deployed?.run?.id && !spec.no_start }),
     ...(problem !== undefined && { problem }),
     ...(misplaced.length > 0 && { misplaced }),
   }
@@ -138,5 +140,7 @@ const schedulingSettings = (spec: ServiceSpec): Record<string, unknown> => {
     'deploy.placement': [constraints.filter((each) => !constraintCapability(each)), most_per_host],
     'deploy.resources': [memory, cpus],
     on_cut: is_once,
+    schedule: spec.schedule,
+    autoscale: spec.autoscale,
   }
 }

@@ -2,11 +2,13 @@
 import type { TableEntry } from '../../cluster/store/entry.ts'
 import type { EntryFilter } from '../../cluster/store/stored-table.ts'
 import {
+  autoscaleCodec,
   hostCodec,
   hostSpecCodec,
   moveCodec,
   noticeCodec,
   runLogCodec,
+  scheduleCodec,
   serviceCodec,
   volumeCodec,
 } from '../codec.ts'
@@ -22,6 +24,8 @@ const CODECS = [
   noticeCodec,
   runLogCodec,
   volumeCodec,
+  scheduleCodec,
+  autoscaleCodec,
 ]
 const HISTORY_KEY = /^release(-spec)?\//
 

@@ -2,7 +2,7 @@
 import type { ServicePreview } from '../../../scheduler/releases/preview.ts'
 import type { ServiceView } from '../../../scheduler/service-view.ts'
 import { namespaceOwners } from '../../../spec/service/namespaces.ts'
-import { isJob, type ServiceSpec } from '../../../spec/service/service-spec.ts'
+import { isJob, runsAtUp, type ServiceSpec } from '../../../spec/service/service-spec.ts'
 import { needsResume } from '../lifecycle/resume-replicas.ts'
 import type { Specs } from '../up/adjust-specs.ts'
 
@@ -61,7 +61,7 @@ export const previewFirstUp = (specs: Specs): ServicePreview[] =>
     action: 'create',
     changes: [],
     replicas: { from: 0, to: spec.placement.is_global ? 1 : spec.replicas },
-    ...(isJob(spec) && { runs: !spec.no_start }),
+    ...(runsAtUp(spec) && { runs: !spec.no_start }),
   }))
 
 const asRenewal = (preview: ServicePreview, view: ServiceView | undefined): ServicePreview => ({

@@ -1,0 +1,34 @@
+import {
+  formatHostPort,
+  type HostPort,
+  portsCollide,
+  portsOnEveryHost,
+} from '../spec/service/host-ports.ts'
+import {
+  type ClusterState,
+  type DesiredService,
+  type ServiceEdit,
+  splitServiceKey,
+} from './state.ts'
+
+/** A published port is open on every host, so only one service in the cluster can have it. */
+export const findPortConflict = (
+  edits: readonly ServiceEdit[],
+  state: ClusterState,
+  project: string,
+): string | undefined => {
+  const isInProject = (serviceKey: string): boolean => splitServiceKey(serviceKey)[0] === project
+  const services = new Map<string, DesiredService>([...state.services, ...edits])
+  const publishers = new Map<number, { serviceKey: string; port: HostPort }[]>()
+  for (const [serviceKey, { spec, deleting }] of services) {
+    for (const port of deleting ? [] : portsOnEveryHost(spec)) {
+      const earlier = publishers.get(port.port) ?? []
+      publishers.set(port.port, [...earlier, { serviceKey, port }])
+      const other = earlier.find((entry) => portsCollide(port, entry.port))?.serviceKey
+      if (other && (isInProject(serviceKey) || isInProject(other))) {
+        return `${serviceKey} and ${other} both publish port ${formatHostPort({ ...port, address: undefined })}; change the port of one, or add --remove-orphans if one is no longer in the file`
+      }
+    }
+  }
+  return undefined
+}
