@@ -1,15 +1,18 @@
 // Every schema of the API under its OpenAPI component name. The names are public.
 // The server imports only types from here, so the response schemas are not even constructed until
 // a client requests /v1/openapi.json.
+
 import type * as v from 'valibot'
 import { SecretRequestSchema } from '../../cluster/secret/replace/messages.ts'
 import { TaskStatusSchema } from '../../spec/task/status.ts'
 import * as catalog from './catalog.ts'
 import { ProblemSchema } from './common.ts'
 import * as events from './events.ts'
+import * as history from './history.ts'
 import * as images from './images.ts'
 import * as keys from './keys.ts'
 import * as node from './node.ts'
+import * as policies from './policies.ts'
 import * as projects from './projects.ts'
 import * as releases from './releases.ts'
 import * as replicas from './replicas.ts'
@@ -60,8 +63,8 @@ export const components = {
   VolumesForget: requests.VolumesForgetBodySchema,
   Kv: projects.KvSchema,
   KvPut: requests.KvPutBodySchema,
-  Moments: projects.TimelineSchema,
-  Usage: projects.UsageSchema,
+  Moments: history.TimelineSchema,
+  Usage: history.UsageSchema,
   ProjectReplicas: requests.ProjectReplicasBodySchema,
   ProjectFiles: requests.ProjectFilesBodySchema,
   ServiceFiles: projects.ServiceFilesSchema,
@@ -77,6 +80,11 @@ export const components = {
   RegistryLogin: images.RegistryLoginSchema,
   ProjectPreview: requests.ProjectPreviewBodySchema,
   UpPreview: releases.UpPreviewSchema,
+  ClusterProblem: policies.ClusterProblemSchema,
+  Alerts: policies.AlertsSchema,
+  AlertTest: policies.AlertTestSchema,
+  Jobs: policies.JobsSchema,
+  JobRequest: policies.JobRequestSchema,
   Release: releases.ReleaseSchema,
   Releases: releases.ReleasesSchema,
 }

@@ -1,6 +1,7 @@
 import * as v from 'valibot'
 import { TaskStatusSchema } from '../../spec/task/status.ts'
 import { CountSchema, described, describedString, IndexSchema, TimestampSchema } from './common.ts'
+import { AutoscalerSchema, ClusterProblemSchema, JobSchema } from './policies.ts'
 
 export const ProjectServiceSchema = v.strictObject({
   project: v.string(),
@@ -61,6 +62,7 @@ export const ProjectServiceSchema = v.strictObject({
     v.array(describedString('Why replicas run on a host that the Compose file rules out.')),
   ),
   run: v.optional(describedString('For a job: the id of its current run.')),
+  schedule: v.optional(describedString('For a scheduled job: its cron expression and time zone.')),
   replicas: v.array(
     v.strictObject({
       ...TaskStatusSchema.entries,
@@ -119,6 +121,9 @@ export const HostSchema = v.strictObject({
   left: v.optional(
     described(v.boolean(), 'It is missing or gone because it has run `serfnode leave`.'),
   ),
+  drained: v.optional(described(v.boolean(), 'It is drained, although `state` is another.')),
+  disk_warnings: v.optional(described(v.array(v.string()), 'Its warnings about disks.')),
+  unreached: v.optional(v.array(describedString('The id of a live host that it cannot reach.'))),
   labels: v.record(v.string(), v.string()),
   capabilities: v.optional(
     v.array(describedString('A feature of Compose files that older hosts lack.')),
@@ -219,6 +224,9 @@ export const HostsSchema = v.strictObject({
       'The volumes that replicas have mounted.',
     ),
   ),
+  jobs: v.optional(v.array(JobSchema)),
+  autoscalers: v.optional(v.array(AutoscalerSchema)),
+  problems: v.optional(v.array(ClusterProblemSchema)),
   notices: v.array(v.strictObject({ text: v.string(), time: TimestampSchema })),
 })
 
@@ -247,34 +255,5 @@ export const KvSchema = v.strictObject({
       epoch: CountSchema,
       by: describedString('The node that wrote the value.'),
     }),
-  ),
-})
-
-export const TimelineSchema = v.strictObject({
-  index: IndexSchema,
-  moments: v.array(
-    v.strictObject({
-      time: TimestampSchema,
-      level: v.picklist(['down', 'warn', 'busy', 'ok', 'off']),
-      text: v.string(),
-      about: v.array(v.string()),
-    }),
-  ),
-})
-
-export const UsageSchema = v.strictObject({
-  usage: v.record(
-    v.string(),
-    v.array(
-      described(
-        v.strictObject({
-          at: CountSchema,
-          cpu: v.number(),
-          memory: CountSchema,
-          connections: CountSchema,
-        }),
-        'One minute: its start in Unix ms, percent of a core, bytes, and new TCP connections through the router or the proxy. Direct connections are not counted.',
-      ),
-    ),
   ),
 })

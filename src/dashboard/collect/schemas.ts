@@ -1,16 +1,12 @@
 // The part of each API response that the dashboard relies on, derived from the API's own schemas. A
 // member may run another release or send anything at all, so these accept unknown fields and states.
+
 import * as v from 'valibot'
 import { MemberSchema, ServiceSchema } from '../../api/schema/catalog.ts'
 import { EventSchema } from '../../api/schema/events.ts'
+import { TimelineSchema, UsageSchema } from '../../api/schema/history.ts'
 import { NodeSchema, PartitionSchema } from '../../api/schema/node.ts'
-import {
-  HostSchema,
-  ProjectServiceSchema,
-  ReplicaSchema,
-  TimelineSchema,
-  UsageSchema,
-} from '../../api/schema/projects.ts'
+import { HostSchema, ProjectServiceSchema, ReplicaSchema } from '../../api/schema/projects.ts'
 import { STATUS_LEVELS } from '../../history/timeline.ts'
 import { dictionary, FiniteNumberSchema, StringListSchema } from '../../lib/json-schemas.ts'
 import { TaskStatusSchema } from '../../spec/task/status.ts'

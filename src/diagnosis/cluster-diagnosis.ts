@@ -1,0 +1,57 @@
+// What is wrong in a cluster, with each cause before its symptoms. `ps`, `status`, the dashboard,
+// metrics and alerts all show this diagnosis.
+import { findHostFaults } from './host-faults.ts'
+import { findPolicyFaults } from './policy-faults.ts'
+import {
+  type ClusterProblem,
+  type DiagnosisInput,
+  type Fault,
+  joinWords,
+  type LinkedFault,
+} from './problem.ts'
+import { findServiceFaults } from './service-faults.ts'
+
+/** Critical problems come first. */
+export const diagnoseCluster = (input: DiagnosisInput): ClusterProblem[] => {
+  const faults = [...findHostFaults(input), ...findServiceFaults(input), ...findPolicyFaults(input)]
+  const byId = new Map(faults.map((fault) => [fault.id, fault]))
+  const symptomsByRoot = new Map<LinkedFault, Fault[]>()
+  const traces = faults.map((fault) => ({ fault, ...traceCause(fault, byId) }))
+  for (const { fault, root } of traces.sort((a, b) => a.depth - b.depth)) {
+    if (fault === root) symptomsByRoot.set(root, [])
+    else symptomsByRoot.get(root)?.push(unlink(fault))
+  }
+  return [...symptomsByRoot]
+    .map(([root, symptoms]) => toProblem(unlink(root), symptoms))
+    .sort(bySeverity)
+}
+
+/** A fault whose causes form a cycle is its own root. */
+const traceCause = (fault: LinkedFault, byId: ReadonlyMap<string, LinkedFault>) => {
+  const visited = new Set<LinkedFault>()
+  for (let current = fault; !visited.has(current); ) {
+    const cause = current.causes?.map((id) => byId.get(id)).find(Boolean)
+    if (!cause) return { root: current, depth: visited.size }
+    visited.add(current)
+    current = cause
+  }
+  return { root: fault, depth: 0 }
+}
+
+const unlink = ({ causes: _, ...fault }: LinkedFault): Fault => fault
+
+const isCritical = ({ severity }: Fault): boolean => severity === 'critical'
+
+const bySeverity = (a: Fault, b: Fault): number => Number(isCritical(b)) - Number(isCritical(a))
+
+const toProblem = (cause: Fault, symptoms: readonly Fault[]): ClusterProblem => {
+  // The summary of a partition already names its hosts.
+  const effects = symptoms.filter(({ service }) => service !== undefined).sort(bySeverity)
+  const clause = joinWords(effects.map(({ summary }) => summary))
+  return {
+    ...cause,
+    severity: symptoms.some(isCritical) ? 'critical' : cause.severity,
+    title: clause ? `${cause.summary}, so ${clause}` : cause.summary,
+    symptoms,
+  }
+}
