@@ -172,11 +172,14 @@ export const updateRecord = <Encodable>(
   codec: RecordCodec<unknown, Encodable>,
   name: string,
   value: NoInfer<Encodable> | undefined,
+  write: 'put' | 'amend' = 'put',
 ): void => {
   // As the peers get it: without undefined fields.
   const stored = value && JSON.parse(JSON.stringify(codec.encode(value)))
-  if (!isDeepStrictEqual(table.get(codec.key(name))?.value, stored))
-    table.put(codec.key(name), stored)
+  const key = codec.key(name)
+  if (isDeepStrictEqual(table.get(key)?.value, stored)) return
+  if (write === 'put') table.put(key, stored)
+  else table.amend(key, stored, 1)
 }
 
 export const putRecord = <Encodable>(

@@ -4,7 +4,7 @@ import type { Table } from '../cluster/store/table.ts'
 import { advertisedCapabilities, HANDLERS_CAPABILITY } from '../spec/service/capabilities.ts'
 import { type ProjectHandler, ProjectHandlersSchema } from '../spec/service/project-handlers.ts'
 import { isDown } from './liveness.ts'
-import { splitServiceKey } from './state.ts'
+import { listDeployedProjects } from './state.ts'
 import type { ClusterView } from './view.ts'
 
 const recordKey = (project: string): string => `handlers/${project}`
@@ -27,17 +27,13 @@ export const setProjectHandlers = (
 export const readProjectHandlers = (
   table: Pick<Table, 'get'>,
   { state }: Pick<ClusterView, 'state'>,
-): Map<string, readonly ProjectHandler[]> => {
-  const projects = new Set(
-    [...state.services].flatMap(([key, { deleting }]) => (deleting ? [] : splitServiceKey(key)[0])),
-  )
-  return new Map(
-    [...projects].flatMap((project) => {
+): Map<string, readonly ProjectHandler[]> =>
+  new Map(
+    listDeployedProjects(state).flatMap((project) => {
       const handlers = table.get(recordKey(project))?.value
       return handlers && v.is(ProjectHandlersSchema, handlers) ? [[project, handlers]] : []
     }),
   )
-}
 
 /**
  * The ids of the hosts that can run a handler with `run_on: one`, in the order in which they do.

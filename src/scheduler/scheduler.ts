@@ -217,12 +217,12 @@ export const createScheduler = ({ self, table, hasPeer }: SchedulerOptions) => {
     if (!isDeepStrictEqual(table.get(key)?.value, encoded)) table.put(key, encoded)
   }
 
-  return (input: SchedulerInput): { view: ClusterView; wakeAt: number } => {
+  return (input: SchedulerInput): { view: ClusterView; wakeAt: number; isStable: boolean } => {
     let pass = runPass(input)
     for (let count = 1; !pass.isStable && count < MAX_PASSES; count++) pass = runPass(input)
     publishRecord(pass.record)
     if (!pass.record.isSyncing) dropObsoleteRunLogs(table, lastState)
-    return { view: pass.view, wakeAt: pass.wakeAt }
+    return { view: pass.view, wakeAt: pass.wakeAt, isStable: pass.isStable }
   }
 }
 

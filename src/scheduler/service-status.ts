@@ -1,6 +1,8 @@
 import type { ServicePorts } from '../runtime/ports/port-status.ts'
 import type { ProjectPorts } from '../runtime/replicas/legacy/port-publisher.ts'
 import type { ReplicaFailure } from '../runtime/replicas/replica-report.ts'
+import { formatSchedule } from '../spec/service/policies.ts'
+import { isSuspended } from '../spec/service/service-spec.ts'
 import type { DependencyChecker } from './dependencies.ts'
 import { describeObstacle } from './dependency-obstacles.ts'
 import { checkConstraints, DRAINED } from './filters.ts'
@@ -82,14 +84,18 @@ const beingDeleted: StatusRule = ({ service }) =>
   service.deleting ? { state: 'stopping' } : undefined
 
 /** `up` does not wait for a run, and an earlier failure is not its own. */
-const scheduled: StatusRule = ({ service }, { view: { state } }) => {
+const scheduled: StatusRule = ({ serviceKey, service }, { view: { state } }) => {
   if (!service.spec.schedule) return undefined
   const rejections = [...state.hosts].flatMap(([id, { name }]) => {
     const reason = checkConstraints(service, id, state)
     return reason === undefined || reason === DRAINED ? [] : `${name} ${reason}`
   })
-  if (rejections.length < state.hosts.size) return { state: 'ready' }
-  return blocked(service.spec, `no host fits: ${rejections.join(', ')}`)
+  if (rejections.length === state.hosts.size)
+    return blocked(service.spec, `no host fits: ${rejections.join(', ')}`)
+  const { expression, nextAt, failure } = state.schedules.get(serviceKey) ?? {}
+  if (expression !== formatSchedule(service.spec.schedule)) return { state: 'starting' }
+  if (nextAt !== undefined || isSuspended(service.spec)) return { state: 'ready' }
+  return failure ? failed(service.spec, failure.reason) : { state: 'starting' }
 }
 
 const globalWithoutHost: StatusRule = ({ service, slots }, { view, liveHosts }) => {

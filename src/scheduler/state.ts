@@ -289,3 +289,9 @@ export const splitServiceKey = (serviceKey: string): [project: string, name: str
 /** The key of the service `name` in the same project as `serviceKey`. */
 export const siblingServiceKey = (serviceKey: string, name: string): string =>
   `${splitServiceKey(serviceKey)[0]}/${name}`
+
+export const listDeployedProjects = ({ services }: ClusterState): string[] => [
+  ...new Set(
+    [...services].flatMap(([key, { deleting }]) => (deleting ? [] : splitServiceKey(key)[0])),
+  ),
+]

@@ -2,9 +2,11 @@
 // container of its own, and `waitingFor` keeps it from every start that the run log does not allow.
 
 import type { ServiceAssignment } from '../../runtime/replicas/assignments.ts'
+import type { ServiceSpec } from '../../spec/service/service-spec.ts'
 import type { LocalContainer, LocalReplicas } from '../claims.ts'
 import { type DependencyChecker, formatDependency } from '../dependencies.ts'
 import { mayStillRun } from '../health/stalled-replicas.ts'
+import type { RunTrigger } from '../policy-records.ts'
 import type { Slot } from '../slots.ts'
 import { runLogKey, type ServiceRecord } from '../state.ts'
 import { type ClusterView, isSyncing } from '../view.ts'
@@ -33,9 +35,19 @@ export const toJobAssignment = (
     if (blockers) waitingFor[slot.number] = blockers
   }
   return {
-    spec: { ...spec, version: run?.id ?? spec.version },
+    spec: { ...withPlannedTime(spec, run?.trigger), version: run?.id ?? spec.version },
     numbers: Object.keys(waitingFor).map(Number),
     waitingFor,
+  }
+}
+
+/** It lets a job recognize the run that the other side of a partition has made too. */
+const withPlannedTime = (spec: ServiceSpec, trigger: RunTrigger | undefined): ServiceSpec => {
+  if (!trigger) return spec
+  const variable = `SERFNODE_SCHEDULED_AT=${new Date(trigger.plannedAt).toISOString().slice(0, 19)}Z`
+  return {
+    ...spec,
+    container: { ...spec.container, Env: [...(spec.container.Env ?? []), variable] },
   }
 }
 

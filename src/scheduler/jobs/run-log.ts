@@ -47,7 +47,10 @@ export const advanceRunLogs = (
       .filter((run) => run.id !== id)
       .map(({ lines: _, ...run }) => run)
     const trigger = slot.service.run?.trigger
-    const scheduled = record?.scheduled ?? (trigger && { ...trigger, beganAt: clock })
+    // A user's `docker start` after its end is a run of its own.
+    const scheduled =
+      (record?.state === 'running' && record.scheduled) ||
+      (trigger && { ...trigger, beganAt: clock })
     changed.set(key, {
       runs: [...others, { ...next, ...(scheduled && { scheduled }) }].slice(-MAX_LOGGED_RUNS),
     })

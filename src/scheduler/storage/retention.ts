@@ -9,9 +9,19 @@ import { isServiceTombstone } from '../stored-records.ts'
 const isDeletedService = ({ key, value }: TableEntry): boolean =>
   key.startsWith(serviceCodec.prefix) && isServiceTombstone(value)
 
+/** The literal ones are those of `policies/`. */
+const TRANSIENT_PREFIXES = [
+  noticeCodec.prefix,
+  moveCodec.prefix,
+  'alert/',
+  'alert-error/',
+  'schedule-vote/',
+  'schedule-request/',
+]
+
 export const SCHEDULER_RETENTION: Retention = {
   isTombstone: isDeletedService,
-  isTransient: ({ key }) => key.startsWith(noticeCodec.prefix) || key.startsWith(moveCodec.prefix),
+  isTransient: ({ key }) => TRANSIENT_PREFIXES.some((prefix) => key.startsWith(prefix)),
 }
 
 /**

@@ -1,0 +1,28 @@
+// `alerts/PROJECT`: where the alerts and heartbeats of a project go.
+import type { Table } from '../../cluster/store/table.ts'
+import { getRecord, plainCodec, updateRecord } from '../../scheduler/codec.ts'
+import { type ClusterState, listDeployedProjects } from '../../scheduler/state.ts'
+import {
+  type AlertSettings,
+  AlertSettingsSchema,
+  hasReceivers,
+} from '../../spec/service/policies.ts'
+
+const settingsCodec = plainCodec('alerts/', AlertSettingsSchema)
+
+export const setAlertSettings = (table: Table, project: string, settings?: AlertSettings): void =>
+  updateRecord(
+    table,
+    settingsCodec,
+    project,
+    settings && hasReceivers(settings) ? settings : undefined,
+  )
+
+export const readAlertSettings = (
+  table: Pick<Table, 'get'>,
+  state: ClusterState,
+): [project: string, settings: AlertSettings][] =>
+  listDeployedProjects(state).flatMap((project) => {
+    const settings = getRecord(table, settingsCodec, project)
+    return settings ? [[project, settings]] : []
+  })

@@ -1,0 +1,147 @@
+// Applies `planScaling` to each autoscaled service. Its only side effect is writing to the table.
+import * as v from 'valibot'
+import type { Table } from '../../cluster/store/table.ts'
+import { dictionary, FiniteNumberSchema } from '../../lib/json-schemas.ts'
+import { AddressError } from '../../scheduler/addresses/errors.ts'
+import { withNetworks } from '../../scheduler/addresses/plan-edits.ts'
+import { autoscaleCodec, serviceCodec, updateRecord } from '../../scheduler/codec.ts'
+import type { AutoscaleRecord } from '../../scheduler/policy-records.ts'
+import { currentReport, isUpToDate, type Slot } from '../../scheduler/slots.ts'
+import { hostName, type ServiceEdit, type ServiceRecord } from '../../scheduler/state.ts'
+import type { ClusterView } from '../../scheduler/view.ts'
+import { AUTOSCALE_CAPABILITY } from '../../spec/service/capabilities.ts'
+import type { Autoscale } from '../../spec/service/policies.ts'
+import { rankHosts } from '../rank-hosts.ts'
+import { addSample, type LoadSample, planScaling } from './plan-scaling.ts'
+
+/** What a host measures, by replica key. `cpuMs` counts since the start of `container`. */
+export const LoadReadingsSchema = dictionary(
+  v.object({
+    container: v.string(),
+    /** In milliseconds of that host's monotonic clock. */
+    at: FiniteNumberSchema,
+    cpuMs: v.optional(FiniteNumberSchema),
+    connections: v.optional(FiniteNumberSchema),
+  }),
+)
+
+export type LoadReadings = v.InferOutput<typeof LoadReadingsSchema>
+
+/** By host id. A host that has not answered is absent. */
+type ClusterReadings = ReadonlyMap<string, LoadReadings>
+
+const MAX_STEPS = 10
+
+export const isAutoscaleDecider = (view: ClusterView): boolean =>
+  rankHosts(view, AUTOSCALE_CAPABILITY)[0] === view.self &&
+  [...view.state.services.values()].some(({ spec }) => spec.autoscale)
+
+export const listMeasuredHosts = ({ slots }: ClusterView): string[] => [
+  ...new Set(slots.flatMap(({ service, owner }) => (service.spec.autoscale && owner?.host) || [])),
+]
+
+/** Returns the function to call with each round of readings. `now` is of a monotonic clock. */
+export const createAutoscaler = (table: Table) => {
+  let previous: ClusterReadings = new Map()
+  // Any change of a service gives it a new record, and so starts its samples over.
+  const histories = new WeakMap<ServiceRecord, readonly LoadSample[]>()
+
+  return (view: ClusterView, readings: ClusterReadings, now: number): void => {
+    const decide = (
+      serviceKey: string,
+      service: ServiceRecord,
+      policy: Autoscale,
+    ): AutoscaleRecord => {
+      const { steps = [], isAtMax: wasAtMax = false } = view.state.autoscalers.get(serviceKey) ?? {}
+      const slots = view.slots.filter((slot) => slot.serviceKey === serviceKey)
+      const unplaced = slots.find(isUnplaced)
+      const placed = slots.filter((slot) => !isUnplaced(slot))
+      const loads = placed.map((slot) => findLoad(slot, policy, readings, previous))
+      const hold =
+        findHold(service, placed) ?? explainMissingFigures(placed[loads.indexOf(undefined)], view)
+      const total = loads.reduce((sum: number, load = 0) => sum + load, 0)
+      const samples = hold
+        ? []
+        : addSample(histories.get(service) ?? [], { at: now, total }, policy)
+      histories.set(service, samples)
+      if (hold) return { steps, hold, isAtMax: wasAtMax }
+      const { replicas } = service.spec
+      const { step, isAtMax } = planScaling({
+        policy,
+        replicas,
+        samples,
+        canGrow: !unplaced,
+        wasAtMax,
+      })
+      if (!step) return { steps, isAtMax, hold: unplaced && `it cannot grow: ${unplaced.blocked}` }
+      const refusal = setReplicas(table, view, [serviceKey, service], step.to)
+      if (refusal) return { steps, hold: refusal, isAtMax: wasAtMax }
+      return {
+        steps: [...steps, { at: table.now(), from: replicas, ...step }].slice(-MAX_STEPS),
+        isAtMax,
+      }
+    }
+    for (const [serviceKey, service] of view.state.services) {
+      const policy = !service.deleting && service.spec.autoscale
+      if (policy)
+        updateRecord(table, autoscaleCodec, serviceKey, decide(serviceKey, service, policy))
+    }
+    previous = readings
+  }
+}
+
+const isUnplaced = ({ owner, blocked }: Slot): boolean => !owner && blocked !== undefined
+
+/** In these states the load says nothing about how many replicas are needed. */
+const findHold = (
+  { spec, rollbackTarget }: ServiceRecord,
+  slots: readonly Slot[],
+): string | undefined => {
+  if (spec.replicas === 0) return 'it is scaled to 0'
+  if (slots.length === 0) return 'no replica has a host'
+  if (rollbackTarget) return 'it is being updated'
+  const looping = slots.find((slot) => currentReport(slot)?.status.crash_loop)
+  if (looping) return `replica ${looping.number} is in a crash loop`
+  const unready = slots.find((slot) => !isUpToDate(slot) || slot.target)
+  return unready && `replica ${unready.number} is not ready`
+}
+
+const explainMissingFigures = (
+  slot: Slot | undefined,
+  { state }: ClusterView,
+): string | undefined =>
+  slot &&
+  `there are no figures of replica ${slot.number} on ${hostName(state, slot.owner?.host ?? '')}`
+
+const findLoad = (
+  { key, owner }: Slot,
+  { metric }: Autoscale,
+  ...rounds: [current: ClusterReadings, previous: ClusterReadings]
+): number | undefined => {
+  const [after, before] = rounds.map((round) => round.get(owner?.host ?? '')?.[key])
+  if (metric === 'connections') return after?.connections
+  if (after?.cpuMs === undefined || before?.cpuMs === undefined) return undefined
+  const isContinuous =
+    after.container === before.container && after.cpuMs >= before.cpuMs && after.at > before.at
+  return isContinuous ? (100 * (after.cpuMs - before.cpuMs)) / (after.at - before.at) : undefined
+}
+
+/** An amendment, so that it never overrules a user's `up` or `down`. Returns why it is not possible. */
+const setReplicas = (
+  table: Table,
+  { state }: ClusterView,
+  [serviceKey, service]: readonly [string, ServiceRecord],
+  replicas: number,
+): string | undefined => {
+  const edit: ServiceEdit = [serviceKey, { ...service, spec: { ...service.spec, replicas } }]
+  try {
+    const scaled = new Map(
+      withNetworks([edit], state, { clock: table.now(), mayRedefine: false }),
+    ).get(serviceKey)
+    updateRecord(table, serviceCodec, serviceKey, { ...service, ...scaled }, 'amend')
+    return undefined
+  } catch (error) {
+    if (error instanceof AddressError) return error.message
+    throw error
+  }
+}

@@ -1,0 +1,142 @@
+// Applies `planSchedule` to each scheduled job. Its only side effect is writing to the table.
+
+import * as v from 'valibot'
+import type { Table } from '../../cluster/store/table.ts'
+import { type CronTimes, parseCron } from '../../lib/cron.ts'
+import { UnixTimeSchema } from '../../lib/json-schemas.ts'
+import { memoizeByKey } from '../../lib/memoize.ts'
+import {
+  getRecord,
+  plainCodec,
+  putRecord,
+  scheduleCodec,
+  updateRecord,
+} from '../../scheduler/codec.ts'
+import { createDependencyChecker, formatDependency } from '../../scheduler/dependencies.ts'
+import { SchedulerError } from '../../scheduler/desired-state.ts'
+import { placeScheduledRun } from '../../scheduler/jobs/bind-runs.ts'
+import { listLoggedRuns } from '../../scheduler/jobs/scheduled-runs.ts'
+import { isDown } from '../../scheduler/liveness.ts'
+import type { ScheduleRecord } from '../../scheduler/policy-records.ts'
+import type { Slot } from '../../scheduler/slots.ts'
+import { hostName } from '../../scheduler/state.ts'
+import type { ClusterView } from '../../scheduler/view.ts'
+import { SCHEDULES_CAPABILITY } from '../../spec/service/capabilities.ts'
+import { formatSchedule, type Schedule } from '../../spec/service/policies.ts'
+import { isSuspended, needsQuorum, type ServiceSpec } from '../../spec/service/service-spec.ts'
+import { rankHosts } from '../rank-hosts.ts'
+import { planSchedule, type RunPlacement } from './plan-schedule.ts'
+import { awaitsOutput } from './run-endings.ts'
+import { voteOnRun } from './votes.ts'
+
+/** `schedule-request/PROJECT/SERVICE`: a user asks for a run. */
+const requestCodec = plainCodec('schedule-request/', v.object({ at: UnixTimeSchema }))
+
+/** Returns the time, in Unix ms, at which to call it again. */
+export const advanceSchedules = (table: Table, view: ClusterView): number =>
+  Math.min(
+    ...[...view.state.services].flatMap(([serviceKey, { spec, deleting }]) =>
+      spec.schedule && !deleting
+        ? advanceSchedule(table, view, serviceKey, spec, spec.schedule)
+        : [],
+    ),
+  )
+
+/** Returns the times at which its plan may change by itself. */
+const advanceSchedule = (
+  table: Table,
+  view: ClusterView,
+  serviceKey: string,
+  spec: ServiceSpec,
+  schedule: Schedule,
+): number[] => {
+  const stored = view.state.schedules.get(serviceKey)
+  const slot = view.slots.find((each) => each.serviceKey === serviceKey)
+  const [times, clock] = [parseTimes(schedule), table.now()]
+  // The next run would remove the container that has the output.
+  if (slot && awaitsOutput(slot, view)) return []
+  const { record, writer } = times
+    ? planSchedule({
+        serviceKey,
+        schedule,
+        times,
+        isSuspended: isSuspended(spec),
+        needsVotes: needsQuorum(spec),
+        hasVotes: voteOnRun(table, view, serviceKey),
+        record: stored,
+        status: slot?.run && { ...slot.run, delay: explainDelay(slot, view) },
+        logged: listLoggedRuns(view.state, serviceKey),
+        requestedAt: getRecord(table, requestCodec, serviceKey)?.at,
+        place: () => placeRun(serviceKey, view),
+        clock,
+      })
+    : { record: toUnreadable(schedule, stored, clock), writer: undefined }
+  const { run, nextAt = 0 } = record
+  // A host that is down notes nothing.
+  const isWriter =
+    (writer && !isDown(view.liveness.get(writer) ?? 'down')
+      ? writer
+      : rankHosts(view, SCHEDULES_CAPABILITY)[0]) === view.self
+  const isNewRun = run && (run.id !== stored?.run?.id || run.host !== stored.run.host)
+  // What a host only notes during a partition must not undo a run that the other side has begun.
+  if (isWriter) updateRecord(table, scheduleCodec, serviceKey, record, isNewRun ? 'put' : 'amend')
+  const deadlines = [nextAt, run?.trigger.plannedAt ?? 0].map((time) => time + schedule.deadline)
+  return [nextAt, ...deadlines].filter((time) => time > clock)
+}
+
+/** Undefined if this release or its time zone database does not understand the schedule. */
+const parseTimes = memoizeByKey(({ cron, timezone }: Schedule): CronTimes | undefined => {
+  try {
+    const times = parseCron(cron, timezone)
+    times.after(0)
+    return times
+  } catch {
+    return undefined
+  }
+})
+
+const toUnreadable = (
+  schedule: Schedule,
+  stored: ScheduleRecord | undefined,
+  clock: number,
+): ScheduleRecord => ({
+  expression: formatSchedule(schedule),
+  failure: {
+    type: 'missed',
+    plannedAt: stored?.failure?.plannedAt ?? clock,
+    reason: 'the hosts do not understand its schedule or time zone; update Serfnode on them',
+  },
+})
+
+const explainDelay = ({ run, blocked, owner }: Slot, { state }: ClusterView): string => {
+  const name = hostName(state, run?.host ?? '')
+  if (run?.state === 'unknown') return `${name} became unreachable before the run had ended`
+  if (run?.state === 'running') return 'its previous run has not ended'
+  const awaited = owner?.claim.report?.status.waiting_for?.join(', ')
+  return blocked ?? (awaited ? `waits for ${awaited}` : `a run is starting on ${name}`)
+}
+
+const placeRun = (serviceKey: string, view: ClusterView): RunPlacement => {
+  const placed = placeScheduledRun(serviceKey, view)
+  const { host, reason = 'it is suspended' } = placed?.binding ?? {}
+  if (!placed || host === undefined) return { reason, obstacle: reason }
+  const unmet = createDependencyChecker(view).unmet(placed.slot).map(formatDependency)
+  return { host, reason, obstacle: unmet.length > 0 ? `waits for ${unmet.join(', ')}` : undefined }
+}
+
+/** Asks for a run after the one in progress, and returns its planned time. Throws SchedulerError. */
+export const requestRun = (table: Table, view: ClusterView, serviceKey: string): number => {
+  const { spec, deleting } = view.state.services.get(serviceKey) ?? {}
+  if (!spec?.schedule || deleting)
+    throw new SchedulerError('not-found', `there is no scheduled job ${serviceKey}`)
+  const obstacle = isSuspended(spec) ? 'it is suspended' : placeRun(serviceKey, view).obstacle
+  if (obstacle) throw new SchedulerError('conflict', `cannot run ${serviceKey} now: ${obstacle}`)
+  const record = view.state.schedules.get(serviceKey)
+  if (record?.nextAt === undefined)
+    throw new SchedulerError('conflict', `${serviceKey} is not scheduled yet; try again`)
+  const last = getRecord(table, requestCodec, serviceKey)?.at
+  if (last !== undefined && last !== record.handledRequest) return last
+  const at = table.now()
+  putRecord(table, requestCodec, serviceKey, { at })
+  return at
+}
