@@ -205,6 +205,8 @@ export const createSimulatedHost = (
     /** Besides those of its replicas. */
     endpoints: [] as ContainerEndpoint[],
     view: undefined as ClusterView | undefined,
+    /** Returns after how long to call it again. */
+    applyPolicies: (_view: ClusterView): number => Number.POSITIVE_INFINITY,
     step: (): void => {
       const { now } = time
       if (isSaving || now % SAVE_INTERVAL_MS === 0) save()
@@ -214,7 +216,7 @@ export const createSimulatedHost = (
       const local = new Map(containers.map(([key, each]) => [key, toLocalContainer(each, now)]))
       const reports = new Map(containers.map(([key, container]) => [key, toReport(container, now)]))
       const observed = host.engine.observe({ containers: local, reports })
-      const { view, wakeAt } = host.schedule({
+      const { view, wakeAt, isStable } = host.schedule({
         facts: {
           ...observed.facts,
           name: host.name,
@@ -247,6 +249,7 @@ export const createSimulatedHost = (
         clock: clock(),
       })
       Object.assign(host, { view, wakeAt, lastIndex: host.table.index() })
+      if (isStable) host.wakeAt = Math.min(wakeAt, now + host.applyPolicies(view))
       if (!host.engine.isHung()) reconcile(view, local)
     },
     kill: (): void => {

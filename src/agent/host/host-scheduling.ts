@@ -57,11 +57,14 @@ import { openHostLegacy } from './network/host-legacy.ts'
 import { openHostNetwork } from './network/host-network.ts'
 import { createHostOneOffs } from './network/host-one-offs.ts'
 import { createPeerScreen } from './peer-screen.ts'
+import { createHostPolicies } from './policies/host-policies.ts'
+import type { PolicyContext } from './policies/policy-context.ts'
 import { createHostExtensions, type HostExtensionsOptions } from './projects/host-extensions.ts'
 import { createRemovalWatcher, type RemovalActions } from './removal-watcher.ts'
 import { createRunLogSaver } from './run-log-saver.ts'
 
 export type HostSchedulingOptions = RemovalActions &
+  Pick<PolicyContext, 'problems'> &
   Omit<HostExtensionsOptions, 'table' | 'onChange'> & {
     settings: Settings
     boot: BootRecord
@@ -133,6 +136,13 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
     signal,
   })
 
+  const policies = createHostPolicies({
+    ...options,
+    table,
+    observed: () => observed,
+    wake: wake.now,
+  })
+
   /** Runs the scheduler and applies its result. Returns the time at which to run it again. */
   const step = (): number => {
     if (!local) return Number.POSITIVE_INFINITY
@@ -185,9 +195,11 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
       network.ports.statuses(),
     )
     const syncProblem = options.records.syncProblem(STATE_TABLE)
-    if (observed)
-      options.onView(view, syncProblem ? failUnfinishedServices(services, syncProblem) : services)
-    return result.wakeAt
+    if (!observed) return result.wakeAt
+    options.onView(view, syncProblem ? failUnfinishedServices(services, syncProblem) : services)
+    // Otherwise the scheduler has written records that the view lacks.
+    if (!result.isStable) return result.wakeAt
+    return Math.min(result.wakeAt, monotonicNow() + policies.update(view))
   }
 
   const replicas = superviseReplicas({
@@ -270,6 +282,7 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
     }),
     step,
     run,
+    policies,
     health: health.measurements,
     images: images.api,
     openEngine: engines.open,

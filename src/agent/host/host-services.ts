@@ -1,10 +1,12 @@
 import type { ProjectsApi } from '../../api/server/projects-api.ts'
+import { diagnoseCluster } from '../../diagnosis/cluster-diagnosis.ts'
 import { observeCluster } from '../../history/observe-cluster.ts'
 import { createTimeline } from '../../history/timeline.ts'
 import { createFeed } from '../../lib/feed.ts'
 import { pause, untilAborted } from '../../lib/time.ts'
 import { HostStoreError } from '../../runtime/replicas/host-store.ts'
 import { SchedulerError } from '../../scheduler/desired-state.ts'
+import { toPlacementView } from '../../scheduler/placement-view.ts'
 import type { ServiceView } from '../../scheduler/service-view.ts'
 import { type ClusterView, isSyncing, localTaskStatuses } from '../../scheduler/view.ts'
 import type { TaskStatus } from '../../spec/task/status.ts'
@@ -25,7 +27,7 @@ import { createServiceNetwork } from './service-network.ts'
 
 export type HostServicesOptions = Omit<
   HostSchedulingOptions,
-  'engine' | 'net' | 'onView' | 'reopen' | 'identity'
+  'engine' | 'net' | 'onView' | 'reopen' | 'identity' | 'problems'
 > & {
   settings: Settings
   engine: LocalEngine | undefined
@@ -49,6 +51,15 @@ export const createHostServices = (options: HostServicesOptions) => {
   let serviceViews: readonly ServiceView[] = []
   let problem: string | undefined
   let standby: Standby | undefined
+
+  const describe = (current: ClusterView) => {
+    const [clock, { members }] = [Date.now(), options.catalog.snapshot()]
+    const placement = toPlacementView(current, clock, serviceViews)
+    const input = { placement, services: serviceViews, members, clock }
+    // A host that has just started has not heard from the others yet.
+    return { ...placement, problems: isSyncing(current) ? [] : diagnoseCluster(input) }
+  }
+  const problems = () => (view ? describe(view).problems : [])
 
   const onView = (next: ClusterView, services: readonly ServiceView[]): void => {
     view = next
@@ -99,7 +110,7 @@ export const createHostServices = (options: HostServicesOptions) => {
       if (identity.store.current().standing === 'clone') {
         await standBy(createStandby({ ...common, identity }))
       } else {
-        host = await openHostScheduling({ ...common, identity, net: opened.net, onView })
+        host = await openHostScheduling({ ...common, identity, net: opened.net, onView, problems })
         await Promise.all([opened.routesSet, host.run()])
       }
       return cleanup.signal.aborted
@@ -123,9 +134,11 @@ export const createHostServices = (options: HostServicesOptions) => {
   const api: ProjectsApi = {
     ...createProjectActions({
       awaitHost,
+      describe,
       serviceViews: () => serviceViews,
       activeStandby: () => (standby?.isActive() ? standby : undefined),
     }),
+    problems,
     list: () => serviceViews,
     changes: feed.read,
     health: () => host?.health(),

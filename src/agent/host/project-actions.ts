@@ -1,6 +1,9 @@
 // The calls of the projects API that need a running host: they read its view, or edit the shared table.
+
 import type { ProjectsApi } from '../../api/server/projects-api.ts'
 import type { Table } from '../../cluster/store/table.ts'
+import type { DiagnosedPlacement } from '../../diagnosis/problem.ts'
+import { setAlertSettings } from '../../policies/alerts/alert-settings.ts'
 import { networksToLayOut } from '../../scheduler/addresses/plan-edits.ts'
 import {
   applyProject,
@@ -20,7 +23,7 @@ import {
 import { updateHostSpec } from '../../scheduler/host-spec.ts'
 import { recordDeployedImages } from '../../scheduler/images/deployed-images.ts'
 import { placeOneOff } from '../../scheduler/place-one-off.ts'
-import { toPlacementView } from '../../scheduler/placement-view.ts'
+import { toJobHistories } from '../../scheduler/policy-views.ts'
 import { setProjectHandlers } from '../../scheduler/project-handlers.ts'
 import { rebalance } from '../../scheduler/rebalance.ts'
 import { toReleaseViews } from '../../scheduler/releases/release-view.ts'
@@ -35,6 +38,7 @@ import {
 } from '../../scheduler/volumes/volume-edits.ts'
 import {
   checkProjectName,
+  parseAlertSettings,
   parseProjectHandlers,
   parseProjectSpec,
   parseReplicaCounts,
@@ -47,6 +51,7 @@ import type { Standby } from './identity/standby.ts'
 type ProjectActionsOptions = {
   /** With `mustBeSynced`, also waits until this host has the records of the other hosts. */
   awaitHost(mustBeSynced?: boolean): Promise<{ host: HostScheduling; view: ClusterView }>
+  describe(view: ClusterView): DiagnosedPlacement
   serviceViews(): readonly ServiceView[]
   /** Present while this machine has a copy of another host's identity. */
   activeStandby(): Standby | undefined
@@ -54,9 +59,13 @@ type ProjectActionsOptions = {
 
 export const createProjectActions = ({
   awaitHost,
+  describe,
   serviceViews,
   activeStandby,
-}: ProjectActionsOptions): Omit<ProjectsApi, 'list' | 'changes' | 'health' | 'timeline'> => {
+}: ProjectActionsOptions): Omit<
+  ProjectsApi,
+  'list' | 'changes' | 'health' | 'timeline' | 'problems'
+> => {
   const awaitEditableHost = async (): ReturnType<typeof awaitHost> => {
     const { host, view } = await awaitHost(true)
     if (isRemovedHost(view.state, view.self))
@@ -91,15 +100,17 @@ export const createProjectActions = ({
   }
 
   return {
-    up: async (project, services, { handlers, ...update }) => {
+    up: async (project, services, { handlers, alerts, ...update }) => {
       const [name, spec] = [checkProjectName(project), parseProjectSpec(services)]
       const parsedHandlers = handlers === undefined ? undefined : parseProjectHandlers(handlers)
+      const alertSettings = alerts === undefined ? undefined : parseAlertSettings(alerts)
       await learnRoutes(Object.values(spec.services))
       await acceptVolumes(name)
       return updateState((table, view) => {
         const releases = applyProject(table, view, name, spec, update)
         recordDeployedImages(table, view, name, spec)
         if (parsedHandlers) setProjectHandlers(table, name, parsedHandlers)
+        if (alertSettings) setAlertSettings(table, name, alertSettings)
         return releases
       })
     },
@@ -131,7 +142,9 @@ export const createProjectActions = ({
     down: (project, only) =>
       updateState((table, view) => {
         deleteServices(table, view, project, only)
-        if (!only) setProjectHandlers(table, project, [])
+        if (only) return
+        setProjectHandlers(table, project, [])
+        setAlertSettings(table, project)
       }),
     refreshFiles: (project, { service, files }) =>
       updateState((table, view) =>
@@ -161,11 +174,7 @@ export const createProjectActions = ({
     },
     hosts: async (hypothesis) => {
       try {
-        return toPlacementView(
-          simulate((await awaitHost()).view, hypothesis),
-          Date.now(),
-          serviceViews(),
-        )
+        return describe(simulate((await awaitHost()).view, hypothesis))
       } catch (error) {
         const standby = activeStandby()
         if (standby) return standby.placement()
@@ -191,6 +200,20 @@ export const createProjectActions = ({
           volumes.some((each) => each.host === host && each.name === name),
         ),
       ),
+    jobs: async () => toJobHistories((await awaitHost()).view),
+    runJob: async (serviceKey) => {
+      const { requestRun } = await (await awaitHost()).host.policies.schedules()
+      return updateState((table, view) => requestRun(table, view, serviceKey))
+    },
+    alerts: async () => {
+      const { host, view } = await awaitHost()
+      return (await host.policies.alerts()).list(view)
+    },
+    testAlerts: async () => {
+      const { host, view } = await awaitHost(true)
+      return (await host.policies.alerts()).test(view)
+    },
+    load: async () => (await (await awaitHost()).host.policies.autoscaling()).readLocal(),
     rebalance: () => updateState(rebalance),
     images: async () => (await awaitHost(true)).host.images,
     engine: async (id, mayForward) => {

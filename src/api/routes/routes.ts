@@ -10,6 +10,7 @@ import { imageRoutes } from './images.ts'
 import { keyRoutes } from './keys.ts'
 import { nodeRoutes } from './node.ts'
 import { channelsRoute, forwardRoute } from './peers.ts'
+import { policyRoutes } from './policies.ts'
 import { projectRoutes } from './projects.ts'
 import { recordRoutes } from './records.ts'
 import { replicaRoutes } from './replicas.ts'
@@ -26,6 +27,7 @@ export const createApiRouter = (metrics: ApiMetrics): Router => {
     ...projectRoutes,
     ...hostRoutes,
     ...settingsRoutes,
+    ...policyRoutes,
     ...imageRoutes,
     ...historyRoutes,
     ...recordRoutes,

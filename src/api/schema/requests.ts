@@ -80,11 +80,14 @@ export const ProjectUpBodySchema = v.strictObject({
       'Replaces the handlers of the project. Without it they stay.',
     ),
   ),
+  alerts: v.optional(
+    described(v.looseObject({}), 'Replaces the receivers of its alerts. Without it they stay.'),
+  ),
   user: UserSchema,
 })
 
 export const ProjectPreviewBodySchema = v.strictObject({
-  ...v.omit(ProjectUpBodySchema, ['user', 'handlers']).entries,
+  ...v.omit(ProjectUpBodySchema, ['user', 'handlers', 'alerts']).entries,
   without: v.optional(described(v.array(v.string()), 'The services that are removed first.')),
   replicas: v.optional(
     described(v.record(v.string(), CountSchema), 'The counts that `scale` sets afterwards.'),

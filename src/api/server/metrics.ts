@@ -159,6 +159,18 @@ const defineHostMetrics = ({ projects }: NodeApi, { gauge }: MetricDefiners): vo
   gauge('engine_up', '0 while the Docker engine of this host does not answer.', [], (report) =>
     report(projects.health()?.isEngineUp ? 1 : 0),
   )
+  const problemLabels = ['id', 'kind', 'severity', 'cause']
+  gauge(
+    'problem',
+    '1 for each problem of the cluster. `cause` is set for a symptom.',
+    problemLabels,
+    (report) => {
+      for (const problem of projects.problems()) {
+        for (const { id, kind, severity } of [problem, ...problem.symptoms])
+          report(1, { id, kind, severity, cause: id === problem.id ? '' : problem.id })
+      }
+    },
+  )
   gauge('disk_low', '1 while a disk is nearly full.', ['disk'], (report) => {
     for (const { name, isLow } of disks()) report(isLow ? 1 : 0, { disk: name })
   })

@@ -1,7 +1,7 @@
 import type { Duplex } from 'node:stream'
+import type { ClusterProblem, DiagnosedPlacement } from '../../diagnosis/problem.ts'
 import type { TimelineEntry } from '../../history/timeline.ts'
 import type { UpRequest } from '../../scheduler/desired-state.ts'
-import type { PlacementView } from '../../scheduler/placement-view.ts'
 import type { NewRelease } from '../../scheduler/releases/new-release.ts'
 import type { ReleaseFilter, ReleaseView } from '../../scheduler/releases/release-view.ts'
 import type { ServiceView } from '../../scheduler/service-view.ts'
@@ -22,7 +22,7 @@ export type ProjectsApi = {
   up(
     project: string,
     services: unknown,
-    options: UpRequest & { handlers?: unknown },
+    options: UpRequest & { handlers?: unknown; alerts?: unknown },
   ): Promise<readonly NewRelease[]>
   preview(project: string, request: ApiBody<'ProjectPreview'>): Promise<ApiBody<'UpPreview'>>
   /** Chooses the host for a one-off container, and changes nothing. */
@@ -40,7 +40,15 @@ export type ProjectsApi = {
   releases(filter: ReleaseFilter): Promise<readonly ReleaseView[]>
   /** Acts on replicas of this host only. */
   controlReplicas(project: string, request: ApiBody<'ProjectReplicas'>): Promise<void>
-  hosts(whatIf: WhatIf): Promise<PlacementView>
+  hosts(whatIf: WhatIf): Promise<DiagnosedPlacement>
+  problems(): readonly ClusterProblem[]
+  jobs(): Promise<ApiBody<'Jobs'>['jobs']>
+  /** Resolves to the planned time of the run, in Unix ms. */
+  runJob(serviceKey: string): Promise<number>
+  alerts(): Promise<Omit<ApiBody<'Alerts'>, 'index'>>
+  testAlerts(): Promise<ApiBody<'AlertTest'>['receivers']>
+  /** Measures this host's autoscaled replicas. */
+  load(): Promise<object>
   /** Undefined until this node runs services. */
   health(): HostMeasurements | undefined
   timeline(): readonly TimelineEntry[]

@@ -3,10 +3,12 @@ import type { ProjectsApi } from '../../../src/api/server/projects-api.ts'
 import { observeCluster } from '../../../src/history/observe-cluster.ts'
 import { createTimeline } from '../../../src/history/timeline.ts'
 import { toPlacementView } from '../../../src/scheduler/placement-view.ts'
+import { toJobHistories } from '../../../src/scheduler/policy-views.ts'
 import { previewProject } from '../../../src/scheduler/releases/preview.ts'
 import { toReleaseViews } from '../../../src/scheduler/releases/release-view.ts'
 import { toServiceViews } from '../../../src/scheduler/service-view.ts'
 import { toImageIdentity } from '../../../src/spec/service/image-identity.ts'
+import { diagnoseView } from '../../policies/simulated-policies.ts'
 import { placed, spec } from '../../runtime/replicas/fixtures.ts'
 import { createSimulation } from '../../scheduler/simulation.ts'
 
@@ -17,13 +19,15 @@ const simulatedView = () => {
   return sim.host('h1').view!
 }
 
+const simulatedProblems = () => diagnoseView(simulatedView())
+
 /** Two simulated hosts, whose engine connections echo. Every action is recorded in `actions`. */
 export const createFakeProjects = (
   actions: string[],
   changes: ProjectsApi['changes'],
 ): ProjectsApi => ({
   list: () => toServiceViews(simulatedView(), new Map()),
-  hosts: async () => toPlacementView(simulatedView(), 0),
+  hosts: async () => ({ ...toPlacementView(simulatedView(), 0), problems: simulatedProblems() }),
   timeline: () => {
     const moments = createTimeline()
     moments.record(observeCluster(simulatedView()), 0)
@@ -62,6 +66,18 @@ export const createFakeProjects = (
   controlReplicas: async (project, { action }) => void actions.push(`${action} ${project}`),
   updateHost: async (host) => void actions.push(`order ${host}`),
   forgetVolumes: async () => void actions.push('forget volumes'),
+  problems: simulatedProblems,
+  jobs: async () => toJobHistories(simulatedView()),
+  runJob: async (serviceKey) => actions.push(`run ${serviceKey}`),
+  alerts: async () => ({
+    alerts: simulatedProblems().map((problem) => ({ ...problem, state: 'open' })),
+    receivers: [{ name: 'ntfy at example.com', projects: ['shop'] }],
+  }),
+  testAlerts: async () => {
+    actions.push('test alerts')
+    return []
+  },
+  load: async () => ({}),
   health: () => undefined,
   rebalance: async () => void actions.push('rebalance'),
   images: async () => ({

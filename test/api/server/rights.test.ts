@@ -59,6 +59,11 @@ const ALLOWED: Record<string, string> = {
   'POST /v1/images/logins': 'run',
   'POST /v1/images/resolve': 'run',
   'POST /v1/hosts/{host}': 'run',
+  'GET /v1/alerts': 'read events control peer',
+  'GET /v1/jobs': 'read events control peer',
+  'GET /v1/load': 'run peer gossip',
+  'POST /v1/alerts/test': 'run',
+  'POST /v1/jobs/{project}/{service}/run': 'run',
   'POST /v1/rebalance': 'run',
   'POST /v1/volumes/forget': 'run',
   // Running an arbitrary container amounts to root on the host.
@@ -87,6 +92,7 @@ const PATH_PARAMS: Record<string, string> = {
   '{child}': 'web',
   '{node}': 'web-2',
   '{project}': 'shop',
+  '{service}': 'web',
   '{path}': 'node',
 }
 

@@ -1,0 +1,26 @@
+import type { Catalog } from '../../../cluster/catalog/catalog.ts'
+import type { PersistedTable } from '../../../cluster/store/table-file.ts'
+import type { ClusterProblem } from '../../../diagnosis/problem.ts'
+import type { Logger } from '../../../lib/log.ts'
+import type { ObservedReplicas } from '../../../runtime/replicas/observed-replicas.ts'
+import type { ClusterView } from '../../../scheduler/view.ts'
+import type { PeerChannel } from '../../cluster/peer-channel.ts'
+import type { BootRecord } from '../../node/boot.ts'
+import type { LocalEngine } from '../../node/local-node.ts'
+
+export type PolicyContext = {
+  table: PersistedTable
+  engine: LocalEngine
+  boot: Pick<BootRecord, 'cluster'>
+  catalog: Catalog
+  channel: Pick<PeerChannel, 'fetch'>
+  observed(): ObservedReplicas | undefined
+  problems(): readonly ClusterProblem[]
+  /** Requests a pass of the scheduler, and with it an `update` of each policy. */
+  wake(): void
+  log: Logger
+  signal: AbortSignal
+}
+
+/** `update` returns after how many milliseconds it must be called again, at the latest. */
+export type HostPolicy = { update(view: ClusterView): number }

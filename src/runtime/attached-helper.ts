@@ -1,0 +1,99 @@
+// A helper container that is used through its standard input and output. The engine closes its input
+// when this process disconnects or dies, and removes the container when it exits.
+import { randomBytes } from 'node:crypto'
+import type { Duplex } from 'node:stream'
+import type { Docker } from '../drivers/docker/client.ts'
+import type { HostConfig } from '../drivers/docker/container-types.ts'
+import { SerfnodeError } from '../lib/errors.ts'
+import { LABEL } from './labels.ts'
+
+/** The message is the first line that the helper has written to its standard error. */
+export class HelperError extends SerfnodeError<'helper'> {}
+
+export type AttachedHelperSpec = {
+  purpose: string
+  /** The Serfnode image on that engine. */
+  image: string
+  command: readonly string[]
+  /** By default it has no network and no capabilities. */
+  host?: HostConfig
+  /** Default: a unique one. */
+  name?: string
+}
+
+export type AttachedHelper = {
+  input: Duplex
+  /** Must be consumed. At its end it throws HelperError, unless the helper has exited with 0. */
+  output: AsyncIterable<Buffer>
+  /** Kills and removes the helper, if it still runs. */
+  close(): Promise<void>
+}
+
+const MAX_ERROR_LENGTH = 500
+
+export const startAttachedHelper = async (
+  docker: Docker,
+  {
+    purpose,
+    image,
+    command,
+    host,
+    name = `serfnode-${purpose}-${randomBytes(4).toString('hex')}`,
+  }: AttachedHelperSpec,
+  signal: AbortSignal,
+): Promise<AttachedHelper> => {
+  const { Id } = await docker.createContainer(name, {
+    Image: image,
+    User: '0:0',
+    Entrypoint: [...command],
+    Labels: { [LABEL.helper]: purpose },
+    Healthcheck: { Test: ['NONE'] },
+    OpenStdin: true,
+    StdinOnce: true,
+    HostConfig: {
+      NetworkMode: 'none',
+      AutoRemove: true,
+      CapDrop: ['ALL'],
+      SecurityOpt: ['no-new-privileges', 'label=disable'],
+      Tmpfs: { '/serfnode': 'size=4k' },
+      LogConfig: { Type: 'none' },
+      ...host,
+    },
+  })
+  const closed = new AbortController()
+  const options = { signal: AbortSignal.any([signal, closed.signal]) }
+  const close = async (): Promise<void> => {
+    closed.abort()
+    await docker.removeContainer(Id, { force: true }).catch(() => {
+      // It is gone already, or exits at the end of its input.
+    })
+  }
+  try {
+    const { input, output } = await docker.attachContainer(Id, {
+      ...options,
+      stdin: true,
+      tty: false,
+    })
+    // A write to a helper that has exited fails, and `output` then says why.
+    input.on('error', () => {})
+    const exit = await docker.watchExit(Id, { ...options, condition: 'removed' })
+    await docker.startContainer(Id)
+    async function* readStdout(): AsyncGenerator<Buffer> {
+      let stderr = ''
+      for await (const { stream, data } of output) {
+        if (stream === 'stdout') yield data
+        else stderr = `${stderr}${data}`.slice(0, MAX_ERROR_LENGTH)
+      }
+      const code = await exit.exitCode()
+      if (code !== 0)
+        throw new HelperError(
+          'helper',
+          stderr.trim().split('\n')[0] || `${purpose} exited with code ${code}`,
+        )
+    }
+    return { input, output: readStdout(), close }
+  } catch (error) {
+    await close()
+    throw error
+  }
+}
