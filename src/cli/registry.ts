@@ -18,6 +18,8 @@ const CURRENT_COMMANDS = {
   restart: async () => (await import('./commands/app/restart.ts')).restart,
   exec: async () => (await import('./commands/app/exec.ts')).exec,
   config: async () => (await import('./commands/app/config.ts')).config,
+  'jobs ls': async () => (await import('./commands/app/jobs.ts')).jobsLs,
+  'jobs run': async () => (await import('./commands/app/jobs.ts')).jobsRun,
 
   'host ls': async () => (await hostCommands()).hostLs,
   'host add': async () => (await import('./commands/cluster/host-add.ts')).hostAdd,
@@ -59,6 +61,8 @@ const CURRENT_COMMANDS = {
   explain: async () => (await import('./commands/inspect/explain.ts')).explain,
   events: async () => (await import('./commands/inspect/events.ts')).events,
   handlers: async () => (await import('./commands/inspect/handlers.ts')).handlers,
+  'alerts ls': async () => (await import('./commands/inspect/alerts.ts')).alertsLs,
+  'alerts test': async () => (await import('./commands/inspect/alerts.ts')).alertsTest,
   open: async () => (await import('./commands/inspect/open.ts')).open,
 
   completion: async () => (await import('./commands/completion.ts')).completion,
@@ -80,7 +84,12 @@ export const PARENT_COMMANDS: Readonly<Record<string, string>> = {
   host: 'manage the machines that share the services',
   volume: 'manage the volumes of services on all hosts',
   context: 'show the Docker engines that you can choose by name',
+  jobs: 'list the scheduled jobs, or run one now',
+  alerts: 'list what is wrong, or test the receivers of alerts',
 }
+
+/** What a parent command runs without a subcommand. */
+export const DEFAULT_SUBCOMMANDS: readonly string[] = ['jobs ls', 'alerts ls']
 
 export const COMMANDS: Readonly<Record<string, CommandLoader>> = {
   ...CURRENT_COMMANDS,

@@ -9,7 +9,13 @@ import { translateLegacyFlags } from './deploy/legacy-flags.ts'
 import { extractEngineFlags } from './engine/choice.ts'
 import { renderOverview } from './help/overview.ts'
 import { formatError } from './output/format-error.ts'
-import { ALIASES, COMMANDS, PARENT_COMMANDS, topLevelName } from './registry.ts'
+import {
+  ALIASES,
+  COMMANDS,
+  DEFAULT_SUBCOMMANDS,
+  PARENT_COMMANDS,
+  topLevelName,
+} from './registry.ts'
 
 /**
  * Runs a command line (without `node` and `serfnode`) and resolves to its exit code: 0, 2 for usage
@@ -112,7 +118,11 @@ const expandSubcommandHelp = (argv: readonly string[]): string[] => {
 
 const register = (program: Program, name: string, command: Command): Program => {
   const [first = '', second] = name.split(' ')
-  const parser = second ? parentCommand(program, first).command(second) : program.command(first)
+  const parser = second
+    ? parentCommand(program, first).command(second, {
+        isDefault: DEFAULT_SUBCOMMANDS.includes(name),
+      })
+    : program.command(first)
   const aliasNote = ALIASES[name] && `This is an older spelling of: serfnode ${ALIASES[name]}`
   parser
     .summary(command.summary)

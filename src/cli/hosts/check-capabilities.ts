@@ -2,7 +2,6 @@ import type { Member } from '../../api/client/api-types.ts'
 import type { HostView, PlacementView } from '../../scheduler/placement-view.ts'
 import {
   describeCapability,
-  HANDLERS_CAPABILITY,
   NETWORKS_CAPABILITY,
   requiredCapabilities,
 } from '../../spec/service/capabilities.ts'
@@ -71,21 +70,34 @@ export const findHostsWithout = (
   )
 
 /**
- * Returns the handlers to send, or undefined if an older node would refuse even an empty list. Throws
- * CliError `conflict` if a host would not run them.
+ * Whether to send a setting of a whole project: an older node refuses even an empty one. Throws
+ * CliError `conflict` if the project uses it, and a host would ignore it.
  */
-export const checkHandlerSupport = async <Handler>(
-  handlers: readonly Handler[],
+export const checkProjectSupport = async (
+  { capability, isUsed }: { capability: string; isUsed: boolean },
   client: HostClient,
   cluster: Cluster & Pick<PlacementView, 'self'>,
   project: string,
-): Promise<readonly Handler[] | undefined> => {
-  const outdated = findHostsWithout(HANDLERS_CAPABILITY, cluster, project)
-  if (handlers.length === 0) return outdated.some(({ id }) => id === cluster.self) ? undefined : []
-  if (outdated.length === 0) return handlers
+): Promise<boolean> => {
+  const outdated = findHostsWithout(capability, cluster, project)
+  if (!isUsed || outdated.length === 0) return outdated.every(({ id }) => id !== cluster.self)
   const names = outdated.map(({ name }) => name).join(', ')
-  const message = `${project} uses x-serfnode.handlers, but the Serfnode on ${names} is too old for that`
+  const message = `${project} uses ${describeCapability(capability)}, but the Serfnode on ${names} is too old for that`
   throw new CliError('conflict', message, { hint: await describeUpdates(outdated, client) })
+}
+
+/** Throws CliError `conflict` if this host's node lacks the capability, which `feature` names. */
+export const requireOwnCapability = async (
+  client: HostClient,
+  capability: string,
+  feature: string,
+): Promise<HostClient> => {
+  const { self, hosts } = await client.hosts()
+  const own = hosts.filter((host) => host.id === self && !hasCapability(host, capability))
+  if (own.length === 0) return client
+  throw new CliError('conflict', `the Serfnode on this host is too old for ${feature}`, {
+    hint: await describeUpdates(own, client),
+  })
 }
 
 export const hasCapability = ({ capabilities = [] }: HostView, capability: string): boolean =>

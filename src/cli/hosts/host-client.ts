@@ -3,8 +3,9 @@
 
 import type { Members } from '../../api/client/api-types.ts'
 import { hostDisplayState, UNREACHABLE } from '../../cluster/catalog/display-state.ts'
+import type { DiagnosedPlacement } from '../../diagnosis/problem.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
-import type { HostView, PlacementView } from '../../scheduler/placement-view.ts'
+import type { HostView } from '../../scheduler/placement-view.ts'
 import type { NewRelease } from '../../scheduler/releases/new-release.ts'
 import type { ServiceView } from '../../scheduler/service-view.ts'
 import { CliError } from '../cli-error.ts'
@@ -89,14 +90,16 @@ export const createHostClient = (docker: Docker, id: string, signal: AbortSignal
     get,
     follow,
     /** A POST with one JSON response. */
-    ask: <Response>(path: string, body: object): Promise<Response> =>
-      firstLine(callHost<Response>(docker, id, { method: 'POST', path, body, signal })),
+    ask: <Response>(path: string, body?: object): Promise<Response> =>
+      firstLine(
+        callHost<Response>(docker, id, { method: 'POST', path, ...(body && { body }), signal }),
+      ),
     post: async (path: string, body?: object): Promise<void> => {
       for await (const _ of follow(path, body));
     },
     services: async () => (await get<Pick<ProjectProgress, 'services'>>('/v1/projects')).services,
     hosts: (query: { watch?: string; without?: string } = {}) =>
-      get<PlacementView & { index: string }>(`/v1/hosts?${new URLSearchParams(query)}`),
+      get<DiagnosedPlacement & { index: string }>(`/v1/hosts?${new URLSearchParams(query)}`),
     /** Adds the members to `hosts` if needed to tell a host that left from an unreachable one. */
     machines: async (hosts: readonly HostView[]): Promise<Machines> => {
       if (hosts.every((host) => hostDisplayState(host) !== UNREACHABLE))

@@ -2,7 +2,7 @@ import { join } from 'node:path'
 import type { Members } from '../../api/client/api-types.ts'
 import { createTransport } from '../../api/client/transport.ts'
 import { isHostMember } from '../../cluster/catalog/display-state.ts'
-import type { PlacementView } from '../../scheduler/placement-view.ts'
+import type { DiagnosedPlacement } from '../../diagnosis/problem.ts'
 import { type Machines, NO_MACHINES } from '../output/machines.ts'
 import type { AgentContext } from './agent-api.ts'
 import type { NodeReport } from './collect-report.ts'
@@ -21,8 +21,10 @@ export const fetchMachines = async ({ runDir, signal }: AgentContext): Promise<M
     const hostNodes = members.filter((member) => member.status === 'alive' && isHostMember(member))
     const source = hostNodes.find(({ id }) => id === self) ?? hostNodes[0]
     if (!source) return NO_MACHINES
-    const { hosts } = await get<PlacementView>(`/v1/nodes/${encodeURIComponent(source.id)}/hosts`)
-    return { hosts, members }
+    const { hosts, problems } = await get<DiagnosedPlacement>(
+      `/v1/nodes/${encodeURIComponent(source.id)}/hosts`,
+    )
+    return { hosts, members, problems }
   } catch {
     // Without the hosts, the output uses member names, and is still correct.
     return NO_MACHINES

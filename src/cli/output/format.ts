@@ -24,3 +24,6 @@ export const formatList = (names: readonly string[], max: number): string =>
   names.length <= max
     ? names.join(', ')
     : `${names.slice(0, max).join(', ')} and ${names.length - max} more`
+
+/** An ISO 8601 time without its milliseconds. */
+export const formatUtc = (time: string): string => `${time.slice(0, 19)}Z`

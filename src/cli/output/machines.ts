@@ -7,12 +7,15 @@ import {
   machineName,
   type NamedMember,
 } from '../../cluster/catalog/display-state.ts'
+import type { ClusterProblem } from '../../diagnosis/problem.ts'
 import type { HostView } from '../../scheduler/placement-view.ts'
 
 /** The hosts of a cluster, and the members among which their nodes are. */
 export type Machines = {
   hosts: readonly HostView[]
   members: readonly (NamedMember & { status: string })[]
+  /** As the host that was asked diagnoses the cluster. */
+  problems?: readonly ClusterProblem[] | undefined
 }
 
 export const NO_MACHINES: Machines = { hosts: [], members: [] }

@@ -6,6 +6,7 @@ import { formatAge, formatList, formatPorts } from './format.ts'
 import { asMachine, displayName, type Machines, NO_MACHINES } from './machines.ts'
 import { formatChildReason, formatImage, stateStyle } from './node-table.ts'
 import { printable } from './printable.ts'
+import { severityStyle } from './problems.ts'
 import type { Screen, Style } from './screen.ts'
 import { type Column, renderTable } from './table.ts'
 import { wrap } from './text-width.ts'
@@ -145,6 +146,11 @@ export const renderReport = (
     ...serviceLines(report),
     ...processLines('agent', report.agent, nowMs),
     ...processLines('serf', report.serf, nowMs),
+    ...(machines.problems ?? []).map(({ title, severity }) => ({
+      label: 'problem',
+      text: title,
+      style: severityStyle(severity),
+    })),
     ...warnings.map((text): ReportLine => ({ label: 'warning', text, style: 'yellow' })),
   ]
   const textWidth = Math.max(20, (screen.columns ?? Number.POSITIVE_INFINITY) - LABEL_WIDTH)

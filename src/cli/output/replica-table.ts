@@ -1,8 +1,11 @@
+import type { DiagnosedPlacement } from '../../diagnosis/problem.ts'
 import type { HostView, PlacementView, ReplicaView } from '../../scheduler/placement-view.ts'
-import { formatAge } from './format.ts'
+import { formatAge, formatUtc } from './format.ts'
+import { renderJobs } from './job-table.ts'
 import { hostState, type Machines } from './machines.ts'
 import { formatChildReason, formatImage, stateStyle } from './node-table.ts'
 import { printable } from './printable.ts'
+import { formatProblemLine } from './problems.ts'
 import { type ReplicaRow, toReplicaRow } from './replica-rows.ts'
 import type { Screen } from './screen.ts'
 import { type Column, renderTable } from './table.ts'
@@ -85,19 +88,21 @@ const replicaColumns = (nowMs: number): Column<ReplicaRow>[] => [
 export const renderHosts = (machines: Machines, screen: Screen): string =>
   renderTable(hostColumns(machines), machines.hosts, screen)
 
-/** The hosts, the replicas, and recent notices. */
+/** The hosts, the replicas, the scheduled jobs, recent notices, and what is wrong. */
 export const renderPlacement = (
-  placement: PlacementView,
+  placement: DiagnosedPlacement,
   machines: Machines,
   screen: Screen,
   nowMs: number,
 ): string => {
-  const { replicas, notices } = placement
+  const { replicas, notices, jobs = [], problems = [] } = placement
   const rows = replicas.map((replica) => toReplicaRow(replica, machines, nowMs))
   return [
     renderHosts(machines, screen),
     rows.length > 0 && renderTable(replicaColumns(nowMs), rows, screen),
-    notices.map(({ time, text }) => `${time.slice(0, 19)}Z  ${printable(text)}\n`).join(''),
+    jobs.length > 0 && renderJobs(jobs, screen, nowMs),
+    notices.map(({ time, text }) => `${formatUtc(time)}  ${printable(text)}\n`).join(''),
+    problems.map((problem) => `${formatProblemLine(problem, screen)}\n`).join(''),
   ]
     .filter(Boolean)
     .join('\n')

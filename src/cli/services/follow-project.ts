@@ -28,6 +28,7 @@ const describeRun = ({ replicas }: ServiceView): string => {
 export const describeServiceState = (service: ServiceView): string => {
   const { state, wanted, replicas, trouble } = service
   if (state === 'ready') {
+    if (service.schedule) return wanted > 0 ? `scheduled: ${service.schedule}` : 'suspended'
     if (replicas.some(({ crash_loop }) => crash_loop)) return CRASH_LOOP
     const done = replicas.length > 0 && replicas.every((replica) => replica.state === 'done')
     return done ? 'done' : wanted === 1 ? 'ready' : `ready (${wanted})`

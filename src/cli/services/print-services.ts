@@ -1,3 +1,4 @@
+import type { DiagnosedPlacement } from '../../diagnosis/problem.ts'
 import { deadlineSignal } from '../../lib/time.ts'
 import type { PlacementView } from '../../scheduler/placement-view.ts'
 import type { CommandContext } from '../command.ts'
@@ -8,7 +9,7 @@ import { renderNodes } from '../output/node-table.ts'
 import { toReplicaRow } from '../output/replica-rows.ts'
 import { renderPlacement } from '../output/replica-table.ts'
 
-type Cluster = { placement: PlacementView; machines: Machines }
+type Cluster = { placement: DiagnosedPlacement; machines: Machines }
 
 const RESPONSE_TIMEOUT_MS = 15_000
 
@@ -59,7 +60,9 @@ const withReplicas = (
   nowMs: number,
 ): object[] => {
   const replicas = placement.replicas.map((replica) => toReplicaRow(replica, machines, nowMs))
-  return nodes.map((node) => (isHostNode(node, placement) ? { ...node, replicas } : node))
+  return nodes.map((node) =>
+    isHostNode(node, placement) ? { ...node, replicas, problems: placement.problems } : node,
+  )
 }
 
 /** The host's node is in the table of hosts, so it is listed only if it has children of its own. */

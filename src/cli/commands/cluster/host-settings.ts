@@ -6,7 +6,7 @@ import { HOST_SETTING_NAMES } from '../../../spec/settings/host-settings.ts'
 import { settingList } from '../../../spec/settings/settings.ts'
 import { CliError } from '../../cli-error.ts'
 import { argument, type CommandContext, defineCommand, jsonOption, option } from '../../command.ts'
-import { describeUpdates, hasCapability } from '../../hosts/check-capabilities.ts'
+import { requireOwnCapability } from '../../hosts/check-capabilities.ts'
 import { createHostClient, type HostClient } from '../../hosts/host-client.ts'
 import { ensureHostNode, requireHost } from '../../hosts/host-node.ts'
 import { printable } from '../../output/printable.ts'
@@ -19,15 +19,8 @@ type HostStatus = SettingsView['hosts'][number]
 const APPLY_TIMEOUT_MS = 90_000
 const POLL_MS = 300
 
-/** Throws CliError if this host's node is too old to store settings. */
-const checkRelease = async (client: HostClient): Promise<HostClient> => {
-  const { self, hosts } = await client.hosts()
-  const own = hosts.filter((host) => host.id === self && !hasCapability(host, SETTINGS_CAPABILITY))
-  if (own.length === 0) return client
-  throw new CliError('conflict', 'the Serfnode on this host is too old for shared settings', {
-    hint: await describeUpdates(own, client),
-  })
-}
+const checkRelease = (client: HostClient): Promise<HostClient> =>
+  requireOwnCapability(client, SETTINGS_CAPABILITY, 'shared settings')
 
 /** Settings may come before the first `up`. */
 const startHost = async (context: CommandContext): Promise<HostClient> => {

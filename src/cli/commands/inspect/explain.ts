@@ -1,8 +1,10 @@
 import type { ReplicaView } from '../../../scheduler/placement-view.ts'
+import type { AutoscalerView, JobView } from '../../../scheduler/policy-views.ts'
 import { CliError } from '../../cli-error.ts'
 import { argument, defineCommand, jsonOption } from '../../command.ts'
 import { requireHost } from '../../hosts/host-node.ts'
-import { formatAge } from '../../output/format.ts'
+import { formatAge, formatUtc } from '../../output/format.ts'
+import { describeNextRun, jobName } from '../../output/job-table.ts'
 import type { Machines } from '../../output/machines.ts'
 import { printable } from '../../output/printable.ts'
 import { toReplicaRow } from '../../output/replica-rows.ts'
@@ -25,8 +27,25 @@ const explainReplica = (replica: ReplicaView, machines: Machines, nowMs: number)
   ]
 }
 
+const explainAutoscaler = (autoscaler: AutoscalerView): string[] => {
+  const { project, service, replicas, min, max, metric, target, hold, steps } = autoscaler
+  const aim = metric === 'cpu' ? `${target}% CPU` : `${target} connections`
+  return [
+    `${project}/${service}: autoscaled to ${replicas}, between ${min} and ${max}, for ${aim} per replica`,
+    ...steps.map(
+      ({ time, from, to, reason }) => `  ${formatUtc(time)}  ${from} -> ${to}: ${reason}`,
+    ),
+    ...(hold ? [`  stands still: ${hold}`] : []),
+  ]
+}
+
+const explainJob = (job: JobView, nowMs: number): string[] => [
+  `${jobName(job)}: scheduled at ${job.schedule}; next run: ${describeNextRun(job, nowMs)}`,
+  ...(job.obstacle ? [`  ${job.obstacle}`] : []),
+]
+
 export const explain = defineCommand<ExplainCommandOptions>({
-  summary: 'show why a replica runs where it does',
+  summary: 'show why a replica runs where it does, and why a service was autoscaled',
   arguments: [argument('<replica>', 'SERVICE.NUMBER, or a service for all of its replicas')],
   options: [jsonOption()],
   examples: [
@@ -36,16 +55,31 @@ export const explain = defineCommand<ExplainCommandOptions>({
   run: async ({ replica: name, json }, context) => {
     const host = await requireHost(context)
     const placement = await host.hosts()
-    const replicas = matchReplicas(placement.replicas, name, await currentProjectName({}, context))
-    if (replicas.length === 0) {
+    const project = await currentProjectName({}, context)
+    const matches = matchReplicas(
+      [...(placement.jobs ?? []), ...(placement.autoscalers ?? []), ...placement.replicas],
+      name,
+      project,
+    )
+    const replicas = matches.filter((each) => 'number' in each)
+    if (matches.length === 0) {
       throw new CliError('not-found', `there is no replica ${name}`, {
         hint: 'to list them: serfnode ps --services',
       })
     }
-    if (json) context.out.line(JSON.stringify(replicas, null, 2))
+    const withAutoscaler = (replica: ReplicaView) => ({
+      ...replica,
+      autoscaler: placement.autoscalers?.find(
+        (each) => each.project === replica.project && each.service === replica.service,
+      ),
+    })
+    if (json) context.out.line(JSON.stringify(replicas.map(withAutoscaler), null, 2))
     else {
       const machines = await host.machines(placement.hosts)
-      const lines = replicas.flatMap((replica) => explainReplica(replica, machines, Date.now()))
+      const lines = matches.flatMap((each) => {
+        if ('number' in each) return explainReplica(each, machines, Date.now())
+        return 'steps' in each ? explainAutoscaler(each) : explainJob(each, Date.now())
+      })
       for (const line of lines) context.out.line(printable(line))
     }
     return 0

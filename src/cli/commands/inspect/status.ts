@@ -46,11 +46,9 @@ export const status = defineCommand<StatusCommandOptions>({
       return runInNode(argv, { node, stdin: false, allowsRemoteNode: true }, context)
     }
     const report = await fetchReport(node, context)
-    if (json) context.out.line(JSON.stringify(report, null, 2))
-    else {
-      const machines = await fetchMachinesForReport(report, context)
-      context.out.write(renderReport(report, context.out, Date.now(), machines))
-    }
+    const machines = await fetchMachinesForReport(report, context)
+    if (json) context.out.line(JSON.stringify({ ...report, problems: machines.problems }, null, 2))
+    else context.out.write(renderReport(report, context.out, Date.now(), machines))
     return 0
   },
 })

@@ -1,7 +1,6 @@
 import type { UpdateOptions } from '../../../scheduler/recreate.ts'
 import type { NewRelease } from '../../../scheduler/releases/new-release.ts'
 import type { ServiceView } from '../../../scheduler/service-view.ts'
-import type { ProjectHandler } from '../../../spec/service/project-handlers.ts'
 import { CliError } from '../../cli-error.ts'
 import { createHostClient, type ProjectProgress } from '../../hosts/host-client.ts'
 import type { ServiceDeps } from '../down/remove-services.ts'
@@ -10,15 +9,16 @@ import { prepareResume } from '../lifecycle/resume-replicas.ts'
 import type { Specs } from './adjust-specs.ts'
 import { guardRuns } from './guard-runs.ts'
 import { parseScale, type UpOptions } from './options.ts'
+import type { ProjectSettings } from './project-settings.ts'
 import { prepareDependentRestarts } from './restart-dependents.ts'
 
 export type ApplyOptions = Pick<UpOptions, 'start' | 'scale' | 'waitTimeout'> & UpdateOptions
 
-/** `user` is for the history. An older node refuses it, and `handlers`. */
+/** `user` is for the history. An older node refuses it. */
 type StoreOptions = ApplyOptions & {
   hasReplicas: boolean
   user?: string
-  handlers?: readonly ProjectHandler[] | undefined
+  settings?: Partial<ProjectSettings>
 }
 
 /** All services of the project, and the releases that were made unless the node is an older one. */
@@ -81,7 +81,7 @@ const storeAndStart = async (
     services: specs,
     ...(options.recreate === false && { recreate: false }),
     ...(options.rollback === false && { rollback: false }),
-    ...(options.handlers && { handlers: options.handlers }),
+    ...options.settings,
     ...(options.user !== undefined && { user: options.user }),
   })
   const replicas = findOverriddenCounts(services, specs, options)

@@ -3,10 +3,9 @@ import { randomUUID } from 'node:crypto'
 import type { Docker } from '../../../drivers/docker/client.ts'
 import type { LoadedProject } from '../../../spec/compose/load/open-project.ts'
 import { withCapabilityConstraints } from '../../../spec/service/capabilities.ts'
-import type { ProjectHandler } from '../../../spec/service/project-handlers.ts'
 import { isJob } from '../../../spec/service/service-spec.ts'
 import type { CommandContext } from '../../command.ts'
-import { checkCapabilities, checkHandlerSupport } from '../../hosts/check-capabilities.ts'
+import { checkCapabilities } from '../../hosts/check-capabilities.ts'
 import type { HostClient } from '../../hosts/host-client.ts'
 import { printable } from '../../output/printable.ts'
 import type { Progress } from '../../output/progress.ts'
@@ -19,7 +18,11 @@ import { checkEngine, checkFlags, checkProject } from './checks.ts'
 import { checkNetworksWithoutNode, chooseNetworks, type SpecConverter } from './choose-networks.ts'
 import type { UpOptions } from './options.ts'
 import { checkPorts } from './ports/check-ports.ts'
-import { readHandlers } from './project-code.ts'
+import {
+  type ProjectSettings,
+  readProjectSettings,
+  selectSupportedSettings,
+} from './project-settings.ts'
 import { buildServiceSpecs } from './service-specs.ts'
 
 /** `resolveUp` changes nothing except through these. */
@@ -32,8 +35,7 @@ type UpMeans = {
 
 export type ResolvedUp = ClusterConnection & {
   specs: Specs
-  /** Undefined if this host's node is too old for handlers, and the project has none. */
-  handlers: readonly ProjectHandler[] | undefined
+  settings: Partial<ProjectSettings>
   /** For further services of the project. */
   convert: SpecConverter
   /** Those to which `--renew-anon-volumes` applies, if it is given. */
@@ -48,7 +50,7 @@ export const resolveUp = async (
   means: UpMeans,
 ): Promise<ResolvedUp> => {
   const { supplier, progress } = means
-  const declared = await readHandlers(project)
+  const declared = await readProjectSettings(project, context.err)
   checkProject(project)
   checkFlags(project, options)
   const docker = await means.docker()
@@ -80,9 +82,9 @@ export const resolveUp = async (
   )
   await checkCapabilities(host, cluster, project.name, specs)
   await checkPorts(project, specs, host, cluster)
-  const handlers = await checkHandlerSupport(declared, host, cluster, project.name)
+  const settings = await selectSupportedSettings(declared, project.name, { host, cluster })
   const renewable = Object.entries(built).filter(([name]) => isForced(name, options))
-  return { host, cluster, specs, handlers, convert, renewable: Object.fromEntries(renewable) }
+  return { host, cluster, specs, settings, convert, renewable: Object.fromEntries(renewable) }
 }
 
 /** Sending a job's spec runs it. */

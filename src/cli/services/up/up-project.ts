@@ -4,7 +4,6 @@ import type { Docker } from '../../../drivers/docker/client.ts'
 import type { PlacementView } from '../../../scheduler/placement-view.ts'
 import type { ServiceView } from '../../../scheduler/service-view.ts'
 import type { LoadedProject } from '../../../spec/compose/load/open-project.ts'
-import type { ProjectHandler } from '../../../spec/service/project-handlers.ts'
 import type { CliError } from '../../cli-error.ts'
 import type { CommandContext } from '../../command.ts'
 import { localRegistryLogins } from '../../engine/connect.ts'
@@ -29,6 +28,7 @@ import type { Specs } from './adjust-specs.ts'
 import { type ApplyOptions, applySpecs } from './apply-specs.ts'
 import type { SpecConverter } from './choose-networks.ts'
 import type { UpOptions } from './options.ts'
+import type { ProjectSettings } from './project-settings.ts'
 import { disownAnonymousVolumes } from './renew-volumes.ts'
 import { resolveUp } from './resolve-up.ts'
 
@@ -38,8 +38,7 @@ export type PreparedUp = {
   /** As it was before this command. */
   cluster: PlacementView
   specs: Specs
-  /** Undefined if this host's node is too old for handlers, and the project has none. */
-  handlers: readonly ProjectHandler[] | undefined
+  settings: Partial<ProjectSettings>
   /** For further services of the project. */
   convert: SpecConverter
   orphans: ReturnType<typeof createOrphanRemover>
@@ -79,7 +78,7 @@ export const prepareUp = async (
   context: CommandContext,
 ): Promise<PreparedUp> => {
   const progress = createProgress(context.err)
-  const { host, cluster, specs, handlers, convert, renewable } = await resolveUp(
+  const { host, cluster, specs, settings, convert, renewable } = await resolveUp(
     project,
     selected,
     options,
@@ -97,7 +96,7 @@ export const prepareUp = async (
   if (options.renewAnonVolumes) await disownAnonymousVolumes(project.name, renewable, deps)
   progress.done()
   const hasReplicas = cluster.replicas.some((replica) => replica.project === project.name)
-  return { project, host, cluster, specs, handlers, convert, orphans, hasReplicas }
+  return { project, host, cluster, specs, settings, convert, orphans, hasReplicas }
 }
 
 /** Starts or upgrades the host's node if need be. */
@@ -112,7 +111,7 @@ const connect = async (
 }
 
 export const applyUp = async (
-  { project, host, cluster, specs, handlers, orphans, hasReplicas }: PreparedUp,
+  { project, host, cluster, specs, settings, orphans, hasReplicas }: PreparedUp,
   options: ApplyOptions,
   context: CommandContext,
 ): Promise<UpResult> => {
@@ -122,7 +121,7 @@ export const applyUp = async (
   const request = {
     ...options,
     hasReplicas,
-    handlers,
+    settings,
     ...(keepsReleases(cluster) && describeCaller(context)),
   }
   const { services, released } = await applySpecs(project.name, specs, request, deps)

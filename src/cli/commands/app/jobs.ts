@@ -1,0 +1,140 @@
+import type { ApiBody } from '../../../api/schema/components.ts'
+import type { JobHistoryView, JobRunView } from '../../../scheduler/policy-views.ts'
+import { SCHEDULES_CAPABILITY } from '../../../spec/service/capabilities.ts'
+import { CliError } from '../../cli-error.ts'
+import { argument, type CommandContext, defineCommand, jsonOption, option } from '../../command.ts'
+import { requireOwnCapability } from '../../hosts/check-capabilities.ts'
+import type { HostClient } from '../../hosts/host-client.ts'
+import { requireHost } from '../../hosts/host-node.ts'
+import { formatUtc } from '../../output/format.ts'
+import {
+  formatRunDuration,
+  jobName,
+  listRunRemarks,
+  renderJobs,
+  renderRuns,
+} from '../../output/job-table.ts'
+import { printable } from '../../output/printable.ts'
+import { createProgress, type Progress } from '../../output/progress.ts'
+import { type ProjectOptions, projectOptions } from '../../services/project-options.ts'
+import { currentProjectName, matchReplicas } from '../../services/replicas.ts'
+
+const RUNS_IN_OVERVIEW = 3
+const SETUP_HINT = 'give a service x-serfnode.schedule, as docs/guides/schedules.md shows'
+
+const findJobs = async (
+  name: string | undefined,
+  options: ProjectOptions,
+  context: CommandContext,
+) => {
+  const host = await requireOwnCapability(
+    await requireHost(context),
+    SCHEDULES_CAPABILITY,
+    'schedules',
+  )
+  const all = (await host.get<ApiBody<'Jobs'>>('/v1/jobs')).jobs.filter(
+    ({ project }) => project === (options.projectName ?? project),
+  )
+  if (name === undefined) return { host, jobs: all }
+  const jobs = matchReplicas(all, name, await currentProjectName(options, context))
+  if (jobs.length > 0) return { host, jobs }
+  throw new CliError('not-found', `there is no scheduled job ${name}`, {
+    hint: all.length > 0 ? `scheduled jobs: ${all.map(jobName).join(', ')}` : SETUP_HINT,
+  })
+}
+
+const describeRun = (run: JobRunView): string => {
+  const { state, host, duration_ms, exit_code } = run
+  const duration = duration_ms === undefined ? '' : ` after ${formatRunDuration(run)}`
+  const exit = exit_code === undefined ? [] : [`exit code ${exit_code}`]
+  return [`${state} on ${host}${duration}`, ...exit, ...listRunRemarks(run)].join('; ')
+}
+
+export const jobsLs = defineCommand<ProjectOptions & { job?: string; json?: boolean }>({
+  summary: 'list the scheduled jobs, with their next run and their last ones',
+  description:
+    'With a job: its last ten runs, each with the last 20 lines of its output. Times are in UTC. See docs/guides/schedules.md.',
+  arguments: [argument('[job]', 'SERVICE or PROJECT/SERVICE')],
+  options: [...projectOptions(), jsonOption()],
+  examples: [
+    ['serfnode jobs ls', 'the same as: serfnode jobs'],
+    ['serfnode jobs ls backup', 'what its last runs have printed'],
+  ],
+  runsIn: 'anywhere',
+  run: async ({ job: name, json, ...options }, context) => {
+    const { out, err } = context
+    const { jobs } = await findJobs(name, options, context)
+    if (json) out.line(JSON.stringify(jobs, null, 2))
+    else if (jobs.length === 0) err.line(`there are no scheduled jobs; ${SETUP_HINT}`)
+    else {
+      out.write(renderJobs(jobs, out, Date.now()))
+      const limit = name === undefined ? RUNS_IN_OVERVIEW : undefined
+      const runs = jobs.flatMap((job) =>
+        job.runs.slice(0, limit).map((run) => ({ ...run, job: jobName(job) })),
+      )
+      if (name === undefined && runs.length > 0) out.write(`\n${renderRuns(runs, out)}`)
+      for (const run of name === undefined ? [] : runs) {
+        out.line(`\n${printable(`${formatUtc(run.started)}  ${run.job} ${describeRun(run)}`)}`)
+        for (const line of run.output ?? []) out.line(`  ${printable(line)}`)
+      }
+    }
+    return 0
+  },
+})
+
+/** Resolves once the run has ended and its output is known. */
+const awaitRun = async (
+  host: HostClient,
+  name: string,
+  planned: string,
+  progress: Progress,
+): Promise<JobRunView> => {
+  for (let query = '', shown = ''; ; ) {
+    const { index, jobs } = await host.get<ApiBody<'Jobs'>>(`/v1/jobs${query}`)
+    const job = jobs.find((each) => jobName(each) === name)
+    const run = job?.runs.find((each) => each.manual && each.planned === planned)
+    if (
+      run &&
+      run.state !== 'running' &&
+      (run.output || run.state === 'unknown' || run !== job?.runs[0])
+    )
+      return run
+    const obstacle = !run && explainNoRun(job, planned)
+    if (obstacle) throw new CliError('failed', `${name} was not run: ${obstacle}`)
+    const line = printable(
+      `${name}: ${run ? `running on ${run.host}` : (job?.obstacle ?? 'starting')}`,
+    )
+    if (line !== shown) progress.update(line)
+    ;[query, shown] = [`?watch=${index}`, line]
+  }
+}
+
+const explainNoRun = (job: JobHistoryView | undefined, planned: string): string | undefined => {
+  if (!job?.next_run) return 'it was removed or suspended'
+  return job.failure?.type === 'missed' && job.failure.planned >= planned
+    ? job.failure.reason
+    : undefined
+}
+
+export const jobsRun = defineCommand<ProjectOptions & { job: string; detach?: boolean }>({
+  summary: 'run a scheduled job now',
+  description:
+    'A run that is in progress ends first. Waits for the job, prints the last 20 lines of its output, and exits with its exit code. The run goes on if you close the command, and the schedule stays as it is.',
+  arguments: [argument('<job>', 'SERVICE or PROJECT/SERVICE')],
+  options: [option('-d, --detach', 'do not wait for it'), ...projectOptions()],
+  examples: [['serfnode jobs run backup', 'a backup before a risky update']],
+  runsIn: 'anywhere',
+  run: async ({ job, detach, ...options }, context) => {
+    const { host, jobs } = await findJobs(job, options, context)
+    const [name = '', ...others] = jobs.map(jobName)
+    if (others.length > 0)
+      throw new CliError('usage', `name one job of ${job}: ${[name, ...others].join(', ')}`)
+    const { planned } = await host.ask<ApiBody<'JobRequest'>>(`/v1/jobs/${name}/run`)
+    if (detach) return 0
+    const progress = createProgress(context.err)
+    const run = await awaitRun(host, name, planned, progress).finally(progress.done)
+    for (const line of run.output ?? []) context.out.line(printable(line))
+    context.err.line(printable(`${name}: ${describeRun({ ...run, manual: false })}`))
+    return run.state === 'succeeded' ? 0 : run.exit_code || 1
+  },
+})

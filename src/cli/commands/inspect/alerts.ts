@@ -1,0 +1,84 @@
+import type { ApiBody } from '../../../api/schema/components.ts'
+import { ALERTS_CAPABILITY } from '../../../spec/service/capabilities.ts'
+import { CliError } from '../../cli-error.ts'
+import { type CommandContext, defineCommand, jsonOption } from '../../command.ts'
+import { requireOwnCapability } from '../../hosts/check-capabilities.ts'
+import { requireHost } from '../../hosts/host-node.ts'
+import { formatAge } from '../../output/format.ts'
+import { printable } from '../../output/printable.ts'
+import { formatProblemLine } from '../../output/problems.ts'
+import type { Screen } from '../../output/screen.ts'
+
+type AlertsView = ApiBody<'Alerts'>
+
+const SETUP_HINT =
+  'add x-serfnode.alerts to a Compose file, as docs/guides/alerts.md shows, and run: serfnode up'
+
+const connect = async (context: CommandContext) =>
+  requireOwnCapability(await requireHost(context), ALERTS_CAPABILITY, 'alerts')
+
+const describeAlert = (alert: AlertsView['alerts'][number], out: Screen): string[] => {
+  const { state, title, detail, symptoms, advice, sent } = alert
+  if (state === 'resolving') return [printable(`resolving: ${title}`)]
+  const details = [
+    detail,
+    ...symptoms.map((each) => [each.summary, each.detail].filter(Boolean).join(': ')),
+    advice,
+    sent ? `sent ${formatAge(Date.now() - Date.parse(sent))} ago` : 'not sent',
+  ]
+  return [
+    formatProblemLine(alert, out),
+    ...details.flatMap((line) => (line ? `  ${printable(line)}` : [])),
+  ]
+}
+
+const receiverName = ({ name, projects }: AlertsView['receivers'][number]): string =>
+  `${name} (${projects.join(', ')})`
+
+export const alertsLs = defineCommand<{ json?: boolean }>({
+  summary: 'list what is wrong in the cluster, and who is told',
+  description:
+    'Each alert is a cause with its symptoms. One that is resolving is over, but not yet for long enough to say so. See docs/guides/alerts.md.',
+  arguments: [],
+  options: [jsonOption()],
+  examples: [['serfnode alerts ls', 'the same as: serfnode alerts']],
+  runsIn: 'anywhere',
+  run: async ({ json }, context) => {
+    const { out, err } = context
+    const { alerts, receivers } = await (await connect(context)).get<AlertsView>('/v1/alerts')
+    if (json) {
+      out.line(JSON.stringify({ alerts, receivers }, null, 2))
+      return 0
+    }
+    for (const line of alerts.flatMap((alert) => describeAlert(alert, out))) out.line(line)
+    if (alerts.length === 0) out.line('no alert is open')
+    if (receivers.length === 0) err.line(`alerts are sent nowhere; ${SETUP_HINT}`)
+    for (const receiver of receivers) {
+      const failure = receiver.error ? `; the last attempt failed, ${receiver.error}` : ''
+      out.line(printable(`receiver: ${receiverName(receiver)}${failure}`))
+    }
+    return 0
+  },
+})
+
+export const alertsTest = defineCommand<{ json?: boolean }>({
+  summary: 'send a test message to each receiver of alerts',
+  description:
+    "This host's node sends it, and a heartbeat too. Exits with 1 if a receiver does not accept it.",
+  arguments: [],
+  options: [jsonOption()],
+  examples: [['serfnode alerts test', 'check the URLs after serfnode up']],
+  runsIn: 'anywhere',
+  run: async ({ json }, context) => {
+    const { receivers } = await (await connect(context)).ask<ApiBody<'AlertTest'>>(
+      '/v1/alerts/test',
+    )
+    if (receivers.length === 0)
+      throw new CliError('not-found', 'no project has a receiver of alerts', { hint: SETUP_HINT })
+    if (json) context.out.line(JSON.stringify(receivers, null, 2))
+    else
+      for (const each of receivers)
+        context.out.line(printable(`${receiverName(each)}: ${each.error ?? 'sent'}`))
+    return receivers.some(({ error }) => error) ? 1 : 0
+  },
+})

@@ -1,0 +1,92 @@
+import type { JobRunView, JobView } from '../../scheduler/policy-views.ts'
+import { formatAge, formatUtc } from './format.ts'
+import type { Screen, Style } from './screen.ts'
+import { type Column, renderTable } from './table.ts'
+
+const NONE = '-'
+
+export const jobName = ({ project, service }: JobView): string => `${project}/${service}`
+
+export const describeNextRun = ({ next_run }: JobView, nowMs: number): string => {
+  if (next_run === undefined) return 'suspended'
+  const ms = Date.parse(next_run) - nowMs
+  return ms > 0 ? `${formatUtc(next_run)} (in ${formatAge(ms)})` : `due for ${formatAge(-ms)}`
+}
+
+const describeTrouble = ({ obstacle, failure }: JobView): string =>
+  [
+    obstacle,
+    failure &&
+      `the run of ${formatUtc(failure.planned)} ${failure.type === 'missed' ? 'was missed' : 'failed'}: ${failure.reason}`,
+  ]
+    .filter(Boolean)
+    .join('; ')
+
+export const renderJobs = (jobs: readonly JobView[], screen: Screen, nowMs: number): string =>
+  renderTable<JobView>(
+    [
+      { title: 'JOB', value: jobName, rank: 0 },
+      { title: 'SCHEDULE', value: ({ schedule }) => schedule, rank: 2, overflow: 'end' },
+      {
+        title: 'NEXT RUN',
+        value: (job) => describeNextRun(job, nowMs),
+        rank: 1,
+        overflow: 'never',
+      },
+      { title: 'NOTE', value: describeTrouble, rank: 3, overflow: 'below', optional: true },
+    ],
+    jobs,
+    screen,
+  )
+
+export const formatRunDuration = ({ duration_ms: ms }: JobRunView): string =>
+  ms === undefined ? NONE : ms < 10_000 ? `${(ms / 1000).toFixed(1)}s` : formatAge(ms)
+
+/** What its state and exit code do not say. */
+export const listRunRemarks = ({
+  manual,
+  skipped_since,
+  reason,
+  exit_code,
+}: JobRunView): string[] => [
+  ...(manual ? ['started by a user'] : []),
+  ...(skipped_since ? [`skipped the times since ${formatUtc(skipped_since)}`] : []),
+  ...(reason && reason !== `exited with code ${exit_code}` ? [reason] : []),
+]
+
+const RUN_STYLES: Partial<Record<JobRunView['state'], Style>> = {
+  succeeded: 'green',
+  failed: 'red',
+  interrupted: 'red',
+  unknown: 'yellow',
+}
+
+type RunRow = JobRunView & { job: string }
+
+const RUN_COLUMNS: readonly Column<RunRow>[] = [
+  { title: 'JOB', value: ({ job }) => job, rank: 0 },
+  { title: 'STARTED', value: ({ started }) => formatUtc(started), rank: 2, overflow: 'never' },
+  {
+    title: 'STATE',
+    value: ({ state }) => state,
+    style: ({ state }) => RUN_STYLES[state],
+    rank: 1,
+    overflow: 'never',
+  },
+  { title: 'DURATION', value: formatRunDuration, rank: 4, overflow: 'never' },
+  { title: 'EXIT', value: ({ exit_code }) => `${exit_code ?? NONE}`, rank: 3, overflow: 'never' },
+  { title: 'HOST', value: ({ host }) => host, rank: 5 },
+  {
+    title: 'LAST OUTPUT',
+    value: (run) =>
+      [...(run.output ?? []).slice(-1), ...listRunRemarks(run).map((text) => `(${text})`)].join(
+        ' ',
+      ),
+    rank: 6,
+    overflow: 'below',
+    optional: true,
+  },
+]
+
+export const renderRuns = (runs: readonly RunRow[], screen: Screen): string =>
+  renderTable(RUN_COLUMNS, runs, screen)

@@ -1,0 +1,12 @@
+import type { ClusterProblem, Severity } from '../../diagnosis/problem.ts'
+import { printable } from './printable.ts'
+import type { Screen, Style } from './screen.ts'
+
+export const severityStyle = (severity: Severity): Style =>
+  severity === 'critical' ? 'red' : 'yellow'
+
+/** `critical: h1 is lost, so shop/db is down`. */
+export const formatProblemLine = (
+  { severity, title }: Pick<ClusterProblem, 'severity' | 'title'>,
+  { paint }: Pick<Screen, 'paint'>,
+): string => `${paint(severityStyle(severity), `${printable(severity)}:`)} ${printable(title)}`
