@@ -43,7 +43,11 @@ type NodeHttpOptions = {
   channelTo(id: string): ChannelView['channel']
   trust: NodeApi['trust']
   projects: NodeApi['projects']
-  usage: { snapshot: NodeApi['usage']; readings: NodeApi['containerUsage'] }
+  usage: {
+    snapshot: NodeApi['usage']
+    readings: NodeApi['containerUsage']
+    machine: NodeApi['machineUsage']
+  }
   records: Pick<NodeApi, 'kv' | 'table'>
   /** The address of the peer channel; port 0 disables it. */
   peerAddress: { host: string; port: number }
@@ -113,6 +117,7 @@ const createNodeApi = (options: NodeHttpOptions): NodeApi => {
     projects: options.projects,
     openEngine: createEngineTunnels(options),
     usage: options.usage.snapshot,
+    machineUsage: options.usage.machine,
     containerUsage: options.usage.readings,
     kv: options.records.kv,
     table: options.records.table,

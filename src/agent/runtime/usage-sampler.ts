@@ -1,4 +1,7 @@
+import { statfs } from 'node:fs/promises'
+import { cpus, freemem, totalmem } from 'node:os'
 import type { ContainerSummary } from '../../drivers/docker/container-types.ts'
+import { createMachineRecorder, type MachineReading } from '../../history/machine-usage.ts'
 import {
   createUsageHistory,
   MAX_USAGE_NAMES,
@@ -46,9 +49,25 @@ const addressesOf = ({ NetworkSettings }: ContainerSummary): string[] =>
 
 const leadsToRouter = (ip: string): boolean => isAddress(ip) && contains(LINK_RANGE, ip)
 
+/** The kernel reports the whole machine to a container, whose root is on the engine's disk. */
+const readMachine = async (): Promise<MachineReading> => {
+  // Some file systems do not report their size.
+  const disk = await statfs('/').catch(() => undefined)
+  const cores = cpus().map(({ times }) => times)
+  return {
+    cores: cores.length,
+    cpuMs: cores.reduce((sum, { user, nice, sys, irq }) => sum + user + nice + sys + irq, 0),
+    memory: totalmem() - freemem(),
+    memory_total: totalmem(),
+    disk: disk && { free: disk.bavail * disk.bsize, total: disk.blocks * disk.bsize },
+  }
+}
+
 /** Samples the resource usage of the node and its containers: once a minute, and on request. */
 export const createUsageSampler = ({ engine, isHost, log, signal }: UsageSamplerOptions) => {
   const usage = createUsageHistory()
+  const recordMachine = createMachineRecorder()
+  const sampleMachine = async () => recordMachine(await readMachine(), Date.now())
   const enqueue = createSerialQueue()
   let latest: readonly UsageReading[] = []
   let sampledAt = Number.NEGATIVE_INFINITY
@@ -125,6 +144,7 @@ export const createUsageSampler = ({ engine, isHost, log, signal }: UsageSampler
     })
 
   return {
+    machine: sampleMachine,
     snapshot: async (): Promise<UsageHistory> => {
       await sample()
       return usage.snapshot()
@@ -137,11 +157,12 @@ export const createUsageSampler = ({ engine, isHost, log, signal }: UsageSampler
       return latest
     },
     run: async (): Promise<void> => {
+      await sampleMachine()
       for (;;) {
         // Just before a minute ends, so that nearly everything counted belongs to that minute.
         await pause(MINUTE_MS - ((Date.now() + MIN_INTERVAL_MS) % MINUTE_MS), signal)
         if (signal.aborted) return
-        await sample()
+        await Promise.all([sampleMachine(), sample()])
       }
     },
   }

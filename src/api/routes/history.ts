@@ -47,7 +47,17 @@ export const historyRoutes: readonly Route[] = [
     path: '/v1/usage',
     right: 'read',
     summary: 'CPU, memory and connections of this node and its containers in the last hour.',
+    query: {
+      only: {
+        pattern: /^machine$/,
+        description: '`machine` leaves `usage` empty, and sends no request to the engine.',
+      },
+    },
     produces: { [JSON_TYPE]: 'Usage' },
-    handle: async ({ api }) => json<ApiBody<'Usage'>>({ usage: await api.usage() }),
+    handle: async ({ api, query: { only } }) =>
+      json<ApiBody<'Usage'>>({
+        usage: only ? {} : await api.usage(),
+        machine: await api.machineUsage(),
+      }),
   },
 ]

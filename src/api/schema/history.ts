@@ -13,7 +13,25 @@ export const TimelineSchema = v.strictObject({
   ),
 })
 
+const MachineUsageSchema = v.strictObject({
+  cores: CountSchema,
+  memory_total: described(CountSchema, 'In bytes.'),
+  disk: v.optional(
+    described(
+      v.strictObject({ free: CountSchema, total: CountSchema }),
+      "The Docker engine's disk, in bytes.",
+    ),
+  ),
+  minutes: v.array(
+    described(
+      v.strictObject({ at: CountSchema, cpu: v.number(), memory: CountSchema }),
+      'One minute: its start in Unix ms, percent of all cores, and the bytes in use.',
+    ),
+  ),
+})
+
 export const UsageSchema = v.strictObject({
+  machine: v.optional(described(MachineUsageSchema, 'The whole machine. An older node omits it.')),
   usage: v.record(
     v.string(),
     v.array(

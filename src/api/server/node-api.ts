@@ -13,6 +13,7 @@ import type { Kv } from '../../cluster/store/kv.ts'
 import type { Table } from '../../cluster/store/table.ts'
 import type { EmitEvent, EventHistory, RunQuery } from '../../events/bus/types.ts'
 import type { HandlerReport } from '../../events/handlers/types.ts'
+import type { MachineUsage } from '../../history/machine-usage.ts'
 import type { UsageHistory, UsageReading } from '../../history/usage.ts'
 import type { ApiBody } from '../schema/components.ts'
 import type { ProjectsApi } from './projects-api.ts'
@@ -88,6 +89,7 @@ export type NodeApi = {
   /** Connects to what a `CONNECT` names; on another node only if `mayForward`. Undefined if refused. */
   openEngine(target: string, mayForward: boolean): Promise<Duplex | undefined>
   usage(): Promise<UsageHistory>
+  machineUsage(): Promise<MachineUsage>
   /** The counters of the node's container and of those that it runs, at most a few seconds old. */
   containerUsage(): Promise<
     readonly Pick<UsageReading, 'name' | 'container' | 'cpuMs' | 'memory'>[]

@@ -25,6 +25,8 @@ import { eventually, PATIENCE_MS } from '../../support/eventually.ts'
 import { recordingLogger } from '../../support/recording-logger.ts'
 import { createFakeProjects } from './fake-projects.ts'
 
+const channel = (name: string, state: 'ok' | 'none') => ({ id: `${name}.1`, name, channel: state })
+
 export const child = (name: string, change: Partial<TaskStatus> = {}): TaskStatus => ({
   name,
   container: `${name}_app_node`,
@@ -174,13 +176,11 @@ export const createFakeNode = (instanceId = 'life1') => {
         forwarded.push(`${member.id} ${request.path}`)
         return stubs.peer(member, request)
       },
-      channels: () => [
-        { id: 'b.1', name: 'b', channel: 'ok' },
-        { id: 'c.1', name: 'c', channel: 'none' },
-      ],
+      channels: () => [channel('b', 'ok'), channel('c', 'none')],
       refused: () => 0,
     },
     usage: async () => ({ db: [{ at: 60_000, cpu: 0.5, memory: 1e6, connections: 3 }] }),
+    machineUsage: async () => ({ cores: 2, memory_total: 4e9, minutes: [] }),
     names: () => [{ name: 'db', ip: '127.77.0.5', forwarded: true, members: ['db-1.0000b1'] }],
     lead: async () => ({ role: 'web', epoch: 7 }),
     drain: {

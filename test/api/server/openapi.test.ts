@@ -152,7 +152,7 @@ const CASES: Record<
     { path: `/v1/images/archive?id=${'a'.repeat(64)}&omit=1`, type: 'application/octet-stream' },
   ],
   get_moments: [{ path: '/v1/moments' }],
-  get_usage: [{ path: '/v1/usage' }],
+  get_usage: [{ path: '/v1/usage' }, { path: '/v1/usage?only=machine' }],
   get_hosts: [{ path: '/v1/hosts' }],
   post_hosts_host: [{ path: '/v1/hosts/h1', status: 204, request: { body: { drained: true } } }],
   post_volumes_forget: [
