@@ -39,7 +39,10 @@ try {
   await page.goBack()
   await page.emulateMedia({ colorScheme: 'light' })
   await lab.kill('h2')
-  await untilMatch(regionText(page, 'Summary'), /and 1 more problem .*has its data/)
+  await untilMatch(
+    regionText(page, 'Summary'),
+    /^h2 is lost, so shop\/db is down Why .*has its data/,
+  )
   await untilMatch(regionText(page, 'Services'), /2 of 2 ready/)
   await take('trouble')
   await page.setViewportSize({ width: 390, height: 780 })

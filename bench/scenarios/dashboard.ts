@@ -50,7 +50,7 @@ const live = (context: ScenarioContext): Promise<Figure[]> =>
         await lab.kill(connectedHost)
         await waitForHeading(page, /Looking for a node/)
         switches.push(((await waitForHeading(page, /^(?!Looking)/)) - startedAt) / 1000)
-        await waitForHeading(page, /down|unreachable/)
+        await waitForHeading(page, /is lost/)
         await lab.boot(connectedHost)
       }
     } finally {
@@ -100,6 +100,7 @@ const largeCluster = () => {
     image: 'app',
     version: 'a',
     state: 'ready',
+    wanted: 10,
     needs: [],
     open_at: [],
   }))

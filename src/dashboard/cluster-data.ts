@@ -1,9 +1,12 @@
 import type { EventRecord, Member, NodeStatus, Service } from '../api/client/api-types.ts'
 import { machineName } from '../cluster/catalog/display-state.ts'
 import { PEER_PORT } from '../cluster/catalog/tags.ts'
+import type { MachineUsage } from '../history/machine-usage.ts'
 import type { TimelineEntry } from '../history/timeline.ts'
 import type { PlacementView } from '../scheduler/placement-view.ts'
+import type { JobHistoryView } from '../scheduler/policy-views.ts'
 import type { ServiceView } from '../scheduler/service-view.ts'
+import type { DashboardAlerts, DashboardRelease } from './protocol.ts'
 
 /** The latest responses of the nodes, from which the dashboard's model is built. */
 export type ClusterData = {
@@ -19,6 +22,12 @@ export type ClusterData = {
   services?: readonly ServiceView[] | undefined
   /** Why `hosts` and `services` may be out of date. */
   servicesProblem?: string | undefined
+  /** An older node has none of the next three. */
+  jobs?: readonly JobHistoryView[] | undefined
+  alerts?: DashboardAlerts | undefined
+  releases?: readonly DashboardRelease[] | undefined
+  /** By `machineAddress`. */
+  machines: Map<string, MachineUsage | undefined>
   timeline: readonly TimelineEntry[]
 }
 
@@ -27,6 +36,7 @@ export const emptyClusterData = (): ClusterData => ({
   members: [],
   serving: [],
   nodes: new Map(),
+  machines: new Map(),
   events: [],
   timeline: [],
 })

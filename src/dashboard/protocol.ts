@@ -14,6 +14,62 @@ export type PortLink = {
   protocol?: string
 }
 
+// The scheduler's own types depend on Node.js, so these list the fields that the browser shows.
+export type DashboardRun = {
+  id: string
+  host: string
+  state: string
+  manual: boolean
+  started: string
+  skipped_since?: string | undefined
+  duration_ms?: number | undefined
+  exit_code?: number | undefined
+  reason?: string | undefined
+  output?: readonly string[] | undefined
+}
+
+export type DashboardAutoscaler = Record<'min' | 'max' | 'target' | 'replicas', number> & {
+  metric: string
+  hold?: string | undefined
+  steps: readonly { time: string; from: number; to: number; reason: string }[]
+}
+
+export type DashboardRelease = {
+  project: string
+  service: string
+  id: string
+  number: number
+  time?: string
+  host?: string
+  user?: string
+  image: { name: string }
+  changes?: readonly string[]
+  rollback_to?: number
+  outcome: string
+  reason?: string
+  is_current: boolean
+}
+
+export type DashboardAlerts = {
+  alerts: readonly { id: string; summary: string; severity: string; state: string; sent?: string }[]
+  receivers: readonly { name: string; projects: readonly string[]; error?: string }[]
+}
+
+/** `fraction` is the share that is in use, from 0 to 1. */
+export type Gauge = { label: string; fraction: number; text: string }
+
+/** A cause with its symptoms, as the summary shows it. */
+export type DashboardProblem = Pick<
+  DashboardItem,
+  'id' | 'level' | 'reason' | 'since' | 'advice' | 'affects'
+> & {
+  title: string
+  /** The id of the item that it is about. */
+  item?: string | undefined
+  /** The reasons of its symptoms, each after the name of its subject. */
+  symptoms?: readonly string[]
+}
+
 /** Anything that has its own detail page. Other items are referred to by id. */
 export type DashboardItem = {
   /** `KIND/...`. */
@@ -29,6 +85,21 @@ export type DashboardItem = {
   advice?: string | undefined
   /** This item's problem explains all others, so it is shown first. */
   isCause?: boolean
+  /** The id of the diagnosed fault that its state describes. */
+  fault?: string
+  /** A service without a working replica that is only a warning, such as a stopped one. */
+  isUnavailable?: boolean
+  /** It works, and has a warning only because something that it needs does not. */
+  lacksDependency?: boolean
+  address?: string | undefined
+  gauges?: readonly Gauge[] | undefined
+  restarts?: number | undefined
+  job?:
+    | { schedule: string; next_run?: string | undefined; runs: readonly DashboardRun[] }
+    | undefined
+  autoscaler?: DashboardAutoscaler | undefined
+  /** The newest comes first. */
+  releases?: readonly DashboardRelease[] | undefined
   /** The name of its host. */
   where?: string | undefined
   parents?: readonly string[]
@@ -62,12 +133,29 @@ export type DashboardUpdate = {
   gone: readonly string[]
   /** The whole timeline, if it has changed. */
   moments?: readonly TimelineEntry[]
+  /** All problems, if any has changed. The first is the headline. */
+  problems?: readonly DashboardProblem[]
+  alerts?: DashboardAlerts | undefined
 }
 
-export type ItemDetails = { minutes: readonly UsageMinute[]; ports: readonly PortLink[] }
+export type ItemDetails = {
+  minutes: readonly UsageMinute[]
+  ports: readonly PortLink[]
+  /** Present if CPU and memory are those of a whole machine. */
+  capacity?: { cpu: number; memory: number }
+}
 
-/** `note` marks a remark of the dashboard about the log. */
-export type DashboardLogLine = { time: string; stream: 'stdout' | 'stderr' | 'note'; line: string }
+/** `note` marks a remark of the dashboard about the log. `replica` is set in a merged log. */
+export type DashboardLogLine = {
+  time: string
+  stream: 'stdout' | 'stderr' | 'note'
+  line: string
+  replica?: string | undefined
+}
+
+/** Compares as text, which keeps the nanoseconds of Docker's timestamps. */
+export const byTime = (a: { time: string }, b: { time: string }): number =>
+  Number(a.time > b.time) - Number(a.time < b.time)
 
 export type DashboardAction = {
   verb: ActionVerb

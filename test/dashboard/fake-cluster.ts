@@ -49,7 +49,7 @@ export const nodeStatus = (
   ...rest,
 })
 
-/** Stands in for nodes that cannot be real: a thousand, or one that sends nonsense. `answers` is by path. */
+/** Stands in for nodes that cannot be real: a thousand, or one that sends nonsense. `responses` is by path; an array is a log. */
 export const fakeCluster = (
   members: Member[],
   responses: Record<string, (target: Member) => object> = {},
@@ -65,13 +65,19 @@ export const fakeCluster = (
     ...responses,
   }
   const posted: string[] = []
+  const requested: string[] = []
   const opened: AbortSignal[] = []
   let index = 1
   const link: NodeLink = async (path, { target = members[0]!, method, signal }) => {
     const { pathname, searchParams } = new URL(path, 'http://node')
     if (method) posted.push(path)
+    else requested.push(path)
+    if (!method && !handlers[pathname]) return { status: 404, body: Readable.from([]) }
     if (searchParams.get('watch') === `${index}`) await feed.read(signal).next()
-    const text = JSON.stringify({ ...handlers[pathname]?.(target), index: `${index}` })
+    const response = handlers[pathname]?.(target)
+    const text = Array.isArray(response)
+      ? response.map((line) => `${JSON.stringify(line)}\n`).join('')
+      : JSON.stringify({ ...response, index: `${index}` })
     return { status: 200, body: Readable.from([Buffer.from(text)]) }
   }
   const open = async (signal: AbortSignal): Promise<NodeLink> => {
@@ -87,6 +93,7 @@ export const fakeCluster = (
   return {
     links,
     posted,
+    requested,
     openLinks: () => opened.filter(({ aborted }) => !aborted).length,
     changed: (): void => {
       index++

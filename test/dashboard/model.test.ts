@@ -6,14 +6,17 @@ import { buildModel } from '../../src/dashboard/model/model.ts'
 import { child, member, nodeStatus, SINCE } from './fake-cluster.ts'
 
 const buildItems = (members: Member[], status: Record<string, Partial<NodeStatus>> = {}) =>
-  buildModel({
-    ...emptyClusterData(),
-    self: members[0]!.id,
-    members,
-    nodes: new Map(
-      members.map((node) => [node.id, { status: nodeStatus(node, status[node.name]) }]),
-    ),
-  }).items
+  buildModel(
+    {
+      ...emptyClusterData(),
+      self: members[0]!.id,
+      members,
+      nodes: new Map(
+        members.map((node) => [node.id, { status: nodeStatus(node, status[node.name]) }]),
+      ),
+    },
+    Date.parse(SINCE),
+  ).items
 
 describe('the dashboard model', () => {
   const failed = member('db', { role: 'db', addr: '10.0.0.2', status: 'failed' })

@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { emptyClusterData } from '../../src/dashboard/cluster-data.ts'
-import { buildModel, createImpactFinder } from '../../src/dashboard/model/model.ts'
+import { createImpactFinder } from '../../src/dashboard/model/impact.ts'
+import { buildModel } from '../../src/dashboard/model/model.ts'
 import type { ServiceView } from '../../src/scheduler/service-view.ts'
-import { PLACEMENT } from '../diagnosis/placement-fixture.ts'
+import { CLOCK, PLACEMENT } from '../diagnosis/placement-fixture.ts'
 import { child, member, nodeStatus } from './fake-cluster.ts'
 
 const services = PLACEMENT.replicas.map(
@@ -24,7 +25,7 @@ const services = PLACEMENT.replicas.map(
 describe('the dashboard agrees with ps', () => {
   const members = [member('h1'), member('h3', { addr: '10.0.0.3', status: 'failed' })]
   const data = { ...emptyClusterData(), self: 'h1.1', members, hosts: PLACEMENT, services }
-  const { items } = buildModel(data)
+  const { items } = buildModel(data, CLOCK)
 
   test('about each replica', () => {
     assert.deepEqual(
@@ -56,13 +57,16 @@ describe('a node that needs Compose services', () => {
     children: [child('app', { state: 'waiting', waiting_for: ['service worker.shop'] })],
   })
   const nodes = new Map([['front.1', { status }]])
-  const { items } = buildModel({
-    ...emptyClusterData(),
-    members,
-    nodes,
-    hosts: PLACEMENT,
-    services,
-  })
+  const { items } = buildModel(
+    {
+      ...emptyClusterData(),
+      members,
+      nodes,
+      hosts: PLACEMENT,
+      services,
+    },
+    CLOCK,
+  )
 
   test('is linked to them, unless a role has the name', () => {
     assert.deepEqual(items.get('role/front')?.needs, [

@@ -13,6 +13,7 @@ import { serveDashboard } from '../../src/dashboard/server/serve-dashboard.ts'
 import { createSessions } from '../../src/dashboard/server/sessions.ts'
 import { untilEqual } from '../support/eventually.ts'
 import { fakeCluster, member, nodeStatus } from './fake-cluster.ts'
+import { createShop } from './shop-fixture.ts'
 
 const startDashboard = async (nodes = fakeCluster([member('a')]), mayControl = false) => {
   const controller = new AbortController()
@@ -128,6 +129,21 @@ describe('the dashboard server', () => {
     const { items } = await dashboard.view()
     await untilEqual(() => [...items.values()].filter(({ kind }) => kind === 'child').length, 20)
     await untilEqual(() => items.get('node/n3')?.level, 'warn')
+  })
+
+  test('asks an older host only once for jobs, alerts and releases', async () => {
+    const { members, hosts, services } = createShop()
+    const nodes = fakeCluster([...members, member('a')], {
+      '/hosts': () => hosts,
+      '/projects': () => ({ services }),
+    })
+    using dashboard = await startDashboard(nodes)
+    const { items } = await dashboard.view()
+    const count = (path: string) => nodes.requested.filter((each) => each === path).length
+    // The timeline is missing too, and is retried each second.
+    await untilEqual(() => count('/moments') >= 3, true)
+    assert.deepEqual(['/jobs', '/alerts', '/releases'].map(count), [1, 1, 1])
+    assert.equal(items.get('host/h1')?.state, 'is up')
   })
 
   test('uses TLS beyond this machine, and never listens on all addresses', () => {

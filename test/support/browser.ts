@@ -1,4 +1,5 @@
-import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
+import { createRequire } from 'node:module'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type BrowserContextOptions, chromium, type Page } from 'playwright-core'
@@ -23,6 +24,23 @@ export const openBrowser = async (pid?: number) => {
     },
     close: () => browser.close(),
   }
+}
+
+const AXE = createRequire(import.meta.url).resolve('axe-core/axe.min.js')
+
+/** The accessibility rules that the page violates, in dark and light mode. */
+export const findViolations = async (page: Page): Promise<string[]> => {
+  await page.evaluate(await readFile(AXE, 'utf8'))
+  const violations: string[] = []
+  for (const colorScheme of ['dark', 'light'] as const) {
+    await page.emulateMedia({ colorScheme })
+    violations.push(
+      ...(await page.evaluate<string[]>(
+        `axe.run({ preload: false }).then((all) => all.violations.map((one) => one.id + ' ' + one.nodes[0].html))`,
+      )),
+    )
+  }
+  return violations
 }
 
 export const findRegion = (page: Page, name: string) => page.getByRole('region', { name }).first()

@@ -1,12 +1,11 @@
 // Describes what an action would do, for the confirmation dialog.
 
-import { isProblem } from '../../history/timeline.ts'
 import type { PlacementView, ReplicaView } from '../../scheduler/placement-view.ts'
 import { hostToQuery } from '../cluster-data.ts'
 import type { ClusterMonitor } from '../collect/monitor.ts'
 import { HostsResponseSchema } from '../collect/schemas.ts'
 import { DashboardError, fetchJson } from '../link.ts'
-import { createImpactFinder } from '../model/model.ts'
+import { byOwnProblem, createImpactFinder } from '../model/impact.ts'
 import { replicaId, replicaName } from '../model/services.ts'
 import type { DashboardAction, DashboardItem } from '../protocol.ts'
 
@@ -54,9 +53,7 @@ const describeDowntime = (item: DashboardItem, cluster: ClusterMonitor): string[
 
 /** The containers to restart. Failing ones come first: the last healthy one may not come back either. */
 export const restartTargets = (item: DashboardItem, cluster: ClusterMonitor): DashboardItem[] =>
-  (item.parts?.map(cluster.item) ?? [item])
-    .filter(({ source }) => source)
-    .sort((a, b) => Number(isProblem(b)) - Number(isProblem(a)))
+  (item.parts?.map(cluster.item) ?? [item]).filter(({ source }) => source).sort(byOwnProblem)
 
 const describeRestart = (item: DashboardItem, cluster: ClusterMonitor): string[] => {
   const targets = restartTargets(item, cluster)

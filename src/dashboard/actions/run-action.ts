@@ -3,6 +3,7 @@ import { pause } from '../../lib/time.ts'
 import { hostMembers, hostToQuery, machineAddress } from '../cluster-data.ts'
 import type { ClusterMonitor } from '../collect/monitor.ts'
 import { DashboardError, type NodeLink, openResponse, withDeadline } from '../link.ts'
+import { ownLevel } from '../model/impact.ts'
 import type { DashboardAction, DashboardItem } from '../protocol.ts'
 import { restartTargets } from './preview.ts'
 
@@ -44,8 +45,12 @@ const waitUntilRestarted = async (
     await pause(100, signal)
   ) {
     signal.throwIfAborted()
-    const { level, since } = cluster.item(before.id)
-    if (since !== before.since && (level === 'ok' || (level === 'off' && before.level !== 'ok')))
+    const current = cluster.item(before.id)
+    const level = ownLevel(current)
+    if (
+      current.since !== before.since &&
+      (level === 'ok' || (level === 'off' && ownLevel(before) !== 'ok'))
+    )
       return
   }
   throw new DashboardError(

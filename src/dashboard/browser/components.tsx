@@ -1,7 +1,7 @@
 import type { ComponentChildren } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import type { StatusLevel } from '../../history/timeline.ts'
-import type { DashboardItem } from '../protocol.ts'
+import type { DashboardItem, Gauge } from '../protocol.ts'
 
 export const itemHref = (id: string): string =>
   `#/${id.split('/').map(encodeURIComponent).join('/')}`
@@ -34,6 +34,28 @@ export const Section = ({ title, children }: { title: string; children: Componen
   </section>
 )
 
+/** A row of a description list. */
+export const Fact = ({ label, children }: { label: string; children: ComponentChildren }) => (
+  <>
+    <dt>{label}</dt>
+    <dd>{children}</dd>
+  </>
+)
+
+export const Gauges = ({ gauges }: { gauges: readonly Gauge[] }) => (
+  <dl class="gauges">
+    {gauges.map(({ label, fraction, text }) => (
+      <Fact key={label} label={label}>
+        {text}
+        <progress value={fraction} aria-hidden="true" />
+      </Fact>
+    ))}
+  </dl>
+)
+
+export const formatRestarts = ({ restarts }: DashboardItem): string =>
+  restarts ? ` · ${pluralize(restarts, 'restart')}` : ''
+
 const TIME_FORMAT = new Intl.DateTimeFormat(undefined, { timeStyle: 'medium', hourCycle: 'h23' })
 const DATE_FORMAT = new Intl.DateTimeFormat(undefined, { month: 'short', day: 'numeric' })
 
@@ -44,7 +66,7 @@ export const formatTime = (time: string | number): string => {
   return `${date.toDateString() === new Date().toDateString() ? '' : `${DATE_FORMAT.format(date)} `}${TIME_FORMAT.format(date)}`
 }
 
-const formatDuration = (ms: number): string => {
+export const formatDuration = (ms: number): string => {
   const seconds = Math.max(0, Math.floor(ms / 1000))
   if (seconds < 120) return `${seconds} s`
   if (seconds < 7_200) return `${Math.floor(seconds / 60)} min`
@@ -59,9 +81,11 @@ export const TimeAgo = ({ time }: { time: string }) => {
     const timer = setInterval(() => tick(Date.now()), 1_000)
     return () => clearInterval(timer)
   }, [])
+  const elapsedMs = Date.now() - Date.parse(time)
+  const distance = formatDuration(Math.abs(elapsedMs))
   return (
     <time dateTime={time}>
-      {formatTime(time)} ({formatDuration(Date.now() - Date.parse(time))} ago)
+      {formatTime(time)} ({elapsedMs < -1_000 ? `in ${distance}` : `${distance} ago`})
     </time>
   )
 }

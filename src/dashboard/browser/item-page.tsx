@@ -3,11 +3,14 @@ import { useRef, useState } from 'preact/hooks'
 import { isProblem } from '../../history/timeline.ts'
 import type { DashboardItem, ItemDetails, PortLink } from '../protocol.ts'
 import { Actions } from './actions.tsx'
-import { Chip, Section, StatusIcon, useShowMore } from './components.tsx'
+import { CommandText } from './command-text.tsx'
+import { Chip, formatRestarts, Gauges, Section, StatusIcon, useShowMore } from './components.tsx'
 import { Log } from './log.tsx'
+import { Autoscaling, JobRuns } from './policies.tsx'
 import { Relations } from './relations.tsx'
+import { Releases } from './releases.tsx'
 import { postJson, usePolling } from './requests.ts'
-import { byUrgency, type DashboardState, getItems } from './state.ts'
+import { byUrgency, type DashboardState, displayKind, getItems } from './state.ts'
 import { StatusDetails } from './summary.tsx'
 import { Timeline } from './timeline.tsx'
 import { UsageCharts } from './usage-charts.tsx'
@@ -42,8 +45,11 @@ const Parts = ({ parent, parts }: { parent: DashboardItem; parts: readonly Dashb
         {visible.map((part) => (
           <li key={part.id}>
             <Chip item={part} /> {part.state}
-            {parent.names && part.where && ` · ${part.where}`}{' '}
-            <span class="quiet">{part.reason}</span>
+            {parent.names && part.where && ` · ${part.where}`}
+            {parent.names && formatRestarts(part)}{' '}
+            <span class="quiet">
+              <CommandText text={part.reason} />
+            </span>
           </li>
         ))}
       </ul>
@@ -59,7 +65,19 @@ export const ItemPage = ({
   item: DashboardItem
   dashboard: DashboardState
 }) => {
-  const { id, kind, level, name, state, facts = [], lines = [] } = item
+  const {
+    id,
+    kind,
+    level,
+    name,
+    state,
+    facts = [],
+    lines = [],
+    job,
+    autoscaler,
+    gauges,
+    releases = [],
+  } = item
   const [details, setDetails] = useState<ItemDetails>()
   usePolling(5_000, async (signal) => setDetails(await postJson('/details', { id }, signal)), [id])
   const [parents, parts] = [
@@ -72,16 +90,19 @@ export const ItemPage = ({
   const serviceOrRole = [item, ...parents].find(({ names }) => names)
   // Prefers a failing part, and is chosen once: the log must not switch while it is being read.
   const logItemId = useRef('')
+  const hasMergedLog = kind === 'service' && parts.some(({ source }) => source)
   const logItem =
     items.get(logItemId.current) ??
-    [...parts.filter(isProblem), item, ...parts].find(({ source }) => source)
+    (hasMergedLog
+      ? item
+      : [...parts.filter(isProblem), item, ...parts].find(({ source }) => source))
   logItemId.current = logItem?.id ?? ''
   const ids = new Set([id, ...(kind === 'role' ? (item.parts ?? []) : [])])
   return (
     <>
       <section class={`summary small ${level}`} aria-label={`Summary of ${name}`}>
         <p class="chips quiet">
-          {kind}
+          {displayKind(item)}
           {parents.map((parent) => (
             <Fragment key={parent.id}>
               {parent.kind === 'host' ? ' on' : ' of'}
@@ -98,9 +119,18 @@ export const ItemPage = ({
       </section>
       <div class="columns">
         <div>
+          {gauges && (
+            <Section title="Machine">
+              <Gauges gauges={gauges} />
+            </Section>
+          )}
+          {job && <JobRuns job={job} />}
           {parts.length > 0 && <Parts parent={item} parts={parts} />}
-          {serviceOrRole && <Relations item={serviceOrRole} items={items} />}
-          <UsageCharts minutes={details?.minutes} />
+          {autoscaler && <Autoscaling autoscaler={autoscaler} />}
+          {serviceOrRole && !(serviceOrRole.job && !serviceOrRole.needs?.length) && (
+            <Relations item={serviceOrRole} items={items} />
+          )}
+          <UsageCharts details={details} />
           {lines.length > 0 && (
             <Section title="Log lines before its last exit">
               <pre class="card">{lines.join('\n')}</pre>
@@ -115,7 +145,7 @@ export const ItemPage = ({
                 {facts.map(([label, text]) => (
                   <Fragment key={label}>
                     <dt>{label}</dt>
-                    <dd>{text}</dd>
+                    <dd>{label === 'Labels' ? text : <CommandText text={text} />}</dd>
                   </Fragment>
                 ))}
                 {ports.size > 0 && (
@@ -131,6 +161,7 @@ export const ItemPage = ({
               </dl>
             </Section>
           )}
+          <Releases releases={releases} />
           <Timeline
             title="History"
             items={items}

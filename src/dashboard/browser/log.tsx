@@ -1,11 +1,13 @@
 import type { VNode } from 'preact'
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
-import type { DashboardItem, DashboardLogLine } from '../protocol.ts'
+import { byTime, type DashboardItem, type DashboardLogLine } from '../protocol.ts'
 import { formatTime, Section } from './components.tsx'
 import { streamJson, usePolling } from './requests.ts'
 
 const MAX_LINES = 500
 const SEARCH_DEBOUNCE_MS = 250
+
+type Row = { time: string; element: VNode }
 
 const highlight = (line: string, search: string) => {
   const index = search ? line.toLowerCase().indexOf(search.toLowerCase()) : -1
@@ -21,11 +23,11 @@ const highlight = (line: string, search: string) => {
 }
 
 /** Follows the log of an item. It stops scrolling while it is paused or scrolled up. */
-export const Log = ({ item: { id, name } }: { item: DashboardItem }) => {
+export const Log = ({ item: { id, kind, name } }: { item: DashboardItem }) => {
   const [typed, setTyped] = useState('')
   const [search, setSearch] = useState('')
-  const [rows, setRows] = useState<readonly VNode[]>([])
-  const [pausedRows, setPausedRows] = useState<readonly VNode[]>()
+  const [rows, setRows] = useState<readonly Row[]>([])
+  const [pausedRows, setPausedRows] = useState<readonly Row[]>()
   const box = useRef<HTMLDivElement>(null)
   const followedScrollTop = useRef(0)
 
@@ -44,12 +46,20 @@ export const Log = ({ item: { id, name } }: { item: DashboardItem }) => {
         { id, ...(search && { search }) },
         signal,
       )) {
-        const added = lines.map(({ time, stream, line }) => (
-          <div key={count++} class={stream}>
-            <time>{formatTime(time)}</time> {highlight(line, search)}
-          </div>
-        ))
-        setRows((before) => [...before, ...added].slice(-MAX_LINES))
+        const added = lines.map(({ time, stream, line, replica }) => ({
+          time,
+          element: (
+            <div key={count++} class={stream}>
+              <time>{formatTime(time)}</time> {replica && <b>{replica} </b>}
+              {highlight(line, search)}
+            </div>
+          ),
+        }))
+        setRows((before) => {
+          const all = [...before, ...added]
+          // The hosts of a service's replicas deliver their lines at different speeds.
+          return (kind === 'service' ? all.sort(byTime) : all).slice(-MAX_LINES)
+        })
       }
     },
     [id, search],
@@ -88,7 +98,7 @@ export const Log = ({ item: { id, name } }: { item: DashboardItem }) => {
         // biome-ignore lint/a11y/noNoninteractiveTabindex: so that the keyboard can scroll it
         tabIndex={0}
       >
-        {pausedRows ?? rows}
+        {(pausedRows ?? rows).map(({ element }) => element)}
         {rows.length === 0 && (
           <span class="quiet">
             {search ? 'No recent line contains this text.' : 'No lines yet.'}

@@ -1,13 +1,16 @@
 import type { VNode } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
 import type { DashboardItem } from '../protocol.ts'
-import { Chip, itemHref, Section, StatusIcon } from './components.tsx'
-import { byUrgency, type DashboardState, getItems, type ItemMap } from './state.ts'
+import { Chip, formatRestarts, Gauges, itemHref, Section, StatusIcon } from './components.tsx'
+import { Alerts, Schedule } from './policies.tsx'
+import { listReleases, Releases } from './releases.tsx'
+import { byUrgency, type DashboardState, displayKind, getItems, type ItemMap } from './state.ts'
 import { Timeline } from './timeline.tsx'
 
 const GROUPS = [
   ['Hosts', ['host']],
   ['Services', ['service', 'role']],
+  ['Jobs', ['job']],
   ['Nodes', ['node']],
 ] as const
 
@@ -16,7 +19,7 @@ const MAX_CHIPS = 12
 const BLOCK_SIZE = 12
 
 const Card = ({ item, allParts }: { item: DashboardItem; allParts: readonly DashboardItem[] }) => {
-  const { id, kind, level, name, state, where } = item
+  const { id, kind, level, name, state, where, address, gauges, job, autoscaler } = item
   const parts = allParts.toSorted(byUrgency).slice(0, MAX_CHIPS)
   const chipLabel = (part: DashboardItem): string =>
     kind === 'service'
@@ -32,7 +35,12 @@ const Card = ({ item, allParts }: { item: DashboardItem; allParts: readonly Dash
         {kind === 'role' && 'role, '}
         {state}
         {where && ` · ${where}`}
+        {address && ` · ${address}`}
+        {autoscaler && ` · scales from ${autoscaler.min} to ${autoscaler.max}`}
+        {formatRestarts(item)}
       </p>
+      {gauges && <Gauges gauges={gauges} />}
+      {job && <Schedule job={job} />}
       <div class="chips">
         {parts.map((part) => (
           <Chip key={part.id} item={part} label={chipLabel(part)} />
@@ -64,7 +72,7 @@ const Groups = ({ items, filter }: { items: ItemMap; filter: string }) => {
     const members = [...items.values()]
       .filter(
         (item) =>
-          kinds.some((kind) => kind === item.kind) &&
+          kinds.some((kind) => kind === displayKind(item)) &&
           (matches(item) || getItems(items, item.parts).some(matches)),
       )
       .sort(byUrgency)
@@ -87,8 +95,13 @@ const Groups = ({ items, filter }: { items: ItemMap; filter: string }) => {
   return groups.length > 0 ? groups : <p>No name matches.</p>
 }
 
-export const Overview = ({ dashboard: { items, moments } }: { dashboard: DashboardState }) => {
+export const Overview = ({
+  dashboard: { items, moments, alerts },
+}: {
+  dashboard: DashboardState
+}) => {
   const [filter, setFilter] = useState('')
+  const releases = useMemo(() => listReleases(items), [items])
   const groups = useMemo(
     () => <Groups items={items} filter={filter.trim().toLowerCase()} />,
     [items, filter],
@@ -104,7 +117,11 @@ export const Overview = ({ dashboard: { items, moments } }: { dashboard: Dashboa
         />
         {groups}
       </div>
-      <Timeline title="Recent changes" entries={moments} items={items} />
+      <div>
+        {alerts && <Alerts {...alerts} />}
+        <Releases releases={releases} />
+        <Timeline title="Recent changes" entries={moments} items={items} />
+      </div>
     </div>
   )
 }

@@ -24,14 +24,14 @@ const INITIAL_STATE: DashboardState = {
 
 const applyUpdate = (
   before: DashboardState,
-  { items, gone, moments = before.moments, ...rest }: DashboardUpdate,
+  { items, gone, moments = before.moments, problems = before.problems, ...rest }: DashboardUpdate,
 ): DashboardState => {
   if (items.length + gone.length === 0)
-    return { ...rest, items: before.items, moments, phase: 'live' }
+    return { ...rest, items: before.items, moments, problems, phase: 'live' }
   const next = new Map(before.items)
   for (const id of gone) next.delete(id)
   for (const item of items) next.set(item.id, item)
-  return { ...rest, items: next, moments, phase: 'live' }
+  return { ...rest, items: next, moments, problems, phase: 'live' }
 }
 
 export const useDashboardState = (): DashboardState => {
@@ -69,6 +69,8 @@ export const useDashboardState = (): DashboardState => {
 
 export const getItems = (items: ItemMap, ids: readonly string[] = []): DashboardItem[] =>
   ids.flatMap((id) => items.get(id) ?? [])
+
+export const displayKind = ({ kind, job }: DashboardItem) => (job ? 'job' : kind)
 
 const { compare } = new Intl.Collator('en', { numeric: true })
 

@@ -1,19 +1,24 @@
 import { isProblem, type StatusLevel } from '../../history/timeline.ts'
-import type { DashboardItem } from '../protocol.ts'
+import type { DashboardItem, DashboardProblem } from '../protocol.ts'
+import { CommandText } from './command-text.tsx'
 import { Chip, itemHref, pluralize, StatusIcon, TimeAgo, useShowMore } from './components.tsx'
-import { byUrgency, type DashboardState, getItems, type ItemMap } from './state.ts'
+import { type DashboardState, displayKind, getItems, type ItemMap } from './state.ts'
 
-/** In the order in which users notice them. Problems of other kinds of item show up in one of these. */
 const TOP_LEVEL_KINDS: readonly DashboardItem['kind'][] = ['service', 'node', 'host']
 
 type ClusterSummary = {
   level: StatusLevel
   text: string
   more?: string
-  problems: readonly DashboardItem[]
+  problems: readonly DashboardProblem[]
 }
 
-export const summarize = ({ phase, lost, items }: DashboardState): ClusterSummary => {
+export const summarize = ({
+  phase,
+  lost,
+  items,
+  problems = [],
+}: DashboardState): ClusterSummary => {
   const withoutProblems = (level: StatusLevel, text: string, more = ''): ClusterSummary => ({
     level,
     text,
@@ -39,27 +44,13 @@ export const summarize = ({ phase, lost, items }: DashboardState): ClusterSummar
       'Looking for a node that answers',
       `What you see below is out of date: ${lost}.`,
     )
+  if (problems[0]) return { level: problems[0].level, text: problems[0].title, problems }
   const allItems = [...items.values()]
-  const topLevel = allItems.filter(({ kind }) => TOP_LEVEL_KINDS.includes(kind))
-  const isOnUnreachableHost = ({ parents, source }: DashboardItem): boolean =>
-    !source &&
-    getItems(items, parents).some(({ kind, level }) => kind === 'host' && level === 'down')
-  const problems = topLevel
-    .filter((item) => isProblem(item) && !isOnUnreachableHost(item))
-    .sort(
-      (a, b) =>
-        Number(b.isCause ?? false) - Number(a.isCause ?? false) ||
-        (a.level === b.level &&
-          TOP_LEVEL_KINDS.indexOf(a.kind) - TOP_LEVEL_KINDS.indexOf(b.kind)) ||
-        byUrgency(a, b),
-    )
-  const first = problems[0] ?? topLevel.find(({ level }) => level === 'busy')
-  if (first && problems.length > 0) {
-    const more = problems.length > 1 ? `and ${pluralize(problems.length - 1, 'more problem')}` : ''
-    return { level: first.level, text: `${first.name} ${first.state}`, more, problems }
-  }
-  const counts = (['host', 'service', 'replica', 'node'] as const).flatMap((kind) => {
-    const { length } = allItems.filter((item) => item.kind === kind)
+  const first = allItems.find(
+    ({ kind, level }) => level === 'busy' && TOP_LEVEL_KINDS.includes(kind),
+  )
+  const counts = (['host', 'service', 'job', 'replica', 'node'] as const).flatMap((kind) => {
+    const { length } = allItems.filter((item) => displayKind(item) === kind)
     return length > 0 ? pluralize(length, kind) : []
   })
   return withoutProblems(
@@ -71,22 +62,30 @@ export const summarize = ({ phase, lost, items }: DashboardState): ClusterSummar
 
 /** The reason for an item's state, its start, its impact and the next step. */
 export const StatusDetails = ({
-  item: { reason, since, affects, advice },
+  item: { reason, since, affects, advice, symptoms = [], lacksDependency },
   items,
 }: {
-  item: DashboardItem
+  item: Omit<DashboardProblem, 'title'> & Pick<DashboardItem, 'lacksDependency'>
   items: ItemMap
 }) => {
   const [affected, moreButton] = useShowMore(getItems(items, affects), 5)
+  const [reasons, moreReasons] = useShowMore(reason ? [reason, ...symptoms] : symptoms, 3)
   return (
     <dl>
-      {reason && (
+      {reasons.length > 0 && (
         <>
           <dt>Why</dt>
-          <dd class="reason">{reason}</dd>
+          <dd>
+            {reasons.map((text) => (
+              <p key={text} class="reason">
+                <CommandText text={text} />
+              </p>
+            ))}
+            {moreReasons}
+          </dd>
         </>
       )}
-      {since && (
+      {since && !lacksDependency && (
         <>
           <dt>Since</dt>
           <dd>
@@ -108,12 +107,17 @@ export const StatusDetails = ({
       {advice && (
         <>
           <dt>To do</dt>
-          <dd>{advice}</dd>
+          <dd>
+            <CommandText text={advice} />
+          </dd>
         </>
       )}
     </dl>
   )
 }
+
+const Title = ({ problem: { item, title } }: { problem: DashboardProblem }) =>
+  item ? <a href={itemHref(item)}>{title}</a> : <span>{title}</span>
 
 export const Summary = ({
   summary,
@@ -122,14 +126,16 @@ export const Summary = ({
   summary: ClusterSummary
   dashboard: DashboardState
 }) => {
-  const [problems, moreButton] = useShowMore(summary.problems, 3)
+  const [headline, ...others] = summary.problems
+  const [problems, moreButton] = useShowMore(others, 3)
   const lastProblem = summary.level === 'ok' && dashboard.moments.findLast(isProblem)
   return (
     <section class={`summary ${summary.level}`} aria-label="Summary">
       <h1 tabIndex={-1}>
         <StatusIcon level={summary.level} />
-        {summary.text}
+        {headline ? <Title problem={headline} /> : summary.text}
       </h1>
+      {headline && <StatusDetails item={headline} items={dashboard.items} />}
       {summary.more && <p>{summary.more}</p>}
       {lastProblem && (
         <p class="quiet">
@@ -137,13 +143,13 @@ export const Summary = ({
         </p>
       )}
       <div class="problems">
-        {problems.map((item) => (
-          <article key={item.id}>
+        {problems.map((problem) => (
+          <article key={problem.id}>
             <h2>
-              <StatusIcon level={item.level} />
-              <a href={itemHref(item.id)}>{item.name}</a> {item.state}
+              <StatusIcon level={problem.level} />
+              <Title problem={problem} />
             </h2>
-            <StatusDetails item={item} items={dashboard.items} />
+            <StatusDetails item={problem} items={dashboard.items} />
           </article>
         ))}
       </div>

@@ -1,4 +1,5 @@
 import type { TimelineEntry } from '../../history/timeline.ts'
+import { LossWarnings } from './command-text.tsx'
 import { formatTime, itemHref, Section, StatusIcon, useShowMore } from './components.tsx'
 import type { ItemMap } from './state.ts'
 
@@ -23,7 +24,10 @@ export const Timeline = ({
             <li key={time + text}>
               <time dateTime={time}>{formatTime(time)}</time>
               <StatusIcon level={level} />
-              {id ? <a href={itemHref(id)}>{text}</a> : <span>{text}</span>}
+              <span>
+                {id ? <a href={itemHref(id)}>{text}</a> : text}
+                <LossWarnings text={text} />
+              </span>
             </li>
           )
         })}

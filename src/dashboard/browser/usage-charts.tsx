@@ -1,4 +1,6 @@
 import { HISTORY_MINUTES, MINUTE_MS, type UsageMinute } from '../../history/usage.ts'
+import { axisMaximum, formatBytes } from '../format.ts'
+import type { ItemDetails } from '../protocol.ts'
 import { Section } from './components.tsx'
 
 type Metric = {
@@ -10,12 +12,15 @@ type Metric = {
   omission?: string
 }
 
+const formatClock = (time: number): string =>
+  new Date(time).toLocaleTimeString(undefined, { timeStyle: 'short', hourCycle: 'h23' })
+
 const METRICS: readonly Metric[] = [
   { key: 'cpu', title: 'CPU', format: (value) => `${value.toFixed(1)} %` },
   {
     key: 'memory',
     title: 'Memory',
-    format: (value) => `${(value / 1e6).toFixed(value < 1e7 ? 1 : 0)} MB`,
+    format: formatBytes,
   },
   {
     key: 'connections',
@@ -26,7 +31,8 @@ const METRICS: readonly Metric[] = [
   },
 ]
 
-export const UsageCharts = ({ minutes }: { minutes: readonly UsageMinute[] | undefined }) => {
+export const UsageCharts = ({ details }: { details: ItemDetails | undefined }) => {
+  const { minutes, capacity } = details ?? {}
   const last = minutes?.at(-1)
   return (
     <Section title="Last hour">
@@ -35,23 +41,35 @@ export const UsageCharts = ({ minutes }: { minutes: readonly UsageMinute[] | und
         {minutes &&
           last &&
           METRICS.map((metric) => (
-            <Chart key={metric.key} metric={metric} minutes={minutes} last={last} />
+            <Chart
+              key={metric.key}
+              metric={metric}
+              minutes={minutes}
+              last={last}
+              capacity={capacity}
+            />
           ))}
       </div>
     </Section>
   )
 }
 
-type ChartProps = { metric: Metric; minutes: readonly UsageMinute[]; last: UsageMinute }
+type ChartProps = {
+  metric: Metric
+  minutes: readonly UsageMinute[]
+  last: UsageMinute
+  capacity: Partial<Record<Metric['key'], number>> | undefined
+}
 
-const Chart = ({ metric, minutes, last }: ChartProps) => {
+const Chart = ({ metric, minutes, last, capacity }: ChartProps) => {
   const { key, title, format, formatPeak = format, omission } = metric
   const drawn = omission ? minutes.filter((minute) => minute[key] > 0) : minutes
   const peak = Math.max(...drawn.map((minute) => minute[key]))
+  const top = capacity?.[key] || axisMaximum(peak)
   // A minute without data leaves a gap in the line.
   const path = drawn.map((minute, index) => {
     const isContinuous = drawn[index - 1]?.at === minute.at - MINUTE_MS
-    return `${isContinuous ? 'L' : 'M'}${HISTORY_MINUTES - 0.5 - (last.at - minute.at) / MINUTE_MS} ${19 - (18 * minute[key]) / (peak || 1)}h0`
+    return `${isContinuous ? 'L' : 'M'}${HISTORY_MINUTES - 0.5 - (last.at - minute.at) / MINUTE_MS} ${20 - (20 * minute[key]) / top}h0`
   })
   return (
     <figure>
@@ -61,9 +79,19 @@ const Chart = ({ metric, minutes, last }: ChartProps) => {
         {drawn.length > 0 && <span class="quiet">highest: {formatPeak(peak)}</span>}
       </figcaption>
       {drawn.length > 0 && (
-        <svg viewBox={`0 0 ${HISTORY_MINUTES} 20`} preserveAspectRatio="none" aria-hidden="true">
-          <path d={path.join('')} />
-        </svg>
+        <div class="plot quiet">
+          <div class="axis vertical">
+            <span>{formatPeak(top)}</span>
+            <span>0</span>
+          </div>
+          <svg viewBox={`0 0 ${HISTORY_MINUTES} 20`} preserveAspectRatio="none" aria-hidden="true">
+            <path d={path.join('')} />
+          </svg>
+          <div class="axis horizontal">
+            <span>−{HISTORY_MINUTES} min</span>
+            <span>{formatClock(last.at)}</span>
+          </div>
+        </div>
       )}
       {omission && <p class="quiet">{omission}</p>}
     </figure>

@@ -9,12 +9,17 @@ import type { ServiceView } from '../../scheduler/service-view.ts'
 import { type ClusterData, hostMembers, hostToQuery, startTimeMs } from '../cluster-data.ts'
 import { fetchJson } from '../link.ts'
 import { parseChildEvent } from '../model/event-timeline.ts'
+import type { DashboardAlerts } from '../protocol.ts'
+import { collectMachines } from './machines.ts'
 import { collectNodeStatuses } from './node-statuses.ts'
 import {
+  AlertsResponseSchema,
   EventsResponseSchema,
   HostsResponseSchema,
+  JobsResponseSchema,
   MembersResponseSchema,
   ProjectsResponseSchema,
+  ReleasesResponseSchema,
   ServicesResponseSchema,
   TimelineResponseSchema,
 } from './schemas.ts'
@@ -77,12 +82,33 @@ const collectFromHost = (target: Member, context: CollectContext) => {
         problems.set(path, data.servicesProblem)
       },
     })
+  const watchOptional = <T>(
+    key: 'jobs' | 'alerts' | 'releases',
+    schema: v.GenericSchema,
+    select: (value: T) => ClusterData[typeof key],
+  ) =>
+    watch<T>(context, `/${key}`, schema, {
+      target,
+      isOptional: true,
+      onValue: (value) => Object.assign(data, { [key]: select(value) }),
+      onError: () => Object.assign(data, { [key]: undefined }),
+    })
   return Promise.all([
     watchInto<PlacementView>('/hosts', HostsResponseSchema, (hosts) => ({ hosts })),
     watchInto<{ services: ServiceView[] }>('/projects', ProjectsResponseSchema, ({ services }) => ({
       services,
     })),
     collectTimeline(target, context),
+    watchOptional<Pick<ClusterData, 'jobs'>>('jobs', JobsResponseSchema, ({ jobs }) => jobs),
+    watchOptional<DashboardAlerts>('alerts', AlertsResponseSchema, ({ alerts, receivers }) => ({
+      alerts,
+      receivers,
+    })),
+    watchOptional<Pick<ClusterData, 'releases'>>(
+      'releases',
+      ReleasesResponseSchema,
+      ({ releases }) => releases,
+    ),
   ])
 }
 
@@ -92,7 +118,12 @@ export const collect = async (baseContext: CollectContext): Promise<void> => {
   const onChange = (): void => {
     const host = hostToQuery(data)
     if (!host)
-      Object.assign(data, { hosts: undefined, services: undefined, servicesProblem: undefined })
+      Object.assign(data, {
+        hosts: undefined,
+        services: undefined,
+        servicesProblem: undefined,
+        alerts: undefined,
+      })
     setQueriedHosts(host ? [host] : [])
     baseContext.onChange()
   }
@@ -102,6 +133,7 @@ export const collect = async (baseContext: CollectContext): Promise<void> => {
   let events: readonly EventRecord[] = []
   await Promise.all([
     nodes.run(),
+    collectMachines(baseContext),
     watch<Members>(context, '/members', MembersResponseSchema, {
       onValue: ({ self, members }) => {
         Object.assign(data, { self, members })

@@ -1,3 +1,4 @@
+import type { MachineUsage } from '../../history/machine-usage.ts'
 import type { UsageHistory, UsageMinute } from '../../history/usage.ts'
 import { isAlive, isInternalPort } from '../cluster-data.ts'
 import { fetchJson } from '../link.ts'
@@ -26,11 +27,12 @@ export const fetchDetails = async (
     .filter((member) => ids.has(member.id) && isAlive(member))
     .values()
   const sums = new Map<number, UsageMinute>()
+  let machine: MachineUsage | undefined
 
   const worker = async (): Promise<void> => {
     for (const target of members) {
       // Nodes of older releases keep no usage history.
-      const response = await fetchJson<{ usage: UsageHistory }>(
+      const response = await fetchJson<{ usage: UsageHistory; machine?: MachineUsage }>(
         cluster.link(),
         '/usage',
         UsageResponseSchema,
@@ -39,6 +41,8 @@ export const fetchDetails = async (
           signal,
         },
       ).catch(() => undefined)
+      if (item.kind === 'host' && (!machine || target.id === item.source?.member))
+        machine = response?.machine
       const names = new Set(
         sources.flatMap(({ member, usage }) => (member === target.id ? usage : [])),
       )
@@ -58,6 +62,13 @@ export const fetchDetails = async (
   const node = ['node', 'child'].includes(item.kind) && item.source && cluster.sourceMember(item)
   return {
     minutes: [...sums.values()].sort((a, b) => a.at - b.at),
+    ...(machine && {
+      minutes: machine.minutes.map((minute) => ({
+        ...minute,
+        connections: sums.get(minute.at)?.connections ?? 0,
+      })),
+      capacity: { cpu: 100, memory: machine.memory_total },
+    }),
     ports: node
       ? (await cluster.links.published(node.id)).filter(({ port }) => !isInternalPort(node, port))
       : [],

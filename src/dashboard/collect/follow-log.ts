@@ -4,7 +4,8 @@ import { splitStream } from '../../api/client/stream-parsing.ts'
 import { describeError } from '../../lib/errors.ts'
 import { pause } from '../../lib/time.ts'
 import { DashboardError, decodeUtf8, openResponse } from '../link.ts'
-import type { DashboardLogLine } from '../protocol.ts'
+import { byOwnProblem } from '../model/impact.ts'
+import { byTime, type DashboardLogLine } from '../protocol.ts'
 import type { ClusterMonitor } from './monitor.ts'
 import { LogLineSchema } from './schemas.ts'
 import { childController } from './watch.ts'
@@ -16,7 +17,9 @@ const MAX_LINES_PER_SECOND = 500
 const RETRY_MS = 1_000
 const BATCH_INTERVAL_MS = 200
 const MAX_LINE_LENGTH = 2_000
+const MAX_MERGED_REPLICAS = 10
 
+const LIMIT_NOTE = `Only ${MAX_MERGED_REPLICAS} replicas are shown here. serfnode logs shows all of them.`
 const FLOOD_NOTE = `More than ${MAX_LINES_PER_SECOND} lines a second: some are left out here. serfnode logs shows all of them.`
 
 /** The agent logs JSON, which is reformatted with the message first. A node's other programs log text. */
@@ -30,18 +33,75 @@ const formatNodeLine = (line: string): string => {
   }
 }
 
+type LogRequest = { id: string; search: string }
+
+/** Returns the lines that have arrived since its last call. */
+type LogReader = () => DashboardLogLine[]
+
 /** Yields an item's log in batches, across restarts and moves. `search` filters the lines. */
 export async function* followLog(
   cluster: ClusterMonitor,
-  { id, search }: { id: string; search: string },
+  request: LogRequest,
   signal: AbortSignal,
 ): AsyncGenerator<DashboardLogLine[]> {
+  const open = request.id.startsWith('service/') ? openMergedLog : openLog
+  const read = open(cluster, request, signal)
+  for (; !signal.aborted; await pause(BATCH_INTERVAL_MS, signal)) {
+    const lines = read()
+    if (lines.length > 0) yield lines
+  }
+}
+
+/** Follows the replicas of a service as they come and go. Failing ones are taken first. */
+const openMergedLog = (
+  cluster: ClusterMonitor,
+  { id, search }: LogRequest,
+  signal: AbortSignal,
+): LogReader => {
+  const readers = new Map<string, { replica: string; read: LogReader; stop(): void }>()
+  let hasNotedLimit = false
+  return () => {
+    const parts = cluster.current().model?.items.get(id)?.parts ?? []
+    for (const [partId, { stop }] of readers) {
+      if (parts.includes(partId)) continue
+      stop()
+      readers.delete(partId)
+    }
+    const unread = parts
+      .map(cluster.item)
+      .filter((part) => part.source && !readers.has(part.id))
+      .sort(byOwnProblem)
+    for (const part of unread.splice(0, MAX_MERGED_REPLICAS - readers.size)) {
+      const controller = childController(signal)
+      // The replicas of a global service may share a number.
+      const suffix = part.id.split('/').length > 4 ? `@${part.where}` : ''
+      readers.set(part.id, {
+        replica: `${part.name.split('/').at(-1)}${suffix}`,
+        read: openLog(cluster, { id: part.id, search }, controller.signal),
+        stop: () => controller.abort(),
+      })
+    }
+    const lines = [...readers.values()]
+      .flatMap(({ replica, read }) => read().map((line) => ({ ...line, replica })))
+      .sort(byTime)
+      .slice(-MAX_LINES_PER_SECOND)
+    if (unread.length === 0 || hasNotedLimit) return lines
+    hasNotedLimit = true
+    return [...lines, { time: new Date().toISOString(), stream: 'note', line: LIMIT_NOTE }]
+  }
+}
+
+const openLog = (
+  cluster: ClusterMonitor,
+  { id, search }: LogRequest,
+  signal: AbortSignal,
+): LogReader => {
   let batch: DashboardLogLine[] = []
   let lastNote = ''
   let reading: { member: string; last: string; controller: AbortController } | undefined
 
-  const note = (line: string): void => {
-    if (line !== lastNote) batch.push({ time: new Date().toISOString(), stream: 'note', line })
+  const note = (line: string, time = new Date().toISOString()): void => {
+    if (line !== lastNote) batch.push({ time, stream: 'note', line })
     lastNote = line
   }
 
@@ -62,7 +122,8 @@ export async function* followLog(
       if (!v.is(LogLineSchema, entry)) return
       countInSecond = entry.time.startsWith(second) ? countInSecond + 1 : 1
       second = entry.time.slice(0, 19)
-      if (++total > tail && countInSecond > MAX_LINES_PER_SECOND) return note(FLOOD_NOTE)
+      if (++total > tail && countInSecond > MAX_LINES_PER_SECOND)
+        return note(FLOOD_NOTE, entry.time)
       if (entry.time <= resumeAfter) continue
       current.last = entry.time
       const line = stripVTControlCharacters(child ? entry.line : formatNodeLine(entry.line))
@@ -84,12 +145,12 @@ export async function* followLog(
   }
 
   void readLoop()
-  for (; !signal.aborted; await pause(BATCH_INTERVAL_MS, signal)) {
+  return () => {
     // The stream from a host that has died never ends by itself.
     const member = cluster.current().model?.items.get(id)?.source?.member
     if (member !== reading?.member) reading?.controller.abort()
     const lines = batch.slice(-MAX_LINES_PER_SECOND)
     batch = []
-    if (lines.length > 0) yield lines
+    return lines
   }
 }

@@ -51,7 +51,7 @@ export const createClusterMonitor = (links: NodeLinks, signal: AbortSignal) => {
         if (until.aborted) return
         if (!isComplete()) continue
         const startedAt = performance.now()
-        model = buildModel(data, links.machine)
+        model = buildModel(data, Date.now(), links.machine)
         lost = undefined
         feed.publish(['changed'])
         // A large cluster changes all the time, and the browser needs CPU too.

@@ -6,7 +6,9 @@ import { MemberSchema, ServiceSchema } from '../../api/schema/catalog.ts'
 import { EventSchema } from '../../api/schema/events.ts'
 import { TimelineSchema, UsageSchema } from '../../api/schema/history.ts'
 import { NodeSchema, PartitionSchema } from '../../api/schema/node.ts'
+import { AlertsSchema, AutoscalerSchema, JobSchema, JobsSchema } from '../../api/schema/policies.ts'
 import { HostSchema, ProjectServiceSchema, ReplicaSchema } from '../../api/schema/projects.ts'
+import { ReleaseSchema } from '../../api/schema/releases.ts'
 import { STATUS_LEVELS } from '../../history/timeline.ts'
 import { dictionary, FiniteNumberSchema, StringListSchema } from '../../lib/json-schemas.ts'
 import { TaskStatusSchema } from '../../spec/task/status.ts'
@@ -98,7 +100,19 @@ export const EventsResponseSchema = watchable({
 export const HostsResponseSchema = watchable({
   self: v.string(),
   hosts: v.array(
-    pickLoosely(HostSchema, ['id', 'name', 'member', 'state', 'labels', 'fetching', 'warnings']),
+    pickLoosely(HostSchema, [
+      'id',
+      'name',
+      'member',
+      'state',
+      'labels',
+      'fetching',
+      'warnings',
+      'left',
+      'drained',
+      'disk_warnings',
+      'unreached',
+    ]),
   ),
   replicas: v.array(
     pickLoosely(
@@ -116,10 +130,14 @@ export const HostsResponseSchema = watchable({
         'release',
         'pending',
         'predecessor',
+        'ready',
+        'run',
       ],
       { status: v.optional(taskStatus) },
     ),
   ),
+  jobs: v.optional(v.array(loosen(JobSchema))),
+  autoscalers: v.optional(v.array(loosen(AutoscalerSchema))),
   notices: v.array(v.object({ text: v.string(), time })),
 })
 
@@ -127,7 +145,20 @@ export const ProjectsResponseSchema = watchable({
   services: v.array(
     pickLoosely(
       ProjectServiceSchema,
-      ['project', 'name', 'image', 'version', 'state', 'needs', 'open_at', 'trouble'],
+      [
+        'project',
+        'name',
+        'image',
+        'version',
+        'state',
+        'needs',
+        'open_at',
+        'trouble',
+        'wanted',
+        'is_blocked',
+        'run',
+        'schedule',
+      ],
       {
         previous: v.optional(
           v.object({ image: v.string(), version: v.string(), differs: StringListSchema }),
@@ -144,6 +175,19 @@ export const TimelineResponseSchema = watchable({
       level: v.picklist(STATUS_LEVELS),
     }),
   ),
+})
+
+export const JobsResponseSchema = watchable({ jobs: loosen(JobsSchema.entries.jobs) })
+
+export const AlertsResponseSchema = watchable({
+  alerts: v.array(
+    pickLoosely(AlertsSchema.entries.alerts.item, ['id', 'summary', 'severity', 'state', 'sent']),
+  ),
+  receivers: loosen(AlertsSchema.entries.receivers),
+})
+
+export const ReleasesResponseSchema = watchable({
+  releases: v.array(loosen(v.omit(ReleaseSchema, ['version', 'restore']))),
 })
 
 export const UsageResponseSchema = loosen(UsageSchema)

@@ -3,7 +3,7 @@ import type * as v from 'valibot'
 import type { Member } from '../../api/client/api-types.ts'
 import { pause } from '../../lib/time.ts'
 import type { ClusterData } from '../cluster-data.ts'
-import { fetchJson, type NodeLink } from '../link.ts'
+import { DashboardError, fetchJson, type NodeLink } from '../link.ts'
 
 /** Shared by everything that fills `data` over one link. */
 export type CollectContext = {
@@ -18,9 +18,12 @@ const TIMEOUT_MS = (WAIT_S + 10) * 1000
 /** A node that changes constantly is not queried more often than this. */
 const MIN_INTERVAL_MS = 200
 const RETRY_MS = 1_000
+const UNSUPPORTED_RETRY_MS = 60_000
 
 type WatchHandlers<T> = {
   target?: Member
+  /** An older node refuses the path. */
+  isOptional?: boolean
   onValue(value: T): void
   onError?(error: unknown): void
 }
@@ -30,7 +33,7 @@ export const watch = async <T>(
   { link, onChange, signal }: CollectContext,
   path: string,
   schema: v.GenericSchema,
-  { target, onValue, onError }: WatchHandlers<T>,
+  { target, isOptional, onValue, onError }: WatchHandlers<T>,
 ): Promise<void> => {
   for (let index = ''; !signal.aborted; await pause(index ? MIN_INTERVAL_MS : RETRY_MS, signal)) {
     try {
@@ -47,6 +50,9 @@ export const watch = async <T>(
       if (signal.aborted) return
       index = ''
       onError?.(error)
+      if (isOptional && error instanceof DashboardError && error.code === 'refused')
+        await pause(UNSUPPORTED_RETRY_MS, signal)
+      if (signal.aborted) return
     }
     onChange()
   }

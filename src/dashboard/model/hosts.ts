@@ -1,31 +1,30 @@
 import type { Member } from '../../api/client/api-types.ts'
 import { hostDisplayState } from '../../cluster/catalog/display-state.ts'
+import type { MachineUsage } from '../../history/machine-usage.ts'
 import type { HostView } from '../../scheduler/placement-view.ts'
 import { type ClusterData, isAlive, machineAddress } from '../cluster-data.ts'
-import type { DashboardItem } from '../protocol.ts'
+import { formatBytes } from '../format.ts'
+import type { DashboardItem, Gauge } from '../protocol.ts'
+import { faultStatus, type ModelContext } from './faults.ts'
 import {
   groupBy,
   type ItemStatus,
+  joinReasons,
   memberProblem,
-  type ProblemStarts,
   toFacts,
-  UNREACHABLE_STATUS,
   warningStatus,
 } from './item-status.ts'
 import { visibleMembers } from './nodes.ts'
 import { isUnreachable } from './services.ts'
 
 /** The hosts that run services, and the machines of other nodes. The caller fills in `parts`. */
-export const hostItems = (
-  data: ClusterData,
-  problemStarts: ProblemStarts,
-  machine: string | undefined,
-) => {
+export const hostItems = (context: ModelContext) => {
+  const { data, machine } = context
   const members = new Map(data.members.map((member) => [member.id, member]))
   const byAddress = new Map<string, DashboardItem>()
   const items = (data.hosts?.hosts ?? []).map((host) => {
     const member = members.get(host.member)
-    const item = hostItem(host, member, data, problemStarts)
+    const item = hostItem(host, member, context)
     if (member) byAddress.set(machineAddress(member, data), item)
     return item
   })
@@ -45,19 +44,21 @@ export const hostItems = (
 const hostItem = (
   host: HostView,
   member: Member | undefined,
-  data: ClusterData,
-  problemStarts: ProblemStarts,
+  context: ModelContext,
 ): DashboardItem => {
+  const { data, problemStarts, machine } = context
   const id = `host/${host.id}`
-  const status = hostStatus(host, member, data)
+  const status = hostStatus(host, member, context)
+  const address = member && (machineAddress(member, data) || machine || 'localhost')
   return {
     id,
     kind: 'host',
     name: host.name,
     ...status,
     since: status.since ?? problemStarts.get(id),
+    address,
     facts: toFacts({
-      Address: member && machineAddress(member, data),
+      Address: address,
       Labels: Object.entries(host.labels)
         .map((pair) => pair.join('='))
         .join(', '),
@@ -67,28 +68,79 @@ const hostItem = (
     ...(!isUnreachable(host) &&
       !host.left && {
         verbs: [host.state === 'drained' ? 'undrain' : 'drain'],
+        gauges: member && toGauges(data.machines.get(machineAddress(member, data))),
         source: { member: host.member, usage: '' },
       }),
   }
 }
 
-const hostStatus = (host: HostView, member: Member | undefined, data: ClusterData): ItemStatus => {
+const hostStatus = (
+  host: HostView,
+  member: Member | undefined,
+  context: ModelContext,
+): ItemStatus => {
   if (host.left) return { level: 'off', state: 'has left' }
-  const problem = member && memberProblem(member, data)
+  const { data, faults } = context
+  const [fault] = faults.get(`host/${host.id}`) ?? []
   const state = hostDisplayState(host, member?.status)
-  if (isUnreachable(host) && problem?.level !== 'down') {
-    if (state !== 'node-stopped') return UNREACHABLE_STATUS
-    return {
-      level: 'down',
-      state: 'has no node',
-      reason: host.warnings[0] ?? 'its node was stopped',
-      advice: `Start its node again. If it is gone for good: serfnode host rm ${host.name}`,
-    }
+  if (!fault) {
+    if (host.drained) return { level: 'off', state: `is drained and ${state}` }
+    const level = state === 'up' ? 'ok' : state === 'drained' ? 'off' : 'busy'
+    return undiagnosedWarning(host, context) ?? { level, state: `is ${state}` }
   }
-  if (state === 'degraded') return { level: 'down', state: 'is degraded', reason: host.warnings[0] }
-  const warnings = [...host.warnings, ...(data.nodes.get(host.member)?.status?.warnings ?? [])]
-  const level = state === 'up' ? 'ok' : state === 'drained' ? 'off' : 'busy'
-  return problem ?? warningStatus(warnings, data) ?? { level, state: `is ${state}` }
+  const status = faultStatus(fault, host.name)
+  if (!isUnreachable(host)) return state === 'degraded' ? { ...status, level: 'down' } : status
+  const { since, advice } = (member && memberProblem(member, data)) ?? {}
+  const missing = data.nodes.get(data.self)?.status?.partition?.missing
+  const lacksGossip = missing?.some((node) => node.id === host.member && node.state === 'no gossip')
+  // A loss that is only a symptom, as of a partition, is no reason to remove the host.
+  const removal = 'symptoms' in fault && `if it is gone for good: serfnode host rm ${host.name}`
+  return {
+    ...status,
+    level: 'down',
+    since,
+    advice: lacksGossip ? advice : joinReasons([status.advice, removal]),
+  }
+}
+
+/** What is wrong with a reachable host or its node, apart from what the diagnosis says. */
+export const undiagnosedWarning = (
+  host: HostView,
+  { data, faults }: ModelContext,
+): ItemStatus | undefined => {
+  if (host.left || host.drained || isUnreachable(host)) return undefined
+  const member = data.members.find(({ id }) => id === host.member)
+  const status = data.nodes.get(host.member)?.status
+  const isIsolationDiagnosed = status?.partition?.isolated && data.hosts?.hosts.some(isUnreachable)
+  const problem = member && !isIsolationDiagnosed && memberProblem(member, data)
+  if (problem) return { ...problem, level: 'warn' }
+  const details = (faults.get(`host/${host.id}`) ?? []).flatMap(({ detail }) => detail ?? [])
+  const diagnosed = host.warnings.filter((text) => details.some((detail) => detail.includes(text)))
+  const warnings = [...host.warnings, ...(status?.warnings ?? [])]
+  return warningStatus(
+    warnings.filter((text) => !diagnosed.some((known) => text.includes(known))),
+    data,
+  )
+}
+
+const sizeGauge = (label: string, used: number, total: number): Gauge => ({
+  label,
+  fraction: used / (total || 1),
+  text: `${formatBytes(used)} of ${formatBytes(total)}`,
+})
+
+const toGauges = (usage: MachineUsage | undefined): Gauge[] | undefined => {
+  if (!usage) return undefined
+  const { cores, memory_total, disk, minutes } = usage
+  const gauges = minutes.slice(-1).flatMap(({ cpu, memory }) => [
+    {
+      label: 'CPU',
+      fraction: cpu / 100,
+      text: `${Math.round(cpu)} % of ${cores} ${cores === 1 ? 'core' : 'cores'}`,
+    },
+    sizeGauge('Memory', memory, memory_total),
+  ])
+  return disk ? [...gauges, sizeGauge('Disk', disk.total - disk.free, disk.total)] : gauges
 }
 
 /** A machine that has nodes but runs no services, and so has no host record. */
@@ -103,6 +155,7 @@ const machineItem = (
     id: `host/@${address}`,
     kind: 'host',
     name: address || (isUp ? (localMachine ?? 'this machine') : 'unknown'),
+    gauges: isUp ? toGauges(data.machines.get(address)) : undefined,
     ...((!isUp && memberProblem(nodes[0]!, data)) || { level: 'ok', state: 'is up' }),
   }
 }

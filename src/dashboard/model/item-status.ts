@@ -10,7 +10,7 @@ import type { DashboardItem } from '../protocol.ts'
 
 export type ItemStatus = Pick<
   DashboardItem,
-  'level' | 'state' | 'reason' | 'since' | 'advice' | 'isCause'
+  'level' | 'state' | 'reason' | 'since' | 'advice' | 'isCause' | 'fault' | 'isUnavailable'
 >
 
 /** By item id: when its current problem began. */
@@ -114,7 +114,7 @@ export const containerFacts = ({ container, restarts, last_reason, health, warni
 export const CHECK_MACHINE =
   'Check that its machine is on and connected, and that Docker and its node run there.'
 
-export const UNREACHABLE_STATUS = {
+const UNREACHABLE_STATUS = {
   level: 'down',
   state: `is ${UNREACHABLE}`,
   reason: 'it is down, or the network is partitioned',

@@ -9,20 +9,19 @@ import type { HostView, ReplicaView } from '../../scheduler/placement-view.ts'
 import type { VersionView } from '../../scheduler/replica-details.ts'
 import type { ServiceView } from '../../scheduler/service-view.ts'
 import { UNKNOWN } from '../../spec/task/task-state.ts'
-import { type ClusterData, machineAddress } from '../cluster-data.ts'
+import { machineAddress } from '../cluster-data.ts'
 import type { DashboardItem, PortLink } from '../protocol.ts'
+import type { ModelContext } from './faults.ts'
 import {
   CHECK_MACHINE,
-  causedBy,
   containerFacts,
   containerItemStatus,
   groupBy,
   type ItemStatus,
-  joinReasons,
-  oldestProblem,
   type ProblemStarts,
   toFacts,
 } from './item-status.ts'
+import { serviceStatus } from './service-status.ts'
 
 const MAX_UNFIT_HOSTS = 5
 
@@ -34,12 +33,10 @@ export const replicaId = ({ project, service, number, only }: ReplicaView): stri
 export const replicaName = ({ project, service, number }: ReplicaView): string =>
   `${project}/${service}.${number}`
 
-/** The items of Compose services and their replicas. `machine` is the machine of the local engine. */
-export const serviceItems = (
-  data: ClusterData,
-  problemStarts: ProblemStarts,
-  machine: string | undefined,
-): DashboardItem[] => {
+/** The items of Compose services and their replicas. */
+export const serviceItems = (context: ModelContext): DashboardItem[] => {
+  const { data, problemStarts, machine } = context
+  const releases = groupBy(data.releases ?? [], ({ project, service }) => [`${project}/${service}`])
   const hosts = new Map(data.hosts?.hosts.map((host) => [host.id, host]))
   const queried = data.members.find(({ id }) => id === hosts.get(data.hosts?.self ?? '')?.member)
   const portHost = (queried && machineAddress(queried, data)) || machine
@@ -50,12 +47,20 @@ export const serviceItems = (
     const ports = portLinks(service, portHost)
     const replicas = replicasByService.get(`${service.project}/${service.name}`) ?? []
     const parts = replicas.map((replica) => ({
-      ...replicaItem(replica, hosts, problemStarts),
+      ...adaptToJob(replicaItem(replica, hosts, problemStarts), service),
       ports,
     }))
-    return [{ ...serviceItem(service, replicas, parts, problemStarts), ports }, ...parts]
+    const item = serviceItem(service, replicas, parts, context)
+    return [{ ...item, ports, releases: releases.get(item.name) }, ...parts]
   })
 }
+
+/** A failed run is no outage, and a scheduled one cannot be restarted. */
+const adaptToJob = (replica: DashboardItem, { run, schedule }: ServiceView): DashboardItem => ({
+  ...replica,
+  ...((run || schedule) && replica.level === 'down' && { level: 'warn' }),
+  ...(schedule && { verbs: [], advice: undefined }),
+})
 
 const portLinks = ({ open_at }: ServiceView, machine: string | undefined): PortLink[] =>
   open_at.map(({ port, at, protocol }) => ({
@@ -97,6 +102,7 @@ const replicaItem = (
       'Why not elsewhere': rejections.join('; '),
       ...(status && containerFacts(status)),
     }),
+    restarts: status?.restarts,
     lines: status?.last_lines,
     verbs: source ? ['restart'] : [],
   }
@@ -112,10 +118,11 @@ const replicaStatus = (
   if (host && state === UNKNOWN && !status) {
     return {
       level: 'down',
-      state: stuck ?? `was on ${host.name}, which is ${UNREACHABLE}`,
+      reason: stuck,
+      state: `was on ${host.name}, which is ${UNREACHABLE}`,
       since: problemStarts.get(`host/${host.id}`) ?? since,
       advice: stuck
-        ? `Bring ${host.name} back. If it is lost with its data: serfnode host rm ${host.name}`
+        ? `Bring ${host.name} back. If it is gone for good: serfnode host rm ${host.name}`
         : CHECK_MACHINE,
     }
   }
@@ -135,9 +142,14 @@ const serviceItem = (
   service: ServiceView,
   replicas: readonly ReplicaView[],
   parts: readonly DashboardItem[],
-  problemStarts: ProblemStarts,
+  context: ModelContext,
 ): DashboardItem => {
-  const { project, previous } = service
+  const { project, previous, schedule } = service
+  const { hosts, jobs } = context.data
+  const isOwn = (entry: { project: string; service: string }): boolean =>
+    entry.project === project && entry.service === service.name
+  const job = hosts?.jobs?.find(isOwn)
+  const restarts = parts.reduce((sum, part) => sum + (part.restarts ?? 0), 0)
   const name = `${project}/${service.name}`
   const backends = replicas.filter(({ ready, status }) => ready && status?.state !== 'done')
   const isGlobal = Boolean(replicas[0]?.only)
@@ -146,13 +158,16 @@ const serviceItem = (
     kind: 'service',
     name,
     lines: service.trouble?.lines,
-    ...serviceStatus(service, replicas, parts, problemStarts.get(`service/${name}`)),
+    ...serviceStatus({ service, replicas, parts, job }, context),
+    restarts,
+    autoscaler: hosts?.autoscalers?.find(isOwn),
     parts: parts.map(({ id }) => id),
     needs: service.needs.map((dependency) => `service/${project}/${dependency}`),
     names: [{ name: `${service.name}.${project}.serf`, to: backends.map(replicaId) }],
     facts: toFacts({
       Image: formatVersion(service),
-      'Rollback to': previous && formatVersion(previous),
+      Restarts: !schedule && `${restarts}`,
+      'Rollback to': !schedule && previous && formatVersion(previous),
     }),
     previous: previous?.version,
     verbs: [
@@ -160,43 +175,12 @@ const serviceItem = (
       ...(isGlobal ? [] : (['scale'] as const)),
       ...(previous ? (['rollback'] as const) : []),
     ],
+    ...(schedule && {
+      verbs: [],
+      job: { schedule, next_run: job?.next_run, runs: jobs?.find(isOwn)?.runs ?? [] },
+    }),
   }
 }
 
 const formatVersion = ({ image, version, release }: VersionView): string =>
   `${image}, ${release === undefined ? `version ${version.slice(0, 6)}` : `release ${release}`}`
-
-const serviceStatus = (
-  { state, trouble, version }: ServiceView,
-  replicas: readonly ReplicaView[],
-  parts: readonly DashboardItem[],
-  problemSince: string | undefined,
-): ItemStatus => {
-  if (state === 'stopping') return { level: 'busy', state: 'is being removed' }
-  const ready = replicas.filter((replica) => replica.ready).length
-  const readiness = `has ${ready} of ${replicas.length} ready`
-  const failing = oldestProblem(parts)
-  if (failing && state === 'stopped') {
-    return { ...causedBy(failing), level: 'warn', state: ready > 0 ? readiness : 'is stopped' }
-  }
-  if (failing || state === 'failed') {
-    const cause = failing ? causedBy(failing) : { reason: trouble?.reason, since: parts[0]?.since }
-    return ready > 0
-      ? { level: 'warn', state: readiness, ...cause }
-      : { level: 'down', state: 'is down', ...cause }
-  }
-  if (trouble && trouble.version !== version) {
-    return {
-      level: 'warn',
-      state: 'could not be updated',
-      reason: joinReasons([trouble.reason, ...trouble.lines.slice(-1).map((line) => `“${line}”`)]),
-      since: problemSince,
-      advice: 'It was already rolled back. Correct the Compose file, then: serfnode up',
-    }
-  }
-  if (state === 'updating') return { level: 'busy', state: 'is being updated' }
-  if (replicas.some(({ moving }) => moving)) return { level: 'busy', state: 'is placing replicas' }
-  if (replicas.length === 0) return { level: 'off', state: 'is scaled to 0' }
-  if (parts.every(({ level }) => level === 'off')) return { level: 'off', state: 'has finished' }
-  return { level: state === 'ready' ? 'ok' : 'busy', state: readiness }
-}

@@ -19,7 +19,7 @@ export async function* streamUpdates(
       yield lost ? { cluster: '', via: '', mayControl, lost, items: [], gone: [] } : null
       continue
     }
-    const { items, moments, ...rest } = model
+    const { items, moments, problems, ...rest } = model
     yield {
       ...rest,
       mayControl,
@@ -29,6 +29,7 @@ export async function* streamUpdates(
       ),
       gone: [...(sent?.items.keys() ?? [])].filter((id) => !items.has(id)),
       ...(!isDeepStrictEqual(moments, sent?.moments) && { moments }),
+      ...(!isDeepStrictEqual(problems, sent?.problems) && { problems }),
     }
     sent = model
   }

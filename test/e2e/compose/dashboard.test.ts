@@ -1,11 +1,9 @@
 // @test tier=slow needs=docker,chromium long
 
 import assert from 'node:assert/strict'
-import { readFile } from 'node:fs/promises'
-import { createRequire } from 'node:module'
 import { after, before, describe, test } from 'node:test'
 import type { Page, Response } from 'playwright-core'
-import { findRegion, regionText } from '../../support/browser.ts'
+import { findRegion, findViolations, regionText } from '../../support/browser.ts'
 import { eventually, untilEqual, untilMatch } from '../../support/eventually.ts'
 import { IMAGE } from '../../support/images.ts'
 import type { LabHost } from '../../support/lab/host.ts'
@@ -16,22 +14,6 @@ import { fetchShop, replicasOn, run, up } from '../../support/lab/shop.ts'
 import { openWorkstation, threeTiers } from '../../support/lab/workstation.ts'
 
 const MARKUP = '<img src=x onerror=alert(1)>'
-const AXE = createRequire(import.meta.url).resolve('axe-core/axe.min.js')
-
-/** The accessibility rules that the page violates, in dark and light mode. */
-const findViolations = async (page: Page): Promise<string[]> => {
-  await page.evaluate(await readFile(AXE, 'utf8'))
-  const violations: string[] = []
-  for (const colorScheme of ['dark', 'light'] as const) {
-    await page.emulateMedia({ colorScheme })
-    violations.push(
-      ...(await page.evaluate<string[]>(
-        `axe.run({ preload: false }).then((all) => all.violations.map((one) => one.id + ' ' + one.nodes[0].html))`,
-      )),
-    )
-  }
-  return violations
-}
 
 describe('the dashboard of two hosts, in a browser on a third machine', { skip: noLab() }, () => {
   let lab: Lab
@@ -88,6 +70,8 @@ describe('the dashboard of two hosts, in a browser on a third machine', { skip: 
   test('shows a healthy cluster at once, loading at most 150 KB from one origin', async () => {
     await untilRegion('Summary', /^All is well 2 hosts · 3 services · 4 replicas/)
     await untilRegion('Services', /shop\/db has 1 of 1 ready db\.1 on h2/)
+    await untilRegion('Hosts', /h2 is up · [\d.]+ CPU \d+ % of \d+ cores? Memory .* Disk [\d.]+ /)
+    await untilRegion('Releases', /shop\/\w+ release \d+: deployed, current/)
     const files = responses.filter((response) => response.request().method() === 'GET')
     const { length } = Buffer.concat(await Promise.all(files.map((response) => response.body())))
     assert.ok(length > 10_000 && length < 150_000, `${length} bytes`)
@@ -153,7 +137,7 @@ describe('the dashboard of two hosts, in a browser on a third machine', { skip: 
     await page.keyboard.press('Escape')
     await untilRegion('Recent changes', /event note: <img src=x/)
     await visit('Services', 'shop/db')
-    assert.doesNotMatch(await untilRegion('Log of shop/db.1', / 400$/), /img/)
+    assert.doesNotMatch(await untilRegion('Log of shop/db', / db\.1 400$/), /img/)
     await page.keyboard.type('/IMG')
     await untilRegion('Log of', /Pause [^<]*<img src=x onerror=alert\(1\)>$/)
     assert.equal(await page.locator('img').count(), 0)
@@ -255,7 +239,7 @@ describe('the dashboard of two hosts, in a browser on a third machine', { skip: 
     await lab.split(['h1'], ['h2'])
     await untilRegion(
       'Summary',
-      /^shop\/db is down.* waits for h2, which has its data Since .*ago\) Affects shop\/api shop\/web To do Bring h2 back.* h2 is unreachable/,
+      /^h2 is lost, so shop\/db is down Why .* waits for h2, which has its data Since .*ago\) Affects shop\/db shop\/api shop\/web To do check that h2 .* host rm h2 Copy Loses any data on h2/,
     )
     const { y = 0, height = Infinity } = (await findRegion(page, 'Summary').boundingBox()) ?? {}
     assert.ok(y + height <= 768, `it ends at ${y + height}`)
@@ -269,17 +253,14 @@ describe('the dashboard of two hosts, in a browser on a third machine', { skip: 
     const banner = () => page.getByRole('banner').innerText()
     await lab.cut({ host: 'h1', how: 'input' })
     await untilMatch(banner, /as h2 sees it/)
-    await untilRegion('Summary', /h1 is unreachable/)
+    await untilRegion('Summary', /h1 is lost/)
     await lab.heal()
     await untilMatch(banner, /All is well\s+cluster default, as h1 sees it/)
   })
 
   test('fails over when its host dies, and still accepts actions', async () => {
     await lab.kill('h1')
-    await untilRegion(
-      'Summary',
-      /^h1 is unreachable .*h1 is unreachable Why it is down, or the network is partitioned/,
-    )
+    await untilRegion('Summary', /^h1 is lost Why it is down, or the network is partitioned/)
     assert.match(await page.getByRole('banner').innerText(), /as h2 sees it/)
     await visit('Services', 'shop/web')
     await untilRegion('History', /web\.\d goes to h2: h1 was unreachable/)
@@ -291,7 +272,7 @@ describe('the dashboard of two hosts, in a browser on a third machine', { skip: 
     await lab.kill('h2')
     await overview(/^Looking for a node that answers/)
     await lab.boot('h2')
-    await untilRegion('Summary', /h1 is unreachable/)
+    await untilRegion('Summary', /h1 is lost/)
     assert.deepEqual(errors, [])
   })
 })

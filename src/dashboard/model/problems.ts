@@ -1,0 +1,98 @@
+// The problems of the summary: the cluster's diagnosis, and what it does not cover.
+import type { ClusterProblem } from '../../diagnosis/problem.ts'
+import { isProblem } from '../../history/timeline.ts'
+import type { DashboardItem, DashboardProblem } from '../protocol.ts'
+import { faultLevel, type ModelContext, subjectId } from './faults.ts'
+import { undiagnosedWarning } from './hosts.ts'
+import { isOut } from './impact.ts'
+
+type Items = ReadonlyMap<string, DashboardItem>
+
+/** In the order in which users notice them. Problems of other items show up in one of these. */
+const TOP_LEVEL_KINDS: readonly DashboardItem['kind'][] = ['service', 'node', 'host']
+
+/** Outages come first, and within a level the diagnosis does. */
+export const listProblems = (
+  diagnosis: readonly ClusterProblem[],
+  items: Items,
+  context: ModelContext,
+): DashboardProblem[] => {
+  const undiagnosed = [...items.values()]
+    .filter((item) => TOP_LEVEL_KINDS.includes(item.kind) && isProblem(item))
+    .filter((item) => !item.fault && !isSymptom(item, items))
+    .concat(listFurtherWarnings(items, context))
+    .sort(
+      (a, b) =>
+        TOP_LEVEL_KINDS.indexOf(a.kind) - TOP_LEVEL_KINDS.indexOf(b.kind) ||
+        a.name.localeCompare(b.name),
+    )
+  const rank = ({ item = '', level }: DashboardProblem): number =>
+    items.get(item)?.isCause ? 0 : level === 'down' ? 1 : 2
+  return [
+    ...diagnosis.map((problem) => fromDiagnosis(problem, items)),
+    ...undiagnosed.map(fromItem),
+  ].sort((a, b) => rank(a) - rank(b))
+}
+
+const lookUp = (items: Items, ids: readonly string[] = []): DashboardItem[] =>
+  ids.flatMap((id) => items.get(id) ?? [])
+
+/** Whether the problem of its host or of a dependency explains it. */
+const isSymptom = (item: DashboardItem, items: Items): boolean => {
+  const isOnFailedHost = ({ parents }: DashboardItem): boolean =>
+    lookUp(items, parents).some(({ kind, level }) => kind === 'host' && level === 'down')
+  if (item.kind !== 'service') return !item.source && isOnFailedHost(item)
+  const failing = lookUp(items, item.parts).filter(isProblem)
+  if (failing.length > 0) return failing.every(isOnFailedHost)
+  return lookUp(items, item.needs).some((needed) => isOut(needed) || needed.fault === needed.id)
+}
+
+/** The warnings of hosts whose state already describes a fault. */
+const listFurtherWarnings = (items: Items, context: ModelContext): DashboardItem[] =>
+  (context.data.hosts?.hosts ?? []).flatMap((host): DashboardItem[] => {
+    const id = `host/${host.id}`
+    const warning = items.get(id)?.fault && undiagnosedWarning(host, context)
+    return warning ? [{ id, kind: 'host', name: host.name, ...warning }] : []
+  })
+
+const fromItem = (item: DashboardItem): DashboardProblem => {
+  const { id, name, state, level, reason, since, advice, affects = [] } = item
+  return {
+    id: `item/${id}`,
+    item: id,
+    title: `${name} ${state}`,
+    level,
+    reason,
+    since,
+    advice,
+    affects,
+  }
+}
+
+const fromDiagnosis = (problem: ClusterProblem, items: Items): DashboardProblem => {
+  const { id, title, detail, advice, symptoms } = problem
+  const item = items.get(subjectId(problem))
+  const status = item?.fault === id ? item : undefined
+  const subjects = [...(status ? [status] : []), ...lookUp(items, symptoms.map(subjectId))]
+  const affected = lookUp(items, [
+    ...new Set(subjects.flatMap((subject) => [subject.id, ...(subject.affects ?? [])])),
+  ]).filter((other) => other !== item)
+  // The diagnosis does not know plain nodes, which a lost host takes with it.
+  const hasLostRole =
+    item?.kind === 'host' && affected.some((other) => other.kind === 'role' && isOut(other))
+  return {
+    id,
+    item: item?.id,
+    title,
+    level: hasLostRole ? 'down' : faultLevel(problem),
+    reason: detail,
+    since: subjects.find(({ since }) => since)?.since,
+    advice: status?.advice ?? advice,
+    affects: affected.map((other) => other.id),
+    symptoms: symptoms.flatMap((symptom) =>
+      symptom.service && symptom.detail
+        ? `${symptom.project}/${symptom.service}: ${symptom.detail}`
+        : [],
+    ),
+  }
+}

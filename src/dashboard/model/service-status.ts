@@ -1,0 +1,60 @@
+import type { ReplicaView } from '../../scheduler/placement-view.ts'
+import type { JobView } from '../../scheduler/policy-views.ts'
+import type { ServiceView } from '../../scheduler/service-view.ts'
+import type { DashboardItem } from '../protocol.ts'
+import { faultStatus, type ModelContext } from './faults.ts'
+import { causedBy, type ItemStatus, oldestProblem } from './item-status.ts'
+
+type ServiceSubject = {
+  service: ServiceView
+  replicas: readonly ReplicaView[]
+  /** The items of `replicas`. */
+  parts: readonly DashboardItem[]
+  job: JobView | undefined
+}
+
+export const serviceStatus = (
+  subject: ServiceSubject,
+  { faults, problemStarts }: ModelContext,
+): ItemStatus => {
+  const { service, parts, job } = subject
+  if (service.state === 'stopping') return { level: 'busy', state: 'is being removed' }
+  const name = `${service.project}/${service.name}`
+  const [fault] = faults.get(`service/${name}`) ?? []
+  const status = service.schedule ? scheduleStatus(subject) : undiagnosedStatus(subject)
+  // A failed update must not hide that the service is stopped.
+  if (!fault || (status.isUnavailable && fault.id !== `service/${name}`)) return status
+  const since =
+    job?.failure?.planned ?? oldestProblem(parts)?.since ?? problemStarts.get(`service/${name}`)
+  return { ...faultStatus(fault, name), since }
+}
+
+/** A run is routine, so it is not `busy`, which would take over the headline. */
+const scheduleStatus = ({ service, replicas, job }: ServiceSubject): ItemStatus => {
+  if (service.wanted === 0) return { level: 'off', state: 'is suspended' }
+  const isRunning = replicas.some(({ run }) => run?.state === 'running')
+  if (isRunning) return { level: 'ok', state: 'is running', reason: job?.obstacle }
+  if (job?.obstacle) return { level: 'busy', state: 'is due', reason: job.obstacle }
+  return { level: 'ok', state: 'is scheduled' }
+}
+
+/** Only the diagnosis declares an outage. It leaves out what a user has stopped or paused. */
+const undiagnosedStatus = ({ service, replicas, parts }: ServiceSubject): ItemStatus => {
+  const { state, trouble, run } = service
+  const ready = replicas.filter((replica) => replica.ready).length
+  const readiness = `has ${ready} of ${replicas.length} ready`
+  const failing = oldestProblem(parts)
+  if (failing || state === 'failed') {
+    return {
+      ...(failing ? causedBy(failing) : { reason: trouble?.reason, since: parts[0]?.since }),
+      level: 'warn',
+      state: state === 'stopped' && ready === 0 ? 'is stopped' : readiness,
+      isUnavailable: ready === 0 && !run,
+    }
+  }
+  if (state === 'updating') return { level: 'busy', state: 'is being updated' }
+  if (replicas.some(({ moving }) => moving)) return { level: 'busy', state: 'is placing replicas' }
+  if (replicas.length === 0) return { level: 'off', state: 'is scaled to 0' }
+  if (parts.every(({ level }) => level === 'off')) return { level: 'off', state: 'has finished' }
+  return { level: state === 'ready' ? 'ok' : 'busy', state: readiness }
+}

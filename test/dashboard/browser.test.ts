@@ -1,0 +1,166 @@
+// @test tier=slow needs=chromium
+
+import assert from 'node:assert/strict'
+import { join } from 'node:path'
+import { after, before, describe, test } from 'node:test'
+import type { Page } from 'playwright-core'
+import { DIST } from '../../scripts/setup/paths.ts'
+import { serveDashboard } from '../../src/dashboard/server/serve-dashboard.ts'
+import { findRegion, findViolations, openBrowser, regionText } from '../support/browser.ts'
+import { untilEqual, untilMatch } from '../support/eventually.ts'
+import { fakeCluster, SINCE } from './fake-cluster.ts'
+import { createShop, replica } from './shop-fixture.ts'
+
+const MARKUP = '<img src=x>'
+const RUN = {
+  id: 'r1',
+  host: 'h2',
+  state: 'failed',
+  planned: SINCE,
+  manual: false,
+  started: SINCE,
+  duration_ms: 4_200,
+  exit_code: 3,
+  output: [MARKUP],
+}
+const RELEASE = {
+  project: 'shop',
+  service: 'web',
+  id: 'a',
+  number: 2,
+  time: SINCE,
+  image: { name: 'web:2', id: 'a', mark: 'a' },
+  outcome: 'deployed',
+  is_current: true,
+}
+const ALERTS = {
+  alerts: [
+    { id: 'a', summary: 'h3 is lost', severity: 'critical', state: 'open', sent: SINCE },
+    { id: 'b', summary: 'h2 is degraded', severity: 'warning', state: 'resolving' },
+  ],
+  receivers: [{ name: 'ntfy at example.com', projects: ['shop'], error: MARKUP }],
+}
+const minutes = Array.from({ length: 38 }, (_, index) => ({
+  at: index * 60_000,
+  cpu: index,
+  memory: 1.5e9,
+  connections: index,
+}))
+const machine = { cores: 4, memory_total: 8e9, disk: { free: 30e9, total: 40e9 }, minutes }
+
+const logAt =
+  (...seconds: number[]) =>
+  () =>
+    seconds.map((second) => ({
+      time: `2027-01-15T08:00:0${second}Z`,
+      stream: 'stdout',
+      line: `line${second}`,
+    }))
+
+describe('the dashboard of a fake cluster, in a browser', () => {
+  const shop = createShop()
+  const cluster = fakeCluster(shop.members, {
+    '/hosts': () => shop.hosts,
+    '/projects': () => ({ services: shop.services }),
+    '/moments': () => ({ moments: [] }),
+    '/jobs': () => ({ jobs: [{ ...shop.job, runs: [RUN] }] }),
+    '/alerts': () => ALERTS,
+    '/releases': () => ({ releases: [RELEASE] }),
+    '/usage': () => ({ usage: { 'shop/web/1': minutes }, machine }),
+    '/children/web-1/logs': logAt(1, 4),
+    '/children/web-2/logs': logAt(2),
+    '/children/web-3/logs': logAt(3),
+  })
+  const end = new AbortController()
+  let browser: Awaited<ReturnType<typeof openBrowser>>
+  let page: Page
+
+  const untilRegion = (region: string, text: RegExp) => untilMatch(regionText(page, region), text)
+  const visit = async (region: string, name: string): Promise<void> => {
+    await page.keyboard.press('Escape')
+    await findRegion(page, region).getByRole('link', { name, exact: true }).click()
+  }
+  /** The page is accessible, fits a phone, and has rendered no markup of the cluster. */
+  const assertSound = async (): Promise<void> => {
+    assert.deepEqual(await findViolations(page), [])
+    assert.equal(await page.evaluate('document.documentElement.scrollWidth'), 360)
+    assert.equal(await page.locator('img').count(), 0)
+  }
+
+  before(async () => {
+    const dashboard = await serveDashboard({
+      links: cluster.links,
+      listenAddress: { host: '127.0.0.1', port: 0 },
+      assetDir: join(DIST, 'page'),
+      mayControl: true,
+      onAction: () => {},
+      signal: end.signal,
+    })
+    browser = await openBrowser()
+    page = await browser.window({
+      viewport: { width: 360, height: 700 },
+      permissions: ['clipboard-read', 'clipboard-write'],
+    })
+    await page.goto(dashboard.invite())
+  })
+  after(async () => {
+    end.abort()
+    await browser?.close()
+  })
+
+  test('shows alerts, releases and the figures of hosts', async () => {
+    await untilRegion('Summary', /^All is well 3 hosts · 2 services · 1 job/)
+    await untilRegion('Alerts', /lost · open, sent .* resolving, not sent .*ntfy.* failed: <img/)
+    await untilRegion('Releases', /shop\/web release 2: deployed, current .* web:2/)
+    await untilRegion(
+      'Hosts',
+      /h2 is up · 10\.0\.0\.2 CPU 37 % of 4 cores Memory 1\.5 GB of 8\.0 GB Disk 10 GB of 40 GB/,
+    )
+    await visit('Hosts', 'h2')
+    await untilRegion('Last hour', /100\.0 % 0 −60 min .* 8\.0 GB 0 −60 min/)
+  })
+
+  test("shows a service's restarts, autoscaling, scaled curves and merged log", async () => {
+    await visit('Services', 'shop/web')
+    await untilRegion('Facts', /Restarts 3/)
+    await untilRegion(
+      'Autoscaling',
+      /1 to 4 replicas.* On hold figures are missing .* from 1 to 2: CPU/,
+    )
+    await untilRegion('Last hour', /highest: 37\.0 % 50\.0 % 0 −60 min/)
+    await untilRegion('Log of', /line4$/)
+    shop.hosts.replicas.push(replica('web', 3, 'h2'))
+    cluster.changed()
+    await untilEqual(
+      async () => (await regionText(page, 'Log of')()).match(/web\.\d line\d/g)?.join(),
+      'web.1 line1,web.2 line2,web.3 line3,web.1 line4',
+    )
+    await assertSound()
+  })
+
+  test("shows a job's schedule and runs, and no actions", async () => {
+    shop.job.failure = { type: 'failed', planned: SINCE, reason: 'exited with code 3' }
+    cluster.changed()
+    await visit('Jobs', 'shop/backup')
+    await untilRegion('Summary', /^job shop\/backup has failed/)
+    await untilRegion('Schedule', /0 3 \* \* \* UTC Next run .*\(in \d+ days\)/)
+    await untilRegion('Last runs', /failed on h2 · 4\.2 s · exit code 3 Output <img/)
+    assert.equal(await page.getByRole('button', { name: '…' }).count(), 0)
+    await assertSound()
+  })
+
+  test('leads with the cause, warns of data loss, and copies a command', async () => {
+    shop.loseH3()
+    cluster.changed()
+    await page.keyboard.press('Escape')
+    const text = await untilRegion(
+      'Summary',
+      /^h3 is lost, so shop\/db is down Why .* has its data .* host rm h3 Copy Loses any data on h3/,
+    )
+    assert.deepEqual(text.match(/is lost|db is down/g), ['is lost', 'db is down'])
+    assert.equal(await findRegion(page, 'Services').locator('.ok').count(), 0)
+    await page.getByRole('button', { name: 'Copy serfnode host rm h3' }).click()
+    await untilEqual(() => page.evaluate('navigator.clipboard.readText()'), 'serfnode host rm h3')
+    await assertSound()
+  })
+})

@@ -1,0 +1,103 @@
+import type { HostView, ReplicaView } from '../../src/scheduler/placement-view.ts'
+import type { AutoscalerView, JobView } from '../../src/scheduler/policy-views.ts'
+import type { ServiceView } from '../../src/scheduler/service-view.ts'
+import type { TaskStatus } from '../../src/spec/task/status.ts'
+import { child, member, SINCE } from './fake-cluster.ts'
+
+const SCHEDULE = '0 3 * * * UTC'
+
+const host = (name: string): HostView => ({
+  id: name,
+  name,
+  member: `${name}.1`,
+  state: 'up',
+  labels: {},
+  replicas: 1,
+  fetching: [],
+  warnings: [],
+})
+
+const service = (name: string, rest: Partial<ServiceView> = {}): ServiceView => ({
+  project: 'shop',
+  name,
+  image: name,
+  version: 'aaaaaaaa',
+  state: 'ready',
+  wanted: 1,
+  ready: 1,
+  open_at: [],
+  needs: [],
+  replicas: [],
+  ...rest,
+})
+
+export const replica = (
+  name: string,
+  number: number,
+  hostId: string,
+  restarts = 0,
+): ReplicaView => ({
+  project: 'shop',
+  service: name,
+  number,
+  host: hostId,
+  ready: true,
+  moving: false,
+  unfit: {},
+  status: child(`${name}-${number}`, { restarts }) as TaskStatus,
+})
+
+/** A healthy shop on three hosts, whose parts a test may change. */
+export const createShop = () => {
+  const [h1, h2, h3] = [host('h1'), host('h2'), host('h3')]
+  const members = [h1, h2, h3].map(({ id }, index) =>
+    member(id, { addr: `10.0.0.${index + 1}`, tags: { timestamp: '1', work: id } }),
+  )
+  const [db, dbReplica] = [service('db'), replica('db', 1, 'h3')]
+  const backup = service('backup', { schedule: SCHEDULE })
+  const job: JobView = {
+    project: 'shop',
+    service: 'backup',
+    schedule: SCHEDULE,
+    next_run: '2099-01-01T03:00:00Z',
+  }
+  const autoscaler: AutoscalerView = {
+    project: 'shop',
+    service: 'web',
+    min: 1,
+    max: 4,
+    metric: 'cpu',
+    target: 60,
+    replicas: 2,
+    at_max: false,
+    hold: 'figures are missing',
+    steps: [{ time: SINCE, from: 1, to: 2, reason: 'CPU was at 95 %' }],
+  }
+  const replicas = [replica('web', 1, 'h1', 2), replica('web', 2, 'h2', 1), dbReplica]
+  return {
+    h3,
+    db,
+    dbReplica,
+    backup,
+    job,
+    members,
+    services: [service('web', { needs: ['db'] }), db, backup],
+    hosts: {
+      self: 'h1',
+      hosts: [h1, h2, h3],
+      replicas,
+      notices: [],
+      jobs: [job],
+      autoscalers: [autoscaler],
+    },
+    loseH3: (): void => {
+      h3.state = 'gone'
+      Object.assign(members[2]!, { status: 'failed' })
+      Object.assign(dbReplica, {
+        ready: false,
+        status: undefined,
+        stuck: 'waits for h3, which has its data',
+      })
+    },
+  }
+}
