@@ -1,5 +1,5 @@
 // Converts the policies of a Compose file to the form that hosts store, and supplies their defaults.
-import { toMilliseconds } from '../keys/conversions.ts'
+
 import {
   ALERT_FORMATS,
   type AlertSettings,
@@ -10,6 +10,7 @@ import {
 import { findScalingObstacle, isJob, type ServiceSpec } from '../service/service-spec.ts'
 import type { ComposeProject, ComposeService } from './model.ts'
 import type { ComposeAutoscale, ComposeSchedule } from './model-parts.ts'
+import { toMilliseconds } from './units.ts'
 
 export const withPolicies = (service: ComposeService, spec: ServiceSpec): ServiceSpec => {
   const { schedule, autoscale } = service['x-serfnode'] ?? {}

@@ -1,7 +1,7 @@
-import { toMilliseconds } from '../keys/conversions.ts'
 import { isRestartedWhenUnhealthy, type ServiceSpec } from '../service/service-spec.ts'
 import type { RestartPolicy } from '../types.ts'
 import type { ComposeProject, ComposeService } from './model.ts'
+import { toMilliseconds } from './units.ts'
 
 const POLICIES: Readonly<Record<string, RestartPolicy['policy']>> = {
   no: 'no',

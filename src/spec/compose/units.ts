@@ -10,3 +10,6 @@ export const parseBytes = (text: string): number | undefined => {
   const bytes = parseSize(text.trim())
   return bytes === undefined ? undefined : Math.floor(bytes)
 }
+
+/** For a duration that has been parsed before. */
+export const toMilliseconds = (duration: string): number => (parseDurationNs(duration) ?? 0) / 1e6

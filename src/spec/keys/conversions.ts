@@ -142,5 +142,3 @@ export const convertSecurityOptions = (options: readonly string[]): EngineConfig
     ...(options.includes(UNMASK_PATHS) && { MaskedPaths: [], ReadonlyPaths: [] }),
   },
 })
-
-export const toMilliseconds = (duration: string): number => toNanoseconds(duration) / 1e6

@@ -9,9 +9,9 @@ import type { LoadedProject } from '../../../spec/compose/load/open-project.ts'
 import type { ComposeHandler, ComposeTemplate } from '../../../spec/compose/model-parts.ts'
 import { locateFinding } from '../../../spec/compose/parse/context.ts'
 import { findAutoscaleObstacle } from '../../../spec/compose/policies.ts'
+import { toMilliseconds } from '../../../spec/compose/units.ts'
 import { isCopyUseless } from '../../../spec/container/file-targets.ts'
 import { parseEventKey } from '../../../spec/event-names.ts'
-import { toMilliseconds } from '../../../spec/keys/conversions.ts'
 import { routedAttachments } from '../../../spec/service/networking.ts'
 import {
   type ProjectHandler,

@@ -2,13 +2,13 @@
 import { isMap, isSeq } from 'yaml'
 import { isTimeZone, parseCron } from '../../../lib/cron.ts'
 import { describeError } from '../../../lib/errors.ts'
-import { toMilliseconds } from '../../keys/conversions.ts'
 import { isHttpUrl, MAX_ALERT_URLS } from '../../service/policies.ts'
 import { MAX_REPLICAS } from '../../service/service-spec.ts'
 import { integer, transform } from '../../yaml/combinators.ts'
 import { Hint, listOf, scalar, shortOrLong, type ValueParser } from '../../yaml/value-parser.ts'
 import { report, scalarText } from '../../yaml/yaml-value.ts'
 import type { ComposeAlerts, ComposeAutoscale, ComposeSchedule } from '../model-parts.ts'
+import { toMilliseconds } from '../units.ts'
 import { duration, struct, unlessBlank } from './values.ts'
 
 export const durationBetween = (min: string, max: string): ValueParser<string> =>
