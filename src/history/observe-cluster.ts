@@ -3,6 +3,7 @@
 import { UNREACHABLE } from '../cluster/catalog/display-state.ts'
 import { hasAnnouncedLeave } from '../scheduler/departed-hosts.ts'
 import { isDegraded } from '../scheduler/health/host-health.ts'
+import { hasFailed } from '../scheduler/jobs/run-status.ts'
 import { isDown } from '../scheduler/liveness.ts'
 import { groupByService, isOwnerUp, type Slot } from '../scheduler/slots.ts'
 import { hostName, type ServiceRecord } from '../scheduler/state.ts'
@@ -34,6 +35,8 @@ export const observeCluster = (view: ClusterView): Observations => {
     add(subject, 'version', describeVersion(service))
     if (!service.spec.placement.is_global) add(subject, 'count', describeCount(service))
     for (const slot of slotsByService.get(serviceKey) ?? []) {
+      // The runs of a frequent job would crowd out everything else.
+      if (service.spec.schedule && !hasFailed(slot.run?.state)) continue
       const replica = replicaSubject(slot)
       add(replica, 'placement', describePlacement(slot, view))
       add(replica, 'state', describeReplica(slot, view))
