@@ -33,12 +33,7 @@ import type { NodeProxy } from '../network/proxy.ts'
 import { readUsedAddresses } from '../network/proxy-service.ts'
 import { type BootRecord, findProxyPort } from '../node/boot.ts'
 import type { LocalEngine } from '../node/local-node.ts'
-import {
-  HOOK_JOURNAL_FILE,
-  REPLICA_EXITS_FILE,
-  REPLICA_OUTCOMES_FILE,
-  REPLICA_RESTARTS_FILE,
-} from '../node/paths.ts'
+import { REPLICA_FILES } from '../node/paths.ts'
 import { createHostEngines } from './host-engines.ts'
 import {
   observeMembers,
@@ -210,10 +205,7 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
     log,
     signal,
     drainMs: settings.drain,
-    finalStatesFile: REPLICA_EXITS_FILE,
-    restartsFile: REPLICA_RESTARTS_FILE,
-    hookJournalFile: HOOK_JOURNAL_FILE,
-    outcomesFile: REPLICA_OUTCOMES_FILE,
+    ...REPLICA_FILES,
     isAgentRestart: options.isAgentRestart,
     savedReports: toSavedReports(saved.hosts.get(self)),
     canConnect: canConnectTcp,

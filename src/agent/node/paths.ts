@@ -90,3 +90,11 @@ export const CHILDREN_ENGINE_SOCKET = `${RUN_DIR}/children.sock`
 export const SERF_UID = 60_000
 /** Exists in a Docker Swarm task, and makes PID 1 wait until the agent has removed the children. */
 export const SWARM_TASK_FILE = `${RUN_DIR}/task`
+
+/** What the supervisor of a host's replicas saves. */
+export const REPLICA_FILES = {
+  finalStatesFile: REPLICA_EXITS_FILE,
+  restartsFile: REPLICA_RESTARTS_FILE,
+  hookJournalFile: HOOK_JOURNAL_FILE,
+  outcomesFile: REPLICA_OUTCOMES_FILE,
+}

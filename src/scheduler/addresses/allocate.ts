@@ -5,7 +5,7 @@ import { quickHash } from '../../lib/hash.ts'
 import type { IpFamily } from '../../lib/ip.ts'
 import type { NetworkLayout } from '../../spec/service/network-layout.ts'
 import type { NetworkDefinition } from '../../spec/service/networking.ts'
-import type { ClusterState, NetworkMembership, NetworkPlan } from '../state.ts'
+import type { ClusterState } from '../state.ts'
 import { findAddress } from './address-space.ts'
 import {
   type ClusterNetwork,
@@ -18,6 +18,7 @@ import { isDirect } from './demand.ts'
 import { AddressError } from './errors.ts'
 import { endpointsOf, heldAddresses } from './host-usage.ts'
 import { checkIpam, divideSubnet } from './layout.ts'
+import type { NetworkMembership, NetworkPlan } from './records.ts'
 import { NETWORK_NAME_PATTERN } from './stored-networks.ts'
 import {
   allowsSubnet,

@@ -4,9 +4,10 @@
 import { addressAt, contains, normalizeIp, overlaps } from '../../lib/ip.ts'
 import { type InterfaceAddresses, withIpv6 } from '../../spec/service/network-layout.ts'
 import { type NetworkAttachment, routedAttachments } from '../../spec/service/networking.ts'
-import type { DesiredService, NetworkMembership, NetworkPlan } from '../state.ts'
+import type { DesiredService } from '../state.ts'
 import { type AddressSpace, createAddressSpace } from './address-space.ts'
 import { byName, subnetConfig } from './definition.ts'
+import type { NetworkMembership, NetworkPlan } from './records.ts'
 import { findCollision, rangesOfNetwork, subnetsOf } from './subnets.ts'
 
 export type Services = ReadonlyMap<string, DesiredService>

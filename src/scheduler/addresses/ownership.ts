@@ -1,9 +1,10 @@
 // Decides which host owns each address that hosts have taken for their slices. They take them
 // without asking each other, so two may list the same one until the loser hears of it.
-import type { ClusterState, HostRecord, Slice } from '../state.ts'
+import type { ClusterState, HostRecord } from '../state.ts'
 import type { ClusterNetwork } from './cluster-networks.ts'
 import { byName } from './definition.ts'
 import { heldAddresses } from './host-usage.ts'
+import type { Slice } from './records.ts'
 
 /** The host's slice, unless it is of an earlier subnet of the network. */
 export const sliceOf = (host: HostRecord | undefined, { name, layout }: ClusterNetwork) => {

@@ -6,8 +6,6 @@ import type { ServiceSpec } from '../../spec/service/service-spec.ts'
 import {
   type ClusterState,
   type DesiredService,
-  type NetworkMembership,
-  type NetworkPlan,
   type ServiceEdit,
   splitServiceKey,
 } from '../state.ts'
@@ -24,6 +22,7 @@ import {
 import { byName, isSameNetwork, owningProject, subnetConfig } from './definition.ts'
 import { demandOf, explainFull } from './demand.ts'
 import { AddressError } from './errors.ts'
+import type { NetworkMembership, NetworkPlan } from './records.ts'
 import { subnetsOf } from './subnets.ts'
 
 type EditOptions = {

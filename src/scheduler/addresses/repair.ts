@@ -3,7 +3,7 @@
 // the need writes the result, as an amendment.
 import { isDeepStrictEqual } from 'node:util'
 import { overlaps, subnetAt } from '../../lib/ip.ts'
-import type { ClusterState, NetworkMembership, NetworkPlan, ServiceRecord } from '../state.ts'
+import type { ClusterState, ServiceRecord } from '../state.ts'
 import {
   type AllocationContext,
   assignMemberships,
@@ -23,6 +23,7 @@ import { byName, isSameNetwork } from './definition.ts'
 import { AddressError } from './errors.ts'
 import { endpointsOf, heldAddresses } from './host-usage.ts'
 import { namedAddresses } from './layout.ts'
+import type { NetworkMembership, NetworkPlan } from './records.ts'
 
 export type AddressRepair = {
   serviceKey: string

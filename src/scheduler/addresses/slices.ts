@@ -1,6 +1,6 @@
 // Keeps this host's slice of each network: its own address, and as many for containers as its
 // claims need. A host writes only its own record, so it can start replicas during a partition.
-import type { ClusterState, HostRecord, Slice } from '../state.ts'
+import type { ClusterState, HostRecord } from '../state.ts'
 import { findAddress } from './address-space.ts'
 import { type ClusterNetwork, clusterNetworks } from './cluster-networks.ts'
 import { byName } from './definition.ts'
@@ -8,6 +8,7 @@ import { demandOf, isDirect } from './demand.ts'
 import { findRouteCollision } from './host-fit.ts'
 import { claimCount, endpointsOf, heldAddresses } from './host-usage.ts'
 import { findOwners, sliceOf } from './ownership.ts'
+import type { Slice } from './records.ts'
 
 /** For one-off containers, so that they need not wait for the slice to grow. */
 const SPARE_ADDRESSES = 2
