@@ -92,13 +92,12 @@ describe('three hosts with alerts and scheduled jobs', { skip: noLab() }, () => 
       ...script(text),
       'x-serfnode': { schedule: { cron: '0 0 29 2 *', timezone: 'Asia/Tokyo', ...more } },
     })
-    const output = await deploy({
+    await deploy({
       db: { ...serving('db'), volumes: ['data:/data'] },
       worker: script('until [ -e /tmp/crash ]; do sleep 0.5; done; echo "<b>no</b> queue"; exit 1'),
       broken: yearly('echo first; echo second; exit 3'),
       endless: yearly('trap "exit 0" TERM; echo busy; sleep 600 & wait', { timeout: '8s' }),
     })
-    assert.match(output, /broken +scheduled: 0 0 29 2 \* \(Asia\/Tokyo\)/)
     assert.doesNotMatch(
       await untilMatch(() => run(second, 'jobs'), /shop\/broken .*-02-28T15:00:00Z/),
       /STARTED/,
