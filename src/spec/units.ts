@@ -78,3 +78,23 @@ export const parseSize = (text: string, maxPrefix: 'g' | 'p' = 'p'): number | un
   if (amount === undefined || power > SIZE_PREFIXES.indexOf(maxPrefix)) return undefined
   return Number(amount) * 1024 ** power
 }
+
+const SIZE_UNITS = ['B', 'kB', 'MB', 'GB', 'TB']
+
+/** As `docker images` gives it: `78.1MB`. */
+export const formatSize = (bytes: number): string => {
+  const power = Math.max(
+    0,
+    SIZE_UNITS.findLastIndex((_, power) => bytes >= 1000 ** power),
+  )
+  return `${Number((bytes / 1000 ** power).toPrecision(3))}${SIZE_UNITS[power]}`
+}
+
+/** A duration in its largest sensible unit: `7s`, `12m`, `3h`, `9d`. */
+export const formatAge = (ms: number): string => {
+  const seconds = Math.max(0, Math.round(ms / 1000))
+  if (seconds < 120) return `${seconds}s`
+  if (seconds < 2 * 3600) return `${Math.floor(seconds / 60)}m`
+  if (seconds < 2 * 86_400) return `${Math.floor(seconds / 3600)}h`
+  return `${Math.floor(seconds / 86_400)}d`
+}

@@ -1,13 +1,6 @@
 import type { Ports } from '../../cluster/catalog/node-info.ts'
 
-/** A duration in its largest sensible unit: `7s`, `12m`, `3h`, `9d`. */
-export const formatAge = (ms: number): string => {
-  const seconds = Math.max(0, Math.round(ms / 1000))
-  if (seconds < 120) return `${seconds}s`
-  if (seconds < 2 * 3600) return `${Math.floor(seconds / 60)}m`
-  if (seconds < 2 * 86_400) return `${Math.floor(seconds / 3600)}h`
-  return `${Math.floor(seconds / 86_400)}d`
-}
+export { formatAge } from '../../spec/units.ts'
 
 /** Ports as `80`, `8080->80` or `53/udp`. `more` counts ports of which only the number is known. */
 export const formatPorts = (ports: Ports, more = 0): string => {

@@ -20,6 +20,7 @@ import { tcpPorts, toPortBindings } from './networks/ports.ts'
 import { hasData, imageHasData, partitionPolicy, replicaCount, toPlacement } from './placement.ts'
 import { withPolicies } from './policies.ts'
 import { toRestartPolicy, withUnhealthyRestarts } from './restart-policy.ts'
+import { toStandbyPolicy } from './standby.ts'
 import { toVersionedForm } from './versioned-form.ts'
 
 /** What the engine reports about a service's image. */
@@ -89,10 +90,12 @@ export const assembleSpec = (
     ...(connection.fingerprint ? [connection.fingerprint] : []),
     ...Object.entries(extensions),
   ]
+  const standby = toStandbyPolicy(project, service)
   const spec = withJobSettings(project, name, {
     ...body,
     ...(hooks && { hooks }),
     ...extensions,
+    ...(standby && { standby }),
     ...toIdentityFields(image),
     version: stableHash([versioned, image.mark, ...versionedExtras]),
     placement: toPlacement(project, name, {

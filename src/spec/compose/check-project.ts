@@ -6,6 +6,7 @@ import type { KeyPath } from './compose-value.ts'
 import type { ComposeProject, ComposeService } from './model.ts'
 import { type Finding, findIf } from './parse/context.ts'
 import { replicaCount } from './placement.ts'
+import { findStandbyObstacle } from './standby.ts'
 
 type Services = ComposeProject['services']
 
@@ -164,6 +165,11 @@ const awaitsNoSchedule: Rule = (service, { all }) =>
     ),
   )
 
+const canUseStandby: Rule = (service, { project }) => {
+  const obstacle = findStandbyObstacle(project, service)
+  return findIf(obstacle, ['volumes'], obstacle ?? '')
+}
+
 const RULES: readonly Rule[] = [
   hasImage,
   resourcesExist,
@@ -177,6 +183,7 @@ const RULES: readonly Rule[] = [
   buildContextsExist,
   scheduleRunsOnce,
   awaitsNoSchedule,
+  canUseStandby,
 ]
 
 /** Finds a cycle in `depends_on`. The first name is repeated at the end. */

@@ -1,3 +1,4 @@
+import type { ComposeAlerts, ComposeAutoscale, ComposeSchedule } from './policy-model.ts'
 // The values that the keys of a Compose service take, in canonical form. See model.ts.
 
 /** As Go prints it, such as `1m30s`. `parseDurationNs` reads it. */
@@ -220,32 +221,6 @@ export type ServiceExtension = SerfnodeExtension & {
   templates?: ComposeTemplate[]
   schedule?: ComposeSchedule
   autoscale?: ComposeAutoscale
-}
-
-export type ComposeSchedule = {
-  cron: string
-  timezone?: string
-  deadline?: string
-  timeout?: string
-}
-
-/** It has `cpu` or `connections`. */
-export type ComposeAutoscale = {
-  min: number
-  max: number
-  cpu?: number
-  connections?: number
-  scale_down_after?: string
-}
-
-/** A URL is empty if its variable is. */
-export type ComposeAlerts = {
-  webhook?: string[]
-  ntfy?: string[]
-  slack?: string[]
-  heartbeat?: string[]
-  heartbeat_interval?: string
-  resolve_after?: string
 }
 
 export type ProjectExtension = SerfnodeExtension &

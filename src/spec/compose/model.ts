@@ -27,6 +27,7 @@ import type {
   StringMap,
   SubnetPoolSetting,
 } from './model-parts.ts'
+import type { VolumeExtension } from './policy-model.ts'
 
 export type * from './model-parts.ts'
 
@@ -138,7 +139,11 @@ export type ComposeService = {
 /** What all top-level resources have. `name` is the name that the engine knows. */
 type ComposeResource = { name: string; external?: boolean; labels?: StringMap }
 
-export type ComposeVolume = ComposeResource & { driver?: string; driver_opts?: StringMap }
+export type ComposeVolume = ComposeResource & {
+  driver?: string
+  driver_opts?: StringMap
+  'x-serfnode'?: VolumeExtension
+}
 
 export type ComposeNetwork = ComposeResource & {
   driver?: string

@@ -100,7 +100,7 @@ export const imageHasData = (
 const hostBinds = ({ volumes = [] }: ComposeService): ComposeMount[] =>
   volumes.filter(({ type, source = '' }) => type === 'bind' && !UNIVERSAL_PATHS.test(source))
 
-const hasFolder = (service: ComposeService): boolean =>
+export const hasFolder = (service: ComposeService): boolean =>
   hostBinds(service).some(({ read_only }) => !read_only)
 
 /** Every key of `blkio_config` but `weight` names a disk. */

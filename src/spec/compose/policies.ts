@@ -9,7 +9,7 @@ import {
 } from '../service/policies.ts'
 import { findScalingObstacle, isJob, type ServiceSpec } from '../service/service-spec.ts'
 import type { ComposeProject, ComposeService } from './model.ts'
-import type { ComposeAutoscale, ComposeSchedule } from './model-parts.ts'
+import type { ComposeAutoscale, ComposeSchedule } from './policy-model.ts'
 import { toMilliseconds } from './units.ts'
 
 export const withPolicies = (service: ComposeService, spec: ServiceSpec): ServiceSpec => {

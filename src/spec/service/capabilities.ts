@@ -43,6 +43,9 @@ export const SCHEDULES_CAPABILITY = 'schedules'
 
 export const AUTOSCALE_CAPABILITY = 'autoscale'
 
+/** The host moves and copies volumes, and starts nothing on one that was handed over. */
+export const CUSTODY_CAPABILITY = 'custody'
+
 /** The names are stored and sent to other hosts. Add an entry for each feature that hosts must understand. */
 const CAPABILITIES: Readonly<Record<string, Capability>> = {
   [OUTCOMES_CAPABILITY]: {
@@ -67,6 +70,10 @@ const CAPABILITIES: Readonly<Record<string, Capability>> = {
   [AUTOSCALE_CAPABILITY]: {
     feature: 'x-serfnode.autoscale',
     isNeededBy: (spec) => spec.autoscale !== undefined,
+  },
+  [CUSTODY_CAPABILITY]: {
+    feature: 'moving or copying volumes',
+    isNeededBy: (spec) => spec.standby !== undefined,
   },
   templates: {
     feature: 'x-serfnode.templates',

@@ -16,6 +16,7 @@ import type { RestartPolicy, TemplateSettings, UnhealthyRestarts } from '../type
 import { ServiceHooksSchema } from './hooks.ts'
 import { hasFixedAddress, ServiceNetworkingSchema } from './networking.ts'
 import { AutoscaleSchema, ScheduleSchema } from './policies.ts'
+import { StandbySchema } from './standby.ts'
 
 /** More than one host can run, and few enough to report in one response. */
 export const MAX_REPLICAS = 1_000
@@ -164,6 +165,8 @@ export const ServiceSpecSchema = v.object({
   schedule: v.optional(ScheduleSchema),
   /** The hosts set `replicas`. It does not count towards `version`. */
   autoscale: v.optional(AutoscaleSchema),
+  /** That of its volumes. It does not count towards `version`. */
+  standby: v.optional(StandbySchema),
   /** The name of a service of the project; see `isOneOffSpec`. */
   one_off_of: v.optional(v.string()),
 })

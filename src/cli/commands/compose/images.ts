@@ -1,3 +1,4 @@
+import { formatSize } from '../../../spec/units.ts'
 import { argument, option } from '../../command.ts'
 import { defineComposeCommand } from '../../compose/define-command.ts'
 import { alignColumns } from '../../compose/format/format-records.ts'
@@ -10,17 +11,6 @@ type ImagesOptions = { services: string[]; format?: 'table' | 'json'; quiet?: bo
 const TITLES = ['CONTAINER', 'REPOSITORY', 'TAG', 'PLATFORM', 'IMAGE ID', 'SIZE', 'CREATED']
 
 const bareId = ({ ID }: ContainerImage): string => ID.replace(/^\w+:/, '')
-
-const SIZE_UNITS = ['B', 'kB', 'MB', 'GB', 'TB']
-
-/** As `docker images` gives it: `78.1MB`. */
-const formatSize = (bytes: number): string => {
-  const power = Math.max(
-    0,
-    SIZE_UNITS.findLastIndex((_, power) => bytes >= 1000 ** power),
-  )
-  return `${Number((bytes / 1000 ** power).toPrecision(3))}${SIZE_UNITS[power]}`
-}
 
 const toRow = (image: ContainerImage): string[] => [
   image.ContainerName,

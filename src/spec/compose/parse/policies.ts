@@ -7,7 +7,7 @@ import { MAX_REPLICAS } from '../../service/service-spec.ts'
 import { integer, transform } from '../../yaml/combinators.ts'
 import { Hint, listOf, scalar, shortOrLong, type ValueParser } from '../../yaml/value-parser.ts'
 import { report, scalarText } from '../../yaml/yaml-value.ts'
-import type { ComposeAlerts, ComposeAutoscale, ComposeSchedule } from '../model-parts.ts'
+import type { ComposeAlerts, ComposeAutoscale, ComposeSchedule } from '../policy-model.ts'
 import { toMilliseconds } from '../units.ts'
 import { duration, struct, unlessBlank } from './values.ts'
 

@@ -15,6 +15,7 @@ import type {
 } from '../model.ts'
 import type { ParseContext } from './context.ts'
 import { subnetPool } from './network.ts'
+import { volumeExtension } from './standby.ts'
 import { labels, struct } from './values.ts'
 
 /** The name of a service or of a top-level resource. */
@@ -65,9 +66,14 @@ const network = struct<Written<ComposeNetwork>>(
 )
 
 const volume = transform(
-  struct<Written<ComposeVolume>>({ ...common, ...driver }, { keepsEmpty: ['external'] }),
+  struct<Written<ComposeVolume>>(
+    { ...common, ...driver, 'x-serfnode': volumeExtension },
+    { keepsEmpty: ['external'] },
+  ),
   (parsed, at) => {
-    const extra = Object.keys(parsed).find((key) => key !== 'name' && key !== 'external')
+    const extra = Object.keys(parsed).find(
+      (key) => !['name', 'external', 'x-serfnode'].includes(key),
+    )
     if (parsed.external && extra) report(at, `an external volume already exists; remove ${extra}`)
     return parsed
   },
