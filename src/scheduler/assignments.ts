@@ -1,8 +1,10 @@
 // Turns this host's claims into the assignments that its reconciler runs.
+
 import type { HostAssignments, ServiceAssignment } from '../runtime/replicas/assignments.ts'
 import { hasSharedInitHooks } from '../spec/service/hooks.ts'
 import { isJob } from '../spec/service/service-spec.ts'
 import { createNetworkAssigner } from './addresses/assigned-networks.ts'
+import { withDataHolds } from './custody/holds.ts'
 import {
   createDependencyChecker,
   type DependencyChecker,
@@ -38,8 +40,9 @@ export const localAssignments = (view: ClusterView, local: LocalRuns): HostAssig
     const services = projects.get(project)?.services
     const slots = slotsByService.get(serviceKey) ?? []
     if (!services) continue
+    const assignment = toAssignment(serviceKey, service, slots, context)
     services[name] = {
-      ...withRequiredVolumes(toAssignment(serviceKey, service, slots, context), serviceKey, view),
+      ...withRequiredVolumes(withDataHolds(assignment, serviceKey, slots, view), serviceKey, view),
       ...assignNetworks(serviceKey, service),
     }
   }

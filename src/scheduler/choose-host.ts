@@ -2,7 +2,9 @@
 // the same result, so there is no leader. A replica that has a host stays there. Any other goes
 // through `chooseHost`: quorum, data locality, filters (`filters.ts`), then scoring (`scoring.ts`).
 // Replicas that share namespaces go through it as one unit (`groups/`).
+
 import { hostBoundResources } from '../spec/service/service-spec.ts'
+import { explainDataHold } from './custody/holds.ts'
 import { locateData } from './data-locality.ts'
 import { describeAbsence, hasAnnouncedLeave } from './departed-hosts.ts'
 import { checkGroupConstraints, isBoundByQuorum } from './groups/namespace-groups.ts'
@@ -62,6 +64,8 @@ export const placeReplicas = (state: ClusterState, liveness: LivenessMap): Slot[
     keepIfRejectedEverywhere(slot)
     const engineWait = slot.blocked === undefined && explainEngineWait(slot, context)
     if (engineWait) slot.blocked = engineWait
+    const hold = explainDataHold(slot, context)
+    if (hold !== undefined) slot.blocked = hold
     const loss = explainLostVolumes(slot, state, liveness)
     if (loss !== undefined) Object.assign(slot, { blocked: loss, lacksVolume: true })
   }

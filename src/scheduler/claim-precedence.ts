@@ -52,3 +52,13 @@ const CLAIM_PRECEDENCE = [
 
 export const compareClaimants: PrecedenceRule = (a, b, context) =>
   CLAIM_PRECEDENCE.reduce((order, rule) => order || rule(a, b, context), 0)
+
+export const groupClaimsByReplica = ({ hosts }: ClusterState): Map<string, Claimant[]> => {
+  const groups = new Map<string, Claimant[]>()
+  for (const [host, { claims }] of hosts) {
+    for (const [key, claim] of Object.entries(claims)) {
+      groups.set(key, [...(groups.get(key) ?? []), { host, claim }])
+    }
+  }
+  return groups
+}

@@ -2,12 +2,14 @@
 // `state.ts`. Hosts of different releases share one table, so the stored format is fixed, and
 // fields that this release does not know pass through unchanged. Only this file and
 // `stored-records.ts` know stored names.
+
 import { isDeepStrictEqual } from 'node:util'
 import * as v from 'valibot'
 import type { TableEntry } from '../cluster/store/entry.ts'
 import type { Table } from '../cluster/store/table.ts'
 import { isServiceKey } from '../spec/service/schema.ts'
 import { withValidHostNetwork, withValidMemberships } from './addresses/stored-networks.ts'
+import { HandoverDoneSchema, HandoverSchema, HostCustodySchema } from './custody/records.ts'
 import { withScheduledRuns } from './jobs/scheduled-runs.ts'
 import { AutoscaleRecordSchema, ScheduleRecordSchema } from './policy-records.ts'
 import { createHistoryDecoder, isHistoryEntry } from './releases/history-codec.ts'
@@ -159,6 +161,9 @@ export const plainCodec = <Value extends Fields>(
 
 export const scheduleCodec = plainCodec('schedule/', ScheduleRecordSchema)
 export const autoscaleCodec = plainCodec('autoscale/', AutoscaleRecordSchema)
+export const handoverCodec = plainCodec('handover/', HandoverSchema)
+export const handoverDoneCodec = plainCodec('handover-done/', HandoverDoneSchema)
+export const custodyCodec = plainCodec('custody/', HostCustodySchema)
 
 export const getRecord = <Decoded>(
   table: Pick<Table, 'get'>,
@@ -240,6 +245,11 @@ export const createStateDecoder = () => {
       notices: decodeAll(sorted, noticeCodec),
       runLogs: decodeAll(sorted, runLogCodec),
       volumes: decodeAll(sorted, volumeCodec),
+      custody: {
+        handovers: [...decodeAll(sorted, handoverCodec).values()],
+        done: new Set(decodeAll(sorted, handoverDoneCodec).keys()),
+        hosts: decodeAll(sorted, custodyCodec),
+      },
       schedules,
       autoscalers: decodeAll(sorted, autoscaleCodec),
       histories: decodeHistories(entries),

@@ -1,6 +1,8 @@
 // Finds the hosts that have a replica's data: its named volumes, anonymous volumes and bind mounts.
 // Several hosts may have a volume of the same name; the one that used it last has the real data.
+
 import { hostBoundResources } from '../spec/service/service-spec.ts'
+import { findHolder, listHolders } from './custody/handovers.ts'
 import { checkConstraints } from './filters.ts'
 import type { Slot } from './slots.ts'
 import {
@@ -20,17 +22,22 @@ const bindMountKey = (replicaKey: string): string => `${replicaKey}/folder`
 
 /** For each existing part of a replica's data, the hosts that have it. */
 export const locateData = (slot: Slot, view: LocalityView): string[][] => {
-  const { volumes, has_data } = slot.service.spec.placement
+  const { volumes, has_data, has_folder } = slot.service.spec.placement
   if (!has_data || slot.globalHost !== undefined) return []
+  // What a host knows of the replica from before a handover is out of date.
+  const holders = listHolders(view.state, slot)
   const recorded = findVolumes(view.state, slot.key, slot.service.spec).flatMap(
-    ({ host, anonymous }) => (anonymous ? host : []),
+    ({ name, host, anonymous }) => (anonymous ? (findHolder(view.state, name) ?? host) : []),
   )
   return [
+    ...holders.map((holder) => [holder]),
     ...volumes.map((volume) => locateVolume(volume, view)),
     findLastUsers(
       view.state,
       slot.key,
-      (host, id) => recorded.includes(id) || hasReplicaData(host, slot),
+      (host, id) =>
+        recorded.includes(id) ||
+        ((holders.length === 0 || has_folder) && hasReplicaData(host, slot)),
     ),
   ].filter((hosts) => hosts.length > 0)
 }
@@ -40,6 +47,8 @@ export const locateData = (slot: Slot, view: LocalityView): string[][] => {
  * it is gone from there, so that no other host provides an empty or an older one.
  */
 const locateVolume = (volume: string, { state, slots }: LocalityView): string[] => {
+  const holder = findHolder(state, volume)
+  if (holder !== undefined) return [holder]
   const users = slots.flatMap(({ service, globalHost, owner, target }) =>
     !globalHost && service.spec.placement.volumes.includes(volume)
       ? (owner?.host ?? target?.host ?? [])
@@ -107,7 +116,10 @@ export const checkDataLoss = (
   const addsResource = hostBoundResources(next.spec).some(
     (resource) => !hostBoundResources(current).includes(resource),
   )
-  const newVolumeHost = checkConstraints(next, next.home, state) ? hosts[0] : next.home
+  const hasMoved = slots.some(
+    (slot) => slot.serviceKey === serviceKey && listHolders(state, slot).length > 0,
+  )
+  const newVolumeHost = hasMoved || checkConstraints(next, next.home, state) ? hosts[0] : next.home
   const hasVolume = (hostId: string, volume: string): boolean => {
     const locations = locateVolume(volume, view)
     return locations.length > 0 ? locations.includes(hostId) : hostId === newVolumeHost

@@ -1,7 +1,9 @@
 // Chooses the host of a one-off container (`compose run`). Nothing is claimed: the client
 // creates the container itself, and a volume that it creates appears in that host's record.
+
 import { namespaceOwners } from '../spec/service/namespaces.ts'
 import { hostBoundResources, type ServiceSpec } from '../spec/service/service-spec.ts'
+import { findDataHold } from './custody/holds.ts'
 import { locateData } from './data-locality.ts'
 import { describeAbsence } from './departed-hosts.ts'
 import { SchedulerError } from './desired-state.ts'
@@ -45,6 +47,9 @@ export const placeOneOff = (view: ClusterView, request: OneOffRequest): string =
     (volume) => volume.host === chosen && volume.state === 'lost',
   )
   if (lost) throw refusal(request, describeLoss(lost, state))
+  const user = { key: `${request.serviceKey}/one-off`, service: { ...service, versionVector: {} } }
+  const hold = chosen !== undefined && findDataHold(user, chosen, view)
+  if (hold) throw refusal(request, `it waits for ${hold.awaits}`)
   if (chosen !== undefined) return chosen
   const rejections = candidates.map((id) => `${hostName(state, id)} ${reject(id)}`).join(', ')
   const names = dataHosts?.map((id) => hostName(state, id)).join(', ')

@@ -5,6 +5,7 @@ import { advertisedCapabilities } from '../spec/service/capabilities.ts'
 import { HOST_BINDING_OPTION } from '../spec/service/host-ports.ts'
 import type { TaskStatus } from '../spec/task/status.ts'
 import { type ClusterNetwork, clusterNetworks } from './addresses/cluster-networks.ts'
+import { type CustodyView, toCustodyView } from './custody/custody-view.ts'
 import { hasAnnouncedLeave } from './departed-hosts.ts'
 import { createDependencyChecker } from './dependencies.ts'
 import { describeUnattendedHost } from './fencing.ts'
@@ -94,9 +95,10 @@ export type PlacementView = {
   networks?: readonly NetworkView[]
   /** Absent in the response of an older node. */
   volumes?: readonly VolumeView[]
-  /** The scheduled jobs. Absent in the response of an older node, like `autoscalers`. */
+  /** The scheduled jobs. Absent in the response of an older node, like the next two. */
   jobs?: readonly JobView[]
   autoscalers?: readonly AutoscalerView[]
+  custody?: CustodyView
   notices: readonly { text: string; time: string }[]
 }
 
@@ -118,6 +120,7 @@ export const toPlacementView = (
   volumes: toVolumeViews(view.state),
   jobs: toJobViews(view),
   autoscalers: toAutoscalerViews(view),
+  custody: toCustodyView(view.state),
   notices: currentNotices(view, clock),
 })
 

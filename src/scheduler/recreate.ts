@@ -36,8 +36,8 @@ export const resolveSpec = (
 
 /** Takes over only what is no part of a container. */
 const keepContainers = (
-  { no_start: _, autoscale: __, ...stored }: ServiceSpec,
-  { replicas, needs, restart, no_start, autoscale, schedule }: ServiceSpec,
+  { no_start: _, autoscale: __, standby: ___, ...stored }: ServiceSpec,
+  { replicas, needs, restart, no_start, autoscale, schedule, standby }: ServiceSpec,
 ): ServiceSpec => ({
   ...stored,
   replicas,
@@ -45,5 +45,6 @@ const keepContainers = (
   restart,
   ...(no_start && { no_start }),
   ...(autoscale && !stored.placement.has_data && { autoscale }),
+  ...(standby && { standby }),
   ...(schedule && stored.schedule && { schedule }),
 })

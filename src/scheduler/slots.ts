@@ -1,7 +1,9 @@
 // Expands each service into one slot per desired replica, and decides which claim owns each slot.
+
 import { isJob } from '../spec/service/service-spec.ts'
 import { isFinalState } from '../spec/task/status.ts'
-import { type Claimant, compareClaimants } from './claim-precedence.ts'
+import { type Claimant, compareClaimants, groupClaimsByReplica } from './claim-precedence.ts'
+import { isLeftBehind } from './custody/handovers.ts'
 import { findUnfencedClaimant, toUnsupervised } from './fencing.ts'
 import { DRAINED } from './filters.ts'
 import {
@@ -89,16 +91,6 @@ export const buildSlots = (state: ClusterState, liveness: LivenessMap): Slot[] =
   })
 }
 
-const groupClaimsByReplica = ({ hosts }: ClusterState): Map<string, Claimant[]> => {
-  const groups = new Map<string, Claimant[]>()
-  for (const [host, { claims }] of hosts) {
-    for (const [key, claim] of Object.entries(claims)) {
-      groups.set(key, [...(groups.get(key) ?? []), { host, claim }])
-    }
-  }
-  return groups
-}
-
 const findGlobalHosts = (
   serviceKey: string,
   service: ServiceRecord,
@@ -121,7 +113,11 @@ const buildSlot = (
   const claimants = findClaimants(key, replica, context)
     .map(({ host, claim }) => ({
       host,
-      claim,
+      // A claim ends when its data is handed over, even if its host has not heard of that.
+      claim:
+        isLeftBehind(context.state, { key, service, group }, host) && !isAtRest(claim, service)
+          ? { ...claim, phase: 'releasing' as const }
+          : claim,
       evictionReason: findEvictionReason({ key, service, group }, { host, claim }, context.state),
     }))
     .sort((a, b) => compareClaimants(a, b, context))

@@ -5,6 +5,7 @@ import type { Machine } from '../lib/machine.ts'
 import type { ReplicaFailure, ReplicaReport } from '../runtime/replicas/replica-report.ts'
 import type { ServiceSpec } from '../spec/service/service-spec.ts'
 import type { HostNetworkFacts, NetworkMembership, Slice } from './addresses/records.ts'
+import type { CustodyState } from './custody/records.ts'
 import type { HostHealthFacts, Rejections } from './health/records.ts'
 import type { AutoscaleRecord, RunTrigger, ScheduleRecord } from './policy-records.ts'
 import type { ServiceHistory } from './releases/release.ts'
@@ -215,6 +216,7 @@ export type ClusterState = {
   notices: ReadonlyMap<string, ClusterNotice>
   runLogs: ReadonlyMap<string, RunLog>
   volumes: ReadonlyMap<string, VolumeRecord>
+  custody: CustodyState
   schedules: ReadonlyMap<string, ScheduleRecord>
   autoscalers: ReadonlyMap<string, AutoscaleRecord>
   /** By service key. Includes removed services. */

@@ -66,8 +66,16 @@ const actOn = (view: ClusterView): string => {
   return Object.values(renderRouterFiles(planRouter(topology, context), UPLINK)).join('\n')
 }
 
-const countRecords = (entries: readonly TableEntry[]): number =>
-  Object.values(createStateDecoder()(entries)).reduce((sum, { size }) => sum + size, 0)
+const countRecords = (entries: readonly TableEntry[]): number => {
+  const { custody, ...state } = createStateDecoder()(entries)
+  const collections = [
+    ...Object.values(state),
+    custody.hosts,
+    custody.done,
+    new Set(custody.handovers),
+  ]
+  return collections.reduce((sum, { size }) => sum + size, 0)
+}
 
 test("no record from a peer stops a host from scheduling, or adds text to its router's files", () => {
   const host = createCluster()

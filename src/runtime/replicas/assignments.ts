@@ -40,6 +40,8 @@ export type ServiceAssignment = {
   needsNetworks?: boolean
   /** The service is being deleted. `later`: other services still need it. */
   deletion?: 'now' | 'later'
+  /** Its containers that are not in `numbers` get no time to drain. */
+  stopsAtOnce?: boolean
   /** It may fail over to this host, so its image must be fetched in advance. */
   isStandby?: boolean
 }

@@ -167,8 +167,8 @@ const retireSlot = (state: SlotState, input: RolloutInput): RolloutDecision[] =>
 }
 
 /** A deleted service or a scheduled job has no clients, and a singleton may not linger. */
-const mustStopAtOnce = ({ deletion, spec }: ServiceAssignment): boolean =>
-  deletion !== undefined || spec.schedule !== undefined || needsQuorum(spec)
+const mustStopAtOnce = ({ deletion, spec, stopsAtOnce = false }: ServiceAssignment): boolean =>
+  stopsAtOnce || deletion !== undefined || spec.schedule !== undefined || needsQuorum(spec)
 
 const keep = (
   { slot, assignment: { spec } }: SlotState,

@@ -13,6 +13,7 @@ import type {
 import { type NetworkLayout, withIpv6 } from '../../spec/service/network-layout.ts'
 import { toCatalogPorts } from '../catalog-ports.ts'
 import { PHASE_RANKS } from '../claim-precedence.ts'
+import { isLeftBehind } from '../custody/handovers.ts'
 import { isDown } from '../liveness.ts'
 import { isOwnerUp } from '../slots.ts'
 import { type Claim, type HostRecord, type ServiceRecord, splitServiceKey } from '../state.ts'
@@ -132,7 +133,9 @@ const findHolders = (
       (!isDown(liveness.get(id)) && holdsAddress(host, serviceKey, service))
     const [first] = [...state.hosts]
       .flatMap(([id, host]) => {
-        const claim = mayHold(id, host) && host.claims[`${serviceKey}/1`]
+        const key = `${serviceKey}/1`
+        const isOutdated = id !== self && isLeftBehind(state, { key, service }, id)
+        const claim = mayHold(id, host) && !isOutdated && host.claims[key]
         return claim ? { id, rank: rank(id, claim) } : []
       })
       .sort((a, b) => compareRanks(a.rank, b.rank) || (a.id < b.id ? -1 : 1))

@@ -142,5 +142,6 @@ const schedulingSettings = (spec: ServiceSpec): Record<string, unknown> => {
     on_cut: is_once,
     schedule: spec.schedule,
     autoscale: spec.autoscale,
+    standby: spec.standby,
   }
 }

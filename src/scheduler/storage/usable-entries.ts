@@ -3,6 +3,9 @@ import type { TableEntry } from '../../cluster/store/entry.ts'
 import type { EntryFilter } from '../../cluster/store/stored-table.ts'
 import {
   autoscaleCodec,
+  custodyCodec,
+  handoverCodec,
+  handoverDoneCodec,
   hostCodec,
   hostSpecCodec,
   moveCodec,
@@ -26,6 +29,9 @@ const CODECS = [
   volumeCodec,
   scheduleCodec,
   autoscaleCodec,
+  custodyCodec,
+  handoverCodec,
+  handoverDoneCodec,
 ]
 const HISTORY_KEY = /^release(-spec)?\//
 

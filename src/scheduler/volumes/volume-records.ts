@@ -3,6 +3,7 @@
 // Other hosts have copies, which is how a host that was wiped learns what it had.
 
 import { isJob, type ServiceSpec } from '../../spec/service/service-spec.ts'
+import { findOpenHandover } from '../custody/handovers.ts'
 import { replicaService, type ServiceRecord, type VolumeRecord, volumeKey } from '../state.ts'
 import { type ClusterView, isSyncing } from '../view.ts'
 
@@ -37,8 +38,11 @@ export const createVolumeTracker = (saved: Iterable<VolumeRecord>, self: string)
   ): Map<string, VolumeRecord | undefined> => {
     const changes = new Map<string, VolumeRecord | undefined>()
     const mounted = new Set(local.mounts.map(({ name }) => name))
+    // Such a volume is about to be renamed, and the handover then sets its record.
+    const isInHandover = (name: string): boolean =>
+      findOpenHandover(view.state, name, self) !== undefined
     for (const [key, record] of view.state.volumes) {
-      if (record.host !== self) continue
+      if (record.host !== self || isInHandover(record.name)) continue
       const state = nextState(record, {
         // A driver that has not started yet lists nothing, but a mounted volume cannot be removed.
         exists: local.names.has(record.name) || mounted.has(record.name),
@@ -51,7 +55,8 @@ export const createVolumeTracker = (saved: Iterable<VolumeRecord>, self: string)
     }
     for (const mount of local.mounts) {
       const key = volumeKey(self, mount.name)
-      const record = view.state.volumes.has(key) ? undefined : toRecord(mount, view)
+      const record =
+        view.state.volumes.has(key) || isInHandover(mount.name) ? undefined : toRecord(mount, view)
       if (record) changes.set(key, record)
     }
     seen = new Set([...local.names, ...mounted])

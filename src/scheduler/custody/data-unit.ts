@@ -1,0 +1,82 @@
+// The services and volumes that can only move together.
+import { advertisedCapabilities, CUSTODY_CAPABILITY } from '../../spec/service/capabilities.ts'
+import type { ServiceSpec } from '../../spec/service/service-spec.ts'
+import type { StandbyPolicy } from '../../spec/service/standby.ts'
+import { findGroups } from '../groups/namespace-groups.ts'
+import type { ClusterState } from '../state.ts'
+import { findHolder, findOpenHandover } from './handovers.ts'
+import type { DataVolume } from './records.ts'
+
+/** Those services, and all that share a volume or a namespace with them, directly or not. */
+export const listLinkedServices = (
+  state: ClusterState,
+  serviceKeys: readonly string[],
+): string[] => {
+  const [linked, groups] = [new Set(serviceKeys), findGroups(state)]
+  for (const serviceKey of linked) {
+    const volumes = state.services.get(serviceKey)?.spec.placement.volumes ?? []
+    for (const other of listDirectUsers(
+      state,
+      volumes.map((name) => ({ name })),
+    ))
+      linked.add(other)
+    for (const member of groups.get(serviceKey) ?? []) linked.add(member.serviceKey)
+  }
+  return [...linked].sort()
+}
+
+const listDirectUsers = ({ services }: ClusterState, volumes: readonly DataVolume[]): string[] =>
+  [...services].flatMap(([serviceKey, { spec, deleting }]) => {
+    const isUsed = ({ name, service, anonymous }: DataVolume): boolean =>
+      anonymous ? service === serviceKey : spec.placement.volumes.includes(name)
+    return !deleting && volumes.some(isUsed) ? serviceKey : []
+  })
+
+export const listUsers = (state: ClusterState, volumes: readonly DataVolume[]): string[] =>
+  listLinkedServices(state, listDirectUsers(state, volumes))
+
+export const listSpecs = (
+  { services }: ClusterState,
+  serviceKeys: readonly string[],
+): ServiceSpec[] => serviceKeys.flatMap((key) => services.get(key)?.spec ?? [])
+
+export const findStandbyPolicy = (
+  state: ClusterState,
+  volumes: readonly DataVolume[],
+): StandbyPolicy | undefined =>
+  listSpecs(state, listUsers(state, volumes)).find(({ standby }) => standby)?.standby
+
+/** The volumes of those services whose current data is on the host, or was until it was lost. By name. */
+export const listVolumesOn = (
+  state: ClusterState,
+  serviceKeys: readonly string[],
+  hostId: string,
+): DataVolume[] => {
+  const recorded = [...state.volumes.values()].filter(({ host }) => host === hostId)
+  const named = serviceKeys.flatMap((service) =>
+    (state.services.get(service)?.spec.placement.volumes ?? [])
+      .filter(
+        (name) =>
+          state.hosts.get(hostId)?.data.includes(name) ||
+          recorded.some((each) => each.name === name),
+      )
+      .map((name) => ({ name, service })),
+  )
+  const anonymous = recorded.flatMap(({ name, service, anonymous }) =>
+    anonymous && serviceKeys.includes(service) ? { name, service, anonymous } : [],
+  )
+  return [
+    ...new Map([...named.reverse(), ...anonymous].map((volume) => [volume.name, volume])).values(),
+  ]
+    .filter(
+      ({ name }) =>
+        (findHolder(state, name) ?? hostId) === hostId && !findOpenHandover(state, name, hostId),
+    )
+    .sort((a, b) => (a.name < b.name ? -1 : 1))
+}
+
+/** An older host would start a service on data that has been handed over. */
+export const findOutdatedHost = ({ hosts }: ClusterState): string | undefined =>
+  [...hosts.values()].find(
+    ({ engineLabels }) => !advertisedCapabilities(engineLabels).includes(CUSTODY_CAPABILITY),
+  )?.name

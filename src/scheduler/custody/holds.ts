@@ -1,0 +1,188 @@
+// When a replica must not run on a host for the sake of its data.
+import { memoizeByKey } from '../../lib/memoize.ts'
+import type { ServiceAssignment } from '../../runtime/replicas/assignments.ts'
+import { isJob } from '../../spec/service/service-spec.ts'
+import { quorumMargin } from '../liveness.ts'
+import { isAtRest, type Slot } from '../slots.ts'
+import { type ClusterState, hostName } from '../state.ts'
+import type { ClusterView } from '../view.ts'
+import { findStandbyPolicy, listUsers } from './data-unit.ts'
+import {
+  currentGeneration,
+  findOpenHandover,
+  isLeftBehind,
+  listHandedVolumes,
+  usesVolume,
+  type VolumeUser,
+} from './handovers.ts'
+import {
+  type DataVolume,
+  EMPTY_CUSTODY,
+  type HostCustody,
+  type HostSession,
+  isUnfinished,
+} from './records.ts'
+
+type HoldView = Pick<ClusterView, 'state' | 'liveness'>
+
+export type DataHold = {
+  /** Follows "waits for". */
+  awaits: string
+  /** A container that runs is removed. Otherwise only starts wait. */
+  stops: boolean
+  /** Present if it may not end without a user. */
+  advice?: string | undefined
+}
+
+type HoldContext = HoldView & { replica: VolumeUser; hostId: string; custody: HostCustody }
+
+type HoldRule = (context: HoldContext) => DataHold | undefined
+
+export const findDataHold = (
+  replica: VolumeUser,
+  hostId: string,
+  { state, liveness }: HoldView,
+): DataHold | undefined => {
+  if (state.custody.hosts.size + state.custody.handovers.length === 0) return undefined
+  const context = {
+    state,
+    liveness,
+    replica,
+    hostId,
+    custody: state.custody.hosts.get(hostId) ?? EMPTY_CUSTODY,
+  }
+  const holds = HOLD_RULES.flatMap((rule) => rule(context) ?? [])
+  return holds[0] && { ...holds[0], stops: holds.some(({ stops }) => stops) }
+}
+
+const concerning = <Transfer extends { volumes: readonly DataVolume[] }>(
+  transfers: readonly Transfer[],
+  replica: VolumeUser,
+): Transfer[] =>
+  transfers.filter(({ volumes }) => volumes.some((volume) => usesVolume(replica, volume)))
+
+const handedOver: HoldRule = ({ state, replica, hostId, custody }) => {
+  if (isLeftBehind(state, replica, hostId))
+    return { awaits: 'the host that has its data', stops: true }
+  const [open] = listHandedVolumes(state, replica).flatMap(
+    (name) => findOpenHandover(state, name, hostId) ?? [],
+  )
+  return (
+    open && { awaits: 'its volumes to be exchanged', stops: true, advice: custody.errors[open.id] }
+  )
+}
+
+/** The majority is going to start the service on its copy. */
+const inMinority: HoldRule = ({ state, liveness, replica, custody }) => {
+  const mayFailOver = concerning(custody.standbys, replica).some(
+    ({ to, volumes }) => to && findStandbyPolicy(state, volumes)?.failover,
+  )
+  if (!mayFailOver || quorumMargin(liveness) >= 0) return undefined
+  const advice =
+    'it has automatic failover; to run it without a majority, remove failover from the Compose file'
+  return { awaits: 'more than half of the hosts', stops: true, advice }
+}
+
+export const currentSession = ({ hosts, custody }: ClusterState, hostId: string): HostSession => ({
+  member: hosts.get(hostId)?.member ?? '',
+  cutOffs: custody.hosts.get(hostId)?.cutOffs ?? 0,
+})
+
+/** Whether `other` has been heard since `hostId` started, or since it may have failed over. */
+export const hasHeardFrom = (
+  { state, liveness }: HoldView,
+  hostId: string,
+  { to: other, volumes }: { to?: string | undefined; volumes: readonly DataVolume[] },
+): boolean => {
+  if (other === undefined || (liveness.get(other) ?? 'left') === 'left') return true
+  const { member, cutOffs } = currentSession(state, hostId)
+  const isCurrent = (session: HostSession | undefined): boolean =>
+    session?.member === member &&
+    (session.cutOffs === cutOffs || !findStandbyPolicy(state, volumes)?.failover)
+  const { hosts } = state.custody
+  return (
+    isCurrent(hosts.get(other)?.seen[hostId]) ||
+    volumes.some(({ name }) => isCurrent(hosts.get(hostId)?.accepted[name]))
+  )
+}
+
+const unheard: HoldRule = (context) => {
+  const { state, liveness, replica, hostId, custody } = context
+  const standbys = concerning(custody.standbys, replica).filter(
+    ({ generation, volumes }) => generation === currentGeneration(state, volumes),
+  )
+  const { to, volumes = [] } =
+    [...concerning(custody.moves.filter(isUnfinished), replica), ...standbys].find(
+      (each) => !hasHeardFrom(context, hostId, each),
+    ) ?? {}
+  if (to === undefined) return undefined
+  const named = volumes.find(({ anonymous }) => !anonymous) ?? volumes[0]
+  const advice = `if you know that it has not taken over: serfnode volume accept ${named?.name}`
+  return {
+    awaits: `${hostName(state, to)}, which may have newer data`,
+    stops: false,
+    advice: liveness.get(to) === 'up' ? undefined : advice,
+  }
+}
+
+const lastPassOfMove: HoldRule = ({ state, replica, custody }) => {
+  const move = concerning(custody.moves, replica).find(
+    ({ phase }) => phase === 'stopping' || phase === 'committing',
+  )
+  return (
+    move && { awaits: `its move to ${hostName(state, move.to)}`, stops: true, advice: move.error }
+  )
+}
+
+const stoppedForCopy: HoldRule = ({ replica, custody }) =>
+  custody.stopped.some((name) => usesVolume(replica, { name }))
+    ? { awaits: 'the copy of its volumes', stops: true }
+    : undefined
+
+/** The first that applies gives the reason. */
+const HOLD_RULES = [handedOver, inMinority, unheard, lastPassOfMove, stoppedForCopy]
+
+/** Why a replica does not run, if a user should know. No new run of a job is bound during any hold. */
+export const explainDataHold = (slot: Slot, view: HoldView): string | undefined => {
+  const { owner, service, run } = slot
+  if (!owner || run || view.liveness.get(owner.host) !== 'up' || isAtRest(owner.claim, service))
+    return undefined
+  const hold = findDataHold(slot, owner.host, view)
+  if (!hold || (!hold.stops && owner.claim.report?.serves)) return undefined
+  if (hold.advice) return `waits for ${hold.awaits}; ${hold.advice}`
+  return isJob(service.spec) ? `waits for ${hold.awaits}` : undefined
+}
+
+/** Applies the holds, and has the image fetched for a service whose data is on its way to this host. */
+export const withDataHolds = (
+  assignment: ServiceAssignment,
+  serviceKey: string,
+  slots: readonly Slot[],
+  view: ClusterView,
+): ServiceAssignment => {
+  const { self, state } = view
+  let result = listExpected(state, self).includes(serviceKey)
+    ? { ...assignment, isStandby: true }
+    : assignment
+  for (const slot of slots) {
+    const claim = state.hosts.get(self)?.claims[slot.key]
+    const hold = claim && findDataHold(slot, self, view)
+    if (!hold) continue
+    // A replica at rest must stay so, and a job is left to finish.
+    const stops = hold.stops && !slot.run && !isAtRest(claim, slot.service)
+    result = stops
+      ? {
+          ...result,
+          numbers: result.numbers.filter((number) => number !== slot.number),
+          stopsAtOnce: true,
+        }
+      : { ...result, waitingFor: { ...result.waitingFor, [slot.number]: [hold.awaits] } }
+  }
+  return result
+}
+
+const listExpected = memoizeByKey((state: ClusterState, self: string): string[] =>
+  [...state.custody.hosts.values()]
+    .flatMap(({ moves, standbys }) => [...moves.filter(isUnfinished), ...standbys])
+    .flatMap(({ to, volumes }) => (to === self ? listUsers(state, volumes) : [])),
+)

@@ -1,0 +1,140 @@
+// The records that say which host has the current data of a volume. The stored names are the same.
+// docs/internals/custody.md explains them.
+import * as v from 'valibot'
+import {
+  dictionary,
+  FiniteNumberSchema,
+  IntegerSchema,
+  readonlyArray,
+  StringListSchema,
+  UnixTimeSchema,
+} from '../../lib/json-schemas.ts'
+import { VOLUME_NAME_PATTERN } from '../../spec/service/volume-copies.ts'
+
+/** It becomes part of a volume's name, and so of a path. */
+const NameSchema = v.pipe(v.string(), v.regex(VOLUME_NAME_PATTERN))
+
+const DataVolumeSchema = v.object({
+  name: NameSchema,
+  /** As in its `VolumeRecord`. Absent if no service has used it. */
+  service: v.optional(v.string()),
+  anonymous: v.optional(
+    v.object({ number: IntegerSchema, target: v.string(), byImage: v.boolean() }),
+  ),
+})
+
+export type DataVolume = v.InferOutput<typeof DataVolumeSchema>
+
+const transferEntries = {
+  id: NameSchema,
+  volumes: readonlyArray(DataVolumeSchema),
+  generation: IntegerSchema,
+  /** The id of a host. */
+  to: v.string(),
+  at: UnixTimeSchema,
+}
+
+export const HandoverSchema = v.object({
+  ...transferEntries,
+  from: v.string(),
+  via: v.picklist(['move', 'promotion', 'import']),
+  /** For a promotion: the copy that takes over. Otherwise the data is in the incoming volumes of `id`. */
+  copy: v.optional(v.object({ series: NameSchema, takenAt: v.pipe(UnixTimeSchema, v.integer()) })),
+})
+
+/** `handover/ID`: from now on `to` has the volumes. It is written once, and never changed. */
+export type Handover = v.InferOutput<typeof HandoverSchema>
+
+/** `handover-done/ID/HOST`: that host has installed the new data, or has set its old data aside. */
+export const HandoverDoneSchema = v.object({ at: UnixTimeSchema })
+
+export const MOVE_PHASES = [
+  'checking',
+  'copying',
+  'stopping',
+  'committing',
+  'done',
+  'failed',
+] as const
+
+const DataMoveSchema = v.object({
+  ...transferEntries,
+  phase: v.picklist(MOVE_PHASES),
+  pass: v.optional(IntegerSchema),
+  totalBytes: v.optional(FiniteNumberSchema),
+  sentBytes: v.optional(FiniteNumberSchema),
+  error: v.optional(v.string()),
+})
+
+/** `generation` is that of the handover in which it ends. */
+export type DataMove = v.InferOutput<typeof DataMoveSchema>
+
+const CopySchema = v.object({
+  /** It has everything that was written before this time. */
+  takenAt: UnixTimeSchema,
+  sentBytes: FiniteNumberSchema,
+  pauseMs: FiniteNumberSchema,
+})
+
+export type StandbyCopy = v.InferOutput<typeof CopySchema>
+
+const StandbySeriesSchema = v.object({
+  ...transferEntries,
+  /** Absent while no host fits. */
+  to: v.optional(v.string()),
+  /** The latest complete one. */
+  copy: v.optional(CopySchema),
+  error: v.optional(v.string()),
+  /** A volume was lost, so one of its name must not overwrite the copy. */
+  isEnded: v.optional(v.boolean()),
+})
+
+/** The copies of one generation of some volumes on one host. */
+export type StandbySeries = v.InferOutput<typeof StandbySeriesSchema>
+
+/** Differs after each start of a host's node, and after each time that it was in a minority. */
+const SessionSchema = v.object({ member: v.string(), cutOffs: IntegerSchema })
+
+export type HostSession = v.InferOutput<typeof SessionSchema>
+
+export const HostCustodySchema = v.object({
+  /** Those from this host. The latest comes last, as in `standbys`. */
+  moves: readonlyArray(DataMoveSchema),
+  standbys: readonlyArray(StandbySeriesSchema),
+  /** The volumes whose replicas are stopped for a copy. */
+  stopped: StringListSchema,
+  cutOffs: IntegerSchema,
+  isCutOff: v.boolean(),
+  /** By host id. Whoever reads its own session here also has all handovers that this host had then. */
+  seen: dictionary(SessionSchema),
+  /** By volume: the session in which a user has agreed to start without word of the other host. */
+  accepted: dictionary(SessionSchema),
+  /** By the id of a handover or series: why this host has not done its part, or not failed over. */
+  errors: dictionary(v.string()),
+})
+
+/** `custody/HOST`: written only by that host. */
+export type HostCustody = v.InferOutput<typeof HostCustodySchema>
+
+export const EMPTY_CUSTODY: HostCustody = {
+  moves: [],
+  standbys: [],
+  stopped: [],
+  cutOffs: 0,
+  isCutOff: false,
+  seen: {},
+  accepted: {},
+  errors: {},
+}
+
+export type CustodyState = {
+  handovers: readonly Handover[]
+  /** Has `ID/HOST`. */
+  done: ReadonlySet<string>
+  hosts: ReadonlyMap<string, HostCustody>
+}
+
+export const isUnfinished = ({ phase }: DataMove): boolean => phase !== 'done' && phase !== 'failed'
+
+export const volumeNames = (volumes: readonly DataVolume[]): string[] =>
+  volumes.map(({ name }) => name)
