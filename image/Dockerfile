@@ -30,7 +30,7 @@ RUN set -eu; \
       -o Dpkg::Options::=--path-exclude=/usr/share/man/* \
       -o Dpkg::Options::=--path-exclude=/usr/share/locale/* \
       s6 'serf=0.10.1-1*' dnsmasq-base haproxy iptables iproute2 openssh-client \
-      nftables conntrack iputils-arping unbound wireguard-go wireguard-tools; \
+      nftables conntrack iputils-arping unbound wireguard-go wireguard-tools rsync; \
     case "$(dpkg-query -W -f '${Version}' serf)" in 0.10.1-1*) ;; *) echo 'serf is not 0.10.1-1' >&2; exit 1;; esac; \
     /usr/bin/serf version; \
     groupadd --gid 60000 serf; \
@@ -47,7 +47,7 @@ RUN set -eu; \
     rm -r /usr/lib/python3* /etc/python3* /usr/sbin/unbound-* /etc/unbound /usr/bin/wg-quick \
       /usr/lib/*/libreadline.so.* /usr/lib/*/libhistory.so.* /usr/lib/*/libncursesw.so.* /usr/lib/*/lib[fmp]*w.so.6* /etc/mime.types; \
     dpkg -L iproute2 | grep 'bin/[^/]*$' | grep -v '/ip$' | xargs rm -f; \
-    ssh -V; ip -V; haproxy -v; unbound -V; wg -v; arping -V; \
+    ssh -V; ip -V; haproxy -v; unbound -V; wg -v; arping -V; rsync -V; \
     nft -v || [ $? != 127 ]; conntrack --version || [ $? != 127 ]; \
     find /usr/lib/*/xtables ! -type d ! -name 'libxt_[tu][cd]p.so' ! -name 'libxt_standard.so' \
       ! -name 'libxt_*NAT.so' ! -name 'libxt_MASQUERADE.so' -delete; \

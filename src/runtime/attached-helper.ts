@@ -1,7 +1,10 @@
 // A helper container that is used through its standard input and output. The engine closes its input
 // when this process disconnects or dies, and removes the container when it exits.
+
 import { randomBytes } from 'node:crypto'
 import type { Duplex } from 'node:stream'
+import { text } from 'node:stream/consumers'
+import type { ExecStream } from '../drivers/docker/api/exec.ts'
 import type { Docker } from '../drivers/docker/client.ts'
 import type { HostConfig } from '../drivers/docker/container-types.ts'
 import { SerfnodeError } from '../lib/errors.ts'
@@ -17,11 +20,10 @@ export type AttachedHelperSpec = {
   command: readonly string[]
   /** By default it has no network and no capabilities. */
   host?: HostConfig
-  /** Default: a unique one. */
-  name?: string
 }
 
 export type AttachedHelper = {
+  id: string
   input: Duplex
   /** Must be consumed. At its end it throws HelperError, unless the helper has exited with 0. */
   output: AsyncIterable<Buffer>
@@ -33,15 +35,10 @@ const MAX_ERROR_LENGTH = 500
 
 export const startAttachedHelper = async (
   docker: Docker,
-  {
-    purpose,
-    image,
-    command,
-    host,
-    name = `serfnode-${purpose}-${randomBytes(4).toString('hex')}`,
-  }: AttachedHelperSpec,
+  { purpose, image, command, host }: AttachedHelperSpec,
   signal: AbortSignal,
 ): Promise<AttachedHelper> => {
+  const name = `serfnode-${purpose}-${randomBytes(4).toString('hex')}`
   const { Id } = await docker.createContainer(name, {
     Image: image,
     User: '0:0',
@@ -78,22 +75,37 @@ export const startAttachedHelper = async (
     input.on('error', () => {})
     const exit = await docker.watchExit(Id, { ...options, condition: 'removed' })
     await docker.startContainer(Id)
-    async function* readStdout(): AsyncGenerator<Buffer> {
-      let stderr = ''
-      for await (const { stream, data } of output) {
-        if (stream === 'stdout') yield data
-        else stderr = `${stderr}${data}`.slice(0, MAX_ERROR_LENGTH)
-      }
-      const code = await exit.exitCode()
-      if (code !== 0)
-        throw new HelperError(
-          'helper',
-          stderr.trim().split('\n')[0] || `${purpose} exited with code ${code}`,
-        )
-    }
-    return { input, output: readStdout(), close }
+    return { id: Id, input, output: readStdout({ output, ...exit }, purpose), close }
   } catch (error) {
     await close()
     throw error
   }
+}
+
+/** Runs a helper that needs no input to its end, and resolves to its output. */
+export const runAttachedHelper = async (
+  docker: Docker,
+  spec: AttachedHelperSpec,
+  signal: AbortSignal,
+): Promise<string> => {
+  const { output, close } = await startAttachedHelper(docker, spec, signal)
+  return text(output).finally(close)
+}
+
+/** Throws HelperError at the end, unless the process has exited with 0. */
+export async function* readStdout(
+  { output, exitCode }: ExecStream,
+  name: string,
+): AsyncGenerator<Buffer> {
+  let stderr = ''
+  for await (const { stream, data } of output) {
+    if (stream === 'stdout') yield data
+    else stderr = `${stderr}${data}`.slice(0, MAX_ERROR_LENGTH)
+  }
+  const code = await exitCode()
+  if (code !== 0)
+    throw new HelperError(
+      'helper',
+      stderr.trim().split('\n')[0] || `${name} exited with code ${code}`,
+    )
 }

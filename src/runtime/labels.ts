@@ -59,6 +59,10 @@ export const LABEL = {
   role: 'io.serfnode.role',
   /** On a volume that the engine has created in place of one that had to exist. */
   substitute: 'io.serfnode.substitute',
+  /** On a copy of a volume: the labels of that volume, as JSON. */
+  copyOf: 'io.serfnode.copy-of',
+  /** On a volume that has got its data from a copy: the id of that handover. */
+  handover: 'io.serfnode.handover',
   /** On the marker of a leftover volume: the name of that volume. */
   left: 'io.serfnode.left',
   /** On such a marker: where the volume was mounted. */

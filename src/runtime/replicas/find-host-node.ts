@@ -2,6 +2,11 @@ import type { ContainerSummary } from '../../drivers/docker/container-types.ts'
 import { isNodeContainer, LABEL } from '../labels.ts'
 import { REPLICA_NETWORK } from './replica-container.ts'
 
+export const isHostNode = ({ Labels, NetworkSettings }: ContainerSummary): boolean =>
+  Labels[LABEL.image] !== undefined &&
+  isNodeContainer(Labels) &&
+  Boolean(NetworkSettings.Networks[REPLICA_NETWORK]?.IPAddress)
+
 /**
  * Finds the node that runs services on this engine, and its address on a network shared with the
  * node `self`.
@@ -13,10 +18,7 @@ export const findHostNode = (
   const getNetworks = (container: ContainerSummary | undefined) =>
     container?.NetworkSettings.Networks ?? {}
   const localNetworks = getNetworks(containers.find(({ Id }) => Id === self))
-  const host = containers.find((container) => {
-    const isNode = container.Labels[LABEL.image] !== undefined && isNodeContainer(container.Labels)
-    return isNode && container.Id !== self && getNetworks(container)[REPLICA_NETWORK]?.IPAddress
-  })
+  const host = containers.find((container) => container.Id !== self && isHostNode(container))
   const [address] = Object.entries(getNetworks(host)).flatMap(([name, { IPAddress }]) =>
     name !== REPLICA_NETWORK && Object.hasOwn(localNetworks, name) ? IPAddress || [] : [],
   )

@@ -19,6 +19,7 @@ import {
 } from '../reconciler/reconciler.ts'
 import { createStatusTracker } from '../reconciler/task-status.ts'
 import { swarmTaskSlot } from '../swarm-task.ts'
+import { createOwnPauses, type OwnPauses } from '../volumes/copies/own-pauses.ts'
 import type { HostAssignments } from './assignments.ts'
 import { toOwnerContext } from './join-namespaces.ts'
 import { createNameKeeper, planNameHandovers } from './name-handover.ts'
@@ -81,8 +82,10 @@ export const superviseReplicas = (options: SuperviseReplicasOptions) => {
     log,
     now: Date.now,
   })
-  const source = createReplicaSource(options, reconciler, cache, outcomes)
+  const pauses = createOwnPauses()
+  const source = createReplicaSource({ ...options, pauses }, reconciler, cache, outcomes)
   return {
+    pauses,
     wake: reconciler.wake,
     request: outcomes.request,
     /** Call this when a volume was created or removed. */
@@ -98,7 +101,7 @@ const volumeScopeOf = (node: ContainerInspect): string =>
   swarmTaskSlot(node.Config.Labels) ?? HOST_VOLUME_SCOPE
 
 const createReplicaSource = (
-  options: SuperviseReplicasOptions,
+  options: SuperviseReplicasOptions & { pauses: OwnPauses },
   reconciler: ReconcilerHandle,
   cache: EngineCache,
   outcomes: OutcomeKeeper,
@@ -129,7 +132,7 @@ const createReplicaSource = (
     planNameHandovers(rollout.replicas, containers, isContainerReady)
 
   const observe = async (): Promise<HostObservation> => {
-    const inspects = await inspectReplicas(docker)
+    const inspects = await options.pauses.hideIn(() => inspectReplicas(docker))
     const containers = inspects.map(toObservedContainer)
     await outcomes.observe(containers)
     const assignments = options.assignments(

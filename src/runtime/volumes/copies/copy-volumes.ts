@@ -1,0 +1,219 @@
+// Creates the volumes that hold copies, and exchanges them for the real ones. Docker cannot rename a
+// volume, so a helper renames its folder into a new one. That takes no time and no room.
+import { posix } from 'node:path'
+import type { Docker, DockerVolume } from '../../../drivers/docker/client.ts'
+import type { ContainerSummary } from '../../../drivers/docker/container-types.ts'
+import { isDockerError } from '../../../drivers/docker/errors.ts'
+import { SerfnodeError } from '../../../lib/errors.ts'
+import { deadlineSignal, pause } from '../../../lib/time.ts'
+import { copyName } from '../../../spec/service/volume-copies.ts'
+import { runAttachedHelper } from '../../attached-helper.ts'
+import { LABEL } from '../../labels.ts'
+import { ignoreNotFound } from '../../remove-container.ts'
+
+/** The code is that of the HTTP API. */
+export class VolumeCopyError extends SerfnodeError<'conflict'> {
+  constructor(message: string) {
+    super('conflict', message)
+  }
+}
+
+/** A host's engine, with the Serfnode image that it has. */
+export type VolumeEngine = { name: string; docker: Docker; image: string }
+
+const HELPER_TIMEOUT_MS = 120_000
+const REMOVE_ATTEMPTS = 20
+const REMOVE_RETRY_MS = 100
+
+export const findVolume = (docker: Docker, name: string): Promise<DockerVolume | undefined> =>
+  docker
+    .inspectVolume(name)
+    .catch((error: unknown) =>
+      isDockerError(error, 'not-found') ? undefined : Promise.reject(error),
+    )
+
+/** Its data is a folder of the engine, and no share, device or plugin. */
+export const isPlainVolume = ({ Name, Driver, Options, Mountpoint }: DockerVolume): boolean =>
+  Driver === 'local' &&
+  Object.keys(Options ?? {}).length === 0 &&
+  Mountpoint.endsWith(`/${Name}/_data`)
+
+export const requirePlainVolume = async (
+  { docker, name: host }: VolumeEngine,
+  name: string,
+): Promise<DockerVolume> => {
+  const volume = await findVolume(docker, name)
+  if (!volume) throw new VolumeCopyError(`volume ${name} is gone from ${host}`)
+  if (isPlainVolume(volume)) return volume
+  const kind = volume.Driver === 'local' ? 'driver_opts' : `the driver ${volume.Driver}`
+  throw new VolumeCopyError(
+    `volume ${name} on ${host} has ${kind}; see "Folders and other drivers" in docs/guides/data.md`,
+  )
+}
+
+/** The copy does not get the labels themselves, or Compose would take it for the project's volume. */
+export const createCopyVolume = (
+  docker: Docker,
+  name: string,
+  labels: Record<string, string>,
+): Promise<DockerVolume> =>
+  docker.createVolume(name, { labels: { [LABEL.copyOf]: JSON.stringify(labels) } })
+
+export const originalLabels = ({ Labels }: DockerVolume): Record<string, string> => {
+  try {
+    return { ...JSON.parse(Labels[LABEL.copyOf] ?? '{}') }
+  } catch {
+    return {}
+  }
+}
+
+/** The containers that mount one of the volumes, other than our helpers. */
+export const listVolumeUsers = async (
+  docker: Docker,
+  volumes: readonly string[],
+): Promise<ContainerSummary[]> =>
+  (await docker.listContainers({ all: true })).filter(
+    ({ Mounts, Labels }) =>
+      !Labels[LABEL.helper] && Mounts.some(({ Name = '' }) => volumes.includes(Name)),
+  )
+
+export const listWriters = async (
+  docker: Docker,
+  volumes: readonly string[],
+): Promise<ContainerSummary[]> =>
+  (await listVolumeUsers(docker, volumes)).filter(
+    (container) =>
+      hasProcess(container) &&
+      container.Mounts.some(({ Name = '', RW }) => RW && volumes.includes(Name)),
+  )
+
+const hasProcess = ({ State }: ContainerSummary): boolean =>
+  ['running', 'paused', 'restarting'].includes(State)
+
+export const inUseError = ({ Names }: ContainerSummary, host: string): VolumeCopyError =>
+  new VolumeCopyError(
+    `the container ${Names[0]?.slice(1)} on ${host} uses the volume; remove that container`,
+  )
+
+/** Runs a script in the engine's folder of volumes, in which `volume` is. */
+export const runAmongVolumes = (
+  { docker, image }: VolumeEngine,
+  { Mountpoint }: DockerVolume,
+  {
+    script,
+    args,
+    isReadOnly = false,
+  }: { script: string; args: readonly string[]; isReadOnly?: boolean },
+): Promise<string> => {
+  const mount = {
+    Type: 'bind',
+    Source: posix.join(Mountpoint, '../..'),
+    Target: '/volumes',
+    ReadOnly: isReadOnly,
+  } as const
+  const command = ['sh', '-ec', `cd /volumes; ${script}`, 'sh', ...args]
+  const spec = {
+    purpose: 'volumes',
+    image,
+    command,
+    host: { Mounts: [mount], CapAdd: ['DAC_OVERRIDE', 'FOWNER'] },
+  }
+  return runAttachedHelper(docker, spec, deadlineSignal(HELPER_TIMEOUT_MS))
+}
+
+/** Fails for a folder on which the user has mounted a disk, or that is a link. */
+export const assertRenamable = async (
+  engine: VolumeEngine,
+  volumes: readonly DockerVolume[],
+): Promise<void> => {
+  const script = `for name; do
+    [ "$(stat -c %m%F "$name/_data")" = /volumesdirectory ] && continue
+    echo "the folder of volume $name is a link, or on a disk of its own" >&2; exit 1
+  done`
+  if (volumes[0])
+    await runAmongVolumes(engine, volumes[0], {
+      script,
+      args: volumes.map(({ Name }) => Name),
+      isReadOnly: true,
+    })
+}
+
+/** The kernel refuses to replace a folder that has anything in it. Without the source, it is done already. */
+const RENAME = `
+if [ -d "$1" ]; then
+  [ -z "$(ls -A "$1")" ] && [ -n "$(ls -A "$2")" ] || mv -T --no-copy "$1" "$2"
+  sync "\${2%/*}" "\${1%/*}"
+fi`
+
+/** Renames the volume to its superseded name, if it exists. */
+export const setAsideVolume = async (
+  engine: VolumeEngine,
+  name: string,
+  handoverId: string,
+): Promise<void> => {
+  const { docker } = engine
+  if (!(await findVolume(docker, name))) return
+  const volume = await requirePlainVolume(engine, name)
+  const users = await listVolumeUsers(docker, [name])
+  const foreign = users.find(
+    (container) => hasProcess(container) || !container.Labels[LABEL.replica],
+  )
+  if (foreign) throw inUseError(foreign, engine.name)
+  // Those of finished jobs and stopped replicas. Their host remembers how they have ended.
+  for (const { Id } of users) await ignoreNotFound(docker.removeContainer(Id))
+  const { Name } = await createCopyVolume(
+    docker,
+    copyName(name, 'superseded', handoverId),
+    volume.Labels,
+  )
+  await runAmongVolumes(engine, volume, {
+    script: RENAME,
+    args: [`${name}/_data`, `${Name}/_data`],
+  })
+  await removeWithHelpers(docker, name)
+}
+
+/** Gives `name` to the data of a copy, or of a folder in it. */
+export const installVolume = async (
+  engine: VolumeEngine,
+  name: string,
+  {
+    handoverId,
+    source,
+    folder,
+  }: { handoverId: string; source: string; folder?: string | undefined },
+): Promise<void> => {
+  const { docker } = engine
+  const [existing, copy] = await Promise.all([findVolume(docker, name), findVolume(docker, source)])
+  const hasBegun = existing?.Labels[LABEL.handover] === handoverId
+  if (!copy && hasBegun) return
+  if (!copy) throw new VolumeCopyError(`the copy ${source} is gone from ${engine.name}`)
+  if (!hasBegun) await setAsideVolume(engine, name, handoverId)
+  await docker.createVolume(name, {
+    labels: { ...originalLabels(copy), [LABEL.handover]: handoverId },
+  })
+  const from = posix.join(source, '_data', folder ?? '')
+  // The note tells a rename that has happened from a copy that was never there.
+  const script = `[ ! -d "$1" ] || { touch "$3"; sync "\${3%/*}"; }; [ -e "$3" ] || { echo "the copy $1 is gone" >&2; exit 1; }; ${RENAME}`
+  await runAmongVolumes(engine, copy, {
+    script,
+    args: [from, `${name}/_data`, `${source}/installing`],
+  })
+  await removeWithHelpers(docker, source)
+}
+
+/** The helper of a host that has died would keep the volume for more than a minute. */
+export const removeWithHelpers = async (docker: Docker, name: string): Promise<void> => {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return await ignoreNotFound(docker.removeVolume(name))
+    } catch (error) {
+      if (!isDockerError(error, 'conflict') || attempt === REMOVE_ATTEMPTS) throw error
+    }
+    const helpers = await docker.listContainers({ all: true, labels: [LABEL.helper] })
+    const users = helpers.filter(({ Mounts }) => Mounts.some(({ Name }) => Name === name))
+    // That fails for one that is removing itself.
+    await Promise.allSettled(users.map(({ Id }) => docker.removeContainer(Id, { force: true })))
+    await pause(REMOVE_RETRY_MS)
+  }
+}

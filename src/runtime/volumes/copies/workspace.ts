@@ -1,0 +1,136 @@
+// A helper container that has some volumes and no network, and runs the steps of the script `copy`.
+import { PassThrough } from 'node:stream'
+import { text } from 'node:stream/consumers'
+import { pipeline } from 'node:stream/promises'
+import type { HostConfig } from '../../../drivers/docker/container-types.ts'
+import { describeError } from '../../../lib/errors.ts'
+import { formatSize } from '../../../spec/units.ts'
+import { readStdout, startAttachedHelper } from '../../attached-helper.ts'
+import { VolumeCopyError, type VolumeEngine } from './copy-volumes.ts'
+
+export const COPY_SCRIPT = '/usr/lib/serfnode/volume/copy'
+const KEEP_ALIVE_MS = 20_000
+/** Left free on a disk, so that a copy does not take the last room from services. */
+const RESERVED_BYTES = 200e6
+
+export type MountedVolumes = { read?: readonly string[]; write?: readonly string[] }
+
+export const volumePath = (volume: string): string => `/volumes/${volume}`
+
+/** With the capabilities to keep owners, modes, devices and attributes. `trusted.*` needs SYS_ADMIN. */
+export const toVolumeAccess = ({ read = [], write = [] }: MountedVolumes): HostConfig => ({
+  CapAdd: ['CHOWN', 'DAC_OVERRIDE', 'FOWNER', 'FSETID', 'MKNOD', 'SETFCAP', 'SYS_ADMIN'],
+  Tmpfs: { '/serfnode': 'size=4k', '/tmp': 'size=1m' },
+  Mounts: [...read, ...write].map((name) => ({
+    Type: 'volume',
+    Source: name,
+    Target: volumePath(name),
+    ReadOnly: read.includes(name),
+    VolumeOptions: { NoCopy: true },
+  })),
+})
+
+export type Workspace = Awaited<ReturnType<typeof openWorkspace>>
+
+export const openWorkspace = async (
+  { docker, image, name }: VolumeEngine,
+  volumes: MountedVolumes,
+  signal: AbortSignal,
+) => {
+  const spec = {
+    purpose: 'copy',
+    image,
+    command: [COPY_SCRIPT, 'hold'],
+    host: toVolumeAccess(volumes),
+  }
+  const helper = await startAttachedHelper(docker, spec, signal)
+  const keepAlive = setInterval(() => helper.input.write('\n'), KEEP_ALIVE_MS)
+
+  async function* stream(args: readonly string[], stdin?: PassThrough): AsyncGenerator<Buffer> {
+    try {
+      const { output, exitCode } = await docker.execStream(helper.id, {
+        cmd: [COPY_SCRIPT, ...args],
+        signal,
+        ...(stdin && { stdin }),
+      })
+      yield* readStdout(
+        { output, exitCode: () => (signal.aborted ? Promise.reject(signal.reason) : exitCode()) },
+        `${args[0]}`,
+      )
+    } catch (error) {
+      throw new VolumeCopyError(`on ${name}: ${describeError(error)}`)
+    }
+  }
+  const run = async (...args: string[]): Promise<string> => (await text(stream(args))).trim()
+
+  return {
+    stream,
+    run,
+    size: async (names: readonly string[]): Promise<number> =>
+      Number(await run('size', ...names.map(volumePath))),
+    assertRoom: async (volume: string, bytes: number): Promise<void> => {
+      const free = Number(await run('free', volumePath(volume)))
+      if (free >= bytes + RESERVED_BYTES) return
+      throw new VolumeCopyError(
+        `${name} has ${formatSize(free)} free, and the copy needs ${formatSize(bytes + RESERVED_BYTES)}`,
+      )
+    },
+    close: (): Promise<void> => {
+      clearInterval(keepAlive)
+      return helper.close()
+    },
+  }
+}
+
+type Step = readonly [workspace: Workspace, ...args: string[]]
+
+/** Feeds the output of one step to another, and resolves to the output of that. */
+export const pipeSteps = async (
+  [source, ...first]: Step,
+  [target, ...second]: Step,
+): Promise<string> => {
+  const link = new PassThrough()
+  const [output] = await Promise.all([
+    text(target.stream(second, link)),
+    pipeline(source.stream(first), link),
+  ])
+  return output.trim()
+}
+
+/** Runs `send` with these arguments against `receive`. `onBytes` counts both directions. */
+export const transfer = async (
+  source: Workspace,
+  target: Workspace,
+  args: readonly string[],
+  onBytes: (count: number) => void,
+): Promise<void> => {
+  const [forth, back] = [new PassThrough(), new PassThrough()]
+  const errors: unknown[] = []
+  const relay = async (
+    output: AsyncIterable<Buffer>,
+    own: PassThrough,
+    peer: PassThrough,
+  ): Promise<void> => {
+    try {
+      for await (const data of output) {
+        onBytes(data.length)
+        await new Promise((resolve) => peer.write(data, resolve))
+      }
+    } catch (error) {
+      errors.push(error)
+    }
+    peer.end()
+    // The other end must not block on writing to this one.
+    own.unpipe().resume()
+  }
+  await Promise.all([
+    relay(source.stream(['send', ...args], back), back, forth),
+    relay(target.stream(['receive'], forth), forth, back),
+  ])
+  // The end that fails second only says that the first is gone.
+  if (errors.length > 0)
+    throw (
+      errors.find((error) => !/unexpectedly closed|Broken pipe|exited with/.test(`${error}`)) ??
+      errors[0]
+    )
+}
