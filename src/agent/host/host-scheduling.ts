@@ -131,13 +131,6 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
     signal,
   })
 
-  const policies = createHostPolicies({
-    ...options,
-    table,
-    observed: () => observed,
-    wake: wake.now,
-  })
-
   /** Runs the scheduler and applies its result. Returns the time at which to run it again. */
   const step = (): number => {
     if (!local) return Number.POSITIVE_INFINITY
@@ -234,6 +227,18 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
       wake.now()
     },
     onPassFailed: health.onPassFailed,
+  })
+
+  const policies = createHostPolicies({
+    ...options,
+    ...engines,
+    self,
+    table,
+    pauses: replicas.pauses,
+    view: () => view,
+    local: () => local,
+    observed: () => observed,
+    wake: wake.now,
   })
 
   const scheduleLoop = async (): Promise<void> => {

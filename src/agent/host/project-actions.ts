@@ -23,7 +23,6 @@ import {
 import { updateHostSpec } from '../../scheduler/host-spec.ts'
 import { recordDeployedImages } from '../../scheduler/images/deployed-images.ts'
 import { placeOneOff } from '../../scheduler/place-one-off.ts'
-import { toJobHistories } from '../../scheduler/policy-views.ts'
 import { setProjectHandlers } from '../../scheduler/project-handlers.ts'
 import { rebalance } from '../../scheduler/rebalance.ts'
 import { toReleaseViews } from '../../scheduler/releases/release-view.ts'
@@ -47,6 +46,7 @@ import {
 import type { ServiceSpec } from '../../spec/service/service-spec.ts'
 import type { HostScheduling } from './host-scheduling.ts'
 import type { Standby } from './identity/standby.ts'
+import { createPolicyActions } from './policy-actions.ts'
 
 type ProjectActionsOptions = {
   /** With `mustBeSynced`, also waits until this host has the records of the other hosts. */
@@ -200,20 +200,7 @@ export const createProjectActions = ({
           volumes.some((each) => each.host === host && each.name === name),
         ),
       ),
-    jobs: async () => toJobHistories((await awaitHost()).view),
-    runJob: async (serviceKey) => {
-      const { requestRun } = await (await awaitHost()).host.policies.schedules()
-      return updateState((table, view) => requestRun(table, view, serviceKey))
-    },
-    alerts: async () => {
-      const { host, view } = await awaitHost()
-      return (await host.policies.alerts()).list(view)
-    },
-    testAlerts: async () => {
-      const { host, view } = await awaitHost(true)
-      return (await host.policies.alerts()).test(view)
-    },
-    load: async () => (await (await awaitHost()).host.policies.autoscaling()).readLocal(),
+    ...createPolicyActions({ awaitHost, updateState }),
     rebalance: () => updateState(rebalance),
     images: async () => (await awaitHost(true)).host.images,
     engine: async (id, mayForward) => {

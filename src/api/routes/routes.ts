@@ -2,6 +2,7 @@ import type { ApiMetrics } from '../server/metrics.ts'
 import { JSON_TYPE, json, type Route } from '../server/route.ts'
 import { createRouter, type Router } from '../server/router.ts'
 import { catalogRoutes } from './catalog.ts'
+import { custodyRoutes } from './custody.ts'
 import { eventRoutes } from './events.ts'
 import { healthRoutes } from './health.ts'
 import { historyRoutes } from './history.ts'
@@ -28,6 +29,7 @@ export const createApiRouter = (metrics: ApiMetrics): Router => {
     ...hostRoutes,
     ...settingsRoutes,
     ...policyRoutes,
+    ...custodyRoutes,
     ...imageRoutes,
     ...historyRoutes,
     ...recordRoutes,

@@ -7,6 +7,7 @@ import { SecretRequestSchema } from '../../cluster/secret/replace/messages.ts'
 import { TaskStatusSchema } from '../../spec/task/status.ts'
 import * as catalog from './catalog.ts'
 import { ProblemSchema } from './common.ts'
+import { TransferResultSchema } from './custody.ts'
 import * as events from './events.ts'
 import * as history from './history.ts'
 import * as images from './images.ts'
@@ -61,6 +62,12 @@ export const components = {
   HostSettings: node.HostSettingsSchema,
   HostSettingsChange: requests.HostSettingsBodySchema,
   VolumesForget: requests.VolumesForgetBodySchema,
+  VolumeMove: requests.VolumeMoveBodySchema,
+  VolumeImport: requests.VolumeImportBodySchema,
+  VolumeName: requests.VolumeBodySchema,
+  Promotion: requests.PromotionBodySchema,
+  TransferId: requests.TransferBodySchema,
+  TransferResult: TransferResultSchema,
   Kv: projects.KvSchema,
   KvPut: requests.KvPutBodySchema,
   Moments: history.TimelineSchema,

@@ -1,6 +1,7 @@
 import * as v from 'valibot'
 import { TaskStatusSchema } from '../../spec/task/status.ts'
 import { CountSchema, described, describedString, IndexSchema, TimestampSchema } from './common.ts'
+import { CustodySchema } from './custody.ts'
 import { AutoscalerSchema, ClusterProblemSchema, JobSchema } from './policies.ts'
 
 export const ProjectServiceSchema = v.strictObject({
@@ -226,6 +227,7 @@ export const HostsSchema = v.strictObject({
   ),
   jobs: v.optional(v.array(JobSchema)),
   autoscalers: v.optional(v.array(AutoscalerSchema)),
+  custody: v.optional(described(CustodySchema, 'Moves and standby copies of volumes.')),
   problems: v.optional(v.array(ClusterProblemSchema)),
   notices: v.array(v.strictObject({ text: v.string(), time: TimestampSchema })),
 })

@@ -1,6 +1,8 @@
 // The request bodies. Each schema both validates a request and describes it in the OpenAPI document.
 // `v.check` actions are enforced but have no JSON Schema equivalent, so the document omits them.
+
 import * as v from 'valibot'
+import { TRANSFER_ID_PATTERN, VOLUME_NAME_PATTERN } from '../../spec/service/volume-copies.ts'
 import { CountSchema, described, describedString } from './common.ts'
 
 const MAX_STRING_LENGTH = 512
@@ -168,4 +170,27 @@ export const HostSettingsBodySchema = v.strictObject({
     v.record(v.string(), v.pipe(v.string(), v.maxLength(1_024))),
     'The settings to change. An empty value restores the default.',
   ),
+})
+
+const TransferIdSchema = v.pipe(v.string(), v.regex(TRANSFER_ID_PATTERN))
+const VolumeNameSchema = v.pipe(v.string(), v.regex(VOLUME_NAME_PATTERN))
+
+export const VolumeMoveBodySchema = v.strictObject({
+  service: described(ShortStringSchema, '`PROJECT/NAME`'),
+  host: v.optional(described(ShortStringSchema, 'Default: one that fits.')),
+})
+
+export const TransferBodySchema = v.strictObject({ id: TransferIdSchema })
+
+export const PromotionBodySchema = v.strictObject({
+  id: TransferIdSchema,
+  dry_run: v.optional(v.boolean()),
+})
+
+export const VolumeBodySchema = v.strictObject({ volume: VolumeNameSchema })
+
+export const VolumeImportBodySchema = v.strictObject({
+  volume: VolumeNameSchema,
+  id: TransferIdSchema,
+  dry_run: v.optional(v.boolean()),
 })

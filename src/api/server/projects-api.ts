@@ -9,6 +9,7 @@ import type { WhatIf } from '../../scheduler/simulate.ts'
 import type { ApiBody } from '../schema/components.ts'
 import { HttpError } from './http-error.ts'
 import type { ImagesApi } from './images-api.ts'
+import type { PoliciesApi } from './policies-api.ts'
 
 export type HostMeasurements = {
   isEngineUp: boolean
@@ -16,7 +17,7 @@ export type HostMeasurements = {
 }
 
 /** What the API needs from a node that runs services. Methods validate their input and reject with SerfnodeError. */
-export type ProjectsApi = {
+export type ProjectsApi = PoliciesApi & {
   list(): readonly ServiceView[]
   changes(signal: AbortSignal): AsyncIterable<unknown>
   up(
@@ -42,13 +43,6 @@ export type ProjectsApi = {
   controlReplicas(project: string, request: ApiBody<'ProjectReplicas'>): Promise<void>
   hosts(whatIf: WhatIf): Promise<DiagnosedPlacement>
   problems(): readonly ClusterProblem[]
-  jobs(): Promise<ApiBody<'Jobs'>['jobs']>
-  /** Resolves to the planned time of the run, in Unix ms. */
-  runJob(serviceKey: string): Promise<number>
-  alerts(): Promise<Omit<ApiBody<'Alerts'>, 'index'>>
-  testAlerts(): Promise<ApiBody<'AlertTest'>['receivers']>
-  /** Measures this host's autoscaled replicas. */
-  load(): Promise<object>
   /** Undefined until this node runs services. */
   health(): HostMeasurements | undefined
   timeline(): readonly TimelineEntry[]

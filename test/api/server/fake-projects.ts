@@ -77,6 +77,14 @@ export const createFakeProjects = (
     actions.push('test alerts')
     return []
   },
+  custody: {
+    move: async () => String(actions.push('move')),
+    cancel: async () => void actions.push('cancel'),
+    promote: async () => String(actions.push('promote')),
+    snapshot: async () => String(actions.push('snapshot')),
+    import: async () => String(actions.push('import')),
+    accept: async () => void actions.push('accept'),
+  },
   load: async () => ({}),
   health: () => undefined,
   rebalance: async () => void actions.push('rebalance'),

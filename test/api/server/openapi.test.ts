@@ -164,6 +164,21 @@ const CASES: Record<
   get_jobs: [{ path: '/v1/jobs' }],
   post_jobs_project_service_run: [{ path: '/v1/jobs/shop/backup/run' }],
   get_load: [{ path: '/v1/load' }],
+  post_volumes_move: [{ path: '/v1/volumes/move', request: { body: { service: 'shop/db' } } }],
+  post_volumes_cancel: [
+    { path: '/v1/volumes/cancel', request: { body: { id: '20270115-020011-ab12' } } },
+  ],
+  post_volumes_promote: [
+    { path: '/v1/volumes/promote', request: { body: { id: '20270115-020011-ab12' } } },
+  ],
+  post_volumes_snapshot: [{ path: '/v1/volumes/snapshot', request: { body: { volume: 'data' } } }],
+  post_volumes_import: [
+    {
+      path: '/v1/volumes/import',
+      request: { body: { volume: 'data', id: '20270115-020011-ab12' } },
+    },
+  ],
+  post_volumes_accept: [{ path: '/v1/volumes/accept', request: { body: { volume: 'data' } } }],
   get_kv: [{ path: '/v1/kv' }],
   post_kv: [{ path: '/v1/kv', status: 204, request: { body: { key: 'a', value: null } } }],
   get_records_table: [{ path: '/v1/records/kv' }],

@@ -65,6 +65,12 @@ const ALLOWED: Record<string, string> = {
   'POST /v1/alerts/test': 'run',
   'POST /v1/jobs/{project}/{service}/run': 'run',
   'POST /v1/rebalance': 'run',
+  'POST /v1/volumes/move': 'run',
+  'POST /v1/volumes/cancel': 'run',
+  'POST /v1/volumes/promote': 'run',
+  'POST /v1/volumes/snapshot': 'run',
+  'POST /v1/volumes/import': 'run',
+  'POST /v1/volumes/accept': 'run',
   'POST /v1/volumes/forget': 'run',
   // Running an arbitrary container amounts to root on the host.
   'POST /v1/projects/{project}/down': 'run',

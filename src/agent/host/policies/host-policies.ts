@@ -29,6 +29,7 @@ export const createHostPolicies = (context: PolicyContext) => {
     async () => (await import('./host-autoscaling.ts')).createHostAutoscaling,
   )
   const alerts = onDemand(async () => (await import('./host-alerts.ts')).createHostAlerts)
+  const custody = onDemand(async () => (await import('./host-custody.ts')).createHostCustody)
 
   /** A fault in one policy must not stop the scheduler, or the others. */
   const updateOne = (policy: HostPolicy, view: ClusterView): number => {
@@ -45,10 +46,12 @@ export const createHostPolicies = (context: PolicyContext) => {
     for (const { spec } of view.state.services.values()) {
       if (spec.schedule) void schedules()
       if (spec.autoscale) void autoscaling()
+      if (spec.standby) void custody()
     }
+    if (view.state.custody.hosts.size > 0) void custody()
     if (readAlertSettings(table, view.state).length > 0) void alerts()
     return Math.min(...[...active].map((policy) => updateOne(policy, view)))
   }
 
-  return { update, schedules, autoscaling, alerts }
+  return { update, schedules, autoscaling, alerts, custody }
 }

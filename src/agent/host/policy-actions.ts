@@ -1,0 +1,46 @@
+// The calls of the projects API that go to a policy.
+import type { PoliciesApi } from '../../api/server/policies-api.ts'
+import type { Table } from '../../cluster/store/table.ts'
+import type { Custodian } from '../../policies/custody/custodian.ts'
+import { toJobHistories } from '../../scheduler/policy-views.ts'
+import type { ClusterView } from '../../scheduler/view.ts'
+import type { HostScheduling } from './host-scheduling.ts'
+
+type PolicyActionsOptions = {
+  awaitHost(mustBeSynced?: boolean): Promise<{ host: HostScheduling; view: ClusterView }>
+  updateState<Result>(write: (table: Table, view: ClusterView) => Result): Promise<Result>
+}
+
+export const createPolicyActions = ({
+  awaitHost,
+  updateState,
+}: PolicyActionsOptions): PoliciesApi => {
+  const policies = async () => (await awaitHost()).host.policies
+  const syncedView = async () => (await awaitHost(true)).view
+  const custodian = async () => (await policies()).custody()
+  const editCustody = async <Result>(edit: (loaded: Custodian, view: ClusterView) => Result) => {
+    const loaded = await custodian()
+    return updateState((_, view) => edit(loaded, view))
+  }
+  return {
+    jobs: async () => toJobHistories((await awaitHost()).view),
+    runJob: async (serviceKey) => {
+      const { requestRun } = await (await policies()).schedules()
+      return updateState((table, view) => requestRun(table, view, serviceKey))
+    },
+    alerts: async () => (await (await policies()).alerts()).list((await awaitHost()).view),
+    testAlerts: async () => (await (await policies()).alerts()).test(await syncedView()),
+    load: async () => (await (await policies()).autoscaling()).readLocal(),
+    custody: {
+      move: ({ service, host }) => editCustody(({ move }, view) => move(view, service, host)),
+      cancel: ({ id }) => editCustody(({ cancel }) => cancel(id)),
+      promote: async ({ id, dry_run }) =>
+        (await custodian()).promote(await syncedView(), id, dry_run),
+      snapshot: async ({ volume }, signal) =>
+        (await custodian()).snapshot(await syncedView(), volume, signal),
+      import: ({ volume, id, dry_run }) =>
+        editCustody(({ acceptImport }, view) => acceptImport(view, volume, id, dry_run)),
+      accept: ({ volume }) => editCustody(({ accept }, view) => accept(view, volume)),
+    },
+  }
+}

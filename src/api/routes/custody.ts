@@ -1,0 +1,71 @@
+import type { ApiBody } from '../schema/components.ts'
+import {
+  PromotionBodySchema,
+  TransferBodySchema,
+  VolumeBodySchema,
+  VolumeImportBodySchema,
+  VolumeMoveBodySchema,
+} from '../schema/requests.ts'
+import { requireProjects } from '../server/projects-api.ts'
+import { JSON_TYPE, json, type Route, routeWithBody } from '../server/route.ts'
+
+const describeAction = (action: string, summary: string): Omit<Route, 'body' | 'handle'> => ({
+  method: 'POST',
+  path: `/v1/volumes/${action}`,
+  right: 'run',
+  summary,
+  produces: { [JSON_TYPE]: 'TransferResult' },
+  statuses: {
+    404: 'This node runs no services, or the subject does not exist.',
+    409: 'It is refused, with the reason.',
+  },
+})
+
+const respond = async (id: Promise<string | undefined>) =>
+  json<ApiBody<'TransferResult'>>({ id: await id })
+
+export const custodyRoutes: readonly Route[] = [
+  routeWithBody({
+    ...describeAction(
+      'move',
+      'Begins to move a service with its volumes from this host. `/v1/hosts` shows the progress.',
+    ),
+    body: { schema: VolumeMoveBodySchema },
+    handle: (request, body) => respond(requireProjects(request).custody.move(body)),
+  }),
+  routeWithBody({
+    ...describeAction('cancel', 'Gives up a move from this host.'),
+    body: { schema: TransferBodySchema },
+    handle: (request, body) => respond(requireProjects(request).custody.cancel(body)),
+  }),
+  routeWithBody({
+    ...describeAction('promote', 'Starts the services of a lost host on the standby copy here.'),
+    body: { schema: PromotionBodySchema },
+    handle: (request, body) => respond(requireProjects(request).custody.promote(body)),
+  }),
+  routeWithBody({
+    ...describeAction(
+      'snapshot',
+      'Makes a consistent copy of a volume of this host, in the volume `NAME.export-ID`.',
+    ),
+    body: { schema: VolumeBodySchema },
+    handle: (request, body) =>
+      respond(requireProjects(request).custody.snapshot(body, request.signal)),
+  }),
+  routeWithBody({
+    ...describeAction(
+      'import',
+      'Replaces a volume by the volume `NAME.incoming-ID` of this host, and keeps the old data.',
+    ),
+    body: { schema: VolumeImportBodySchema },
+    handle: (request, body) => respond(requireProjects(request).custody.import(body)),
+  }),
+  routeWithBody({
+    ...describeAction(
+      'accept',
+      'Lets services start on a volume of this host without word of the host that has its copy.',
+    ),
+    body: { schema: VolumeBodySchema },
+    handle: (request, body) => respond(requireProjects(request).custody.accept(body)),
+  }),
+]

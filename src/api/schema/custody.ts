@@ -1,0 +1,56 @@
+import * as v from 'valibot'
+import { CountSchema, described, describedString, TimestampSchema } from './common.ts'
+
+const transferEntries = {
+  id: v.string(),
+  volumes: v.array(v.string()),
+  services: v.array(describedString('`PROJECT/NAME`')),
+  from: describedString('The id of a host.'),
+  to: describedString('The id of a host.'),
+  error: v.optional(v.string()),
+}
+
+export const CustodySchema = v.strictObject({
+  moves: v.array(
+    v.strictObject({
+      ...transferEntries,
+      phase: v.picklist(['checking', 'copying', 'stopping', 'committing', 'done', 'failed']),
+      pass: v.optional(CountSchema),
+      total_bytes: v.optional(CountSchema),
+      sent_bytes: v.optional(described(CountSchema, 'In this pass.')),
+    }),
+  ),
+  standbys: v.array(
+    v.strictObject({
+      ...transferEntries,
+      to: v.optional(describedString('The id of a host. Absent while none fits.')),
+      since: TimestampSchema,
+      max_age_ms: v.number(),
+      failover: v.boolean(),
+      copy: v.optional(
+        described(
+          v.strictObject({
+            taken: TimestampSchema,
+            sent_bytes: CountSchema,
+            pause_ms: CountSchema,
+          }),
+          'The latest complete copy.',
+        ),
+      ),
+    }),
+  ),
+  handovers: v.array(
+    v.strictObject({
+      ...transferEntries,
+      via: v.picklist(['move', 'promotion', 'import']),
+      taken: v.optional(described(TimestampSchema, 'For a promotion: when its copy was taken.')),
+      installed: v.boolean(),
+      kept: described(
+        v.array(v.strictObject({ host: v.string(), name: v.string() })),
+        'The volumes that still have the data which it has replaced.',
+      ),
+    }),
+  ),
+})
+
+export const TransferResultSchema = v.strictObject({ id: v.optional(v.string()) })

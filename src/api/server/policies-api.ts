@@ -1,0 +1,22 @@
+import type { ApiBody } from '../schema/components.ts'
+
+export type PoliciesApi = {
+  jobs(): Promise<ApiBody<'Jobs'>['jobs']>
+  /** Resolves to the planned time of the run, in Unix ms. */
+  runJob(serviceKey: string): Promise<number>
+  alerts(): Promise<Omit<ApiBody<'Alerts'>, 'index'>>
+  testAlerts(): Promise<ApiBody<'AlertTest'>['receivers']>
+  /** Measures this host's autoscaled replicas. */
+  load(): Promise<object>
+  custody: CustodyApi
+}
+
+/** Each acts on this host's data, and resolves to the id of a move, handover or snapshot if it makes one. */
+export type CustodyApi = {
+  move(request: ApiBody<'VolumeMove'>): Promise<string>
+  cancel(request: ApiBody<'TransferId'>): Promise<undefined>
+  promote(request: ApiBody<'Promotion'>): Promise<string | undefined>
+  snapshot(request: ApiBody<'VolumeName'>, signal: AbortSignal): Promise<string>
+  import(request: ApiBody<'VolumeImport'>): Promise<string>
+  accept(request: ApiBody<'VolumeName'>): Promise<undefined>
+}

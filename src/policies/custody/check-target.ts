@@ -1,0 +1,91 @@
+// Whether services could run with their data on another host. Pure.
+import { findOutdatedHost, listSpecs } from '../../scheduler/custody/data-unit.ts'
+import { describeAbsence } from '../../scheduler/departed-hosts.ts'
+import { checkConstraints } from '../../scheduler/filters.ts'
+import { checkUnitCapacity } from '../../scheduler/groups/place-group.ts'
+import { isDegraded, isLowOnDisk } from '../../scheduler/health/host-health.ts'
+import { computeLoads } from '../../scheduler/scoring.ts'
+import { type ClusterState, hostName } from '../../scheduler/state.ts'
+import type { ClusterView } from '../../scheduler/view.ts'
+
+/** Why these services cannot leave their host, with the next step. */
+export const checkMovable = (
+  state: ClusterState,
+  services: readonly string[],
+): string | undefined => {
+  const outdated = findOutdatedHost(state)
+  if (outdated)
+    return `the Serfnode on ${outdated} is too old to move volumes; update it with serfnode host add`
+  for (const [index, { placement }] of listSpecs(state, services).entries()) {
+    if (placement.is_global)
+      return `${services[index]} has mode: global, and so a volume on each host`
+    if (placement.has_folder)
+      return `${services[index]} writes to a mounted folder, and only volumes can move; see "Folders and other drivers" in docs/guides/data.md`
+  }
+  return undefined
+}
+
+/** Follows the name of `to`. */
+export const checkFit = (
+  state: ClusterState,
+  services: readonly string[],
+  from: string,
+  to: string,
+): string | undefined => {
+  const [before, after] = [from, to].map((id) => state.hosts.get(id)?.arch)
+  if (before && after && before !== after)
+    return `is an ${after} machine, and may misread database files from ${before}; restore a dump there instead`
+  for (const serviceKey of services) {
+    const service = state.services.get(serviceKey)
+    const reason = service && checkConstraints(service, to, state)
+    if (reason) return services.length > 1 ? `${reason} (for ${serviceKey})` : reason
+  }
+  return undefined
+}
+
+/** Like `checkFit`, and also whether `to` can take them now. */
+export const checkTarget = (
+  view: ClusterView,
+  services: readonly string[],
+  from: string,
+  to: string,
+): string | undefined => {
+  const { state, liveness, slots } = view
+  const host = state.hosts.get(to)
+  if (!host || liveness.get(to) !== 'up') return describeAbsence(state, to)
+  if (isDegraded(state, to)) return 'is degraded'
+  const movable = slots.filter(
+    ({ serviceKey, owner }) => services.includes(serviceKey) && (owner?.host ?? from) === from,
+  )
+  const [slot] = movable
+  const unit = slot && { slot, members: movable, movable, currentHosts: [] }
+  return (
+    checkFit(state, services, from, to) ??
+    (unit && checkUnitCapacity(unit, to, host, computeLoads(slots)))
+  )
+}
+
+/** The best of the candidates for data from this host, or why none will do. */
+export const chooseTarget = (
+  view: ClusterView,
+  services: readonly string[],
+  candidates: readonly string[],
+): { to: string; error?: undefined } | { to?: undefined; error: string } => {
+  const { self, state } = view
+  const others = candidates.filter((id) => id !== self)
+  const check = (id: string): string | undefined => checkTarget(view, services, self, id)
+  const loads = computeLoads(view.slots)
+  const [to] = others
+    .filter((id) => !check(id))
+    .sort(
+      (a, b) =>
+        Number(isLowOnDisk(state, a)) - Number(isLowOnDisk(state, b)) ||
+        loads.get(a).replicas - loads.get(b).replicas,
+    )
+  if (to !== undefined) return { to }
+  return {
+    error:
+      others.map((id) => `${hostName(state, id)} ${check(id)}`).join(', ') ||
+      'there is no other host',
+  }
+}

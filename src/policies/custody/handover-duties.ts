@@ -1,0 +1,106 @@
+// This host's part of each handover: the new host installs the data, and then the old one sets its own aside.
+import { handoverDoneCodec, updateRecord, volumeCodec } from '../../scheduler/codec.ts'
+import { findOutdatedHost, listUsers, listVolumesOn } from '../../scheduler/custody/data-unit.ts'
+import {
+  currentGeneration,
+  findHolder,
+  findOpenHandover,
+  isDoneOn,
+} from '../../scheduler/custody/handovers.ts'
+import type { DataVolume, Handover } from '../../scheduler/custody/records.ts'
+import { SchedulerError } from '../../scheduler/desired-state.ts'
+import { hostName, volumeKey } from '../../scheduler/state.ts'
+import type { ClusterView } from '../../scheduler/view.ts'
+import { checkMovable, checkTarget } from './check-target.ts'
+import { type CustodyContext, untilStopped } from './custody-context.ts'
+
+export type HandoverDuty = { handover: Handover; volumes: readonly DataVolume[] }
+
+const OBSERVE_TIMEOUT_MS = 90_000
+
+export const listDuties = ({ self, state }: ClusterView): HandoverDuty[] =>
+  state.custody.handovers.flatMap((handover) => {
+    const volumes = handover.volumes.filter(
+      ({ name }) => findOpenHandover(state, name, self) === handover,
+    )
+    const isDue = handover.to === self || isDoneOn(state, handover, handover.to)
+    return isDue && volumes.length > 0 ? { handover, volumes } : []
+  })
+
+export const performDuty = async (
+  context: CustodyContext,
+  { handover, volumes }: HandoverDuty,
+  signal: AbortSignal,
+): Promise<void> => {
+  const { self, table, driver } = context
+  const isHolder = handover.to === self
+  // Otherwise a power cut would leave renamed volumes, and no record of why.
+  await table.save()
+  await untilStopped(context, volumes, signal)
+  for (const { name } of volumes)
+    await (isHolder ? driver.install : driver.setAside)(handover, name)
+  // The scheduler would take a volume that it has not seen yet for a lost one.
+  const isObserved = (): boolean => {
+    const { names, mounts = [] } = context.local()?.volumes ?? {}
+    return volumes.every(
+      ({ name }) => names?.has(name) === isHolder && !mounts.some((mount) => mount.name === name),
+    )
+  }
+  await context.until(isObserved, { what: 'the engine', timeoutMs: OBSERVE_TIMEOUT_MS, signal })
+  for (const { service, ...volume } of volumes) {
+    const record =
+      isHolder && service ? { ...volume, service, host: self, state: 'used' as const } : undefined
+    updateRecord(table, volumeCodec, volumeKey(self, volume.name), record)
+  }
+  updateRecord(table, handoverDoneCodec, `${handover.id}/${self}`, { at: table.now() })
+  await table.save()
+}
+
+/** The handover that makes the incoming volume `id` on this host the volume `name`. Throws SchedulerError. */
+export const planImport = (
+  view: ClusterView,
+  name: string,
+  id: string,
+  clock: number,
+): Handover => {
+  const { self, state } = view
+  const records = [...state.volumes.values()].filter(
+    (each) => each.name === name && state.hosts.has(each.host),
+  )
+  const from =
+    findHolder(state, name) ??
+    (records.find((each) => each.state !== 'unused') ?? records[0])?.host ??
+    self
+  const { service, anonymous } = records.find(({ host }) => host === from) ?? {}
+  const services = listUsers(state, [{ name, service, anonymous }])
+  const obstacle = findImportObstacle(view, name, services, from)
+  if (obstacle) throw new SchedulerError('conflict', `cannot import ${name}: ${obstacle}`)
+  const volumes = [{ name, service: service ?? services[0], anonymous }]
+  return {
+    id,
+    volumes,
+    generation: currentGeneration(state, volumes) + 1,
+    from,
+    to: self,
+    at: clock,
+    via: 'import',
+  }
+}
+
+const findImportObstacle = (
+  view: ClusterView,
+  name: string,
+  services: readonly string[],
+  from: string,
+): string | undefined => {
+  const { self, state } = view
+  const isGlobal = services.some((key) => state.services.get(key)?.spec.placement.is_global)
+  if (from === self && !isGlobal && !findOutdatedHost(state)) return undefined
+  const other = listVolumesOn(state, services, from).find((volume) => volume.name !== name)
+  const unfit = checkTarget(view, services, from, self)
+  return (
+    checkMovable(state, services) ??
+    (other && `its services also use ${other.name} on ${hostName(state, from)}; import it there`) ??
+    (unfit && `${hostName(state, self)} ${unfit}`)
+  )
+}

@@ -1,0 +1,155 @@
+// Which series of standby copies this host keeps up, and when a copy here takes over by itself. Pure.
+import type { HostedSeries } from '../../scheduler/custody/custody-view.ts'
+import {
+  findStandbyPolicy,
+  listLinkedServices,
+  listUsers,
+  listVolumesOn,
+} from '../../scheduler/custody/data-unit.ts'
+import { currentGeneration } from '../../scheduler/custody/handovers.ts'
+import {
+  type DataVolume,
+  type StandbySeries,
+  volumeNames,
+} from '../../scheduler/custody/records.ts'
+import { DRAINED } from '../../scheduler/filters.ts'
+import { quorumMargin } from '../../scheduler/liveness.ts'
+import { volumeKey } from '../../scheduler/state.ts'
+import type { ClusterView } from '../../scheduler/view.ts'
+import { isLost } from '../../scheduler/volumes/lost-volumes.ts'
+import { checkFit, checkMovable, chooseTarget } from './check-target.ts'
+
+type SeriesOrigin = { newId(): string; clock: number }
+
+const overlap = (a: readonly DataVolume[], b: readonly DataVolume[]): boolean =>
+  a.some(({ name }) => volumeNames(b).includes(name))
+
+/** Only the latest series of some volumes gets copies. Those before stay until it has one. */
+export const listSuccessors = (
+  all: readonly StandbySeries[],
+  series: StandbySeries,
+): StandbySeries[] =>
+  all.slice(all.indexOf(series) + 1).filter(({ volumes }) => overlap(volumes, series.volumes))
+
+export const planSeries = (
+  view: ClusterView,
+  current: readonly StandbySeries[],
+  origin: SeriesOrigin,
+): StandbySeries[] => {
+  let planned = current
+    .filter(
+      (series) =>
+        isWanted(series, view) && !listSuccessors(current, series).some(({ copy }) => copy),
+    )
+    .map((series) => (hasLostVolume(series.volumes, view) ? { ...series, isEnded: true } : series))
+  for (const volumes of listProtectedVolumes(view)) {
+    const latest = planned.findLast((series) => overlap(series.volumes, volumes))
+    const isSame =
+      latest && !latest.isEnded && `${volumeNames(latest.volumes)}` === `${volumeNames(volumes)}`
+    const choice = chooseStandbyHost(view, volumes, latest?.to)
+    if (isSame && latest.to !== undefined && latest.to === choice.to) continue
+    const { id, at } =
+      isSame && latest.to === undefined ? latest : { id: origin.newId(), at: origin.clock }
+    const next = { id, at, volumes, generation: currentGeneration(view.state, volumes), ...choice }
+    planned = [...planned.filter((series) => series !== latest || series.to !== undefined), next]
+  }
+  return planned
+}
+
+/** A series outlasts `down` for as long as its volumes do. */
+const isWanted = (
+  { volumes, generation }: StandbySeries,
+  { self, state }: ClusterView,
+): boolean => {
+  if (generation !== currentGeneration(state, volumes)) return false
+  return listUsers(state, volumes).length > 0
+    ? findStandbyPolicy(state, volumes) !== undefined
+    : volumes.some(({ name }) => state.volumes.has(volumeKey(self, name)))
+}
+
+const hasLostVolume = (volumes: readonly DataVolume[], { self, state }: ClusterView): boolean =>
+  volumes.some(({ name }) => {
+    const record = state.volumes.get(volumeKey(self, name))
+    return record ? isLost(record) : !state.hosts.get(self)?.data.includes(name)
+  })
+
+/** The sets of volumes here that ask for a copy, and that a replica has used. */
+const listProtectedVolumes = (view: ClusterView): DataVolume[][] => {
+  const { self, state, slots } = view
+  const units = new Map<string, string[]>()
+  for (const { serviceKey, service, owner } of slots) {
+    if (!service.spec.standby || owner?.host !== self || !owner.claim.report?.hasRun) continue
+    const services = listLinkedServices(state, [serviceKey])
+    units.set(`${services}`, services)
+  }
+  return [...units.values()]
+    .map((services) => listVolumesOn(state, services, self))
+    .filter((volumes) => volumes.length > 0 && !hasLostVolume(volumes, view))
+}
+
+/** A host that is only down or drained keeps the copy: it may be back sooner than a new one is made. */
+const chooseStandbyHost = (
+  view: ClusterView,
+  volumes: readonly DataVolume[],
+  current: string | undefined,
+): Pick<StandbySeries, 'to' | 'error'> => {
+  const { self, state, liveness } = view
+  const services = listUsers(state, volumes)
+  const named = findStandbyPolicy(state, volumes)?.host
+  // After a promotion the named host has the data itself.
+  const wanted = named === state.hosts.get(self)?.name ? undefined : named
+  const candidates = [...state.hosts].flatMap(([id, { name }]) =>
+    name === (wanted ?? name) && liveness.get(id) !== 'left' ? id : [],
+  )
+  const isKept =
+    current !== undefined &&
+    candidates.includes(current) &&
+    (checkFit(state, services, self, current) ?? DRAINED).startsWith(DRAINED)
+  if (isKept) return { to: current }
+  const error =
+    candidates.length === 0 ? `there is no host ${wanted}` : checkMovable(state, services)
+  return error ? { error } : chooseTarget(view, services, candidates)
+}
+
+/** What this host has seen of another that is away. */
+export type Absence = {
+  /** When it was first missed, in Unix ms. */
+  lostAt: number
+  /** Since when a majority has been without it, on the monotonic clock. */
+  outvotedSince: number | undefined
+}
+
+export const trackAbsences = (
+  previous: ReadonlyMap<string, Absence>,
+  { liveness }: ClusterView,
+  { now, clock }: { now: number; clock: number },
+): Map<string, Absence> =>
+  new Map(
+    [...liveness]
+      .filter(([, state]) => state !== 'up')
+      .map(([id, state]) => {
+        // Without its node, a host goes on serving.
+        const last = state === 'unattended' ? undefined : previous.get(id)
+        const isOutvoted = (state === 'down' || state === 'fenced') && quorumMargin(liveness) > 0
+        return [
+          id,
+          {
+            lostAt: last?.lostAt ?? clock,
+            outvotedSince: isOutvoted ? (last?.outvotedSince ?? now) : undefined,
+          },
+        ]
+      }),
+  )
+
+/** When the copy is to be promoted, on the monotonic clock. A majority without one host means three hosts or more. */
+export const findFailoverTime = (
+  { self, state }: ClusterView,
+  { to, copy, volumes, isEnded }: HostedSeries,
+  absence: Absence | undefined,
+): number | undefined => {
+  if (to !== self || !copy || isEnded || absence?.outvotedSince === undefined) return undefined
+  const failover = findStandbyPolicy(state, volumes)?.failover
+  return failover && absence.lostAt - copy.takenAt <= failover.max_loss
+    ? absence.outvotedSince + failover.after
+    : undefined
+}

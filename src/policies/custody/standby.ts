@@ -1,0 +1,125 @@
+// Makes consistent copies of this host's volumes, and promotes those that it keeps for others.
+import { handoverCodec, updateRecord } from '../../scheduler/codec.ts'
+import { type HostedSeries, listCurrentSeries } from '../../scheduler/custody/custody-view.ts'
+import { listUsers, listVolumesOn } from '../../scheduler/custody/data-unit.ts'
+import {
+  type DataVolume,
+  type StandbySeries,
+  volumeNames,
+} from '../../scheduler/custody/records.ts'
+import { SchedulerError } from '../../scheduler/desired-state.ts'
+import { isDown } from '../../scheduler/liveness.ts'
+import { hostName, volumeKey } from '../../scheduler/state.ts'
+import type { ClusterView } from '../../scheduler/view.ts'
+import { isLost } from '../../scheduler/volumes/lost-volumes.ts'
+import type { Consistency } from '../../spec/service/standby.ts'
+import { checkMovable, checkTarget } from './check-target.ts'
+import { type CustodyContext, untilJobsEnd, untilStopped } from './custody-context.ts'
+import type { SnapshotRequest } from './volume-driver.ts'
+
+export const toSnapshotRequest = (
+  context: CustodyContext,
+  { id, volumes }: { id: string; volumes: readonly DataVolume[] },
+  method: Consistency,
+  signal: AbortSignal,
+): SnapshotRequest => {
+  const names = volumeNames(volumes)
+  const whileStopped: SnapshotRequest['whileStopped'] = async (work) => {
+    await untilJobsEnd(context, volumes, signal)
+    context.edit(({ stopped }) => ({ stopped: [...stopped, ...names] }))
+    try {
+      await untilStopped(context, volumes, signal)
+      await work()
+    } finally {
+      context.edit(({ stopped }) => ({ stopped: stopped.filter((name) => !names.includes(name)) }))
+    }
+  }
+  return { id, volumes: names, method, whileStopped }
+}
+
+export const updateSeries = (
+  { edit }: CustodyContext,
+  id: string,
+  changes: Partial<StandbySeries>,
+): void =>
+  edit(({ standbys }) => ({
+    standbys: standbys.map((each) => (each.id === id ? { ...each, ...changes } : each)),
+  }))
+
+export const sendCopy = async (
+  context: CustodyContext,
+  series: StandbySeries & { to: string },
+  method: Consistency,
+  signal: AbortSignal,
+): Promise<void> => {
+  // After a power cut, this host must know that the other one may have taken over.
+  if (!series.copy) await context.table.save()
+  const request = toSnapshotRequest(context, series, method, signal)
+  const copy = await context.driver.sendCopy({ ...request, to: series.to }, signal)
+  updateSeries(context, series.id, { copy, error: undefined })
+}
+
+/** The series `id`, if its copy on this host may take over. Throws SchedulerError. */
+export const requirePromotable = (view: ClusterView, id: string): HostedSeries => {
+  const series = listCurrentSeries(view.state).find(
+    (each) => each.id === id && each.to === view.self,
+  )
+  if (!series)
+    throw new SchedulerError('not-found', 'this host has no current standby copy of that')
+  const obstacle = findPromotionObstacle(view, series)
+  if (obstacle) throw new SchedulerError('conflict', `cannot promote the copy: ${obstacle}`)
+  return series
+}
+
+const findPromotionObstacle = (
+  view: ClusterView,
+  { from, volumes }: HostedSeries,
+): string | undefined => {
+  const { self, state, liveness } = view
+  const [name, services] = [hostName(state, from), listUsers(state, volumes)]
+  const records = volumes.flatMap((volume) => state.volumes.get(volumeKey(from, volume.name)) ?? [])
+  if (liveness.get(from) === 'unattended')
+    return `the service still runs on ${name}, whose node is stopped; start that node, or switch ${name} off`
+  if (!isDown(liveness.get(from)) && !records.some(isLost))
+    return `${name} is not lost; to lose nothing: serfnode move ${services[0]} ${hostName(state, self)}`
+  const missing = listVolumesOn(state, services, from).find(
+    (each) => !volumeNames(volumes).includes(each.name),
+  )
+  if (missing) return `it lacks the volume ${missing.name}, which was added later`
+  const unfit = checkTarget(view, services, from, self)
+  return unfit ? `${hostName(state, self)} ${unfit}` : checkMovable(state, services)
+}
+
+const VIEW_TIMEOUT_MS = 60_000
+
+/** Resolves to the id of the handover. */
+export const promote = async (
+  context: CustodyContext,
+  series: HostedSeries,
+  signal: AbortSignal,
+): Promise<string> => {
+  const { table, self: to } = context
+  // The disk may have a later copy than the records know.
+  const takenAt = await context.driver.findCopy(series.id, volumeNames(series.volumes))
+  if (takenAt === undefined || takenAt < (series.copy?.takenAt ?? 0))
+    throw new SchedulerError('conflict', 'the standby copy is incomplete or gone')
+  const view = await context.until(() => true, {
+    what: 'the scheduler',
+    timeoutMs: VIEW_TIMEOUT_MS,
+    signal,
+  })
+  const { from, volumes, generation } = requirePromotable(view, series.id)
+  const [id, copy] = [context.newId(), { series: series.id, takenAt }]
+  updateRecord(table, handoverCodec, id, {
+    id,
+    volumes,
+    generation: generation + 1,
+    from,
+    to,
+    at: table.now(),
+    via: 'promotion',
+    copy,
+  })
+  await table.save()
+  return id
+}

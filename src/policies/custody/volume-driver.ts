@@ -1,0 +1,38 @@
+import type { Handover, StandbyCopy } from '../../scheduler/custody/records.ts'
+import type { ServiceSpec } from '../../spec/service/service-spec.ts'
+import type { Consistency } from '../../spec/service/standby.ts'
+
+export type MoveSession = {
+  totalBytes: number
+  /** Sends what has changed since the pass before. The last one rejects if a container may write. */
+  pass(options: { isLast: boolean; onProgress(sentBytes: number): void }): Promise<void>
+  close(): Promise<void>
+}
+
+export type SnapshotRequest = {
+  id: string
+  volumes: readonly string[]
+  method: Consistency
+  /** For the method `stop`. */
+  whileStopped(work: () => Promise<void>): Promise<void>
+}
+
+/** What touches the data on this host and on others. Each step may be repeated after a crash. */
+export type VolumeDriver = {
+  /** Checks the volumes, the room and the images, and creates the incoming volumes on `to`. */
+  openMove(
+    move: { id: string; volumes: readonly string[]; to: string; specs: readonly ServiceSpec[] },
+    signal: AbortSignal,
+  ): Promise<MoveSession>
+  /** Adds a copy to the series `id` on `to`. The one before stays until it is whole. */
+  sendCopy(request: SnapshotRequest & { to: string }, signal: AbortSignal): Promise<StandbyCopy>
+  /** Fills the export volumes of `id`. */
+  snapshot(request: SnapshotRequest, signal: AbortSignal): Promise<void>
+  /** The time of the latest copy that is complete on this host's disk. */
+  findCopy(series: string, volumes: readonly string[]): Promise<number | undefined>
+  /** Sets aside what has the volume's name here, and gives that name to the handover's data. */
+  install(handover: Handover, volume: string): Promise<void>
+  /** Renames the volume to its superseded name, if it exists. */
+  setAside(handover: Handover, volume: string): Promise<void>
+  remove(volume: string): Promise<void>
+}
