@@ -5,10 +5,11 @@
 export type TextSegment = { text: string; isCommand?: true; loss?: string | undefined }
 
 const ARGUMENT = String.raw`\w(?:[\w./-]*[\w-])?`
-const WITH_ARGUMENT = 'serfnode (?:host rm|volume forget|jobs run)|serf force-leave'
+const WITH_ARGUMENT =
+  'serfnode (?:host rm|volume (?:forget|accept)|promote|jobs run)|serf force-leave'
 /** A word after one of these is its argument only at the end of a clause that follows a colon. */
 const WITH_OPTIONAL_ARGUMENT =
-  'serfnode (?:up|ps|open(?: --control)?|logs|explain|start|restart|history|rebalance|jobs|alerts|host (?:add|drain|undrain))|docker (?:start|unpause|system df)'
+  'serfnode (?:up|ps|open(?: --control)?|logs|explain|start|restart|history|rebalance|jobs|alerts|volume ls|host (?:add|drain|undrain))|docker (?:start|unpause|system df)'
 
 const COMMAND_OR_QUOTATION = new RegExp(
   [
@@ -40,5 +41,9 @@ const describeLoss = (command: string): string | undefined => {
     return `Loses any data on ${name}: its services start elsewhere with empty volumes.`
   if (command.startsWith('serfnode volume forget '))
     return `Loses the data of ${name}: its service starts with an empty volume.`
+  if (command.startsWith('serfnode promote '))
+    return `Gives up what ${name} has written since its last copy.`
+  if (command.startsWith('serfnode volume accept '))
+    return 'If the other host has taken over, what is written here from now on is set aside later.'
   return undefined
 }

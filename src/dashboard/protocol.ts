@@ -97,6 +97,8 @@ export type DashboardItem = {
   job?:
     | { schedule: string; next_run?: string | undefined; runs: readonly DashboardRun[] }
     | undefined
+  /** The latest standby copy of a service's volumes. */
+  standby?: { host: string; taken: string } | undefined
   autoscaler?: DashboardAutoscaler | undefined
   /** The newest comes first. */
   releases?: readonly DashboardRelease[] | undefined

@@ -1,5 +1,6 @@
 // What is wrong in a cluster, with each cause before its symptoms. `ps`, `status`, the dashboard,
 // metrics and alerts all show this diagnosis.
+import { advisePromotion, findStaleCopies } from './custody-notes.ts'
 import { findHostFaults } from './host-faults.ts'
 import { findPolicyFaults } from './policy-faults.ts'
 import {
@@ -13,7 +14,12 @@ import { findServiceFaults } from './service-faults.ts'
 
 /** Critical problems come first. */
 export const diagnoseCluster = (input: DiagnosisInput): ClusterProblem[] => {
-  const faults = [...findHostFaults(input), ...findServiceFaults(input), ...findPolicyFaults(input)]
+  const faults = [
+    ...findHostFaults(input),
+    ...findServiceFaults(input),
+    ...findPolicyFaults(input),
+    ...findStaleCopies(input),
+  ]
   const byId = new Map(faults.map((fault) => [fault.id, fault]))
   const symptomsByRoot = new Map<LinkedFault, Fault[]>()
   const traces = faults.map((fault) => ({ fault, ...traceCause(fault, byId) }))
@@ -22,7 +28,7 @@ export const diagnoseCluster = (input: DiagnosisInput): ClusterProblem[] => {
     else symptomsByRoot.get(root)?.push(unlink(fault))
   }
   return [...symptomsByRoot]
-    .map(([root, symptoms]) => toProblem(unlink(root), symptoms))
+    .map(([root, symptoms]) => withPromotions(toProblem(unlink(root), symptoms), input))
     .sort(bySeverity)
 }
 
@@ -36,6 +42,20 @@ const traceCause = (fault: LinkedFault, byId: ReadonlyMap<string, LinkedFault>) 
     current = cause
   }
   return { root: fault, depth: 0 }
+}
+
+/** A minority gets no such advice: the service probably runs on the other side. */
+const withPromotions = (problem: ClusterProblem, { placement }: DiagnosisInput): ClusterProblem => {
+  const outages =
+    problem.kind === 'partition'
+      ? []
+      : [problem, ...problem.symptoms].filter(({ kind }) => kind === 'service-down')
+  const promotions = outages.flatMap(
+    ({ project, service }) => advisePromotion(placement, `${project}/${service}`) ?? [],
+  )
+  return promotions.length > 0
+    ? { ...problem, advice: [problem.advice, ...promotions].join('; ') }
+    : problem
 }
 
 const unlink = ({ causes: _, ...fault }: LinkedFault): Fault => fault

@@ -15,6 +15,7 @@ export type ProblemKind =
   | 'job-failed'
   | 'job-missed'
   | 'autoscale-max'
+  | 'copy-stale'
 
 /** `critical`: a service has no working replica. */
 export type Severity = 'critical' | 'warning'

@@ -27,9 +27,12 @@ export const HELP_GROUPS: readonly HelpGroup[] = [
       [['host set', 'host settings'], 'API, metrics and log level of all hosts'],
       [['host reset', 'host takeover'], 'make a clone a new host, or the old one'],
       [['rebalance', 'what-if'], 'spread the replicas; simulate a dead host'],
-      [['volume forget'], 'accept an empty volume in place of a lost one'],
       [['token', 'keys', 'kv'], 'the join token, gossip keys and shared values'],
       [['context ls'], 'list the Docker contexts'],
+      [['move', 'promote'], 'move a service with its data; use its standby'],
+      [['volume ls', 'volume rm'], 'list volumes and copies; delete an old one'],
+      [['volume export', 'volume import'], 'write or read a tar archive'],
+      [['volume accept', 'volume forget'], 'start without the standby; start empty'],
     ],
   },
   {
@@ -45,17 +48,12 @@ export const HELP_GROUPS: readonly HelpGroup[] = [
   {
     title: 'Inspection',
     rows: [
-      [['ps', 'top'], 'list nodes, children and replicas; watch them'],
-      [['logs'], 'print the logs of nodes, children and services'],
-      [['status', 'members'], 'show one node; list the members of the cluster'],
+      [['ps', 'top', 'logs'], 'list what runs; watch it; print its logs'],
+      [['status', 'members', 'explain'], 'one node; all of them; why a replica runs there'],
       [['alerts ls', 'alerts test'], 'list what is wrong; test who is told'],
-      [['events', 'handlers'], "show a node's events and its handlers"],
-      [['explain', 'open'], 'explain a placement; open the dashboard'],
+      [['events', 'handlers', 'open'], "a node's events and handlers; the dashboard"],
+      [['completion', 'version'], 'print the shell completion; print the versions'],
     ],
-  },
-  {
-    title: 'Other',
-    rows: [[['completion', 'version'], 'print the shell completion; print the versions']],
   },
 ]
 

@@ -1,7 +1,7 @@
 import { ALIASES } from '../registry.ts'
 import { ENGINE_OPTIONS, HELP_GROUPS, USAGE } from './groups.ts'
 
-const NAME_WIDTH = 28
+const NAME_WIDTH = 30
 
 const formatRow = (names: string, purpose: string): string =>
   `  ${names.padEnd(NAME_WIDTH)}${purpose}`

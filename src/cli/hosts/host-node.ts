@@ -13,7 +13,7 @@ import { resolveEngineAddress } from '../engine/connect.ts'
 import { isNode } from '../engine/nodes.ts'
 import { assertRunsNodes } from '../engine/security-modes.ts'
 import { ensureSerfnodeImage, SERFNODE_IMAGE } from '../image/base-image.ts'
-import type { Progress } from '../output/progress.ts'
+import { createProgress, type Progress } from '../output/progress.ts'
 import { findEngineAccess } from '../run/engine-access.ts'
 import { createHostClient, type HostClient } from './host-client.ts'
 import { replaceHostNode } from './replace-host-node.ts'
@@ -191,3 +191,10 @@ const nameTaken = (name: string, cause: unknown): CliError =>
     cause,
     hint: `rename or remove it: docker rename ${name} OTHER`,
   })
+
+/** For what may come before the first `up`. */
+export const startHost = async (context: CommandContext): Promise<HostClient> => {
+  const [docker, progress] = [await context.docker(), createProgress(context.err)]
+  const node = await ensureHostNode(docker, context, progress).finally(progress.done)
+  return createHostClient(docker, node.Id, context.signal)
+}

@@ -1,5 +1,7 @@
 import { untilAborted } from '../../lib/time.ts'
+import { CliError } from '../cli-error.ts'
 import type { CommandContext } from '../command.ts'
+import { printable } from '../output/printable.ts'
 
 type PromptContext = Pick<CommandContext, 'stdin' | 'err' | 'signal'>
 
@@ -11,6 +13,16 @@ export const confirm = async (
   context.stdin.isTTY === true && context.err.isTty
     ? ((await readAnswer(question, context)) ?? false)
     : undefined
+
+/** Throws CliError `usage` unless the user agrees to the consequence. `command` lacks only `--yes`. */
+export const requireConsent = async (
+  consequence: string,
+  command: string,
+  context: PromptContext,
+): Promise<void> => {
+  if (await confirm(printable(`${consequence}. Continue?`), context)) return
+  throw new CliError('usage', consequence, { hint: `to confirm: ${command} --yes` })
+}
 
 /** Like `confirm`, but also takes the answer from a pipe. Undefined if the input just ends. */
 export const readAnswer = async (

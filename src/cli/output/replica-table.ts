@@ -1,3 +1,10 @@
+import {
+  describeHandover,
+  describeMove,
+  describeStandby,
+  isUnderWay,
+  listVolumes,
+} from '../../diagnosis/custody-notes.ts'
 import type { DiagnosedPlacement } from '../../diagnosis/problem.ts'
 import type { HostView, PlacementView, ReplicaView } from '../../scheduler/placement-view.ts'
 import { formatAge, formatUtc } from './format.ts'
@@ -88,7 +95,19 @@ const replicaColumns = (nowMs: number): Column<ReplicaRow>[] => [
 export const renderHosts = (machines: Machines, screen: Screen): string =>
   renderTable(hostColumns(machines), machines.hosts, screen)
 
-/** The hosts, the replicas, the scheduled jobs, recent notices, and what is wrong. */
+const listCustodyNotes = (placement: PlacementView, nowMs: number): string[] => {
+  const { moves = [], standbys = [], handovers = [] } = placement.custody ?? {}
+  const open = handovers.filter(({ kept, installed }) => kept.length > 0 || !installed)
+  return [
+    ...moves
+      .filter(isUnderWay)
+      .map((each) => `${listVolumes(each)}: ${describeMove(each, placement)}`),
+    ...standbys.map((each) => `${listVolumes(each)}: ${describeStandby(each, placement, nowMs)}`),
+    ...open.map((each) => `${listVolumes(each)}: ${describeHandover(each, placement)}`),
+  ]
+}
+
+/** The hosts, the replicas, scheduled jobs, copies of volumes, recent notices, and what is wrong. */
 export const renderPlacement = (
   placement: DiagnosedPlacement,
   machines: Machines,
@@ -101,6 +120,9 @@ export const renderPlacement = (
     renderHosts(machines, screen),
     rows.length > 0 && renderTable(replicaColumns(nowMs), rows, screen),
     jobs.length > 0 && renderJobs(jobs, screen, nowMs),
+    listCustodyNotes(placement, nowMs)
+      .map((line) => `${printable(line)}\n`)
+      .join(''),
     notices.map(({ time, text }) => `${formatUtc(time)}  ${printable(text)}\n`).join(''),
     problems.map((problem) => `${formatProblemLine(problem, screen)}\n`).join(''),
   ]

@@ -2,10 +2,12 @@
 // does not mark as external, and the anonymous volumes of the file's services.
 
 import type { Docker, DockerVolume } from '../../drivers/docker/client.ts'
+import { originalLabels } from '../../runtime/volumes/copies/copy-volumes.ts'
 import { findLeftoverVolumes } from '../../runtime/volumes/leftover-volumes.ts'
 import { removeVolumeIfFree } from '../../runtime/volumes/remove-volume.ts'
 import type { VolumeView } from '../../scheduler/volumes/lost-volumes.ts'
 import type { ComposeProject } from '../../spec/compose/model.ts'
+import { parseCopyName } from '../../spec/service/volume-copies.ts'
 import type { CommandContext } from '../command.ts'
 import { printable } from '../output/printable.ts'
 import type { ProjectContext } from './project-files.ts'
@@ -58,10 +60,16 @@ export const selectVolumes = (
   volumes: readonly DockerVolume[],
   { project, external, declared }: VolumeScope,
 ): VolumeDeletion[] => {
-  const named = volumes
-    .filter(({ Labels }) => Labels['com.docker.compose.project'] === project)
-    .filter(({ Name }) => declared?.volumes.includes(Name) ?? true)
-    .map(({ Name }) => ({ name: Name }))
+  // A standby copy goes with its volume. Superseded data stays until `volume rm`.
+  const named = volumes.flatMap((volume) => {
+    const copy = parseCopyName(volume.Name)
+    const isStandby = copy?.role === 'standby' || copy?.role === 'stage'
+    const [name, labels] = isStandby
+      ? [copy.volume, originalLabels(volume)]
+      : [volume.Name, volume.Labels]
+    const isOwn = labels['com.docker.compose.project'] === project && !external.includes(name)
+    return isOwn && (declared?.volumes.includes(name) ?? true) ? { name: volume.Name } : []
+  })
   const anonymous = findLeftoverVolumes(volumes).flatMap(({ child = '', name, marker }) => {
     const [owner, service = ''] = child.split('/')
     const isInScope = owner === project && (declared?.services.includes(service) ?? true)

@@ -6,7 +6,7 @@ import { Actions } from './actions.tsx'
 import { CommandText } from './command-text.tsx'
 import { Chip, formatRestarts, Gauges, Section, StatusIcon, useShowMore } from './components.tsx'
 import { Log } from './log.tsx'
-import { Autoscaling, JobRuns } from './policies.tsx'
+import { Autoscaling, JobRuns, StandbyAge } from './policies.tsx'
 import { Relations } from './relations.tsx'
 import { Releases } from './releases.tsx'
 import { postJson, usePolling } from './requests.ts'
@@ -115,6 +115,7 @@ export const ItemPage = ({
           {name} {state}
         </h1>
         <StatusDetails item={item} items={items} />
+        <StandbyAge item={item} />
         <Actions item={item} />
       </section>
       <div class="columns">

@@ -2,7 +2,7 @@ import type { VNode } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
 import type { DashboardItem } from '../protocol.ts'
 import { Chip, formatRestarts, Gauges, itemHref, Section, StatusIcon } from './components.tsx'
-import { Alerts, Schedule } from './policies.tsx'
+import { Alerts, Schedule, StandbyAge } from './policies.tsx'
 import { listReleases, Releases } from './releases.tsx'
 import { byUrgency, type DashboardState, displayKind, getItems, type ItemMap } from './state.ts'
 import { Timeline } from './timeline.tsx'
@@ -40,6 +40,7 @@ const Card = ({ item, allParts }: { item: DashboardItem; allParts: readonly Dash
         {formatRestarts(item)}
       </p>
       {gauges && <Gauges gauges={gauges} />}
+      <StandbyAge item={item} />
       {job && <Schedule job={job} />}
       <div class="chips">
         {parts.map((part) => (

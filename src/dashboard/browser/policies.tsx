@@ -1,4 +1,4 @@
-// Scheduled jobs, autoscaling and alerts.
+// Scheduled jobs, autoscaling, alerts and standby copies.
 import type { StatusLevel } from '../../history/timeline.ts'
 import type {
   DashboardAlerts,
@@ -132,3 +132,10 @@ export const Alerts = ({ alerts, receivers }: DashboardAlerts) => (
     </ul>
   </Section>
 )
+
+export const StandbyAge = ({ item: { standby } }: { item: DashboardItem }) =>
+  standby ? (
+    <p class="quiet">
+      Standby copy on {standby.host}: <TimeAgo time={standby.taken} />
+    </p>
+  ) : null

@@ -3,6 +3,7 @@
 
 import * as v from 'valibot'
 import { MemberSchema, ServiceSchema } from '../../api/schema/catalog.ts'
+import { CustodySchema } from '../../api/schema/custody.ts'
 import { EventSchema } from '../../api/schema/events.ts'
 import { TimelineSchema, UsageSchema } from '../../api/schema/history.ts'
 import { NodeSchema, PartitionSchema } from '../../api/schema/node.ts'
@@ -137,6 +138,7 @@ export const HostsResponseSchema = watchable({
     ),
   ),
   jobs: v.optional(v.array(loosen(JobSchema))),
+  custody: v.optional(loosen(CustodySchema)),
   autoscalers: v.optional(v.array(loosen(AutoscalerSchema))),
   notices: v.array(v.object({ text: v.string(), time })),
 })

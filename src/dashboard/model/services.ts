@@ -11,6 +11,7 @@ import type { ServiceView } from '../../scheduler/service-view.ts'
 import { UNKNOWN } from '../../spec/task/task-state.ts'
 import { machineAddress } from '../cluster-data.ts'
 import type { DashboardItem, PortLink } from '../protocol.ts'
+import { custodyFacts, findStandby } from './custody.ts'
 import type { ModelContext } from './faults.ts'
 import {
   CHECK_MACHINE,
@@ -160,6 +161,7 @@ const serviceItem = (
     lines: service.trouble?.lines,
     ...serviceStatus({ service, replicas, parts, job }, context),
     restarts,
+    standby: hosts && findStandby(hosts, name),
     autoscaler: hosts?.autoscalers?.find(isOwn),
     parts: parts.map(({ id }) => id),
     needs: service.needs.map((dependency) => `service/${project}/${dependency}`),
@@ -168,6 +170,7 @@ const serviceItem = (
       Image: formatVersion(service),
       Restarts: !schedule && `${restarts}`,
       'Rollback to': !schedule && previous && formatVersion(previous),
+      ...(hosts && custodyFacts(hosts, name)),
     }),
     previous: previous?.version,
     verbs: [

@@ -7,8 +7,8 @@ import { settingList } from '../../../spec/settings/settings.ts'
 import { CliError } from '../../cli-error.ts'
 import { argument, type CommandContext, defineCommand, jsonOption, option } from '../../command.ts'
 import { requireOwnCapability } from '../../hosts/check-capabilities.ts'
-import { createHostClient, type HostClient } from '../../hosts/host-client.ts'
-import { ensureHostNode, requireHost } from '../../hosts/host-node.ts'
+import type { HostClient } from '../../hosts/host-client.ts'
+import { requireHost, startHost } from '../../hosts/host-node.ts'
 import { printable } from '../../output/printable.ts'
 import { createProgress } from '../../output/progress.ts'
 import { warn } from '../../output/screen.ts'
@@ -21,13 +21,6 @@ const POLL_MS = 300
 
 const checkRelease = (client: HostClient): Promise<HostClient> =>
   requireOwnCapability(client, SETTINGS_CAPABILITY, 'shared settings')
-
-/** Settings may come before the first `up`. */
-const startHost = async (context: CommandContext): Promise<HostClient> => {
-  const [docker, progress] = [await context.docker(), createProgress(context.err)]
-  const node = await ensureHostNode(docker, context, progress).finally(progress.done)
-  return createHostClient(docker, node.Id, context.signal)
-}
 
 const parseAssignment = (text: string): [name: string, value: string] => {
   const [, name, value = ''] = /^(\w+)=(.*)$/s.exec(text) ?? []

@@ -4,9 +4,10 @@ import { isHostReporting } from '../../../diagnosis/replica-diagnosis.ts'
 import { REMOVAL_CAPABILITY } from '../../../spec/service/capabilities.ts'
 import { CliError } from '../../cli-error.ts'
 import { argument, defineCommand, jsonOption, option } from '../../command.ts'
+import { drainHost, withDataOption } from '../../hosts/drain-host.ts'
 import { followMoves, hostPath, setHostDrained } from '../../hosts/follow-moves.ts'
 import { requireHost } from '../../hosts/host-node.ts'
-import { confirm } from '../../input/confirm.ts'
+import { requireConsent } from '../../input/confirm.ts'
 import { printable } from '../../output/printable.ts'
 import { renderHosts, replicaName } from '../../output/replica-table.ts'
 import { warn } from '../../output/screen.ts'
@@ -38,7 +39,7 @@ export const hostRm = defineCommand<{ name: string; yes?: boolean }>({
   runsIn: 'anywhere',
   run: async ({ name, yes }, context) => {
     const host = await requireHost(context)
-    const { hosts, replicas } = await host.hosts()
+    const { hosts, replicas, custody } = await host.hosts()
     const lost = hosts.find(
       (candidate) => [candidate.id, candidate.name].includes(name) && !isHostReporting(candidate),
     )
@@ -51,13 +52,14 @@ export const hostRm = defineCommand<{ name: string; yes?: boolean }>({
       affected
         ? `${affected} will start elsewhere with empty volumes`
         : `${name} will be removed; no service waits for its data`,
+      ...(custody?.standbys ?? []).flatMap(({ from, copy, services }) =>
+        from === lost?.id && copy
+          ? `to use the standby copy instead, first run: serfnode promote ${services[0]}`
+          : [],
+      ),
       ...(lost?.warnings ?? []).map((warning) => `note that ${warning}`),
     ].join('; ')
-    if (lost && !yes && !(await confirm(`${consequence}. Continue?`, context))) {
-      throw new CliError('usage', consequence, {
-        hint: `to confirm: serfnode host rm ${name} --yes`,
-      })
-    }
+    if (lost && !yes) await requireConsent(consequence, `serfnode host rm ${name}`, context)
     await followMoves(host, hostPath(name), { forget: true }, context)
     context.err.line(printable(`removed host ${name}`))
     const outdated = hosts.filter(
@@ -77,18 +79,16 @@ export const hostRm = defineCommand<{ name: string; yes?: boolean }>({
   },
 })
 
-export const hostDrain = defineCommand<{ name: string }>({
+export const hostDrain = defineCommand<{ name: string; withData?: boolean }>({
   summary: 'move the replicas off a host',
   description:
-    'The host stays in the cluster and gets no new replicas. Replicas with data stay where they are.',
+    'The host stays in the cluster and gets no new replicas. Replicas with data stay where they are, unless you give --with-data.',
   arguments: [argument('<name>', 'the host')],
-  options: [],
+  options: [withDataOption()],
   examples: [['serfnode host drain h2', 'before maintenance; then: serfnode host undrain h2']],
   runsIn: 'anywhere',
-  run: async ({ name }, context) => {
-    await setHostDrained(await requireHost(context), name, true, context)
-    return 0
-  },
+  run: async ({ name, withData }, context) =>
+    drainHost(await requireHost(context), name, withData, context),
 })
 
 export const hostUndrain = defineCommand<{ name: string }>({

@@ -2,12 +2,13 @@ import { CliError } from '../../cli-error.ts'
 import { argument, type CommandContext, defineCommand } from '../../command.ts'
 import { findNodes, isOnEngine, resolveNode } from '../../engine/nodes.ts'
 import { runInNode } from '../../engine/run-in-node.ts'
+import { drainHost, withDataOption } from '../../hosts/drain-host.ts'
 import { setHostDrained } from '../../hosts/follow-moves.ts'
 import { findHost, isHostNode } from '../../hosts/host-node.ts'
 import { drainViaAgent } from '../../local/agent-api.ts'
 import { isLocalNode } from '../../remote/remote-node.ts'
 
-type DrainCommandOptions = { node?: string }
+type DrainCommandOptions = { node?: string; withData?: boolean }
 
 /** The host that `name` refers to; undefined if it refers to another node of this engine. */
 const findTargetHost = async (name: string | undefined, context: CommandContext) => {
@@ -26,12 +27,15 @@ const findTargetHost = async (name: string | undefined, context: CommandContext)
 /** A node is drained by its own agent, so for a node the command is forwarded into it. */
 const createRun =
   (verb: 'drain' | 'undrain') =>
-  async ({ node }: DrainCommandOptions, context: CommandContext): Promise<number> => {
+  async ({ node, withData }: DrainCommandOptions, context: CommandContext): Promise<number> => {
     const host = await findTargetHost(node, context)
+    if (host && verb === 'drain') return drainHost(host.client, host.name, withData, context)
     if (host) {
-      await setHostDrained(host.client, host.name, verb === 'drain', context)
+      await setHostDrained(host.client, host.name, false, context)
       return 0
     }
+    if (withData)
+      throw new CliError('usage', "--with-data is for hosts; a node's children do not move")
     if (!context.inNode) return runInNode([verb], { node, stdin: false }, context)
     if (!(await isLocalNode(node, context))) {
       throw new CliError('usage', `this command runs inside a node other than ${node}`, {
@@ -53,7 +57,7 @@ export const drain = defineCommand<DrainCommandOptions>({
   description:
     'Other nodes stop using its service at once. Its children are stopped after SERFNODE_DRAIN, so that requests in flight can finish. The node itself stays in the cluster. With the name of a host, this is serfnode host drain.',
   arguments: [nodeArgument()],
-  options: [],
+  options: [withDataOption()],
   examples: [['serfnode drain web', 'before maintenance; then: serfnode undrain web']],
   runsIn: 'anywhere',
   run: createRun('drain'),

@@ -1,0 +1,91 @@
+// Streams a volume as a tar archive from and to an engine.
+import { Readable } from 'node:stream'
+import { text } from 'node:stream/consumers'
+import { finished } from 'node:stream/promises'
+import { createGunzip } from 'node:zlib'
+import { startAttachedHelper } from '../../runtime/attached-helper.ts'
+import type { VolumeEngine } from '../../runtime/volumes/copies/copy-volumes.ts'
+import { toVolumeAccess, volumePath } from '../../runtime/volumes/copies/workspace.ts'
+import { CliError } from '../cli-error.ts'
+
+const TAR = 'tar --numeric-owner --acls --xattrs --xattrs-include=\'*\' -C "$1"'
+/** Two empty blocks end an archive. tar itself accepts one that was cut off between two files. */
+const END_OF_ARCHIVE = Buffer.alloc(1024)
+
+export async function* readArchive(
+  { docker, image }: VolumeEngine,
+  volume: string,
+  folder: string,
+  signal: AbortSignal,
+): AsyncGenerator<Buffer> {
+  const command = [
+    'sh',
+    '-c',
+    `exec ${TAR} --sparse --warning=no-file-ignored -c .`,
+    'sh',
+    `${volumePath(volume)}/${folder}`,
+  ]
+  const helper = await startAttachedHelper(
+    docker,
+    { purpose: 'export', image, command, host: toVolumeAccess({ read: [volume] }) },
+    signal,
+  )
+  try {
+    yield* helper.output
+  } finally {
+    await helper.close()
+  }
+}
+
+/** The archive may be compressed with gzip. */
+export const writeArchive = async (
+  { docker, image }: VolumeEngine,
+  volume: string,
+  archive: AsyncIterable<Uint8Array>,
+  signal: AbortSignal,
+): Promise<void> => {
+  const command = [
+    'sh',
+    '-ec',
+    `${TAR} --warning=no-timestamp -xp; cat >/dev/null; sync -f "$1"`,
+    'sh',
+    volumePath(volume),
+  ]
+  const helper = await startAttachedHelper(
+    docker,
+    { purpose: 'import', image, command, host: toVolumeAccess({ write: [volume] }) },
+    signal,
+  )
+  const source = Readable.from(requireEnd(decompress(archive)), { objectMode: false })
+  try {
+    source.pipe(helper.input)
+    await Promise.all([text(helper.output), finished(source)])
+  } finally {
+    source.destroy()
+    await helper.close()
+  }
+}
+
+async function* decompress(archive: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  const chunks = archive[Symbol.asyncIterator]()
+  const { value: first = new Uint8Array() } = await chunks.next()
+  const all = async function* () {
+    yield first
+    yield* { [Symbol.asyncIterator]: () => chunks }
+  }
+  yield* first[0] === 0x1f && first[1] === 0x8b
+    ? Readable.from(all()).compose(createGunzip())
+    : all()
+}
+
+async function* requireEnd(archive: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  let tail: Buffer = Buffer.alloc(0)
+  for await (const chunk of archive) {
+    tail = Buffer.concat([tail, chunk.subarray(-END_OF_ARCHIVE.length)]).subarray(
+      -END_OF_ARCHIVE.length,
+    )
+    yield chunk
+  }
+  if (!tail.equals(END_OF_ARCHIVE))
+    throw new CliError('failed', 'the input is no complete tar archive')
+}
