@@ -3,6 +3,8 @@
 import * as v from 'valibot'
 import type { Table } from '../../cluster/store/table.ts'
 import { getRecord, plainCodec, putRecord } from '../../scheduler/codec.ts'
+import { listLoggedRuns } from '../../scheduler/jobs/scheduled-runs.ts'
+import { isFenced } from '../../scheduler/liveness.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
 
 /** `schedule-vote/PROJECT/SERVICE/HOST`: written only by that host. */
@@ -13,12 +15,23 @@ export const voteOnRun = (table: Table, view: ClusterView, serviceKey: string): 
   const run = view.state.schedules.get(serviceKey)?.run
   if (!run?.awaitsVotes) return false
   const readVote = (voter: string) => getRecord(table, voteCodec, `${serviceKey}/${voter}`)
-  if (readVote(view.self)?.run !== run.id)
+  const isInFavor = (voter: string): boolean => {
+    const vote = readVote(voter)
+    return vote?.run === run.id && vote.host === run.host
+  }
+  const logged = listLoggedRuns(view.state, serviceKey)
+  const last = readVote(view.self)
+  // This host may have come from another side, where its last vote has just let a run begin.
+  const isCommitted =
+    last !== undefined &&
+    ![view.self, run.host].includes(last.host) &&
+    !isInFavor(last.host) &&
+    !isFenced(view.liveness.get(last.host) ?? 'left') &&
+    !logged.some(({ id, state }) => id === last.run && state !== 'running')
+  if (last?.run !== run.id && !isCommitted)
     putRecord(table, voteCodec, `${serviceKey}/${view.self}`, { run: run.id, host: run.host })
-  const votes = [...view.liveness]
-    .filter(([, state]) => state !== 'left')
-    .map(([id]) => readVote(id))
-  const inFavor = votes.filter((vote) => vote?.run === run.id && vote.host === run.host)
-  // Half are enough, because the scheduler gives the job another host only with more than half.
-  return 2 * inFavor.length >= votes.length
+  const voters = [...view.liveness].flatMap(([id, state]) => (state === 'left' ? [] : id))
+  const margin = 2 * voters.filter(isInFavor).length - voters.length
+  // Of two equal halves only one may win: that with the host of the previous run.
+  return margin > 0 || (margin === 0 && logged[0]?.host === run.host)
 }
