@@ -1,10 +1,14 @@
 // The real policies on the simulated hosts of the scheduler's tests.
 import { diagnoseCluster } from '../../src/diagnosis/cluster-diagnosis.ts'
 import { memoizeByKey } from '../../src/lib/memoize.ts'
+import { deleteServices, scaleServices } from '../../src/scheduler/desired-state.ts'
+import { updateHostSpec } from '../../src/scheduler/host-spec.ts'
 import { toPlacementView } from '../../src/scheduler/placement-view.ts'
 import { toServiceViews } from '../../src/scheduler/service-view.ts'
 import { type ClusterView, isSyncing } from '../../src/scheduler/view.ts'
 import { capabilityLabels } from '../../src/spec/service/capabilities.ts'
+import { DEFAULT_PLACEMENT } from '../../src/spec/service/service-spec.ts'
+import type { TaskStatus } from '../../src/spec/task/status.ts'
 import type { SimulatedHost } from '../scheduler/simulated-host.ts'
 import { createSimulation, type Simulation } from '../scheduler/simulation.ts'
 
@@ -52,4 +56,57 @@ export const runFault = (
   if (fault === 'power') host.boot()
   else sim.partition({ side: [] })
   return host.id
+}
+
+/** The keys that any host writes within `ms`. */
+export const listWrites = (sim: Simulation, ms: number): string[] => {
+  const indexes = sim.hosts.map(({ table }) => table.index())
+  sim.run(ms)
+  return sim.hosts.flatMap(({ table }, at) =>
+    table.since(indexes[at]).records.map(({ key }) => key),
+  )
+}
+
+export const drain = (sim: Simulation, id: string): void =>
+  sim.on(id, (table, view) => updateHostSpec(table, view, id, { drained: true }))
+
+export const scale = (sim: Simulation, replicas: Record<string, number>, id = 'h1'): void =>
+  sim.on(id, (table, view) => scaleServices(table, view, 'shop', replicas))
+
+export const down = (sim: Simulation, id = 'h1'): void =>
+  sim.on(id, (table, view) => deleteServices(table, view, 'shop'))
+
+export const pinnedTo = (value: string) => ({
+  placement: { ...DEFAULT_PLACEMENT, constraints: [{ key: 'node.hostname', is: true, value }] },
+})
+
+/** From now on the hosts report `changes` as part of the status of a replica such as `web/1`. */
+export const reportStatus = (
+  sim: Simulation,
+  replica: string,
+  changes: Partial<TaskStatus>,
+): void => {
+  for (const host of sim.hosts) {
+    const { observe } = host.engine
+    host.engine.observe = (actual) => {
+      const reports = new Map(actual.reports)
+      const found = reports.get(`shop/${replica}`)
+      if (!found) return observe(actual)
+      const { serves: _, status, ...report } = found
+      reports.set(`shop/${replica}`, {
+        ...report,
+        isReady: false,
+        status: { ...status, ...changes },
+      })
+      return observe({ ...actual, reports })
+    }
+    host.wakeAt = 0
+  }
+}
+
+export const CRASH_LOOP: Partial<TaskStatus> = {
+  state: 'backoff',
+  last_reason: 'exited with code 1',
+  last_lines: ['starting', 'no such table'],
+  crash_loop: { crashes: 3, last_exit_at: '2027-01-15T08:00:00Z' },
 }

@@ -1,5 +1,6 @@
 // Applies `planSchedule` to each scheduled job. Its only side effect is writing to the table.
 
+import { isDeepStrictEqual } from 'node:util'
 import * as v from 'valibot'
 import type { Table } from '../../cluster/store/table.ts'
 import { type CronTimes, parseCron } from '../../lib/cron.ts'
@@ -10,22 +11,24 @@ import {
   plainCodec,
   putRecord,
   scheduleCodec,
+  serviceCodec,
   updateRecord,
 } from '../../scheduler/codec.ts'
 import { createDependencyChecker, formatDependency } from '../../scheduler/dependencies.ts'
 import { SchedulerError } from '../../scheduler/desired-state.ts'
 import { placeScheduledRun } from '../../scheduler/jobs/bind-runs.ts'
+import { isInProgress } from '../../scheduler/jobs/run-status.ts'
 import { listLoggedRuns } from '../../scheduler/jobs/scheduled-runs.ts'
-import { isDown } from '../../scheduler/liveness.ts'
 import type { ScheduleRecord } from '../../scheduler/policy-records.ts'
 import type { Slot } from '../../scheduler/slots.ts'
 import { hostName } from '../../scheduler/state.ts'
+import { isServiceTombstone } from '../../scheduler/stored-records.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
 import { SCHEDULES_CAPABILITY } from '../../spec/service/capabilities.ts'
 import { formatSchedule, type Schedule } from '../../spec/service/policies.ts'
 import { isSuspended, needsQuorum, type ServiceSpec } from '../../spec/service/service-spec.ts'
 import { rankHosts } from '../rank-hosts.ts'
-import { planSchedule, type RunPlacement } from './plan-schedule.ts'
+import { planSchedule, type RunPlacement, VOTE_GRACE_MS } from './plan-schedule.ts'
 import { awaitsOutput } from './run-endings.ts'
 import { voteOnRun } from './votes.ts'
 
@@ -33,14 +36,28 @@ import { voteOnRun } from './votes.ts'
 const requestCodec = plainCodec('schedule-request/', v.object({ at: UnixTimeSchema }))
 
 /** Returns the time, in Unix ms, at which to call it again. */
-export const advanceSchedules = (table: Table, view: ClusterView): number =>
-  Math.min(
+export const advanceSchedules = (table: Table, view: ClusterView): number => {
+  dropLeftoverRecords(table, view)
+  return Math.min(
     ...[...view.state.services].flatMap(([serviceKey, { spec, deleting }]) =>
       spec.schedule && !deleting
         ? advanceSchedule(table, view, serviceKey, spec, spec.schedule)
         : [],
     ),
   )
+}
+
+/** A run that began before its host had heard of a `down` brings the removed record back. */
+const dropLeftoverRecords = (table: Table, { state }: ClusterView): void => {
+  for (const serviceKey of state.schedules.keys()) {
+    const service = state.services.get(serviceKey)
+    // A service that this release cannot read is absent too.
+    const isLeftover = service
+      ? service.deleting || !service.spec.schedule
+      : isServiceTombstone(table.get(serviceCodec.key(serviceKey))?.value)
+    if (isLeftover) updateRecord(table, scheduleCodec, serviceKey, undefined, 'amend')
+  }
+}
 
 /** Returns the times at which its plan may change by itself. */
 const advanceSchedule = (
@@ -55,7 +72,7 @@ const advanceSchedule = (
   const [times, clock] = [parseTimes(schedule), table.now()]
   // The next run would remove the container that has the output.
   if (slot && awaitsOutput(slot, view)) return []
-  const { record, writer } = times
+  const record = times
     ? planSchedule({
         serviceKey,
         schedule,
@@ -70,18 +87,27 @@ const advanceSchedule = (
         place: () => placeRun(serviceKey, view),
         clock,
       })
-    : { record: toUnreadable(schedule, stored, clock), writer: undefined }
+    : toUnreadable(schedule, stored, clock)
   const { run, nextAt = 0 } = record
-  // A host that is down notes nothing.
-  const isWriter =
-    (writer && !isDown(view.liveness.get(writer) ?? 'down')
-      ? writer
-      : rankHosts(view, SCHEDULES_CAPABILITY)[0]) === view.self
+  // Finding the writer takes a placement, which most passes can do without.
+  const isChanged = !isDeepStrictEqual(JSON.parse(JSON.stringify(record)), stored)
+  const isWriter = isChanged && findWriter(serviceKey, slot, view) === view.self
   const isNewRun = run && (run.id !== stored?.run?.id || run.host !== stored.run.host)
   // What a host only notes during a partition must not undo a run that the other side has begun.
   if (isWriter) updateRecord(table, scheduleCodec, serviceKey, record, isNewRun ? 'put' : 'amend')
   const deadlines = [nextAt, run?.trigger.plannedAt ?? 0].map((time) => time + schedule.deadline)
+  if (run?.awaitsVotes) deadlines.push(nextAt + VOTE_GRACE_MS)
   return [nextAt, ...deadlines].filter((time) => time > clock)
+}
+
+/** It must not depend on the time, or hosts whose clocks differ would undo each other's writes. */
+const findWriter = (
+  serviceKey: string,
+  slot: Slot | undefined,
+  view: ClusterView,
+): string | undefined => {
+  const { host } = slot?.run && isInProgress(slot.run.state) ? slot.run : placeRun(serviceKey, view)
+  return host ?? rankHosts(view, SCHEDULES_CAPABILITY)[0]
 }
 
 /** Undefined if this release or its time zone database does not understand the schedule. */

@@ -34,32 +34,27 @@ export type ScheduleInput = {
   clock: number
 }
 
-/** Only `writer` stores the record. If there is none, or it is down, another host does. */
-export type SchedulePlan = { record: ScheduleRecord; writer: string | undefined }
-
 type ScheduleRule = (record: ScheduleRecord, input: ScheduleInput) => ScheduleRecord
 
 /** A time that is further ahead was written by a host with a wrong clock. */
 const CLOCK_TOLERANCE_MS = 300_000
+/** So that the votes have time to arrive even for a job that is due every second. */
+export const VOTE_GRACE_MS = 5_000
 const NO_HOST_IN_TIME = 'no host was up in time'
 
-export const planSchedule = (input: ScheduleInput): SchedulePlan => {
+export const planSchedule = (input: ScheduleInput): ScheduleRecord => {
   const { serviceKey, schedule, status, needsVotes } = input
   const expression = formatSchedule(schedule)
-  if (input.isSuspended)
-    return { record: { expression, handledRequest: input.requestedAt }, writer: undefined }
+  if (input.isSuspended) return { expression, handledRequest: input.requestedAt }
   const record = RULES.reduce(
     (current, rule) => rule(current, input),
     input.record ?? { expression, handledRequest: input.requestedAt },
   )
   const isBusy = status !== undefined && isInProgress(status.state)
   const due = findDueRun(record, input)
-  if (isBusy || !due) {
-    const obstacle = due && status?.delay
-    return { record: { ...record, obstacle }, writer: status?.host }
-  }
+  if (isBusy || !due) return { ...record, obstacle: due && status?.delay }
   const { host, reason, obstacle } = input.place()
-  if (host === undefined || obstacle) return { record: { ...record, obstacle }, writer: host }
+  if (host === undefined || obstacle) return { ...record, obstacle }
   const { trigger, handled } = due
   const run = {
     id: runId(serviceKey, trigger),
@@ -68,7 +63,7 @@ export const planSchedule = (input: ScheduleInput): SchedulePlan => {
     trigger,
     awaitsVotes: needsVotes || undefined,
   }
-  return { record: { ...record, ...handled, run, obstacle: undefined }, writer: host }
+  return { ...record, ...handled, run, obstacle: undefined }
 }
 
 /** The same on every host, so that each can tell whether a time has had its run. */
@@ -133,6 +128,13 @@ const giveUpPendingRun: ScheduleRule = (record, input) => {
   return withFailure(withoutRun, { type: 'missed', plannedAt, reason: input.status.delay })
 }
 
+/** Votes that are split between two hosts stay so, which must not hold up the later times. */
+const giveUpUndecidedRun: ScheduleRule = (record, { clock }) => {
+  const { run, ...withoutRun } = record
+  const isOvertaken = record.nextAt !== undefined && clock >= record.nextAt + VOTE_GRACE_MS
+  return run?.awaitsVotes && !run.trigger.isManual && isOvertaken ? withoutRun : record
+}
+
 /** The other side of a partition may have run it, or this host before its clock was set back. */
 const skipBegunTimes: ScheduleRule = (record, input) => {
   const { times, clock } = input
@@ -179,6 +181,7 @@ const RULES = [
   countVotes,
   recordOutcome,
   giveUpPendingRun,
+  giveUpUndecidedRun,
   skipBegunTimes,
   giveUpExpiredTimes,
   giveUpExpiredRequest,
