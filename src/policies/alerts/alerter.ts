@@ -25,7 +25,14 @@ export type AlertDelivery = {
   finish(error: string | undefined, now: number): void
 }
 
-type ReceiverState = { memory: AlertMemory; isBusy: boolean; lastBeatAt?: number }
+type ReceiverState = {
+  memory: AlertMemory
+  isBusy: boolean
+  lastBeatAt?: number
+  /** As of the last pass, with what this host has sent since. */
+  records?: Map<string, AlertRecord>
+  peerSentAt?: number
+}
 
 /** Returns the function to call after each change, and at `wakeAt`. Times are of a monotonic clock. */
 export const createAlerter = (table: Table) => {
@@ -65,11 +72,15 @@ export const createAlerter = (table: Table) => {
 
     const advanceAlerts = (receiver: AlertReceiver, state: ReceiverState): number => {
       const records = readAlertRecords(table, receiver.id)
+      if ([...records].some(([id, { sentAt }]) => state.records?.get(id)?.sentAt !== sentAt))
+        state.peerSentAt = now
+      state.records = records
       const { memory, message, wakeAt } = planAlerts(state.memory, {
         problems: problems.filter(({ project }) => !project || receiver.projects.includes(project)),
         records,
         canSee: (problem) => canSee(problem, view),
         rank,
+        peerSentAt: state.peerSentAt,
         resolveAfterMs: receiver.periodMs,
         now,
         clock: table.now(),
@@ -78,8 +89,10 @@ export const createAlerter = (table: Table) => {
       if (!message) return wakeAt
       const { id } = message.problem
       const finish: AlertDelivery['finish'] = (error, at) => {
-        if (error === undefined) recordSent(table, receiver.id, message)
-        else state.memory = recordFailure(state.memory, id, records.get(id), at)
+        if (error === undefined) {
+          recordSent(table, receiver.id, message)
+          state.records?.set(id, message)
+        } else state.memory = recordFailure(state.memory, id, records.get(id), at)
       }
       deliver(state, { receiver, message, finish })
       return wakeAt

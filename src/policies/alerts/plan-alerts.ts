@@ -13,6 +13,8 @@ type Episode = {
   criticalSince?: number | undefined
   /** Those of the message that follows the record which was sent at `after`. */
   failures?: { after: number | undefined; count: number; retryAt: number } | undefined
+  /** When the alert was sent whose all-clear this host has given up. */
+  abandonedAlert?: number | undefined
 }
 
 /** By problem id. */
@@ -26,6 +28,8 @@ export type AlertInput = {
   canSee(problem: ClusterProblem): boolean
   /** How many hosts send before this one. */
   rank: number
+  /** When another host last got a message through. The turns start over, as it may have more. */
+  peerSentAt?: number | undefined
   resolveAfterMs: number
   now: number
   /** Unix ms. */
@@ -59,13 +63,13 @@ const FIRST_RETRY_MS = 2_000
 const MAX_RESOLVE_AFTER_MS = 3_600_000
 
 export const planAlerts = (previous: AlertMemory, input: AlertInput): AlertPlan => {
-  const { rank, now } = input
+  const { rank, now, peerSentAt = Number.NEGATIVE_INFINITY } = input
   const memory = trackEpisodes(previous, input)
   const pending = [...memory].flatMap(([id, episode]) => {
     const next = findNextMessage(id, episode, input)
     const { count = 0, retryAt = 0 } = episode.failures ?? {}
     if (!next || count >= MAX_ATTEMPTS || rank >= MAX_SENDERS) return []
-    return { ...next, at: Math.max(retryAt, next.at + rank * TURN_MS) }
+    return { ...next, at: Math.max(retryAt, Math.max(next.at, peerSentAt) + rank * TURN_MS) }
   })
   return {
     memory,
@@ -110,6 +114,12 @@ const trackEpisodes = (previous: AlertMemory, input: AlertInput): AlertMemory =>
     const role = causes.has(id) ? 'cause' : symptoms.has(id) ? 'symptom' : 'absent'
     const last = known.get(id) ?? { role, since: now, earlierMs: 0, wasSymptom: false }
     const endedMs = last.role === 'cause' && role !== 'cause' ? now - last.since : 0
+    const { failures } = last
+    // While an alert is open, its all-clear and its escalation each have their own attempts.
+    const isSameMessage =
+      failures?.after === records.get(id)?.sentAt &&
+      (!firing.has(id) || (role === 'absent') === (last.role === 'absent'))
+    const isAbandoned = last.role === 'absent' && failures && failures.count >= MAX_ATTEMPTS
     return {
       role,
       since: role === last.role ? last.since : now,
@@ -117,7 +127,8 @@ const trackEpisodes = (previous: AlertMemory, input: AlertInput): AlertMemory =>
       wasSymptom: role === 'symptom' || (role === 'cause' && last.wasSymptom),
       criticalSince:
         causes.get(id)?.severity === 'critical' ? (last.criticalSince ?? now) : undefined,
-      failures: last.failures?.after === records.get(id)?.sentAt ? last.failures : undefined,
+      failures: isSameMessage ? failures : undefined,
+      abandonedAlert: isAbandoned ? failures.after : last.abandonedAlert,
     }
   }
   const ids = new Set([...causes.keys(), ...symptoms, ...firing.keys(), ...known.keys()])
@@ -131,7 +142,7 @@ const findNextMessage = (
 ): { at: number; message: AlertRecord } | undefined => {
   const { clock: sentAt } = input
   const [problem, last] = [input.problems.find((each) => each.id === id), input.records.get(id)]
-  if (last?.status !== 'firing') {
+  if (last?.status !== 'firing' || (problem && episode.abandonedAlert === last.sentAt)) {
     const relapses =
       last && sentAt - last.sentAt < 10 * quietPeriodMs(last, input) ? last.relapses + 1 : 0
     return (

@@ -1,6 +1,7 @@
 import { once } from 'node:events'
 import { type IncomingMessage, request as requestHttp } from 'node:http'
 import { request as requestHttps } from 'node:https'
+import { unescape as decodePercents } from 'node:querystring'
 import { deadlineSignal } from '../../../lib/time.ts'
 import { VERSION } from '../../../lib/version.ts'
 import type { AlertRequest } from '../../../policies/alerts/format-alert.ts'
@@ -22,7 +23,9 @@ export const sendAlert = async (
   { timeoutMs, signal }: { timeoutMs: number; signal: AbortSignal },
 ): Promise<string | undefined> => {
   try {
-    const outgoing = (/^https/i.test(url) ? requestHttps : requestHttp)(url, {
+    const { target, auth } = splitCredentials(url)
+    const outgoing = (/^https/i.test(url) ? requestHttps : requestHttp)(target, {
+      auth,
       method: request ? 'POST' : 'GET',
       headers: { 'user-agent': `serfnode/${VERSION}`, ...request?.headers },
       agent: false,
@@ -39,5 +42,14 @@ export const sendAlert = async (
   } catch (error) {
     const { code = 'unknown error' } = error as NodeJS.ErrnoException
     return REASONS[code] ?? `the request failed: ${code}`
+  }
+}
+
+/** Node.js throws on a `%` in a password that begins no escape. */
+const splitCredentials = (url: string): { target: URL; auth: string | undefined } => {
+  const { username, password } = new URL(url)
+  return {
+    target: Object.assign(new URL(url), { username: '', password: '' }),
+    auth: username || password ? decodePercents(`${username}:${password}`) : undefined,
   }
 }
