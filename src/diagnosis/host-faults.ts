@@ -9,7 +9,8 @@ export const findHostFaults = ({ placement, members }: DiagnosisInput): LinkedFa
   const reachable = hosts.filter(isHostReporting)
   const absent = hosts.filter((host) => !isHostReporting(host))
   const lost = absent.filter((host) => !isNodeStopped(host))
-  const minority = lost.length > reachable.length ? [toMinority(reachable, lost)] : []
+  const ownSide = placement.hosts.filter(isHostReporting)
+  const minority = lost.length > ownSide.length ? [toMinority(ownSide, lost)] : []
   return [
     ...minority,
     ...lost.map((host) => ({ ...toLoss(host), causes: minority.map(({ id }) => id) })),
