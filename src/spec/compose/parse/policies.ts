@@ -5,8 +5,9 @@ import { describeError } from '../../../lib/errors.ts'
 import { isHttpUrl, MAX_ALERT_URLS } from '../../service/policies.ts'
 import { MAX_REPLICAS } from '../../service/service-spec.ts'
 import { integer, transform } from '../../yaml/combinators.ts'
+import type { ConfigProblem } from '../../yaml/config-error.ts'
 import { Hint, listOf, scalar, shortOrLong, type ValueParser } from '../../yaml/value-parser.ts'
-import { report, scalarText } from '../../yaml/yaml-value.ts'
+import { report, scalarText, type YamlValue } from '../../yaml/yaml-value.ts'
 import type { ComposeAlerts, ComposeAutoscale, ComposeSchedule } from '../policy-model.ts'
 import { toMilliseconds } from '../units.ts'
 import { duration, struct, unlessBlank } from './values.ts'
@@ -104,10 +105,17 @@ const alertFields = struct<ComposeAlerts>({
   resolve_after: durationBetween('1s', '1h'),
 })
 
+/** A URL in the wrong place would be quoted, as the second in `{ ntfy: URL, URL }` is a key. */
+const withUrlsHidden = ({ source, ...value }: YamlValue): YamlValue => {
+  const reportHidden = (problem: ConfigProblem): void =>
+    source.report({ ...problem, message: problem.message.replace(/:\/\/[^\s"]+/g, '://...') })
+  return { ...value, source: { ...source, report: reportHidden } }
+}
+
 export const alerts: ValueParser<ComposeAlerts> = {
   ...alertFields,
   read: (value) =>
     isSeq(value.node) || scalarText(value) !== undefined
       ? report(value, 'expected a map, such as { webhook: URL }')
-      : alertFields.read(value),
+      : alertFields.read(withUrlsHidden(value)),
 }
