@@ -198,8 +198,11 @@ describe('in a partition', () => {
   })
 
   test('a host that visits the minority does not let two runs overlap', () => {
-    for (const second of [46, 48, 50]) {
-      const { sim, host } = changeSidesAt(second, scheduled(EVERY_10_S, { ...MAJORITY, ...SLOW }))
+    for (const second of [50, 55]) {
+      const { sim, host } = changeSidesAt(
+        second,
+        scheduled('20,54 * * * * *', { ...MAJORITY, ...SLOW }),
+      )
       sim.run(3_500)
       sim.partition({ side: [host.id] })
       sim.until(100)
