@@ -119,25 +119,19 @@ export type Absence = {
   outvotedSince: number | undefined
 }
 
+/** A host may go on serving without its node, or while this one is cut off, so neither counts as its loss. */
 export const trackAbsences = (
   previous: ReadonlyMap<string, Absence>,
   { liveness }: ClusterView,
   { now, clock }: { now: number; clock: number },
 ): Map<string, Absence> =>
   new Map(
-    [...liveness]
-      .filter(([, state]) => state !== 'up')
+    [...(quorumMargin(liveness) > 0 ? liveness : [])]
+      .filter(([, state]) => state !== 'up' && state !== 'unattended')
       .map(([id, state]) => {
-        // Without its node, a host goes on serving.
-        const last = state === 'unattended' ? undefined : previous.get(id)
-        const isOutvoted = (state === 'down' || state === 'fenced') && quorumMargin(liveness) > 0
-        return [
-          id,
-          {
-            lostAt: last?.lostAt ?? clock,
-            outvotedSince: isOutvoted ? (last?.outvotedSince ?? now) : undefined,
-          },
-        ]
+        const { lostAt = clock, outvotedSince = now } = previous.get(id) ?? {}
+        const isOutvoted = state === 'down' || state === 'fenced'
+        return [id, { lostAt, outvotedSince: isOutvoted ? outvotedSince : undefined }]
       }),
   )
 
