@@ -188,6 +188,11 @@ export const createCustodian = (options: CustodyOptions) => {
       return move.id
     },
     cancel: (id: string): undefined => {
+      if (context.own().moves.some((move) => move.id === id && move.phase === 'committing'))
+        throw new SchedulerError(
+          'conflict',
+          'that move has made its last pass, and can only be finished',
+        )
       if (!tasks.isActive(id)) throw new SchedulerError('conflict', 'that move is not under way')
       cancelled.add(id)
     },

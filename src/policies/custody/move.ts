@@ -116,6 +116,8 @@ export const runMove = async (
   const { id, to, volumes } = move
   let session: MoveSession | undefined
   try {
+    // After a power cut, only this record has the half copy deleted.
+    await context.table.save()
     const specs = listSpecs(view.state, listUsers(view.state, volumes))
     session = await context.driver.openMove(
       { id, to, volumes: volumeNames(volumes), specs },
