@@ -21,7 +21,7 @@ import { checkFit, checkMovable, chooseTarget } from './check-target.ts'
 
 type SeriesOrigin = { newId(): string; clock: number }
 
-const overlap = (a: readonly DataVolume[], b: readonly DataVolume[]): boolean =>
+export const overlap = (a: readonly DataVolume[], b: readonly DataVolume[]): boolean =>
   a.some(({ name }) => volumeNames(b).includes(name))
 
 /** Only the latest series of some volumes gets copies. Those before stay until it has one. */

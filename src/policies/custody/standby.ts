@@ -4,17 +4,19 @@ import { type HostedSeries, listCurrentSeries } from '../../scheduler/custody/cu
 import { listUsers, listVolumesOn } from '../../scheduler/custody/data-unit.ts'
 import {
   type DataVolume,
+  isUnfinished,
   type StandbySeries,
   volumeNames,
 } from '../../scheduler/custody/records.ts'
 import { SchedulerError } from '../../scheduler/desired-state.ts'
-import { isDown } from '../../scheduler/liveness.ts'
+import { isDown, quorumMargin } from '../../scheduler/liveness.ts'
 import { hostName, volumeKey } from '../../scheduler/state.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
 import { isLost } from '../../scheduler/volumes/lost-volumes.ts'
 import type { Consistency } from '../../spec/service/standby.ts'
 import { checkMovable, checkTarget } from './check-target.ts'
 import { type CustodyContext, untilJobsEnd, untilStopped } from './custody-context.ts'
+import { overlap } from './plan-standby.ts'
 import type { SnapshotRequest } from './volume-driver.ts'
 
 export const toSnapshotRequest = (
@@ -90,6 +92,23 @@ const findPromotionObstacle = (
   return unfit ? `${hostName(state, self)} ${unfit}` : checkMovable(state, services)
 }
 
+/**
+ * The lost host may have committed a move that nobody here knows of, and at its return that would undo
+ * all that was written since the promotion. So its generation is skipped, unless this side has no
+ * majority and the move may be serving on the other.
+ */
+const chooseGeneration = (
+  { state, liveness }: ClusterView,
+  { from, generation, volumes }: HostedSeries,
+): number => {
+  const move = state.custody.hosts
+    .get(from)
+    ?.moves.find((each) => isUnfinished(each) && overlap(each.volumes, volumes))
+  const targets = move ? [move.to] : [...liveness.keys()].filter((id) => id !== from)
+  const yieldsToMove = quorumMargin(liveness) <= 0 && targets.some((id) => isDown(liveness.get(id)))
+  return generation + (yieldsToMove ? 1 : 2)
+}
+
 const VIEW_TIMEOUT_MS = 60_000
 
 /** Resolves to the id of the handover. */
@@ -108,12 +127,12 @@ export const promote = async (
     timeoutMs: VIEW_TIMEOUT_MS,
     signal,
   })
-  const { from, volumes, generation } = requirePromotable(view, series.id)
+  const { from, volumes } = requirePromotable(view, series.id)
   const [id, copy] = [context.newId(), { series: series.id, takenAt }]
   updateRecord(table, handoverCodec, id, {
     id,
     volumes,
-    generation: generation + 1,
+    generation: chooseGeneration(view, series),
     from,
     to,
     at: table.now(),
