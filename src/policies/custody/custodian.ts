@@ -27,7 +27,14 @@ import {
   planSeries,
   trackAbsences,
 } from './plan-standby.ts'
-import { promote, requirePromotable, sendCopy, toSnapshotRequest, updateSeries } from './standby.ts'
+import {
+  commitPromotion,
+  promote,
+  requirePromotable,
+  sendCopy,
+  toSnapshotRequest,
+  updateSeries,
+} from './standby.ts'
 import { createVolumeTasks } from './volume-tasks.ts'
 
 const NEVER = Number.POSITIVE_INFINITY
@@ -48,6 +55,7 @@ export const createCustodian = (options: CustodyOptions) => {
     const { state, liveness } = view
     const isCutOff = quorumMargin(liveness) < 0
     const open = [
+      ...(context.own().promotions ?? []),
       ...listDuties(view).map(({ handover }) => handover),
       ...listCurrentSeries(state).filter(({ from }) => absences.has(from)),
     ]
@@ -57,7 +65,8 @@ export const createCustodian = (options: CustodyOptions) => {
       // Only hosts that are up, so that none is confirmed while its copy is being promoted.
       seen: Object.fromEntries(
         [...liveness].flatMap(([id, each]) => {
-          const session = each === 'up' ? currentSession(state, id) : own.seen[id]
+          const isPromoting = own.promotions?.some(({ from }) => from === id)
+          const session = each === 'up' && !isPromoting ? currentSession(state, id) : own.seen[id]
           return session ? [[id, session]] : []
         }),
       ),
@@ -131,6 +140,13 @@ export const createCustodian = (options: CustodyOptions) => {
       )
     })
 
+  const resumePromotions = (): number[] =>
+    (context.own().promotions ?? []).map((handover) => {
+      const { id, volumes } = handover
+      const run = () => commitPromotion(context, handover)
+      return tasks.offer({ key: id, volumes: volumeNames(volumes), run }, noteError(id))
+    })
+
   const offerDuties = (view: ClusterView): number[] =>
     listDuties(view).map((duty) => {
       const run = (signal: AbortSignal) => performDuty(context, duty, signal)
@@ -168,6 +184,7 @@ export const createCustodian = (options: CustodyOptions) => {
       const wakeTimes = [
         context.notify(view),
         ...moves.filter(isUnfinished).map((move) => resumeMove(view, move)),
+        ...resumePromotions(),
         ...offerDuties(view),
         ...offerFailovers(view),
         ...standbys.map((series) => offerCopy(view, series)),

@@ -4,6 +4,7 @@ import { type HostedSeries, listCurrentSeries } from '../../scheduler/custody/cu
 import { listUsers, listVolumesOn } from '../../scheduler/custody/data-unit.ts'
 import {
   type DataVolume,
+  type Handover,
   isUnfinished,
   type StandbySeries,
   volumeNames,
@@ -122,14 +123,18 @@ export const promote = async (
   const takenAt = await context.driver.findCopy(series.id, volumeNames(series.volumes))
   if (takenAt === undefined || takenAt < (series.copy?.takenAt ?? 0))
     throw new SchedulerError('conflict', 'the standby copy is incomplete or gone')
+  // A full disk has to fail the promotion now, while it can be refused.
+  await table.save()
   const view = await context.until(() => true, {
     what: 'the scheduler',
     timeoutMs: VIEW_TIMEOUT_MS,
     signal,
   })
   const { from, volumes } = requirePromotable(view, series.id)
+  if (context.own().promotions?.some(({ copy }) => copy?.series === series.id))
+    throw new SchedulerError('conflict', 'the copy is already being promoted')
   const [id, copy] = [context.newId(), { series: series.id, takenAt }]
-  updateRecord(table, handoverCodec, id, {
+  const handover: Handover = {
     id,
     volumes,
     generation: chooseGeneration(view, series),
@@ -138,7 +143,18 @@ export const promote = async (
     at: table.now(),
     via: 'promotion',
     copy,
-  })
-  await table.save()
+  }
+  context.edit(({ promotions = [] }) => ({ promotions: [...promotions, handover] }))
+  await commitPromotion(context, handover)
   return id
+}
+
+/** If only a peer kept the handover through a power cut, this host would let the old one serve again. */
+export const commitPromotion = async (
+  { table, edit }: CustodyContext,
+  handover: Handover,
+): Promise<void> => {
+  await table.save()
+  updateRecord(table, handoverCodec, handover.id, handover)
+  edit(({ promotions = [] }) => ({ promotions: promotions.filter(({ id }) => id !== handover.id) }))
 }

@@ -101,6 +101,8 @@ export const HostCustodySchema = v.object({
   /** Those from this host. The latest comes last, as in `standbys`. */
   moves: readonlyArray(DataMoveSchema),
   standbys: readonlyArray(StandbySeriesSchema),
+  /** Those that this host has decided on. Each becomes a handover once it is on the disk. */
+  promotions: v.optional(readonlyArray(HandoverSchema)),
   /** The volumes whose replicas are stopped for a copy. */
   stopped: StringListSchema,
   cutOffs: IntegerSchema,
