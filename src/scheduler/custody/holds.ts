@@ -72,11 +72,12 @@ const handedOver: HoldRule = ({ state, replica, hostId, custody }) => {
   )
 }
 
-/** The majority is going to start the service on its copy. */
+/** The majority is going to start the service on its copy, or on one from before a move to this host. */
 const inMinority: HoldRule = ({ state, liveness, replica, custody }) => {
-  const mayFailOver = concerning(custody.standbys, replica).some(
-    ({ to, volumes }) => to && findStandbyPolicy(state, volumes)?.failover,
-  )
+  const mayFailOver = concerning(
+    [...custody.standbys.filter(({ to }) => to), ...state.custody.handovers],
+    replica,
+  ).some(({ volumes }) => findStandbyPolicy(state, volumes)?.failover)
   if (!mayFailOver || quorumMargin(liveness) >= 0) return undefined
   const advice =
     'it has automatic failover; to run it without a majority, remove failover from the Compose file'
@@ -125,6 +126,20 @@ const unheard: HoldRule = (context) => {
   }
 }
 
+/** Without a series of its own, a new host does not know who has the copy from before the handover. */
+const unsyncedHolder: HoldRule = ({ state, liveness, replica, hostId, custody }) => {
+  if (concerning(custody.standbys, replica).some(({ to }) => to)) return undefined
+  const policies = concerning(state.custody.handovers, replica).flatMap(
+    ({ volumes }) => findStandbyPolicy(state, volumes) ?? [],
+  )
+  const voters = [...liveness.values()].filter((each) => each !== 'left')
+  const isOutnumbered = 2 * voters.filter((each) => each === 'up').length < voters.length
+  const mustWait = policies.some(
+    ({ failover }) => state.hosts.get(hostId)?.isSyncing || (failover && isOutnumbered),
+  )
+  return mustWait ? { awaits: 'the state of the other hosts', stops: false } : undefined
+}
+
 const lastPassOfMove: HoldRule = ({ state, replica, custody }) => {
   const move = concerning(custody.moves, replica).find(
     ({ phase }) => phase === 'stopping' || phase === 'committing',
@@ -140,7 +155,7 @@ const stoppedForCopy: HoldRule = ({ replica, custody }) =>
     : undefined
 
 /** The first that applies gives the reason. */
-const HOLD_RULES = [handedOver, inMinority, unheard, lastPassOfMove, stoppedForCopy]
+const HOLD_RULES = [handedOver, inMinority, unheard, unsyncedHolder, lastPassOfMove, stoppedForCopy]
 
 /** Why a replica does not run, if a user should know. No new run of a job is bound during any hold. */
 export const explainDataHold = (slot: Slot, view: HoldView): string | undefined => {
