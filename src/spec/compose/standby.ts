@@ -20,7 +20,10 @@ export const toStandbyPolicy = (
   service: ComposeService,
 ): StandbyPolicy | undefined => {
   const [standby] = listStandbys(project, listVolumeKeys(service))
-  if (!standby) return undefined
+  return standby && withDefaults(standby)
+}
+
+const withDefaults = (standby: ComposeStandby): StandbyPolicy => {
   const {
     host,
     hook,
@@ -62,7 +65,7 @@ export const findStandbyObstacle = (
   service: ComposeService,
 ): string | undefined => {
   const linked = listLinkedVolumes(project, service)
-  const [standby, ...others] = listStandbys(project, linked)
+  const [standby, ...others] = listStandbys(project, linked).map(withDefaults)
   if (!standby) return undefined
   if (others.some((other) => !isDeepStrictEqual(other, standby)))
     return `${linked.join(', ')} are copied together; give them the same standby, or give it to only one`
