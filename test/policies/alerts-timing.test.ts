@@ -59,6 +59,7 @@ describe('an alert', () => {
       'job-failed': 0,
       'job-missed': 0,
       'autoscale-max': 0,
+      'copy-stale': 30,
     }
     for (const [kind, delay] of Object.entries(seconds))
       assert.deepEqual(attemptsIn([100, [problem(kind as ProblemKind)]], [900, []]), [
