@@ -4,14 +4,16 @@ import { createTable } from '../../src/cluster/store/table.ts'
 import type { ContainerEndpoint } from '../../src/network/topology/topology.ts'
 import type { ReplicaReport } from '../../src/runtime/replicas/replica-report.ts'
 import { localAssignments } from '../../src/scheduler/assignments.ts'
-import type { LocalContainer } from '../../src/scheduler/claims.ts'
+import type { LocalContainer, LocalReplicas } from '../../src/scheduler/claims.ts'
 import { runLogCodec } from '../../src/scheduler/codec.ts'
 import type { ObservedMember } from '../../src/scheduler/liveness.ts'
 import { createScheduler } from '../../src/scheduler/scheduler.ts'
 import { SCHEDULER_RETENTION } from '../../src/scheduler/storage/retention.ts'
 import type { ClusterView } from '../../src/scheduler/view.ts'
+import type { VolumeMount } from '../../src/scheduler/volumes/volume-records.ts'
 import { isJob, type ServiceSpec } from '../../src/spec/service/service-spec.ts'
 import { createSimulatedEngine } from './health/simulated-engine.ts'
+import { listMounts, toMounts } from './simulated-mounts.ts'
 import { leaseAddresses, type SimulatedAddresses, toEndpoints } from './simulated-network.ts'
 import {
   isRunning,
@@ -35,16 +37,18 @@ type SimulatedContainer = {
   upAt?: number | undefined
   run?: SimulatedRun
   addresses?: SimulatedAddresses
+  mounts?: VolumeMount[]
+  isStopped?: boolean
 }
 
-export const isUp = ({ spec, upAt }: SimulatedContainer, now: number): boolean =>
-  upAt !== undefined && upAt <= now && spec.image !== 'bad'
+export const isUp = ({ spec, upAt, isStopped }: SimulatedContainer, now: number): boolean =>
+  upAt !== undefined && upAt <= now && spec.image !== 'bad' && !isStopped
 
 const toReport = (container: SimulatedContainer, now: number): ReplicaReport => {
   if (container.run) return toRunReport(container.spec, container.run, now)
   const { version, image } = container.spec
   const isReady = isUp(container, now)
-  const state = isReady && image === 'job' ? 'done' : 'running'
+  const state = container.isStopped ? 'stopped' : isReady && image === 'job' ? 'done' : 'running'
   return {
     version,
     isReady,
@@ -78,7 +82,10 @@ const toLocalContainer = (container: SimulatedContainer, now: number): LocalCont
     version,
     createdAt,
     startedAt: createdAt,
-    isRunning: upAt !== undefined && !(container.spec.image === 'job' && isUp(container, now)),
+    isRunning:
+      upAt !== undefined &&
+      !container.isStopped &&
+      !(container.spec.image === 'job' && isUp(container, now)),
     exitCode: 0,
   }
   return { ...common, ...(run && toRunContainer(run, now)) }
@@ -107,6 +114,8 @@ export const createSimulatedHost = (
       table,
       schedule,
       member: `${id}.${starts}`,
+      /** Differs from `member` after a restart of only the agent. */
+      agent: `${id}.${starts}`,
       wakeAt: 0,
       lastIndex: '',
       members: new Map<string, ObservedMember>(),
@@ -170,8 +179,11 @@ export const createSimulatedHost = (
           const awaitsTurn = existing && isUp(existing, time.now) && number > (updateUpTo ?? number)
           if (isUpToDate || awaitsTurn || waitingFor?.[number]?.length) continue
           if (!host.engine.accepts(key, spec)) continue
-          containers.set(key, { spec, createdAt: clock(), upAt: time.now + START_MS, addresses })
-          for (const volume of spec.placement.volumes) host.data.add(volume)
+          const known = [...(assignment.volumes?.[number] ?? []), ...(existing?.mounts ?? [])]
+          const mounts = toMounts(key, spec, known, `${name}-${number}-${id}-${time.now}`)
+          const upAt = time.now + START_MS
+          containers.set(key, { spec, createdAt: clock(), upAt, addresses, mounts })
+          for (const mount of mounts) host.data.add(mount.name)
           host.wakeAt = 0
           onStart(key, spec.version)
         }
@@ -193,6 +205,7 @@ export const createSimulatedHost = (
     skewMs: 0,
     busyMs: 0,
     memory: 1e9,
+    arch: 'amd64',
     /** Without capabilities, it counts as a host of an older release. */
     engineLabels: {} as Record<string, string>,
     ...startNode([]),
@@ -204,6 +217,7 @@ export const createSimulatedHost = (
     unattendedPeers: [] as string[],
     /** Besides those of its replicas. */
     endpoints: [] as ContainerEndpoint[],
+    local: undefined as LocalReplicas | undefined,
     view: undefined as ClusterView | undefined,
     /** Returns after how long to call it again. */
     applyPolicies: (_view: ClusterView): number => Number.POSITIVE_INFINITY,
@@ -216,12 +230,16 @@ export const createSimulatedHost = (
       const local = new Map(containers.map(([key, each]) => [key, toLocalContainer(each, now)]))
       const reports = new Map(containers.map(([key, container]) => [key, toReport(container, now)]))
       const observed = host.engine.observe({ containers: local, reports })
+      host.local = {
+        ...observed.local,
+        volumes: { names: host.data, mounts: listMounts(containers) },
+      }
       const { view, wakeAt, isStable } = host.schedule({
         facts: {
           ...observed.facts,
           name: host.name,
           member: host.member,
-          arch: 'amd64',
+          arch: host.arch,
           memory: host.memory,
           cpus: 2,
           engineLabels: host.engineLabels,
@@ -235,15 +253,7 @@ export const createSimulatedHost = (
             problems: [],
           },
         },
-        local: {
-          ...observed.local,
-          volumes: {
-            names: host.data,
-            mounts: containers.flatMap(([replicaKey, { spec }]) =>
-              spec.placement.volumes.map((name) => ({ name, replicaKey })),
-            ),
-          },
-        },
+        local: host.local,
         members: [...host.members.values()],
         now,
         clock: clock(),

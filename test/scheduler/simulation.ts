@@ -75,7 +75,7 @@ export const createSimulation = (count: number, seed = 1) => {
       status === 'alive' ? host : [],
     )
     for (const from of peersToFollow(to.id, alive).map(host)) {
-      const key = `${to.member} ${from.member}`
+      const key = `${to.agent} ${from.agent}`
       if (inFlight.has(key) || indexes.get(key) === from.table.index() || !canReceive(to, from))
         continue
       const response = pollThroughScreens(to, from, indexes.get(key))
@@ -118,6 +118,7 @@ export const createSimulation = (count: number, seed = 1) => {
   return {
     hosts,
     host,
+    canReach: isAlive,
     random,
     time,
     starts,
