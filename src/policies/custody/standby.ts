@@ -120,7 +120,7 @@ export const promote = async (
 ): Promise<string> => {
   const { table, self: to } = context
   // The disk may have a later copy than the records know.
-  const takenAt = await context.driver.findCopy(series.id, volumeNames(series.volumes))
+  const takenAt = await context.driver.claimCopy(series.id, volumeNames(series.volumes))
   if (takenAt === undefined || takenAt < (series.copy?.takenAt ?? 0))
     throw new SchedulerError('conflict', 'the standby copy is incomplete or gone')
   // A full disk has to fail the promotion now, while it can be refused.

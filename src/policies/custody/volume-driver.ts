@@ -28,8 +28,8 @@ export type VolumeDriver = {
   sendCopy(request: SnapshotRequest & { to: string }, signal: AbortSignal): Promise<StandbyCopy>
   /** Fills the export volumes of `id`. */
   snapshot(request: SnapshotRequest, signal: AbortSignal): Promise<void>
-  /** The time of the latest copy that is complete on this host's disk. */
-  findCopy(series: string, volumes: readonly string[]): Promise<number | undefined>
+  /** Ends a transfer under way, and resolves to the time of the latest copy that is complete on this host's disk. */
+  claimCopy(series: string, volumes: readonly string[]): Promise<number | undefined>
   /** Sets aside what has the volume's name here, and gives that name to the handover's data. */
   install(handover: Handover, volume: string): Promise<void>
   /** Renames the volume to its superseded name, if it exists. */

@@ -116,7 +116,7 @@ export const createSimulatedDriver = ({
       for (const [name, copy] of await readStill(request))
         disk.put(copyName(name, 'export', request.id), copy)
     },
-    findCopy: async (series, volumes) => {
+    claimCopy: async (series, volumes) => {
       await sleep(200)
       const names = volumes.map((name) => copyName(name, 'standby', series))
       return names.every((name) => host.data.has(name)) ? disk.get(names[0]!).takenAt : undefined

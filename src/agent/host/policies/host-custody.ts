@@ -15,7 +15,7 @@ import {
 import { openVolumeMove } from '../../../runtime/volumes/copies/move-volumes.ts'
 import type { LocalVolumeEngine } from '../../../runtime/volumes/copies/quiesce.ts'
 import {
-  findStandbyCopy,
+  claimStandbyCopy,
   sendStandbyCopy,
   snapshotVolumes,
 } from '../../../runtime/volumes/copies/standby-copies.ts'
@@ -54,8 +54,8 @@ export const createHostCustody = (context: PolicyContext): Custodian => {
     sendCopy: async (request, signal) =>
       sendStandbyCopy(local(), await remote(request.to), request, signal),
     snapshot: (request, signal) => snapshotVolumes(local(), request, signal),
-    findCopy: (series, volumes) =>
-      findStandbyCopy(
+    claimCopy: (series, volumes) =>
+      claimStandbyCopy(
         local(),
         volumes.map((name) => copyName(name, 'standby', series)),
       ),

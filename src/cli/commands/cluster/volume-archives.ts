@@ -11,7 +11,7 @@ import {
   removeWithHelpers,
 } from '../../../runtime/volumes/copies/copy-volumes.ts'
 import { assertReplaceable } from '../../../runtime/volumes/copies/move-volumes.ts'
-import { findStandbyCopy } from '../../../runtime/volumes/copies/standby-copies.ts'
+import { claimStandbyCopy } from '../../../runtime/volumes/copies/standby-copies.ts'
 import {
   copyName,
   parseCopyName,
@@ -74,7 +74,7 @@ async function* exportVolume(
   if (!(await findVolume(access.docker, name)))
     throw new CliError('not-found', `${name} is gone from ${access.name}`)
   if (copy_of) {
-    const folder = state === 'superseded' ? '' : await findStandbyCopy(access, [name])
+    const folder = state === 'superseded' ? '' : await claimStandbyCopy(access, [name])
     if (folder === undefined) throw new CliError('conflict', `${name} has no complete copy`)
     return yield* readArchive(access, name, `${folder}`, signal)
   }

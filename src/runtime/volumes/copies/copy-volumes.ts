@@ -210,10 +210,14 @@ export const removeWithHelpers = async (docker: Docker, name: string): Promise<v
     } catch (error) {
       if (!isDockerError(error, 'conflict') || attempt === REMOVE_ATTEMPTS) throw error
     }
-    const helpers = await docker.listContainers({ all: true, labels: [LABEL.helper] })
-    const users = helpers.filter(({ Mounts }) => Mounts.some(({ Name }) => Name === name))
-    // That fails for one that is removing itself.
-    await Promise.allSettled(users.map(({ Id }) => docker.removeContainer(Id, { force: true })))
+    await removeHelpers(docker, name)
     await pause(REMOVE_RETRY_MS)
   }
+}
+
+export const removeHelpers = async (docker: Docker, volume: string): Promise<void> => {
+  const helpers = await docker.listContainers({ all: true, labels: [LABEL.helper] })
+  const users = helpers.filter(({ Mounts }) => Mounts.some(({ Name }) => Name === volume))
+  // That fails for one that is removing itself.
+  await Promise.allSettled(users.map(({ Id }) => docker.removeContainer(Id, { force: true })))
 }

@@ -4,6 +4,7 @@ import { copyName } from '../../../spec/service/volume-copies.ts'
 import {
   createCopyVolume,
   findVolume,
+  removeHelpers,
   removeWithHelpers,
   requirePlainVolume,
   VolumeCopyError,
@@ -143,11 +144,15 @@ const findLatestCopy = async (
   return common.length > 0 ? Math.max(...common) : undefined
 }
 
-export const findStandbyCopy = async (
+/** Ends a transfer that a partition has stalled. It would later delete the copy whose time this returns. */
+export const claimStandbyCopy = async (
   engine: VolumeEngine,
   standbys: readonly string[],
 ): Promise<number | undefined> => {
-  for (const name of standbys) if (!(await findVolume(engine.docker, name))) return undefined
+  for (const name of standbys) {
+    if (!(await findVolume(engine.docker, name))) return undefined
+    await removeHelpers(engine.docker, name)
+  }
   return inWorkspace(engine, { read: standbys }, deadlineSignal(LIST_TIMEOUT_MS), (workspace) =>
     findLatestCopy(workspace, standbys),
   )

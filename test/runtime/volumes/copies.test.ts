@@ -1,0 +1,131 @@
+// @test tier=slow needs=docker
+
+import assert from 'node:assert/strict'
+import { describe, test } from 'node:test'
+import { installVolume } from '../../../src/runtime/volumes/copies/copy-volumes.ts'
+import { openVolumeMove } from '../../../src/runtime/volumes/copies/move-volumes.ts'
+import { quiesce } from '../../../src/runtime/volumes/copies/quiesce.ts'
+import { claimStandbyCopy } from '../../../src/runtime/volumes/copies/standby-copies.ts'
+import { copyName } from '../../../src/spec/service/volume-copies.ts'
+import { docker } from '../../support/docker.ts'
+import { untilEqual } from '../../support/eventually.ts'
+import { engine, ID, inVolume, MAP_FILE, signal, startWriter, writeMapped } from './copy-fixture.ts'
+
+const hook = (before: string, after = 'true') => ({
+  consistency: 'hook' as const,
+  hook: { service: 'db', before: ['bash', '-ec', before], after: ['bash', '-ec', after] },
+})
+
+describe('the last pass of a move', () => {
+  test('finds changes that keep size and time, deletions, and links that were split', async (t) => {
+    const db = await startWriter(
+      t,
+      `echo one | tee same gone a; ln a b; touch -d @5 same; ${MAP_FILE}`,
+    )
+    await db.write(writeMapped('one'))
+    const move = await openVolumeMove(
+      engine,
+      engine,
+      { id: ID, volumes: [db.name], specs: [] },
+      signal,
+    )
+    const pass = (isLast: boolean) => move.pass({ isLast, onProgress() {} })
+    try {
+      await pass(false)
+      await db.write(
+        `echo two >same; touch -d @5 same; rm gone b; echo two >b; ${writeMapped('two')}`,
+      )
+      await assert.rejects(pass(true), /uses the volume/)
+      await docker('kill', db.name)
+      await pass(true)
+    } finally {
+      await move.close()
+    }
+    assert.equal(
+      await inVolume(copyName(db.name, 'incoming', ID), 'grep -ao "one\\|two" *'),
+      'a:one\nb:two\nmapped:two\nsame:two',
+    )
+  })
+})
+
+describe('a standby copy', () => {
+  test('sends only changed blocks, sees writes through mmap, and replaces the one before', async (t) => {
+    const db = await startWriter(t, `head -c 20M /dev/urandom >big; ${MAP_FILE}`)
+    await db.write(writeMapped('one'))
+    assert.ok((await db.copy()).sentBytes > 20e6)
+    await db.write(
+      `dd if=/dev/urandom of=big bs=8k seek=9 count=1 conv=notrunc; ${writeMapped('two')}`,
+    )
+    const { takenAt, sentBytes } = await db.copy()
+    assert.ok(sentBytes < 200e3, `${sentBytes}`)
+    assert.equal(
+      await inVolume(db.standby, 'ls; cd *; md5sum *'),
+      `${takenAt}\n${await db.write('md5sum *')}`,
+    )
+  })
+
+  test('is not replaced by an empty source, nor by one whose writer has not stopped', async (t) => {
+    const db = await startWriter(t, 'mkdir base; echo row >base/table')
+    await db.copy()
+    await db.write('rm base/table')
+    await assert.rejects(db.copy(), /is empty, so its last copy is kept/)
+    await db.write('echo torn >base/table')
+    await assert.rejects(db.copy({ consistency: 'stop' }), /uses the volume/)
+    assert.equal(await inVolume(db.standby, 'cat */base/table'), 'row')
+  })
+
+  test('is taken between its hooks, and a hook that fails keeps the last one', async (t) => {
+    const db = await startWriter(t, 'echo open >state')
+    await db.copy(hook('echo locked >state', 'echo open >state'))
+    await assert.rejects(
+      db.copy(hook('echo no lock | tee state; exit 3', 'echo released >state')),
+      /the hook "before" exited with code 3: “no lock”/,
+    )
+    assert.equal(await db.write('cat state'), 'released')
+    assert.equal(await inVolume(db.standby, 'cat */state'), 'locked')
+  })
+
+  test('that is claimed for a promotion outlives a copy under way, and can be installed twice', async (t) => {
+    const db = await startWriter(t, 'echo one >table; mkfifo /tmp/go')
+    const { takenAt } = await db.copy()
+    const late = assert.rejects(db.copy(hook('echo two >table; cat /tmp/go')))
+    await untilEqual(() => db.write('cat table'), 'two')
+    assert.equal(await claimStandbyCopy(engine, [db.standby]), takenAt)
+    await db.write('echo >/tmp/go')
+    await late
+    await docker('kill', db.name)
+    for (const _ of [1, 2])
+      await installVolume(engine, db.name, {
+        handoverId: ID,
+        source: db.standby,
+        folder: `${takenAt}`,
+      })
+    assert.equal(await inVolume(db.name, 'cat table'), 'one')
+    assert.equal(await inVolume(copyName(db.name, 'superseded', ID), 'cat table'), 'two')
+  })
+})
+
+describe('a pause', () => {
+  test('ends at max_pause, which fails the copy', async (t) => {
+    const db = await startWriter(t, 'true')
+    const work = () => untilEqual(db.status, 'running')
+    await assert.rejects(
+      quiesce(engine, db.request({ max_pause: 3_000 }), work, signal),
+      /longer than max_pause \(3s\)/,
+    )
+  })
+
+  test('ends when the connection of its node does', async (t) => {
+    const db = await startWriter(t, 'true')
+    const node = new AbortController()
+    const work = async () => {
+      assert.equal(await db.status(), 'paused')
+      node.abort()
+      await untilEqual(db.status, 'running')
+    }
+    await assert.rejects(
+      quiesce(engine, db.request({ max_pause: 3_600_000 }), work, node.signal),
+      /max_pause/,
+    )
+  })
+})
