@@ -8,7 +8,8 @@ import type { Scenario } from '../kit/scenario.ts'
 import { faultFigureName } from '../pages/fault-times.ts'
 import type { Figure } from '../report/figure.ts'
 
-const FAULTS = KINDS.filter((kind) => kind.type === 'fault')
+/** A standby copy would change the times of all other faults. The scenario `data` measures moves and copies. */
+const FAULTS = KINDS.filter((kind) => kind.type === 'fault').filter((kind) => !kind.needsStandby)
 const SEED = 1
 
 /** The fault alone, and if it may, at the host that has neither the database nor the singleton. */

@@ -37,6 +37,8 @@ export type History = {
   writes: Write[]
   calm: Period[]
   freezes: Freeze[]
+  /** From a promoted copy to the loss of the database's host. */
+  acceptedLosses: Period[]
   succeededReleases: number[]
 }
 
@@ -120,6 +122,7 @@ export const checkHistory = async ({ hosts, logs, history }: Observed): Promise<
   const marks = readHandledMarks(await logs.read(WATCHER))
   assertHolds({
     'the singleton never runs twice': findDoubledSingletons(lives, history.freezes),
+    'two generations of a volume never both serve': findDoubledSingletons(lives, [], 'db'),
     'a clone runs nothing': findStrangers(
       lives,
       hosts.map(({ name }) => name),
@@ -131,12 +134,13 @@ export const checkHistory = async ({ hosts, logs, history }: Observed): Promise<
 }
 
 /** Needs the database to be up. */
-export const checkRows = async ({ lab, hosts, history }: Observed): Promise<void> => {
+export const checkRows = async ({ lab, hosts, history, signal }: Observed): Promise<void> => {
   const answered = [...history.writes]
   const db = (await listRunning(hosts)).find(({ service }) => service === 'db')
-  const rows = db ? await readRows(lab.host(db.host), db.container) : []
+  // The engine runs nothing in a container that is paused for a copy.
+  const rows = db ? await waitFor(() => readRows(lab.host(db.host), db.container), signal) : []
   assertHolds({
-    'no acknowledged row is lost': findLostRows(answered, rows),
+    'no acknowledged row is lost': findLostRows(answered, rows, history.acceptedLosses),
     'no request is repeated': findDoubledRows(rows),
   })
 }

@@ -23,7 +23,7 @@ import type { Step } from './plan.ts'
 import type { StepRecord } from './report.ts'
 
 /** `note` writes a line of the run's timeline. */
-export type Stage = Observed & { spare: LabHost; note(text: string): void }
+export type Stage = Observed & { spare: LabHost; hasStandby: boolean; note(text: string): void }
 
 type Exit = { code: number | null; stdout: string; stderr: string }
 
@@ -64,6 +64,7 @@ const createScene = (stage: Stage, step: Step, target: LabHost): Omit<Scene, 'un
     return exit.stdout.trim()
   },
   until: (find) => waitFor(async () => assertHolds(await find()), stage.signal),
+  acceptLoss: (period) => stage.history.acceptedLosses.push(period),
   hold: async (ms) => {
     await pause(ms, stage.signal)
     stage.signal.throwIfAborted()
@@ -126,7 +127,7 @@ export const runStep = async (
     expectAfter(knowledge.current, intent?.outcome, hasSucceeded)
   const untilTakenOver = () => waitFor(() => checkTakeover(others, expect(false)), signal)
 
-  if (intent?.file) await writeRelease(caller, intent.file)
+  if (intent?.file) await writeRelease(caller, intent.file, stage.hasStandby)
   await base.serfnode(caller, 'event', 'mark', `${number}`, '--node', HOST_NODE)
   const startedAt = Date.now()
   const freeze = { host: target.name, from: startedAt, to: Infinity }

@@ -106,8 +106,15 @@ export const soak = async (options: SoakOptions): Promise<Report> => {
     lab,
     hosts: [lab.host('h1'), lab.host('h2'), lab.host('h3')],
     spare: lab.host('h4'),
+    hasStandby: options.steps.some(({ fault }) => fault?.needsStandby),
     logs: createContainerLogs(lab),
-    history: { writes: [], calm: [], freezes: [], succeededReleases: [FIRST_RELEASE.release] },
+    history: {
+      writes: [],
+      calm: [],
+      freezes: [],
+      acceptedLosses: [],
+      succeededReleases: [FIRST_RELEASE.release],
+    },
     signal: AbortSignal.any([signal, ended.signal]),
     note: (text) =>
       appendFileSync(join(folder, 'timeline.txt'), `${formatTime(Date.now())} ${text}\n`),
@@ -119,7 +126,7 @@ export const soak = async (options: SoakOptions): Promise<Report> => {
   try {
     stage.note(progress.position)
     await lab.kill(stage.spare.name)
-    await installApp(stage.hosts)
+    await installApp(stage.hosts, stage.hasStandby)
     recorders.push(...stage.hosts.map((host) => recordWrites(host, writes, ended.signal)))
     await runPlan(stage, options, progress)
   } catch (error) {

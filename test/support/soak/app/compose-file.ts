@@ -22,6 +22,8 @@ export type Release = {
 
 // The lab's power cuts spare the page cache, so fsync would only cost time.
 const POSTGRES = `chown postgres /data
+instance=$$(date +%N)
+while date "+journal {\\"program\\":\\"db\\",\\"instance\\":\\"$$instance\\",\\"at\\":%s%3N}"; do sleep 1; done &
 exec setpriv --reuid postgres --regid postgres --init-groups sh -ec '
   if [ ! -d /data/pg ]; then
     initdb --no-sync -A trust -D /data/pg
@@ -51,7 +53,10 @@ const program = (name: string, environment: Record<string, string | number>) => 
   environment,
 })
 
-export const composeFile = ({ release, build, migration = '', isBroken }: Release): object => ({
+export const composeFile = (
+  { release, build, migration = '', isBroken }: Release,
+  hasStandby: boolean,
+): object => ({
   name: PROJECT,
   services: {
     db,
@@ -76,5 +81,5 @@ export const composeFile = ({ release, build, migration = '', isBroken }: Releas
       'x-serfnode': { on_cut: 'majority' },
     },
   },
-  volumes: { data: {} },
+  volumes: { data: hasStandby ? { 'x-serfnode': { standby: '30s' } } : {} },
 })

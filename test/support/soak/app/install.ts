@@ -18,8 +18,8 @@ export const buildImages = async (): Promise<string[]> => {
   return [IMAGE, NETWORK_PROGRAMS, APP_IMAGE]
 }
 
-export const writeRelease = (host: LabHost, release: Release): Promise<void> =>
-  host.write(COMPOSE_FILE, JSON.stringify(composeFile(release)))
+export const writeRelease = (host: LabHost, release: Release, hasStandby: boolean): Promise<void> =>
+  host.write(COMPOSE_FILE, JSON.stringify(composeFile(release, hasStandby)))
 
 /** Starts a host's node with the command that docs/guides/adding-hosts.md gives. */
 export const joinHost = async (host: LabHost, token: string): Promise<void> => {
@@ -31,11 +31,11 @@ export const joinHost = async (host: LabHost, token: string): Promise<void> => {
 }
 
 /** Deploys the app on the first host, which keeps the database and the node image, and spreads it. */
-export const installApp = async ([first, ...others]: readonly [
-  LabHost,
-  ...LabHost[],
-]): Promise<void> => {
-  await writeRelease(first, FIRST_RELEASE)
+export const installApp = async (
+  [first, ...others]: readonly [LabHost, ...LabHost[]],
+  hasStandby: boolean,
+): Promise<void> => {
+  for (const host of [first, ...others]) await writeRelease(host, FIRST_RELEASE, hasStandby)
   await run(first, 'up', '-f', COMPOSE_FILE)
   const token = await run(first, 'token', '--node', HOST_NODE)
   await Promise.all(others.map((host) => joinHost(host, token)))

@@ -10,7 +10,7 @@ export type Resources = {
   /** Resident memory and open descriptors of all processes in its nodes and its router. */
   memoryMb: number
   descriptors: number
-  /** Volumes other than the database's, and the engine's files of containers, such as logs. */
+  /** Volumes other than the database's and its copies, and the engine's files of containers, such as logs. */
   diskMb: number
   /** The number of containers, volumes and networks. */
   objects: number
@@ -18,7 +18,7 @@ export type Resources = {
 }
 
 const OWN_CONTAINERS = [HOST_NODE, 'serfnode-router', 'watcher']
-const DISK_USAGE = `du -smc --exclude ${PROJECT}_data /var/lib/docker/volumes /var/lib/docker/containers`
+const DISK_USAGE = `du -smc --exclude ${PROJECT}_data* /var/lib/docker/volumes /var/lib/docker/containers`
 
 const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0)
 

@@ -1,11 +1,17 @@
 import type { Write } from '../evidence/writes.ts'
+import type { Period } from './requests.ts'
 import { findRepeated, formatTime } from './violation.ts'
 
 /** `rows` must have been read after the last of `writes` was answered. */
-export const findLostRows = (writes: readonly Write[], rows: readonly string[]): string[] => {
+export const findLostRows = (
+  writes: readonly Write[],
+  rows: readonly string[],
+  accepted: readonly Period[] = [],
+): string[] => {
   const stored = new Set(rows)
   return writes
     .filter(({ row, error }) => error === undefined && !stored.has(row))
+    .filter(({ at, end }) => !accepted.some(({ from, to }) => end >= from && at <= to))
     .map(({ row, host, end }) => `${row}, acknowledged to ${host} at ${formatTime(end)}, is gone`)
 }
 

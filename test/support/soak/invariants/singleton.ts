@@ -13,8 +13,9 @@ const isExcused = (older: Life, overlap: Period, freezes: readonly Freeze[]): bo
 export const findDoubledSingletons = (
   lives: readonly Life[],
   freezes: readonly Freeze[],
+  name = 'singleton',
 ): string[] => {
-  const singletons = lives.filter(({ program }) => program === 'singleton')
+  const singletons = lives.filter(({ program }) => program === name)
   return singletons
     .sort((a, b) => a.from - b.from)
     .flatMap((older, index) =>

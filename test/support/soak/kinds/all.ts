@@ -1,3 +1,4 @@
+import { CUSTODY_FAULTS } from './custody.ts'
 import { DISK_FAULTS } from './disks.ts'
 import { ENGINE_FAULTS } from './engine.ts'
 import type { Kind } from './kind.ts'
@@ -18,6 +19,7 @@ export const KINDS: readonly Kind[] = [
   ...DISK_FAULTS,
   ...MEMBERSHIP_FAULTS,
   ...VOLUME_FAULTS,
+  ...CUSTODY_FAULTS,
   ...SECRET_FAULTS,
   ...RELEASE_ACTIONS,
   ...PLACEMENT_ACTIONS,

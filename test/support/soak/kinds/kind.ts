@@ -5,6 +5,7 @@ import type { Lab } from '../../lab/lab.ts'
 import type { Release } from '../app/compose-file.ts'
 import { readListing } from '../evidence/listing.ts'
 import type { Deployment, Expectation } from '../invariants/replicas.ts'
+import type { Period } from '../invariants/requests.ts'
 import type { Findings } from '../invariants/violation.ts'
 
 /** A plan names a host by what it runs, because placement depends on ids that differ in each run. */
@@ -30,6 +31,8 @@ export type Scene = {
   until(find: () => Promise<Findings>): Promise<void>
   /** Waits until the other hosts run all that the target can no longer run. */
   untilTakenOver(): Promise<void>
+  /** Rows that were written in this period may be lost. */
+  acceptLoss(period: Period): void
   /** Lets a fault last. */
   hold(ms: number): Promise<void>
 }
@@ -49,6 +52,8 @@ export type Fault = {
   isInstant?: boolean
   /** The target cannot stop its singleton, which is a documented limit. */
   freezesTarget?: boolean
+  /** With such a kind in the plan, the database has a standby copy for the whole run. */
+  needsStandby?: boolean
   inject(scene: Scene): Promise<Undo | undefined>
   /** How `ps` on another host must come to show the target, unless the step is brief. */
   isShown?(host: HostView): boolean
