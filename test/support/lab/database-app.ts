@@ -5,7 +5,7 @@ import { buildDatabases, DATABASES } from '../databases.ts'
 import { eventually } from '../eventually.ts'
 import { IMAGE } from '../images.ts'
 import type { LabHost } from './host.ts'
-import { openLab } from './lab.ts'
+import { type Lab, openLab } from './lab.ts'
 import { startReceiver } from './receiver.ts'
 import { joinHosts, run, up } from './shop.ts'
 
@@ -76,9 +76,12 @@ export const readPlacement = async (host: LabHost): Promise<DiagnosedPlacement> 
 /** A cluster of `count` hosts with these databases on h1, and one more machine for the receiver. */
 export const openDatabaseApp = async (count: number, names: readonly DatabaseName[]) => {
   await buildDatabases()
-  const lab = await openLab({ hosts: count + 1, images: [IMAGE, DATABASES] })
+  return createDatabaseApp(await openLab({ hosts: count + 1, images: [IMAGE, DATABASES] }), names)
+}
+
+export const createDatabaseApp = async (lab: Lab, names: readonly DatabaseName[]) => {
   const hosts = lab.hosts.slice(0, -1)
-  const receiver = await startReceiver(lab.host(`h${count + 1}`))
+  const receiver = await startReceiver(lab.host(`h${lab.hosts.length}`))
 
   const acknowledged = async (
     name: DatabaseName,
