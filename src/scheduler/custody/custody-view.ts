@@ -147,11 +147,12 @@ const listKeptVolumes = (state: ClusterState, handover: Handover): HandoverView[
   [...state.hosts].flatMap(([host, { data }]) =>
     handover.volumes.flatMap(({ name, anonymous }) => {
       const superseded = copyName(name, 'superseded', handover.id)
-      if (data.includes(superseded)) return { host, name: superseded }
       const isInPlace =
         host === handover.from &&
         (anonymous || data.includes(name)) &&
         !isDoneOn(state, handover, host)
-      return isInPlace && findOpenHandover(state, name, host) ? { host, name } : []
+      // The superseded volume exists a moment before it gets the data.
+      if (isInPlace && findOpenHandover(state, name, host)) return { host, name }
+      return data.includes(superseded) ? { host, name: superseded } : []
     }),
   )

@@ -4,11 +4,19 @@ import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { untilMatch } from '../../support/eventually.ts'
 import { commandOn } from '../../support/lab/command.ts'
-import { type DatabaseApp, openDatabaseApp, readPlacement } from '../../support/lab/database-app.ts'
+import { type DatabaseApp, openDatabaseApp } from '../../support/lab/database-app.ts'
 import type { LabHost } from '../../support/lab/host.ts'
 import { noLab } from '../../support/lab/requirements.ts'
 import { run } from '../../support/lab/shop.ts'
-import { COPY_STEPS, findSides, MOVE_STEPS, untilOneServes, untilStep } from './steps.ts'
+import {
+  COPY_STEPS,
+  findSides,
+  MOVE_STEPS,
+  type Side,
+  type Step,
+  untilOneServes,
+  untilStep,
+} from './steps.ts'
 
 const VOLUMES = '/var/lib/docker/volumes'
 
@@ -39,27 +47,31 @@ describe('a small disk for the volumes and the state of each node', { skip: noLa
     assert.equal(await source.docker('ps', '-qf', 'name=shop-pg-1'), container)
   })
 
-  const cases = [
-    ['target', 'live pass'],
-    ['target', 'installation'],
-    ['source', 'last pass'],
-  ] as const
-  for (const [victim, step] of cases) {
-    test(`a move says that the ${victim} is full at the ${step}, and leaves one complete database`, async () => {
-      const sides = await findSides(app)
-      const reached = untilStep(sides, MOVE_STEPS[step])
-      const command = commandOn(sides.source, ['move', 'pg', sides.target.name])
-      await reached
-      await fill(sides[victim])
-      const readErrors = async () => {
-        const { moves = [], handovers = [] } = (await readPlacement(sides[victim])).custody ?? {}
-        const [move] = moves.toSorted((a, b) => b.id.localeCompare(a.id))
-        return `${move?.error} ${handovers.find(({ id }) => id === move?.id)?.error}`
-      }
-      await untilMatch(readErrors, /no space left/i).finally(() => resize(sides[victim], '2g'))
-      await command
-      await untilOneServes(app)
+  const moveAndFill = async (victim: Side, step: Step) => {
+    const sides = await findSides(app)
+    const reached = untilStep(sides, step)
+    const command = commandOn(sides.source, ['move', 'pg', sides.target.name])
+    await reached
+    await fill(sides[victim])
+    return { ...sides, command, makeRoom: () => resize(sides[victim], '2g') }
+  }
+
+  for (const victim of ['source', 'target'] as const) {
+    test(`a move is undone if the ${victim} runs full during the live pass`, async () => {
+      const { source, command, makeRoom } = await moveAndFill(victim, MOVE_STEPS['live pass'])
+      assert.match((await command.finally(makeRoom)).stderr, /no space left/i)
+      assert.equal(await untilOneServes(app), source)
     })
+
+    for (const step of ['stop', 'last pass', 'installation'] as const) {
+      test(`one complete database is left if the ${victim} runs full at the ${step}`, async () => {
+        const { source, command, makeRoom } = await moveAndFill(victim, MOVE_STEPS[step])
+        await untilMatch(() => run(source, 'alerts'), /disk.* full/).finally(makeRoom)
+        await command
+        await untilOneServes(app)
+        await untilMatch(() => run(source, 'alerts'), /no alert is open/)
+      })
+    }
   }
 
   test('a standby copy stays whole while there is no room for the next, which is an alert', async () => {
