@@ -1,6 +1,7 @@
-import { readdir, readFile } from 'node:fs/promises'
+import { readdir, readFile, writeFile } from 'node:fs/promises'
 import { readFileIfExists } from '../../../src/lib/files.ts'
 import { eventually } from '../eventually.ts'
+import { listDescendants } from './freeze.ts'
 
 /** Identifies a process even if its pid is reused later. */
 export type ProcessIdentity = { pid: number; startedAt: string }
@@ -31,6 +32,17 @@ const kill = (pid: number): void => {
   }
 }
 
+/** With cgroup v1, the processes of a paused container do not even die until they are thawed. */
+const thawBelow = async (init: number): Promise<void> => {
+  const thaw = async (pid: number): Promise<void> => {
+    const [, group] =
+      /:freezer:(\/snlab-.*)/.exec(await readFile(`/proc/${pid}/cgroup`, 'utf8')) ?? []
+    if (group) await writeFile(`/sys/fs/cgroup/freezer${group}/freezer.state`, 'THAWED')
+  }
+  // Most of them exit meanwhile.
+  await Promise.allSettled((await listDescendants(init)).map(thaw))
+}
+
 /** The pid on this machine of the init process of the host with this folder, or undefined if it is off. */
 export const initPid = async (folder: string): Promise<number | undefined> => {
   const pid = Number((await readFileIfExists(`${folder}/pid`)) ?? 0)
@@ -48,7 +60,9 @@ export const killInit = async (folder: string): Promise<void> => {
   // The init process loses its arguments at once, but exits only after all processes in its namespace.
   await eventually(
     async () => {
-      if (await isAlive(identity)) throw new Error(`${folder}: process ${pid} still runs`)
+      if (!(await isAlive(identity))) return
+      await thawBelow(pid)
+      throw new Error(`${folder}: process ${pid} still runs`)
     },
     { every: 10 },
   )
@@ -74,6 +88,7 @@ export const killInitsBelow = async (folder: string): Promise<void> => {
         kill(pid)
       }
       for (const [pid, identity] of killed) if (!(await isAlive(identity))) killed.delete(pid)
+      await Promise.all([...killed.keys()].map(thawBelow))
       const remaining = [...killed.keys()].join(', ')
       if (hosts.length > 0 || remaining !== '') throw new Error(`processes ${remaining} still run`)
     },
