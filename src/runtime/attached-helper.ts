@@ -98,14 +98,16 @@ export async function* readStdout(
   name: string,
 ): AsyncGenerator<Buffer> {
   let stderr = ''
-  for await (const { stream, data } of output) {
-    if (stream === 'stdout') yield data
-    else stderr = `${stderr}${data}`.slice(0, MAX_ERROR_LENGTH)
+  try {
+    for await (const { stream, data } of output) {
+      if (stream === 'stdout') yield data
+      else stderr = `${stderr}${data}`.slice(0, MAX_ERROR_LENGTH)
+    }
+    const code = await exitCode()
+    if (code !== 0) throw new HelperError('helper', `${name} exited with code ${code}`)
+  } catch (error) {
+    // A process that fails before it has read its input also breaks the connection.
+    const [reason] = stderr.trim().split('\n')
+    throw reason ? new HelperError('helper', reason) : error
   }
-  const code = await exitCode()
-  if (code !== 0)
-    throw new HelperError(
-      'helper',
-      stderr.trim().split('\n')[0] || `${name} exited with code ${code}`,
-    )
 }

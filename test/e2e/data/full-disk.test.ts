@@ -66,7 +66,10 @@ describe('a small disk for the volumes and the state of each node', { skip: noLa
     for (const step of ['stop', 'last pass', 'installation'] as const) {
       test(`one complete database is left if the ${victim} runs full at the ${step}`, async () => {
         const { source, command, makeRoom } = await moveAndFill(victim, MOVE_STEPS[step])
-        await untilMatch(() => run(source, 'alerts'), /disk.* full/).finally(makeRoom)
+        // A move that is undone makes room by itself.
+        const readOutcome = async () =>
+          Promise.race([command.then(() => 'over'), run(source, 'alerts')])
+        await untilMatch(readOutcome, /^over$|disk.* full/).finally(makeRoom)
         await command
         await untilOneServes(app)
         await untilMatch(() => run(source, 'alerts'), /no alert is open/)

@@ -11,7 +11,7 @@ import type { LabHost } from '../../support/lab/host.ts'
 import { type Lab, openLab } from '../../support/lab/lab.ts'
 import { type LabReceiver, startReceiver } from '../../support/lab/receiver.ts'
 import { noLab } from '../../support/lab/requirements.ts'
-import { fetchShop, run, SHOP_FILE, serving } from '../../support/lab/shop.ts'
+import { fetchShop, SHOP_FILE, serving } from '../../support/lab/shop.ts'
 import { installSshKey, openSsh } from '../../support/lab/ssh.ts'
 
 describe('the commands of the guides to production and backups', { skip: noLab() }, () => {
@@ -28,7 +28,15 @@ describe('the commands of the guides to production and backups', { skip: noLab()
       `DEPLOY_HOST=root@${h2.address}`,
       ...env,
     ]
-    return host.exec(['env', '-u', 'DOCKER_HOST', ...variables, 'sh', '-ec', script])
+    return host.exec([
+      'env',
+      '-u',
+      'DOCKER_HOST',
+      ...variables,
+      'sh',
+      '-ec',
+      script.replace('10.0.0.6', h2.address),
+    ])
   }
   const sql = (statement: string) =>
     h1.docker('exec', 'shop-db-1', 'psql', '-U', 'postgres', '-Atc', statement)
@@ -52,7 +60,6 @@ describe('the commands of the guides to production and backups', { skip: noLab()
     }
     for (const host of [h1, h2]) await host.docker('tag', DATABASES, 'postgres:17')
     await buildWeb(h1, 'one')
-    await run(h1, 'host', 'add', `root@${h2.address}`)
   })
   after(() => lab?.close())
 

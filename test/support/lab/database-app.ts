@@ -128,7 +128,7 @@ export const createDatabaseApp = async (lab: Lab, names: readonly DatabaseName[]
       }),
     start: async (): Promise<void> => {
       await app.deploy(lab.host('h1'))
-      await joinHosts(lab.host('h1'), hosts.slice(1))
+      await joinHosts(lab.host('h1'), hosts.slice(1), ['-v', 'serfnode-host:/var/lib/serfnode'])
       for (const name of names) await app.untilWritten(name)
     },
     untilWritten: async (name: DatabaseName): Promise<void> => {

@@ -81,9 +81,13 @@ export const untilSettled = (
   )
 
 /** Joins other hosts to the first one's cluster, using only Docker. */
-export const joinHosts = async (first: LabHost, others: readonly LabHost[]): Promise<void> => {
+export const joinHosts = async (
+  first: LabHost,
+  others: readonly LabHost[],
+  flags: readonly string[] = [],
+): Promise<void> => {
   const token = await run(first, 'token')
-  const options = ['--name', 'serfnode-host', '--restart', 'unless-stopped', ...SOCKET]
+  const options = ['--name', 'serfnode-host', '--restart', 'unless-stopped', ...SOCKET, ...flags]
   await Promise.all(
     others.map((host) =>
       host.docker('run', '-d', ...options, '-e', 'SERFNODE_HOST=1', '-e', `PEER=${token}`, IMAGE),

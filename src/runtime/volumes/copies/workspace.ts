@@ -130,7 +130,8 @@ export const transfer = async (
   // The end that fails second only says that the first is gone.
   if (errors.length > 0)
     throw (
-      errors.find((error) => !/unexpectedly closed|Broken pipe|exited with/.test(`${error}`)) ??
-      errors[0]
+      errors.find(
+        (error) => !/unexpectedly closed|Broken pipe|EPIPE|exited with/.test(`${error}`),
+      ) ?? errors[0]
     )
 }
