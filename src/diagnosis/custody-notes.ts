@@ -29,7 +29,8 @@ export const describeMove = (move: MoveView, placement: Hosts): string => {
         : `copying, ${Math.round(sent_bytes / 1e6)} of about ${Math.round(total_bytes / 1e6)} MB`,
     stopping: 'stopped for the last pass',
   }
-  return `moving to ${nameOfHost(placement, move.to)}: ${steps[phase] ?? 'handing over'}`
+  const state = `moving to ${nameOfHost(placement, move.to)}: ${steps[phase] ?? 'handing over'}`
+  return move.error ? `${state}; ${move.error}` : state
 }
 
 export const describeStandby = (
