@@ -77,6 +77,13 @@ export const SECTIONS: readonly FigureSection[] = [
       '[Failures](../docs/operate/failures.md#faults-and-their-times) has the times of every fault.',
     onlyTargets: true,
   },
+  { title: 'Alerts and autoscaling', scenarios: ['alerts', 'autoscaling'] },
+  {
+    title: 'Moves and standby copies',
+    scenarios: ['data'],
+    about:
+      'PostgreSQL has 1 GB of tables and indexes, and gets two rows a second. Both hosts share the CPUs and the disk of one machine, and their link has no limit.',
+  },
   {
     title: 'Traffic between nodes on different hosts',
     scenarios: ['relay', 'shared'],

@@ -7,6 +7,7 @@ import { commands } from './commands.ts'
 import { consul } from './consul.ts'
 import { crowd } from './crowd.ts'
 import { dashboard } from './dashboard.ts'
+import { data } from './data.ts'
 import { deploy } from './deploy.ts'
 import { dns } from './dns.ts'
 import { events } from './events.ts'
@@ -26,6 +27,7 @@ import { longPartition } from './long-partition.ts'
 import { loss } from './loss.ts'
 import { networks } from './networks.ts'
 import { partitions } from './partitions.ts'
+import { alerts, autoscaling } from './policies.ts'
 import { query } from './query.ts'
 import { reads } from './reads.ts'
 import { relay } from './relay.ts'
@@ -70,6 +72,9 @@ export const SCENARIOS: readonly Scenario[] = [
   takeover,
   takeoverTwoHosts,
   faults,
+  alerts,
+  autoscaling,
+  data,
   imageUpdate,
   hostCost,
   hundredHosts,
