@@ -82,7 +82,7 @@ export const SECTIONS: readonly FigureSection[] = [
     title: 'Moves and standby copies',
     scenarios: ['data'],
     about:
-      'PostgreSQL has 1 GB of tables and indexes, and gets two rows a second. Both hosts share the CPUs and the disk of one machine, and their link has no limit.',
+      'PostgreSQL has 1 GB of tables and indexes, and gets two rows a second in a small table. Writes all over its large files would lengthen both downtime and pause. Both hosts share the CPUs and the disk of one machine, and their link has no limit.',
   },
   {
     title: 'Traffic between nodes on different hosts',

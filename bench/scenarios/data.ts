@@ -165,6 +165,7 @@ const measure = async (lab: Lab, context: ScenarioContext): Promise<Figure[]> =>
     'postgres',
     '-iqs',
     `${context.amount(SCALE, 2)}`,
+    'postgres',
   )
   await sql(h1, 'vacuum analyze', 'checkpoint')
   return [...(await measureMoves(app, context)), ...(await measureCopies(app, context))]
