@@ -6,11 +6,13 @@ import { createGunzip } from 'node:zlib'
 import { startAttachedHelper } from '../../runtime/attached-helper.ts'
 import type { VolumeEngine } from '../../runtime/volumes/copies/copy-volumes.ts'
 import { toVolumeAccess, volumePath } from '../../runtime/volumes/copies/workspace.ts'
-import { CliError } from '../cli-error.ts'
 
 const TAR = 'tar --numeric-owner --acls --xattrs --xattrs-include=\'*\' -C "$1"'
-/** Two empty blocks end an archive. tar itself accepts one that was cut off between two files. */
-const END_OF_ARCHIVE = Buffer.alloc(1024)
+/** tar accepts an archive that was cut off between two files. With -R it says whether it saw the end mark. */
+const UNPACK = `end=$(${TAR} --warning=no-timestamp -xpR)
+case $end in *'Block of NULs'*) ;; *) echo 'the input is no complete tar archive' >&2; exit 1 ;; esac
+cat >/dev/null
+sync -f "$1"`
 
 export async function* readArchive(
   { docker, image }: VolumeEngine,
@@ -44,19 +46,13 @@ export const writeArchive = async (
   archive: AsyncIterable<Uint8Array>,
   signal: AbortSignal,
 ): Promise<void> => {
-  const command = [
-    'sh',
-    '-ec',
-    `${TAR} --warning=no-timestamp -xp; cat >/dev/null; sync -f "$1"`,
-    'sh',
-    volumePath(volume),
-  ]
+  const command = ['sh', '-ec', UNPACK, 'sh', volumePath(volume)]
   const helper = await startAttachedHelper(
     docker,
     { purpose: 'import', image, command, host: toVolumeAccess({ write: [volume] }) },
     signal,
   )
-  const source = Readable.from(requireEnd(decompress(archive)), { objectMode: false })
+  const source = Readable.from(decompress(archive), { objectMode: false })
   try {
     source.pipe(helper.input)
     await Promise.all([text(helper.output), finished(source)])
@@ -76,16 +72,4 @@ async function* decompress(archive: AsyncIterable<Uint8Array>): AsyncGenerator<U
   yield* first[0] === 0x1f && first[1] === 0x8b
     ? Readable.from(all()).compose(createGunzip())
     : all()
-}
-
-async function* requireEnd(archive: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-  let tail: Buffer = Buffer.alloc(0)
-  for await (const chunk of archive) {
-    tail = Buffer.concat([tail, chunk.subarray(-END_OF_ARCHIVE.length)]).subarray(
-      -END_OF_ARCHIVE.length,
-    )
-    yield chunk
-  }
-  if (!tail.equals(END_OF_ARCHIVE))
-    throw new CliError('failed', 'the input is no complete tar archive')
 }
