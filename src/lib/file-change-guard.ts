@@ -3,7 +3,7 @@ import { type FSWatcher, lstatSync, watch } from 'node:fs'
 /** Lets another program finish its change before the files are checked. */
 const SETTLE_MS = 250
 /** Two changes within one tick of the kernel's clock have the same timestamp. */
-const TICK_MS = 100
+const TIMESTAMP_RESOLUTION_MS = 100
 
 type FileStamp = { text: string; changedMs: number }
 
@@ -57,7 +57,7 @@ export const createFileChangeGuard = (paths: readonly string[]) => {
       if (!isNew && before.text === verifiedStamp) return
       verifiedStamp = undefined
       unwatch()
-      const isSettled = Date.now() - before.changedMs > TICK_MS
+      const isSettled = Date.now() - before.changedMs > TIMESTAMP_RESOLUTION_MS
       if ((await check()) && isSettled && readStamp(paths).text === before.text)
         verifiedStamp = before.text
     },
