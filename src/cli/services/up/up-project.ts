@@ -12,6 +12,7 @@ import { createHostClient, type HostClient } from '../../hosts/host-client.ts'
 import { ensureHostNode } from '../../hosts/host-node.ts'
 import { printable } from '../../output/printable.ts'
 import { createProgress, type Progress } from '../../output/progress.ts'
+import { type Screen, warn } from '../../output/screen.ts'
 import type { ClusterConnection } from '../images/cluster-images.ts'
 import { lendLogins } from '../images/lend-logins.ts'
 import { createOrphanRemover } from '../orphans.ts'
@@ -31,6 +32,7 @@ import type { UpOptions } from './options.ts'
 import type { ProjectSettings } from './project-settings.ts'
 import { disownAnonymousVolumes } from './renew-volumes.ts'
 import { resolveUp } from './resolve-up.ts'
+import { listStandbyWarnings } from './standby-warnings.ts'
 
 export type PreparedUp = {
   project: LoadedProject
@@ -136,6 +138,8 @@ export const applyUp = async (
   warnOfDependencies(requested, context.err)
   warnOfMisplacement(requested, context.err)
   warnOfCrashLoops(requested, context.err)
+  for (const warning of listStandbyWarnings(specs, cluster.hosts))
+    warn(context.err, printable(warning))
   return {
     services: requested,
     failure: findServiceFailure(
