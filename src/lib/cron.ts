@@ -12,6 +12,7 @@ export type CronTimes = {
 export const parseCron = (expression: string, timezone?: string): CronTimes => {
   // The library would take this for a date, and `?` for the time at which it parses.
   if (/[:?]/.test(expression)) throw new Error('it must not contain : or ?')
+  if (/@reboot/i.test(expression)) throw new Error('it names no time')
   const cron = new Cron(expression, {
     mode: '5-or-6-parts',
     // So `0 1,2 * * *` also runs once for each of its times when the clocks change.

@@ -1,9 +1,10 @@
-// @test tier=slow needs=docker
+// @test tier=slow needs=docker shares=demo
 
 import assert from 'node:assert/strict'
 import { Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
 import { test } from 'node:test'
+import { gzipSync } from 'node:zlib'
 import { readArchive, writeArchive } from '../../src/cli/volumes/archives.ts'
 import { engine, signal, startWriter } from '../runtime/volumes/copy-fixture.ts'
 
@@ -16,7 +17,8 @@ test('an archive is refused if it was cut off after a file, even one that ends i
     /no complete tar archive/,
   )
   await assert.rejects(write(Buffer.alloc(0)), /tar archive/)
+  await assert.rejects(write(gzipSync(archive).subarray(0, 100)), /unexpected end of file/)
   await db.write('rm a b')
-  await write(archive)
+  await write(gzipSync(archive))
   assert.equal(await db.write('cat a b | wc -c'), '8192')
 })

@@ -104,6 +104,9 @@ const listCustodyNotes = (placement: PlacementView, nowMs: number): string[] => 
       .map((each) => `${listVolumes(each)}: ${describeMove(each, placement)}`),
     ...standbys.map((each) => `${listVolumes(each)}: ${describeStandby(each, placement, nowMs)}`),
     ...open.map((each) => `${listVolumes(each)}: ${describeHandover(each, placement)}`),
+    ...(open.some(({ installed }) => installed)
+      ? ['to delete old data: serfnode volume rm NAME']
+      : []),
   ]
 }
 

@@ -94,7 +94,13 @@ export const removeProjectVolumes = async (
   scope: VolumeScope,
   { err }: Pick<CommandContext, 'err'>,
 ): Promise<void> => {
-  for (const { name, marker } of selectVolumes(await docker.listVolumes(), scope)) {
+  const volumes = await docker.listVolumes()
+  for (const volume of volumes) {
+    const isOwn = originalLabels(volume)['com.docker.compose.project'] === scope.project
+    if (isOwn && parseCopyName(volume.Name)?.role === 'superseded')
+      err.line(printable(`kept volume ${volume.Name}: only serfnode volume rm deletes old data`))
+  }
+  for (const { name, marker } of selectVolumes(volumes, scope)) {
     if (!(await removeVolumeIfFree(docker, name))) {
       err.line(printable(`kept volume ${name}: a container uses it`))
       continue

@@ -1,5 +1,5 @@
 // Streams a volume as a tar archive from and to an engine.
-import { Readable } from 'node:stream'
+import { pipeline, Readable } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import { finished } from 'node:stream/promises'
 import { createGunzip } from 'node:zlib'
@@ -69,7 +69,6 @@ async function* decompress(archive: AsyncIterable<Uint8Array>): AsyncGenerator<U
     yield first
     yield* { [Symbol.asyncIterator]: () => chunks }
   }
-  yield* first[0] === 0x1f && first[1] === 0x8b
-    ? Readable.from(all()).compose(createGunzip())
-    : all()
+  // An error of the pipeline also ends the iteration.
+  yield* first[0] === 0x1f && first[1] === 0x8b ? pipeline(all(), createGunzip(), () => {}) : all()
 }

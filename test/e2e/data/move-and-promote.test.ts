@@ -91,6 +91,10 @@ describe('two hosts with PostgreSQL under a writer', { skip: noLab() }, () => {
       run(h1, 'volume', 'import', 'shop_files', '/srv/files.tar.gz'),
       /will be replaced/,
     )
+    await assert.rejects(
+      run(h1, 'volume', 'import', 'files', '/srv/files.tar.gz', '--yes'),
+      /there is no volume files.*shop_files/s,
+    )
     assert.equal(await superseded(h2, 'shop_files'), '')
     await run(h1, 'volume', 'import', 'shop_files', '/srv/files.tar.gz', '--yes')
     assert.equal(await inFiles(h2, DESCRIBE), files)

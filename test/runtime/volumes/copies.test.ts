@@ -1,4 +1,4 @@
-// @test tier=slow needs=docker
+// @test tier=slow needs=docker shares=demo
 
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'

@@ -1,5 +1,6 @@
 // `serfnode volume export` and `volume import`.
 import { randomBytes } from 'node:crypto'
+import { once } from 'node:events'
 import { createReadStream, createWriteStream } from 'node:fs'
 import { rename, rm } from 'node:fs/promises'
 import { resolve } from 'node:path'
@@ -11,7 +12,7 @@ import {
   removeWithHelpers,
 } from '../../../runtime/volumes/copies/copy-volumes.ts'
 import { assertReplaceable } from '../../../runtime/volumes/copies/move-volumes.ts'
-import { claimStandbyCopy } from '../../../runtime/volumes/copies/standby-copies.ts'
+import { findStandbyCopy } from '../../../runtime/volumes/copies/standby-copies.ts'
 import {
   copyName,
   parseCopyName,
@@ -74,7 +75,7 @@ async function* exportVolume(
   if (!(await findVolume(access.docker, name)))
     throw new CliError('not-found', `${name} is gone from ${access.name}`)
   if (copy_of) {
-    const folder = state === 'superseded' ? '' : await claimStandbyCopy(access, [name])
+    const folder = state === 'superseded' ? '' : await findStandbyCopy(access, [name])
     if (folder === undefined) throw new CliError('conflict', `${name} has no complete copy`)
     return yield* readArchive(access, name, `${folder}`, signal)
   }
@@ -90,8 +91,13 @@ async function* exportVolume(
 /** An earlier archive of that name stays until this one is complete. */
 const saveArchive = async (archive: AsyncIterable<Uint8Array>, path: string): Promise<void> => {
   const partial = `${path}.partial`
+  const file = createWriteStream(partial, { mode: 0o600, flush: true })
+  // Before any service is paused.
+  await once(file, 'open').catch((error: unknown) => {
+    throw new CliError('failed', `cannot write ${path}: ${describeError(error)}`)
+  })
   try {
-    await pipeline(archive, createWriteStream(partial, { mode: 0o600, flush: true }))
+    await pipeline(archive, file)
     await rename(partial, path)
   } finally {
     await rm(partial, { force: true })
@@ -127,20 +133,39 @@ export const volumeExport = defineCommand<{ name: string; output?: string; on?: 
   },
 })
 
-/** Those of the volume that it replaces, or else those by which Compose knows its volumes. */
-const findLabels = async (access: HostAccess, name: string, context: CommandContext) => {
+/** Those of the volume that it replaces, or else those by which Compose knows its volumes. Undefined for an unknown name. */
+const findLabels = async (
+  access: HostAccess,
+  name: string,
+  context: CommandContext,
+): Promise<Record<string, string> | undefined> => {
   const existing = await findVolume(access.docker, name)
   if (existing) return existing.Labels
   const project = await findProjectQuietly({}, context)
   const [key, declared] =
     Object.entries(project?.volumes ?? {}).find(([, volume]) => volume.name === name) ?? []
-  return project && key && !declared?.external
+  if (!project || !key) return undefined
+  return !declared?.external
     ? {
         ...declared?.labels,
         'com.docker.compose.project': project.name,
         'com.docker.compose.volume': key,
       }
     : {}
+}
+
+const unknownVolumeError = (name: string, all: readonly ListedVolume[]): CliError => {
+  const names = all.flatMap((each) => (each.copy_of ? [] : each.name))
+  return new CliError(
+    'not-found',
+    `there is no volume ${name}, neither in the cluster nor in the project of this folder`,
+    {
+      hint:
+        names.length > 0
+          ? `volumes: ${names.join(', ')}`
+          : 'give its full name, such as shop_data, in the folder of its project',
+    },
+  )
 }
 
 async function* readFileLazily(path: string): AsyncGenerator<Uint8Array> {
@@ -173,19 +198,22 @@ export const volumeImport = defineCommand<{
       throw new CliError('usage', 'name a file, or pipe an archive into the command')
     if (!(await findHost(context))) await startHost(context)
     const cluster = await openVolumeCluster(context)
-    const [current] = matchVolumes(cluster, await listClusterVolumes(cluster), given)
+    const all = await listClusterVolumes(cluster)
+    const [current] = matchVolumes(cluster, all, given)
     const access = await openHostAccess(cluster, on ?? current?.host_id ?? cluster.placement.self)
     const [volume, id] = [
       current?.name ?? given,
       toTransferId(Date.now(), randomBytes(2).toString('hex')),
     ]
+    const labels = await findLabels(access, volume, context)
+    if (!current && !labels) throw unknownVolumeError(given, all)
     await access.request('import', { volume, id, dry_run: true })
     if (!yes && (current ? current.state !== 'lost' : await findVolume(access.docker, volume))) {
       const consequence = `${given} on ${current?.host ?? access.name} will be replaced, and what uses it restarted; its present data is kept under another name`
       await requireConsent(consequence, `serfnode ${context.argv.join(' ')}`, context)
     }
     const incoming = copyName(volume, 'incoming', id)
-    await createCopyVolume(access.docker, incoming, await findLabels(access, volume, context))
+    await createCopyVolume(access.docker, incoming, labels ?? {})
     try {
       await assertReplaceable(access, [volume], [incoming])
       const archive = file === '-' ? context.stdin : readFileLazily(resolve(context.cwd, file))

@@ -81,19 +81,19 @@ export const volumeRm = defineCommand<{ name: string; on?: string; yes?: boolean
     const isAwaited = handovers.some(
       ({ installed, volumes }) => !installed && volumes.includes(copy?.volume ?? ''),
     )
-    if (
-      !copy ||
-      isAwaited ||
-      [...moves.filter(isUnderWay), ...standbys].some(({ id }) => id === copy.id)
-    ) {
-      throw new CliError(
-        'conflict',
-        `${name} is ${copy ? 'still needed' : 'the volume of a service, and no copy'}`,
-        {
-          hint: 'to delete the volumes of a project: serfnode down -v',
-        },
-      )
+    if (!copy) {
+      throw volume.service
+        ? new CliError('conflict', `${name} is the volume of a service, and no copy`, {
+            hint: 'to delete all data of its project: serfnode down -v',
+          })
+        : new CliError('conflict', `${name} is no copy`, {
+            hint: `to delete it, on ${volume.host}: docker volume rm ${name}`,
+          })
     }
+    if (isAwaited || [...moves.filter(isUnderWay), ...standbys].some(({ id }) => id === copy.id))
+      throw new CliError('conflict', `${name} is still needed for a move or a standby copy`, {
+        hint: 'see: serfnode ps',
+      })
     const access = await openHostAccess(cluster, volume.host_id)
     const promotion = handovers.find(({ id, taken }) => id === copy.id && taken)
     const loss = promotion ? `, with all that was written after ${promotion.taken}` : ''

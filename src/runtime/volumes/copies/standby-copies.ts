@@ -144,16 +144,18 @@ const findLatestCopy = async (
   return common.length > 0 ? Math.max(...common) : undefined
 }
 
-/** Ends a transfer that a partition has stalled. It would later delete the copy whose time this returns. */
-export const claimStandbyCopy = async (
+export const findStandbyCopy = async (
   engine: VolumeEngine,
   standbys: readonly string[],
 ): Promise<number | undefined> => {
-  for (const name of standbys) {
-    if (!(await findVolume(engine.docker, name))) return undefined
-    await removeHelpers(engine.docker, name)
-  }
+  for (const name of standbys) if (!(await findVolume(engine.docker, name))) return undefined
   return inWorkspace(engine, { read: standbys }, deadlineSignal(LIST_TIMEOUT_MS), (workspace) =>
     findLatestCopy(workspace, standbys),
   )
+}
+
+/** First ends a transfer that a partition has stalled, which would later delete the copy that is found. */
+export const claimStandbyCopy: typeof findStandbyCopy = async (engine, standbys) => {
+  for (const name of standbys) await removeHelpers(engine.docker, name)
+  return findStandbyCopy(engine, standbys)
 }
