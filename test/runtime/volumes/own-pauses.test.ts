@@ -3,11 +3,12 @@ import { describe, test } from 'node:test'
 import type { ContainerInspect } from '../../../src/drivers/docker/container-types.ts'
 import { createOwnPauses } from '../../../src/runtime/volumes/copies/own-pauses.ts'
 
-const health = (Status: string, ExitCode = 0) => ({ Health: { Status, Log: [{ ExitCode }] } })
+const health = (Status: string, FailingStreak = 0) => ({ Health: { Status, FailingStreak } })
 
 const container = (changes = {}, Id = 'db') =>
   ({
     Id,
+    Config: { Healthcheck: { Retries: 5 } },
     State: { Running: true, Paused: false, StartedAt: '1', ...health('healthy'), ...changes },
   }) as ContainerInspect
 
@@ -38,6 +39,12 @@ describe('a pause for a copy', () => {
     assert.deepEqual(await show(PAUSED), HEALTHY)
   })
 
+  test('costs a check none of its retries', async () => {
+    const { show, end } = pause()
+    end()
+    assert.deepEqual(await show(container(health('unhealthy', 4))), HEALTHY)
+  })
+
   test('hides no exit, no restart and no pause of another container', async () => {
     const { show } = pause()
     for (const each of [
@@ -48,10 +55,10 @@ describe('a pause for a copy', () => {
       assert.deepEqual(await show(each), each)
   })
 
-  test('hides no failed check and no pause by a user afterwards', async () => {
+  test('hides no check that is out of retries, and no pause by a user afterwards', async () => {
     const { show, end } = pause()
     end()
-    for (const each of [container(health('unhealthy', 1)), PAUSED])
+    for (const each of [container(health('unhealthy', 5)), PAUSED])
       assert.deepEqual(await show(each), each)
   })
 })

@@ -1,6 +1,9 @@
 // Hides from the reconciler that this host pauses containers for a copy. It would withdraw them, and the
-// engine also reports a container as unhealthy from its pause until its next health check.
+// engine also reports a container as unhealthy from its pause until a health check succeeds.
 import type { ContainerInspect, ContainerState } from '../../../drivers/docker/container-types.ts'
+
+/** Of the engine's health checks. */
+const DEFAULT_RETRIES = 3
 
 export type OwnPauses = ReturnType<typeof createOwnPauses>
 
@@ -13,8 +16,10 @@ export const createOwnPauses = () => {
     const { State } = inspect
     if (before?.StartedAt !== State.StartedAt || !State.Running) return inspect
     if (readAt <= endedAt) return { ...inspect, State: before }
-    const isUnchecked = State.Health?.Status === 'unhealthy' && !State.Health.Log?.at(-1)?.ExitCode
-    return isUnchecked && !State.Paused ? { ...inspect, State: before } : inspect
+    const retries = inspect.Config.Healthcheck?.Retries || DEFAULT_RETRIES
+    const isDueToPause =
+      State.Health?.Status === 'unhealthy' && State.Health.FailingStreak < retries
+    return isDueToPause && !State.Paused ? { ...inspect, State: before } : inspect
   }
 
   return {
