@@ -1,4 +1,5 @@
-// @test tier=slow needs=docker long
+// @test tier=slow needs=docker alone
+// Alone, because the service grows only if the machine has CPU time for it.
 
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
@@ -42,13 +43,19 @@ const SHOP = {
   },
 }
 
-/** Asks `web` for a third of a core, and keeps eight connections to `chat`, until a file exists. */
+/**
+ * Asks `web` for a third of a core, and keeps eight connections to `chat`, until a file exists.
+ * At most six requests are open, or on a slow machine all others would time out in their queue.
+ */
 const LOAD = `
 const host = process.argv[1]
+let open = 0
 for (let count = 0; count < 8; count++) require('net').connect(8081, host)
 setInterval(() => {
   if (require('fs').existsSync('/run/calm')) process.exit()
-  require('http').get({ host, port: 8080, path: '/work', agent: false }, (answer) => answer.resume())
+  if (open === 6) return
+  open++
+  require('http').get({ host, port: 8080, path: '/work', agent: false }, (answer) => answer.resume()).on('close', () => open--)
 }, 300)`
 
 describe('autoscaling on three hosts', { skip: noLab() }, () => {
