@@ -5,12 +5,14 @@ import { hostNames } from '../../test/support/lab/names.ts'
 import { checkMachine } from '../../test/support/lab/requirements.ts'
 import { ensureEngine } from '../setup/engine.ts'
 import { ensureImage } from '../setup/image.ts'
+import { ensureNewestEngine } from '../setup/newest-engine.ts'
 import { createSteps, type Steps } from '../setup/steps.ts'
 import type { LabCommand } from './command.ts'
 
 const options = {
   image: { type: 'string', multiple: true },
   'no-image': { type: 'boolean' },
+  'newest-engine': { type: 'string', multiple: true },
 } as const
 
 const buildImages = async (steps: Steps, signal: AbortSignal): Promise<string[]> => {
@@ -22,7 +24,7 @@ const buildImages = async (steps: Steps, signal: AbortSignal): Promise<string[]>
 
 export const up: LabCommand = {
   name: 'up',
-  usage: '[HOSTS] [--image NAME]... [--no-image]',
+  usage: '[HOSTS] [--image NAME]... [--no-image] [--newest-engine HOST]...',
   about:
     'create a lab, with 3 hosts by default; every engine gets the named images, or else serfnode and its base image',
   run: async (id, args) => {
@@ -40,8 +42,13 @@ export const up: LabCommand = {
     const steps = createSteps()
     const requested = values['no-image'] ? [] : values.image
     const images = requested ?? (await buildImages(steps, stop.signal))
+    const newestEngine = values['newest-engine'] ?? []
+    if (newestEngine.length > 0) {
+      const { docker } = await ensureEngine(steps, 'demo', stop.signal)
+      await ensureNewestEngine({ docker, steps }, stop.signal)
+    }
     const lab = await steps.step(`${hosts} hosts`, () =>
-      openLab({ hosts, images, id, stays: true }),
+      openLab({ hosts, images, newestEngine, id, stays: true }),
     )
     if (stop.signal.aborted) {
       await lab.close()

@@ -18,6 +18,7 @@ export type Tier = (typeof TIERS)[number]
  * - `compose`: the real Docker Compose
  * - `ansible`: the images of the control machine and of a bare host
  * - `arm64`: the image `serfnode:arm64` with its base, and an emulator for them
+ * - `newest-engine`: Debian unstable's Docker, for hosts of the lab
  * - `example:NAME`: the images of examples/NAME
  */
 export type Need =
@@ -30,6 +31,7 @@ export type Need =
   | 'traefik'
   | 'ansible'
   | 'arm64'
+  | 'newest-engine'
   | `example:${string}`
 
 const NEEDS: readonly Need[] = [
@@ -42,6 +44,7 @@ const NEEDS: readonly Need[] = [
   'traefik',
   'ansible',
   'arm64',
+  'newest-engine',
   ...EXAMPLES.map(({ folder }) => `example:${folder}` as const),
 ]
 

@@ -4,6 +4,7 @@ import { ensureCompose } from '../setup/compose.ts'
 import { ensureProgram, isCondaProgram } from '../setup/conda.ts'
 import { type BuildContext, EXAMPLES, ensureExample } from '../setup/example.ts'
 import { ensureImage } from '../setup/image.ts'
+import { ensureNewestEngine } from '../setup/newest-engine.ts'
 import type { Need } from './declaration.ts'
 
 /** Builds or installs what a need stands for. */
@@ -15,6 +16,7 @@ export const provide = async (
   if (need === 'chromium') await ensureChromium(context.steps, signal)
   if (isCondaProgram(need)) await ensureProgram(need, context.steps, signal)
   if (need === 'compose') await ensureCompose(context.steps, signal)
+  if (need === 'newest-engine') await ensureNewestEngine(context, signal)
   if (need === 'arm64') await ensureImage({ ...context, arch: 'arm64' }, signal)
   if (need === 'ansible') {
     await ensureAnsibleImage('control-machine', context, signal)

@@ -1,4 +1,4 @@
-// @test tier=slow needs=docker long
+// @test tier=slow needs=docker,newest-engine long
 
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
@@ -60,7 +60,7 @@ describe('three hosts with a singleton, a migration and volumes', { skip: noLab(
   const vaultVolumes = () => first.docker('volume', 'ls', '-q', '--filter', 'name=vault_data')
 
   before(async () => {
-    lab = await openLab({ hosts: 3 })
+    lab = await openLab({ hosts: 3, newestEngine: ['h2'] })
     h3 = lab.host('h3')
     await up(h3, shop('one'))
     await joinHosts(h3, [lab.host('h1'), lab.host('h2')])

@@ -1,4 +1,4 @@
-// @test tier=slow needs=docker
+// @test tier=slow needs=docker,newest-engine
 
 import assert from 'node:assert/strict'
 import { mkdtempSync, rmSync } from 'node:fs'
@@ -53,7 +53,7 @@ describe('the images of releases on two hosts', { skip: noLab() }, () => {
   before(async () => {
     const socketPath = join(folder, 'registry.sock')
     registry = await openRegistry({ socketPath })
-    lab = await openLab({ hosts: 2, images: [IMAGE, BASE] })
+    lab = await openLab({ hosts: 2, images: [IMAGE, BASE], newestEngine: ['h2'] })
     ;[h1, h2] = [lab.host('h1'), lab.host('h2')]
     await Promise.all(lab.hosts.map((host) => host.docker(...relayArgs(socketPath))))
     const auths = { [registry.at]: registry.login }

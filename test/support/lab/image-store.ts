@@ -5,7 +5,7 @@ import { mkdir, readdir, rename, stat, utimes } from 'node:fs/promises'
 import { join } from 'node:path'
 import { createDockerCli, type DockerCli, imageId } from '../../../scripts/setup/docker.ts'
 import { findEngineHost } from '../../../scripts/setup/engine-socket.ts'
-import { engineSocket, startEngine, stopEngine } from './engine.ts'
+import { engineSocket, type LabEngine, startEngine, stopEngine } from './engine.ts'
 import { LabError } from './errors.ts'
 import { STORES } from './names.ts'
 import { powerOn } from './power.ts'
@@ -15,9 +15,9 @@ import { createHostFolder } from './state.ts'
 
 /** The parts of an engine's data that hold images. Each engine creates the rest itself. */
 const IMAGE_FOLDERS = ['image', 'overlay2', 'containerd']
-/** Layer files are never modified in place, so hosts can share them. */
-const LAYERS = 'overlay2'
-const MAX_STORES = 3
+/** Layer files are never modified in place, so hosts share them. Each has its own copy of these. */
+const MUTABLE_FILES = 'image containerd/daemon/*/*.db'
+const MAX_STORES = 6
 const IN_USE_MS = 10 * 60_000
 /** Enough for gigabytes on a slow disk. */
 const TRANSFER_TIMEOUT_MS = 5 * 60_000
@@ -67,7 +67,7 @@ const transferImages = (images: readonly string[], from: string, to: string): Pr
     load.once('close', (code) => (code === 0 ? resolve() : fail()))
   })
 
-type LabLocation = { folder: string; data: string; cgroup: string }
+type LabLocation = { folder: string; data: string; cgroup: string; engine: LabEngine }
 
 /** Loads the images once on a host without a network. That engine's data becomes the store. */
 const createStore = async (
@@ -76,12 +76,13 @@ const createStore = async (
   from: DockerCli,
   lab: LabLocation,
 ) => {
-  const name = 'store'
+  const { engine } = lab
+  const name = `store-${engine}`
   const folder = await createHostFolder(lab.folder, name)
   const data = join(lab.data, name)
   const pid = await powerOn({ name, folder, data })
   try {
-    await startEngine({ name, folder, pid, cgroup: `/${lab.cgroup}/${name}` })
+    await startEngine({ name, folder, pid, engine, cgroup: `/${lab.cgroup}/${name}` })
     await transferImages(images, from.socket, engineSocket(pid))
     await stopEngine(name, pid)
   } finally {
@@ -116,7 +117,7 @@ export const prepareStore = async (
   if (names.length === 0) return undefined
   const images = names.map(tagged)
   const docker = await machineEngine()
-  const store = join(STORES, await storeKey(docker, images))
+  const store = join(STORES, `${lab.engine}-${await storeKey(docker, images)}`)
   if (!existsSync(store)) await createStore(store, images, docker, lab)
   const now = new Date()
   await utimes(store, now, now)
@@ -131,6 +132,10 @@ export const fillData = async (data: string, store: string | undefined): Promise
   for (const name of IMAGE_FOLDERS) {
     const path = join(store, name)
     if (!existsSync(path)) continue
-    await runLocally('cp', [name === LAYERS ? '-al' : '-a', path, data])
+    await runLocally('cp', ['-al', path, data])
   }
+  const copy = `for path in ${MUTABLE_FILES}; do
+    if [ -e "$path" ]; then rm -r "$0/$path"; cp -a "$path" "$0/$path"; fi
+  done`
+  await runLocally('sh', ['-ec', copy, data], { cwd: store })
 }

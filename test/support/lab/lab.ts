@@ -4,7 +4,7 @@
 import { randomBytes } from 'node:crypto'
 import { join } from 'node:path'
 import { IMAGE } from '../images.ts'
-import { startEngine, stopEngine } from './engine.ts'
+import { type LabEngine, startEngine, stopEngine } from './engine.ts'
 import { LabError } from './errors.ts'
 import { createHost, type LabHost } from './host.ts'
 import { fillData, prepareStore } from './image-store.ts'
@@ -31,6 +31,8 @@ type LabOptions = {
   hosts: number
   /** Images of this machine's engine that every host gets. Defaults to serfnode. */
   images?: readonly string[]
+  /** The hosts that run the newest engine, with containerd's image store. Declare `needs=newest-engine`. */
+  newestEngine?: readonly string[]
   /** Defaults to a random id. */
   id?: string
   /** Whether the lab outlives this process, as with `npm run lab`. */
@@ -65,18 +67,23 @@ export const openLab = async (options: LabOptions): Promise<Lab> => {
     id,
     hosts: hostNames(options.hosts),
     images: [...(options.images ?? [IMAGE])],
+    newestEngine: [...(options.newestEngine ?? [])],
     data,
     owner: await identifyProcess(process.pid),
   }
   const folder = await createState(record)
   try {
     await createSwitch(switchFolder)
-    const store = await prepareStore(record.images, { folder, data, cgroup })
     const lab = createLab(record, folder)
+    // Refuses a name that the lab does not have.
+    for (const name of record.newestEngine ?? []) lab.host(name)
+    const stores = new Map<LabEngine, string | undefined>()
+    for (const engine of new Set(record.hosts.map((host) => engineOf(record, host))))
+      stores.set(engine, await prepareStore(record.images, { folder, data, cgroup, engine }))
     const started = await Promise.allSettled(
       record.hosts.map(async (host) => {
         await createHostFolder(folder, host)
-        await fillData(join(data, host), store)
+        await fillData(join(data, host), stores.get(engineOf(record, host)))
         await lab.boot(host)
       }),
     )
@@ -100,6 +107,9 @@ export const attachLab = async (id: string): Promise<Lab> => {
   }
   return createLab(record, folder)
 }
+
+const engineOf = ({ newestEngine }: LabRecord, host: string): LabEngine =>
+  newestEngine?.includes(host) ? 'newest' : 'installed'
 
 const createLab = (record: LabRecord, folder: string): Lab => {
   const { id, data } = record
@@ -144,7 +154,8 @@ const createLab = (record: LabRecord, folder: string): Lab => {
         await plugIn(switchFolder, { host: name, pid, address: readAddress(folder, name) })
         await apply(name)
       }
-      await startEngine({ name, folder: dir, pid, cgroup: `/${cgroup}/${name}` })
+      const engine = engineOf(record, name)
+      await startEngine({ name, folder: dir, pid, engine, cgroup: `/${cgroup}/${name}` })
     },
     readdress: async (name, requested) => {
       const pid = await initPid(hostFolder(name))

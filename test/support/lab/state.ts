@@ -14,6 +14,8 @@ export type LabRecord = {
   hosts: string[]
   /** The images that every host got. */
   images: string[]
+  /** The hosts that run the newest engine. */
+  newestEngine?: string[]
   /** The folder of the engines' data. */
   data: string
   /** The test process that opened it; once that is gone, the lab is swept. Absent for `npm run lab`. */
