@@ -1,4 +1,3 @@
-import { rm } from 'node:fs/promises'
 import { rejoin } from '../../cluster/join/rejoin.ts'
 import { wakeOnDockerEvent } from '../../drivers/docker/wake-on-event.ts'
 import { createSerialQueue, createWaker } from '../../lib/async.ts'
@@ -15,7 +14,6 @@ import { LABEL } from '../../runtime/labels.ts'
 import type { Settings } from '../../spec/types.ts'
 import { type BootRecord, saveBoot, withNewAddress } from '../node/boot.ts'
 import { type LocalEngine, refreshLocalEngine } from '../node/local-node.ts'
-import { SERF_CONFIG_FILE } from '../node/paths.ts'
 import { stopSerf } from '../serf/serf-service.ts'
 import {
   createEngineNeighborFinder,
@@ -72,7 +70,6 @@ export const rejoinOnAddressChange = async (options: AddressWatcherOptions): Pro
           advertised: boot,
           hasProblem: boot.problem !== undefined,
           stopSerf,
-          removeConfig: () => rm(SERF_CONFIG_FILE, { force: true }),
           save: (next) => saveBoot(withNewAddress(boot, next)),
           resolveAddress,
           restart,

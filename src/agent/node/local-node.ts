@@ -1,4 +1,4 @@
-import { access, constants, rm } from 'node:fs/promises'
+import { access, constants } from 'node:fs/promises'
 import * as v from 'valibot'
 import { defaultNodeName, expandHostPlaceholder } from '../../cluster/membership/member-name.ts'
 import { connectDocker, type Docker } from '../../drivers/docker/client.ts'
@@ -18,9 +18,9 @@ import type { AdvertiseResult } from '../../network/advertise/advertisement.ts'
 import type { LocalDnsNode } from '../../network/dns/local-names.ts'
 import { swarmTaskSlot } from '../../runtime/swarm-task.ts'
 import type { Settings } from '../../spec/types.ts'
-import { stopSerf } from '../serf/serf-service.ts'
+import { discardFormerSerf } from '../serf/serf-service.ts'
 import { type BootRecord, createBoot, readBoot, saveBoot } from './boot.ts'
-import { LOGIN_FILES, OWN_INSPECT_FILE, SERF_CONFIG_FILE } from './paths.ts'
+import { LOGIN_FILES, OWN_INSPECT_FILE } from './paths.ts'
 
 class NodeError extends SerfnodeError<'no-address'> {}
 
@@ -161,13 +161,10 @@ export const loadBoot = async (
   releasePorts(): void
 }> => {
   const { content: existing, isDamaged } = await readBoot()
+  // The member name changes with the address, and is lost with a damaged record.
+  if (existing || isDamaged) await discardFormerSerf(existing?.id)
   if (existing)
     return { boot: existing, isAgentRestart: true, warnings: [], releasePorts: () => {} }
-  if (isDamaged) {
-    // Serf still runs as the member whose name and RPC key are lost.
-    await stopSerf()
-    await rm(SERF_CONFIG_FILE, { force: true })
-  }
   const startedAt = now()
   const hostName = await host()
   const { node_name, cluster, role } = settings

@@ -4,6 +4,7 @@ import { chmod, chown, mkdir, readFile, rm } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { promisify } from 'node:util'
 import {
+  isConfigOfMember,
   parseKeyring,
   renderKeyring,
   renderSerfConfig,
@@ -45,7 +46,18 @@ export const writeSerfFiles = async (
   await writeAtomic(SERF_CONFIG_FILE, renderSerfConfig({ ...rest, ...keyring }), 0o640, SERF_UID)
 }
 
-/** The files are removed when the node's address changes. */
+/**
+ * Stops Serf and removes its configuration if they belong to another member than `id`. Call it before
+ * anything writes that file. The agent that gave up the name cannot do this itself: until it exits,
+ * its components may write the file and start Serf again.
+ */
+export const discardFormerSerf = async (id: string | undefined): Promise<void> => {
+  const config = await readFileIfExists(SERF_CONFIG_FILE)
+  if (config === undefined || isConfigOfMember(config, id)) return
+  await stopSerf()
+  await rm(SERF_CONFIG_FILE)
+}
+
 export const hasSerfFiles = (): boolean => existsSync(SERF_CONFIG_FILE)
 
 /** Writes the keys for Serf's next start. */

@@ -16,8 +16,6 @@ type RejoinOptions<Address extends SerfAddress> = {
   resolveAddress(): Promise<Address>
   /** Makes Serf leave the cluster. */
   stopSerf(): Promise<void>
-  /** Removes Serf's configuration, so that the next agent writes a new one. */
-  removeConfig(): Promise<void>
   /** Saves the new identity and address. */
   save(next: Address & { id: string; serf_ip: string }): Promise<void>
   /** Exits the agent, so that its supervisor restarts it. */
@@ -47,8 +45,6 @@ export const rejoin = async <Address extends SerfAddress>(
   )
   try {
     await options.stopSerf()
-    // Before saving, so that the next agent writes a configuration for whichever identity it has.
-    await options.removeConfig()
     await options.save({ ...current, serf_ip, id })
   } catch (error) {
     log.error(

@@ -46,6 +46,14 @@ export const renderSerfConfig = (input: SerfConfigInput): string =>
     2,
   )}\n`
 
+const ConfigFileSchema = v.pipe(v.string(), v.parseJson(), v.object({ node_name: v.string() }))
+
+/** Whether a configuration file is that of this member. A member never changes its address. */
+export const isConfigOfMember = (text: string, id: string | undefined): boolean => {
+  const result = v.safeParse(ConfigFileSchema, text)
+  return result.success && result.output.node_name === id
+}
+
 /** The address to listen on. Uses IPv6 only if that is advertised, since not every host has it. */
 export const wildcardAddress = (serf_ip: string): string => (isIPv6(serf_ip) ? '::' : '0.0.0.0')
 

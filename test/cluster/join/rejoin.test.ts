@@ -27,7 +27,6 @@ const runRejoin = async (
       return { ...ADVERTISED, ...now }
     },
     stopSerf: () => step('stop'),
-    removeConfig: () => step('remove'),
     save: async (next) => {
       await step('save')
       saved.push(next)
@@ -47,7 +46,7 @@ describe('a node whose address has changed', () => {
   test('leaves, and rejoins at the new address under a new member name', async () => {
     const { moved, steps, saved } = await runRejoin({ serf_ip: '10.0.0.2' })
     assert.equal(moved, true)
-    assert.deepEqual(steps, ['reach', 'stop', 'remove', 'save', 'restart'])
+    assert.deepEqual(steps, ['reach', 'stop', 'save', 'restart'])
     assert.equal(saved?.serf_ip, '10.0.0.2')
     assert.match(saved.id, /^web\.[0-9a-f]{6}$/)
   })
@@ -60,7 +59,7 @@ describe('a node whose address has changed', () => {
   })
 
   test('always restarts once it has begun to leave', async () => {
-    for (const fails of ['stop', 'remove', 'save']) {
+    for (const fails of ['stop', 'save']) {
       const { steps, saved, errors } = await runRejoin({ serf_port: 7948 }, { fails })
       assert.equal(steps.at(-1), 'restart', fails)
       assert.deepEqual([saved, errors.length], [undefined, 1], fails)

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { after, afterEach, before, describe, test } from 'node:test'
-import { untilEqual, untilMatch } from '../../support/eventually.ts'
+import { eventually, untilEqual, untilMatch } from '../../support/eventually.ts'
 import { IMAGE } from '../../support/images.ts'
 import type { LabHost } from '../../support/lab/host.ts'
 import { type Lab, openLab } from '../../support/lab/lab.ts'
@@ -71,6 +71,27 @@ describe('the advertised address of a node is reachable', { skip: noLab() }, () 
     // From the start: an engine-local address would lead web to a container on its own host.
     assert.doesNotMatch(await logSinceStart(shop), /reach: engine/)
     await untilEqual(() => web.resolved('shop'), host.address)
+  })
+
+  test('although the previous agent has brought back the old Serf before it exited', async () => {
+    const shop = await start('shop')
+    await untilReach(shop, 'engine')
+    await shop.inside('/me')
+    const sh = (script: string) => shop.inside('sh', '-ec', script)
+    const config = '/run/serfnode/serf/config.json'
+    const aliveMembers = () => sh('serf members -status alive')
+    const [oldName] = (await eventually(aliveMembers)).split(' ')
+    // The next agent is held back, so that the test can do what a slow agent does in its last moment.
+    await sh(`cp -p ${config} /run/old.json; s6-svc -O /run/service/agent`)
+    await start('db', { env: HOSTS })
+    await untilEqual(() => sh('s6-svstat -o up /run/service/agent'), 'false')
+    await sh(`cp -p /run/old.json ${config}; s6-svc -u /run/service/serf`)
+    await untilMatch(aliveMembers, new RegExp(`^${oldName} `, 'm'))
+    await sh('s6-svc -u /run/service/agent')
+
+    const { id, serf_port } = JSON.parse(await sh('cat /run/serfnode/boot.json'))
+    assert.notEqual(id, oldName)
+    await untilMatch(aliveMembers, new RegExp(`^${id} +${host.address}:${serf_port} `, 'm'))
   })
 
   test('across two Docker networks of one engine', async () => {
