@@ -34,6 +34,8 @@ export type ServiceView = {
   ready: number
   /** Why the service failed, or why its last update was rolled back. */
   trouble?: ReplicaFailure
+  /** The version whose update failed. `trouble` is about another if the rollback has failed too. */
+  rolled_back_from?: string
   /** It has failed only for lack of a host, a volume or a dependency, and goes on once that is there. */
   is_blocked?: boolean
   /** The ports that this host publishes, each with its address here: `8080`, `127.0.0.1:8080`. */
@@ -103,7 +105,7 @@ const toServiceView = (
         differs: diffSpecs(spec, previous),
       },
     }),
-    ...(rolloutFailure && { trouble: rolloutFailure }),
+    ...(rolloutFailure && { trouble: rolloutFailure, rolled_back_from: rolloutFailure.version }),
     ...determineStatus(serviceKey, service, context),
     ready: reports.filter(({ isReady, serves }) => isReady || serves === 'ready').length,
     open_at:

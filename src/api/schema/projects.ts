@@ -29,6 +29,7 @@ export const ProjectServiceSchema = v.strictObject({
       'Why the service failed, or why its last update was rolled back.',
     ),
   ),
+  rolled_back_from: v.optional(described(v.string(), 'The version whose update failed.')),
   is_blocked: v.optional(
     described(
       v.boolean(),

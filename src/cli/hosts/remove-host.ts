@@ -3,6 +3,7 @@ import type { ContainerInspect, Docker } from '../../drivers/docker/client.ts'
 import { removeNode } from '../../runtime/children/remove-node.ts'
 import { removeUnusedFileVolumes } from '../../runtime/files/file-volume.ts'
 import { runPreStop } from '../../runtime/hooks/exec-hooks.ts'
+import { removeReleaseTags } from '../../runtime/images/keep-release-images.ts'
 import { joinedContainers, LABEL } from '../../runtime/labels.ts'
 import { type ObservedContainer, toObservedContainer } from '../../runtime/observed-container.ts'
 import { stopAndRemoveContainer } from '../../runtime/remove-container.ts'
@@ -93,6 +94,7 @@ export const removeHost = async (
   await removeUnusedFileVolumes(docker, await docker.listVolumes())
   await removeVolumeIfFree(docker, HOST_NODE)
   await removeHostNetworking(docker, err)
+  await removeReleaseTags([], { docker })
 }
 
 /**

@@ -3,6 +3,7 @@ import { imageFingerprint } from '../../drivers/docker/image-fingerprint.ts'
 import { matchesPlatform } from '../../drivers/docker/platform.ts'
 import type { ImageIdentity } from '../../spec/service/image-identity.ts'
 import { fetchedTag } from './fetched-tag.ts'
+import { releaseTag } from './release-tag.ts'
 
 /**
  * By service version: the reference under which this engine has its image. Absent if it is missing.
@@ -50,6 +51,8 @@ export async function* findCopies(
     const image = ref === undefined ? undefined : await docker.inspectImage(ref)
     if (ref !== undefined && image) yield { ref, image }
   }
+  const kept = await docker.inspectImage(releaseTag(identity))
+  if (kept && isSameImage(kept, identity)) yield { ref: releaseTag(identity), image: kept }
 }
 
 /** The first copy on `docker` that the engine `runner` may run. */

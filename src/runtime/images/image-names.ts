@@ -41,12 +41,17 @@ export const openImageNames = async ({ docker, file, now }: ImageNamesOptions) =
   }
 
   /** Tagging changes the time of all the image's names, which must not look like a user's doing. */
-  const setName = async (name: string, before: ImageInspect): Promise<void> => {
-    await docker.tagImage(before.Id, name)
+  const retag = async (before: ImageInspect, change: () => Promise<void>) => {
+    await change()
     const seen = describeSeen((await docker.inspectImage(before.Id)) ?? before)
     for (const [other, note] of notes) {
       if (!hasChanged(note, before)) notes.set(other, { ...note, seen })
     }
+    return seen
+  }
+
+  const setName = async (name: string, image: ImageInspect): Promise<void> => {
+    const seen = await retag(image, () => docker.tagImage(image.Id, name))
     notes.set(name, { deployedAt: deployments.get(name)?.at ?? 0, seen, isOwn: true })
   }
 
@@ -85,6 +90,9 @@ export const openImageNames = async ({ docker, file, now }: ImageNamesOptions) =
       await point(name, deployments.get(name) ?? identity)
       await save()
     },
+    /** Runs a change that the node makes to the tags of an image. */
+    retag: (image: ImageInspect, change: () => Promise<void>): Promise<void> =>
+      retag(image, change).then(save),
     /** Whether a user has built, pulled or tagged the name on this host since it was deployed. */
     isOverridden: async (image: string): Promise<boolean> => {
       const note = notes.get(normalizeImageName(image))

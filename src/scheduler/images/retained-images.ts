@@ -31,3 +31,9 @@ export const findRetainedImages = (
     ]),
   }
 }
+
+/** The images of all releases that a deployed service runs or can return to. */
+export const findReleaseImages = (state: ClusterState): ImageIdentity[] => {
+  const { everywhere, somewhere } = findRetainedImages(state, new Map())
+  return [...everywhere, ...somewhere]
+}

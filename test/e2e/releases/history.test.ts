@@ -1,8 +1,9 @@
-// @test tier=slow needs=docker
+// @test tier=slow needs=docker,newest-engine
 
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import type { UpPlan } from '../../../src/cli/services/dry-run/plan-up.ts'
+import { fetchedTag } from '../../../src/runtime/images/fetched-tag.ts'
 import type { ReleaseView } from '../../../src/scheduler/releases/release-view.ts'
 import { untilEqual, untilMatch } from '../../support/eventually.ts'
 import { BASE, IMAGE } from '../../support/images.ts'
@@ -44,7 +45,7 @@ describe('the releases of a project', { skip: noLab() }, () => {
   }
 
   before(async () => {
-    lab = await openLab({ hosts: 2, images: [IMAGE, BASE] })
+    lab = await openLab({ hosts: 2, images: [IMAGE, BASE], newestEngine: ['h1'] })
     ;[h1, h2] = [lab.host('h1'), lab.host('h2')]
   })
   after(() => lab?.close())
@@ -113,6 +114,33 @@ describe('the releases of a project', { skip: noLab() }, () => {
     await untilMatch(() => fetchShop(h1, '/api'), /^one /)
   })
 
+  test('keep their images when a build takes the name, on the only host that has them', async () => {
+    assert.match(await h1.docker('info'), /io\.containerd\.snapshotter/)
+    const file = '/srv/site/compose.yaml'
+    const deploy = async (edition: string, command: string) => {
+      const build = { dockerfile_inline: `FROM ${BASE}\nENV EDITION=${edition}\nCMD ${command}` }
+      const healthcheck = { test: 'true', interval: '1s' }
+      const app = { build, healthcheck, stop_signal: 'SIGKILL', volumes: ['data:/data'] }
+      await h1.write(file, JSON.stringify({ services: { app }, volumes: { data: {} } }))
+      return commandOn(h1, ['up', '-f', file, '--build'], { ...ENV, DOCKER_BUILDKIT: '1' })
+    }
+    const edition = () => h1.docker('exec', 'site-app-1', 'printenv', 'EDITION')
+    const keptImages = () => h1.docker('images', '-q', 'serfnode-release')
+    const before = await keptImages()
+    for (const name of ['first', 'second']) {
+      const { code, stderr } = await deploy(name, 'sleep 1d')
+      assert.equal(code, 0, stderr)
+    }
+    assert.match((await deploy('broken', 'false')).stderr, /^release 3 of app was rolled back$/m)
+    assert.equal(await edition(), 'second')
+
+    await h1.docker('image', 'prune', '-f')
+    await run(h1, 'rollback', 'site/app', '--to', '1')
+    assert.equal(await edition(), 'first')
+    await run(h1, 'down', '-f', file, '-v')
+    await untilEqual(keptImages, before)
+  })
+
   test('are listed alike on a host that joins, without values', async () => {
     await joinHosts(h1, [h2])
     assert.deepEqual(await history(h2, 'web'), ['2 rolled-back ann@h1', '1 deployed ann@h1'])
@@ -144,7 +172,9 @@ describe('the releases of a project', { skip: noLab() }, () => {
     const dry = await up(file, '--build', '--dry-run')
     assert.equal(dry.stdout, 'would build image shop-api\nwould update api if its image changes\n')
     assert.match((await up(file, '--build')).stderr, /^deployed api: release 5, /m)
-    for (const host of [h1, h2]) await host.tryExec(['docker', 'rmi', '-f', old])
+    await h1.docker('rmi', '-f', old)
+    // The other image store has given it another id.
+    await h2.tryExec(['docker', 'rmi', '-f', fetchedTag({ image_id: old })])
     const { code, stderr } = await serfnode(h2, 'rollback', 'api')
     assert.equal(code, 1)
     assert.match(stderr, /no reachable host has the image of release 4 any more/)

@@ -11,6 +11,10 @@ import { fetchImage, type RemoteImageSource } from '../../../src/runtime/images/
 import { findImage } from '../../../src/runtime/images/find-image.ts'
 import { openImageNames } from '../../../src/runtime/images/image-names.ts'
 import {
+  addReleaseTags,
+  removeReleaseTags,
+} from '../../../src/runtime/images/keep-release-images.ts'
+import {
   type ImageHolder,
   type RetainedImages,
   removeFetchedImages,
@@ -157,6 +161,32 @@ describe(`images on ${selected ?? "containerd's store"}`, { skip: noLab() }, () 
     assert.equal(await remove({}), false)
     assert.equal(await findImage(docker, second), undefined)
   })
+
+  for (const [title, store] of [
+    ['this engine', other],
+    ['the classic store', classic],
+  ] as const) {
+    test(`a release tag keeps an image that loses its name, and is not taken for a user's, on ${title}`, async () => {
+      const { docker, engine } = store
+      const file = join(engine.folder, `${newName()}.json`)
+      const names = await openImageNames({ docker, file, now: Date.now })
+      const tagging = { docker, retag: names.retag }
+      const release = await loadImage(docker, newName(), [await randomLayer(1)])
+      await names.follow([{ ...release, at: Date.now() }])
+      await addReleaseTags([release], tagging)
+      await removeReleaseTags([], tagging)
+      assert.equal(await names.isOverridden(release.image), false)
+
+      await addReleaseTags([release], tagging)
+      await docker.removeImage(release.image)
+      await removeReleaseTags([release], tagging)
+      assert.equal((await docker.inspectImage(release.image_id))?.RepoTags.length, 1)
+      await removeReleaseTags([], tagging)
+      assert.deepEqual(await docker.listImages({ reference: 'serfnode-release' }), [])
+      // What becomes of an image without a name is up to the engine. This one keeps it.
+      if (store === classic) assert.ok(await docker.inspectImage(release.image_id))
+    })
+  }
 
   test('the last copy of an image that a rollback may need stays', async () => {
     const { docker, first, second, remove, held } = await openHost()

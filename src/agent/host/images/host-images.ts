@@ -1,6 +1,7 @@
-// A host's part in the cluster's images. It keeps their names in line with the deployments, removes
-// those that it fetched and no longer needs, and serves images and logins to other hosts. It works
-// only when a deployment has changed, or a container that held an image is gone.
+// A host's part in the cluster's images. It keeps their names in line with the deployments, tags
+// those that a rollback may need, removes those that it fetched and no longer needs, and serves images
+// and logins to other hosts. It works only when a deployment has changed, or a container that held
+// an image is gone.
 import { isDeepStrictEqual } from 'node:util'
 import type { ImagesApi } from '../../../api/server/images-api.ts'
 import type { Catalog } from '../../../cluster/catalog/catalog.ts'
@@ -13,6 +14,7 @@ import { describeError } from '../../../lib/errors.ts'
 import type { Logger } from '../../../lib/log.ts'
 import { monotonicNow } from '../../../lib/time.ts'
 import { openImageNames } from '../../../runtime/images/image-names.ts'
+import { addReleaseTags, removeReleaseTags } from '../../../runtime/images/keep-release-images.ts'
 import { createRemovalGrace } from '../../../runtime/images/removal-grace.ts'
 import { type RetainedImages, removeFetchedImages } from '../../../runtime/images/remove-fetched.ts'
 import type { SuperviseReplicasOptions } from '../../../runtime/replicas/supervise-options.ts'
@@ -21,9 +23,13 @@ import {
   findDeployedImages,
   readServiceImages,
 } from '../../../scheduler/images/deployed-images.ts'
-import { findRetainedImages } from '../../../scheduler/images/retained-images.ts'
+import { findReleaseImages, findRetainedImages } from '../../../scheduler/images/retained-images.ts'
 import { type ClusterView, isSyncing } from '../../../scheduler/view.ts'
-import { normalizeImageName, toImageIdentity } from '../../../spec/service/image-identity.ts'
+import {
+  type ImageIdentity,
+  normalizeImageName,
+  toImageIdentity,
+} from '../../../spec/service/image-identity.ts'
 import type { PeerChannel } from '../../cluster/peer-channel.ts'
 import { IMAGE_NAMES_FILE } from '../../node/paths.ts'
 import { requestArchive, requestLogin } from './image-peers.ts'
@@ -39,7 +45,7 @@ type HostImagesOptions = {
   log: Logger
 }
 
-type ImagePlan = { deployed: DeployedImage[]; retained: RetainedImages }
+type ImagePlan = { deployed: DeployedImage[]; retained: RetainedImages; releases: ImageIdentity[] }
 
 export const openHostImages = async (options: HostImagesOptions) => {
   const { docker, table, catalog, channel, log } = options
@@ -59,10 +65,15 @@ export const openHostImages = async (options: HostImagesOptions) => {
 
   const followNames = async (): Promise<void> => planned && names.follow(planned.plan.deployed)
 
+  const tagging = { docker, retag: names.retag }
+  const tagReleases = async (): Promise<void> =>
+    planned && addReleaseTags(planned.plan.releases, tagging)
+
   const removeUnneeded = async (): Promise<void> => {
     // Without any project, the records may have been lost.
     if (!view || !planned || view.state.projects.size === 0) return
     isRemovalPending = true
+    await removeReleaseTags(planned.plan.releases, tagging)
     isRemovalPending = await removeFetchedImages(planned.plan.retained, {
       docker,
       self: view.self,
@@ -105,6 +116,12 @@ export const openHostImages = async (options: HostImagesOptions) => {
     const deployed = (planned?.plan.deployed ?? []).filter(({ image }) =>
       wanted.has(normalizeImageName(image)),
     )
+    const released = new Set(planned?.plan.releases.map(({ image_id }) => image_id))
+    // The caller may build under these names next, so a tag that was lost or failed is set again.
+    await addReleaseTags(
+      deployed.filter(({ image_id }) => released.has(image_id)),
+      tagging,
+    )
     const images = deployed.map(async (image) => ({
       ...toImageIdentity(image),
       is_single_arch: image.is_single_arch,
@@ -142,12 +159,15 @@ export const openHostImages = async (options: HostImagesOptions) => {
       const plan = {
         deployed: [...findDeployedImages(records, next.state.services).values()],
         retained: findRetainedImages(next.state, records),
+        releases: findReleaseImages(next.state),
       }
       const previous = planned?.plan
       planned = { index: table.index(), plan }
       if (!isDeepStrictEqual(plan.deployed, previous?.deployed))
         void inBackground('update the names of images', followNames)
-      if (!isDeepStrictEqual(plan.retained, previous?.retained)) removeInBackground()
+      if (isDeepStrictEqual(plan.retained, previous?.retained)) return
+      void inBackground('tag the images of releases', tagReleases)
+      removeInBackground()
     },
     /** Call it with the ids of the replicas' containers, whenever they are observed. */
     onContainers: (ids: readonly string[]): void => {

@@ -1,6 +1,7 @@
 import type { Docker } from '../../../drivers/docker/client.ts'
 import { isDockerError } from '../../../drivers/docker/errors.ts'
-import { isFetchedTag } from '../../../runtime/images/fetched-tag.ts'
+import { isInternalReference } from '../../../runtime/images/release-tag.ts'
+import { ignoreNotFound } from '../../../runtime/remove-container.ts'
 import type { ComposeProject } from '../../../spec/compose/model.ts'
 import type { CommandContext } from '../../command.ts'
 import { printable } from '../../output/printable.ts'
@@ -31,8 +32,9 @@ export const removeImages = async (
     const image = await docker.inspectImage(name)
     if (!image) continue
     try {
-      // Otherwise the tag of a fetched image would keep it.
-      for (const tag of image.RepoTags.filter(isFetchedTag)) await docker.removeImage(tag)
+      // Otherwise Serfnode's own tags would keep it. The node may be removing them too.
+      for (const tag of image.RepoTags.filter(isInternalReference))
+        await ignoreNotFound(docker.removeImage(tag))
       await docker.removeImage(name)
       err.line(printable(`deleted image ${name}`))
     } catch (error) {

@@ -2,6 +2,7 @@
 import type { Docker, ImageInspect } from '../../../drivers/docker/client.ts'
 import { imageFingerprint } from '../../../drivers/docker/image-fingerprint.ts'
 import { parsePlatform } from '../../../drivers/docker/platform.ts'
+import { isInternalReference } from '../../../runtime/images/release-tag.ts'
 import type { ServiceImageInfo } from '../../../spec/compose/service-spec.ts'
 import type { DeployedImageView } from './cluster-images.ts'
 import type { ImageUse } from './service-images.ts'
@@ -35,7 +36,9 @@ export const toImageInfo = async (
   origin: ImageOrigin,
 ): Promise<ServiceImageInfo> => {
   const { deployed, isBuildable, architectures = [] } = origin
-  const digest = isBuildable ? undefined : (deployed?.image_digest ?? image.RepoDigests[0])
+  // containerd's image store lists a digest for every name of an image.
+  const pulledAs = image.RepoDigests.find((digest) => !isInternalReference(digest))
+  const digest = isBuildable ? undefined : (deployed?.image_digest ?? pulledAs)
   const arch = deployed?.image_arch ?? image.Architecture
   const isPinned = !platform && (digest === undefined || (await isSingleArch(digest, origin)))
   return {

@@ -16,6 +16,7 @@ type Ending =
   | 'is waiting'
   | 'was rolled back'
   | 'has failed'
+  | 'has failed, and so has its rollback'
   | 'was replaced by another command'
 
 /** One line for each release. */
@@ -68,5 +69,8 @@ const findEnding = ({ service, version }: NewRelease, services: readonly Service
     if (view.state !== 'failed') return 'stands'
     return view.is_blocked ? 'is waiting' : 'has failed'
   }
-  return view?.trouble?.version === version ? 'was rolled back' : 'was replaced by another command'
+  if (view?.trouble?.version === version) return 'was rolled back'
+  return view?.rolled_back_from === version
+    ? 'has failed, and so has its rollback'
+    : 'was replaced by another command'
 }

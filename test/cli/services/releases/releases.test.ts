@@ -62,6 +62,21 @@ describe('a finished up', () => {
     assert.match(`${failure?.message}`, /^web is not updated yet and runs as before: cannot start/)
   })
 
+  test('tells a rollback that has failed from an update by another command', () => {
+    const sim = createSimulation(1)
+    finishUp(sim, { web: version('a') })
+    const finished = finishUp(sim, { web: broken('b') })
+    const trouble = { version: 'aaaaaaaa', reason: 'could not get image app', lines: [] }
+    const down = finished.services.map((web) => ({ ...web, state: 'failed' as const, trouble }))
+    assert.deepEqual(summarizeUp({ ...finished, services: down }), [
+      'release 2 of web has failed, and so has its rollback',
+    ])
+    const { services } = finishUp(sim, { web: version('c') })
+    assert.deepEqual(summarizeUp({ ...finished, services }), [
+      'release 2 of web was replaced by another command',
+    ])
+  })
+
   test('says which services were not rolled back with another, and how to do that', () => {
     const sim = createSimulation(1)
     finishUp(sim, { web: version('a'), api: version('a'), db: version('a') })
