@@ -16,7 +16,7 @@ const main = async (): Promise<number> => {
     const results = await runUnitTests(selected, { compiled, checks: true, signal })
     console.log(formatSlowest(results))
     const total = formatSeconds(performance.now() - started)
-    console.log(`total: ${total}; npm test and npm run test:slow run the files that need Docker`)
+    console.log(`total: ${total}; npm test and npm run test:all run the files that need Docker`)
     console.log(formatSummary(results))
     const passed = results.every(({ failures }) => failures.length === 0)
     return passed && !signal.aborted ? 0 : 1

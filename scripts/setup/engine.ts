@@ -43,7 +43,7 @@ const install = async (note: ReportProgress, signal: AbortSignal) => {
   }
   // Debian 13 ships the client in a package of its own.
   const optional = ['docker-cli']
-  await aptInstall(['docker.io', 'iptables'], { optional, note, signal })
+  await aptInstall(['docker.io', 'iptables', 'iproute2'], { optional, note, signal })
 }
 
 // With systemd the engine is a system service and keeps running. Otherwise we have to stop it.

@@ -1,6 +1,6 @@
 // A test file declares its tier and what it needs in its first line:
 //
-//   // @test tier=slow needs=docker,ansible,example:jobs shares=demo long
+//   // @test tier=slow needs=docker,ansible,example:jobs shares=demo
 //
 // A file without that line is a unit test of the fast tier.
 import { SetupError } from '../setup/errors.ts'
@@ -59,7 +59,7 @@ export type TestFile = {
   shares?: string
   /** `alone`: runs after all others, because it inspects the whole engine. */
   alone: boolean
-  /** `long`: starts first, so that it does not end the run on an otherwise idle machine. */
+  /** `long`: a unit test that starts first, in a process of its own. */
   long: boolean
 }
 
@@ -84,12 +84,6 @@ const SYNTAX = '// @test tier=TIER [needs=NEED,...] [shares=NAME] [alone] [long]
 export const isTier = (name: string): name is Tier => TIERS.some((tier) => tier === name)
 
 export const isUnitTest = ({ needs }: TestFile): boolean => needs.length === 0
-
-/** Long files first, and those that need only Serf last, because they are short and fill the gaps. */
-export const inStartOrder = (files: readonly TestFile[]): TestFile[] => {
-  const rank = ({ long, needs }: TestFile) => (long ? 0 : needs.includes('docker') ? 1 : 2)
-  return files.toSorted((a, b) => rank(a) - rank(b))
-}
 
 /** Reads the declaration from the text of a test file. Throws SetupError `bad_usage` if it is invalid. */
 export const parseDeclaration = (path: string, source: string): TestFile => {

@@ -1,27 +1,26 @@
 import { describeError } from '../../src/lib/errors.ts'
 import { createSteps } from '../setup/steps.ts'
 import type { CompiledTests } from './compile.ts'
-import { inStartOrder, type TestFile } from './declaration.ts'
+import type { TestFile } from './declaration.ts'
+import { longestFirst, readDurations } from './durations.ts'
 import { provide, startProvisioning } from './provision.ts'
 import type { FileResult } from './results.ts'
 import { runTestFiles } from './run-files.ts'
-import { runJobs, type TestJob } from './run-jobs.ts'
+import { type JobControl, runJobs, type TestJob } from './run-jobs.ts'
 import { setUp, type TestEngine, tearDown } from './set-up.ts'
 
 const TIMEOUT_MS = 20 * 60_000
 
-/**
- * Files that run at once, each with its own container names and labels. More would only keep the processor
- * saturated: the run takes as long, and every wait in it longer.
- */
-const CONCURRENCY = 3
-
-type EngineRunOptions = { compiled: CompiledTests; after: Promise<unknown>; signal: AbortSignal }
+type EngineRunOptions = JobControl & {
+  compiled: CompiledTests
+  after: Promise<unknown>
+  jobs: number
+}
 
 /** Sets up the engine and what the files declare. The files start once `after` has resolved. */
 export const runEngineTests = async (
   files: readonly TestFile[],
-  { compiled, after, signal }: EngineRunOptions,
+  { compiled, after, jobs, signal, onResult }: EngineRunOptions,
 ): Promise<FileResult[]> => {
   const steps = createSteps()
   let engine: TestEngine | undefined
@@ -29,7 +28,8 @@ export const runEngineTests = async (
     const context = await setUp(steps, signal, (started) => {
       engine = started
     })
-    const ordered = inStartOrder(files)
+    // A long file that started late would end the run on an otherwise idle machine.
+    const ordered = longestFirst(files, readDurations())
     const needs = ordered.flatMap((file) => file.needs)
     const provisioning = startProvisioning(needs, (need) => provide(need, context, signal))
     await after
@@ -43,11 +43,11 @@ export const runEngineTests = async (
       },
     })
     const parallel = ordered.filter(({ alone }) => !alone).map(toJob)
-    const results = await runJobs(parallel, { concurrency: CONCURRENCY, signal })
+    const results = await runJobs(parallel, { concurrency: jobs, signal, onResult })
     // A build has containers too, which a file that runs alone must not see.
     await provisioning.ready(needs)
     const alone = ordered.filter((file) => file.alone).map(toJob)
-    results.push(...(await runJobs(alone, { concurrency: 1, signal })))
+    results.push(...(await runJobs(alone, { concurrency: 1, signal, onResult })))
     await provisioning.finished()
     return results
   } finally {

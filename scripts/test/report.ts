@@ -40,10 +40,11 @@ export const formatSummary = (results: readonly FileResult[]): string => {
     failures.map(({ title }) => `FAIL ${file}: ${title}`),
   )
   const passed = results.reduce((sum, result) => sum + result.passed, 0)
+  const skipped = results.flatMap((result) => result.skipped).length
   return [
     ...failed.map(formatFailures),
     '',
     ...titles,
-    `${passed} passed, ${titles.length} failed`,
+    `${passed} passed, ${titles.length} failed, ${skipped} skipped`,
   ].join('\n')
 }

@@ -16,7 +16,8 @@ export default async function* report(events) {
     const isSkipped = skip !== undefined || todo !== undefined
     // Counted by test/support/eventually.ts.
     const waitedMs = globalThis.waitedForConditionsMs ?? 0
-    const line = JSON.stringify({ type, name, nesting, kind, ms, isSkipped, failure, waitedMs })
-    writeSync(3, `${line}\n`)
+    const skipReason = typeof skip === 'string' ? skip : undefined
+    const event = { type, name, nesting, kind, ms, isSkipped, skipReason, failure, waitedMs }
+    writeSync(3, `${JSON.stringify(event)}\n`)
   }
 }

@@ -21,6 +21,7 @@ type ReporterEvent = {
   nesting: number
   kind?: string
   isSkipped: boolean
+  skipReason?: string
   failure?: { kind: string; detail: string }
   /** Total of all files in the process so far. */
   waitedMs: number
@@ -48,7 +49,7 @@ export const collectResults = (files: readonly string[]) => {
   let fileStart = { ms: performance.now(), waitedMs: 0 }
 
   const take = (line: string): void => {
-    const { type, name, nesting, kind, isSkipped, failure, waitedMs }: ReporterEvent =
+    const { type, name, nesting, kind, isSkipped, skipReason, failure, waitedMs }: ReporterEvent =
       JSON.parse(line)
     const result = results[current]
     if (!result) return
@@ -66,7 +67,7 @@ export const collectResults = (files: readonly string[]) => {
     else if (type === 'test:start') suites[nesting] = name
     else if (failure?.kind === 'subtestsFailed') return
     else if (failure) result.failures.push({ title, detail: applySourceMaps(failure.detail) })
-    else if (isSkipped) result.skipped.push(title)
+    else if (isSkipped) result.skipped.push(skipReason ? `${title} (${skipReason})` : title)
     else if (kind !== 'suite') result.passed += 1
   }
 

@@ -10,10 +10,15 @@ export type TestJob = {
   ready?: Promise<unknown> | undefined
 }
 
+export type JobControl = {
+  signal: AbortSignal
+  onResult?: ((result: FileResult) => void) | undefined
+}
+
 /** Runs jobs in order, `concurrency` at a time, and prints each result as it arrives. */
 export const runJobs = async (
   jobs: readonly TestJob[],
-  { concurrency, signal }: { concurrency: number; signal: AbortSignal },
+  { concurrency, signal, onResult }: JobControl & { concurrency: number },
 ): Promise<FileResult[]> => {
   const results: FileResult[] = []
   const queue = [...jobs]
@@ -28,6 +33,8 @@ export const runJobs = async (
   const run = async (job: TestJob) => {
     for (const result of await job.run()) {
       results.push(result)
+      // An interrupted file may have run only some of its tests.
+      if (!signal.aborted) onResult?.(result)
       console.log(formatResult(result))
     }
     running.delete(job)

@@ -2,16 +2,16 @@ import { availableParallelism } from 'node:os'
 import { CHECKS, runCheck } from './checks.ts'
 import type { CompiledTests } from './compile.ts'
 import type { TestFile } from './declaration.ts'
+import { UNIT_PROCESSES_PER_CORE } from './durations.ts'
 import { readSource } from './find-tests.ts'
 import type { FileResult } from './results.ts'
 import { runTestFiles } from './run-files.ts'
-import { runJobs, type TestJob } from './run-jobs.ts'
+import { type JobControl, runJobs, type TestJob } from './run-jobs.ts'
 
 /** Only meant to end a file that hangs: on a busy machine a process can wait long for the processor. */
 const TIMEOUT_MS = 600_000
 
-/** More processes than cores, because many tests wait for timers or sockets. */
-const CONCURRENCY = 3 * availableParallelism()
+const CONCURRENCY = UNIT_PROCESSES_PER_CORE * availableParallelism()
 
 /** A hook outside any `describe` would apply to every file in the process. */
 const TOP_LEVEL_HOOK = /^(before|after)(Each)?\(/m
@@ -35,18 +35,17 @@ export const groupIntoProcesses = (
   return [...longFiles, ...[...groups.values()].sort((a, b) => b.length - a.length)]
 }
 
-type UnitRunOptions = {
+type UnitRunOptions = JobControl & {
   compiled: CompiledTests
   /** Whether to check format, lint and types too. */
   checks: boolean
   repeat?: number
-  signal: AbortSignal
 }
 
 /** Runs files that need nothing but Node.js, each `repeat` times. */
 export const runUnitTests = (
   files: readonly TestFile[],
-  { compiled, checks, repeat = 1, signal }: UnitRunOptions,
+  { compiled, checks, repeat = 1, signal, onResult }: UnitRunOptions,
 ): Promise<FileResult[]> => {
   const checkJobs = (checks ? CHECKS : []).map(
     (check): TestJob => ({ run: async () => [await runCheck(check, signal)] }),
@@ -62,5 +61,5 @@ export const runUnitTests = (
           ),
       }),
     )
-  return runJobs([...checkJobs, ...testJobs], { concurrency: CONCURRENCY, signal })
+  return runJobs([...checkJobs, ...testJobs], { concurrency: CONCURRENCY, signal, onResult })
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { inStartOrder, type Need, parseDeclaration } from '../../scripts/test/declaration.ts'
+import { type Need, parseDeclaration } from '../../scripts/test/declaration.ts'
 import { parseTestOptions } from '../../scripts/test/options.ts'
 import { startProvisioning } from '../../scripts/test/provision.ts'
 import { runJobs, type TestJob } from '../../scripts/test/run-jobs.ts'
@@ -126,17 +126,5 @@ test('unit tests share a process per folder, except long files and files with a 
       ['test/lib/a.test.ts'],
       ['test/scheduler/c.test.ts'],
     ],
-  )
-})
-
-test('long engine tests start first, and those that need only Serf last', () => {
-  const files = [
-    testFile('serf', 'needs=serf'),
-    testFile('docker', 'needs=docker'),
-    testFile('long', 'needs=docker long'),
-  ]
-  assert.deepEqual(
-    inStartOrder(files).map(({ path }) => path),
-    ['long', 'docker', 'serf'],
   )
 })

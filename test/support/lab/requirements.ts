@@ -47,8 +47,11 @@ export const findUnmetRequirement = ({
   return new LabError('program_missing', text)
 }
 
-/** For `describe(..., { skip })`: why this machine cannot run a lab, or false. */
-export const noLab = (): string | false => findUnmetRequirement()?.message ?? false
+/** For `describe(..., { skip })`: why this machine cannot run a lab, or false. In CI it throws instead. */
+export const noLab = (problem = findUnmetRequirement(), env = process.env): string | false => {
+  if (problem && env['CI']) throw problem
+  return problem?.message ?? false
+}
 
 export const checkMachine = (): void => {
   const problem = findUnmetRequirement()
