@@ -39,6 +39,13 @@ describe('running a test file', () => {
     assert.deepEqual(result.failures, [])
   })
 
+  test('reports a skipped suite with its reason', async () => {
+    const result = await runText(
+      "describe('lab', { skip: 'no root' }, () => { test('a', () => {}) })",
+    )
+    assert.deepEqual([result.passed, result.skipped], [0, ['lab (no root)']])
+  })
+
   test('reports a failure with its suites, its message and the output', async () => {
     const result = await runText(`
       describe('outer', () => { test('breaks', () => { console.log('a hint'); throw new Error('so') }) })

@@ -19,7 +19,7 @@ const createEngine = (tags: Record<string, string[]>) => {
       RepoTags: tags[Id],
       RepoDigests: [],
       RootFS: { Layers: [Id] },
-      Config: {},
+      Config: { Labels: {}, ExposedPorts: {}, Volumes: {} },
     }) as never as ImageInspect
   const untag = (tag: string) => {
     for (const id of Object.keys(tags)) tags[id] = tags[id]!.filter((name) => name !== tag)
