@@ -53,7 +53,7 @@ describe('the images of releases on two hosts', { skip: noLab() }, () => {
   before(async () => {
     const socketPath = join(folder, 'registry.sock')
     registry = await openRegistry({ socketPath })
-    lab = await openLab({ hosts: 2, images: [IMAGE, BASE], newestEngine: ['h2'] })
+    lab = await openLab({ hosts: 2, images: [IMAGE, BASE], newestEngine: ['h1'] })
     ;[h1, h2] = [lab.host('h1'), lab.host('h2')]
     await Promise.all(lab.hosts.map((host) => host.docker(...relayArgs(socketPath))))
     const auths = { [registry.at]: registry.login }
@@ -67,7 +67,8 @@ describe('the images of releases on two hosts', { skip: noLab() }, () => {
     rmSync(folder, { recursive: true, force: true })
   })
 
-  let broken = ''
+  /** The id of one image, which differs between the two image stores. */
+  const broken = { h1: '', h2: '' }
 
   test('reach another host without the layers that it has', async () => {
     const first = await megabytesReceived(h2, () => up(h1, built('good')))
@@ -76,20 +77,22 @@ describe('the images of releases on two hosts', { skip: noLab() }, () => {
     assert.ok(second < 3, `${second} MB for one changed line`)
     assert.equal(await textOn(h2), 'broken')
     assert.equal(await h2.docker('inspect', '-f', '{{.Config.Image}}', 'shop-web-1'), 'shop-web')
-    broken = await idOn(h2, 'shop-web')
+    broken.h1 = await idOn(h1, 'shop-web')
+    broken.h2 = await idOn(h2, 'shop-web')
   })
 
   test('are the same from either host after down, which removes those that were only fetched', async () => {
     await up(h1, built('good'), '--build')
     await run(h1, 'down', '-p', 'shop')
-    await untilEqual(() => has(h2, broken), false)
-    assert.equal(await has(h1, broken), true)
+    await untilEqual(() => has(h2, broken.h2), false)
+    await untilEqual(() => h1.docker('images', '-q', 'serfnode-release'), '')
+    assert.equal(await has(h1, broken.h1), true)
     assert.doesNotMatch(await up(h2, built('unbuilt')), /building|warning/)
     assert.equal(await textOn(h2), 'good')
   })
 
   test('follow a tag that a user has set since, on whichever host', async () => {
-    await h1.docker('tag', broken, 'shop-web')
+    await h1.docker('tag', broken.h1, 'shop-web')
     await up(h1, built('unbuilt'))
     assert.equal(await textOn(h2), 'broken')
   })
@@ -130,7 +133,8 @@ describe('the images of releases on two hosts', { skip: noLab() }, () => {
     // An image that came from another host has no digest.
     assert.match(await h2.docker('inspect', '-f', '{{.RepoDigests}}', image), /private@sha256/)
     const { username, password } = registry.login
-    const dump = 'docker logs serfnode-host; docker cp serfnode-host:/var/lib/serfnode - | tar -xO'
+    const dump =
+      'docker logs serfnode-host; docker exec serfnode-host grep -rha ^ /var/lib/serfnode'
     for (const host of lab.hosts) {
       const stored = await host.exec(['sh', '-c', `(${dump}) 2>&1`])
       assert.ok(stored.includes(image))
