@@ -1,6 +1,6 @@
 # The `serfnode` image. scripts/image.ts prepares the build context: node (the official binary), the
-# bundles of src/ (*.cjs) and rootfs/ (image/rootfs
-# with fixed modes).
+# bundles of src/ (*.cjs) and rootfs/ (image/rootfs with fixed modes, and the licences of Node.js and
+# the bundles). Of the documentation of Debian's packages, only the licences are kept.
 ARG BASE=debian:trixie-slim
 
 FROM ${BASE} AS strip
@@ -27,6 +27,7 @@ RUN set -eu; \
     apt-get update; \
     apt-get install -y --no-install-recommends \
       -o Dpkg::Options::=--path-exclude=/usr/share/doc/* \
+      -o 'Dpkg::Options::=--path-include=/usr/share/doc/*/copyright' \
       -o Dpkg::Options::=--path-exclude=/usr/share/man/* \
       -o Dpkg::Options::=--path-exclude=/usr/share/locale/* \
       s6 'serf=0.10.1-1*' dnsmasq-base haproxy iptables iproute2 openssh-client \

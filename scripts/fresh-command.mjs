@@ -1,5 +1,5 @@
-// Rebuilds dist/cli.cjs, the CLI as one file, when a source has changed. Plain JavaScript, so that a
-// compiler is loaded only in that case.
+// Rebuilds the bundles when a source has changed: the CLI, and those that it builds the image from.
+// Plain JavaScript, so that a compiler is loaded only in that case.
 import { readFileSync, statSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -7,12 +7,12 @@ import { fileURLToPath } from 'node:url'
 const root = dirname(dirname(fileURLToPath(import.meta.url)))
 
 /**
- * Whether every file in dist/cli.sources, which `bundle` writes, still has its recorded modification time.
+ * Whether every file in dist/sources.json, which `bundle` writes, still has its recorded modification time.
  * An earlier time counts as a change too.
  */
 const isFresh = () => {
   try {
-    const sources = JSON.parse(readFileSync(join(root, 'dist/cli.sources'), 'utf8'))
+    const sources = JSON.parse(readFileSync(join(root, 'dist/sources.json'), 'utf8'))
     return Object.entries(sources).every(
       ([file, changedMs]) => statSync(join(root, file)).mtimeMs === changedMs,
     )
@@ -42,7 +42,7 @@ export const freshCommand = async () => {
   }
   const { bundle } = await import('./setup/bundle.ts')
   try {
-    await bundle(['cli'])
+    await bundle()
     return bundled
   } catch (error) {
     if (!['EACCES', 'EROFS', 'EPERM'].includes(error.code)) throw error

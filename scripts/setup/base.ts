@@ -98,6 +98,8 @@ const bootstrap = async (
     // Its check needs arch-test and binfmt-support. `ensureEmulator` has done the same.
     ...(arch === process.arch ? [] : ['--skip=check/qemu']),
     ...excluded,
+    // The licences stay, as in Debian's slim image. They refer to /usr/share/common-licenses.
+    '--dpkgopt=path-include=/usr/share/doc/*/copyright',
     '--aptopt=Acquire::Languages "none"',
     `--customize-hook=${clearAptCache}`,
     ...(isRelease ? [] : ['--aptopt=Acquire::Check-Valid-Until "false"']),

@@ -4,12 +4,11 @@ import { fileURLToPath } from 'node:url'
 import { build, type Plugin } from 'esbuild'
 import { BUNDLES, CACHED_BUNDLES } from '../../src/cli/image/bundles.ts'
 import { stableHash } from '../../src/lib/hash.ts'
+import { collectLicenses } from './licenses.ts'
 import { DIST, ROOT } from './paths.ts'
 
 // CommonJS has no import.meta.
 const BANNER = "const __url = require('node:url').pathToFileURL(__filename).href;"
-
-type BundleName = keyof typeof BUNDLES
 
 /** Modification times by path in the checkout. */
 type ModifiedTimes = Record<string, number>
@@ -48,6 +47,7 @@ const bundleDashboard = async (times: ModifiedTimes): Promise<void> => {
       join(ROOT, 'src/dashboard/browser', name),
     ),
     outdir,
+    absWorkingDir: ROOT,
     write: false,
     bundle: true,
     minify: true,
@@ -85,18 +85,18 @@ const writeWithLauncher = async (
 
 /**
  * Bundles each program with its dependencies into one file: dist/agent.cjs, dist/cli.cjs and so on.
- * dist/cli.sources lists the sources with their modification times, for `scripts/fresh-command.mjs`.
+ * dist/sources.json lists the sources with their modification times, for `scripts/fresh-command.mjs`.
  * The format is CommonJS because ES modules would need 11 MB more memory: importing `node:http` reads all
  * its exports, and one of them loads a WebSocket client.
  */
-export const bundle = async (names = Object.keys(BUNDLES) as BundleName[]): Promise<void> => {
+export const bundle = async (): Promise<void> => {
   await mkdir(DIST, { recursive: true })
   const thisFile = fileURLToPath(import.meta.url)
-  for (const name of names) {
-    const times: ModifiedTimes = { [relative(ROOT, thisFile)]: await modifiedMs(thisFile) }
+  const times: ModifiedTimes = { [relative(ROOT, thisFile)]: await modifiedMs(thisFile) }
+  for (const [name, folder] of Object.entries(BUNDLES)) {
     const outfile = join(DIST, `${name}.cjs`)
     const { outputFiles } = await build({
-      entryPoints: [join(ROOT, 'src', BUNDLES[name], 'main.ts')],
+      entryPoints: [join(ROOT, 'src', folder, 'main.ts')],
       outfile,
       write: false,
       absWorkingDir: ROOT,
@@ -120,9 +120,11 @@ export const bundle = async (names = Object.keys(BUNDLES) as BundleName[]): Prom
       plugins: [recordTimes(times)],
       logLevel: 'silent',
     })
-    if (name === 'cli') await bundleDashboard(times)
     const write = CACHED_BUNDLES.includes(name) ? writeWithLauncher : replace
     for (const { text } of outputFiles) await write(outfile, text, times)
-    await writeFile(join(DIST, `${name}.sources`), JSON.stringify(times))
   }
+  await bundleDashboard(times)
+  const licenses = await collectLicenses(ROOT, Object.keys(times))
+  await replace(join(DIST, 'THIRD-PARTY-LICENSES'), licenses, times)
+  await writeFile(join(DIST, 'sources.json'), JSON.stringify(times))
 }

@@ -9,7 +9,7 @@ import { promisify } from 'node:util'
 import { aliveMembers, testCluster, untilMembers } from '../support/cluster.ts'
 import { docker, inspect, tryDocker } from '../support/docker.ts'
 import { eventually } from '../support/eventually.ts'
-import { IMAGE } from '../support/images.ts'
+import { BASE, IMAGE } from '../support/images.ts'
 import { inside } from '../support/inside.ts'
 
 const packageFile = resolve(import.meta.dirname, '../../package.json')
@@ -30,6 +30,31 @@ describe('the image', () => {
     const image = await inspect(IMAGE)
     assert.equal(image.Config.Labels['io.serfnode.image'], version)
     assert.equal(image.Config.Labels['org.opencontainers.image.version'], version)
+  })
+
+  test('has the licence of each Debian package that it adds to its base', async () => {
+    // The folder of a package may be a link to that of another.
+    const listMissing = `dpkg-query -W -f '/usr/share/doc/\${Package}/copyright\\n' | xargs realpath -m |
+      while read -r file; do [ -s "$file" ] || echo "$file"; done`
+    const inBase = (await docker('run', '--rm', BASE, 'sh', '-c', listMissing)).split('\n')
+    const missing = (await sh(listMissing)).split('\n')
+    assert.deepEqual(
+      missing.filter((file) => file && !inBase.includes(file)),
+      [],
+    )
+    assert.match(await sh('cat /usr/share/doc/rsync/copyright'), /common-licenses\/GPL-3/)
+    assert.match(await sh('cat /usr/share/common-licenses/GPL-3'), /GNU GENERAL PUBLIC LICENSE/)
+  })
+
+  test('has the licences of Node, Serfnode and the bundled packages', async () => {
+    const read = (file: string) => inside(node, 'cat', `/usr/share/doc/${file}`)
+    assert.match(await read('node/LICENSE'), /^Node\.js is licensed/)
+    assert.match(await read('serfnode/LICENSE'), /Mozilla Public License/)
+    const bundled = await read('serfnode/THIRD-PARTY-LICENSES')
+    // Of the agent, the command, the dashboard, and a dependency's dependency.
+    for (const name of ['@msgpack/msgpack', 'commander', 'preact', 'streamx']) {
+      assert.match(bundled, new RegExp(`^===== ${name} \\S+ =====[^=]+Copyright`, 'm'))
+    }
   })
 
   test('has the pinned Node and Serf', async () => {

@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process'
-import { mkdir, mkdtemp, rm, symlink } from 'node:fs/promises'
+import { appendFile, mkdir, mkdtemp, rm, symlink } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { CACHE, DIST, ROOT } from '../../scripts/setup/paths.ts'
@@ -41,6 +41,8 @@ export const buildRelease = async (commit: string, image: string): Promise<Relea
     await run(process.execPath, ['--import', 'tsx', '-e', BUNDLE], root)
     // The first release has no dashboard.
     await mkdir(join(root, 'dist/page'), { recursive: true })
+    // Releases before 1.2.0 lack this file.
+    await appendFile(join(root, 'dist/THIRD-PARTY-LICENSES'), '')
     const control = { note: () => {}, signal: AbortSignal.timeout(STEP_MS) }
     const arch = LOCAL_ARCH
     const node = await fetchNodeRuntime({ root, folder: CACHE, arch }, control)

@@ -2,8 +2,8 @@ import type { BuildProgress, Docker } from '../../drivers/docker/client.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
 import { VERSION } from '../../lib/version.ts'
 import { buildImage } from './build-image.ts'
-import { hashImageInputs, listImageFiles, packImageFiles } from './image-files.ts'
-import { type Arch, readNodePin } from './node-runtime.ts'
+import { hashImageInputs, listImageFiles, listNodeFiles, packImageFiles } from './image-files.ts'
+import { type Arch, type NodeRuntimeFiles, readNodePin } from './node-runtime.ts'
 
 /** The label that holds the hash of an image's inputs. */
 export const INPUTS_LABEL = 'io.serfnode.inputs'
@@ -15,8 +15,7 @@ type BaseImageSpec = {
   /** The Debian image to build on, which must exist on the engine. */
   base: string
   arch: Arch
-  /** The local path of the Node.js binary. */
-  node: string
+  node: NodeRuntimeFiles
   /** Set only when building for a platform other than the engine's. */
   platform?: string
 }
@@ -35,7 +34,7 @@ export const buildBaseImage = async (
   const inputs = await hashImageInputs(files, [baseId, await readNodePin(root), arch, VERSION])
   const previous = await docker.inspectImage(name)
   if (previous?.Config.Labels[INPUTS_LABEL] === inputs) return { built: false, inputs }
-  const context = () => packImageFiles([...files, { path: node, name: 'node', mode: 0o755 }])
+  const context = () => packImageFiles([...files, ...listNodeFiles(node)])
   const options = {
     tag: name,
     buildArgs: { BASE: base, VERSION },

@@ -5,12 +5,16 @@ import { Readable } from 'node:stream'
 import { type Pack, pack } from 'tar-stream'
 import { addFile, addText } from '../tar-entries.ts'
 import { BUNDLES } from './bundles.ts'
+import type { NodeRuntimeFiles } from './node-runtime.ts'
 
 /** A file of the build context: its local `path`, and its `name` and `mode` in the context. */
 type ImageFile = { path: string; name: string; mode: number }
 
+const DOC_DIR = 'rootfs/usr/share/doc'
+const LICENSES = ['LICENSE', 'dist/THIRD-PARTY-LICENSES']
+
 const isNonExecutable = (name: string): boolean =>
-  /\/down$|\.cjs$|Dockerfile$|\/(templates|page)\//.test(name)
+  /\/down$|\.cjs$|Dockerfile$|\/(templates|page|doc)\//.test(name)
 
 const isBundle = (file: string): boolean =>
   file.endsWith('.cjs') && Object.hasOwn(BUNDLES, file.replace(/(\.bundle)?\.cjs$/, ''))
@@ -22,7 +26,7 @@ const listFilesRecursively = async (folder: string): Promise<string[]> => {
 }
 
 /**
- * Lists the image's files, except the Node.js binary. `root` is a checkout with its bundles, or an
+ * Lists the image's files, except those of Node.js. `root` is a checkout with its bundles, or an
  * installed package. Modes are fixed so that the image does not depend on the umask.
  */
 export const listImageFiles = async (root: string): Promise<ImageFile[]> => {
@@ -38,10 +42,19 @@ export const listImageFiles = async (root: string): Promise<ImageFile[]> => {
   const bundles = (await readdir(join(root, 'dist'))).filter(isBundle).sort()
   return [
     { path: join(root, 'image/Dockerfile'), name: 'Dockerfile' },
+    ...LICENSES.map((file) => ({
+      path: join(root, file),
+      name: `${DOC_DIR}/serfnode/${posix.basename(file)}`,
+    })),
     ...bundles.map((name) => ({ path: join(root, 'dist', name), name })),
     ...(await Promise.all(folderFiles)).flat(),
   ].map((file) => ({ ...file, mode: isNonExecutable(file.name) ? 0o644 : 0o755 }))
 }
+
+export const listNodeFiles = ({ binary, license }: NodeRuntimeFiles): ImageFile[] => [
+  { path: binary, name: 'node', mode: 0o755 },
+  { path: license, name: `${DOC_DIR}/node/LICENSE`, mode: 0o644 },
+]
 
 /** Hashes everything that goes into an image. `metadata` holds the inputs that are not files. */
 export const hashImageInputs = async (

@@ -14,6 +14,9 @@ export type Arch = 'x64' | 'arm64'
 
 export const LOCAL_ARCH: Arch = process.arch === 'arm64' ? 'arm64' : 'x64'
 
+/** Local paths. */
+export type NodeRuntimeFiles = { binary: string; license: string }
+
 type NodePin = { version: string; integrity: Record<Arch, string> }
 
 /**
@@ -43,16 +46,16 @@ const run = async (
 
 /**
  * Downloads the official Node.js binary with the local npm, which has the user's registry and proxy
- * settings, and returns its path. An earlier download in `folder` is reused.
+ * settings. An earlier download in `folder` is reused.
  */
 export const fetchNodeRuntime = async (
   { root, folder, arch }: { root: string; folder: string; arch: Arch },
   { note, signal }: { note: (text: string) => void; signal: AbortSignal },
-): Promise<string> => {
+): Promise<NodeRuntimeFiles> => {
   const { version, integrity } = await readNodePin(root)
   const installDir = join(folder, `node-${version}-${arch}`)
-  const binary = join(installDir, 'bin/node')
-  if (existsSync(binary)) return binary
+  const files = { binary: join(installDir, 'bin/node'), license: join(installDir, 'LICENSE') }
+  if (Object.values(files).every(existsSync)) return files
 
   await mkdir(folder, { recursive: true })
   const name = `node-linux-${arch}`
@@ -74,12 +77,13 @@ export const fetchNodeRuntime = async (
   const stagingDir = `${installDir}.new`
   await rm(stagingDir, { recursive: true, force: true })
   await mkdir(stagingDir)
-  const extractArgs = ['--strip-components=1', 'package/bin/node']
+  const extractArgs = ['--strip-components=1', 'package/bin/node', 'package/LICENSE']
   await run('tar', ['-xzf', archive, '-C', stagingDir, ...extractArgs], {
     timeout: UNPACK_TIMEOUT_MS,
     signal,
   })
+  await rm(installDir, { recursive: true, force: true })
   await rename(stagingDir, installDir)
   await rm(archive)
-  return binary
+  return files
 }
