@@ -56,6 +56,14 @@ describe('the CLI of a checkout', () => {
     assert.match(await serfnode('version'), /^altered\n/)
   })
 
+  test('bundles a changed agent too, since it builds the image from it', async () => {
+    await appendFile(join(root, 'src/agent/main.ts'), "\nconsole.log('a changed agent')\n")
+    await serfnode('version')
+    assert.ok(
+      (await readFile(join(root, 'dist/agent.bundle.cjs'), 'utf8')).includes('a changed agent'),
+    )
+  })
+
   test('is not bundled again after a full build', async () => {
     const bundle = "import('./scripts/setup/bundle.ts').then(({ bundle }) => bundle())"
     await run('--import', 'tsx', '-e', bundle)

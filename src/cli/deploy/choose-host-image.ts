@@ -1,12 +1,13 @@
 import { CliError } from '../cli-error.ts'
 import { isSupportedArch, SERFNODE_IMAGE } from '../image/base-image.ts'
+import { type BuildIdentity, isSameBuild } from '../image/build-identity.ts'
 
 /** An image of Serfnode. `arch` is Docker's name, such as `arm64`. */
-export type ImageBuild = { arch: string; version: string }
+export type ImageBuild = BuildIdentity & { arch: string }
 
 export type HostImageFacts = {
   host: { name: string; arch: string }
-  /** `serfnode` on this engine. The new host gets its version. */
+  /** `serfnode` on this engine. The new host gets the same build. */
   local: ImageBuild
   /** `serfnode:ARCH` on this engine. */
   variant?: ImageBuild | undefined
@@ -22,7 +23,7 @@ export type HostImageSource = 'local' | 'variant' | 'remote' | 'build'
 export const chooseHostImage = (facts: HostImageFacts): HostImageSource => {
   const { host, local, variant, remote, buildableVersion } = facts
   const fits = (image: ImageBuild | undefined): boolean =>
-    image?.arch === host.arch && image.version === local.version
+    image?.arch === host.arch && isSameBuild(image, local)
   if (fits(local)) return 'local'
   if (!isSupportedArch(host.arch)) throw unsupportedProcessor(host)
   if (fits(variant)) return 'variant'
@@ -30,9 +31,9 @@ export const chooseHostImage = (facts: HostImageFacts): HostImageSource => {
   if (buildableVersion === local.version) return 'build'
   throw new CliError(
     'failed',
-    `add ${host.name}: it is ${host.arch}, and the image ${SERFNODE_IMAGE} ${local.version} exists only for ${local.arch}`,
+    `add ${host.name}: it is ${host.arch}, and this build of ${SERFNODE_IMAGE} ${local.version} exists only for ${local.arch}`,
     {
-      hint: `run this with an installed serfnode ${local.version}, which builds the image there\nor load that version for ${host.arch} into this engine, as ${variantName(host.arch)}`,
+      hint: `run this with an installed serfnode ${local.version}, which builds the image there\nor load the same build for ${host.arch} into this engine, as ${variantName(host.arch)}`,
     },
   )
 }

@@ -4,6 +4,8 @@ import type { SshHost } from '../../drivers/docker/endpoint/ssh.ts'
 import { CliError } from '../cli-error.ts'
 import type { CommandContext } from '../command.ts'
 import { assertRunsRemoteNodes, nodeSecurityOptions } from '../engine/security-modes.ts'
+import { isSerfnodeImage } from '../image/base-image.ts'
+import { buildIdentityOf } from '../image/build-identity.ts'
 import { printable } from '../output/printable.ts'
 import { createProgress } from '../output/progress.ts'
 import { warn } from '../output/screen.ts'
@@ -12,6 +14,7 @@ import { checkNode } from '../run/check-node.ts'
 import { desiredNode, type NodeRunOptions } from '../run/desired-node.ts'
 import { DEFAULT_DOCKER_SOCKET } from '../run/host-path.ts'
 import { withoutLocalPaths } from '../run/local-paths.ts'
+import { assertNoDowngrade } from './assert-no-downgrade.ts'
 import { findClusterToJoin } from './cluster-token.ts'
 import { ensureNode } from './ensure-node.ts'
 import { findImageToDeploy, type LocalImage } from './local-image.ts'
@@ -64,6 +67,9 @@ export const deploy = async (
   const { err, env, cwd, signal } = context
   const progress = createProgress(err)
   const nodeImage = await findImageToDeploy(imageEngine, requestedImage)
+  if (isSerfnodeImage(nodeImage.name)) {
+    await assertNoDowngrade(remote, host.at, buildIdentityOf(nodeImage.image).version)
+  }
   const cluster = await findClusterToJoin(local, {
     ...(peer !== undefined && { peer }),
     ...(tokenFile !== undefined && { tokenFile }),

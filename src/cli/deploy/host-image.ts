@@ -1,7 +1,6 @@
 import type { Docker } from '../../drivers/docker/client.ts'
 import type { SshHost } from '../../drivers/docker/endpoint/ssh.ts'
 import { VERSION } from '../../lib/version.ts'
-import { LABEL } from '../../runtime/labels.ts'
 import type { CommandContext } from '../command.ts'
 import {
   buildSerfnodeImage,
@@ -9,7 +8,9 @@ import {
   findImageSources,
   SERFNODE_IMAGE,
 } from '../image/base-image.ts'
+import { buildIdentityOf } from '../image/build-identity.ts'
 import { createProgress } from '../output/progress.ts'
+import { assertNoDowngrade } from './assert-no-downgrade.ts'
 import {
   chooseHostImage,
   type HostImageFacts,
@@ -36,6 +37,8 @@ export const planHostImage = async (
   const { Arch: arch } = await remote.version()
   const facts = { host: { name: host.at, arch }, remote: await findBuild(remote, SERFNODE_IMAGE) }
   const source = await findSource(facts, context)
+  const local = await findBuild(await context.docker(), SERFNODE_IMAGE)
+  if (local) await assertNoDowngrade(remote, host.at, local.version)
   return async () => {
     if (source === 'local') return context.docker()
     if (source === 'variant') await copyVariant(machine, variantName(arch), context)
@@ -65,7 +68,7 @@ const findSource = async (
   context: CommandContext,
 ): Promise<HostImageSource> => {
   const docker = await context.docker()
-  await ensureSerfnodeImage(docker, context)
+  await ensureSerfnodeImage(docker, context, 'current-build')
   const local = await findBuild(docker, SERFNODE_IMAGE)
   // `deploy` reports the missing image.
   if (!local) return 'local'
@@ -76,7 +79,7 @@ const findSource = async (
 
 const findBuild = async (docker: Docker, name: string): Promise<ImageBuild | undefined> => {
   const image = await docker.inspectImage(name)
-  return image && { arch: image.Architecture, version: image.Config.Labels[LABEL.image] ?? '' }
+  return image && { arch: image.Architecture, ...buildIdentityOf(image) }
 }
 
 const copyVariant = async (

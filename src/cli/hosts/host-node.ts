@@ -1,8 +1,9 @@
 import { STATE_DIR } from '../../cluster/secret/secret-file.ts'
-import type { ContainerInspect, Docker } from '../../drivers/docker/client.ts'
+import type { ContainerInspect, Docker, ImageInspect } from '../../drivers/docker/client.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
 import { inspectIfExists } from '../../drivers/docker/inspect.ts'
 import { pause } from '../../lib/time.ts'
+import { VERSION } from '../../lib/version.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import { ignoreNotFound } from '../../runtime/remove-container.ts'
 import { ensureHostNetwork } from '../../runtime/replicas/host-network.ts'
@@ -13,7 +14,10 @@ import { resolveEngineAddress } from '../engine/connect.ts'
 import { isNode } from '../engine/nodes.ts'
 import { assertRunsNodes } from '../engine/security-modes.ts'
 import { ensureSerfnodeImage, SERFNODE_IMAGE } from '../image/base-image.ts'
+import { buildIdentityOf, isNewerVersion } from '../image/build-identity.ts'
+import { printable } from '../output/printable.ts'
 import { createProgress, type Progress } from '../output/progress.ts'
+import { warn } from '../output/screen.ts'
 import { findEngineAccess } from '../run/engine-access.ts'
 import { createHostClient, type HostClient } from './host-client.ts'
 import { replaceHostNode } from './replace-host-node.ts'
@@ -131,17 +135,35 @@ const awaitUpgrade = async (
   return undefined
 }
 
-/** Whether `up` started the node, and since then Serfnode was upgraded or its image rebuilt. */
+/**
+ * Whether `up` started the node, and since then Serfnode was upgraded or its image rebuilt. Neither
+ * an older command nor an older image replaces it.
+ */
 const isOutdated = async (
   docker: Docker,
-  { Image, Config }: ContainerInspect,
+  node: ContainerInspect,
   context: CommandContext,
 ): Promise<boolean> => {
-  if (Config.Labels[STARTED_BY_UP_LABEL] === undefined) return false
-  await ensureSerfnodeImage(docker, context, 'current-version')
+  if (node.Config.Labels[STARTED_BY_UP_LABEL] === undefined) return false
+  const { version } = buildIdentityOf(node)
+  if (isNewerVersion(version, VERSION)) {
+    warn(
+      context.err,
+      printable(
+        `this command is Serfnode ${VERSION}, and the host stays at ${version}; upgrade the command`,
+      ),
+    )
+    return false
+  }
+  await ensureSerfnodeImage(docker, context, 'current-build')
   const image = await docker.inspectImage(SERFNODE_IMAGE)
-  return image !== undefined && image.Id !== Image
+  return image !== undefined && isUpgradeFor(node, image)
 }
+
+/** The image may still be older than the node: the command inside an image cannot rebuild it. */
+export const isUpgradeFor = (node: ContainerInspect, image: ImageInspect): boolean =>
+  image.Id !== node.Image &&
+  !isNewerVersion(buildIdentityOf(node).version, buildIdentityOf(image).version)
 
 /** The variables that say which cluster to join, passed on from the caller's environment. */
 const clusterEnv = (env: NodeJS.ProcessEnv): string[] =>
@@ -158,7 +180,7 @@ const createHostNode = async (
 ): Promise<{ id: string; isOwn: boolean }> => {
   const engine = await docker.info()
   assertRunsNodes(engine)
-  await ensureSerfnodeImage(docker, context, 'current-version')
+  await ensureSerfnodeImage(docker, context, 'current-build')
   const address = await resolveEngineAddress(context)
   const target = { address, engine, image: SERFNODE_IMAGE }
   const { socketMount, securityOpt } = await findEngineAccess(docker, target, context.signal)

@@ -3,12 +3,17 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import type { Docker } from '../../drivers/docker/client.ts'
 import { VERSION } from '../../lib/version.ts'
-import { LABEL } from '../../runtime/labels.ts'
 import { CliError } from '../cli-error.ts'
 import type { CommandContext } from '../command.ts'
 import { findInstalledFile } from '../installed-files.ts'
 import { createProgress, type Progress } from '../output/progress.ts'
 import { buildBaseImage } from './build-base-image.ts'
+import {
+  type BuildIdentity,
+  buildIdentityOf,
+  readBuildIdentity,
+  supersedesBuild,
+} from './build-identity.ts'
 import { type Arch, fetchNodeRuntime } from './node-runtime.ts'
 
 /** The image that nodes are built on. */
@@ -32,27 +37,30 @@ export const isSerfnodeImage = (name: string): boolean =>
 type BuildEnvironment = Pick<CommandContext, 'env' | 'err' | 'signal'>
 
 /**
- * Builds the `serfnode` image from this installation's files if the engine does not have it. Does
+ * Builds the `serfnode` image from this installation's files if the engine does not have it. With
+ * `current-build`, also if it has an older version, or another build of this one. Does
  * nothing inside the image itself, which lacks those files.
  */
 export const ensureSerfnodeImage = async (
   docker: Docker,
   { env, err, signal }: BuildEnvironment,
-  required: 'any-version' | 'current-version' = 'any-version',
+  required: 'any-version' | 'current-build' = 'any-version',
 ): Promise<void> => {
   const root = findImageSources()
   if (root === undefined) return
   const existing = await docker.inspectImage(SERFNODE_IMAGE)
-  const version = existing?.Config.Labels[LABEL.image] ?? ''
-  // Never downgrade: an older CLI on another machine may manage the same host.
-  const isOlder = () =>
-    version !== VERSION && version.localeCompare(VERSION, 'en', { numeric: true }) < 0
-  if (existing && (required === 'any-version' || !isOlder())) return
-  const name = existing ? `${SERFNODE_IMAGE} of version ${VERSION}` : SERFNODE_IMAGE
-  err.line(
-    `This engine has no image ${name} yet. Building it takes a minute or two and happens only once.`,
-  )
+  if (existing && required === 'any-version') return
+  const build = existing && buildIdentityOf(existing)
+  if (build && !supersedesBuild(await readBuildIdentity(root), build)) return
+  err.line(`${describeOutdated(build)} Building it takes a minute or two and happens only once.`)
   await buildSerfnodeImage(docker, root, { env, err, signal })
+}
+
+const describeOutdated = (existing: BuildIdentity | undefined): string => {
+  if (!existing) return `This engine has no image ${SERFNODE_IMAGE} yet.`
+  return existing.version === VERSION
+    ? `The image ${SERFNODE_IMAGE} on this engine is from another build of ${VERSION} than this command.`
+    : `This engine has no image ${SERFNODE_IMAGE} of version ${VERSION} yet.`
 }
 
 /** The root of this installation, if it has the files that the image is built from. */
@@ -76,6 +84,9 @@ export const buildSerfnodeImage = async (
     const node = await fetchNodeRuntime({ root, folder, arch }, control)
     await buildBaseImage(docker, { name: SERFNODE_IMAGE, root, base, arch, node }, control)
     progress.update(`built the image ${SERFNODE_IMAGE}`)
+  } catch (cause) {
+    signal.throwIfAborted()
+    throw new CliError('failed', `build the image ${SERFNODE_IMAGE}`, { cause })
   } finally {
     progress.done()
     await rm(folder, { recursive: true, force: true })
@@ -86,7 +97,7 @@ const engineArch = async (docker: Docker): Promise<Arch> => {
   const { Arch } = await docker.version()
   const arch = NODE_ARCH_BY_DOCKER_ARCH[Arch]
   if (arch) return arch
-  throw new CliError('failed', `build the image ${SERFNODE_IMAGE}: this engine runs on ${Arch}`, {
+  throw new CliError('failed', `this engine runs on ${Arch}`, {
     hint: 'Serfnode runs on amd64 and arm64',
   })
 }
@@ -103,7 +114,7 @@ const findBase = async (
   progress.update(`pulling ${name}`)
   await docker.pullImage(name, { signal }).catch((cause: unknown) => {
     signal.throwIfAborted()
-    throw new CliError('failed', `build the image ${SERFNODE_IMAGE}`, {
+    throw new CliError('failed', 'get its base image', {
       cause,
       hint: 'it needs a Debian 13 base image: load one with docker load, and set its name in SERFNODE_BASE',
     })

@@ -1,9 +1,11 @@
 import type { BuildProgress, Docker } from '../../drivers/docker/client.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
-import { VERSION } from '../../lib/version.ts'
+import { stableHash } from '../../lib/hash.ts'
+import { CONTENT_LABEL, readBuildIdentity } from './build-identity.ts'
 import { buildImage } from './build-image.ts'
-import { hashImageInputs, listImageFiles, listNodeFiles, packImageFiles } from './image-files.ts'
-import { type Arch, type NodeRuntimeFiles, readNodePin } from './node-runtime.ts'
+import { explainFailedStep } from './explain-failed-step.ts'
+import { listImageFiles, listNodeFiles, packImageFiles } from './image-files.ts'
+import type { Arch, NodeRuntimeFiles } from './node-runtime.ts'
 
 /** The label that holds the hash of an image's inputs. */
 export const INPUTS_LABEL = 'io.serfnode.inputs'
@@ -31,20 +33,26 @@ export const buildBaseImage = async (
 ): Promise<{ built: boolean; inputs: string }> => {
   const files = await listImageFiles(root)
   const baseId = (await docker.inspectImage(base))?.Id ?? base
-  const inputs = await hashImageInputs(files, [baseId, await readNodePin(root), arch, VERSION])
+  const { version, content } = await readBuildIdentity(root)
+  const inputs = stableHash([version, content, baseId, arch])
   const previous = await docker.inspectImage(name)
   if (previous?.Config.Labels[INPUTS_LABEL] === inputs) return { built: false, inputs }
   const context = () => packImageFiles([...files, ...listNodeFiles(node)])
   const options = {
     tag: name,
-    buildArgs: { BASE: base, VERSION },
-    labels: { [INPUTS_LABEL]: inputs },
+    buildArgs: { BASE: base, VERSION: version },
+    labels: { [INPUTS_LABEL]: inputs, [CONTENT_LABEL]: content },
     ...(platform !== undefined && { platform }),
   }
+  let stepOutput = ''
   const onProgress = ({ stream = '' }: BuildProgress): void => {
-    if (/^Step \d/.test(stream)) note(stream.trimEnd())
+    const isStep = /^Step \d/.test(stream)
+    if (isStep) note(stream.trimEnd())
+    stepOutput = isStep ? '' : stepOutput + stream
   }
-  await buildImage(docker, context, options, { onProgress, signal })
+  await buildImage(docker, context, options, { onProgress, signal }).catch((error: unknown) => {
+    throw explainFailedStep(error, stepOutput)
+  })
   if (previous) await removeReplaced(docker, previous.Id)
   return { built: true, inputs }
 }

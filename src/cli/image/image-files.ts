@@ -21,7 +21,8 @@ const isBundle = (file: string): boolean =>
 
 const listFilesRecursively = async (folder: string): Promise<string[]> => {
   const entries = await readdir(folder, { recursive: true, withFileTypes: true })
-  const files = entries.filter((entry) => entry.isFile())
+  // The Finder's files would make a clone on macOS look like a changed build.
+  const files = entries.filter((entry) => entry.isFile() && entry.name !== '.DS_Store')
   return files.map(({ parentPath, name }) => join(parentPath, name)).sort()
 }
 
@@ -62,7 +63,9 @@ export const hashImageInputs = async (
   metadata: unknown,
 ): Promise<string> => {
   const hash = createHash('sha256').update(JSON.stringify(metadata))
-  for (const { path, name } of files) hash.update(`\n${name}\n`).update(await readFile(path))
+  const read = async ({ path, name }: ImageFile) => ({ name, bytes: await readFile(path) })
+  for (const { name, bytes } of await Promise.all(files.map(read)))
+    hash.update(`\n${name}\n`).update(bytes)
   return hash.digest('hex').slice(0, 16)
 }
 

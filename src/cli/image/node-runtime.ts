@@ -1,8 +1,8 @@
-import { execFile } from 'node:child_process'
+import { type ExecFileException, execFile } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { mkdir, readFile, rename, rm } from 'node:fs/promises'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { promisify } from 'node:util'
 import { CliError } from '../cli-error.ts'
 
@@ -29,18 +29,31 @@ export const readNodePin = async (root: string): Promise<NodePin> =>
 export const hasIntegrity = (bytes: Uint8Array, integrity: string): boolean =>
   `sha512-${createHash('sha512').update(bytes).digest('base64')}` === integrity
 
+const MAX_ERROR_LINES = 5
+
 const run = async (
   program: string,
   args: string[],
-  options: { timeout: number; signal: AbortSignal },
+  {
+    purpose,
+    hint,
+    ...options
+  }: { purpose: string; hint: string; timeout: number; signal: AbortSignal },
 ): Promise<void> => {
   try {
     await promisify(execFile)(program, args, { ...options, maxBuffer: 16 * 1024 * 1024 })
-  } catch (cause) {
+  } catch (error) {
     options.signal.throwIfAborted()
-    const { stderr = '', message } = cause as Error & { stderr?: string }
-    const output = stderr.trimEnd().split('\n').slice(-5).join('\n') || message
-    throw new CliError('failed', `${program} ${args[0]}: ${output}`, { cause })
+    const { stderr = '', message, code, killed } = error as ExecFileException & { stderr?: string }
+    if (code === 'ENOENT') {
+      throw new CliError('failed', `${purpose}: ${program} was not found`, {
+        hint: `install ${program} on this machine, or add it to PATH`,
+      })
+    }
+    // npm begins with the cause, and ends with general advice.
+    const output = stderr.trim().split('\n').slice(0, MAX_ERROR_LINES).join('\n  ') || message
+    const reason = killed ? `${program} did not finish in ${options.timeout / 1000} s` : output
+    throw new CliError('failed', `${purpose}: ${reason}`, { hint })
   }
 }
 
@@ -61,8 +74,13 @@ export const fetchNodeRuntime = async (
   const name = `node-linux-${arch}`
   const archive = join(folder, `${name}-${version}.tgz`)
   note(`npm pack ${name}@${version} (50 MB)`)
-  const args = ['pack', `${name}@${version}`, '--pack-destination', folder, '--silent']
-  await run('npm', args, { timeout: DOWNLOAD_TIMEOUT_MS, signal })
+  const args = ['pack', `${name}@${version}`, '--pack-destination', folder, '--loglevel=error']
+  await run('npm', args, {
+    purpose: `download Node.js (the npm package ${name}@${version})`,
+    hint: 'check that npm reaches its registry from this machine: npm ping',
+    timeout: DOWNLOAD_TIMEOUT_MS,
+    signal,
+  })
   if (!hasIntegrity(await readFile(archive), integrity[arch])) {
     await rm(archive)
     throw new CliError(
@@ -79,6 +97,8 @@ export const fetchNodeRuntime = async (
   await mkdir(stagingDir)
   const extractArgs = ['--strip-components=1', 'package/bin/node', 'package/LICENSE']
   await run('tar', ['-xzf', archive, '-C', stagingDir, ...extractArgs], {
+    purpose: 'unpack Node.js',
+    hint: `check that ${dirname(folder)} has room for 200 MB`,
     timeout: UNPACK_TIMEOUT_MS,
     signal,
   })

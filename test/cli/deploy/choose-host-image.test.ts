@@ -24,8 +24,8 @@ describe('the image of a new host', () => {
     assert.equal(choose('amd64', { local: arm }), 'build')
   })
 
-  test('is never one of another version or processor', () => {
-    for (const image of [amd, { ...arm, version: '1.0.0' }])
+  test('is never one of another version, build or processor', () => {
+    for (const image of [amd, { ...arm, version: '1.0.0' }, { ...arm, content: 'changed' }])
       assert.equal(choose('arm64', { variant: image, remote: image }), 'build')
   })
 

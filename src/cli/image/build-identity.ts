@@ -1,0 +1,48 @@
+import { readFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { LABEL } from '../../runtime/labels.ts'
+import { hashImageInputs, listImageFiles } from './image-files.ts'
+import { readNodePin } from './node-runtime.ts'
+
+export const CONTENT_LABEL = 'io.serfnode.content'
+
+/** Identifies a build of Serfnode, alike on every machine, processor and base image. */
+export type BuildIdentity = {
+  version: string
+  /** The hash of the files that the image is built from. Images before 1.2.0 have none. */
+  content?: string | undefined
+}
+
+/** `root` is a checkout with its bundles, or an installed package. */
+export const readBuildIdentity = async (
+  root: string,
+): Promise<{ version: string; content: string }> => {
+  const { version } = JSON.parse(await readFile(join(root, 'package.json'), 'utf8'))
+  return {
+    version,
+    content: await hashImageInputs(await listImageFiles(root), await readNodePin(root)),
+  }
+}
+
+/** Of an image, or of a container, which inherits the labels. */
+export const buildIdentityOf = ({
+  Config,
+}: {
+  Config: { Labels: Record<string, string> }
+}): BuildIdentity => ({
+  version: Config.Labels[LABEL.image] ?? '',
+  content: Config.Labels[CONTENT_LABEL],
+})
+
+export const isSameBuild = (a: BuildIdentity, b: BuildIdentity): boolean =>
+  a.version === b.version && a.content === b.content
+
+/** `dev`, the version of an image that was built by hand, is neither newer nor older than another. */
+export const isNewerVersion = (version: string, than: string): boolean =>
+  /^\d/.test(version) && version.localeCompare(than, 'en', { numeric: true }) > 0
+
+/** Whether `build` is a newer version than `existing`, or a changed build of the same version. */
+export const supersedesBuild = (build: BuildIdentity, existing: BuildIdentity): boolean =>
+  build.version === existing.version
+    ? build.content !== existing.content
+    : isNewerVersion(build.version, existing.version)
