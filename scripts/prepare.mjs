@@ -1,13 +1,20 @@
-// Builds what the package ships: the CLI, the bundles of the image, and the module `serfnode` with its
-// types. npm runs this after an install in a checkout, before it packs, and when it installs from git.
+// npm runs this after an install in a checkout, before it packs, and when it installs the command from
+// a clone or from git. It builds what the package ships.
+import { spawnSync } from 'node:child_process'
+import { fileURLToPath } from 'node:url'
 import { loadTypeScript } from './fresh-command.mjs'
 
-if (await loadTypeScript()) {
-  const { bundle } = await import('./setup/bundle.ts')
-  const { buildClient } = await import('./setup/client.ts')
-  await Promise.all([bundle(), buildClient()])
+const { npm_command, npm_config_global, npm_config_location } = process.env
+
+if (npm_command === 'pack' || npm_config_global === 'true' || npm_config_location === 'global') {
+  // In these cases npm has not installed the build tools. Standard output is for the name that `pack` prints.
+  const withDeps = fileURLToPath(new URL('with-deps.mjs', import.meta.url))
+  const stdio = ['ignore', process.stderr, process.stderr]
+  process.exitCode =
+    spawnSync(process.execPath, [withDeps, 'scripts/build-package.ts'], { stdio }).status ?? 1
+} else if (await loadTypeScript()) {
+  await import('./build-package.ts')
 } else {
-  // `npm ci --omit=dev` must not fail here, but a package without dist/ would be useless.
+  // `npm ci --omit=dev` must not fail here.
   console.error('dist/ is not built, since its tools are missing; `npm ci` installs them')
-  process.exitCode = process.env.npm_command === 'pack' ? 1 : 0
 }

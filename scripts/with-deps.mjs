@@ -38,7 +38,10 @@ if (outdated) {
   console.log('Dependencies: npm ci (package-lock.json is newer than node_modules)')
   const started = Date.now()
   // Without scripts: `prepare` would build the whole package, and each program here builds what it needs.
-  const code = await run('npm', ['ci', '--ignore-scripts', '--no-fund', '--no-audit'])
+  const options = ['--ignore-scripts', '--no-fund', '--no-audit']
+  // An npm that runs this script passes its own options on in variables, as in `npm install -g`.
+  const overrides = ['--global=false', '--location=project', '--dry-run=false', '--include=dev']
+  const code = await run('npm', ['ci', ...options, ...overrides])
   if (code !== 0) {
     console.error('npm ci failed; see its output above.')
     process.exit(code)

@@ -12,7 +12,7 @@ import {
   serviceCodec,
 } from '../../src/scheduler/codec.ts'
 
-// Records as release 3b39d06 stores and replicates them. Hosts of that release share the table with
+// Records as release 1.0.0 stores and replicates them. Hosts of that release share the table with
 // current ones, so these fixtures must not change.
 
 const storedSpec = (version: string) => ({

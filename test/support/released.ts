@@ -1,4 +1,6 @@
+import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
+import { readFileSync } from 'node:fs'
 import { appendFile, mkdir, mkdtemp, rm, symlink } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
@@ -9,10 +11,24 @@ import { connectDocker } from '../../src/drivers/docker/client.ts'
 import { tryDocker } from './docker.ts'
 import { BASE } from './images.ts'
 
+const TABLE = readFileSync(join(ROOT, 'docs/internals/releases.md'), 'utf8')
+
+/** The commit of each earlier version, the newest first. */
+export const RELEASE_COMMITS = new Map(
+  [...TABLE.matchAll(/^\| (\d.*?) \| `(\w+)` \|/gm)].map(([, version = '', commit = '']) => [
+    version,
+    commit,
+  ]),
+)
+
+const commitOf = (version: string): string =>
+  RELEASE_COMMITS.get(version) ?? assert.fail(`the table of releases has no ${version}`)
+
 /** The commits that users run, by the formats that each one introduced. */
 export const RELEASES = {
-  nodes: '8485c75',
-  hosts: '3b39d06',
+  nodes: commitOf('1.0.0 preview'),
+  hosts: commitOf('1.0.0'),
+  networks: commitOf('1.1.0'),
 }
 
 export type Release = {

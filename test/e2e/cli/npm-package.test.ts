@@ -4,21 +4,26 @@ import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { delimiter, join } from 'node:path'
+import { delimiter, join, resolve } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { promisify } from 'node:util'
 import { ROOT } from '../../../scripts/setup/paths.ts'
+import { readBuildIdentity } from '../../../src/cli/image/build-identity.ts'
+import { VERSION } from '../../../src/lib/version.ts'
 import { clusterLogs, docker, sweep, TEST_LABEL, tryDocker } from '../../support/docker.ts'
+import { snippet } from '../../support/docs.ts'
 import { eventually } from '../../support/eventually.ts'
 
 const CLUSTER = 'sntest-package'
-const LABEL = `--label ${TEST_LABEL}=${CLUSTER}`
+const NODE = 'sntest-package-node'
+const NODE_FLAGS = `--label ${TEST_LABEL}=${CLUSTER} --cluster ${CLUSTER}`
 const STEP_MS = 600_000
 /** Holds the image of the other tests while this one removes the tag `serfnode`. */
 const BACKUP_TAG = 'sntest-package-kept'
 
 /** Creates a git repository of this checkout, including uncommitted files, for npm to install from. */
 const REPOSITORY = `
+mkdir "$0"
 git ls-files -coz --exclude-standard | while IFS= read -r -d '' file; do
   if [ -f "$file" ]; then printf '%s\\0' "$file"; fi
 done | tar -c --null -T - | tar -x -C "$0"
@@ -27,73 +32,100 @@ git init -q
 git add -A
 git -c user.name=test -c user.email=test@localhost commit -qm all`
 
+const [FROM_CLONE = '', FROM_URL = ''] = snippet('../README.md', 'Install', 'sh').split('\n')
+
 const HANDLER = `import type { Handlers } from 'serfnode'
 export default { 'query:last'(event) { return event.text } } satisfies Handlers`
 
 describe('the npm package', () => {
   let folder = ''
 
-  const shell = (line: string, cwd = folder, path = process.env['PATH']) =>
-    promisify(execFile)('bash', ['-ec', line, folder], {
-      cwd,
-      env: { ...process.env, PATH: path },
+  const shell = (line: string, cwd = '.', env: NodeJS.ProcessEnv = {}) =>
+    promisify(execFile)('bash', ['-ec', line, join(folder, 'repository')], {
+      cwd: resolve(folder, cwd),
+      env: { ...process.env, npm_config_prefer_offline: 'true', npm_config_audit: 'false', ...env },
       timeout: STEP_MS,
       maxBuffer: 64 * 1024 * 1024,
     })
-  const emptyFolder = async (name: string): Promise<string> => {
-    await mkdir(join(folder, name))
-    return join(folder, name)
-  }
-  const assertImportable = async (cwd: string) => {
-    const program = "import('serfnode').then(({ connect }) => console.log(typeof connect))"
-    assert.equal((await shell(`node -e "${program}"`, cwd)).stdout, 'function\n')
+  /** The variables that make `prefix` npm's global folder. */
+  const installation = (prefix: string) => ({
+    npm_config_prefix: join(folder, prefix),
+    PATH: [join(folder, prefix, 'bin'), process.env['PATH']].join(delimiter),
+  })
+  /** The command runs, and is the same build as this checkout, licences included. */
+  const assertInstalled = async (prefix: string): Promise<void> => {
+    const { stdout } = await shell(`${prefix}/bin/serfnode version --json`)
+    assert.equal(JSON.parse(stdout).serfnode, VERSION)
+    const installed = await readBuildIdentity(join(folder, prefix, 'lib/node_modules/serfnode'))
+    assert.deepEqual(installed, await readBuildIdentity(ROOT))
   }
 
   before(async () => {
     folder = await mkdtemp(join(tmpdir(), 'sntest-package-'))
     await docker('tag', 'serfnode', BACKUP_TAG)
+    await shell(REPOSITORY, ROOT)
   })
   after(async () => {
     sweep(CLUSTER)
     await docker('tag', BACKUP_TAG, 'serfnode')
     await docker('rmi', BACKUP_TAG)
-    await tryDocker(['rmi', 'sntest-package-node'])
+    await tryDocker(['rmi', NODE])
     await rm(folder, { recursive: true, force: true })
   })
 
-  test('installed from a tarball builds the missing image and starts a node', async () => {
+  test("is installed from a fresh clone by the README's line, and needs the clone no longer", async () => {
+    await shell('git clone -q repository clone')
+    await shell(FROM_CLONE, 'clone', installation('from-clone'))
+    assert.equal((await shell('git status --porcelain', 'clone')).stdout, '')
+    await rm(join(folder, 'clone'), { recursive: true })
+    await assertInstalled('from-clone')
+  })
+
+  test("is installed from a git URL by the README's line", async () => {
+    await shell(FROM_URL, '.', { ...installation('from-git'), URL: `file://${folder}/repository` })
+    await assertInstalled('from-git')
+  })
+
+  test('says why it cannot build the missing image', async () => {
     await docker('rmi', 'serfnode')
-    await shell(`npm pack --silent --pack-destination "$0"`, ROOT)
-    const cwd = await emptyFolder('packed')
-    await shell('npm install --silent ../serfnode-*.tgz', cwd)
-    const { stderr } = await shell(`npx serfnode run serfnode ${LABEL} --cluster ${CLUSTER}`, cwd)
+    const offline = { npm_config_offline: 'true', npm_config_cache: join(folder, 'empty-cache') }
+    await assert.rejects(
+      shell(`serfnode run serfnode ${NODE_FLAGS}`, '.', {
+        ...installation('from-clone'),
+        ...offline,
+      }),
+      /error: build the image serfnode: download Node\.js .*ENOTCACHED.*npm ping/s,
+    )
+  })
+
+  test('builds the missing image and starts a node', async () => {
+    const { stderr } = await shell(
+      `serfnode run serfnode ${NODE_FLAGS}`,
+      '.',
+      installation('from-clone'),
+    )
     assert.match(stderr, /has no image serfnode yet/)
     assert.match(stderr, /Step \d+\/\d+/)
-    await assertImportable(cwd)
   })
 
-  test('installed from git builds a project whose node joins', async () => {
-    await emptyFolder('repository')
-    await shell(REPOSITORY.replaceAll('"$0"', '"$0/repository"'), ROOT)
-    const cwd = await emptyFolder('from-git')
-    await shell(`npm install --silent "git+file://$0/repository"`, cwd)
-    await shell('npx serfnode init project', cwd)
-    await shell('npm install --silent -D esbuild typescript @types/node', cwd)
-    await writeFile(join(cwd, 'project/handlers/typed.ts'), HANDLER)
-    const { stderr } = await shell('npx serfnode build project -t sntest-package-node', cwd)
+  test("as a project's dependency can be imported, and builds a node that joins", async () => {
+    await mkdir(join(folder, 'app'))
+    await shell('npm pack --silent --pack-destination ../app', 'repository')
+    await shell('npm install --silent -D ./serfnode-*.tgz esbuild typescript @types/node', 'app')
+    const program = "import('serfnode').then(({ connect }) => console.log(typeof connect))"
+    assert.equal((await shell(`node -e "${program}"`, 'app')).stdout, 'function\n')
+
+    await shell('npx serfnode init project', 'app')
+    await writeFile(join(folder, 'app/project/handlers/typed.ts'), HANDLER)
+    const { stderr } = await shell(`npx serfnode build project -t ${NODE}`, 'app')
     assert.doesNotMatch(stderr, /warning/)
-    await shell(`npx serfnode run sntest-package-node ${LABEL} --cluster ${CLUSTER}`, cwd)
-    await assertImportable(cwd)
-  })
-
-  test('installed globally lists both nodes', async () => {
-    await shell(`npm install --silent -g --prefix "$0/machine" "$0"/serfnode-*.tgz`)
-    const path = [join(folder, 'machine/bin'), process.env['PATH']].join(delimiter)
-    const [node = ''] = (
-      await docker('ps', '--filter', `label=${TEST_LABEL}=${CLUSTER}`, '--format', '{{.Names}}')
-    ).split('\n')
+    await shell(`npx serfnode run ${NODE} --name ${NODE} ${NODE_FLAGS}`, 'app')
     await eventually(async () => {
-      const { stdout } = await shell(`serfnode members --node ${node} --json`, folder, path)
+      const { stdout } = await shell(
+        `serfnode members --node ${NODE} --json`,
+        '.',
+        installation('from-git'),
+      )
       const alive = JSON.parse(stdout).filter(
         ({ status }: { status: string }) => status === 'alive',
       )
