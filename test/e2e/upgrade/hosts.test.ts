@@ -1,9 +1,7 @@
 // @test tier=slow needs=docker long
 
 import assert from 'node:assert/strict'
-import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
-import { DIST } from '../../../scripts/setup/paths.ts'
 import type { HostView, ReplicaView } from '../../../src/scheduler/placement-view.ts'
 import { untilEqual, untilMatch } from '../../support/eventually.ts'
 import { BASE, IMAGE, SOCKET } from '../../support/images.ts'
@@ -14,10 +12,10 @@ import { noLab } from '../../support/lab/requirements.ts'
 import { fetchShop, replicasOn, SHOP_FILE, serving, untilSettled } from '../../support/lab/shop.ts'
 import { installSshKey, openSsh } from '../../support/lab/ssh.ts'
 import { buildRelease, RELEASES, type Release } from '../../support/released.ts'
+import { command, NEW_CLI, nodeImage } from './steps.ts'
 
 const OLD_IMAGE = 'sntest-upgrade-old'
 const NEW_IMAGE = 'sntest-upgrade-new'
-const NEW_CLI = join(DIST, 'cli.cjs')
 
 const composeFile = (text: string): string =>
   JSON.stringify({
@@ -36,24 +34,7 @@ const composeFile = (text: string): string =>
 const idle = { image: BASE, command: 'sleep 1d', stop_signal: 'SIGKILL' }
 const withHook = { ...idle, post_start: [{ command: 'touch /hooked' }] }
 
-const command =
-  (cli: string, host: LabHost) =>
-  (...argv: string[]): Promise<string> =>
-    host.exec([
-      'env',
-      '-u',
-      'DOCKER_HOST',
-      'HOME=/srv/home/root',
-      'TMPDIR=/srv',
-      'node',
-      cli,
-      ...argv,
-    ])
-
-const nodeImage = (host: LabHost): Promise<string> =>
-  host.docker('inspect', '-f', '{{.Image}}', 'serfnode-host')
-
-describe(`a project on two hosts of release ${RELEASES.hosts}`, { skip: noLab() }, () => {
+describe('a project on two hosts of version 1.0.0', { skip: noLab() }, () => {
   let release: Release
   let lab: Lab
   let h1: LabHost
