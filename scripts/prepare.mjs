@@ -4,9 +4,17 @@ import { spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { loadTypeScript } from './fresh-command.mjs'
 
-const { npm_command, npm_config_global, npm_config_location } = process.env
+const { npm_command, npm_config_global, npm_config_location, _PACOTE_NO_PREPARE_ } = process.env
+const isGlobal = npm_config_global === 'true' || npm_config_location === 'global'
+const isTemporaryClone = _PACOTE_NO_PREPARE_ !== undefined
 
-if (npm_command === 'pack' || npm_config_global === 'true' || npm_config_location === 'global') {
+if (isGlobal && isTemporaryClone) {
+  // npm would link the command to this clone, delete the clone, and report success.
+  console.error(
+    'npm cannot install this package globally from git. Run `npm pack` with that URL, then `npm install -g` with the file that it writes.',
+  )
+  process.exitCode = 1
+} else if (isGlobal || npm_command === 'pack') {
   // In these cases npm has not installed the build tools. Standard output is for the name that `pack` prints.
   const withDeps = fileURLToPath(new URL('with-deps.mjs', import.meta.url))
   const stdio = ['ignore', process.stderr, process.stderr]

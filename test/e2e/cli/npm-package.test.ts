@@ -17,6 +17,7 @@ import { eventually } from '../../support/eventually.ts'
 const CLUSTER = 'sntest-package'
 const NODE = 'sntest-package-node'
 const NODE_FLAGS = `--label ${TEST_LABEL}=${CLUSTER} --cluster ${CLUSTER}`
+const INSTALLED = 'global/lib/node_modules/serfnode'
 const STEP_MS = 600_000
 /** Holds the image of the other tests while this one removes the tag `serfnode`. */
 const BACKUP_TAG = 'sntest-package-kept'
@@ -43,20 +44,22 @@ describe('the npm package', () => {
   const shell = (line: string, cwd = '.', env: NodeJS.ProcessEnv = {}) =>
     promisify(execFile)('bash', ['-ec', line, join(folder, 'repository')], {
       cwd: resolve(folder, cwd),
-      env: { ...process.env, npm_config_prefer_offline: 'true', npm_config_audit: 'false', ...env },
+      env: {
+        ...process.env,
+        npm_config_prefix: join(folder, 'global'),
+        PATH: [join(folder, 'global/bin'), process.env['PATH']].join(delimiter),
+        npm_config_prefer_offline: 'true',
+        npm_config_audit: 'false',
+        ...env,
+      },
       timeout: STEP_MS,
       maxBuffer: 64 * 1024 * 1024,
     })
-  /** The variables that make `prefix` npm's global folder. */
-  const installation = (prefix: string) => ({
-    npm_config_prefix: join(folder, prefix),
-    PATH: [join(folder, prefix, 'bin'), process.env['PATH']].join(delimiter),
-  })
   /** The command runs, and is the same build as this checkout, licences included. */
-  const assertInstalled = async (prefix: string): Promise<void> => {
-    const { stdout } = await shell(`${prefix}/bin/serfnode version --json`)
+  const assertInstalled = async (): Promise<void> => {
+    const { stdout } = await shell('global/bin/serfnode version --json')
     assert.equal(JSON.parse(stdout).serfnode, VERSION)
-    const installed = await readBuildIdentity(join(folder, prefix, 'lib/node_modules/serfnode'))
+    const installed = await readBuildIdentity(join(folder, INSTALLED))
     assert.deepEqual(installed, await readBuildIdentity(ROOT))
   }
 
@@ -75,43 +78,47 @@ describe('the npm package', () => {
 
   test("is installed from a fresh clone by the README's line, and needs the clone no longer", async () => {
     await shell('git clone -q repository clone')
-    await shell(FROM_CLONE, 'clone', installation('from-clone'))
+    await shell(FROM_CLONE, 'clone')
     assert.equal((await shell('git status --porcelain', 'clone')).stdout, '')
     await rm(join(folder, 'clone'), { recursive: true })
-    await assertInstalled('from-clone')
+    await assertInstalled()
   })
 
-  test("is installed from a git URL by the README's line", async () => {
-    await shell(FROM_URL, '.', { ...installation('from-git'), URL: `file://${folder}/repository` })
-    await assertInstalled('from-git')
+  test("is installed from a git URL by the README's line, over an earlier installation", async () => {
+    await writeFile(join(folder, INSTALLED, 'image/Dockerfile'), 'of another build')
+    await shell(FROM_URL, '.', { URL: `file://${folder}/repository`, TMPDIR: folder })
+    await assertInstalled()
+  })
+
+  test('refuses the global install from git that would leave a dead link', async () => {
+    await assert.rejects(
+      shell('npm install -g --prefix other "git+file://$0"'),
+      /Run `npm pack` with that URL/,
+    )
   })
 
   test('says why it cannot build the missing image', async () => {
     await docker('rmi', 'serfnode')
     const offline = { npm_config_offline: 'true', npm_config_cache: join(folder, 'empty-cache') }
     await assert.rejects(
-      shell(`serfnode run serfnode ${NODE_FLAGS}`, '.', {
-        ...installation('from-clone'),
-        ...offline,
-      }),
+      shell(`serfnode run serfnode ${NODE_FLAGS}`, '.', offline),
       /error: build the image serfnode: download Node\.js .*ENOTCACHED.*npm ping/s,
     )
   })
 
   test('builds the missing image and starts a node', async () => {
-    const { stderr } = await shell(
-      `serfnode run serfnode ${NODE_FLAGS}`,
-      '.',
-      installation('from-clone'),
-    )
+    const { stderr } = await shell(`serfnode run serfnode ${NODE_FLAGS}`)
     assert.match(stderr, /has no image serfnode yet/)
     assert.match(stderr, /Step \d+\/\d+/)
   })
 
   test("as a project's dependency can be imported, and builds a node that joins", async () => {
     await mkdir(join(folder, 'app'))
-    await shell('npm pack --silent --pack-destination ../app', 'repository')
-    await shell('npm install --silent -D ./serfnode-*.tgz esbuild typescript @types/node', 'app')
+    // The README's line has left this file.
+    await shell(
+      'npm install --silent -D ../tmp.*/serfnode-*.tgz esbuild typescript @types/node',
+      'app',
+    )
     const program = "import('serfnode').then(({ connect }) => console.log(typeof connect))"
     assert.equal((await shell(`node -e "${program}"`, 'app')).stdout, 'function\n')
 
@@ -121,11 +128,7 @@ describe('the npm package', () => {
     assert.doesNotMatch(stderr, /warning/)
     await shell(`npx serfnode run ${NODE} --name ${NODE} ${NODE_FLAGS}`, 'app')
     await eventually(async () => {
-      const { stdout } = await shell(
-        `serfnode members --node ${NODE} --json`,
-        '.',
-        installation('from-git'),
-      )
+      const { stdout } = await shell(`serfnode members --node ${NODE} --json`)
       const alive = JSON.parse(stdout).filter(
         ({ status }: { status: string }) => status === 'alive',
       )
