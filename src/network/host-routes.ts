@@ -51,8 +51,11 @@ type HostRoutes = {
 }
 
 /** Throws NetworkError, or the engine's error. */
-export const readHostRoutes = async (context: HelperContext): Promise<HostRoutes> => {
-  const line = await runHelper(context, 'host-routes', {
+export const readHostRoutes = async (
+  context: HelperContext,
+  purpose = 'host-routes',
+): Promise<HostRoutes> => {
+  const line = await runHelper(context, purpose, {
     Entrypoint: ['/bin/bash', '-c', SCRIPT],
     Cmd: [],
     HostConfig: { NetworkMode: 'host' },

@@ -7,7 +7,11 @@ import { backoffMs, pause } from '../../lib/time.ts'
 import { claimServiceSubnet, type Route, routeServiceSubnet } from '../../network/proxy/redirect.ts'
 import { LINK_RANGE } from '../../network/router/router-config.ts'
 import { pendingRoutes } from '../../network/topology/proxy-routes.ts'
-import { ensureHostNetwork, joinHostNetwork } from '../../runtime/replicas/host-network.ts'
+import {
+  ensureHostNetwork,
+  joinHostNetwork,
+  OUTDATED_SUBNET,
+} from '../../runtime/replicas/host-network.ts'
 import { openHostStore, wasProxyUsed } from '../../runtime/replicas/host-store.ts'
 import type { HostSubnet } from '../../runtime/replicas/service-addresses.ts'
 import type { Settings } from '../../spec/types.ts'
@@ -17,6 +21,7 @@ import type { BootRecord } from '../node/boot.ts'
 import type { LocalEngine } from '../node/local-node.ts'
 import { DNS_DIR, PROXY_DIR, SERVICES_FILE } from '../node/paths.ts'
 import { startService } from '../node/s6.ts'
+import { readSavedHost } from './network/saved-host.ts'
 
 type ServiceNetworkOptions = {
   settings: Pick<Settings, 'names_port'>
@@ -42,6 +47,8 @@ const RETRY = { firstMs: 100, maxMs: 5_000 }
 const PROXY_READY_TIMEOUT_MS = 3_000
 /** Lasts as long as the node's network namespace, which is new at each start of its container. */
 const SUBNET_CLAIMED_FILE = `${PROXY_DIR}/services`
+/** Lasts as long. The node's DNS listens on this address. */
+const NODE_ADDRESS_FILE = `${DNS_DIR}/services-at`
 
 /** Joins this node to the services' network, with its own address and the addresses of all services. */
 export const createServiceNetwork = (options: ServiceNetworkOptions) => {
@@ -78,11 +85,19 @@ export const createServiceNetwork = (options: ServiceNetworkOptions) => {
     }
   }
 
+  const prepareNetwork = async (): Promise<HostSubnet> => {
+    const net = await ensureHostNetwork(engine.docker, { readSaved: readSavedHost })
+    if (net.subnet !== OUTDATED_SUBNET) return net
+    const { migrateHostNetwork } = await import('../../runtime/host-network/migrate.ts')
+    const [hasJoined, saved] = [existsSync(NODE_ADDRESS_FILE), await readSavedHost()]
+    return migrateHostNetwork(engine.docker, net, { node, hasJoined, saved })
+  }
+
   const join = async (): Promise<JoinedNetwork> => {
-    const net = await ensureHostNetwork(engine.docker)
+    const net = await prepareNetwork()
     await mkdir(`${DNS_DIR}/services`, { recursive: true, mode: 0o755 })
     await mkdir(PROXY_DIR, { recursive: true, mode: 0o700 })
-    await writeAtomic(`${DNS_DIR}/services-at`, `${net.node}\n`)
+    await writeAtomic(NODE_ADDRESS_FILE, `${net.node}\n`)
     // After a restart of the agent alone, the subnet is already claimed and the proxy still runs.
     if (!existsSync(SUBNET_CLAIMED_FILE)) await holdConnections(net)
     // This comes last, because a node that this one replaces holds the address until then.

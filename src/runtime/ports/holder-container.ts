@@ -16,7 +16,7 @@ import { expandRun } from './port-runs.ts'
 export const HOLDER_LABEL = `${LABEL.helper}=ports`
 
 /** A new image replaces no holder. Raise this when they must be replaced, which cuts connections. */
-export const HOLDER_REVISION = 1
+export const HOLDER_REVISION = 2
 
 const HolderSchema = v.object({
   /** `PROJECT/SERVICE`. */

@@ -3,6 +3,7 @@ import type { Docker, DockerNetwork } from '../../drivers/docker/client.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
 import { SerfnodeError } from '../../lib/errors.ts'
 import { pause } from '../../lib/time.ts'
+import { findHostSubnet, type SubnetDocker } from '../host-network/choose-subnet.ts'
 import { LABEL } from '../labels.ts'
 import { ignoreNotFound } from '../remove-container.ts'
 import { REPLICA_NETWORK } from './replica-container.ts'
@@ -10,14 +11,28 @@ import { type HostSubnet, splitSubnet } from './service-addresses.ts'
 
 class HostNetworkError extends SerfnodeError<'taken' | 'small'> {}
 
-type NetworkDocker = Pick<
-  Docker,
-  'listNetworks' | 'inspectNetwork' | 'createNetwork' | 'removeNetwork'
->
+type NetworkDocker = SubnetDocker &
+  Pick<Docker, 'inspectNetwork' | 'createNetwork' | 'removeNetwork'>
+
+/** From a node's saved records. `ranges` are the cluster's subnets and the routes of its hosts. */
+export type SavedHost = { id: string; projects: number; ranges: readonly string[] }
+
+/** They apply only to a network that has to be created. */
+type CreationOptions = {
+  readSaved?(): Promise<SavedHost | undefined>
+  /** One that is known to be free. */
+  subnet?: string | undefined
+}
+
+/** The subnet of version 1.1.0. Firewall rules for private addresses do not match it. */
+export const OUTDATED_SUBNET = '240.78.0.0/16'
 
 /** Returns the subnet of this host's replica network, and creates the network if it is missing. */
-export const ensureHostNetwork = async (docker: NetworkDocker): Promise<HostSubnet> => {
-  const network = (await findNetwork(docker)) ?? (await createNetwork(docker))
+export const ensureHostNetwork = async (
+  docker: NetworkDocker,
+  options: CreationOptions = {},
+): Promise<HostSubnet> => {
+  const network = (await findNetwork(docker)) ?? (await createNetwork(docker, options))
   const [{ Subnet = '', IPRange } = {}] = network.IPAM.Config
   const net = splitSubnet(Subnet)
   // Podman does not report the range.
@@ -28,6 +43,15 @@ export const ensureHostNetwork = async (docker: NetworkDocker): Promise<HostSubn
     'taken',
     `the Docker network ${REPLICA_NETWORK} was not created by Serfnode; ${hint}`,
   )
+}
+
+/** Keeps the host's id on a network that takes the place of the one from which it was derived. */
+const HOST_ID_LABEL = 'io.serfnode.host-id'
+
+/** The id for a host on this engine that has no saved one. */
+export const readEngineHostId = async (docker: Pick<Docker, 'inspectNetwork'>): Promise<string> => {
+  const { Id, Labels } = await docker.inspectNetwork(REPLICA_NETWORK)
+  return Labels[HOST_ID_LABEL] ?? Id.slice(0, 12)
 }
 
 /** Connects the host's node to the replica network at its fixed address. */
@@ -80,27 +104,30 @@ const LABELS = { [LABEL.helper]: 'network' }
 /** Selects the network `serfnode`, and any trial network that a killed process has left. */
 export const HOST_NETWORK_LABEL = `${LABEL.helper}=network`
 
-/** It is reserved, so it takes no subnet that a Compose file may name, such as 172.18.0.0/16. */
-const PREFERRED_SUBNET = '240.78.0.0/16'
-
 /** Another process may be creating the network at the same time. */
 const RETRY_MS = 200
 const MAX_ATTEMPTS = 20
+/** After these the engine chooses the subnet. It avoids the host's routes too. */
+const OWN_CHOICE_ATTEMPTS = 3
 
-const createNetwork = async (docker: NetworkDocker): Promise<DockerNetwork> => {
+const createNetwork = async (
+  docker: NetworkDocker,
+  options: CreationOptions,
+): Promise<DockerNetwork> => {
+  const saved = await options.readSaved?.()
+  const findSubnet = async () => options.subnet ?? findHostSubnet(docker, saved?.ranges ?? [])
   for (let attempt = 1; ; attempt++) {
     try {
-      const addresses = toIpamConfig(
-        attempt === 1 ? [PREFERRED_SUBNET] : await chooseSubnets(docker),
-      )
+      const subnet = attempt <= OWN_CHOICE_ATTEMPTS ? await findSubnet() : undefined
+      const addresses = toIpamConfig(subnet ? [subnet] : await chooseSubnets(docker))
       const id = await docker.createNetwork(REPLICA_NETWORK, {
-        labels: LABELS,
+        labels: { ...LABELS, ...(saved && { [HOST_ID_LABEL]: saved.id }) },
         ipam: { Config: [addresses] },
       })
       if (await keepIfUnique(docker, id)) return await docker.inspectNetwork(id)
     } catch (error) {
-      if (!isDockerError(error) || error.code === 'unreachable' || attempt >= MAX_ATTEMPTS)
-        throw error
+      const isFinal = error instanceof HostNetworkError || isDockerError(error, 'unreachable')
+      if (isFinal || attempt >= MAX_ATTEMPTS) throw error
     }
     await pause(RETRY_MS * (0.5 + Math.random()))
     const existing = await findNetwork(docker)

@@ -1,5 +1,13 @@
 import { quickHash } from '../../lib/hash.ts'
-import { addressAt, isCidr, prefixLength, rangeSize, subnetAt } from '../../lib/ip.ts'
+import {
+  addressAt,
+  contains,
+  isAddress,
+  isCidr,
+  prefixLength,
+  rangeSize,
+  subnetAt,
+} from '../../lib/ip.ts'
 
 /**
  * The subnet of a host's replicas. Containers get addresses in the lower half, services in the
@@ -15,6 +23,8 @@ export type HostSubnet = {
   node: string
   /** The address of the host's router, at the end of the lower half. */
   router: string
+  /** For `status`: why the host still has an outdated subnet. */
+  problem?: string
 }
 
 /** Splits a subnet such as `172.18.0.0/16`. Undefined if it is too small or not IPv4. */
@@ -34,7 +44,8 @@ export const splitSubnet = (subnet: string): HostSubnet | undefined => {
 
 /**
  * Allocates an address in the upper half for each name. Programs may cache addresses, so a name
- * keeps its address for good, even while it is unused. Names that do not fit are left out.
+ * keeps its address even while it is unused, until the subnet changes. Names that do not fit are
+ * left out.
  */
 export const allocateAddresses = (
   names: Iterable<string>,
@@ -44,8 +55,10 @@ export const allocateAddresses = (
   // Excludes the first address, which looks like a network address, the node's, and the broadcast
   // address.
   const capacity = rangeSize(upper) - 3
-  const addresses = { ...known }
-  const taken = new Set(Object.values(known))
+  const addresses = Object.fromEntries(
+    Object.entries(known).filter(([, address]) => isAddress(address) && contains(upper, address)),
+  )
+  const taken = new Set(Object.values(addresses))
   for (const name of new Set(names)) {
     if (addresses[name] !== undefined) continue
     if (taken.size >= capacity) break

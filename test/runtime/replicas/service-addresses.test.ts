@@ -36,6 +36,13 @@ describe('the network of a host', () => {
     }
   })
 
+  test('forgets the addresses of an earlier subnet', () => {
+    const net = splitSubnet('10.9.8.0/24')
+    assert.ok(net)
+    const known = { web: '240.78.130.1', unused: '240.78.130.2' }
+    assert.deepEqual(allocateAddresses(['web'], known, net), allocateAddresses(['web'], {}, net))
+  })
+
   test('leaves out names that do not fit', () => {
     const net = splitSubnet('10.9.8.0/27')
     assert.ok(net)

@@ -10,8 +10,8 @@ import { listDamagedFiles } from '../../../lib/state-file.ts'
 import { deadlineSignal, monotonicNow } from '../../../lib/time.ts'
 import { loadKnownPeers } from '../../../network/tunnel/known-peers.ts'
 import { LABEL } from '../../../runtime/labels.ts'
+import { readEngineHostId } from '../../../runtime/replicas/host-network.ts'
 import { openHostStore } from '../../../runtime/replicas/host-store.ts'
-import { REPLICA_NETWORK } from '../../../runtime/replicas/replica-container.ts'
 import { createStateDecoder, hostCodec } from '../../../scheduler/codec.ts'
 import { SCHEDULER_RETENTION } from '../../../scheduler/storage/retention.ts'
 import { keepUsableEntries } from '../../../scheduler/storage/usable-entries.ts'
@@ -96,13 +96,13 @@ export const openHostIdentity = async (options: IdentityOptions) => {
 
 export type HostIdentity = Awaited<ReturnType<typeof openHostIdentity>>
 
-/** The id of the network outlives a node without a volume. */
+/** The network `serfnode` outlives a node without a volume. */
 const findId = async (
   { boot, engine, catalog }: IdentityOptions,
   entries: readonly TableEntry[],
   machine: Machine,
 ): Promise<string> => {
-  const engineId = (await engine.docker.inspectNetwork(REPLICA_NETWORK)).Id.slice(0, 12)
+  const engineId = await readEngineHostId(engine.docker)
   const taken = catalog
     .snapshot()
     .members.flatMap(({ addr, status, tags }) =>

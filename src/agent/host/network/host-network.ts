@@ -115,6 +115,7 @@ export const openHostNetwork = async (options: HostNetworkOptions) => {
     routes.follow(topology.networks.map(({ subnet }) => subnet))
     const current = [
       ...findAddressProblems(view),
+      ...(net.problem ? [net.problem] : []),
       ...nameProblems,
       ...tunnel.problems(),
       ...ports.problems(),
