@@ -1,6 +1,6 @@
 import { isIPv4 } from 'node:net'
+import { type HelperContext, runHelper } from '../../drivers/docker/helper-container.ts'
 import { NetworkError } from '../errors.ts'
-import { type HelperContext, runHelper } from '../helper-container.ts'
 
 type HostAddressOptions = HelperContext & {
   /** Addresses of other hosts. The result is the source address of the route to them. */

@@ -1,5 +1,5 @@
+import { type HelperContext, runHelper } from '../../drivers/docker/helper-container.ts'
 import { NetworkError } from '../errors.ts'
-import { type HelperContext, runHelper } from '../helper-container.ts'
 
 /** A range that neither Docker's random ports nor the nodes' published ports use. */
 const SOURCE_PORTS = '32768-49151'

@@ -1,6 +1,6 @@
+import { type HelperContext, runHelper } from '../../drivers/docker/helper-container.ts'
 import { describeError } from '../../lib/errors.ts'
 import { NetworkError } from '../errors.ts'
-import { type HelperContext, runHelper } from '../helper-container.ts'
 
 /** Sends the node's traffic for `net` through the container at `via`. */
 export type Route = { net: string; via: string }

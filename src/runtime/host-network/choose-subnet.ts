@@ -2,9 +2,10 @@
 // firewall rules recognize a container.
 import { randomBytes } from 'node:crypto'
 import type { Docker } from '../../drivers/docker/client.ts'
+import type { HelperDocker } from '../../drivers/docker/helper-container.ts'
+import { readHostRoutes } from '../../drivers/docker/host-routes.ts'
 import { isCidr, overlaps } from '../../lib/ip.ts'
-import type { HelperDocker } from '../../network/helper-container.ts'
-import { readHostRoutes } from '../../network/host-routes.ts'
+import { deadlineSignal } from '../../lib/time.ts'
 import { isNodeContainer, LABEL } from '../labels.ts'
 
 export type SubnetDocker = HelperDocker & Pick<Docker, 'listContainers' | 'listNetworks'>
@@ -36,7 +37,7 @@ export const findHostSubnet = async (
     docker,
     node: { id: node.Id, image: node.ImageID },
     labels: { [LABEL.helper]: 'host-address', [LABEL.owner]: node.Id },
-    signal: AbortSignal.timeout(TIMEOUT_MS),
+    signal: deadlineSignal(TIMEOUT_MS),
   }
   // The command and the node may do this at the same time.
   const { routes } = await readHostRoutes(helper, `subnet-${randomBytes(4).toString('hex')}`)

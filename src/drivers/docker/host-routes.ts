@@ -1,6 +1,6 @@
 // Reads the routes, addresses and DNS options of the engine's host, through a helper container in its
 // network.
-import type { DockerNetwork } from '../drivers/docker/client.ts'
+
 import {
   contains,
   ipFamily,
@@ -10,8 +10,9 @@ import {
   overlaps,
   prefixLength,
   rangeSize,
-} from '../lib/ip.ts'
-import { NetworkError } from './errors.ts'
+} from '../../lib/ip.ts'
+import type { DockerNetwork } from './client.ts'
+import { DockerError } from './errors.ts'
 import { type HelperContext, runHelper } from './helper-container.ts'
 
 /** Prints the options of a resolv.conf as one word, such as `options=ndots:5,edns0,`. */
@@ -50,7 +51,7 @@ type HostRoutes = {
   dnsOptions: string[]
 }
 
-/** Throws NetworkError, or the engine's error. */
+/** Throws DockerError. */
 export const readHostRoutes = async (
   context: HelperContext,
   purpose = 'host-routes',
@@ -63,7 +64,7 @@ export const readHostRoutes = async (
   if (line?.startsWith('routes '))
     return { routes: parseRoutes(line), dnsOptions: parseDnsOptions(line) }
   const reason = line?.slice(0, 200) ?? 'the helper container printed nothing'
-  throw new NetworkError('host-address', `read the routes of the host: ${reason}`, {
+  throw new DockerError('malformed', `read the routes of the host: ${reason}`, {
     retryable: true,
   })
 }

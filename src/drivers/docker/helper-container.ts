@@ -3,11 +3,11 @@
  * runs a short-lived helper container from its own image.
  */
 
-import type { Docker } from '../drivers/docker/client.ts'
-import type { ContainerCreate } from '../drivers/docker/container-types.ts'
-import { isDockerError } from '../drivers/docker/errors.ts'
-import { readFirstLogLine } from '../drivers/docker/first-log-line.ts'
-import { backoffMs, deadlineSignal, pause } from '../lib/time.ts'
+import { backoffMs, deadlineSignal, pause } from '../../lib/time.ts'
+import type { Docker } from './client.ts'
+import type { ContainerCreate } from './container-types.ts'
+import { isDockerError } from './errors.ts'
+import { readFirstLogLine } from './first-log-line.ts'
 
 export type HelperDocker = Pick<
   Docker,

@@ -7,7 +7,7 @@ import {
   parseRoutes,
   ROUTES_AWK,
   withoutBridges,
-} from '../../src/network/host-routes.ts'
+} from '../../../src/drivers/docker/host-routes.ts'
 
 describe("the host's routes", () => {
   test('leave out default routes, the catch-alls of a VPN, and what no network can collide with', () => {
