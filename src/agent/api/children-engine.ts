@@ -7,7 +7,6 @@ import { createServer, type IncomingMessage, request, type ServerResponse } from
 import { type Duplex, pipeline } from 'node:stream'
 import { readBytes } from '../../api/server/read-body.ts'
 import { describeError } from '../../lib/errors.ts'
-import { deadlineSignal } from '../../lib/time.ts'
 
 type ChildrenEngineOptions = {
   /** Where to listen. */
@@ -110,9 +109,20 @@ export const serveChildrenEngine = async (options: ChildrenEngineOptions): Promi
 }
 
 /** Undefined if the bytes do not arrive in time. */
-const readExactly = async (stream: Duplex, length: number): Promise<Buffer | undefined> => {
-  const signal = deadlineSignal(REQUEST_TIMEOUT_MS)
-  while (stream.readableLength < length && !signal.aborted && stream.readable)
-    await once(stream, 'readable', { signal }).catch(() => stream.destroy())
-  return length === 0 ? Buffer.alloc(0) : (stream.read(length) ?? undefined)
-}
+const readExactly = (stream: Duplex, length: number): Promise<Buffer | undefined> =>
+  new Promise((resolve) => {
+    if (length === 0) return resolve(Buffer.alloc(0))
+    const finish = (bytes?: Buffer): void => {
+      clearTimeout(timer)
+      stream.off('readable', onReadable)
+      resolve(bytes?.length === length ? bytes : undefined)
+    }
+    const onReadable = (): void => {
+      const bytes = stream.read(length)
+      if (bytes) finish(bytes)
+    }
+    const timer = setTimeout(finish, REQUEST_TIMEOUT_MS).unref()
+    // One listener for all parts: a new one is called at once for a buffered part,
+    // and a loop of those blocks the agent.
+    stream.on('readable', onReadable)
+  })

@@ -21,6 +21,8 @@ type EngineTunnelsOptions = {
   replicas: ReplicaSource
   channel: Pick<PeerChannel, 'tunnel'>
   projects: NodeApi['projects']
+  /** Where the stand-in for the engine listens. */
+  childrenSocket?: string
   signal: AbortSignal
 }
 
@@ -28,6 +30,7 @@ const REMOTE_TIMEOUT_MS = 20_000
 
 export const createEngineTunnels = (options: EngineTunnelsOptions): NodeApi['openEngine'] => {
   const { settings, engine, catalog, replicas, channel, projects, signal } = options
+  const { childrenSocket = CHILDREN_ENGINE_SOCKET } = options
   let serving: Promise<void> | undefined
 
   const serveChildren = async ({ docker, inspect, socketPath }: LocalEngine): Promise<void> => {
@@ -43,7 +46,7 @@ export const createEngineTunnels = (options: EngineTunnelsOptions): NodeApi['ope
         `this child ${access}, so other machines need SERFNODE_API=control on its node`,
       )
     }
-    await serveChildrenEngine({ path: CHILDREN_ENGINE_SOCKET, socketPath, findChild, signal })
+    await serveChildrenEngine({ path: childrenSocket, socketPath, findChild, signal })
   }
 
   const openChildren = async (): Promise<Duplex | undefined> => {
@@ -51,7 +54,7 @@ export const createEngineTunnels = (options: EngineTunnelsOptions): NodeApi['ope
       return undefined
     serving ??= serveChildren(engine)
     await serving
-    const socket = connect({ path: CHILDREN_ENGINE_SOCKET, allowHalfOpen: true })
+    const socket = connect({ path: childrenSocket, allowHalfOpen: true })
     await once(socket, 'connect')
     return socket
   }
