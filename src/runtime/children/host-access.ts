@@ -14,7 +14,9 @@ export const describeHostAccess = (
   if (node.HostConfig.NetworkMode === 'host') return 'is on the network of its machine'
   const extras = [host.CapAdd, host.Devices, host.DeviceCgroupRules, host.SecurityOpt]
   const hasExtras = extras.flat().some((each) => each && !HARMLESS_OPTION.test(`${each}`))
-  return hasExtras ? 'has capabilities, devices or security options' : undefined
+  // `systempaths=unconfined` leaves only this trace. It makes /proc/sys writable.
+  const isUnconfined = host.ReadonlyPaths?.length === 0
+  return hasExtras || isUnconfined ? 'has capabilities, devices or security options' : undefined
 }
 
 const HARMLESS_OPTION = /^no-new-privileges/

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { describeHostAccess } from '../../../src/runtime/children/host-access.ts'
+import { convertSecurityOptions } from '../../../src/spec/keys/conversions.ts'
 
 const access = (HostConfig: object, Mounts: object[] = [], NetworkMode = 'bridge') =>
   describeHostAccess({ HostConfig, Mounts } as never, {
@@ -9,7 +10,9 @@ const access = (HostConfig: object, Mounts: object[] = [], NetworkMode = 'bridge
 
 test('a child with only volumes and restrictions cannot reach its machine', () => {
   assert.equal(
-    access({ CapAdd: null, SecurityOpt: ['no-new-privileges'] }, [{ Type: 'volume' }]),
+    access({ CapAdd: null, SecurityOpt: ['no-new-privileges'], ReadonlyPaths: ['/proc/sys'] }, [
+      { Type: 'volume' },
+    ]),
     undefined,
   )
 })
@@ -24,6 +27,8 @@ test('each way out of a child is named', () => {
   for (const extra of [
     { CapAdd: ['SYS_ADMIN'] },
     { Devices: [{}] },
+    { DeviceCgroupRules: ['b *:* rw'] },
+    convertSecurityOptions(['systempaths=unconfined']).host ?? {},
     { SecurityOpt: ['seccomp=unconfined'] },
   ])
     assert.match(access(extra) ?? '', /capabilities, devices/)
