@@ -43,6 +43,8 @@ export const runResponder = async (options: ResponderOptions): Promise<void> => 
   })
   try {
     udp.on('message', (packet, from) => {
+      // A raw socket can send from port 0, and `send` would throw for it.
+      if (from.port === 0) return
       const response = answer(packet, 'udp')
       // A failed send is like a lost packet: the client retries.
       if (response) udp.send(response, from.port, from.address, () => {})
