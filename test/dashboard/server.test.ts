@@ -11,6 +11,7 @@ import { parseListenAddress } from '../../src/cli/dashboard/listen-address.ts'
 import type { DashboardItem, DashboardUpdate } from '../../src/dashboard/protocol.ts'
 import { serveDashboard } from '../../src/dashboard/server/serve-dashboard.ts'
 import { createSessions } from '../../src/dashboard/server/sessions.ts'
+import { sendRequest } from '../api/server/http-request.ts'
 import { untilEqual } from '../support/eventually.ts'
 import { fakeCluster, member, nodeStatus } from './fake-cluster.ts'
 import { createShop } from './shop-fixture.ts'
@@ -30,8 +31,14 @@ const startDashboard = async (nodes = fakeCluster([member('a')]), mayControl = f
   })
   await rm(assetDir, { recursive: true })
   const { origin, hash } = new URL(dashboard.invite())
+  const code = hash.slice('#code='.length)
   let session = ''
-  const post = async (path: string, body = {}, extraHeaders = {}): Promise<IncomingMessage> => {
+  const post = async (
+    path: string,
+    body = {},
+    extraHeaders = {},
+    method = 'POST',
+  ): Promise<IncomingMessage> => {
     const headers = {
       'content-type': 'application/json',
       authorization: `Bearer ${session}`,
@@ -39,12 +46,12 @@ const startDashboard = async (nodes = fakeCluster([member('a')]), mayControl = f
     }
     return (
       await once(
-        request(origin + path, { method: 'POST', headers, agent: false }).end(JSON.stringify(body)),
+        request(origin + path, { method, headers, agent: false }).end(JSON.stringify(body)),
         'response',
       )
     )[0]
   }
-  ;({ session } = (await json(await post('/session', { code: hash.slice('#code='.length) }))) as {
+  ;({ session } = (await json(await post('/session', { code }))) as {
     session: string
   })
   const view = async () => {
@@ -60,7 +67,7 @@ const startDashboard = async (nodes = fakeCluster([member('a')]), mayControl = f
     await untilEqual(() => items.has('child/a/app'), true)
     return { items, leave: () => response.destroy() }
   }
-  return { nodes, post, view, [Symbol.dispose]: () => controller.abort() }
+  return { nodes, origin, usedCode: code, post, view, [Symbol.dispose]: () => controller.abort() }
 }
 
 describe('the dashboard server', () => {
@@ -95,12 +102,44 @@ describe('the dashboard server', () => {
     }
   })
 
+  test('gives no session for a wrong or used code, and takes neither as a session', async () => {
+    using dashboard = await startDashboard()
+    for (const code of ['wrong', dashboard.usedCode]) {
+      const headers = { authorization: `Bearer ${code}` }
+      assert.equal((await dashboard.post('/session', { code }, headers)).statusCode, 401)
+      assert.equal((await dashboard.post('/news', {}, headers)).statusCode, 401)
+    }
+  })
+
+  test('serves its page to anyone who gets it, and its routes only by POST', async () => {
+    using dashboard = await startDashboard()
+    const port = Number(new URL(dashboard.origin).port)
+    const { status, headers } = await sendRequest({ port }, '/')
+    assert.equal(status, 200)
+    assert.match(`${headers['content-security-policy']}`, /frame-ancestors 'none'/)
+    for (const [method, path] of [
+      ['POST', '/'],
+      ['GET', '/news'],
+      ['GET', '/session'],
+    ] as const)
+      assert.equal((await sendRequest({ port }, path, { method })).status, 401, path)
+    assert.equal((await dashboard.post('/news', {}, {}, 'PUT')).statusCode, 404)
+    assert.equal((await dashboard.post('/news', {}, { origin: dashboard.origin })).statusCode, 200)
+  })
+
   test('runs actions only with --control, and only those that the item offers', async () => {
     for (const mayControl of [false, true]) {
       using dashboard = await startDashboard(undefined, mayControl)
       await dashboard.view()
-      for (const verb of ['restart', 'drain', 'keys/rotate'])
-        await dashboard.post('/act', { verb, id: 'child/a/app' })
+      const id = 'child/a/app'
+      const preview = await json(await dashboard.post('/preview', { verb: 'restart', id }))
+      assert.equal(JSON.stringify(preview).includes('read-only'), !mayControl)
+      await dashboard.post('/act', { verb: 'restart', id })
+      for (const verb of ['drain', 'keys/rotate'])
+        assert.equal(
+          (await dashboard.post('/act', { verb, id })).statusCode,
+          mayControl ? 400 : 403,
+        )
       assert.deepEqual(dashboard.nodes.posted, mayControl ? ['/children/app/restart'] : [])
     }
   })

@@ -21,6 +21,7 @@ type SharedTablesOptions = {
   /** Publishes the member tags that tell peers which tables this node has. */
   onTables(tags: Readonly<Record<string, string>>): void
   onProblem(topic: string, problem: string | undefined): void
+  kvFile?: string
   signal: AbortSignal
 }
 
@@ -32,7 +33,7 @@ const MAX_RESPONSE_BYTES = 128 * 1024 * 1024
 
 /** The tables that this node replicates. A table that nobody has written to costs nothing. */
 export const createSharedTables = async (options: SharedTablesOptions) => {
-  const { boot, catalog, channel, onProblem } = options
+  const { boot, catalog, channel, onProblem, kvFile = KV_FILE } = options
   const tables = new Map<string, PersistedTable>()
   const syncProblems = new Map<string, string>()
   const screenChanges = createNotifier()
@@ -140,7 +141,7 @@ export const createSharedTables = async (options: SharedTablesOptions) => {
     if (tables.get(name) === table) tables.delete(name)
   }
 
-  const kv = await openTable(await readTableFile(KV_FILE), boot.name)
+  const kv = await openTable(await readTableFile(kvFile), boot.name)
   return {
     kv: createKv(kv),
     table: (name: string, peer?: string) => {

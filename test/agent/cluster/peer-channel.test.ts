@@ -4,9 +4,11 @@ import { text } from 'node:stream/consumers'
 import { describe, test } from 'node:test'
 import { createPeerChannel } from '../../../src/agent/cluster/peer-channel.ts'
 import type { Member } from '../../../src/cluster/catalog/member.ts'
+import { serverTls } from '../../../src/cluster/rpc/tls.ts'
 import { switchSecret } from '../../../src/cluster/secret/replace/secret-state.ts'
 import { newSecret } from '../../../src/cluster/secret/secret.ts'
 import { createFakeNode, startServer } from '../../api/server/fake-node.ts'
+import { createTestClient, credentials } from '../../cluster/rpc/peer-fixtures.ts'
 import { untilEqual } from '../../support/eventually.ts'
 import { freePort } from '../../support/free-port.ts'
 import { recordingLogger } from '../../support/recording-logger.ts'
@@ -61,6 +63,30 @@ describe('the peer channel of a node', () => {
     await assert.rejects(client.fetch(memberAt(port), '/v1/bodies/x', 5, signal), {
       code: 'peer-answer',
     })
+  })
+
+  test('admits only the key with a valid identity, and tells the tables who is calling', async (t) => {
+    const node = createFakeNode()
+    const table = t.mock.method(node.api, 'table')
+    const address = { host: '127.0.0.1', port: await freePort() }
+    const tls = serverTls(() => credentials('web-1.0000a1'))
+    await using _served = await startServer(node, [
+      { address, secure: Promise.resolve({ tls, onRefused: () => {} }), right: 'peer' },
+    ])
+    const readAs = async (...caller: Parameters<typeof credentials>) => {
+      using client = createTestClient(credentials(...caller))
+      const records = { ...request, path: '/v1/records/kv', maxBytes: 10_000 }
+      return await client.read({ ...address, id: 'web-1.0000a1' }, records)
+    }
+    const refusal = { code: 'peer-key' }
+    await assert.rejects(readAs('db-1.00000b', { key: Buffer.alloc(32, 1) }), refusal)
+    await assert.rejects(readAs('db-1.00000b', { cluster: 'f'.repeat(16) }), refusal)
+    for (const member of ['', 'two words']) await assert.rejects(readAs(member), refusal)
+    assert.equal((await readAs('db-1.00000b')).status, 200)
+    assert.deepEqual(
+      table.mock.calls.map((call) => call.arguments),
+      [['kv', 'db-1.00000b']],
+    )
   })
 
   test('refuses another cluster, and logs the 1st and the 10th attempt', async () => {

@@ -6,6 +6,7 @@ import { type ListenerConfig, serveHttp } from '../../../src/api/server/serve-ht
 import { createCatalog } from '../../../src/cluster/catalog/catalog.ts'
 import type { Member } from '../../../src/cluster/catalog/member.ts'
 import { createReplicaCatalog } from '../../../src/cluster/catalog/replicas/replica-catalog.ts'
+import { ClusterError } from '../../../src/cluster/cluster-error.ts'
 import type { PeerRequest, PeerResponse } from '../../../src/cluster/rpc/peer-client.ts'
 import { answerRequest } from '../../../src/cluster/secret/replace/secret-state.ts'
 import { newSecret } from '../../../src/cluster/secret/secret.ts'
@@ -59,6 +60,8 @@ const NODE: NodeView = {
 }
 
 type ReceivedQuery = MemberQueryRequest & { signal: AbortSignal }
+
+export const CLUSTER_TOKEN = 'SN1'
 
 const OWN_DETAILS = { labels: { tier: 'front' }, ports: [] }
 const NO_DETAILS = new Map()
@@ -166,7 +169,10 @@ export const createFakeNode = (instanceId = 'life1') => {
         away: [],
         shut_out: [],
       }),
-      rejoin: async () => {},
+      rejoin: async (token) => {
+        if (token !== CLUSTER_TOKEN)
+          throw new ClusterError('conflict', 'that token belongs to another cluster')
+      },
       answerSecretRequest: async (request) =>
         answerRequest(newSecret(), request, { isSwitching: false, isStarting: false }).reply,
       refused: () => ({ 'other-key': 3 }),
@@ -189,7 +195,7 @@ export const createFakeNode = (instanceId = 'life1') => {
     },
     projects: createFakeProjects(actions, statusFeed.read),
     kv: createKv({ ...table, save: async () => {} }),
-    table: () => table,
+    table: (name) => (name === 'kv' ? table : undefined),
     handlers: () => [
       {
         name: 'all.sh',

@@ -12,6 +12,10 @@ import { diagnoseView } from '../../policies/simulated-policies.ts'
 import { placed, spec } from '../../runtime/replicas/fixtures.ts'
 import { createSimulation } from '../../scheduler/simulation.ts'
 
+/** The only digest with a login, and the only image. */
+export const LENT_DIGEST = 'web@sha256:1'
+export const IMAGE_ID = 'a'.repeat(64)
+
 const simulatedView = () => {
   const sim = createSimulation(2)
   sim.up('h1', { web: spec(), large: placed({ memory: 1e12 }) })
@@ -96,9 +100,12 @@ export const createFakeProjects = (
       ],
     }),
     lendLogins: () => void actions.push('lend logins'),
-    findLentLogin: (digest) => (digest ? { username: 'ann', password: 'secret' } : undefined),
-    saveImage: async () => Readable.from([Buffer.from('{}')]),
+    findLentLogin: (digest) =>
+      digest === LENT_DIGEST ? { username: 'ann', password: 'secret' } : undefined,
+    saveImage: async (id) => (id === IMAGE_ID ? Readable.from([Buffer.from('{}')]) : undefined),
   }),
-  engine: async (host) =>
-    host === 'h1' ? new PassThrough() : Promise.reject(new Error('no such host')),
+  engine: async (host, mayForward) =>
+    host === 'h1' || (host === 'h2' && mayForward)
+      ? new PassThrough()
+      : Promise.reject(new Error('no such host')),
 })

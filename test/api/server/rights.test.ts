@@ -3,8 +3,10 @@ import { once } from 'node:events'
 import { request } from 'node:http'
 import { describe, test } from 'node:test'
 import type { GrantedRight } from '../../../src/api/server/rights.ts'
-import { createFakeNode, startServer } from './fake-node.ts'
-import { get, openRequest } from './http-request.ts'
+import { listedMember } from '../../cluster/catalog/random.ts'
+import { CLUSTER_TOKEN, createFakeNode, startServer } from './fake-node.ts'
+import { IMAGE_ID, LENT_DIGEST } from './fake-projects.ts'
+import { get, getErrorCode, openRequest, sendRequest } from './http-request.ts'
 
 /** The rights that may call each route. A new route fails the test until it is listed here. */
 const ALLOWED: Record<string, string> = {
@@ -99,8 +101,12 @@ const PATH_PARAMS: Record<string, string> = {
   '{node}': 'web-2',
   '{project}': 'shop',
   '{service}': 'web',
+  '{table}': 'kv',
   '{path}': 'node',
 }
+
+const toUrl = (path: string): string =>
+  path.replace(/\{\w+\}/g, (name) => PATH_PARAMS[name] ?? name)
 
 type OpenApiDocument = { paths: Record<string, Record<string, unknown>> }
 
@@ -119,7 +125,7 @@ describe('route access', () => {
       const allowed: string[] = []
       for (const route of listRoutes(await get(described, '/v1/openapi.json'))) {
         const [method = '', path = ''] = route.split(' ')
-        const url = path.replace(/\{\w+\}/g, (name) => PATH_PARAMS[name] ?? name)
+        const url = toUrl(path)
         const body = { name: 'deploy' }
         const options = {
           method,
@@ -144,20 +150,77 @@ describe('route access', () => {
   }
 })
 
+describe('forwarding', () => {
+  // Among them are the records with passwords, which the other node would give to this one.
+  const restricted = Object.entries(ALLOWED)
+    .filter(([route, rights]) => route.startsWith('GET /v1/') && !rights.includes('read'))
+    .map(([route]) => toUrl(route.slice('GET /v1/'.length)))
+
+  for (const right of ['read', 'events', 'control', 'run'] as const) {
+    test(`takes the right "${right}" to no route that needs "run", on this node or another`, async () => {
+      const node = createFakeNode()
+      node.catalog.apply([listedMember(2), listedMember(161, { name: 'web-1.0000a1' })])
+      await using served = await startServer(node, [], { right })
+      assert.ok(restricted.includes('records/kv'))
+      for (const target of ['web-2', 'web-1.0000a1']) {
+        for (const path of restricted) {
+          const { status, text } = await sendRequest(served, `/v1/nodes/${target}/${path}`)
+          assert.equal(status, 404, path)
+          assert.match(text, /cannot be forwarded/)
+        }
+        await get(served, `/v1/nodes/${target}/kv`)
+      }
+      assert.deepEqual(node.forwarded, ['web-2.000002 /v1/kv'])
+    })
+  }
+})
+
+describe('a caller with the right', () => {
+  test('gets only a login, an image or a table that it names', async () => {
+    await using served = await startServer(createFakeNode(), [], { right: 'peer' })
+    for (const [path, known, unknown] of [
+      ['/v1/images/logins', `?digest=${LENT_DIGEST}`, '?digest=web@sha256:2'],
+      ['/v1/images/archive', `?id=${IMAGE_ID}`, `?id=${'b'.repeat(64)}`],
+      ['/v1/records', '/kv', '/other'],
+    ] as const) {
+      await get(served, path + known)
+      assert.equal(await getErrorCode(served, path + unknown), '404 no-route')
+      assert.equal(await getErrorCode(served, path), '404 no-route')
+    }
+    assert.equal(await getErrorCode(served, '/v1/images/archive?id=web:latest'), '400 query')
+  })
+
+  test('is told when its token for rejoining is wrong', async () => {
+    await using served = await startServer(createFakeNode())
+    const rejoin = (token: string) =>
+      sendRequest(served, '/v1/keys/rejoin', { method: 'POST', body: { token } })
+    assert.equal((await rejoin('SN1-other')).status, 409)
+    assert.equal((await rejoin(CLUSTER_TOKEN)).status, 204)
+  })
+})
+
 describe('the tunnel to the engine of a host', () => {
-  test('is open to the control socket and other nodes, but not to children', async () => {
+  const rightsThatReach = async (host: string): Promise<GrantedRight[]> => {
     const reached: GrantedRight[] = []
     for (const right of RIGHTS) {
       await using served = await startServer(createFakeNode(), [], { right })
       const connectRequest = request({
         socketPath: served.socketPath,
         method: 'CONNECT',
-        path: 'h1',
+        path: host,
       }).end()
       const [, socket] = await once(connectRequest, 'connect').catch(() => [])
       if (socket) reached.push(right)
       socket?.destroy()
     }
-    assert.deepEqual(reached, ['run', 'peer', 'gossip'])
+    return reached
+  }
+
+  test('is open to the control socket and other nodes, but not to children', async () => {
+    assert.deepEqual(await rightsThatReach('h1'), ['run', 'peer', 'gossip'])
+  })
+
+  test('leads on to another host only from the control socket', async () => {
+    assert.deepEqual(await rightsThatReach('h2'), ['run'])
   })
 })

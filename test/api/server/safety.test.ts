@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import { existsSync, statSync } from 'node:fs'
 import { after, before, describe, test } from 'node:test'
 import { freePort } from '../../support/free-port.ts'
 import { createFakeNode, startServer } from './fake-node.ts'
@@ -88,6 +89,26 @@ describe('the request guard', () => {
       Object.keys(headers).filter((name) => name.startsWith('access-control')),
       [],
     )
+  })
+
+  test('a request without Origin is refused if the browser says that another page sent it', async () => {
+    const statuses = { 'cross-site': 403, 'same-site': 403, 'same-origin': 200, none: 200 }
+    for (const [site, status] of Object.entries(statuses)) {
+      const headers = { 'sec-fetch-site': site }
+      assert.equal((await sendRequest(open, '/healthz', { headers })).status, status, site)
+    }
+  })
+
+  test('only its owner may use the control socket', () => {
+    assert.equal(statSync(served.socketPath).mode & 0o777, 0o600)
+  })
+
+  test('the peer channel does not listen in a cluster without a secret', async () => {
+    const address = { path: `${served.socketPath}.peer` }
+    const secure = Promise.resolve(undefined)
+    await using insecure = await startServer(node, [{ address, right: 'peer', secure }])
+    assert.equal((await sendRequest(insecure, '/healthz')).status, 200)
+    assert.equal(existsSync(address.path), false)
   })
 
   test('a listener with a token refuses every request with a missing or wrong token', async () => {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import { createPendingEvents } from '../../../src/events/bus/emitter.ts'
 import { contentHash } from '../../../src/events/bus/event-id.ts'
 import { createEventHistory } from '../../../src/events/bus/history.ts'
@@ -30,8 +31,15 @@ const setUp = ({ answer = async () => undefined }: { answer?: EventHandlers['ans
   const pending = createPendingEvents(() => 0)
   const dispatched: NodeEvent[] = []
   const responses: { id: number; text: string }[] = []
-  const state = { isAlone: false, settled: true, pause: deferred(), now: 0 }
-  const { signal } = new AbortController()
+  const state = {
+    isAlone: false,
+    settled: true,
+    pause: deferred(),
+    now: 0,
+    isReplayed: undefined as Promise<boolean> | undefined,
+  }
+  const stop = new AbortController()
+  const { signal } = stop
   const receiver = createEventReceiver({
     self: 'web-1',
     history,
@@ -40,6 +48,7 @@ const setUp = ({ answer = async () => undefined }: { answer?: EventHandlers['ans
     answer: (query, key) => responder(query, key),
     isAlone: () => state.isAlone,
     isSettled: () => state.settled,
+    mayReplayOldEvents: () => state.isReplayed,
     log,
     signal,
     wait: () => state.pause.promise,
@@ -57,7 +66,7 @@ const setUp = ({ answer = async () => undefined }: { answer?: EventHandlers['ans
     signal,
     now: () => state.now,
   })
-  return { log, history, pending, dispatched, responses, state, receiver }
+  return { log, history, pending, dispatched, responses, state, receiver, stop }
 }
 
 const user = (name: string, ltime: number, text = ''): SerfMessage => ({
@@ -150,6 +159,54 @@ describe('a user event', () => {
     assert.equal(dispatched.length, 0)
     state.pause.resolve()
     await eventually(() => assert.equal(dispatched.length, 1))
+  })
+
+  test('that an older member may have replayed is dropped, unless it is newer or from this node', async () => {
+    const { receiver, dispatched, state, pending } = setUp()
+    state.isReplayed = Promise.resolve(true)
+    receiver.message(user('old', 5))
+    pending.add(contentHash('mine', Buffer.alloc(0)), undefined)
+    receiver.message(user('mine', 6))
+    receiver.message(user('old', 6))
+    receiver.message(user('newer', 7))
+    state.isReplayed = Promise.resolve(false)
+    receiver.message(user('late', 3))
+    await nextTurn()
+    assert.deepEqual(
+      dispatched.map((event) => 'name' in event && event.name),
+      ['mine', 'newer', 'late'],
+    )
+  })
+
+  test('that a member repeats is dropped, even if that member leaves right after', async () => {
+    const { receiver, dispatched, state } = setUp()
+    receiver.message(user('tick', 1))
+    receiver.message(user('tick', 1))
+    state.isAlone = true
+    state.pause.resolve()
+    await nextTurn()
+    assert.equal(dispatched.length, 1)
+  })
+
+  test('is dropped while 64 others are undecided', async () => {
+    const { receiver, dispatched, state } = setUp()
+    Object.assign(state, { settled: false, isAlone: true })
+    for (let ltime = 1; ltime <= 65; ltime++) receiver.message(user('tick', ltime))
+    state.pause.resolve()
+    await nextTurn()
+    assert.equal(dispatched.length, 64)
+  })
+
+  test('that is undecided when the node stops is dropped', async () => {
+    const { receiver, dispatched, state, stop } = setUp()
+    state.isReplayed = Promise.resolve(false)
+    receiver.message(user('tick', 1))
+    Object.assign(state, { settled: false, isAlone: true })
+    receiver.message(user('tick', 2))
+    stop.abort()
+    state.pause.resolve()
+    await nextTurn()
+    assert.deepEqual(dispatched, [])
   })
 
   test('with control characters in its name is rejected and counted, without flooding the log', () => {
