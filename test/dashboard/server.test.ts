@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { type IncomingMessage, request } from 'node:http'
+import { request as tlsRequest } from 'node:https'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { json } from 'node:stream/consumers'
@@ -16,7 +17,12 @@ import { untilEqual } from '../support/eventually.ts'
 import { fakeCluster, member, nodeStatus } from './fake-cluster.ts'
 import { createShop } from './shop-fixture.ts'
 
-const startDashboard = async (nodes = fakeCluster([member('a')]), mayControl = false) => {
+const startDashboard = async (
+  nodes = fakeCluster([member('a')]),
+  mayControl = false,
+  certificate?: string,
+) => {
+  const actions: string[] = []
   const controller = new AbortController()
   const assetDir = await mkdtemp(join(tmpdir(), 'serfnode-page-'))
   for (const name of ['index.html', 'main.js', 'style.css'])
@@ -26,12 +32,14 @@ const startDashboard = async (nodes = fakeCluster([member('a')]), mayControl = f
     links: nodes.links,
     assetDir,
     mayControl,
-    onAction: () => {},
+    certificate,
+    onAction: (text) => actions.push(text),
     signal: controller.signal,
   })
   await rm(assetDir, { recursive: true })
   const { origin, hash } = new URL(dashboard.invite())
   const code = hash.slice('#code='.length)
+  const send: typeof tlsRequest = certificate ? tlsRequest : request
   let session = ''
   const post = async (
     path: string,
@@ -46,7 +54,9 @@ const startDashboard = async (nodes = fakeCluster([member('a')]), mayControl = f
     }
     return (
       await once(
-        request(origin + path, { method, headers, agent: false }).end(JSON.stringify(body)),
+        send(origin + path, { method, headers, agent: false, rejectUnauthorized: false }).end(
+          JSON.stringify(body),
+        ),
         'response',
       )
     )[0]
@@ -67,7 +77,15 @@ const startDashboard = async (nodes = fakeCluster([member('a')]), mayControl = f
     await untilEqual(() => items.has('child/a/app'), true)
     return { items, leave: () => response.destroy() }
   }
-  return { nodes, origin, usedCode: code, post, view, [Symbol.dispose]: () => controller.abort() }
+  return {
+    nodes,
+    actions,
+    origin,
+    usedCode: code,
+    post,
+    view,
+    [Symbol.dispose]: () => controller.abort(),
+  }
 }
 
 describe('the dashboard server', () => {
@@ -141,7 +159,33 @@ describe('the dashboard server', () => {
           mayControl ? 400 : 403,
         )
       assert.deepEqual(dashboard.nodes.posted, mayControl ? ['/children/app/restart'] : [])
+      assert.deepEqual(dashboard.actions, mayControl ? ['restart a/app'] : [])
     }
+  })
+
+  test('with a certificate, refuses plain HTTP and pages that were loaded by it', async () => {
+    using dashboard = await startDashboard(
+      undefined,
+      false,
+      parseListenAddress('10.0.0.5').certificate,
+    )
+    const { host, port } = new URL(dashboard.origin)
+    await assert.rejects(sendRequest({ port: Number(port) }, '/'))
+    assert.equal((await dashboard.post('/news', {}, { origin: `http://${host}` })).statusCode, 403)
+    assert.equal((await dashboard.post('/news', {}, { origin: `https://${host}` })).statusCode, 200)
+  })
+
+  test('refuses to scale without a number, or beyond 1000', async () => {
+    const { members, hosts, services } = createShop()
+    const answers = { '/hosts': () => hosts, '/projects': () => ({ services }) }
+    using dashboard = await startDashboard(fakeCluster([...members, member('a')], answers))
+    const { items } = await dashboard.view()
+    const findScalable = () => [...items.values()].find(({ verbs }) => verbs?.includes('scale'))
+    await untilEqual(() => findScalable() !== undefined, true)
+    const scale = async (replicas?: number) =>
+      (await dashboard.post('/preview', { verb: 'scale', id: findScalable()?.id, replicas }))
+        .statusCode
+    assert.deepEqual([await scale(), await scale(1_001), await scale(2)], [400, 400, 200])
   })
 
   test('queries no node while there is no viewer', async () => {
@@ -190,7 +234,7 @@ describe('the dashboard server', () => {
       listenAddress: { host: '127.0.0.1', port: 7000 },
     })
     assert.match(parseListenAddress('10.0.0.5').certificate ?? '', /BEGIN CERTIFICATE/)
-    for (const invalid of ['0.0.0.0', '[::]:80', '70000', 'desk', ''])
+    for (const invalid of ['0.0.0.0', '[::]:80', '70000', 'desk', 'desk:80', ''])
       assert.throws(() => parseListenAddress(invalid), { code: 'usage' })
   })
 })

@@ -122,19 +122,26 @@ describe('the peer channel of a node', () => {
     early.useSecret(switchSecret(before, secret))
     server.useSecret({ ...before, accepted })
     const port = await freePort()
-    await using _served = await startServer(createFakeNode(), [
+    const node = createFakeNode()
+    await using _served = await startServer(node, [
       { address: { host: '127.0.0.1', port }, secure: server.secure, right: 'peer' },
     ])
     const probeBoth = () =>
       Promise.all([old, early].map((client) => client.probe(memberAt(port), request.signal)))
     await untilEqual(probeBoth, [true, true])
     const { body } = await old.get(memberAt(port), { ...request, path: '/v1/stream' })
+    const kept = await early.get(memberAt(port), { ...request, path: '/v1/stream' })
 
     server.useSecret(switchSecret(before, secret))
     await assert.rejects(text(Readable.from(body)), { code: 'peer-unreachable' })
     await assert.rejects(old.get(memberAt(port), request), { code: 'peer-key' })
     assert.deepEqual(old.retiredBy, [port])
     await untilEqual(probeBoth, [false, true])
+
+    // A connection with the new key stays open, also when its client is given that key again.
+    early.useSecret(switchSecret(before, secret))
+    node.addEvent({ name: 'still-open' })
+    assert.equal(await Readable.from(kept.body).some((chunk) => chunk.includes('still-open')), true)
   })
 
   test('explains why a request cannot be sent', async () => {

@@ -57,6 +57,9 @@ describe('the token of a replica', () => {
     for (const [method, status] of Object.entries({ PUT: 403, DELETE: 403, POST: 405 }))
       assert.equal((await consul.send(`kv/banner?token=${TOKEN}`, { method })).status, status)
     assert.equal((await consul.send(`kv/banner?raw&token=${TOKEN}`)).text, 'Sale')
+    await using writable = await serveConsul({ findCaller: callersOf().findCaller })
+    await writable.send(`kv/banner?token=${TOKEN}`, { method: 'DELETE' })
+    assert.deepEqual(writable.node.api.kv.list(), [])
   })
 
   test('counts only if its service has opted in, and never if it is empty', () => {

@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { createBlockingQueries, jsonAnswer } from '../../../src/api/consul/blocking.ts'
+import { DATACENTER } from '../../../src/cluster/catalog/consul/names.ts'
 import { createNotifier } from '../../../src/lib/feed.ts'
 import { catalogService, shopListing, withReplica } from '../../cluster/catalog/listings.ts'
 import { listedMember } from '../../cluster/catalog/random.ts'
+import { sendRequest } from '../server/http-request.ts'
 import { serveConsul } from './served.ts'
 
 type Entry = {
@@ -198,6 +200,11 @@ describe("Consul's API refuses", () => {
       ],
       ['GET', 'catalog/services?ns=team', 400, /ns is not supported/],
       ['GET', 'catalog/%zz', 400, /percent-encoding/],
+      ['GET', 'catalog/services?dc=other', 500, /No path to datacenter/],
+      ['GET', 'catalog/services?stale&consistent', 400, /exclude each other/],
+      ['GET', 'catalog/services.json', 404, /no such route/],
+      ['GET', 'catalog/service/', 400, /Missing name/],
+      ['PUT', 'catalog/services', 405, /not allowed/],
       ['GET', 'acl/token/self', 404, /no such route/],
     ]
   for (const [method, path, status, reason, raw] of refusals) {
@@ -209,6 +216,13 @@ describe("Consul's API refuses", () => {
       assert.equal((await consul.send('kv/banner?raw')).text, 'Sale')
     })
   }
+
+  test('another version of the API, but not its own datacenter or one consistency mode', async () => {
+    await using consul = await serveConsul()
+    assert.equal((await sendRequest(consul, '/v2/kv/banner')).status, 404)
+    for (const query of [`dc=${DATACENTER}`, 'stale', 'consistent'])
+      assert.equal((await consul.send(`kv/banner?${query}`)).status, 200, query)
+  })
 
   test('a write with the right "read", a wrong token, and a web page', async () => {
     await using readOnly = await serveConsul({ right: 'read', hosts: [] })

@@ -103,6 +103,14 @@ describe('a request for another node', () => {
     assert.deepEqual(node.forwarded, [])
   })
 
+  test('is refused as too early while the members are not known', async () => {
+    const node = createFakeNode()
+    const empty = { ...node.catalog.snapshot(), version: 0, members: [] }
+    node.catalog.snapshot = () => empty
+    await using served = await startServer(node)
+    assert.equal(await getErrorCode(served, '/v1/nodes/web-2/node'), '503 not-known')
+  })
+
   test('prefers the live member of a name, and is refused if two are alive', async () => {
     const node = createFakeNode()
     const named = (number: number, status: 'alive' | 'failed') =>

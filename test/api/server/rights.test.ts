@@ -190,6 +190,14 @@ describe('a caller with the right', () => {
     assert.equal(await getErrorCode(served, '/v1/images/archive?id=web:latest'), '400 query')
   })
 
+  test('gets only the shared value that it names', async () => {
+    const node = createFakeNode()
+    await node.api.kv.put('banner2', 'Other')
+    await using served = await startServer(node, [], { right: 'read' })
+    assert.equal((await get(served, '/v1/kv?key=banner')).items.length, 1)
+    assert.equal((await get(served, '/v1/kv?prefix=banner')).items.length, 2)
+  })
+
   test('is told when its token for rejoining is wrong', async () => {
     await using served = await startServer(createFakeNode())
     const rejoin = (token: string) =>

@@ -144,6 +144,21 @@ describe('the request guard', () => {
     assert.deepEqual(node.actions, ['stop web'])
   })
 
+  test('a refusal names the missing right', async () => {
+    const { detail } = JSON.parse((await sendRequest(readOnly, '/v1/settings')).text)
+    assert.match(detail, /needs the right "run", but this listener grants "read"/)
+  })
+
+  test('HEAD needs the same right as GET', async () => {
+    assert.equal((await sendRequest(readOnly, '/v1/node', { method: 'HEAD' })).status, 200)
+    assert.equal((await sendRequest(readOnly, '/v1/settings', { method: 'HEAD' })).status, 403)
+  })
+
+  test('an action with an empty or malformed name is refused', async () => {
+    for (const path of ['/v1/projects//down', '/v1/projects/%zz/down'])
+      assert.equal(await getErrorCode(socket, path, { method: 'POST' }), '404 no-route')
+  })
+
   test('actions cannot be triggered by GET, HEAD or any method other than POST', async () => {
     const before = node.actions.length
     for (const verb of ['stop', 'start', 'restart']) {

@@ -9,12 +9,15 @@ import { openSession } from '../../../src/drivers/docker/buildkit/session.ts'
 import { collect, toChunks } from './fake-engine.ts'
 
 const NOT_FOUND = { status: GRPC_STATUS.notFound }
+const LOGINS: Record<string, object> = {
+  'registry.test/any': { username: 'ann', password: 'the password' },
+  any: { identitytoken: 'for Docker Hub' },
+}
 
 /** Returns a function that calls a method of a session, as BuildKit does. */
 const startSession = async (t: TestContext) => {
   const [socket, engineSide] = duplexPair()
-  const forImage = async (ref: string) =>
-    ref.startsWith('registry.test/') ? { username: 'ann', password: 'the password' } : undefined
+  const forImage = async (ref: string) => LOGINS[ref]
   const session = await openSession({ upgrade: async () => ({ socket }) } as never, {
     operation: 'build',
     context: Readable.from([]),
@@ -48,6 +51,7 @@ describe('a build gets from this machine', () => {
     const call = await startSession(t)
     const getLogin = (host: string) => call('/moby.filesync.v1.Auth/Credentials', host)
     assert.match(await getLogin('registry.test'), /the password/)
+    assert.match(await getLogin('registry-1.docker.io'), /for Docker Hub/)
     assert.equal(await getLogin('other.test'), '')
   })
 

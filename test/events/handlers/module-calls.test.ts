@@ -6,7 +6,7 @@ const setUp = () => {
   const raised: string[] = []
   const errors: string[] = []
   const { call } = createModuleCalls({
-    client: { raise: async (name: string) => void raised.push(name) } as never,
+    client: { raise: async (name: string) => void raised.push(name), ask: () => [] } as never,
     origin: 'module.js',
     send: (message) => void ('error' in message && errors.push(`${message.error}`)),
   })
@@ -22,6 +22,7 @@ describe('a call of a module is refused', () => {
     await call(4, 'raise', ['deploy', 7])
     await call(5, 'ask', ['load', null, 'all'])
     await call(6, 'raise', ['bare'])
+    for (const none of [undefined, null]) await call(8, 'ask', ['load', none, none])
     await call(7, 'raise', ['full', 'eA=='])
     assert.deepEqual(errors, [
       'no such call: stopChild',

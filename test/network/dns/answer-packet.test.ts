@@ -174,6 +174,25 @@ describe('DNS answers', () => {
     }
   })
 
+  test('report a query that carries records, or a compressed name, as malformed', () => {
+    const record = { type: 'A', name: 'db.serf', data: '10.0.0.1' } as const
+    const extras = [
+      { answers: [record] },
+      { authorities: [record] },
+      { additionals: [record, record] },
+    ]
+    const header = question('db.serf', 'A').subarray(0, 12)
+    const compressed = Buffer.concat([header, Buffer.from([0xc0, 4, 0, 1, 0, 1])], 300)
+    for (const packet of [compressed, ...extras.map((extra) => question('db.serf', 'A', extra))])
+      assert.equal(reply(packet, requestContext(smallZone))?.rcode, 'FORMERR')
+  })
+
+  test('refuse an incremental transfer, but give the SOA record of the zone', () => {
+    assert.deepEqual(resolveRecords(smallZone, 'serf', 'IXFR'), ['NOTIMP'])
+    assert.deepEqual(resolveRecords(smallZone, 'serf', 'SOA'), ['NOERROR', 'SOA'])
+    assert.deepEqual(resolveRecords(smallZone, 'db.serf', 'SOA'), ['NOERROR'])
+  })
+
   test('are not sent for a response, or for less than a header', () => {
     const answer = encode({ type: 'response', questions: [{ name: 'db.serf', type: 'A' }] })
     assert.equal(answerPacket(answer, requestContext(smallZone)), undefined)

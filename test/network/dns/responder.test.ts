@@ -78,11 +78,13 @@ describe('the responder', () => {
   })
 
   test('answers over TCP, for fragmented and for pipelined queries', async (t) => {
-    const { port } = await start(t)
+    const { port, query } = await start(t)
     const socket = await open(t, port)
     const packet = framed(question('web.serf', 'A'))
     socket.write(packet.subarray(0, 1))
     socket.write(packet.subarray(1, 9))
+    // Without this round trip, the responder would read all parts at once.
+    await query('web-1.node.serf')
     socket.write(packet.subarray(9))
     assert.equal((await nextAnswer(socket)).answers?.length, 300)
     socket.write(Buffer.concat([packet, packet]))

@@ -40,6 +40,16 @@ describe('the settings of the HTTP API', () => {
     })
   }
 
+  test("Consul's API is published with the token, and ours stays unpublished", async () => {
+    const env = {
+      SERFNODE_CONSUL: 'on',
+      SERFNODE_CONSUL_PUBLISH: '8501',
+      SERFNODE_API_TOKEN_FILE: '/run/token',
+    }
+    const { consul, publish } = (await load('', { env, files })).settings.api
+    assert.deepEqual([consul?.publish?.token, publish], [TOKEN, undefined])
+  })
+
   test('a child that uses the API port keeps it, with a warning', async () => {
     const { settings, warnings } = await load(WEB)
     assert.deepEqual(settings.api, { right: 'events', hosts: [] })
