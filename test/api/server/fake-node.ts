@@ -6,10 +6,7 @@ import { type ListenerConfig, serveHttp } from '../../../src/api/server/serve-ht
 import { createCatalog } from '../../../src/cluster/catalog/catalog.ts'
 import type { Member } from '../../../src/cluster/catalog/member.ts'
 import { createReplicaCatalog } from '../../../src/cluster/catalog/replicas/replica-catalog.ts'
-import { ClusterError } from '../../../src/cluster/cluster-error.ts'
 import type { PeerRequest, PeerResponse } from '../../../src/cluster/rpc/peer-client.ts'
-import { answerRequest } from '../../../src/cluster/secret/replace/secret-state.ts'
-import { newSecret } from '../../../src/cluster/secret/secret.ts'
 import { createKv } from '../../../src/cluster/store/kv.ts'
 import { createTable } from '../../../src/cluster/store/table.ts'
 import { checkFilter } from '../../../src/events/bus/queries/recipients.ts'
@@ -25,6 +22,7 @@ import { listedMember } from '../../cluster/catalog/random.ts'
 import { eventually, PATIENCE_MS } from '../../support/eventually.ts'
 import { recordingLogger } from '../../support/recording-logger.ts'
 import { createFakeProjects } from './fake-projects.ts'
+import { createFakeTrust } from './fake-trust.ts'
 
 const channel = (name: string, state: 'ok' | 'none') => ({ id: `${name}.1`, name, channel: state })
 
@@ -60,8 +58,6 @@ const NODE: NodeView = {
 }
 
 type ReceivedQuery = MemberQueryRequest & { signal: AbortSignal }
-
-export const CLUSTER_TOKEN = 'SN1'
 
 const OWN_DETAILS = { labels: { tier: 'front' }, ports: [] }
 const NO_DETAILS = new Map()
@@ -159,24 +155,7 @@ export const createFakeNode = (instanceId = 'life1') => {
       counts: () => ({ raised: emitted.length, refused: 0, queries: receivedQueries.length }),
     },
     logs: async ({ follow, signal }) => stubs.lines(follow, signal),
-    trust: {
-      keys: () => stubs.keys(),
-      rotate: async () => ({ ...stubs.keys(), epoch: 2, epochs: [1, 2] }),
-      replaceSecret: async () => ({
-        cluster: '0123456789abcdef',
-        members: 2,
-        pending: [],
-        away: [],
-        shut_out: [],
-      }),
-      rejoin: async (token) => {
-        if (token !== CLUSTER_TOKEN)
-          throw new ClusterError('conflict', 'that token belongs to another cluster')
-      },
-      answerSecretRequest: async (request) =>
-        answerRequest(newSecret(), request, { isSwitching: false, isStarting: false }).reply,
-      refused: () => ({ 'other-key': 3 }),
-    },
+    trust: createFakeTrust(() => stubs.keys()),
     peers: {
       get: async (member, request) => {
         forwarded.push(`${member.id} ${request.path}`)

@@ -4,8 +4,9 @@ import { request } from 'node:http'
 import { describe, test } from 'node:test'
 import type { GrantedRight } from '../../../src/api/server/rights.ts'
 import { listedMember } from '../../cluster/catalog/random.ts'
-import { CLUSTER_TOKEN, createFakeNode, startServer } from './fake-node.ts'
+import { createFakeNode, startServer } from './fake-node.ts'
 import { IMAGE_ID, LENT_DIGEST } from './fake-projects.ts'
+import { CLUSTER_TOKEN } from './fake-trust.ts'
 import { get, getErrorCode, openRequest, sendRequest } from './http-request.ts'
 
 /** The rights that may call each route. A new route fails the test until it is listed here. */
