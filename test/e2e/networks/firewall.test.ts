@@ -15,9 +15,8 @@ import {
   serving,
   untilSettled,
 } from '../../support/lab/shop.ts'
-import { buildRelease, type Release } from '../../support/released.ts'
+import { buildRelease, RELEASES, type Release } from '../../support/released.ts'
 
-const VERSION_1_1_0 = '61d8f514'
 const OLD_IMAGE = 'sntest-firewall-old'
 const NEW_IMAGE = 'sntest-firewall-new'
 
@@ -109,7 +108,7 @@ describe('two hosts of version 1.1.0 behind a firewall', { skip: noLab() }, () =
   const removeNodeOfH2 = () => shell(h2, 'docker stop serfnode-host; docker rm -v serfnode-host')
 
   before(async () => {
-    release = await buildRelease(VERSION_1_1_0, OLD_IMAGE)
+    release = await buildRelease(RELEASES.networks, OLD_IMAGE)
     lab = await openLab({ hosts: 2, images: [IMAGE, OLD_IMAGE, BASE] })
     ;[h1, h2] = [lab.host('h1'), lab.host('h2')]
     for (const host of lab.hosts) {
