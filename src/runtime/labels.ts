@@ -63,6 +63,10 @@ export const LABEL = {
   copyOf: 'io.serfnode.copy-of',
   /** On a volume that has got its data from a copy: the id of that handover. */
   handover: 'io.serfnode.handover',
+  /** On an anchor: the name of its volume. */
+  anchorOf: 'io.serfnode.anchor-of',
+  /** On an anchor: the `project/service` for which it was created. */
+  anchorFor: 'io.serfnode.anchor-for',
   /** On the marker of a leftover volume: the name of that volume. */
   left: 'io.serfnode.left',
   /** On such a marker: where the volume was mounted. */

@@ -19,7 +19,7 @@ import {
   type ServiceTombstone,
   siblingServiceKey,
 } from './state.ts'
-import { type ClusterView, servicesWithClaims } from './view.ts'
+import { type ClusterView, isWorking, servicesWithClaims } from './view.ts'
 
 /** Of two concurrent amendments the one with the higher weight wins, so a failure beats a success. */
 type ServiceAmendment = {
@@ -38,8 +38,8 @@ export const advanceRollouts = (view: ClusterView): ServiceAmendment[] => {
     findFailedReplica(service, slots)
   return [...view.state.services].flatMap(([serviceKey, service]): ServiceAmendment | [] => {
     if (service.deleting) {
-      const hasReplicas = servicesWithClaims(view).has(serviceKey)
-      return hasReplicas ? [] : { serviceKey, record: toTombstone(service), weight: 2 }
+      const hasContainers = servicesWithClaims(view).has(serviceKey) || hasAnchors(serviceKey, view)
+      return hasContainers ? [] : { serviceKey, record: toTombstone(service), weight: 2 }
     }
     // Its `no_start` suspends it until the next `up`.
     if (service.spec.schedule) return []
@@ -57,6 +57,12 @@ export const advanceRollouts = (view: ClusterView): ServiceAmendment[] => {
     return record ? { serviceKey, record, weight: 2 } : []
   })
 }
+
+/** `down` waits for them too, so that the volumes can be deleted as soon as it has ended. */
+const hasAnchors = (serviceKey: string, view: ClusterView): boolean =>
+  [...view.state.hosts].some(
+    ([id, { anchored }]) => anchored?.includes(serviceKey) && isWorking(view, id),
+  )
 
 /** The replica has a container in the desired version, and its host knows whether to start it. */
 const isCreated = (slot: Slot): boolean => {

@@ -146,6 +146,8 @@ export type HostFacts = HostHealthFacts & {
   engineLabels: Readonly<Record<string, string>>
   /** The names of its volumes, and the keys of replicas that left an anonymous volume. */
   data: readonly string[]
+  /** The keys of the services whose volumes it keeps from being pruned, or deleted. */
+  anchored?: readonly string[]
   /** Images that it is pulling or receiving. */
   fetching: readonly string[]
   /** By service key. For legacy services: by project. */

@@ -82,6 +82,7 @@ export const StoredHostSchema = v.object({
   cpus: FiniteNumberSchema,
   engineLabels: dictionary(v.string()),
   data: StringListSchema,
+  anchored: v.optional(StringListSchema),
   fetching: StringListSchema,
   machine: v.optional(MachineSchema),
   warnings: v.optional(StringListSchema),

@@ -42,6 +42,9 @@ export const sweep = (cluster?: string): void => {
   // Some volumes are markers that name an anonymous volume in a label.
   const volumes = lines([...listVolumes, '{{.Name}}\n{{.Label "io.serfnode.left"}}'])
   if (volumes.length > 0) {
+    const filters = ['label=io.serfnode.helper=anchor', ...volumes.map((each) => `volume=${each}`)]
+    const anchors = lines(['ps', '-aq', ...filters.map((filter) => `--filter=${filter}`)])
+    if (anchors.length > 0) lines(['rm', '-f', ...anchors])
     execFileSync('docker', ['volume', 'rm', '-f', ...volumes], { stdio: 'ignore' })
   }
   const label = cluster ? `${TEST_LABEL}=${cluster}` : TEST_LABEL

@@ -34,6 +34,7 @@ import { readUsedAddresses } from '../network/proxy-service.ts'
 import { type BootRecord, findProxyPort } from '../node/boot.ts'
 import type { LocalEngine } from '../node/local-node.ts'
 import { REPLICA_FILES } from '../node/paths.ts'
+import { createHostAnchors } from './host-anchors.ts'
 import { createHostEngines } from './host-engines.ts'
 import {
   observeMembers,
@@ -104,6 +105,7 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
   })
   const extensions = createHostExtensions({ ...options, table, onChange: wake.now })
   const isSaved = createRunLogSaver({ table, wake: wake.now, log, signal })
+  const anchors = createHostAnchors({ ...options, onChange: wake.now })
   let local: (Omit<LocalReplicas, 'reports'> & { data: readonly string[] }) | undefined
   let observed: ObservedReplicas | undefined
   let view: ClusterView | undefined
@@ -148,6 +150,7 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
         ...toReachFacts(members, probes),
         ...extensions.facts(),
         data: local.data,
+        ...anchors.facts(),
         fetching: observed?.fetching ?? [],
         ports,
         network: network.facts(trusted),
@@ -160,6 +163,7 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
     if (!watchRemoval(result.view)) return result.wakeAt
     view = result.view
     images.update(view)
+    const anchorsDueAt = anchors.update(view, local.volumes)
     if (!legacy.prepare(view.state)) return result.wakeAt
     const assignments = localAssignments(view, { containers: local.containers, isSaved })
     const memberAddresses = new Map(
@@ -187,7 +191,7 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
     options.onView(view, syncProblem ? failUnfinishedServices(services, syncProblem) : services)
     // Otherwise the scheduler has written records that the view lacks.
     if (!result.isStable) return result.wakeAt
-    return Math.min(result.wakeAt, monotonicNow() + policies.update(view))
+    return Math.min(result.wakeAt, anchorsDueAt, monotonicNow() + policies.update(view))
   }
 
   const replicas = superviseReplicas({
@@ -220,6 +224,7 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
       if (!isDeepStrictEqual(local, previous)) step()
       return desired
     },
+    anchorsSettled: anchors.settled,
     onObserved: (next) => {
       observed = next
       health.onObserved()
@@ -258,8 +263,8 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
       extensions.run(),
       wakeOnDockerEvent({
         docker,
-        event: 'volume',
-        wake: { now: replicas.onVolumeChange },
+        event: 'storage',
+        wake: { now: replicas.onStorageChange },
         log,
         signal,
       }),
@@ -280,6 +285,7 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
     step,
     run,
     policies,
+    anchorsSettled: anchors.settled,
     health: health.measurements,
     images: images.api,
     openEngine: engines.open,

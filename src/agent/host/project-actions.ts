@@ -79,7 +79,8 @@ export const createProjectActions = ({
     const { host, view } = await awaitEditableHost()
     const result = write(host.table, view)
     host.step()
-    await host.table.save()
+    // A command that has made the host leave stops its node next.
+    await Promise.all([host.table.save(), host.anchorsSettled()])
     return result
   }
 

@@ -10,6 +10,7 @@ import { stopAndRemoveContainer } from '../../runtime/remove-container.ts'
 import { inspectReplicas } from '../../runtime/replicas/observe-engine.ts'
 import { HOST_VOLUME_SCOPE } from '../../runtime/replicas/replica-container.ts'
 import { parseReplicaId } from '../../runtime/replicas/rollout.ts'
+import { listAnchors, removeAnchors } from '../../runtime/volumes/anchors/anchor-container.ts'
 import { removeVolumeIfFree } from '../../runtime/volumes/remove-volume.ts'
 import { REMOVAL_CAPABILITY, SETTINGS_CAPABILITY } from '../../spec/service/capabilities.ts'
 import { HOST_SETTING_NAMES } from '../../spec/settings/host-settings.ts'
@@ -91,6 +92,7 @@ export const removeHost = async (
 ): Promise<void> => {
   if (node) await removeNode(docker, node.Id, { volumes: false })
   await removeReplicas(docker)
+  await removeAnchors(docker)
   await removeUnusedFileVolumes(docker, await docker.listVolumes())
   await removeVolumeIfFree(docker, HOST_NODE)
   await removeHostNetworking(docker, err)
@@ -106,7 +108,8 @@ export const removeDeadHost = async (
   node: ContainerInspect | undefined,
   context: Pick<CommandContext, 'err'>,
 ): Promise<boolean> => {
-  if (!node && !(await hasHostNetworking(docker))) return false
+  if (!node && !(await hasHostNetworking(docker)) && (await listAnchors(docker)).length === 0)
+    return false
   warn(
     context.err,
     `the node of this host ${node ? 'does not start' : 'is gone'}, so its replicas are removed without a handover; other hosts take over those without data`,

@@ -7,10 +7,10 @@ type WakeOnDockerEventOptions = {
   docker: Pick<Docker, 'events'>
   /**
    * - `start`, `die`: of containers that have `label`.
-   * - `volume`: any volume is created or removed.
+   * - `storage`: any volume is created or removed, or an image is deleted.
    * - `network`: any network is created or removed, or a container leaves it.
    */
-  event: 'start' | 'die' | 'volume' | 'network'
+  event: 'start' | 'die' | 'storage' | 'network'
   label?: string
   wake: { now(): void }
   log: Logger
@@ -18,17 +18,17 @@ type WakeOnDockerEventOptions = {
 }
 
 /** Podman says `remove` for a network's `destroy`. */
-const ACTIONS = {
-  volume: ['create', 'destroy'],
-  network: ['create', 'destroy', 'remove', 'disconnect'],
+const FILTERS = {
+  storage: { type: ['volume', 'image'], event: ['create', 'destroy', 'delete'] },
+  network: { type: ['network'], event: ['create', 'destroy', 'remove', 'disconnect'] },
 }
 
 /** Wakes `wake` on each matching Docker event, and resubscribes until the signal aborts. */
 export const wakeOnDockerEvent = async (options: WakeOnDockerEventOptions): Promise<void> => {
   const { docker, event, label = '', wake, log, signal } = options
   const filters: Record<string, string[]> =
-    event === 'volume' || event === 'network'
-      ? { type: [event], event: ACTIONS[event] }
+    event === 'storage' || event === 'network'
+      ? FILTERS[event]
       : { type: ['container'], label: [label], event: [event] }
   for (let failures = 0; !signal.aborted; failures++) {
     try {

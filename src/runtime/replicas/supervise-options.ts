@@ -22,6 +22,8 @@ export type SuperviseReplicasOptions = Pick<
   node: ContainerInspect
   /** What must run here, given the containers and the volumes on this host. */
   assignments(containers: readonly ObservedContainer[], volumes: EngineVolumes): HostAssignments
+  /** Awaited after `assignments`, so that no container is started or removed ahead of its anchors. */
+  anchorsSettled?(): Promise<void>
   /** The DNS server of legacy replicas. */
   dns: string
   /** The host's address on the replicas' network. */

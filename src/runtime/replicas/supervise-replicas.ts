@@ -88,9 +88,10 @@ export const superviseReplicas = (options: SuperviseReplicasOptions) => {
     pauses,
     wake: reconciler.wake,
     request: outcomes.request,
-    /** Call this when a volume was created or removed. */
-    onVolumeChange: (): void => {
+    /** Call this when a volume was created or removed, or an image deleted. */
+    onStorageChange: (): void => {
       cache.invalidateData()
+      cache.invalidateImages()
       reconciler.wake()
     },
     run: (): Promise<void> => reconciler.run(source),
@@ -139,6 +140,7 @@ const createReplicaSource = (
       containers,
       await cache.data(containers.map(({ id }) => id)),
     )
+    await options.anchorsSettled?.()
     const [images, engine, usedAddresses] = await Promise.all([
       cache.images(assignments),
       networks.observe(assignments),

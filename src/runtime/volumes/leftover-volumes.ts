@@ -68,7 +68,7 @@ export const markLeftoverVolumes = async (
     const { name, labels } = toMarker(container, volume, { scope, now })
     // Creating a volume that exists would keep its old labels.
     await removeVolumeIfFree(docker, name)
-    await docker.createVolume(name, { labels })
+    await docker.createVolume(name, { labels, survivesPrune: LABEL.replica in labels })
   }
 }
 

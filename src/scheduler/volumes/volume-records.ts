@@ -84,7 +84,10 @@ const isWanted = ({ name, service, anonymous }: VolumeRecord, { state }: Cluster
   return owner !== undefined && !owner.deleting && anonymous.number <= (owner.spec.replicas || 1)
 }
 
-const mountsVolume = ({ spec, rollbackTarget, deleting }: ServiceRecord, name: string): boolean =>
+export const mountsVolume = (
+  { spec, rollbackTarget, deleting }: ServiceRecord,
+  name: string,
+): boolean =>
   !deleting && [spec, rollbackTarget].some((each) => each?.placement.volumes.includes(name))
 
 /** Its replica has a container without it, or the volume was moved to another host. */

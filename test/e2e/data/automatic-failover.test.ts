@@ -2,8 +2,10 @@
 
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
+import { DATABASES } from '../../support/databases.ts'
 import { eventually, untilEqual, untilMatch } from '../../support/eventually.ts'
 import { type DatabaseApp, openDatabaseApp } from '../../support/lab/database-app.ts'
+import { pruneHost } from '../../support/lab/prune.ts'
 import { noLab } from '../../support/lab/requirements.ts'
 import { run } from '../../support/lab/shop.ts'
 
@@ -16,16 +18,20 @@ describe('automatic failover on three hosts', { skip: noLab() }, () => {
   })
   after(() => app?.lab.close())
 
-  test('the host in a minority stops, the copy takes over after two minutes, and the old data is kept', async () => {
+  test('the host in a minority stops, the copy takes over after two minutes, and the old data is kept, all in spite of prunes', async () => {
     const [h1, h3] = [app.lab.host('h1'), app.lab.host('h3')]
     await app.deploy(h1, {
       standby: { every: '20s', host: 'h3', failover: { max_loss: '5m', after: '2m' } },
     })
     const { copy } = await app.untilCopied(h3, 'shop_pg')
+    await pruneHost(h3)
+    await eventually(() => h3.docker('image', 'inspect', DATABASES))
     const cutAt = Date.now()
     await app.lab.split(['h1'], ['h2', 'h3'])
     await untilEqual(() => app.where('pg'), [])
     const stoppedAt = Date.now()
+    await pruneHost(h1)
+    await h1.docker('volume', 'inspect', 'shop_pg')
     await eventually(async () => assert.deepEqual(await app.where('pg'), ['h3']), {
       within: 300_000,
     })
@@ -37,6 +43,7 @@ describe('automatic failover on three hosts', { skip: noLab() }, () => {
     const kept = /only in (shop_pg\.superseded-\S+) on h1/
     const [, volume] = kept.exec(await untilMatch(() => run(h3, 'ps'), kept))!
     assert.deepEqual(await app.where('pg'), ['h3'])
+    await pruneHost(h1, { images: false })
     await app.assertOpens(h1, volume!, 'pg', stoppedAt)
   })
 })

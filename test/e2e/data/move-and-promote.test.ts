@@ -2,9 +2,10 @@
 
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
-import { untilEqual, untilMatch } from '../../support/eventually.ts'
+import { eventually, untilEqual, untilMatch } from '../../support/eventually.ts'
 import { bash, type DatabaseApp, openDatabaseApp } from '../../support/lab/database-app.ts'
 import type { LabHost } from '../../support/lab/host.ts'
+import { pruneHost } from '../../support/lab/prune.ts'
 import { noLab } from '../../support/lab/requirements.ts'
 import { run, SHOP_FILE } from '../../support/lab/shop.ts'
 
@@ -29,6 +30,7 @@ describe('two hosts with PostgreSQL under a writer', { skip: noLab() }, () => {
   let app: DatabaseApp
   let [h1, h2] = [] as unknown as [LabHost, LabHost]
   let files: string
+  let copiedAt: number
   const inFiles = (host: LabHost, script: string) =>
     host.docker('exec', 'shop-files-1', 'bash', '-ec', script)
   const superseded = (host: LabHost, volume: string) =>
@@ -55,7 +57,8 @@ describe('two hosts with PostgreSQL under a writer', { skip: noLab() }, () => {
     assert.equal(await writer(), startedAt)
   })
 
-  test('the old volume is kept under another name, until volume rm', async () => {
+  test('the old volume is kept under another name, through a prune, until volume rm', async () => {
+    await pruneHost(h1)
     await assert.rejects(h1.docker('volume', 'inspect', 'shop_pg'), /no such volume/i)
     assert.match(
       await run(h1, 'volume', 'ls'),
@@ -79,6 +82,14 @@ describe('two hosts with PostgreSQL under a writer', { skip: noLab() }, () => {
     await run(h1, 'host', 'undrain', 'h1')
   })
 
+  test('a prune leaves the named and anonymous volumes of a service that is scaled to 0', async () => {
+    await run(h1, 'scale', 'files=0')
+    await untilEqual(() => app.where('files'), [])
+    await pruneHost(h2)
+    await run(h1, 'scale', 'files=1')
+    assert.equal(await inFiles(h2, DESCRIBE), files)
+  })
+
   test('an import restores an export, and a truncated archive changes nothing', async () => {
     await run(h1, 'volume', 'export', 'shop_files', '-o', '/srv/files.tar')
     await inFiles(h2, 'rm /files/plain')
@@ -100,6 +111,7 @@ describe('two hosts with PostgreSQL under a writer', { skip: noLab() }, () => {
     assert.equal(await inFiles(h2, DESCRIBE), files)
     assert.doesNotMatch(await h2.docker('volume', 'ls'), /export|incoming/)
     await run(h1, 'compose', '-f', SHOP_FILE, 'down', ...Object.keys(OTHERS.services))
+    await h2.docker('volume', 'rm', 'shop_files')
   })
 
   test('promote starts on the standby copy, and the host that returns keeps the later rows aside', async () => {
@@ -112,11 +124,14 @@ describe('two hosts with PostgreSQL under a writer', { skip: noLab() }, () => {
     await app.untilWritten('pg')
     await app.lab.kill('h2')
     const diedAt = Date.now()
+    // Nobody is left to send the image again.
+    await pruneHost(h1, { images: false })
     await untilMatch(() => run(h1, 'alerts'), /serfnode promote shop\/pg/)
     await assert.rejects(run(h1, 'promote', 'pg'), /which is \d+[sm] old.*to confirm/s)
     await run(h1, 'promote', 'pg', '--yes')
     await app.untilWritten('pg')
-    await app.assertServes(h1, 'pg', Date.parse(copy.taken))
+    copiedAt = Date.parse(copy.taken)
+    await app.assertServes(h1, 'pg', copiedAt)
 
     await app.lab.boot('h2')
     await untilMatch(
@@ -141,6 +156,7 @@ describe('two hosts with PostgreSQL under a writer', { skip: noLab() }, () => {
   test('after a boot the database waits for the host of its copy, until a user agrees', async () => {
     await Promise.all([app.lab.kill('h1'), app.lab.kill('h2')])
     await app.lab.boot('h1')
+    await pruneHost(h1, { images: false })
     await untilMatch(
       () => run(h1, 'ps'),
       /waits for h2, which may have newer data; .*serfnode volume accept shop_pg.*h2 is lost/s,
@@ -148,5 +164,12 @@ describe('two hosts with PostgreSQL under a writer', { skip: noLab() }, () => {
     assert.deepEqual(await app.where('pg'), [])
     await run(h1, 'volume', 'accept', 'shop_pg', '--yes')
     await untilEqual(() => app.where('pg'), ['h1'])
+    await eventually(() => app.assertServes(h1, 'pg', copiedAt))
+  })
+
+  test('down -v deletes the volume, and leaves no anchor', async () => {
+    await run(h1, 'compose', '-f', SHOP_FILE, 'down', '-v')
+    await assert.rejects(h1.docker('volume', 'inspect', 'shop_pg'), /no such volume/i)
+    assert.equal(await h1.docker('ps', '-aq', '--filter', 'name=serfnode-anchor'), '')
   })
 })

@@ -98,7 +98,15 @@ describe('three hosts with a singleton, a migration and volumes', { skip: noLab(
     await first.write(VAULT_FILE, JSON.stringify(VAULT))
     await vault('up', '-d')
     await vault('rm', '-fsv')
-    await first.docker('volume', 'rm', 'vault_data')
+    await assert.rejects(first.docker('volume', 'rm', 'vault_data'), /in use/)
+    // The node's periodic check may put the anchor back between the two commands.
+    await eventually(() =>
+      first.exec([
+        'sh',
+        '-ec',
+        'docker rm -f serfnode-anchor-vault_data; docker volume rm vault_data',
+      ]),
+    )
     const { code, stderr } = await tryVaultUp()
     assert.match(
       stderr,

@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
+import { anchorVolume } from '../../../src/runtime/volumes/anchors/anchor-container.ts'
 import { installVolume } from '../../../src/runtime/volumes/copies/copy-volumes.ts'
 import { openVolumeMove } from '../../../src/runtime/volumes/copies/move-volumes.ts'
 import { quiesce } from '../../../src/runtime/volumes/copies/quiesce.ts'
@@ -102,7 +103,20 @@ describe('a standby copy', () => {
       })
     assert.equal(await inVolume(db.name, 'cat table'), 'one')
     assert.equal(await inVolume(copyName(db.name, 'superseded', ID), 'cat table'), 'two')
+    assert.equal(
+      await docker('ps', '-f', `volume=${db.name}`, '--format', '{{.Names}}'),
+      `serfnode-anchor-${db.name}`,
+    )
   })
+})
+
+test('an anchor does not bring back a volume that has just been deleted', async (t) => {
+  const { name } = await startWriter(t, 'true')
+  const volume = await engine.docker.inspectVolume(name)
+  await docker('rm', '-f', name)
+  await docker('volume', 'rm', name)
+  await assert.rejects(anchorVolume(engine, volume), /must-exist/)
+  await assert.rejects(docker('volume', 'inspect', name), /no such volume/i)
 })
 
 describe('a pause', () => {

@@ -59,10 +59,11 @@ export const createHostCustody = (context: PolicyContext): Custodian => {
         local(),
         volumes.map((name) => copyName(name, 'standby', series)),
       ),
-    install: ({ id, copy }, name) =>
+    install: ({ id, copy, volumes }, name) =>
       installVolume(local(), name, {
         handoverId: id,
         source: copy ? copyName(name, 'standby', copy.series) : copyName(name, 'incoming', id),
+        service: volumes.find((volume) => volume.name === name)?.service,
         folder: copy && `${copy.takenAt}`,
       }),
     setAside: ({ id }, name) => setAsideVolume(local(), name, id),

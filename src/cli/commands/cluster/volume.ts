@@ -1,6 +1,7 @@
 // `serfnode volume ...`: the volumes of Compose services, on all hosts.
 
 import { isUnderWay, nameOfHost, shortVolumeName } from '../../../diagnosis/custody-notes.ts'
+import { removeAnchors } from '../../../runtime/volumes/anchors/anchor-container.ts'
 import type { PlacementView } from '../../../scheduler/placement-view.ts'
 import type { VolumeView } from '../../../scheduler/volumes/lost-volumes.ts'
 import { parseCopyName } from '../../../spec/service/volume-copies.ts'
@@ -103,6 +104,7 @@ export const volumeRm = defineCommand<{ name: string; on?: string; yes?: boolean
         `serfnode ${context.argv.join(' ')}`,
         context,
       )
+    await removeAnchors(access.docker, (anchor) => anchor.volume === volume.name)
     await access.docker.removeVolume(volume.name)
     context.err.line(printable(`deleted volume ${name} from ${volume.host}`))
     return 0

@@ -2,6 +2,7 @@
 
 import type { Option } from 'commander'
 import type { Docker } from '../../../drivers/docker/client.ts'
+import { listAnchors } from '../../../runtime/volumes/anchors/anchor-container.ts'
 import type { ComposeProject } from '../../../spec/compose/model.ts'
 import { type CommandContext, option } from '../../command.ts'
 import { connectOtherEngines, describeUnreachable, isHostReachable } from '../../hosts/engines.ts'
@@ -19,6 +20,7 @@ import { listReplicas } from '../replicas.ts'
 import { awaitNetworkRemoval, listClusterNetworks } from './project-networks.ts'
 import { type ImageRemoval, removeImages, selectImages } from './remove-images.ts'
 import { removeServices } from './remove-services.ts'
+import { removeStrayAnchors } from './stray-anchors.ts'
 
 export type DownFlags = {
   services: string[]
@@ -70,6 +72,9 @@ export const downProject = async (
   if (host) {
     const progress = createProgress(context.err)
     await removeServices(name, names, { host, progress, context, timeoutS: flags.timeout })
+  }
+  await removeStrayAnchors(name, names, { docker, host })
+  if (host) {
     if (volumes) await forgetVolumes(host, (volume) => isInVolumeScope(volume, volumes))
     await reportUnreachableHosts(host, flags, context)
   }
@@ -115,7 +120,13 @@ const listExistingServices = async (
     ...replica,
     name: replica.service,
   }))
-  const existing = [...stored, ...local].filter((service) => service.project === project)
+  const anchored = (await listAnchors(docker)).map(({ service = '' }) => {
+    const [owner, name = ''] = service.split('/')
+    return { project: owner, name }
+  })
+  const existing = [...stored, ...local, ...(host ? [] : anchored)].filter(
+    (service) => service.project === project,
+  )
   return [...new Set(existing.map(({ name }) => name))]
 }
 

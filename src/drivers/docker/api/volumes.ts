@@ -19,14 +19,24 @@ export type DockerVolume = {
 }
 
 export type VolumeApi = {
-  /** If a volume with this name exists, it is returned unchanged. */
-  createVolume(name: string, options?: { labels?: Record<string, string> }): Promise<DockerVolume>
+  /** If a volume with this name exists, it is returned unchanged. Podman ignores `survivesPrune`. */
+  createVolume(
+    name: string,
+    options?: { labels?: Record<string, string>; survivesPrune?: boolean },
+  ): Promise<DockerVolume>
   /** `dangling`: not used by any container. */
   listVolumes(query?: { labels?: string[]; dangling?: boolean }): Promise<DockerVolume[]>
   inspectVolume(name: string): Promise<DockerVolume>
   /** Rejects with `conflict` if a container uses the volume. */
   removeVolume(name: string, options?: { force?: boolean }): Promise<void>
 }
+
+/** Docker's prune skips a volume that has any option. This one means "no quota", which is the default. */
+export const PRUNE_EXEMPTION = { size: '0' }
+
+/** Whether Docker's prune deletes it while no container refers to it. */
+export const isPrunable = ({ Driver, Options }: DockerVolume): boolean =>
+  Driver === 'local' && Object.keys(Options ?? {}).length === 0
 
 const VolumeSchema = engineDocument<DockerVolume>({
   Name: v.string(),
@@ -39,11 +49,13 @@ const VolumeListSchema = engineObject({ Volumes: engineList(VolumeSchema) })
 
 export const createVolumeApi = ({
   json,
+  isPodman,
   writeTimeoutMs: timeoutMs,
 }: EngineConnection): VolumeApi => ({
-  async createVolume(name, { labels = {} } = {}) {
+  async createVolume(name, { labels = {}, survivesPrune = false } = {}) {
     const operation = `create volume ${name}`
-    const body = { Name: name, Labels: labels }
+    const isExempt = survivesPrune && !(await isPodman())
+    const body = { Name: name, Labels: labels, ...(isExempt && { DriverOpts: PRUNE_EXEMPTION }) }
     const call = {
       operation,
       method: 'POST' as const,

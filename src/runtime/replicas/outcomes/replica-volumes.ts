@@ -3,6 +3,7 @@ import type { RuntimeDocker } from '../../docker.ts'
 import { LABEL } from '../../labels.ts'
 import type { ObservedContainer } from '../../observed-container.ts'
 import { stopAndRemoveContainer } from '../../remove-container.ts'
+import { removeAnchors } from '../../volumes/anchors/anchor-container.ts'
 import { findLeftoverVolumes, markLeftoverVolumes } from '../../volumes/leftover-volumes.ts'
 import { removeVolumeIfFree } from '../../volumes/remove-volume.ts'
 import { parseReplicaId, replicaKey } from '../rollout.ts'
@@ -34,11 +35,14 @@ export const removeReplica = async (
   scope: string,
 ): Promise<void> => {
   for (const container of containers) {
+    const owned = container.ownedVolumes.map(({ name }) => name)
+    if (volumes) await removeAnchors(docker, ({ volume }) => owned.includes(volume))
     await stopAndRemoveContainer(docker, container, { scope, volumes: volumes ? 'remove' : 'keep' })
   }
   if (!volumes) return
   for (const left of findLeftoverVolumes(await docker.listVolumes())) {
     if (left.scope !== scope || replicaKey(parseReplicaId(left.child ?? '')) !== key) continue
+    await removeAnchors(docker, ({ volume }) => volume === left.name)
     await removeVolumeIfFree(docker, left.name)
     await removeVolumeIfFree(docker, left.marker)
   }

@@ -1,6 +1,8 @@
 // Creates the volumes that hold copies, and exchanges them for the real ones. Docker cannot rename a
 // volume, so a helper renames its folder into a new one. That takes no time and no room.
 import { posix } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
+import { PRUNE_EXEMPTION } from '../../../drivers/docker/api/volumes.ts'
 import type { Docker, DockerVolume } from '../../../drivers/docker/client.ts'
 import type { ContainerSummary } from '../../../drivers/docker/container-types.ts'
 import { isDockerError } from '../../../drivers/docker/errors.ts'
@@ -10,6 +12,7 @@ import { copyName } from '../../../spec/service/volume-copies.ts'
 import { runAttachedHelper } from '../../attached-helper.ts'
 import { LABEL } from '../../labels.ts'
 import { ignoreNotFound } from '../../remove-container.ts'
+import { anchorVolume, removeAnchors } from '../anchors/anchor-container.ts'
 
 /** The code is that of the HTTP API. */
 export class VolumeCopyError extends SerfnodeError<'conflict'> {
@@ -35,7 +38,7 @@ export const findVolume = (docker: Docker, name: string): Promise<DockerVolume |
 /** Its data is a folder of the engine, and no share, device or plugin. */
 export const isPlainVolume = ({ Name, Driver, Options, Mountpoint }: DockerVolume): boolean =>
   Driver === 'local' &&
-  Object.keys(Options ?? {}).length === 0 &&
+  (Object.keys(Options ?? {}).length === 0 || isDeepStrictEqual(Options, PRUNE_EXEMPTION)) &&
   Mountpoint.endsWith(`/${Name}/_data`)
 
 export const requirePlainVolume = async (
@@ -57,7 +60,10 @@ export const createCopyVolume = (
   name: string,
   labels: Record<string, string>,
 ): Promise<DockerVolume> =>
-  docker.createVolume(name, { labels: { [LABEL.copyOf]: JSON.stringify(labels) } })
+  docker.createVolume(name, {
+    labels: { [LABEL.copyOf]: JSON.stringify(labels) },
+    survivesPrune: true,
+  })
 
 export const originalLabels = ({ Labels }: DockerVolume): Record<string, string> => {
   try {
@@ -161,14 +167,15 @@ export const setAsideVolume = async (
   if (foreign) throw inUseError(foreign, engine.name)
   // Those of finished jobs and stopped replicas. Their host remembers how they have ended.
   for (const { Id } of users) await ignoreNotFound(docker.removeContainer(Id))
-  const { Name } = await createCopyVolume(
+  const superseded = await createCopyVolume(
     docker,
     copyName(name, 'superseded', handoverId),
     volume.Labels,
   )
+  await anchorVolume(engine, superseded)
   await runAmongVolumes(engine, volume, {
     script: RENAME,
-    args: [`${name}/_data`, `${Name}/_data`],
+    args: [`${name}/_data`, `${superseded.Name}/_data`],
   })
   await removeWithHelpers(docker, name)
 }
@@ -181,7 +188,13 @@ export const installVolume = async (
     handoverId,
     source,
     folder,
-  }: { handoverId: string; source: string; folder?: string | undefined },
+    service,
+  }: {
+    handoverId: string
+    source: string
+    folder?: string | undefined
+    service?: string | undefined
+  },
 ): Promise<void> => {
   const { docker } = engine
   const [existing, copy] = await Promise.all([findVolume(docker, name), findVolume(docker, source)])
@@ -189,9 +202,10 @@ export const installVolume = async (
   if (!copy && hasBegun) return
   if (!copy) throw new VolumeCopyError(`the copy ${source} is gone from ${engine.name}`)
   if (!hasBegun) await setAsideVolume(engine, name, handoverId)
-  await docker.createVolume(name, {
+  const volume = await docker.createVolume(name, {
     labels: { ...originalLabels(copy), [LABEL.handover]: handoverId },
   })
+  await anchorVolume(engine, volume, service)
   const from = posix.join(source, '_data', folder ?? '')
   // The note tells a rename that has happened from a copy that was never there.
   const script = `[ ! -d "$1" ] || { touch "$3"; sync "\${3%/*}"; }; [ -e "$3" ] || { echo "the copy $1 is gone" >&2; exit 1; }; ${RENAME}`
@@ -211,13 +225,17 @@ export const removeWithHelpers = async (docker: Docker, name: string): Promise<v
       if (!isDockerError(error, 'conflict') || attempt === REMOVE_ATTEMPTS) throw error
     }
     await removeHelpers(docker, name)
+    await removeAnchors(docker, ({ volume }) => volume === name)
     await pause(REMOVE_RETRY_MS)
   }
 }
 
+/** Those that work on the volume. Its anchor stays. */
 export const removeHelpers = async (docker: Docker, volume: string): Promise<void> => {
   const helpers = await docker.listContainers({ all: true, labels: [LABEL.helper] })
-  const users = helpers.filter(({ Mounts }) => Mounts.some(({ Name }) => Name === volume))
+  const users = helpers.filter(
+    ({ Mounts, Labels }) => !Labels[LABEL.anchorOf] && Mounts.some(({ Name }) => Name === volume),
+  )
   // That fails for one that is removing itself.
   await Promise.allSettled(users.map(({ Id }) => docker.removeContainer(Id, { force: true })))
 }

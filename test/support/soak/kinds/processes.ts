@@ -66,7 +66,9 @@ export const PROCESS_FAULTS: Fault[] = [
     isInstant: true,
     targets: ['database'],
     inject: async ({ target, others }) => {
-      await Promise.all([target, ...others].map((host) => host.docker('system', 'prune', '-f')))
+      await Promise.all(
+        [target, ...others].map((host) => host.docker('system', 'prune', '-f', '--volumes')),
+      )
       return undefined
     },
   },

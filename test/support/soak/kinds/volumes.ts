@@ -10,7 +10,7 @@ const [FILES, BACKUP] = [`/var/lib/docker/volumes/${VOLUME}/_data`, '/var/lib/do
 // The node is stopped meanwhile, or it would start the database again before its volume is removed.
 const REMOVE = `docker stop ${HOST_NODE}
 docker stop ${PROJECT}-db-1
-docker rm -f ${PROJECT}-db-1
+docker rm -f ${PROJECT}-db-1 serfnode-anchor-${VOLUME}
 mv ${FILES} ${BACKUP}
 mkdir ${FILES}
 docker volume rm ${VOLUME}
