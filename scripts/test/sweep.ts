@@ -1,6 +1,7 @@
 import { readdir, rm, stat } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { LABEL as RUNTIME_LABEL } from '../../src/runtime/labels.ts'
 import { sweepLabs } from '../../test/support/lab/sweep.ts'
 import { type DockerCli, dockerLines } from '../setup/docker.ts'
 
@@ -26,12 +27,19 @@ export const selectTestContainers = (containers: readonly ListedContainer[]): Li
 }
 
 const listContainers = async (docker: DockerCli): Promise<ListedContainer[]> => {
-  const labels = [LABEL, 'io.serfnode.node-container', 'io.serfnode.owner', 'io.serfnode.cluster']
+  const labels = [
+    LABEL,
+    'io.serfnode.node-container',
+    'io.serfnode.owner',
+    'io.serfnode.cluster',
+    RUNTIME_LABEL.anchorOf,
+  ]
   const format = ['{{.ID}}', ...labels.map((label) => `{{.Label "${label}"}}`)].join('\t')
   const lines = await dockerLines(docker, ['ps', '-a', '--no-trunc', '--format', format])
   return lines.map((line) => {
-    const [id = '', test = '', node = '', owner = '', cluster = ''] = line.split('\t')
-    return { id, isTest: test !== '', node, owner, cluster }
+    const [id = '', test = '', node = '', owner = '', cluster = '', anchorOf = ''] =
+      line.split('\t')
+    return { id, isTest: test !== '' || anchorOf.startsWith(PREFIX), node, owner, cluster }
   })
 }
 
