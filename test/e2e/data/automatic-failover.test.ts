@@ -2,7 +2,6 @@
 
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
-import { DATABASES } from '../../support/databases.ts'
 import { eventually, untilEqual, untilMatch } from '../../support/eventually.ts'
 import { type DatabaseApp, openDatabaseApp } from '../../support/lab/database-app.ts'
 import { pruneHost } from '../../support/lab/prune.ts'
@@ -24,13 +23,13 @@ describe('automatic failover on three hosts', { skip: noLab() }, () => {
       standby: { every: '20s', host: 'h3', failover: { max_loss: '5m', after: '2m' } },
     })
     const { copy } = await app.untilCopied(h3, 'shop_pg')
-    await pruneHost(h3)
-    await eventually(() => h3.docker('image', 'inspect', DATABASES))
+    // This image takes minutes to fetch again. The story of images prunes a small one.
+    await pruneHost(h3, { images: false })
     const cutAt = Date.now()
     await app.lab.split(['h1'], ['h2', 'h3'])
     await untilEqual(() => app.where('pg'), [])
     const stoppedAt = Date.now()
-    await pruneHost(h1)
+    await pruneHost(h1, { images: false })
     await h1.docker('volume', 'inspect', 'shop_pg')
     await eventually(async () => assert.deepEqual(await app.where('pg'), ['h3']), {
       within: 300_000,

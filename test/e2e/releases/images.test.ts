@@ -6,12 +6,13 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { TEST_PREFIX } from '../../support/docker.ts'
-import { untilEqual } from '../../support/eventually.ts'
+import { untilEqual, untilMatch } from '../../support/eventually.ts'
 import { BASE, IMAGE } from '../../support/images.ts'
 import { commandOn } from '../../support/lab/command.ts'
 import type { LabHost } from '../../support/lab/host.ts'
 import { type Lab, openLab } from '../../support/lab/lab.ts'
 import { megabytesReceived } from '../../support/lab/link-bytes.ts'
+import { pruneHost } from '../../support/lab/prune.ts'
 import { noLab } from '../../support/lab/requirements.ts'
 import { joinHosts, run, SHOP_FILE, untilSettled } from '../../support/lab/shop.ts'
 import { openRegistry, relayArgs, type TestRegistry } from '../../support/registry.ts'
@@ -156,5 +157,24 @@ describe('the images of releases on two hosts', { skip: noLab() }, () => {
     await run(h1, 'host', 'drain', 'h1')
     await untilSettled(h2, 1)
     assert.equal(await textOn(h2), 'later')
+  })
+
+  test('come back after a full prune of the host with the standby copy, which then takes over', async () => {
+    const image = `${registry.at}/later`
+    const services = { db: { image, volumes: ['data:/data'] } }
+    const volumes = { data: { 'x-serfnode': { standby: '1h' } } }
+    await h2.write(SHOP_FILE, JSON.stringify({ services, volumes }))
+    await run(h2, 'up', '-f', SHOP_FILE, '--remove-orphans')
+    const row = '/var/lib/docker/volumes/shop_data/_data/row'
+    await h2.write(row, 'kept')
+    await run(h1, 'host', 'undrain', 'h1')
+    await untilMatch(() => run(h1, 'ps'), /^shop_data: standby copy on h1, \d+[sm] old/m)
+
+    assert.match(await pruneHost(h1), /untagged: \S+\/later/)
+    await untilEqual(() => has(h1, image), true)
+    await lab.kill('h2')
+    await untilMatch(() => run(h1, 'alerts'), /serfnode promote shop\/db/)
+    await run(h1, 'promote', 'db', '--yes')
+    assert.equal(await h1.exec(['sh', '-c', 'docker cp shop-db-1:/data/row - | tar -xO']), 'kept')
   })
 })

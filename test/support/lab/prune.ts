@@ -1,8 +1,8 @@
 import type { LabHost } from './host.ts'
 
 /** Deletes all that Docker takes for unused. Before version 23, `volume prune` has no `--all` and needs none. */
-export const pruneHost = async (host: LabHost, { images = true } = {}): Promise<void> => {
+export const pruneHost = async (host: LabHost, { images = true } = {}): Promise<string> => {
   const script = `docker system prune -f --volumes ${images ? '-a' : ''}
     docker volume prune -f --all 2>/dev/null || docker volume prune -f`
-  await host.exec(['sh', '-ec', script])
+  return host.exec(['sh', '-ec', script])
 }
