@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import { contains } from '../../lib/ip.ts'
-import type { RouterConfig, RouterNetwork } from '../router/router-config.ts'
+import type { RouterConfig, RouterNetwork, RouterStatus } from '../router/router-config.ts'
 import { planDnsViews } from './dns-views.ts'
 import type { RouterContext } from './router-context.ts'
 import { listAddresses } from './services.ts'
@@ -40,6 +40,22 @@ export const createRouterPlanner = (): typeof planRouter => {
 export const isRouted = (config: RouterConfig | undefined, addresses: readonly string[]): boolean =>
   config?.views.some(({ clients }) => addresses.every((address) => clients.includes(address))) ===
     true && addresses.every((address) => isAttached(config, address))
+
+/**
+ * Whether the router has none of the planned backends of a virtual address yet, and is about to get
+ * them. Nobody waits for a router that has a problem or is not configured.
+ */
+export const awaitsBackends = (
+  planned: RouterConfig | undefined,
+  { applied, problem }: RouterStatus,
+  address: string | undefined,
+): boolean => {
+  if (!planned || !applied || problem !== undefined) return false
+  const backendsIn = ({ virtualAddresses }: RouterConfig): readonly string[] =>
+    virtualAddresses.find((each) => each.address === address)?.backends ?? []
+  const wanted = backendsIn(planned)
+  return wanted.length > 0 && !backendsIn(applied).some((backend) => wanted.includes(backend))
+}
 
 const isAttached = ({ networks }: RouterConfig, address: string): boolean =>
   networks.some(

@@ -15,7 +15,7 @@ export type ServicePorts = {
   configHash: string
   /** All that this host can open are open, or have failed. */
   isSettled: boolean
-  /** The table does not have the latest change of the replicas yet. */
+  /** The table or the router does not have the latest change of the replicas yet. */
   isRerouting: boolean
   error?: string
   /** Each `host_ip` that this host does not have. */

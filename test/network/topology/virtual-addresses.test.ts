@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { isRouted } from '../../../src/network/topology/plan-router.ts'
+import { awaitsBackends, isRouted } from '../../../src/network/topology/plan-router.ts'
 import type { TopologyEndpoint } from '../../../src/network/topology/topology.ts'
 import { plan, service } from './topologies.ts'
 
@@ -83,4 +83,19 @@ test('a container may start once the router is on its networks and has its own v
   const partly = plan(services, { dockerIds: new Map([['dual', 'id']]) })
   assert.equal(isRouted(partly.config, addresses), false)
   assert.equal(isRouted(undefined, addresses), false)
+})
+
+test('a port waits for a working router until that has one of its backends', () => {
+  const address = '240.77.0.1'
+  const config = (...backends: string[]) => ({
+    networks: [],
+    views: [],
+    virtualAddresses: [{ address, backends }],
+  })
+  const awaits = (status: object) => awaitsBackends(config('new', 'other'), status, address)
+  assert.equal(awaits({ applied: config() }), true)
+  assert.equal(awaits({ applied: config('old') }), true)
+  assert.equal(awaits({ applied: config('old', 'new') }), false)
+  assert.equal(awaits({ applied: config(), problem: 'it does not start' }), false)
+  assert.equal(awaitsBackends(config(), { applied: config('old') }, address), false)
 })

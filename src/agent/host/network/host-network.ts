@@ -3,8 +3,13 @@
 import { describeError } from '../../../lib/errors.ts'
 import type { Logger } from '../../../lib/log.ts'
 import { openRouter } from '../../../network/router/router.ts'
+import type { RouterConfig } from '../../../network/router/router-config.ts'
 import type { LinkAddresses } from '../../../network/topology/link-addresses.ts'
-import { createRouterPlanner, isRouted } from '../../../network/topology/plan-router.ts'
+import {
+  awaitsBackends,
+  createRouterPlanner,
+  isRouted,
+} from '../../../network/topology/plan-router.ts'
 import type { LegacyService } from '../../../network/topology/proxy-routes.ts'
 import { createAbsentPeerWatch } from '../../../network/tunnel/absent-peers.ts'
 import { LABEL } from '../../../runtime/labels.ts'
@@ -86,8 +91,13 @@ export const openHostNetwork = async (options: HostNetworkOptions) => {
     onError: (error) =>
       log.warn({ error: describeError(error) }, 'could not save the names of services'),
   })
-  const ports = createHostPorts(options)
+  const ports = createHostPorts({
+    ...options,
+    awaitsRouter: (serviceKey) =>
+      awaitsBackends(planned, router.status(), links?.ofService(serviceKey)),
+  })
   const planRouter = createRouterPlanner()
+  let planned: RouterConfig | undefined
   let links: LinkAddresses | undefined
   let problems: readonly string[] = []
 
@@ -106,10 +116,8 @@ export const openHostNetwork = async (options: HostNetworkOptions) => {
     // A router that outlived the previous node keeps its configuration until this one knows as much.
     if (!observed || lacksRecords(view)) return
     const tunnelConfig = tunnel.update(topology.peers, memberAddresses)
-    router.apply({
-      ...planRouter(topology, context),
-      ...(tunnelConfig && { tunnel: tunnelConfig }),
-    })
+    planned = planRouter(topology, context)
+    router.apply({ ...planned, ...(tunnelConfig && { tunnel: tunnelConfig }) })
     ports.update({ view, topology, assignments, observed, linkOf: context.links.ofService })
     absentPeers.update(findAbsentPeers(view))
     routes.follow(topology.networks.map(({ subnet }) => subnet))

@@ -5,6 +5,7 @@ import { renderPortTable } from '../../../network/ports/render-port-table.ts'
 import { serviceKeyOf } from '../../../network/topology/services.ts'
 import type { Topology } from '../../../network/topology/topology.ts'
 import type { PortsInput } from '../../../runtime/ports/desired-ports.ts'
+import type { ServicePorts } from '../../../runtime/ports/port-status.ts'
 import { supervisePorts } from '../../../runtime/ports/supervise-ports.ts'
 import type { HostSubnet } from '../../../runtime/replicas/service-addresses.ts'
 import { toPortFacts } from '../../../scheduler/service-ports.ts'
@@ -16,6 +17,8 @@ import type { LocalEngine } from '../../node/local-node.ts'
 type HostPortsOptions = {
   engine: LocalEngine
   net: HostSubnet
+  /** Whether the router would still refuse the connections to this service. */
+  awaitsRouter(serviceKey: string): boolean
   /** The result of `statuses` or `problems` may have changed. */
   onChange(): void
   log: Logger
@@ -27,7 +30,7 @@ type HostPortsInput = Pick<PortsInput, 'assignments' | 'observed' | 'linkOf'> & 
   topology: Topology
 }
 
-export const createHostPorts = ({ engine, net, ...options }: HostPortsOptions) => {
+export const createHostPorts = ({ engine, net, awaitsRouter, ...options }: HostPortsOptions) => {
   const { update, tableProblem, ...ports } = supervisePorts({
     ...options,
     docker: engine.docker,
@@ -38,6 +41,13 @@ export const createHostPorts = ({ engine, net, ...options }: HostPortsOptions) =
   let facts: HostFacts['ports'] = {}
   return {
     ...ports,
+    statuses: (): ReadonlyMap<string, ServicePorts> =>
+      new Map(
+        [...ports.statuses()].map(([key, status]) => [
+          key,
+          { ...status, isRerouting: status.isRerouting || awaitsRouter(key) },
+        ]),
+      ),
     update: ({ view, topology, ...input }: HostPortsInput): void => {
       update({
         ...input,
