@@ -1,0 +1,86 @@
+import {
+  type HarnessEvent,
+  type HarnessPlace,
+  runTests,
+  type TestSelection,
+  type TestStep,
+} from './run-tests.ts'
+
+/** `unreached`: the condition never had the other value in a test. */
+export type Verdict = 'killed' | 'survived' | 'unreached'
+
+const BASELINE_TIMEOUT_MS = 120_000
+const TIMEOUT_FACTOR = 3
+const TIMEOUT_SLACK_MS = 2_000
+
+/** Runs the tests without a mutant, and returns a function that tries one by its index. */
+export const prepareJudge = async (
+  programs: string[],
+  place: HarnessPlace,
+  warn: (text: string) => void,
+): Promise<(mutant: number) => Promise<Verdict>> => {
+  const steps = await runBaseline(programs, place, warn)
+  const durationMs = ({ program, names }: TestSelection): number =>
+    steps
+      .filter((step) => step.program === program && (!names || names.includes(step.name ?? '')))
+      .reduce((sum, { ms = 0 }) => sum + ms, 0)
+  const timeoutMs = ({ program, name = '' }: TestStep): number =>
+    TIMEOUT_SLACK_MS + TIMEOUT_FACTOR * durationMs({ program, names: [name] })
+  const findFailure = async (selections: TestSelection[], mutant?: number) =>
+    (await runTests({ selections, mutant, bail: true, timeoutMs }, place)).stoppedAt
+
+  // A test may fail only because it needs an earlier one that was not selected.
+  const controls = new Map<string, boolean>()
+  const passesUnmutated = async (selection: TestSelection): Promise<boolean> => {
+    const key = JSON.stringify(selection)
+    if (!controls.has(key)) controls.set(key, !(await findFailure([selection])))
+    return controls.get(key)!
+  }
+
+  const isKilled = async (selections: TestSelection[], mutant: number): Promise<boolean> => {
+    const failure = selections.length > 0 && (await findFailure(selections, mutant))
+    if (!failure) return false
+    const { program, name } = failure
+    const index = selections.findIndex((selection) => selection.program === program)
+    const { names } = selections[index]!
+    if (await passesUnmutated({ program, names: names && name ? [name] : names })) return true
+    return isKilled([...(names ? [{ program }] : []), ...selections.slice(index + 1)], mutant)
+  }
+
+  return async (mutant) => {
+    const selections = selectTests(steps.filter(({ reached }) => reached.includes(mutant)))
+    if (selections.length === 0) return 'unreached'
+    selections.sort((a, b) => durationMs(a) - durationMs(b))
+    return (await isKilled(selections, mutant)) ? 'killed' : 'survived'
+  }
+}
+
+/** A mutant that is reached outside a test, as in a fixture, selects the whole file. */
+const selectTests = (steps: TestStep[]): TestSelection[] =>
+  [...new Set(steps.map(({ program }) => program))].map((program) => {
+    const names = steps.filter((step) => step.program === program).map(({ name }) => name)
+    return names.every((name) => name !== undefined) ? { program, names } : { program }
+  })
+
+/** Returns the steps that pass, with their durations and the mutants that they reach. */
+const runBaseline = async (
+  programs: string[],
+  place: HarnessPlace,
+  warn: (text: string) => void,
+): Promise<HarnessEvent[]> => {
+  if (programs.length === 0) return []
+  const selections = programs.map((program) => ({ program }))
+  const job = { selections, bail: false, timeoutMs: () => BASELINE_TIMEOUT_MS }
+  const { events, stoppedAt } = await runTests(job, place)
+  const failed: TestStep[] = events.filter(({ type }) => type === 'fail')
+  if (stoppedAt) failed.push(stoppedAt)
+  for (const { program, name = 'outside its tests' } of failed) {
+    warn(`left out, because it fails without a mutant: ${program}: ${name}`)
+  }
+  const passed = events.filter(
+    ({ type, program, name }) =>
+      type === 'step' && !failed.some((step) => step.program === program && step.name === name),
+  )
+  const rest = stoppedAt ? programs.slice(programs.indexOf(stoppedAt.program) + 1) : []
+  return [...passed, ...(await runBaseline(rest, place, warn))]
+}
