@@ -65,7 +65,7 @@ const main = async (root: string, signal: AbortSignal): Promise<void> => {
       .filter((path) => path.endsWith('.test.ts') && matches(path, values.test))
       .filter((path) => isUnitTest(parseDeclaration(path, read(path))))
       .sort()
-    const programs = await bundleMutants(pending, { root, tests, outdir: join(root, 'dist/test') })
+    const programs = await bundleMutants(pending, { root, tests })
     console.log(`${pending.length} mutants, ${programs.length} test files`)
     return prepareJudge(programs, { root, signal }, console.warn)
   }

@@ -4,20 +4,26 @@ import { pathToFileURL } from 'node:url'
 import { build, type Plugin } from 'esbuild'
 import type { Mutant } from './find-mutants.ts'
 
-const HARNESS = pathToFileURL(join(import.meta.dirname, 'harness.mjs')).href
+/** Most tests load these. Other packages stay outside the bundle, where they find their files. */
+const BUNDLED_PACKAGES = ['commander', 'valibot', 'yaml']
 
 /**
- * Compiles the tests of `root` with all mutants behind a switch, and with the harness in place of
- * `node:test`. Returns the programs of the tests that import a mutated file.
+ * Compiles the tests into the script `mutants.js` in `root`, with all mutants behind a switch. Unlike
+ * modules, one script can start from V8's code cache. Returns the tests that import a mutated file.
  */
 export const bundleMutants = async (
   mutants: Mutant[],
-  { root, tests, outdir }: { root: string; tests: string[]; outdir: string },
+  { root, tests }: { root: string; tests: string[] },
 ): Promise<string[]> => {
   const plugin: Plugin = {
     name: 'mutants',
     setup: ({ onLoad, onResolve }) => {
-      onResolve({ filter: /^node:test$/ }, () => ({ path: HARNESS, external: true }))
+      onResolve({ filter: /^[^./]/ }, ({ path }) =>
+        BUNDLED_PACKAGES.includes(path) ? undefined : { path, namespace: 'required' },
+      )
+      onLoad({ filter: /./, namespace: 'required' }, ({ path }) => ({
+        contents: `module.exports = $require('${path}')`,
+      }))
       onLoad({ filter: /\.ts$/ }, async ({ path }) => {
         const meta = JSON.stringify({ url: pathToFileURL(path).href, dirname: dirname(path) })
         const source = addSwitches(await readFile(path, 'utf8'), relative(root, path), mutants)
@@ -25,17 +31,18 @@ export const bundleMutants = async (
       })
     },
   }
+  const loaders = tests.map((test) => `'${test}': () => import('./${test}')`)
   const { metafile } = await build({
-    entryPoints: tests,
+    stdin: { contents: `Object.assign($tests, {${loaders.join()}})`, resolveDir: root },
+    banner: { js: '(async ($require, $tests) => { "use strict";' },
+    footer: { js: '})' },
     absWorkingDir: root,
-    outdir,
-    outbase: root,
+    outfile: join(root, 'mutants.js'),
     bundle: true,
-    splitting: true,
+    minifyWhitespace: true,
     platform: 'node',
     format: 'esm',
     target: 'node20',
-    packages: 'external',
     define: { 'import.meta.url': '$meta.url', 'import.meta.dirname': '$meta.dirname' },
     plugins: [plugin],
     metafile: true,
@@ -48,7 +55,7 @@ export const bundleMutants = async (
     }
     return mutants.some(({ path }) => reached.has(path))
   }
-  return tests.filter(importsMutant).map((test) => join(outdir, test.replace(/\.ts$/, '.js')))
+  return tests.filter(importsMutant)
 }
 
 /** Wraps each condition in `$mutant(INDEX, FORCED, CONDITION)`, which the harness defines. */

@@ -1,9 +1,15 @@
 // The test process of a mutation run. It stands in for `node:test`, runs the selected tests with one
 // mutant switched on, and writes a line of JSON to descriptor 3 for each step (see run-tests.ts).
 // Plain JavaScript, because the process has no compiler.
-import { readFileSync, writeSync } from 'node:fs'
+import { existsSync, readFileSync, writeFileSync, writeSync } from 'node:fs'
+import { createRequire } from 'node:module'
+import { Socket } from 'node:net'
+import { resolve } from 'node:path'
 import * as real from 'node:test'
-import { pathToFileURL } from 'node:url'
+import { Script } from 'node:vm'
+
+const BUNDLE = resolve('mutants.js')
+const CODE_CACHE = resolve('mutants.cache')
 
 const { mutant, selections, bail } = JSON.parse(readFileSync(0, 'utf8'))
 const reached = new Set()
@@ -44,18 +50,17 @@ const watched = (run) => async (context) => {
 
 const hook = (add) => register((run, options) => add(watched(run), options))
 
-export const { mock } = real
-export const before = hook(real.before)
-export const after = hook(real.after)
-export const beforeEach = hook(real.beforeEach)
-export const afterEach = hook(real.afterEach)
+const before = hook(real.before)
+const after = hook(real.after)
+const beforeEach = hook(real.beforeEach)
+const afterEach = hook(real.afterEach)
 
 // Options other than `skip` are dropped: tests run one at a time, and the parent has the deadline.
-export const describe = register((name, ...rest) =>
+const describe = register((name, ...rest) =>
   real.describe(name, { skip: rest[0].skip }, watched(rest.at(-1))),
 )
 
-export const test = register((name, ...rest) => {
+const test = register((name, ...rest) => {
   if (selection.names && !selection.names.includes(name)) return
   real.test(name, { skip: rest[0].skip }, async (context) => {
     report('step', { ms: 0 })
@@ -68,23 +73,40 @@ export const test = register((name, ...rest) => {
   })
 })
 
+// A mutant may get past the check at which a test expects to end, and must not reach a real engine.
+const { connect } = Socket.prototype
+Socket.prototype.connect = function (...args) {
+  const [target] = args.flat()
+  const path = typeof target === 'string' ? target : (target.path ?? '')
+  return connect.apply(this, /^(\/var)?\/run\//.test(path) ? [resolve('no-engine.sock')] : args)
+}
+
 const runAll = async () => {
+  const cachedData = existsSync(CODE_CACHE) ? readFileSync(CODE_CACHE) : undefined
+  const script = new Script(readFileSync(BUNDLE, 'utf8'), { cachedData })
+  const require = createRequire(BUNDLE)
+  const standIn = { mock: real.mock, before, after, beforeEach, afterEach, describe, test }
+  const loaders = {}
+  await script.runInThisContext()(
+    (name) => (name === 'node:test' ? standIn : require(name)),
+    loaders,
+  )
   for (selection of selections) {
     report('start')
     const registrations = []
     deferred = registrations
-    await import(pathToFileURL(selection.program).href).catch(fail)
+    await loaders[selection.program]().catch(fail)
     deferred = undefined
     real.describe(selection.program, () => {
       for (const add of registrations) add()
     })
     await real.test('end of file', () => report('step', { ms: 0 }))
   }
+  if (!cachedData) writeFileSync(CODE_CACHE, script.createCachedData())
   process.exit(0)
 }
 
 process.on('uncaughtException', fail).on('unhandledRejection', fail)
 // A test awaits something that can no longer happen.
 process.on('beforeExit', () => process.exit(1))
-// Not awaited, because the test files import this module.
-void runAll()
+await runAll()

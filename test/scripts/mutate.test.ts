@@ -35,11 +35,10 @@ describe('mutation testing', () => {
   test('counts a mutant as killed only if it is what makes a test fail', async (t) => {
     const root = mkdtempSync(join(tmpdir(), 'mutate-'))
     t.after(() => rmSync(root, { recursive: true }))
-    writeFileSync(join(root, 'package.json'), '{"type":"module"}')
     writeFileSync(join(root, 'guard.ts'), GUARD)
     writeFileSync(join(root, 'a.test.ts'), TESTS)
     const mutants = mutantsOf('mayRemove')
-    const programs = await bundleMutants(mutants, { root, tests: ['a.test.ts'], outdir: root })
+    const programs = await bundleMutants(mutants, { root, tests: ['a.test.ts'] })
     const judge = await prepareJudge(programs, { root, signal: t.signal }, assert.fail)
     const verdicts = []
     for (const [index, { condition, forced }] of mutants.entries()) {
