@@ -25,7 +25,11 @@ export const bundleMutants = async (
         contents: `module.exports = $require('${path}')`,
       }))
       onLoad({ filter: /\.ts$/ }, async ({ path }) => {
-        const meta = JSON.stringify({ url: pathToFileURL(path).href, dirname: dirname(path) })
+        const meta = JSON.stringify({
+          url: pathToFileURL(path).href,
+          dirname: dirname(path),
+          filename: path,
+        })
         const source = addSwitches(await readFile(path, 'utf8'), relative(root, path), mutants)
         return { loader: 'ts', contents: `const $meta=${meta};${source}` }
       })
@@ -43,7 +47,7 @@ export const bundleMutants = async (
     platform: 'node',
     format: 'esm',
     target: 'node20',
-    define: { 'import.meta.url': '$meta.url', 'import.meta.dirname': '$meta.dirname' },
+    define: { 'import.meta': '$meta' },
     plugins: [plugin],
     metafile: true,
     logLevel: 'silent',

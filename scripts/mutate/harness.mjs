@@ -25,13 +25,13 @@ globalThis.$mutant = (index, forced, value) => {
 }
 
 const report = (type, more) => {
-  const event = { type, program: selection.program, name: current, reached: [...reached], ...more }
+  const event = { type, program: selection?.program, name: current, reached: [...reached], ...more }
   writeSync(3, `${JSON.stringify(event)}\n`)
   reached.clear()
 }
 
-const fail = () => {
-  report('fail')
+const fail = (error) => {
+  report('fail', { error: String(error).split('\n')[0] })
   if (bail) process.exit(1)
 }
 
@@ -43,8 +43,8 @@ const register =
 const watched = (run) => async (context) => {
   try {
     await run(context)
-  } catch {
-    fail()
+  } catch (error) {
+    fail(error)
   }
 }
 

@@ -74,8 +74,8 @@ const runBaseline = async (
   const { events, stoppedAt } = await runTests(job, place)
   const failed: TestStep[] = events.filter(({ type }) => type === 'fail')
   if (stoppedAt) failed.push(stoppedAt)
-  for (const { program, name = 'outside its tests' } of failed) {
-    warn(`left out, because it fails without a mutant: ${program}: ${name}`)
+  for (const { program, name = 'outside its tests', error = 'it crashes or hangs' } of failed) {
+    warn(`left out, because it fails without a mutant: ${program}: ${name}: ${error}`)
   }
   const passed = events.filter(
     ({ type, program, name }) =>

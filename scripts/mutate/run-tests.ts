@@ -7,7 +7,7 @@ import { createInterface } from 'node:readline'
 import type { Readable } from 'node:stream'
 
 /** A test, or without `name` the code of a file outside its tests. */
-export type TestStep = { program: string; name?: string }
+export type TestStep = { program: string; name?: string; error?: string }
 
 /** The named tests of a file, or all. */
 export type TestSelection = { program: string; names?: string[] }
@@ -61,6 +61,7 @@ export const runTests = async (
   const [code] = await once(child, 'close').finally(() => clearInterval(watchdog))
   rmSync(folder, { recursive: true, force: true, maxRetries: 3 })
   signal.throwIfAborted()
+  if (events[0]?.type === 'fail') throw new Error(`load the compiled tests: ${events[0].error}`)
   return code === 0 ? { events } : { events, stoppedAt: currentStep() }
 }
 
