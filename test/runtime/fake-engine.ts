@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers/promises'
 import type { DockerVolume } from '../../src/drivers/docker/api/volumes.ts'
 import type { Docker } from '../../src/drivers/docker/client.ts'
 import type {
@@ -14,11 +15,13 @@ type FakeContainer = { inspect: ContainerInspect; unnamed: string[] }
 
 /**
  * An in-memory engine with containers and volumes. Like Docker, it creates anonymous volumes,
- * removes them only with `-v`, and refuses names and volumes that are in use.
+ * removes them only with `-v`, and refuses names and volumes that are in use. A container takes time
+ * to stop, and only then has written its data; one that is killed first loses it.
  */
 export const createFakeEngine = (images: Record<string, string[]> = {}) => {
   const containers = new Map<string, FakeContainer>()
   const volumes = new Map<string, DockerVolume>()
+  const killed: string[] = []
   let counter = 0
   const failures: Error[] = []
   const newId = (): string => (++counter).toString(16).padStart(8, '0').repeat(8)
@@ -27,7 +30,7 @@ export const createFakeEngine = (images: Record<string, string[]> = {}) => {
     const entry = volumes.get(name) ?? {
       Name: name,
       Driver: 'local',
-      Mountpoint: '',
+      Mountpoint: `/var/lib/docker/volumes/${name}/_data`,
       Labels: labels,
     }
     volumes.set(name, entry)
@@ -52,6 +55,14 @@ export const createFakeEngine = (images: Record<string, string[]> = {}) => {
     inspect.State = { ...inspect.State, Status: status, Running, ...when }
   }
 
+  const stop = async (id: string, { timeoutS = 10 } = {}): Promise<void> => {
+    const { inspect } = find(id)
+    if (!inspect.State.Running) return
+    if (timeoutS === 0) killed.push(inspect.Name.slice(1))
+    else await setImmediate()
+    setState(inspect.Id, 'exited')
+  }
+
   const docker = {
     listContainers: async ({ all = false, labels = [] } = {}) =>
       [...containers.values()]
@@ -74,14 +85,15 @@ export const createFakeEngine = (images: Record<string, string[]> = {}) => {
       const declared = { ...body.Volumes, ...asKeys(images[body.Image] ?? []) }
       const unnamed: string[] = []
       const mounts: MountPoint[] = []
-      const mount = (target: string, source?: string, labels = {}): void => {
+      const mount = (target: string, source?: string, labels = {}, isWritable = true): void => {
         const volumeName = source ?? newId()
         if (source === undefined) unnamed.push(volumeName)
         addVolume(volumeName, labels)
-        mounts.push(volume(volumeName, target))
+        mounts.push(volume(volumeName, target, isWritable))
       }
-      for (const { Type, Source, Target, VolumeOptions } of body.HostConfig?.Mounts ?? []) {
-        if (Type === 'volume') mount(Target, Source, VolumeOptions?.Labels)
+      for (const { Type, Source, Target, VolumeOptions, ReadOnly } of body.HostConfig?.Mounts ??
+        []) {
+        if (Type === 'volume') mount(Target, Source, VolumeOptions?.Labels, !ReadOnly)
       }
       for (const target of Object.keys(declared)) {
         if (!mounts.some(({ Destination }) => Destination === target)) mount(target)
@@ -106,15 +118,15 @@ export const createFakeEngine = (images: Record<string, string[]> = {}) => {
     },
     startContainer: async (id: string) => setState(id, 'running'),
     restartContainer: async (id: string) => setState(id, 'running'),
-    stopContainer: async (id: string) => {
-      if (find(id).inspect.State.Running) setState(id, 'exited')
-    },
+    stopContainer: stop,
     renameContainer: async (id: string, name: string) => {
       refuseTaken(name)
       find(id).inspect.Name = `/${name}`
     },
-    removeContainer: async (id: string, { volumes: withVolumes = false } = {}) => {
+    removeContainer: async (id: string, { volumes: withVolumes = false, force = false } = {}) => {
       const { inspect, unnamed } = find(id)
+      if (inspect.State.Running && !force) throw new DockerError('conflict', `${id} is running`)
+      if (inspect.State.Running) killed.push(inspect.Name.slice(1))
       containers.delete(inspect.Id)
       if (withVolumes) for (const name of unnamed) if (!isUsed(name)) volumes.delete(name)
     },
@@ -144,6 +156,8 @@ export const createFakeEngine = (images: Record<string, string[]> = {}) => {
     /** The volume that a container mounts at `target`. */
     volumeAt: (container: string, target: string): string | undefined =>
       find(container).inspect.Mounts.find(({ Destination }) => Destination === target)?.Name,
+    /** The containers that had no time to write their data. */
+    killed,
     volumes: (): string[] => [...volumes.keys()],
     containers: (): string[] =>
       [...containers.values()].map(({ inspect }) => inspect.Name.slice(1)).sort(),
