@@ -3,13 +3,15 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { placed, spec } from '../runtime/replicas/fixtures.ts'
+import { STOP_MS } from './simulated-host.ts'
 import { createSimulation, type Simulation } from './simulation.ts'
 
 const [SEEDS, FAULTS] = [100, 20]
 const STATELESS = ['web/1', 'web/2', 'web/3', 'api/1']
 /** Failure detection, grace period, settling and starting, plus a second round for a claim that lost. */
 const FAILOVER_MS = 13_000
-const HEALED_MS = 3_000
+/** A duplicate gets its stop signal within 3 s. */
+const HEALED_MS = 3_000 + STOP_MS
 
 const deploy = (seed: number): Simulation => {
   const sim = createSimulation(2 + (seed % 4), seed)
@@ -51,7 +53,7 @@ describe('simulated hosts with skewed clocks, and lost or delayed messages', () 
     })
   })
 
-  test('serve on both sides of a partition, and are as before within 3 s of its end', () => {
+  test('serve on both sides of a partition, and stop the duplicates within 3 s of its end', () => {
     eachSeed((sim, seed) => {
       const containers = () => sim.hosts.map((host) => new Map(host.containers))
       const before = containers()

@@ -2,7 +2,6 @@ import { isDeepStrictEqual } from 'node:util'
 import type { TableEntry } from '../../src/cluster/store/entry.ts'
 import { createTable } from '../../src/cluster/store/table.ts'
 import type { ContainerEndpoint } from '../../src/network/topology/topology.ts'
-import type { ReplicaReport } from '../../src/runtime/replicas/replica-report.ts'
 import { localAssignments } from '../../src/scheduler/assignments.ts'
 import type { LocalContainer, LocalReplicas } from '../../src/scheduler/claims.ts'
 import { runLogCodec } from '../../src/scheduler/codec.ts'
@@ -10,86 +9,17 @@ import type { ObservedMember } from '../../src/scheduler/liveness.ts'
 import { createScheduler } from '../../src/scheduler/scheduler.ts'
 import { SCHEDULER_RETENTION } from '../../src/scheduler/storage/retention.ts'
 import type { ClusterView } from '../../src/scheduler/view.ts'
-import type { VolumeMount } from '../../src/scheduler/volumes/volume-records.ts'
 import { isJob, type ServiceSpec } from '../../src/spec/service/service-spec.ts'
 import { createSimulatedEngine } from './health/simulated-engine.ts'
+import { isUp, type SimulatedContainer, toLocalContainer, toReport } from './simulated-container.ts'
 import { listMounts, toMounts } from './simulated-mounts.ts'
-import { leaseAddresses, type SimulatedAddresses, toEndpoints } from './simulated-network.ts'
-import {
-  isRunning,
-  type SimulatedRun,
-  startRun,
-  toRunContainer,
-  toRunReport,
-} from './simulated-run.ts'
+import { leaseAddresses, toEndpoints } from './simulated-network.ts'
+import { isRunning, startRun } from './simulated-run.ts'
 
 const START_MS = 800
+export const STOP_MS = 500
 const SAVE_INTERVAL_MS = 1_000
 const EPOCH = 1_800_000_000_000
-
-/**
- * The image `bad` never becomes ready, and `job` exits with 0. Without `upAt` it is not running.
- * Only the container of a job has `run`.
- */
-type SimulatedContainer = {
-  spec: ServiceSpec
-  createdAt: number
-  upAt?: number | undefined
-  run?: SimulatedRun
-  addresses?: SimulatedAddresses
-  mounts?: VolumeMount[]
-  isStopped?: boolean
-}
-
-export const isUp = ({ spec, upAt, isStopped }: SimulatedContainer, now: number): boolean =>
-  upAt !== undefined && upAt <= now && spec.image !== 'bad' && !isStopped
-
-const toReport = (container: SimulatedContainer, now: number): ReplicaReport => {
-  if (container.run) return toRunReport(container.spec, container.run, now)
-  const { version, image } = container.spec
-  const isReady = isUp(container, now)
-  const state = container.isStopped ? 'stopped' : isReady && image === 'job' ? 'done' : 'running'
-  return {
-    version,
-    isReady,
-    hasRun: container.upAt !== undefined,
-    status: {
-      name: '',
-      container: '',
-      image,
-      state,
-      since: '2027-01-15T08:00:00Z',
-      restarts: 0,
-      warnings: [],
-      ...(isReady &&
-        container.spec.container.Healthcheck && {
-          health: { status: 'healthy', since: '2027-01-15T08:00:00Z' },
-        }),
-    },
-    ...(isReady && state === 'running' && { serves: 'ready' }),
-    ...(image === 'bad' && { trouble: { version, reason: 'exited with code 1', lines: [] } }),
-  }
-}
-
-const toLocalContainer = (container: SimulatedContainer, now: number): LocalContainer => {
-  const {
-    spec: { version },
-    createdAt,
-    upAt,
-    run,
-  } = container
-  const common = {
-    version,
-    createdAt,
-    startedAt: createdAt,
-    isRunning:
-      upAt !== undefined &&
-      !container.isStopped &&
-      !(container.spec.image === 'job' && isUp(container, now)),
-    exitCode: 0,
-  }
-  return { ...common, ...(run && toRunContainer(run, now)) }
-}
 
 /** The real table and scheduler on a host whose engine and clock are simulated. */
 export const createSimulatedHost = (
@@ -154,6 +84,14 @@ export const createSimulatedHost = (
     ...savedRunLogs.values(),
   ]
 
+  /** Sends the stop signal, which cannot be taken back, and tells whether the process has exited. */
+  const stop = (container: SimulatedContainer): boolean => {
+    if (!toLocalContainer(container, time.now).isRunning) return true
+    container.exitsAt ??= time.now + STOP_MS
+    host.wakeAt = Math.min(host.wakeAt, container.exitsAt)
+    return time.now >= container.exitsAt
+  }
+
   const reconcile = (view: ClusterView, local: ReadonlyMap<string, LocalContainer>): void => {
     const { containers } = host
     const assignments = localAssignments(view, { containers: local, isSaved })
@@ -171,7 +109,7 @@ export const createSimulatedHost = (
           }
           const existing = containers.get(key)
           const addresses = leaseAddresses(key, assignment, containers)
-          if (!addresses) continue
+          if (!addresses || existing?.exitsAt !== undefined) continue
           const isUpToDate =
             existing?.upAt !== undefined &&
             existing.spec.version === spec.version &&
@@ -190,9 +128,11 @@ export const createSimulatedHost = (
       }
     }
     host.engine.keepRefusals(desired)
-    for (const [key, { run, upAt = run?.endsAt ?? 0 }] of containers) {
+    for (const [key, container] of containers) {
+      const { run, upAt = run?.endsAt ?? 0, exitsAt } = container
       if (upAt > time.now) host.wakeAt = Math.min(host.wakeAt, upAt)
-      if (desired.has(key) || view.state.projects.size === 0) continue
+      const stays = exitsAt === undefined && (desired.has(key) || view.state.projects.size === 0)
+      if (stays || !stop(container)) continue
       containers.delete(key)
       host.wakeAt = 0
     }
@@ -279,5 +219,7 @@ export const createSimulatedHost = (
   }
   return host
 }
+
+export { isUp }
 
 export type SimulatedHost = ReturnType<typeof createSimulatedHost>
