@@ -64,7 +64,7 @@ describe('a replica that is being replaced', () => {
         ...newHistory(),
         run: { key: '', since: 0, upAt: 0, hasPassedProbe: true, ...run },
       })
-      memory.finalStates.set(successor.id, { state: 'failed', finishedAt: 5 })
+      memory.finalStates = new Map([[successor.id, { state: 'failed', finishedAt: 5 }]])
       assert.equal(
         fateOf([OLD, successor], {}, { isReady: (each) => isReady(each, memory, 0) }),
         fate,
