@@ -24,6 +24,7 @@ const USAGE = `usage: npm run mutate -- [options] GROUP... (${listGroups().join(
   --source PART  only guards with PART in their path; repeatable
   --test PART    only unit tests with PART in their path; repeatable
   --commit REF   the sources and tests of a commit, instead of the working tree
+  --seconds N    the processor time after which a mutant has survived (default: 3)
   --survivors    skips the mutants that were killed when they last ran
   --list         runs nothing, and prints the last verdicts`
 
@@ -31,6 +32,7 @@ const OPTIONS = {
   source: { type: 'string', multiple: true },
   test: { type: 'string', multiple: true },
   commit: { type: 'string' },
+  seconds: { type: 'string', default: '3' },
   survivors: { type: 'boolean' },
   list: { type: 'boolean' },
 } as const
@@ -42,7 +44,12 @@ const matches = (path: string, parts = ['']): boolean => parts.some((part) => pa
 
 const main = async (root: string, signal: AbortSignal): Promise<void> => {
   const { values, positionals: groups } = parseArgs({ options: OPTIONS, allowPositionals: true })
-  if (groups.length === 0 || groups.some((group) => !listGroups().includes(group))) {
+  const budgetS = Number(values.seconds)
+  if (
+    !(budgetS > 0) ||
+    groups.length === 0 ||
+    groups.some((group) => !listGroups().includes(group))
+  ) {
     throw new Error(USAGE)
   }
   copyCheckout(root, values.commit)
@@ -67,7 +74,7 @@ const main = async (root: string, signal: AbortSignal): Promise<void> => {
       .sort()
     const programs = await bundleMutants(pending, { root, tests })
     console.log(`${pending.length} mutants, ${programs.length} test files`)
-    return prepareJudge(programs, { root, signal }, console.warn)
+    return prepareJudge(programs, { root, budgetS, signal }, console.warn)
   }
 
   const judge = values.list ? undefined : await startJudge()

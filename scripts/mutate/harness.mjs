@@ -11,14 +11,26 @@ import { Script } from 'node:vm'
 const BUNDLE = resolve('mutants.js')
 const CODE_CACHE = resolve('mutants.cache')
 
-const { mutant, selections, bail } = JSON.parse(readFileSync(0, 'utf8'))
+const {
+  mutant,
+  selections,
+  bail,
+  budgetS = Number.POSITIVE_INFINITY,
+} = JSON.parse(readFileSync(0, 'utf8'))
 const reached = new Set()
 let selection
 let current
 /** Top-level registrations wait here for a suite, so that a hook applies only to its own file. */
 let deferred
 
+/** The simulations reach most of the scheduler, so one survivor there would take minutes. */
+const endIfOverBudget = () => {
+  if (mutant !== undefined && process.cpuUsage().user > budgetS * 1e6) process.exit(0)
+}
+
+let evaluations = 0
 globalThis.$mutant = (index, forced, value) => {
+  if (++evaluations % 10_000 === 0) endIfOverBudget()
   if (Boolean(value) === forced) return value
   if (!bail) reached.add(index)
   return index === mutant ? forced : value
@@ -64,6 +76,7 @@ const test = register((name, ...rest) => {
   if (selection.names && !selection.names.includes(name)) return
   real.test(name, { skip: rest[0].skip }, async (context) => {
     report('step', { ms: 0 })
+    endIfOverBudget()
     current = name
     report('start')
     const startedS = process.uptime()

@@ -19,7 +19,8 @@ export type HarnessEvent = TestStep & {
   ms?: number
 }
 
-export type HarnessPlace = { root: string; signal: AbortSignal }
+/** `budgetS`: the processor time after which a mutant has survived. */
+export type HarnessPlace = { root: string; budgetS?: number; signal: AbortSignal }
 
 type HarnessJob = {
   selections: TestSelection[]
@@ -35,7 +36,7 @@ const POLL_MS = 200
 /** Runs tests in a new process. `stoppedAt` is where it failed, crashed or hung. */
 export const runTests = async (
   job: HarnessJob,
-  { root, signal }: HarnessPlace,
+  { root, budgetS, signal }: HarnessPlace,
 ): Promise<{ events: HarnessEvent[]; stoppedAt?: TestStep }> => {
   // A test that is ended early does not clean up, so it gets a folder and a process group.
   const folder = mkdtempSync(join(tmpdir(), 'm'))
@@ -49,7 +50,7 @@ export const runTests = async (
   const events: HarnessEvent[] = []
   const currentStep = (): TestStep => events.at(-1) ?? job.selections[0]!
   let sinceMs = ownClockMs(pid)
-  child.stdin!.end(JSON.stringify(job))
+  child.stdin!.end(JSON.stringify({ ...job, budgetS }))
   createInterface(child.stdio[3] as Readable).on('line', (line) => {
     events.push(JSON.parse(line))
     sinceMs = ownClockMs(pid)
