@@ -93,7 +93,7 @@ export const createStockedHost = (t: TestContext, composeFile?: string) => {
       const { signal } = new AbortController()
       return {
         argv: [],
-        engine: () => assert.fail('a stocked host has no endpoint'),
+        engine: {},
         cwd,
         docker,
         env,

@@ -48,6 +48,35 @@ describe('the deletion of records', () => {
   })
 })
 
+describe('a container keeps running', () => {
+  test('until a deleted service that needs it has stopped', () => {
+    const stopping = (names: string[]): string[] => {
+      const sim = createSimulation(1)
+      const needs = [{ service: 'db', condition: 'started', required: true }] as never
+      sim.up('h1', { db: spec(), cache: spec(), web: spec({ needs }) })
+      sim.run(5_000)
+      sim.on('h1', (table, view) => deleteServices(table, view, 'shop', names))
+      sim.run(200)
+      return [...sim.host('h1').containers]
+        .flatMap(([key, { exitsAt }]) => (exitsAt ? key : []))
+        .sort()
+    }
+    assert.deepEqual(stopping(['db', 'cache', 'web']), ['shop/cache/1', 'shop/web/1'])
+    assert.deepEqual(stopping(['db']), ['shop/db/1'])
+  })
+
+  test('while the replica before it is being updated', () => {
+    for (const web of [spec({ replicas: 2 }), placed({ is_global: true })]) {
+      const sim = createSimulation(2)
+      sim.up('h1', { web })
+      sim.run(4_000)
+      sim.up('h1', { web: { ...web, version: 'bbbbbbbb' } })
+      sim.run(5_000, () => assert.notDeepEqual(sim.where('web'), []))
+      assert.equal(sim.startedVersions.filter((start) => start.endsWith('bbbbbbbb')).length, 2)
+    }
+  })
+})
+
 describe('a host', () => {
   const report = { version: spec().version, serves: 'ready', status: { state: 'running' } }
   const claim = { phase: 'active', claimedAt: 1, report }

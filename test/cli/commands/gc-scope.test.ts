@@ -87,6 +87,27 @@ describe('what gc leaves', () => {
     assert.deepEqual(await host.removes('gc --volumes'), ['shared'])
   })
 
+  test('is not reported as removed if the engine has refused', async (t) => {
+    const host = createStockedHost(t)
+    await host.run('orphan', childOf('gone'))
+    await host.leftover('data', 'app', 'gone')
+    const fail = () => Promise.reject(new Error('disk failure'))
+    Object.assign(host.docker, { removeContainer: fail, removeVolume: fail })
+    const { code, stdout } = await host.command('gc --volumes --json')
+    assert.deepEqual([code, stdout.match(/(?<="removed": )\w+/g)], [1, ['false', 'false']])
+  })
+
+  test("is a child's awaited volume, even if it is also recorded as its node's", async (t) => {
+    const host = createStockedHost(t)
+    await host.run('web', { [LABEL.child]: 'other' })
+    await host.leftover('awaited', 'db', 'web')
+    const labels = { [LABEL.left]: host.anonymous('awaited'), [LABEL.target]: '/data' }
+    await host.docker.createVolume('second-marker', { labels })
+    await host.leftover('of-node', undefined, 'web')
+    await host.docker.createVolume('founded', { labels: { [LABEL.founded]: 'done' } })
+    assert.deepEqual(await host.removes('gc --volumes'), ['founded', 'of-node', 'of-node-marker'])
+  })
+
   test('is a helper that has only just begun to read', async (t) => {
     const host = createStockedHost(t)
     await host.run('reader', { [LABEL.helper]: 'reading' })

@@ -233,7 +233,8 @@ describe('down on a host with a node', () => {
       const host = createStockedHost(t)
       await host.startNode({ [STARTED_BY_UP_LABEL]: '1' })
       await add(host)
-      assert.deepEqual(await host.removes('down -p shop'), [])
+      assert.doesNotMatch(await host.succeed('down -p shop'), /removed/)
+      assert.equal((await host.observe('serfnode-host')).status, 'running')
     })
   }
 

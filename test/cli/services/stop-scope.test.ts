@@ -3,7 +3,11 @@ import { describe, type TestContext, test } from 'node:test'
 import { createHostClient } from '../../../src/cli/hosts/host-client.ts'
 import { createProgress } from '../../../src/cli/output/progress.ts'
 import { resolveDownProject } from '../../../src/cli/services/down/down-target.ts'
-import { selectComposeTargets } from '../../../src/cli/services/lifecycle/select-targets.ts'
+import { removeServices } from '../../../src/cli/services/down/remove-services.ts'
+import {
+  selectComposeTargets,
+  selectNamedTargets,
+} from '../../../src/cli/services/lifecycle/select-targets.ts'
 import { createOrphanRemover } from '../../../src/cli/services/orphans.ts'
 import { disownAnonymousVolumes } from '../../../src/cli/services/up/renew-volumes.ts'
 import { spec } from '../../runtime/replicas/fixtures.ts'
@@ -53,6 +57,14 @@ describe('stop and rm', () => {
       targets.map(({ container }) => container),
       SHOP_CONTAINERS,
     )
+  })
+
+  test("select the folder's project only if nothing is named", async (t) => {
+    const { context } = await stockShops(t)
+    const select = async (...names: string[]) =>
+      (await selectNamedTargets(names, {}, context())).targets.map(({ container }) => container)
+    assert.deepEqual(await select(), SHOP_CONTAINERS)
+    assert.deepEqual(await select('web'), ['shop-web-1'])
   })
 
   test('remove only a stopped replica, after consent, and not its volume', async (t) => {
@@ -115,6 +127,16 @@ describe('up', () => {
     assert.deepEqual(await host.removedBy(removeKnown), ['shop-db-run'])
     await removeKnown()
     assert.deepEqual(host.posts, ['/v1/projects/shop/down?only=old'])
+  })
+
+  test('leaves it to the node to stop a removed service, and waits for that one only', async (t) => {
+    const { deps, stoppedBy } = await connect(t)
+    deps.host.follow = async function* () {
+      for (const keys of [['shop/old', 'shop/web'], ['shop/web']])
+        yield { services: keys.map(serviceView) as never, over: false }
+      assert.fail('it waits for web')
+    }
+    assert.deepEqual(await stoppedBy(() => removeServices('shop', ['old'], deps)), [])
   })
 
   test('-V disowns only the anonymous volumes of its services, and deletes no data', async (t) => {

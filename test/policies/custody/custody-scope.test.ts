@@ -7,8 +7,8 @@ import {
   untilStopped,
 } from '../../../src/policies/custody/custody-context.ts'
 import { listDuties } from '../../../src/policies/custody/handover-duties.ts'
-import { custodyCodec, putRecord } from '../../../src/scheduler/codec.ts'
-import { findDataHold } from '../../../src/scheduler/custody/holds.ts'
+import { custodyCodec, handoverCodec, putRecord } from '../../../src/scheduler/codec.ts'
+import { findDataHold, withDataHolds } from '../../../src/scheduler/custody/holds.ts'
 import { EMPTY_CUSTODY, type HostCustody } from '../../../src/scheduler/custody/records.ts'
 import { withoutCluster } from '../../../src/scheduler/host-removal.ts'
 import type { ClusterView } from '../../../src/scheduler/view.ts'
@@ -84,6 +84,20 @@ describe('for the sake of its data, a replica', () => {
 })
 
 describe('a host', () => {
+  test('removes no job, no stopped replica, and none whose next start alone is held back', () => {
+    const stays = (own: Partial<HostCustody>, state: string, run?: object): boolean => {
+      const [view, spec] = [viewOf({ own }), withData()]
+      const claims = { 'shop/db/1': { report: { version: spec.version, status: { state } } } }
+      Object.assign(view.state.hosts.get('h1')!, { claims })
+      const slots = [{ ...view.slots[0], number: 1, run }] as never
+      return withDataHolds({ spec, numbers: [1] }, 'shop/db', slots, view).numbers.length > 0
+    }
+    assert.equal(stays({ stopped: ['data'] }, 'running'), false)
+    assert.equal(stays({ stopped: ['data'] }, 'running', {}), true)
+    assert.equal(stays({ stopped: ['data'] }, 'stopped'), true)
+    assert.equal(stays({ standbys: [{ ...TRANSFER, generation: 0 }] }, 'running'), true)
+  })
+
   test('sets its data aside only once the new host has installed it, and only once', () => {
     const duties = (...hosts: string[]) =>
       listDuties(
@@ -141,6 +155,29 @@ describe('a host', () => {
     sim.on('h2', (table) => putRecord(table, custodyCodec, 'h2', { ...sim.record('h2'), moves }))
     await sim.run(2_000)
     assert.deepEqual([...sim.host('h1').data].sort(), ['data', ...kept].sort())
+  })
+
+  test('keeps the data of a move that has a handover, even if the move counts as failed', async () => {
+    const sim = await simulateCustody({}, { hosts: 2 })
+    sim.disk('h1').put(`data.incoming-${ID}`, { rows: 0n })
+    const moves = [{ ...TRANSFER, phase: 'failed' } as const]
+    sim.on('h1', (table) => {
+      putRecord(table, handoverCodec, ID, HANDOVER)
+      putRecord(table, custodyCodec, 'h1', { ...sim.record('h1'), moves })
+    })
+    await sim.run(2_000)
+    assert.deepEqual(sim.having('incoming'), ['h1'])
+  })
+
+  test('renews the copy of a stopped database, whatever becomes of another one', async () => {
+    const broken = { ...withStandby({}, ['data2']), image: 'bad' }
+    const sim = await simulateCustody({ db: withStandby({ every: 3_000 }), broken }, { hosts: 2 })
+    sim.host('h1').containers.get('shop/db/1')!.isStopped = true
+    const later = sim.host('h1').table.now() + 4_000
+    await sim.until(() =>
+      sim.record('h1').standbys.some(({ copy }) => (copy?.takenAt ?? 0) > later),
+    )
+    assert.deepEqual(sim.having('standby', 'data2'), [])
   })
 
   test('moves the rows that a database writes while it stops', async () => {

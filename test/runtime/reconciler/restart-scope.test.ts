@@ -32,6 +32,11 @@ describe('the reconciler', () => {
     )
   })
 
+  test('stops a container that has lost its namespace only while it runs', () => {
+    assert.equal(stepsFor({}, { namespaceLoss: 'gone' }), 'stop')
+    assert.equal(stepsFor({ status: 'exited' }, { namespaceLoss: 'gone' }), '')
+  })
+
   test('keeps an outdated container until its replacement is known', () => {
     assert.equal(stepsFor({ isStale: true }), 'create')
     assert.equal(stepsFor({ isStale: true }, { task: { desired: undefined } }), '')

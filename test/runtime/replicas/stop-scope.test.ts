@@ -52,8 +52,15 @@ describe('a replica that is being replaced', () => {
     ],
     ['accepts connections, but is unhealthy', checked('unhealthy'), {}, 'keep'],
     ['has only just started', {}, { upAt: 1 }, 'keep'],
+    [
+      'still runs its post_start hook',
+      { labels: { [LABEL.hooks]: '{"post_start":[{"command":["warm"],"env":[]}]}' } },
+      {},
+      'keep',
+    ],
+    ['has completed', { status: 'exited', finishedAt: 5 }, {}, 'drain'],
     ['is paused', { status: 'paused' }, {}, 'keep'],
-    ['has failed for good', { status: 'exited', finishedAt: 5 }, {}, 'keep'],
+    ['has failed for good', { status: 'exited', finishedAt: 5, exitCode: 1 }, {}, 'keep'],
     ['is of the project shop2', { taskId: 'shop2/web/1/bbbbbbbb' }, {}, 'keep'],
   ]
   for (const [state, changes, run, fate] of successors) {
@@ -64,7 +71,9 @@ describe('a replica that is being replaced', () => {
         ...newHistory(),
         run: { key: '', since: 0, upAt: 0, hasPassedProbe: true, ...run },
       })
-      memory.finalStates = new Map([[successor.id, { state: 'failed', finishedAt: 5 }]])
+      memory.finalStates = new Map([
+        [successor.id, { state: successor.exitCode === 0 ? 'done' : 'failed', finishedAt: 5 }],
+      ])
       assert.equal(
         fateOf([OLD, successor], {}, { isReady: (each) => isReady(each, memory, 0) }),
         fate,

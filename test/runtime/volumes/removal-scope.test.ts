@@ -137,8 +137,37 @@ describe('the removal of a container', () => {
         ['db', 'shared', 'web', ...(volumes ? data : [])].sort(),
       )
       assert.deepEqual(engine.killed, [])
+      assert.equal(
+        engine.volumes().some((name) => name.startsWith('web_left_')),
+        !volumes,
+      )
     })
   }
+
+  test('of a --rm node takes no child if the watch ends before the node is gone', async () => {
+    const engine = createStockedEngine()
+    const { Id, State } = await engine.docker.inspectContainer(await engine.run('web'))
+    await stockChild(engine, Id)
+    const removed = await engine.removedBy(() =>
+      Promise.all([
+        removeChildrenAfterNode(
+          engine.docker,
+          `${Id}@${State.StartedAt}`,
+          SILENT_LOG,
+          AbortSignal.abort(),
+        ),
+        engine.docker.removeContainer(Id, { force: true }),
+      ]),
+    )
+    assert.deepEqual(removed, ['web'])
+  })
+
+  test('takes along the containers of its pre_start hooks', async () => {
+    const { docker, run, observe, removedBy } = createStockedEngine()
+    const db = await observe(await run('db', { [LABEL.hooks]: '{"has_pre_start":true}' }))
+    await run('init', { [LABEL.initOf]: db.id })
+    assert.deepEqual(await removedBy(() => stopAndRemoveContainer(docker, db)), ['db', 'init'])
+  })
 
   test('of a --rm node keeps inherited data, and the orphans of other nodes', async (t) => {
     const { docker, run, anonymous, removedBy } = await stockChild()
@@ -164,7 +193,7 @@ describe('the cleanup of volumes', () => {
     await run('writer', { [LABEL.helper]: 'files' }, { mounts: [`${written}:/files`] })
     const cleanUp = async () => removeUnusedFileVolumes(docker, await docker.listVolumes())
     t.mock.timers.enable({ apis: ['Date'], now: 300_000 })
-    assert.deepEqual(await removedBy(cleanUp), [unused])
+    assert.deepEqual(await cleanUp(), [unused])
     t.mock.timers.tick(1)
     assert.deepEqual(await removedBy(cleanUp), [written, 'writer'])
   })
