@@ -14,12 +14,22 @@ export type RequiredVolume = { name: string; anonymous?: Omit<OwnedVolume, 'name
 
 const volumeGone = (name: string): TaskError => new TaskError('volume', `volume ${name} is gone`)
 
+const volumeSubstituted = (name: string): TaskError =>
+  new TaskError(
+    'volume',
+    `volume ${name} was created empty after the original was deleted; save what was written to it since, then take its service down and run on this host: docker volume rm ${name}`,
+  )
+
 export const assertVolumesExist = (
   required: readonly RequiredVolume[],
   existing: readonly DockerVolume[],
 ): void => {
-  const missing = required.find(({ name }) => !existing.some(({ Name }) => Name === name))
-  if (missing) throw volumeGone(missing.name)
+  for (const { name } of required) {
+    const volume = existing.find(({ Name }) => Name === name)
+    if (!volume) throw volumeGone(name)
+    // Left by a create that was interrupted. It may have got data since, so it must not be deleted.
+    if (volume.Labels[LABEL.substitute] !== undefined) throw volumeSubstituted(name)
+  }
 }
 
 export const labelSubstitutes = (

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import type { RuntimeDocker } from '../../../src/runtime/docker.ts'
+import { LABEL } from '../../../src/runtime/labels.ts'
 import { createTaskContainer } from '../../../src/runtime/reconciler/create-container.ts'
 import type { Task } from '../../../src/runtime/reconciler/task.ts'
 import type { RequiredVolume } from '../../../src/runtime/volumes/required-volumes.ts'
@@ -38,6 +39,14 @@ describe('a container whose volume must exist', () => {
     const racing = { ...engine.docker, createContainer }
     await assert.rejects(create(racing, [{ name: 'data' }]), /volume data is gone/)
     assert.deepEqual([engine.containers(), engine.volumes()], [[], []])
+  })
+
+  test('is refused a substitute from an earlier create, which may have data by now and stays', async () => {
+    const engine = createFakeEngine({ db: [] })
+    await engine.docker.createVolume('data', { labels: { [LABEL.substitute]: '1' } })
+    const error = await create(engine.docker, [{ name: 'data' }]).catch(String)
+    assert.deepEqual([engine.containers(), engine.volumes()], [[], ['data']])
+    assert.match(`${error}`, /volume data was created empty/)
   })
 
   test('gets an anonymous one that has no marker', async () => {
