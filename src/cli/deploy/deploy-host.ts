@@ -81,7 +81,10 @@ export const deployHost = async (
 }
 
 /** Removes a running node that is shut out of its cluster, with its state. Service data stays. */
-const clearExcludedHost = async (docker: Docker, context: CommandContext): Promise<boolean> => {
+export const clearExcludedHost = async (
+  docker: Docker,
+  context: CommandContext,
+): Promise<boolean> => {
   const node = await findHostNode(docker)
   if (!node?.State.Running) return false
   // A node that does not answer is about to be replaced, or fails the next step.
