@@ -77,6 +77,56 @@ describe('the plan of anchors', () => {
     assert.deepEqual(anchoredOn(sim), [])
   })
 
+  test('has a volume as soon as its own service is claimed, before the volume has a record', () => {
+    const sim = deployed({ db, web: placed({}) }, 1)
+    const { view, local } = sim.host('h1')
+    const withClaimOf = (service: string) => {
+      const host = view!.state.hosts.get('h1')!
+      const claims = Object.fromEntries(
+        Object.entries(host.claims).filter(([key]) => key.startsWith(`shop/${service}/`)),
+      )
+      const state = {
+        ...view!.state,
+        volumes: new Map(),
+        hosts: new Map([['h1', { ...host, claims }]]),
+      }
+      return [...planAnchors({ ...view!, state }, local!.volumes).volumes]
+    }
+    assert.deepEqual([withClaimOf('db'), withClaimOf('web')], [[['data', ['shop/db']]], []])
+  })
+
+  test('has the copy that a move is sending, for the service whose volume it is', () => {
+    const sim = deployed({ db, cache: placed({ has_data: true }, { image: IMAGE_WITH_VOLUME }) }, 2)
+    const originals = [...planOn(sim, 'h1').volumes]
+    const copies = originals.map(
+      ([name, users]) => [copyName(name, 'incoming', ID), users] as const,
+    )
+    for (const [name] of copies) sim.host('h2').data.add(name)
+    assert.equal(copies.length, 2)
+    assert.deepEqual([...planOn(sim, 'h2').volumes], copies)
+  })
+
+  test('has nothing of a service that is being deleted, or down would wait for good', () => {
+    const sim = deployed({ db, cache: placed({ has_data: true }, { image: IMAGE_WITH_VOLUME }) }, 1)
+    sim.host('h1').data.add(copyName('data', 'standby', ID))
+    assert.equal(anchoredOn(sim).length, 3)
+    const { view, local } = sim.host('h1')
+    const services = new Map(
+      [...view!.state.services].map(([key, service]) => [key, { ...service, deleting: true }]),
+    )
+    const deleting = { ...view, state: { ...view!.state, services } }
+    assert.equal(planAnchors(deleting as never, local!.volumes).volumes.size, 0)
+  })
+
+  test('has nothing on a removed host, and the volume on one that has left and come back', () => {
+    const { view, local } = deployed({ db }, 1).host('h1')
+    const countWith = (spec: object): number => {
+      const state = { ...view!.state, hostSpecs: new Map([['h1', spec]]) }
+      return planAnchors({ ...view, state } as never, local!.volumes).volumes.size
+    }
+    assert.deepEqual([{ removed: {} }, { leavingMember: 'h1.earlier' }].map(countWith), [0, 1])
+  })
+
   test('lets no anchor be removed while the host waits for the records of the others', () => {
     const sim = deployed({ db }, 2)
     assert.deepEqual(planOn(sim, 'h1').projects, ['shop'])

@@ -114,7 +114,7 @@ describe('the estimate of a run', () => {
 
   test('is no shorter than its longest story, and an unrecorded one is not free', () => {
     assert.equal(estimateSeconds(six, { ...minute, a: 900 }), 900)
-    assert.equal(estimateSeconds([story('new')], {}), 300)
+    assert.equal(estimateSeconds([story('new')], {}), 150)
   })
 
   test('exceeds the budget only for the shard that has grown', () => {

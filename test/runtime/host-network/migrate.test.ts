@@ -60,6 +60,19 @@ describe('the network `serfnode` of version 1.1.0', () => {
     }
   })
 
+  test('is replaced without records only if nothing runs that needs them', async () => {
+    const isReplaced = async (kept: string, records: Options['saved']): Promise<boolean> => {
+      const { state, startAgent } = await openOldHost()
+      state.containers = state.containers.filter(({ Id }) => ['self', kept].includes(Id))
+      return (await startAgent({ saved: records })).subnet !== OUTDATED_SUBNET
+    }
+    const empty = { ...saved, projects: 0 }
+    assert.equal(await isReplaced('tunnel', undefined), true)
+    assert.equal(await isReplaced('router', empty), true)
+    assert.equal(await isReplaced('replica', empty), false)
+    assert.equal(await isReplaced('holder', empty), false)
+  })
+
   test('is left alone while the previous node runs, even off the network', async () => {
     const { state, startAgent } = await openOldHost(container('previous', NODE, ELSEWHERE))
     const before = structuredClone(state)

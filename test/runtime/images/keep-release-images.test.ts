@@ -53,6 +53,22 @@ describe('a release tag', () => {
     })
   })
 
+  test('is set once, beside the name that the image has', async (t) => {
+    const engine = createEngine({ a: ['web'] })
+    const { mock } = t.mock.method(engine.docker, 'tagImage')
+    await addReleaseTags([release('a')], engine)
+    await addReleaseTags([release('a')], engine)
+    assert.deepEqual([engine.tags, mock.callCount()], [{ a: ['web', 'serfnode-release:a'] }, 1])
+  })
+
+  test('may be removed by a command while the node is about to', async () => {
+    const { docker, tags } = createEngine({ a: ['web', 'serfnode-release:a'] })
+    const listed = await docker.listImages()
+    await docker.removeImage('serfnode-release:a')
+    await removeReleaseTags([], { docker: { ...docker, listImages: async () => listed } })
+    assert.deepEqual(tags, { a: ['web'] })
+  })
+
   test('stays while its release is listed, also under the name that Podman gives it', async () => {
     const tags = { a: ['serfnode-release:a'], b: ['localhost/serfnode-release:b'] }
     const engine = createEngine({ ...tags })

@@ -76,6 +76,13 @@ describe('the keeper of anchors', () => {
     assert.deepEqual(await anchored(), ['data', 'other'])
   })
 
+  test('keeps the anchor of a planned volume when another one is added', async () => {
+    const { apply, anchored } = await openHost()
+    await apply(DATA)
+    await apply({ ...DATA, other: ['shop/web'] })
+    assert.deepEqual(await anchored(), ['data', 'other'])
+  })
+
   test('brings back a stopped or removed anchor at its next check, and not earlier', async () => {
     const { docker, state, apply, anchored } = await openHost()
     const both = { ...DATA, other: [] }
@@ -114,6 +121,20 @@ describe('an anchor', () => {
     await removeHelpers(docker, 'other')
     await removeWithHelpers(docker, 'data')
     assert.deepEqual([engine.volumes(), await anchored()], [['other'], ['other']])
+  })
+
+  test('goes with the down of its service, whatever other volumes are in use', async () => {
+    const { docker, apply, anchored } = await openHost()
+    await apply({ ...DATA, other: ['shop/web'] })
+    const volumes = [
+      { name: 'data', state: 'unused' },
+      { name: 'other', state: 'used' },
+    ]
+    await removeStrayAnchors('shop', ['db'], {
+      docker,
+      host: { hosts: async () => ({ volumes }) as never },
+    })
+    assert.deepEqual(await anchored(), ['other'])
   })
 
   test('that no node knows goes with down, unless another service or project needs it', async () => {
