@@ -1,4 +1,4 @@
-// @test tier=proof needs=docker,ansible long
+// @test tier=proof needs=docker,ansible
 
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'

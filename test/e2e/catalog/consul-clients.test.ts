@@ -1,4 +1,4 @@
-// @test tier=slow needs=docker,consul,prometheus,traefik long
+// @test tier=slow needs=docker,consul,prometheus,traefik
 
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'

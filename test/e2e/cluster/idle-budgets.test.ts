@@ -1,4 +1,4 @@
-// @test tier=fast needs=docker long
+// @test tier=fast needs=docker
 
 import assert from 'node:assert/strict'
 import { mkdtemp, rm } from 'node:fs/promises'

@@ -1,4 +1,4 @@
-// @test tier=slow needs=docker,chromium long
+// @test tier=slow needs=docker,chromium
 
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'

@@ -1,4 +1,4 @@
-// @test tier=fast needs=docker shares=demo long
+// @test tier=fast needs=docker shares=demo
 
 import assert from 'node:assert/strict'
 import { once } from 'node:events'

@@ -1,4 +1,4 @@
-// @test tier=slow needs=docker,newest-engine long
+// @test tier=slow needs=docker,newest-engine
 
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'

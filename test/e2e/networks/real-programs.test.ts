@@ -1,4 +1,4 @@
-// @test tier=proof needs=docker long
+// @test tier=proof needs=docker
 
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'

@@ -1,4 +1,4 @@
-// @test tier=slow needs=docker long
+// @test tier=slow needs=docker
 // The test machine's kernel may lack WireGuard, so the router's scripts run in a virtual machine.
 import assert from 'node:assert/strict'
 import { cp, mkdtemp, rm, writeFile } from 'node:fs/promises'

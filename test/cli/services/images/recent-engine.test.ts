@@ -1,4 +1,4 @@
-// @test tier=slow needs=docker long
+// @test tier=slow needs=docker
 
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
