@@ -9,7 +9,8 @@ import { runTestFiles } from './run-files.ts'
 import { type JobControl, runJobs, type TestJob } from './run-jobs.ts'
 import { setUp, type TestEngine, tearDown } from './set-up.ts'
 
-const TIMEOUT_MS = 20 * 60_000
+/** Only meant to end a file that hangs. The longest stories take nearly 20 minutes beside others. */
+const TIMEOUT_MS = 30 * 60_000
 
 type EngineRunOptions = JobControl & {
   compiled: CompiledTests

@@ -50,6 +50,13 @@ export const findSides = async (app: DatabaseApp): Promise<Record<Side, LabHost>
   return { source: app.lab.host(name!), target: app.hosts.find((host) => host.name !== name)! }
 }
 
+/** Why a database that has its volume does not serve. The lab is gone when the failure is read. */
+const describeHost = async (host: LabHost): Promise<string> => {
+  const script = `exec 2>&1; docker exec serfnode-host serfnode ps; docker ps -a
+    for name in shop-pg-1 serfnode-host; do docker logs --tail 20 $name; done`
+  return `--- ${host.name}\n${(await host.tryExec(['sh', '-c', script])).stdout}`
+}
+
 /** No move is under way, and exactly one host has the volume and serves all acknowledged rows. */
 export const untilOneServes = async (app: DatabaseApp): Promise<LabHost> => {
   await eventually(
@@ -76,7 +83,10 @@ export const untilOneServes = async (app: DatabaseApp): Promise<LabHost> => {
       .filter((name) => /^shop_pg($|\.incoming)/.test(name))
   }
   await untilEqual(listVolumes, ['shop_pg'])
-  await app.untilWritten('pg')
+  await app.untilWritten('pg').catch(async (cause) => {
+    const hosts = await Promise.all(app.hosts.map(describeHost))
+    throw new Error(`${cause.message}\n${hosts.join('\n')}`, { cause })
+  })
   assert.equal((await app.where('pg')).length, 1)
   const { source } = await findSides(app)
   await app.assertServes(source, 'pg')
