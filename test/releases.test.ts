@@ -1,3 +1,5 @@
+// @test tier=fast needs=none
+
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
