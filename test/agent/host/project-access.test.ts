@@ -18,6 +18,7 @@ const setUp = ({ isRemoved = false } = {}) => {
   const calls: string[] = []
   const host = {
     table: { ...table, save: async () => calls.push('save') },
+    anchorsSettled: async () => {},
     step: () => {},
     openEngine: async (_: unknown, id: string) => calls.push(id),
   }
