@@ -1,5 +1,5 @@
 // npm run test:record: stores the durations of the files that have passed in this checkout, and gives
-// each new story a shard. `-- --shards N` divides all rotating stories anew.
+// each new story a shard. `-- --shards N` redistributes the stories outside `fixed` over N shards.
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
