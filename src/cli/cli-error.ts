@@ -1,6 +1,4 @@
-import { isDockerError } from '../drivers/docker/errors.ts'
 import { SerfnodeError } from '../lib/errors.ts'
-import { ConfigError } from '../spec/yaml/config-error.ts'
 
 export type CliErrorCode =
   | 'usage'
@@ -11,8 +9,6 @@ export type CliErrorCode =
   | 'conflict'
   | 'exists'
   | 'failed'
-
-const USAGE_CODES: readonly string[] = ['usage', 'configuration']
 
 /**
  * An error that ends a command. `facts.hint` is the next step, on one or more lines. The exit code
@@ -27,11 +23,3 @@ export class CliError extends SerfnodeError<CliErrorCode> {
     super(code, message, { cause, facts: hint === undefined ? {} : { hint } })
   }
 }
-
-/** 2 for usage and configuration, 1 for every other failure. */
-export const toExitCode = (error: unknown): number =>
-  error instanceof ConfigError ||
-  isDockerError(error, 'bad-address') ||
-  (error instanceof CliError && USAGE_CODES.includes(error.code))
-    ? 2
-    : 1

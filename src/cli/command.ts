@@ -4,13 +4,7 @@
 import { Argument, Option } from 'commander'
 import type { Docker } from '../drivers/docker/client.ts'
 import type { EngineChoice } from '../drivers/docker/endpoint/resolve.ts'
-import type { Screen } from './output/screen.ts'
-
-/** Standard input; only a terminal has `setRawMode`. */
-export type Stdin = AsyncIterable<Uint8Array> & {
-  isTTY?: boolean
-  setRawMode?(on: boolean): unknown
-}
+import type { Screen, Stdin } from './output/screen.ts'
 
 /** What a command may use. Connections are opened on first use. */
 export type CommandContext = {

@@ -110,6 +110,3 @@ export const COMMANDS: Readonly<Record<string, CommandLoader>> = {
 
 /** `host` for `host ls`. */
 export const topLevelName = (name: string): string => name.replace(/ .*/, '')
-
-/** Every word that may follow `serfnode`. */
-export const TOP_LEVEL_NAMES = [...new Set(Object.keys(COMMANDS).map(topLevelName))]

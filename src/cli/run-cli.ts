@@ -3,10 +3,10 @@
 
 import { CommanderError, Command as Program } from 'commander'
 import { VERSION } from '../lib/version.ts'
-import { toExitCode } from './cli-error.ts'
 import type { Command, CommandContext, ProcessContext } from './command.ts'
 import { translateLegacyFlags } from './deploy/legacy-flags.ts'
 import { extractEngineFlags } from './engine/choice.ts'
+import { toExitCode } from './exit-code.ts'
 import { renderOverview } from './help/overview.ts'
 import { formatError } from './output/format-error.ts'
 import {

@@ -1,4 +1,5 @@
 import type { EventRecord, Member, NodeStatus, Service } from '../api/client/api-types.ts'
+import { getHostId } from '../cli/remote/host-id.ts'
 import { machineName } from '../cluster/catalog/display-state.ts'
 import { PEER_PORT } from '../cluster/catalog/tags.ts'
 import type { MachineUsage } from '../history/machine-usage.ts'
@@ -42,9 +43,6 @@ export const emptyClusterData = (): ClusterData => ({
 })
 
 export const isAlive = ({ status }: Member): boolean => status === 'alive'
-
-/** The id of the host, if the member is a host's node. */
-export const getHostId = ({ tags }: Member): string | undefined => tags['work']
 
 export const startTimeMs = ({ tags }: Member): number => Number(tags['timestamp']) * 1000
 

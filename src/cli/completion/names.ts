@@ -3,8 +3,8 @@ import { pause } from '../../lib/time.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import type { CommandContext } from '../command.ts'
 import { isNode, primaryContainerName } from '../engine/nodes.ts'
+import { findHostNode } from '../hosts/find-host.ts'
 import { createHostClient } from '../hosts/host-client.ts'
-import { findHostNode } from '../hosts/host-node.ts'
 
 /** Short, since the user waits for the completion. */
 const DEADLINE_MS = 1_000

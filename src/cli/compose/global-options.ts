@@ -2,8 +2,9 @@
 
 import { InvalidArgumentError, type Option } from 'commander'
 import { type CommandContext, option } from '../command.ts'
+import { projectOptions } from '../options/project.ts'
 import { restyle, warn } from '../output/screen.ts'
-import { type ProjectOptions, projectOptions } from '../services/project-options.ts'
+import type { ProjectOptions } from '../services/project-options.ts'
 import { refusingOptions, unsupportedError } from './unsupported.ts'
 
 export type ComposeOptions = ProjectOptions & {

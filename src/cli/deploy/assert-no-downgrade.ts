@@ -1,6 +1,6 @@
 import type { Docker } from '../../drivers/docker/client.ts'
 import { CliError } from '../cli-error.ts'
-import { findHostNode } from '../hosts/host-node.ts'
+import { findHostNode } from '../hosts/find-host.ts'
 import { SERFNODE_IMAGE } from '../image/base-image.ts'
 import { buildIdentityOf, isNewerVersion } from '../image/build-identity.ts'
 

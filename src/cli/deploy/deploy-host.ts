@@ -6,16 +6,10 @@ import { findNodes } from '../engine/nodes.ts'
 import { assertRunsRemoteNodes } from '../engine/security-modes.ts'
 import { awaitCluster } from '../hosts/await-cluster.ts'
 import { isHostReachable } from '../hosts/engines.ts'
+import { findHost, findHostNode, requireHost } from '../hosts/find-host.ts'
 import { hostPath } from '../hosts/follow-moves.ts'
 import { createHostClient, type HostClient } from '../hosts/host-client.ts'
-import {
-  findHost,
-  findHostNode,
-  HOST_ENV,
-  HOST_NODE,
-  HOST_VOLUME,
-  requireHost,
-} from '../hosts/host-node.ts'
+import { HOST_ENV, HOST_NODE, HOST_VOLUME } from '../hosts/host-node.ts'
 import { drainAndRemoveHost, removeDeadHost, removeHost } from '../hosts/remove-host.ts'
 import { SERFNODE_IMAGE } from '../image/base-image.ts'
 import { printable } from '../output/printable.ts'

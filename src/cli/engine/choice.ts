@@ -1,4 +1,3 @@
-import { existsSync } from 'node:fs'
 import type { EngineChoice } from '../../drivers/docker/endpoint/resolve.ts'
 import { CliError } from '../cli-error.ts'
 
@@ -27,19 +26,4 @@ export const extractEngineFlags = (
     engine[name] = value
     index += inlineValue === undefined ? 2 : 1
   }
-}
-
-const STANDARD_SOCKET = '/var/run/docker.sock'
-
-/**
- * The local engine's socket: the standard path, else below the host's root mount as in the 2015
- * Serfnode.
- */
-export const defaultSocketPath = (
-  env: NodeJS.ProcessEnv,
-  exists: (path: string) => boolean = existsSync,
-): string => {
-  const socket = env['DOCKER_SOCKET'] ?? '/run/docker.sock'
-  const candidates = [STANDARD_SOCKET, `${env['HOST_PREFIX'] ?? '/host'}${socket}`, socket]
-  return candidates.find(exists) ?? STANDARD_SOCKET
 }

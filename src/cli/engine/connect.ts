@@ -6,7 +6,7 @@ import { openEndpoint } from '../../drivers/docker/endpoint/open.ts'
 import { getConfigFolders, resolveEngine } from '../../drivers/docker/endpoint/resolve.ts'
 import type { SshOptions } from '../../drivers/docker/endpoint/ssh-args.ts'
 import type { CommandContext } from '../command.ts'
-import { defaultSocketPath } from './choice.ts'
+import { defaultSocketPath } from './default-socket.ts'
 
 /** Each call to a remote engine starts a process on a host that may be busy. */
 export const REMOTE_TIMEOUT_MS = 15_000

@@ -7,7 +7,7 @@ import type { ContainerSummary } from '../../drivers/docker/container-types.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
 import { isNodeContainer, LABEL } from '../../runtime/labels.ts'
 import { CliError } from '../cli-error.ts'
-import { TOP_LEVEL_NAMES } from '../registry.ts'
+import { COMMAND_NAMES } from './command-names.ts'
 
 /** The role of a host's node. */
 export const HOST_ROLE = 'host'
@@ -111,7 +111,7 @@ export const describeNodes = async (
 
 // Podman leaves the image's entry point out of the command.
 const NON_NODE_COMMAND = new RegExp(
-  `^(/usr/lib/serfnode/entry .|/bin/sh -c |(${TOP_LEVEL_NAMES.join('|')})( |$))`,
+  `^(/usr/lib/serfnode/entry .|/bin/sh -c |(${COMMAND_NAMES.join('|')})( |$))`,
 )
 
 /**
@@ -270,3 +270,5 @@ export const selectRunningNode = (
     hint: stopped.length > 0 ? `start one: docker start ${stopped.join(' ')}` : START_HINT,
   })
 }
+
+export const CLI_PATH = '/usr/local/bin/serfnode'

@@ -3,6 +3,7 @@ import { CliError } from '../cli-error.ts'
 import type { CommandContext } from '../command.ts'
 import { ENDS_WITH_STDIN, readStdin } from '../input/stdin.ts'
 import {
+  CLI_PATH,
   findNodes,
   findUnambiguousNode,
   isOnEngine,
@@ -12,7 +13,6 @@ import {
 } from './nodes.ts'
 import { watchedExec } from './watched-exec.ts'
 
-export const CLI_PATH = '/usr/local/bin/serfnode'
 const CAPTURE_TIMEOUT_MS = 10_000
 
 /** Removes `--node NAME`, which has been resolved here. Words after `--` are kept. */

@@ -6,17 +6,11 @@ import { parseEngineAddress } from '../../drivers/docker/endpoint/address.ts'
 import { connectSshHost, type SshHost } from '../../drivers/docker/endpoint/ssh.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
 import { CliError } from '../cli-error.ts'
-import { type CommandContext, option } from '../command.ts'
+import type { CommandContext } from '../command.ts'
 import { localRegistryLogins, REMOTE_TIMEOUT_MS } from './connect.ts'
 
 /** `ip` is HOST[:PORT]. */
 export type SshLoginOptions = { ip: string; user: string; key?: string; acceptNew?: boolean }
-
-export const sshLoginOptions = () => [
-  option('--user <user>', 'the user to log in as').default('root'),
-  option('--key <path>', 'a private key; default: the keys that ssh finds, or a password'),
-  option('--accept-new', 'trust the host if its key is not known here yet'),
-]
 
 /** Stays logged in to a machine, and connected to its Docker engine, for as long as `use` runs. */
 export const withSshEngine = async <T>(

@@ -8,7 +8,7 @@ import { findLeftoverVolumes, type LeftoverVolume } from '../../runtime/volumes/
 import { childVolumeScope, SHARED_DIR } from '../../runtime/volumes/owned-volumes.ts'
 import { removeVolumeIfFree } from '../../runtime/volumes/remove-volume.ts'
 import { primaryContainerName } from '../engine/nodes.ts'
-import { findHostNode } from '../hosts/host-node.ts'
+import { findHostNode } from '../hosts/find-host.ts'
 
 /** A volume that a removed container left behind, as `gc --volumes` lists it. */
 export type CollectableVolume = {

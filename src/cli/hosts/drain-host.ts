@@ -1,12 +1,6 @@
-import { type CommandContext, option } from '../command.ts'
+import type { CommandContext } from '../command.ts'
 import { setHostDrained } from './follow-moves.ts'
 import type { HostClient } from './host-client.ts'
-
-export const withDataOption = () =>
-  option(
-    '--with-data',
-    'for a host: also move the services that have volumes, as serfnode move does',
-  )
 
 /** Resolves to the exit code. */
 export const drainHost = async (

@@ -3,7 +3,7 @@ import { CliError } from '../cli-error.ts'
 import type { CommandContext } from '../command.ts'
 import { printable } from '../output/printable.ts'
 import { createProgress } from '../output/progress.ts'
-import { replicaHostName, replicaName, replicaReason } from '../output/replica-table.ts'
+import { replicaHostName, replicaName, replicaReason } from '../output/replica-labels.ts'
 import type { HostClient } from './host-client.ts'
 
 const MOVE_TIMEOUT_MS = 600_000

@@ -4,14 +4,12 @@ import { isDockerError } from '../../drivers/docker/errors.ts'
 import { inspectIfExists } from '../../drivers/docker/inspect.ts'
 import { pause } from '../../lib/time.ts'
 import { VERSION } from '../../lib/version.ts'
-import { LABEL } from '../../runtime/labels.ts'
 import { ignoreNotFound } from '../../runtime/remove-container.ts'
 import { ensureHostNetwork } from '../../runtime/replicas/host-network.ts'
 import { HOST_VOLUME_SCOPE } from '../../runtime/replicas/replica-container.ts'
 import { CliError } from '../cli-error.ts'
 import type { CommandContext } from '../command.ts'
 import { resolveEngineAddress } from '../engine/connect.ts'
-import { isNode } from '../engine/nodes.ts'
 import { assertRunsNodes } from '../engine/security-modes.ts'
 import { ensureSerfnodeImage, SERFNODE_IMAGE } from '../image/base-image.ts'
 import { buildIdentityOf, isNewerVersion } from '../image/build-identity.ts'
@@ -19,6 +17,7 @@ import { printable } from '../output/printable.ts'
 import { createProgress, type Progress } from '../output/progress.ts'
 import { warn } from '../output/screen.ts'
 import { findEngineAccess } from '../run/engine-access.ts'
+import { findHostNode, runsServices } from './find-host.ts'
 import { createHostClient, type HostClient } from './host-client.ts'
 import { replaceHostNode } from './replace-host-node.ts'
 
@@ -29,48 +28,6 @@ export const HOST_ENV = ['SERFNODE_HOST=1', 'ROLE=host', 'NODE_NAME={host}']
 
 /** Marks a node that `up` started, so that `down` may remove it. */
 export const STARTED_BY_UP_LABEL = 'io.serfnode.by-up'
-
-const isHostSetting = (variable: string): boolean =>
-  /^SERFNODE_HOST=(1|true|yes|on)$/i.test(variable)
-
-/** Inside a node: whether this is a host's node. */
-export const isHostNode = (env: NodeJS.ProcessEnv): boolean =>
-  isHostSetting(`SERFNODE_HOST=${env['SERFNODE_HOST']}`)
-
-/** Whether the container is a host's node. */
-export const runsServices = ({ Config }: ContainerInspect): boolean =>
-  Config.Env.some(isHostSetting)
-
-/** Finds the node that runs this engine's services, however it was started. */
-export const findHostNode = async (
-  docker: Pick<Docker, 'listContainers' | 'inspectContainer'>,
-): Promise<ContainerInspect | undefined> => {
-  const containers = await docker.listContainers({ all: true, labels: [LABEL.image] })
-  const nodes = await Promise.all(
-    containers.filter(isNode).map(({ Id }) => inspectIfExists(docker, Id)),
-  )
-  const hostNodes = nodes.filter((node) => node && runsServices(node))
-  return hostNodes.find((node) => node?.State.Running) ?? hostNodes[0]
-}
-
-/** A client for this engine's host node; undefined if none is running. */
-export const findHost = async (context: CommandContext): Promise<HostClient | undefined> => {
-  const docker = await context.docker()
-  const node = await findHostNode(docker)
-  return node?.State.Running ? createHostClient(docker, node.Id, context.signal) : undefined
-}
-
-/** Like `findHost`, but throws CliError `no-node`. */
-export const requireHost = async (context: CommandContext): Promise<HostClient> => {
-  const host = await findHost(context)
-  if (host) return host
-  const stopped = await findHostNode(await context.docker())
-  throw new CliError('no-node', 'no node runs services on this host', {
-    hint: stopped
-      ? `start it: docker start ${stopped.Name.slice(1)}`
-      : 'start some with: serfnode up',
-  })
-}
 
 /** Returns this engine's host node, after starting, creating or upgrading it as needed. */
 export const ensureHostNode = async (

@@ -16,14 +16,15 @@ import { REMOVAL_CAPABILITY, SETTINGS_CAPABILITY } from '../../spec/service/capa
 import { HOST_SETTING_NAMES } from '../../spec/settings/host-settings.ts'
 import { CliError } from '../cli-error.ts'
 import type { CommandContext } from '../command.ts'
-import { replicaName } from '../output/replica-table.ts'
+import { replicaName } from '../output/replica-labels.ts'
 import { warn } from '../output/screen.ts'
 import { awaitCluster } from './await-cluster.ts'
 import { hasCapability } from './check-capabilities.ts'
+import { findHostNode } from './find-host.ts'
 import { hostPath, setHostDrained } from './follow-moves.ts'
 import { createHostClient, type HostClient } from './host-client.ts'
 import { hasHostNetworking, removeHostNetworking } from './host-networking.ts'
-import { findHostNode, HOST_NODE } from './host-node.ts'
+import { HOST_NODE } from './host-node.ts'
 
 /**
  * Undefined while the node has a service or another host. Otherwise what its removal would lose, each

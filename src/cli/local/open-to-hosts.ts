@@ -6,7 +6,7 @@ import { OPEN_TO_HOSTS_FILE } from '../../cluster/secret/secret-file.ts'
 import { readFileIfExists } from '../../lib/files.ts'
 import { pause } from '../../lib/time.ts'
 import type { CommandContext } from '../command.ts'
-import { isHostNode } from '../hosts/host-node.ts'
+import { isHostNode } from '../hosts/find-host.ts'
 import { parseStatus } from '../node-status.ts'
 
 const OPEN_TIMEOUT_MS = 90_000

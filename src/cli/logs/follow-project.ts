@@ -6,7 +6,7 @@ import { pause } from '../../lib/time.ts'
 import type { PlacementView } from '../../scheduler/placement-view.ts'
 import { isFinalState } from '../../spec/task/status.ts'
 import type { CommandContext } from '../command.ts'
-import { findHost } from '../hosts/host-node.ts'
+import { findHost } from '../hosts/find-host.ts'
 import { printable } from '../output/printable.ts'
 import { warn } from '../output/screen.ts'
 import {
@@ -22,8 +22,7 @@ import {
   type ProjectContainer,
 } from '../services/containers/project-containers.ts'
 import { createLogFollower, type LogEngine, type LogFollower } from './follower.ts'
-import type { LogRange } from './log-range.ts'
-import type { LogSink } from './read-logs.ts'
+import type { LogRange, LogSink } from './read-logs.ts'
 
 const RETRY_MS = 2_000
 

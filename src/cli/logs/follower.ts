@@ -3,7 +3,7 @@
 
 import type { Docker, DockerEvent } from '../../drivers/docker/client.ts'
 import type { ContainerLogLine } from '../../drivers/docker/log-lines.ts'
-import type { LogRange } from './log-range.ts'
+import type { LogRange } from './read-logs.ts'
 import { type LoggingContainer, type LogSink, readLog } from './read-logs.ts'
 
 /** An engine, and a function that finds the containers on it whose logs are requested. */

@@ -1,9 +1,7 @@
 import { InvalidArgumentError, type Option } from 'commander'
 import { parseDuration } from '../../spec/units.ts'
 import { option } from '../command.ts'
-
-/** Which lines of each container to print. The times are Unix seconds. */
-export type LogRange = { tail?: number; since?: number; until?: number }
+import type { LogRange } from './read-logs.ts'
 
 /** The parsed `logRangeOptions`. */
 export type LogRangeOptions = { tail?: number | 'all'; since?: number; until?: number }

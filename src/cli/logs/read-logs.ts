@@ -1,7 +1,6 @@
 import type { Docker } from '../../drivers/docker/client.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
 import { type ContainerLogLine, logLines } from '../../drivers/docker/log-lines.ts'
-import type { LogRange } from './log-range.ts'
 import { mergeOrdered } from './merge.ts'
 
 export type LoggingContainer = { containerId: string }
@@ -53,3 +52,6 @@ export const printLogs = async <Source extends LoggingContainer>(
   )
   for await (const line of mergeOrdered(readers, (a, b) => a.time < b.time)) sink.print(line)
 }
+
+/** Which lines of each container to print. The times are Unix seconds. */
+export type LogRange = { tail?: number; since?: number; until?: number }

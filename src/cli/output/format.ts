@@ -1,7 +1,5 @@
 import type { Ports } from '../../cluster/catalog/node-info.ts'
 
-export { formatAge } from '../../spec/units.ts'
-
 /** Ports as `80`, `8080->80` or `53/udp`. `more` counts ports of which only the number is known. */
 export const formatPorts = (ports: Ports, more = 0): string => {
   const known = Object.entries(ports).flatMap(([key, published]) => {

@@ -1,5 +1,6 @@
 import type { JobRunView, JobView } from '../../scheduler/policy-views.ts'
-import { formatAge, formatUtc } from './format.ts'
+import { formatAge } from '../../spec/units.ts'
+import { formatUtc } from './format.ts'
 import type { Screen, Style } from './screen.ts'
 import { type Column, renderTable } from './table.ts'
 

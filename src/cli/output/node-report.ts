@@ -1,14 +1,16 @@
 import { memberDisplayState, UNREACHABLE } from '../../cluster/catalog/display-state.ts'
 import { taskState } from '../../spec/task/task-state.ts'
+import { formatAge } from '../../spec/units.ts'
 import type { NodeReport, ProcessReport } from '../local/collect-report.ts'
 import type { ReportedChild } from '../node-status.ts'
-import { formatAge, formatList, formatPorts } from './format.ts'
+import { formatList, formatPorts } from './format.ts'
 import { asMachine, displayName, type Machines, NO_MACHINES } from './machines.ts'
-import { formatChildReason, formatImage, stateStyle } from './node-table.ts'
+import { formatImage, stateStyle } from './node-table.ts'
 import { printable } from './printable.ts'
 import { severityStyle } from './problems.ts'
 import type { Screen, Style } from './screen.ts'
 import { type Column, renderTable } from './table.ts'
+import { formatChildReason } from './task-reason.ts'
 import { wrap } from './text-width.ts'
 
 type ReportLine = { label: string; text: string; style?: Style }

@@ -3,7 +3,9 @@ import type { ReplicaView } from '../../scheduler/placement-view.ts'
 import type { VersionView } from '../../scheduler/replica-details.ts'
 import { taskState, UNKNOWN } from '../../spec/task/task-state.ts'
 import { hostState, type Machines } from './machines.ts'
-import { formatChildReason, formatImage } from './node-table.ts'
+import { formatImage } from './node-table.ts'
+import { replicaName } from './replica-labels.ts'
+import { formatChildReason } from './task-reason.ts'
 
 /** A replica as `ps` lists it, in the table and in JSON. What is not known is absent. */
 export type ReplicaRow = Partial<VersionView> & {
@@ -24,9 +26,6 @@ export type ReplicaRow = Partial<VersionView> & {
   /** Why it is in that state, and what is about to change. */
   note?: string
 }
-
-export const replicaName = ({ project, service, number }: ReplicaView): string =>
-  `${project}/${service}.${number}`
 
 export const toReplicaRow = (
   replica: ReplicaView,

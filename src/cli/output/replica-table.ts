@@ -6,26 +6,19 @@ import {
   listVolumes,
 } from '../../diagnosis/custody-notes.ts'
 import type { DiagnosedPlacement } from '../../diagnosis/problem.ts'
-import type { HostView, PlacementView, ReplicaView } from '../../scheduler/placement-view.ts'
-import { formatAge, formatUtc } from './format.ts'
+import type { HostView, PlacementView } from '../../scheduler/placement-view.ts'
+import { formatAge } from '../../spec/units.ts'
+import { formatUtc } from './format.ts'
 import { renderJobs } from './job-table.ts'
 import { hostState, type Machines } from './machines.ts'
-import { formatChildReason, formatImage, stateStyle } from './node-table.ts'
+import { formatImage, stateStyle } from './node-table.ts'
 import { printable } from './printable.ts'
 import { formatProblemLine } from './problems.ts'
 import { type ReplicaRow, toReplicaRow } from './replica-rows.ts'
 import type { Screen } from './screen.ts'
 import { type Column, renderTable } from './table.ts'
 
-export { replicaName } from './replica-rows.ts'
-
 const NONE = '-'
-
-export const replicaHostName = ({ hosts }: PlacementView, { host }: ReplicaView): string =>
-  hosts.find(({ id }) => id === host)?.name ?? '-'
-
-export const replicaReason = ({ status, stuck }: ReplicaView): string =>
-  [stuck, status && formatChildReason(status, Date.now())].filter(Boolean).join('; ')
 
 const hostColumns = (machines: Machines): Column<HostView>[] => [
   { title: 'HOST', value: ({ name }) => name, rank: 0 },

@@ -96,3 +96,9 @@ export const restyle = (
 /** Prints a warning. Text from members, children or files must already be `printable`. */
 export const warn = (err: Pick<Screen, 'line' | 'paint'>, text: string): void =>
   err.line(`${err.paint('yellow', 'warning:')} ${text}`)
+
+/** Standard input; only a terminal has `setRawMode`. */
+export type Stdin = AsyncIterable<Uint8Array> & {
+  isTTY?: boolean
+  setRawMode?(on: boolean): unknown
+}

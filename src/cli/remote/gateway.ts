@@ -1,14 +1,14 @@
 // Any running node of this engine is a way into its cluster, also on a machine that is no host.
 import type { Member, Members } from '../../api/client/api-types.ts'
 import type { ReplicaListing } from '../../cluster/catalog/replicas/schema.ts'
-import { getHostId } from '../../dashboard/cluster-data.ts'
 import { deadlineSignal } from '../../lib/time.ts'
 import type { CommandContext } from '../command.ts'
 import { listNodes } from '../engine/nodes.ts'
 import { connectHostEngine } from '../hosts/engines.ts'
+import { findHostNode } from '../hosts/find-host.ts'
 import { createHostClient, type HostClient } from '../hosts/host-client.ts'
-import { findHostNode } from '../hosts/host-node.ts'
 import { connectClusterEngines, type HostEngine } from '../services/containers/cluster-engines.ts'
+import { getHostId } from './host-id.ts'
 
 const RESPONSE_TIMEOUT_MS = 15_000
 

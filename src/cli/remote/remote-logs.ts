@@ -1,8 +1,8 @@
 import { pause } from '../../lib/time.ts'
 import { CliError } from '../cli-error.ts'
-import type { LogRange } from '../logs/log-range.ts'
 import { mergeOrdered } from '../logs/merge.ts'
 import type { createLogPrinter, SourcedLogLine } from '../logs/printer.ts'
+import type { LogRange } from '../logs/read-logs.ts'
 import type { RemoteNode } from './remote-node.ts'
 
 /** Without `tail`, there are as many lines as the API returns. */

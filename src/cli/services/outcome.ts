@@ -1,9 +1,9 @@
 import { joinHostPort } from '../../lib/net.ts'
 import type { ServiceView } from '../../scheduler/service-view.ts'
 import { CliError } from '../cli-error.ts'
-import { formatChildReason } from '../output/node-table.ts'
 import { printable } from '../output/printable.ts'
 import { type Screen, warn } from '../output/screen.ts'
+import { formatChildReason } from '../output/task-reason.ts'
 
 /**
  * The reason of a service that failed only because of a dependency, in the words of any version.

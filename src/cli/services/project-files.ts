@@ -3,7 +3,8 @@ import type { SourceOptions } from '../../spec/compose/load/load-sources.ts'
 import { STDIN_FILE } from '../../spec/compose/load/locate-project.ts'
 import { createDiagnostics } from '../../spec/yaml/config-error.ts'
 import { MAX_FILE_BYTES, readBytesFile } from '../../spec/yaml/read-file.ts'
-import type { CommandContext, Stdin } from '../command.ts'
+import type { CommandContext } from '../command.ts'
+import type { Stdin } from '../output/screen.ts'
 import { warn } from '../output/screen.ts'
 
 export type ProjectContext = Pick<CommandContext, 'cwd' | 'env' | 'err' | 'stdin'>

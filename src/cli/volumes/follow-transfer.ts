@@ -15,7 +15,7 @@ import { isHostReachable } from '../hosts/engines.ts'
 import type { HostClient } from '../hosts/host-client.ts'
 import { printable } from '../output/printable.ts'
 import { createProgress } from '../output/progress.ts'
-import { replicaName, replicaReason } from '../output/replica-table.ts'
+import { replicaName, replicaReason } from '../output/replica-labels.ts'
 
 /** For a start, and for a transfer of which this host has not heard. Copying takes as long as it takes. */
 const TIMEOUT_MS = 600_000

@@ -7,8 +7,8 @@ import type { CommandContext } from '../command.ts'
 import { awaitCluster } from '../hosts/await-cluster.ts'
 import { describeUpdates, hasCapability } from '../hosts/check-capabilities.ts'
 import { connectHostEngine, describeUnreachable, isHostReachable } from '../hosts/engines.ts'
+import { findHostNode, requireHost } from '../hosts/find-host.ts'
 import { createHostClient, type HostClient } from '../hosts/host-client.ts'
-import { findHostNode, requireHost } from '../hosts/host-node.ts'
 
 /** This host's node, and what it saw when the command began. */
 export type VolumeCluster = { local: HostClient; placement: PlacementView }

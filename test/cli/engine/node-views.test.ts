@@ -5,7 +5,7 @@ import {
   listNodeViews,
   withHostNames,
 } from '../../../src/cli/engine/node-views.ts'
-import { formatChildReason } from '../../../src/cli/output/node-table.ts'
+import { formatChildReason } from '../../../src/cli/output/task-reason.ts'
 import { childContainer, container, fakeEngine, id } from './fake-engine.ts'
 
 describe('the node views of an engine', () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { formatChildReason } from '../../../src/cli/output/node-table.ts'
+import { formatChildReason } from '../../../src/cli/output/task-reason.ts'
 import { toTaskStatus } from '../../../src/runtime/reconciler/task-status.ts'
 import { taskState } from '../../../src/spec/task/task-state.ts'
 import { container } from '../../runtime/fixtures.ts'

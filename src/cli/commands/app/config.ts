@@ -1,4 +1,5 @@
 import { defineCommand, jsonOption } from '../../command.ts'
+import { projectOptions } from '../../options/project.ts'
 import {
   CONFIG_DESCRIPTION,
   type ConfigOptions,
@@ -6,7 +7,6 @@ import {
   configOptions,
 } from '../../services/config/options.ts'
 import { printConfig } from '../../services/config/print-config.ts'
-import { projectOptions } from '../../services/project-options.ts'
 
 export const config = defineCommand<ConfigOptions & { json?: boolean }>({
   summary: 'print the resolved Compose file',

@@ -1,12 +1,10 @@
 import { CliError } from '../../cli-error.ts'
 import { argument, type CommandContext, defineCommand } from '../../command.ts'
+import { execOptions } from '../../options/exec.ts'
+import { projectOptions } from '../../options/project.ts'
 import { type ChildContainer, findChildContainer } from '../../remote/find-child.ts'
-import {
-  type ExecFlags,
-  execInContainer,
-  execOptions,
-} from '../../services/containers/exec-command.ts'
-import { type ProjectOptions, projectOptions } from '../../services/project-options.ts'
+import { type ExecFlags, execInContainer } from '../../services/containers/exec-command.ts'
+import type { ProjectOptions } from '../../services/project-options.ts'
 import { type ReplicaContainer, selectReplicas } from '../../services/replicas.ts'
 
 type ExecCommandOptions = ProjectOptions & ExecFlags & { service: string }

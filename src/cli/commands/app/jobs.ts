@@ -4,8 +4,9 @@ import { SCHEDULES_CAPABILITY } from '../../../spec/service/capabilities.ts'
 import { CliError } from '../../cli-error.ts'
 import { argument, type CommandContext, defineCommand, jsonOption, option } from '../../command.ts'
 import { requireOwnCapability } from '../../hosts/check-capabilities.ts'
+import { requireHost } from '../../hosts/find-host.ts'
 import type { HostClient } from '../../hosts/host-client.ts'
-import { requireHost } from '../../hosts/host-node.ts'
+import { projectOptions } from '../../options/project.ts'
 import { formatUtc } from '../../output/format.ts'
 import {
   formatRunDuration,
@@ -16,7 +17,7 @@ import {
 } from '../../output/job-table.ts'
 import { printable } from '../../output/printable.ts'
 import { createProgress, type Progress } from '../../output/progress.ts'
-import { type ProjectOptions, projectOptions } from '../../services/project-options.ts'
+import type { ProjectOptions } from '../../services/project-options.ts'
 import { currentProjectName, matchReplicas } from '../../services/replicas.ts'
 
 const RUNS_IN_OVERVIEW = 3

@@ -1,15 +1,16 @@
 import { argument, defineCommand } from '../../command.ts'
-import { requireHost } from '../../hosts/host-node.ts'
+import { requireHost } from '../../hosts/find-host.ts'
+import { noDepsOption, stopTimeoutOption } from '../../options/lifecycle.ts'
+import { projectOptions } from '../../options/project.ts'
 import { printable } from '../../output/printable.ts'
 import { createProgress } from '../../output/progress.ts'
-import { noDepsOption, stopTimeoutOption } from '../../services/lifecycle/options.ts'
 import { refreshServiceFiles } from '../../services/lifecycle/refresh-files.ts'
 import { assertNoProblems } from '../../services/lifecycle/replica-control.ts'
 import { describeTargets } from '../../services/lifecycle/replica-target.ts'
 import { restartReplicas } from '../../services/lifecycle/restart-replicas.ts'
 import { selectNamedTargets, withDependents } from '../../services/lifecycle/select-targets.ts'
 import { findRestartLinks, selectStartable } from '../../services/lifecycle/start-selection.ts'
-import { type ProjectOptions, projectOptions } from '../../services/project-options.ts'
+import type { ProjectOptions } from '../../services/project-options.ts'
 
 type RestartCommandOptions = ProjectOptions & {
   services: string[]

@@ -1,7 +1,8 @@
 import { CliError } from '../../cli-error.ts'
 import { argument, defineCommand, option } from '../../command.ts'
-import { requireHost } from '../../hosts/host-node.ts'
-import { type ProjectOptions, projectOptions } from '../../services/project-options.ts'
+import { requireHost } from '../../hosts/find-host.ts'
+import { projectOptions } from '../../options/project.ts'
+import type { ProjectOptions } from '../../services/project-options.ts'
 import { rollBackServices } from '../../services/releases/roll-back-services.ts'
 import { createServiceResolver } from '../../services/replicas.ts'
 

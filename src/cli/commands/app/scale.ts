@@ -1,10 +1,11 @@
 import { argument, defineCommand } from '../../command.ts'
-import { requireHost } from '../../hosts/host-node.ts'
+import { requireHost } from '../../hosts/find-host.ts'
+import { projectOptions } from '../../options/project.ts'
 import { createProgress } from '../../output/progress.ts'
 import { warn } from '../../output/screen.ts'
 import { describeServiceState, followProject } from '../../services/follow-project.ts'
 import { findServiceFailure, warnOfDependencies } from '../../services/outcome.ts'
-import { type ProjectOptions, projectOptions } from '../../services/project-options.ts'
+import type { ProjectOptions } from '../../services/project-options.ts'
 import { createServiceResolver } from '../../services/replicas.ts'
 import { parseScale } from '../../services/up/options.ts'
 

@@ -1,13 +1,15 @@
 import { argument, defineCommand } from '../../command.ts'
-import { requireHost } from '../../hosts/host-node.ts'
-import { toDeadline, type WaitOptions, waitOptions } from '../../services/lifecycle/options.ts'
+import { requireHost } from '../../hosts/find-host.ts'
+import { waitOptions } from '../../options/lifecycle.ts'
+import { projectOptions } from '../../options/project.ts'
+import { toDeadline, type WaitOptions } from '../../services/lifecycle/options.ts'
 import { refreshServiceFiles } from '../../services/lifecycle/refresh-files.ts'
 import { assertNoProblems } from '../../services/lifecycle/replica-control.ts'
 import { isRunning } from '../../services/lifecycle/replica-target.ts'
 import { selectNamedTargets } from '../../services/lifecycle/select-targets.ts'
 import { awaitReady, startReplicas } from '../../services/lifecycle/start-replicas.ts'
 import { selectStartable } from '../../services/lifecycle/start-selection.ts'
-import { type ProjectOptions, projectOptions } from '../../services/project-options.ts'
+import type { ProjectOptions } from '../../services/project-options.ts'
 
 type StartCommandOptions = ProjectOptions & WaitOptions & { services: string[] }
 

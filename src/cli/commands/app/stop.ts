@@ -3,12 +3,13 @@ import { argument, defineCommand, option } from '../../command.ts'
 import { findNodes, isOnEngine, resolveNode } from '../../engine/nodes.ts'
 import { nodeStopTimeoutS } from '../../engine/stop-timeout.ts'
 import { parseDurationOption } from '../../input/duration.ts'
+import { stopTimeoutOption } from '../../options/lifecycle.ts'
+import { projectOptions } from '../../options/project.ts'
 import { createProgress } from '../../output/progress.ts'
-import { stopTimeoutOption } from '../../services/lifecycle/options.ts'
 import { assertNoProblems } from '../../services/lifecycle/replica-control.ts'
 import { openTargetFinder } from '../../services/lifecycle/select-targets.ts'
 import { stopReplicas } from '../../services/lifecycle/stop-replicas.ts'
-import { type ProjectOptions, projectOptions } from '../../services/project-options.ts'
+import type { ProjectOptions } from '../../services/project-options.ts'
 
 type StopCommandOptions = ProjectOptions & { nodes: string[]; time?: number; timeout?: number }
 

@@ -1,8 +1,10 @@
 import { argument, defineCommand, jsonOption, option } from '../../command.ts'
 import { resolveEngineAddress } from '../../engine/connect.ts'
+import { projectOptions } from '../../options/project.ts'
+import { upOptions } from '../../options/up.ts'
 import { publishedAddresses } from '../../services/outcome.ts'
-import { projectOptions, requireProject } from '../../services/project-options.ts'
-import { type UpOptions, upOptions } from '../../services/up/options.ts'
+import { requireProject } from '../../services/project-options.ts'
+import type { UpOptions } from '../../services/up/options.ts'
 import { upProject } from '../../services/up/up-project.ts'
 
 type UpCommandOptions = UpOptions & { yes?: boolean; json?: boolean }

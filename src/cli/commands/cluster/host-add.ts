@@ -5,9 +5,10 @@ import { deployHost } from '../../deploy/deploy-host.ts'
 import { checkBareMachine } from '../../deploy/host-image.ts'
 import { installDocker } from '../../deploy/install-docker.ts'
 import { assertRunsRemoteNodes } from '../../engine/security-modes.ts'
-import { type SshLoginOptions, sshLoginOptions, withSshEngine } from '../../engine/ssh-engine.ts'
-import { requireHost } from '../../hosts/host-node.ts'
+import { type SshLoginOptions, withSshEngine } from '../../engine/ssh-engine.ts'
+import { requireHost } from '../../hosts/find-host.ts'
 import { parseDurationOption } from '../../input/duration.ts'
+import { sshLoginOptions } from '../../options/hosts.ts'
 import { createProgress } from '../../output/progress.ts'
 
 type HostAddCommandOptions = Omit<SshLoginOptions, 'ip'> &

@@ -2,9 +2,9 @@
 import { CliError } from '../../cli-error.ts'
 import { type CommandContext, defineCommand } from '../../command.ts'
 import { awaitCluster } from '../../hosts/await-cluster.ts'
+import { requireHost } from '../../hosts/find-host.ts'
 import { hostPath } from '../../hosts/follow-moves.ts'
 import type { HostClient } from '../../hosts/host-client.ts'
-import { requireHost } from '../../hosts/host-node.ts'
 import { removeReplicas } from '../../hosts/remove-host.ts'
 import { printable } from '../../output/printable.ts'
 

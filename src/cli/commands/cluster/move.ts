@@ -4,12 +4,14 @@ import {
   listVolumes,
   nameOfHost,
 } from '../../../diagnosis/custody-notes.ts'
+import { formatAge } from '../../../spec/units.ts'
 import { CliError } from '../../cli-error.ts'
 import { argument, type CommandContext, defineCommand, option } from '../../command.ts'
 import { requireConsent } from '../../input/confirm.ts'
-import { formatAge, formatUtc } from '../../output/format.ts'
+import { projectOptions } from '../../options/project.ts'
+import { formatUtc } from '../../output/format.ts'
 import { printable } from '../../output/printable.ts'
-import { type ProjectOptions, projectOptions } from '../../services/project-options.ts'
+import type { ProjectOptions } from '../../services/project-options.ts'
 import { currentProjectName, requireMatch } from '../../services/replicas.ts'
 import { followTransfer } from '../../volumes/follow-transfer.ts'
 import { findHostView, openHostAccess, openVolumeCluster } from '../../volumes/host-access.ts'

@@ -1,6 +1,6 @@
 import { defineCommand } from '../../command.ts'
+import { requireHost } from '../../hosts/find-host.ts'
 import { followMoves } from '../../hosts/follow-moves.ts'
-import { requireHost } from '../../hosts/host-node.ts'
 
 export const rebalance = defineCommand<object>({
   summary: 'spread the replicas evenly over the hosts',

@@ -1,7 +1,7 @@
 import { defineCommand, jsonOption, listOption } from '../../command.ts'
+import { requireHost } from '../../hosts/find-host.ts'
 import { findMoves, printMoves } from '../../hosts/follow-moves.ts'
-import { requireHost } from '../../hosts/host-node.ts'
-import { replicaHostName, replicaName } from '../../output/replica-table.ts'
+import { replicaHostName, replicaName } from '../../output/replica-labels.ts'
 
 type WhatIfCommandOptions = { kill: string[]; json?: boolean }
 

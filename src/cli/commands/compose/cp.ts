@@ -1,10 +1,10 @@
 import { CliError } from '../../cli-error.ts'
 import { argument, option } from '../../command.ts'
 import { defineComposeCommand } from '../../compose/define-command.ts'
+import { indexOption } from '../../options/exec.ts'
 import { createProgress } from '../../output/progress.ts'
 import { connectClusterEngines } from '../../services/containers/cluster-engines.ts'
 import { listContainerStates } from '../../services/containers/container-states.ts'
-import { indexOption } from '../../services/containers/exec-command.ts'
 import {
   listProjectContainers,
   noContainerError,

@@ -1,7 +1,8 @@
 import { argument, option } from '../../command.ts'
 import { defineComposeCommand } from '../../compose/define-command.ts'
+import { createOptions } from '../../options/up.ts'
 import { requireProject } from '../../services/project-options.ts'
-import { createOptions, type UpOptions } from '../../services/up/options.ts'
+import type { UpOptions } from '../../services/up/options.ts'
 import { upProject } from '../../services/up/up-project.ts'
 
 export const composeCreate = defineComposeCommand<UpOptions>({

@@ -1,6 +1,7 @@
 import { argument } from '../../command.ts'
 import { defineComposeCommand } from '../../compose/define-command.ts'
-import { type DownFlags, downOptions, downProject } from '../../services/down/down-project.ts'
+import { downOptions } from '../../options/down.ts'
+import { type DownFlags, downProject } from '../../services/down/down-project.ts'
 import { toDownTarget } from '../../services/down/down-target.ts'
 import { withOrphanSetting } from '../../services/orphans.ts'
 import { resolveProject } from '../../services/project-options.ts'

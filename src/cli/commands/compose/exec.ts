@@ -1,11 +1,8 @@
 import { argument } from '../../command.ts'
 import { defineComposeCommand } from '../../compose/define-command.ts'
+import { execOptions } from '../../options/exec.ts'
 import { connectClusterEngines } from '../../services/containers/cluster-engines.ts'
-import {
-  type ExecFlags,
-  execInContainer,
-  execOptions,
-} from '../../services/containers/exec-command.ts'
+import { type ExecFlags, execInContainer } from '../../services/containers/exec-command.ts'
 import { requireRunningContainer } from '../../services/containers/project-containers.ts'
 import { resolveProject } from '../../services/project-options.ts'
 

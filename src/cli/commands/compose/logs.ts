@@ -8,8 +8,8 @@ import { followProjectLogs } from '../../logs/follow-project.ts'
 import { type LogRangeOptions, logRangeOptions, toLogRange } from '../../logs/log-range.ts'
 import { type LogStyle, logStyleOptions } from '../../logs/log-style.ts'
 import { printLogs } from '../../logs/read-logs.ts'
+import { indexOption } from '../../options/exec.ts'
 import { connectClusterEngines } from '../../services/containers/cluster-engines.ts'
-import { indexOption } from '../../services/containers/exec-command.ts'
 import {
   listProjectContainers,
   noContainerError,

@@ -2,13 +2,13 @@ import { InvalidArgumentError } from 'commander'
 import { CliError } from '../../cli-error.ts'
 import { argument, option } from '../../command.ts'
 import { defineComposeCommand } from '../../compose/define-command.ts'
+import { indexOption } from '../../options/exec.ts'
 import { printable } from '../../output/printable.ts'
 import { warn } from '../../output/screen.ts'
 import {
   connectClusterEngines,
   listServiceViews,
 } from '../../services/containers/cluster-engines.ts'
-import { indexOption } from '../../services/containers/exec-command.ts'
 import { requireRunningContainer } from '../../services/containers/project-containers.ts'
 import {
   formatPublishers,

@@ -1,6 +1,6 @@
 import { argument } from '../../command.ts'
 import { defineComposeCommand } from '../../compose/define-command.ts'
-import { stopTimeoutOption } from '../../services/lifecycle/options.ts'
+import { stopTimeoutOption } from '../../options/lifecycle.ts'
 import { assertNoProblems } from '../../services/lifecycle/replica-control.ts'
 import { reportAs } from '../../services/lifecycle/report-container.ts'
 import { selectComposeTargets } from '../../services/lifecycle/select-targets.ts'

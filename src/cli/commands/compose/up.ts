@@ -2,11 +2,12 @@ import type { Option } from 'commander'
 import { CliError } from '../../cli-error.ts'
 import { argument, listOption, option } from '../../command.ts'
 import { defineComposeCommand } from '../../compose/define-command.ts'
+import { upOptions } from '../../options/up.ts'
 import { withOrphanSetting } from '../../services/orphans.ts'
 import { requireProject } from '../../services/project-options.ts'
 import { type AttachedUpOptions, upAttached } from '../../services/up/attach.ts'
 import { withoutDefaultRestarts } from '../../services/up/attached-services.ts'
-import { refuseCombination, upOptions } from '../../services/up/options.ts'
+import { refuseCombination } from '../../services/up/options.ts'
 import { upProject } from '../../services/up/up-project.ts'
 
 type UpCommandOptions = AttachedUpOptions & { detach?: boolean; wait?: boolean; json?: boolean }

@@ -2,10 +2,11 @@ import { CliError } from '../../cli-error.ts'
 import { argument, type CommandContext, defineCommand } from '../../command.ts'
 import { findNodes, isOnEngine, resolveNode } from '../../engine/nodes.ts'
 import { runInNode } from '../../engine/run-in-node.ts'
-import { drainHost, withDataOption } from '../../hosts/drain-host.ts'
+import { drainHost } from '../../hosts/drain-host.ts'
+import { findHost, isHostNode } from '../../hosts/find-host.ts'
 import { setHostDrained } from '../../hosts/follow-moves.ts'
-import { findHost, isHostNode } from '../../hosts/host-node.ts'
 import { drainViaAgent } from '../../local/agent-api.ts'
+import { withDataOption } from '../../options/hosts.ts'
 import { isLocalNode } from '../../remote/remote-node.ts'
 
 type DrainCommandOptions = { node?: string; withData?: boolean }

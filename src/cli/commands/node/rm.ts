@@ -5,7 +5,8 @@ import { CliError } from '../../cli-error.ts'
 import { argument, defineCommand, option } from '../../command.ts'
 import { findNodes, type NodeOnEngine, resolveNode } from '../../engine/nodes.ts'
 import { nodeStopTimeoutS } from '../../engine/stop-timeout.ts'
-import { HOST_NODE, runsServices } from '../../hosts/host-node.ts'
+import { runsServices } from '../../hosts/find-host.ts'
+import { HOST_NODE } from '../../hosts/host-node.ts'
 import { createProgress } from '../../output/progress.ts'
 
 type RmCommandOptions = { nodes: string[]; volumes?: boolean; force?: boolean }

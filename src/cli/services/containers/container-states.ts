@@ -5,7 +5,7 @@ import type { PlacementView, ReplicaView } from '../../../scheduler/placement-vi
 import { isFinalState, type TaskStatus } from '../../../spec/task/status.ts'
 import { taskState } from '../../../spec/task/task-state.ts'
 import { isHostReachable } from '../../hosts/engines.ts'
-import { replicaReason } from '../../output/replica-table.ts'
+import { replicaReason } from '../../output/replica-labels.ts'
 import { type ContainerSelection, isSelected, type ProjectContainer } from './project-containers.ts'
 
 /** Docker's states, and `unknown` for a replica on a host that cannot be asked. */

@@ -1,16 +1,15 @@
 // What `down` and `compose down` share.
 
-import type { Option } from 'commander'
 import type { Docker } from '../../../drivers/docker/client.ts'
 import { listAnchors } from '../../../runtime/volumes/anchors/anchor-container.ts'
 import type { ComposeProject } from '../../../spec/compose/model.ts'
-import { type CommandContext, option } from '../../command.ts'
+import type { CommandContext } from '../../command.ts'
 import { connectOtherEngines, describeUnreachable, isHostReachable } from '../../hosts/engines.ts'
+import { findHostNode } from '../../hosts/find-host.ts'
 import { createHostClient, type HostClient } from '../../hosts/host-client.ts'
 import { needsHostNetworking, removeHostNetworking } from '../../hosts/host-networking.ts'
-import { findHostNode, HOST_NODE, STARTED_BY_UP_LABEL } from '../../hosts/host-node.ts'
+import { HOST_NODE, STARTED_BY_UP_LABEL } from '../../hosts/host-node.ts'
 import { listIdleHostData, removeHost, removeReplicas } from '../../hosts/remove-host.ts'
-import { secondsOption } from '../../input/duration.ts'
 import { printable } from '../../output/printable.ts'
 import { createProgress } from '../../output/progress.ts'
 import { forgetVolumes } from '../forget-volumes.ts'
@@ -29,19 +28,6 @@ export type DownFlags = {
   timeout?: number
   removeOrphans?: boolean
 }
-
-export const downOptions = (): Option[] => [
-  option(
-    '-v, --volumes',
-    'also delete the volumes that the file names, except external ones, and anonymous volumes',
-  ),
-  option('--rmi <type>', 'also delete images: those without a name in the file, or all').choices([
-    'local',
-    'all',
-  ]),
-  secondsOption('-t, --timeout <seconds>', 'how long a container may take to stop'),
-  option('--remove-orphans', 'also remove one-off containers, and services not in the file'),
-]
 
 export type DownTarget = {
   name: string

@@ -3,7 +3,7 @@ import type { HostView, PlacementView, ReplicaView } from '../../../scheduler/pl
 import { OUTCOMES_CAPABILITY } from '../../../spec/service/capabilities.ts'
 import { isFinalState } from '../../../spec/task/status.ts'
 import { describeUnreachable } from '../../hosts/engines.ts'
-import { replicaReason } from '../../output/replica-table.ts'
+import { replicaReason } from '../../output/replica-labels.ts'
 import type { HostEngine } from '../containers/cluster-engines.ts'
 import type { ProjectContainer } from '../containers/project-containers.ts'
 

@@ -1,5 +1,6 @@
 import type { ReleaseOutcome, ReleaseView } from '../../../scheduler/releases/release-view.ts'
-import { formatAge, formatList } from '../../output/format.ts'
+import { formatAge } from '../../../spec/units.ts'
+import { formatList } from '../../output/format.ts'
 import type { Screen, Style } from '../../output/screen.ts'
 import { type Column, renderTable } from '../../output/table.ts'
 import { formatImage, releaseName } from './release-names.ts'

@@ -21,8 +21,8 @@ import { HOST_BINDING_OPTION } from '../../../spec/service/host-ports.ts'
 import type { ServiceSpec } from '../../../spec/service/service-spec.ts'
 import { formatProblem } from '../../../spec/yaml/config-error.ts'
 import { findHostsWithout } from '../../hosts/check-capabilities.ts'
+import { findHostNode } from '../../hosts/find-host.ts'
 import type { HostClient } from '../../hosts/host-client.ts'
-import { findHostNode } from '../../hosts/host-node.ts'
 import { assertExternalsExist, throwIfAny } from './checks.ts'
 
 export type SpecConverter = (

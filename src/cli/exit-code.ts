@@ -1,0 +1,13 @@
+import { isDockerError } from '../drivers/docker/errors.ts'
+import { ConfigError } from '../spec/yaml/config-error.ts'
+import { CliError } from './cli-error.ts'
+
+const USAGE_CODES: readonly string[] = ['usage', 'configuration']
+
+/** 2 for usage and configuration, 1 for every other failure. */
+export const toExitCode = (error: unknown): number =>
+  error instanceof ConfigError ||
+  isDockerError(error, 'bad-address') ||
+  (error instanceof CliError && USAGE_CODES.includes(error.code))
+    ? 2
+    : 1
