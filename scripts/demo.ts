@@ -1,6 +1,6 @@
 import { parseArgs } from 'node:util'
-import { LOCAL_ARCH } from '../src/cli/image/node-runtime.ts'
 import { describeError } from '../src/lib/errors.ts'
+import { LOCAL_ARCH } from '../src/operations/base-image/node-runtime.ts'
 import { checkAvailable } from './demo/availability.ts'
 import type { Demo } from './demo/demo.ts'
 import { DEMOS } from './demo/demos.ts'

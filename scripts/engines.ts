@@ -1,6 +1,6 @@
 import { parseArgs } from 'node:util'
-import { LOCAL_ARCH } from '../src/cli/image/node-runtime.ts'
 import { describeError } from '../src/lib/errors.ts'
+import { LOCAL_ARCH } from '../src/operations/base-image/node-runtime.ts'
 import { ENGINES, type EngineName } from '../test/support/engines/engines.ts'
 import { ensureDebian } from './setup/base.ts'
 import { ROOT } from './setup/paths.ts'

@@ -5,8 +5,8 @@ import { assignExportAddresses } from '../../src/network/topology/export-address
 import { assignLinkAddresses } from '../../src/network/topology/link-addresses.ts'
 import { planRouter } from '../../src/network/topology/plan-router.ts'
 import { toTopology } from '../../src/scheduler/addresses/topology.ts'
-import { toReplicaListing } from '../../src/scheduler/replica-listing.ts'
 import type { ClusterView } from '../../src/scheduler/view.ts'
+import { toReplicaListing } from '../../src/views/replica-listing.ts'
 import { NET, on, withSubnet } from '../../test/scheduler/addresses/fixtures.ts'
 import { createSimulation } from '../../test/scheduler/simulation.ts'
 

@@ -1,4 +1,4 @@
-import { INPUTS_LABEL } from '../../src/cli/image/build-base-image.ts'
+import { INPUTS_LABEL } from '../../src/operations/base-image/build-base-image.ts'
 import { createDockerCli, type DockerCli, imageId } from '../setup/docker.ts'
 import { stopEngineIfOurs } from '../setup/engine.ts'
 import { findEngineHost, probeEngine } from '../setup/engine-socket.ts'

@@ -1,5 +1,5 @@
 import { parseArgs } from 'node:util'
-import { LOCAL_ARCH } from '../../src/cli/image/node-runtime.ts'
+import { LOCAL_ARCH } from '../../src/operations/base-image/node-runtime.ts'
 import { openLab } from '../../test/support/lab/lab.ts'
 import { hostNames } from '../../test/support/lab/names.ts'
 import { checkMachine } from '../../test/support/lab/requirements.ts'

@@ -1,7 +1,7 @@
 import { mkdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { Arch } from '../../src/cli/image/node-runtime.ts'
 import { readFileIfExists } from '../../src/lib/files.ts'
+import type { Arch } from '../../src/operations/base-image/node-runtime.ts'
 import { aptInstall, hasApt } from './apt.ts'
 import { type DockerCli, imageId } from './docker.ts'
 import { SetupError } from './errors.ts'

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { INPUTS_LABEL } from '../../src/cli/image/build-base-image.ts'
+import { INPUTS_LABEL } from '../../src/operations/base-image/build-base-image.ts'
 import { type DockerCli, imageId, imageLabel } from './docker.ts'
 import type { Steps } from './steps.ts'
 

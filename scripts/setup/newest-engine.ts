@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs'
 import { mkdir, mkdtemp, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { LOCAL_ARCH } from '../../src/cli/image/node-runtime.ts'
+import { LOCAL_ARCH } from '../../src/operations/base-image/node-runtime.ts'
 import { ENGINES } from '../../test/support/engines/engines.ts'
 import { baseImageName, ensureDebian } from './base.ts'
 import type { DockerCli } from './docker.ts'

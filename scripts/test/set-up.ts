@@ -1,5 +1,5 @@
-import { LOCAL_ARCH } from '../../src/cli/image/node-runtime.ts'
 import { pause } from '../../src/lib/time.ts'
+import { LOCAL_ARCH } from '../../src/operations/base-image/node-runtime.ts'
 import type { DockerCli } from '../setup/docker.ts'
 import { ensureEngine, stopEngineIfOurs } from '../setup/engine.ts'
 import type { BuildContext } from '../setup/example.ts'

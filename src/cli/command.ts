@@ -4,7 +4,7 @@
 import { Argument, Option } from 'commander'
 import type { Docker } from '../drivers/docker/client.ts'
 import type { EngineChoice } from '../drivers/docker/endpoint/resolve.ts'
-import type { Screen, Stdin } from './output/screen.ts'
+import type { Screen, Stdin } from '../lib/terminal/screen.ts'
 
 /** What a command may use. Connections are opened on first use. */
 export type CommandContext = {

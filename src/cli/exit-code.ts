@@ -1,6 +1,6 @@
 import { isDockerError } from '../drivers/docker/errors.ts'
+import { CliError } from '../lib/command-error.ts'
 import { ConfigError } from '../spec/yaml/config-error.ts'
-import { CliError } from './cli-error.ts'
 
 const USAGE_CODES: readonly string[] = ['usage', 'configuration']
 

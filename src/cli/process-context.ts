@@ -1,8 +1,8 @@
 import { existsSync } from 'node:fs'
+import type { ConnectedEngine } from '../connect/engine/connect.ts'
 import type { EngineChoice } from '../drivers/docker/endpoint/resolve.ts'
+import { createScreen } from '../lib/terminal/screen.ts'
 import type { ProcessContext } from './command.ts'
-import type { ConnectedEngine } from './engine/connect.ts'
-import { createScreen } from './output/screen.ts'
 
 /** The node's runtime files. The image's entry point creates the folder when it starts a node. */
 const RUN_DIR = '/run/serfnode'
@@ -18,7 +18,7 @@ export const createProcessContext = (
 
   const open = async (choice: EngineChoice): Promise<ConnectedEngine> => {
     const { openEngine, localRegistryLogins, resolveEngineAddress } = await import(
-      './engine/connect.ts'
+      '../connect/engine/connect.ts'
     )
     return openEngine(await resolveEngineAddress({ engine: choice, env }), {
       logins: localRegistryLogins(env),

@@ -3,12 +3,12 @@
 
 import { CommanderError, Command as Program } from 'commander'
 import { VERSION } from '../lib/version.ts'
+import { formatError } from '../operations/format-error.ts'
 import type { Command, CommandContext, ProcessContext } from './command.ts'
-import { translateLegacyFlags } from './deploy/legacy-flags.ts'
-import { extractEngineFlags } from './engine/choice.ts'
 import { toExitCode } from './exit-code.ts'
 import { renderOverview } from './help/overview.ts'
-import { formatError } from './output/format-error.ts'
+import { extractEngineFlags } from './options/engine-flags.ts'
+import { translateLegacyFlags } from './options/legacy-flags.ts'
 import {
   ALIASES,
   COMMANDS,
@@ -168,7 +168,7 @@ const execute = async (
   const { allowsRemoteNode } = command
   const needsNode = command.runsIn === 'node' && !command.needsNoNode?.(options)
   if (needsNode && !context.inNode) {
-    const { runInNode } = await import('./engine/run-in-node.ts')
+    const { runInNode } = await import('./forward/run-in-node.ts')
     const stdin = command.readsStdin?.(options) ?? false
     return runInNode(context.argv, { node: options['node'], stdin, allowsRemoteNode }, context)
   }
@@ -178,7 +178,7 @@ const execute = async (
     return await run(options)
   } catch (error) {
     if (!(allowsRemoteNode && context.inNode)) throw error
-    const { retryByOtherName } = await import('./remote/name-fallback.ts')
+    const { retryByOtherName } = await import('./forward/name-fallback.ts')
     return retryByOtherName(error, options['node'], context, (node) => run({ ...options, node }))
   }
 }

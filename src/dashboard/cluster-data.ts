@@ -1,12 +1,12 @@
 import type { EventRecord, Member, NodeStatus, Service } from '../api/client/api-types.ts'
-import { getHostId } from '../cli/remote/host-id.ts'
 import { machineName } from '../cluster/catalog/display-state.ts'
 import { PEER_PORT } from '../cluster/catalog/tags.ts'
 import type { MachineUsage } from '../history/machine-usage.ts'
 import type { TimelineEntry } from '../history/timeline.ts'
-import type { PlacementView } from '../scheduler/placement-view.ts'
-import type { JobHistoryView } from '../scheduler/policy-views.ts'
-import type { ServiceView } from '../scheduler/service-view.ts'
+import { getHostId } from '../views/host-id.ts'
+import type { PlacementView } from '../views/placement-view.ts'
+import type { JobHistoryView } from '../views/policy-views.ts'
+import type { ServiceView } from '../views/service-view.ts'
 import type { DashboardAlerts, DashboardRelease } from './protocol.ts'
 
 /** The latest responses of the nodes, from which the dashboard's model is built. */

@@ -1,8 +1,8 @@
 import { Readable } from 'node:stream'
 import type { CommandContext } from '../../src/cli/command.ts'
-import { createScreen, type Screen } from '../../src/cli/output/screen.ts'
 import { runCli } from '../../src/cli/run-cli.ts'
 import { connectDocker } from '../../src/drivers/docker/client.ts'
+import { createScreen, type Screen } from '../../src/lib/terminal/screen.ts'
 
 export type CliResult = { code: number; stdout: string; stderr: string }
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { isNode } from '../../src/cli/engine/nodes.ts'
 import { COMMANDS } from '../../src/cli/registry.ts'
+import { isNode } from '../../src/connect/nodes/nodes.ts'
 import { LABEL } from '../../src/runtime/labels.ts'
 
 test('no container that runs a command of the image is taken for a node', () => {

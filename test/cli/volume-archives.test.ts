@@ -5,7 +5,7 @@ import { Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
 import { test } from 'node:test'
 import { gzipSync } from 'node:zlib'
-import { readArchive, writeArchive } from '../../src/cli/volumes/archives.ts'
+import { readArchive, writeArchive } from '../../src/operations/volumes/archives.ts'
 import { engine, signal, startWriter } from '../runtime/volumes/copy-fixture.ts'
 
 test('an archive is refused if it was cut off after a file, even one that ends in zeros', async (t) => {

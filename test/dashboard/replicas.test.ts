@@ -3,8 +3,8 @@ import { describe, test } from 'node:test'
 import { emptyClusterData } from '../../src/dashboard/cluster-data.ts'
 import { createImpactFinder } from '../../src/dashboard/model/impact.ts'
 import { buildModel } from '../../src/dashboard/model/model.ts'
-import type { ServiceView } from '../../src/scheduler/service-view.ts'
-import { CLOCK, PLACEMENT } from '../diagnosis/placement-fixture.ts'
+import type { ServiceView } from '../../src/views/service-view.ts'
+import { CLOCK, PLACEMENT } from '../views/diagnosis/placement-fixture.ts'
 import { child, member, nodeStatus } from './fake-cluster.ts'
 
 const services = PLACEMENT.replicas.map(

@@ -1,7 +1,7 @@
-import type { HostView, ReplicaView } from '../../src/scheduler/placement-view.ts'
-import type { AutoscalerView, JobView } from '../../src/scheduler/policy-views.ts'
-import type { ServiceView } from '../../src/scheduler/service-view.ts'
 import type { TaskStatus } from '../../src/spec/task/status.ts'
+import type { HostView, ReplicaView } from '../../src/views/placement-view.ts'
+import type { AutoscalerView, JobView } from '../../src/views/policy-views.ts'
+import type { ServiceView } from '../../src/views/service-view.ts'
 import { child, member, SINCE } from './fake-cluster.ts'
 
 const SCHEDULE = '0 3 * * * UTC'

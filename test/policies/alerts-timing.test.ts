@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import type { ClusterProblem, ProblemKind } from '../../src/diagnosis/problem.ts'
 import type { AlertRecord } from '../../src/policies/alerts/alert-records.ts'
 import {
   type AlertMemory,
   planAlerts,
   recordFailure,
 } from '../../src/policies/alerts/plan-alerts.ts'
+import type { ClusterProblem, ProblemKind } from '../../src/views/diagnosis/problem.ts'
 
 const problem = (kind: ProblemKind, symptoms: ClusterProblem[] = []): ClusterProblem => ({
   id: kind,

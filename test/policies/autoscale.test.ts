@@ -6,9 +6,9 @@ import {
   type LoadReadings,
 } from '../../src/policies/autoscale/autoscaler.ts'
 import { SAMPLE_INTERVAL_MS } from '../../src/policies/autoscale/plan-scaling.ts'
-import { toAutoscalerViews } from '../../src/scheduler/policy-views.ts'
 import type { Autoscale } from '../../src/spec/service/policies.ts'
 import type { ServiceSpec } from '../../src/spec/service/service-spec.ts'
+import { toAutoscalerViews } from '../../src/views/policy-views.ts'
 import { placed, spec } from '../runtime/replicas/fixtures.ts'
 import { isUp, type SimulatedHost } from '../scheduler/simulated-host.ts'
 import {

@@ -1,14 +1,15 @@
 // The real policies on the simulated hosts of the scheduler's tests.
-import { diagnoseCluster } from '../../src/diagnosis/cluster-diagnosis.ts'
+
 import { memoizeByKey } from '../../src/lib/memoize.ts'
 import { deleteServices, scaleServices } from '../../src/scheduler/desired-state.ts'
 import { updateHostSpec } from '../../src/scheduler/host-spec.ts'
-import { toPlacementView } from '../../src/scheduler/placement-view.ts'
-import { toServiceViews } from '../../src/scheduler/service-view.ts'
 import { type ClusterView, isSyncing } from '../../src/scheduler/view.ts'
 import { capabilityLabels } from '../../src/spec/service/capabilities.ts'
 import { DEFAULT_PLACEMENT } from '../../src/spec/service/service-spec.ts'
 import type { TaskStatus } from '../../src/spec/task/status.ts'
+import { diagnoseCluster } from '../../src/views/diagnosis/cluster-diagnosis.ts'
+import { toPlacementView } from '../../src/views/placement-view.ts'
+import { toServiceViews } from '../../src/views/service-view.ts'
 import type { SimulatedHost } from '../scheduler/simulated-host.ts'
 import { createSimulation, type Simulation } from '../scheduler/simulation.ts'
 

@@ -1,9 +1,9 @@
 // The scheduled job shop/report on simulated hosts, and what their engines really run of it.
 import { advanceSchedules } from '../../src/policies/schedules/advance-schedules.ts'
 import { listRunEndings, recordRunEnding } from '../../src/policies/schedules/run-endings.ts'
-import { toJobHistories } from '../../src/scheduler/policy-views.ts'
 import type { Schedule } from '../../src/spec/service/policies.ts'
 import { DEFAULT_PLACEMENT, type ServiceSpec } from '../../src/spec/service/service-spec.ts'
+import { toJobHistories } from '../../src/views/policy-views.ts'
 import { job } from '../scheduler/job-fixtures.ts'
 import { isRunning } from '../scheduler/simulated-run.ts'
 import { simulateWith } from './simulated-policies.ts'

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { findAbsentPeers } from '../../src/scheduler/fencing.ts'
-import { toPlacementView } from '../../src/scheduler/placement-view.ts'
+import { toPlacementView } from '../../src/views/placement-view.ts'
 import { placed } from '../runtime/replicas/fixtures.ts'
 import { network, on } from './addresses/fixtures.ts'
 import { replicaOn } from './job-fixtures.ts'

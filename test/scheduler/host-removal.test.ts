@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { updateHostSpec } from '../../src/scheduler/host-spec.ts'
-import { toPlacementView } from '../../src/scheduler/placement-view.ts'
 import { capabilityLabels } from '../../src/spec/service/capabilities.ts'
+import { toPlacementView } from '../../src/views/placement-view.ts'
 import { placed, spec } from '../runtime/replicas/fixtures.ts'
 import { createSimulation, type Simulation } from './simulation.ts'
 

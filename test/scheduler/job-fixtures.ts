@@ -1,6 +1,6 @@
-import { toPlacementView } from '../../src/scheduler/placement-view.ts'
-import { toServiceViews } from '../../src/scheduler/service-view.ts'
 import type { ServiceDependency, ServiceSpec } from '../../src/spec/service/service-spec.ts'
+import { toPlacementView } from '../../src/views/placement-view.ts'
+import { toServiceViews } from '../../src/views/service-view.ts'
 import { spec } from '../runtime/replicas/fixtures.ts'
 import { createSimulation, type Simulation } from './simulation.ts'
 

@@ -1,7 +1,7 @@
 // @test tier=fast needs=none
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import type { HostView, ReplicaView } from '../../src/scheduler/placement-view.ts'
+import type { HostView, ReplicaView } from '../../src/views/placement-view.ts'
 import type { RunningReplica } from '../support/soak/evidence/engines.ts'
 import { expectAfter, findWrongExit, learn } from '../support/soak/expectation.ts'
 import { findDisagreements, findUnsettled } from '../support/soak/invariants/ps.ts'

@@ -20,13 +20,13 @@ import { localAssignments } from '../../scheduler/assignments.ts'
 import type { LocalReplicas } from '../../scheduler/claims.ts'
 import { createStateDecoder } from '../../scheduler/codec.ts'
 import { createScheduler } from '../../scheduler/scheduler.ts'
+import { type ClusterView, isSyncing } from '../../scheduler/view.ts'
+import type { Settings } from '../../spec/types.ts'
 import {
   failUnfinishedServices,
   type ServiceView,
   toServiceViews,
-} from '../../scheduler/service-view.ts'
-import { type ClusterView, isSyncing } from '../../scheduler/view.ts'
-import type { Settings } from '../../spec/types.ts'
+} from '../../views/service-view.ts'
 import type { PeerChannel } from '../cluster/peer-channel.ts'
 import type { SharedTables } from '../cluster/shared-tables.ts'
 import type { NodeProxy } from '../network/proxy.ts'

@@ -1,6 +1,6 @@
 import { listHealthWarnings } from '../../scheduler/health/host-health.ts'
-import { currentNotices } from '../../scheduler/placement-view.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
+import { currentNotices } from '../../views/placement-view.ts'
 
 /** By topic: what the scheduler adds to the status of this host's node. `clock` is in Unix ms. */
 export const listHostWarnings = (

@@ -2,8 +2,8 @@
 import type { PoliciesApi } from '../../api/server/policies-api.ts'
 import type { Table } from '../../cluster/store/table.ts'
 import type { Custodian } from '../../policies/custody/custodian.ts'
-import { toJobHistories } from '../../scheduler/policy-views.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
+import { toJobHistories } from '../../views/policy-views.ts'
 import type { HostScheduling } from './host-scheduling.ts'
 
 type PolicyActionsOptions = {

@@ -2,7 +2,6 @@
 
 import type { ProjectsApi } from '../../api/server/projects-api.ts'
 import type { Table } from '../../cluster/store/table.ts'
-import type { DiagnosedPlacement } from '../../diagnosis/problem.ts'
 import { setAlertSettings } from '../../policies/alerts/alert-settings.ts'
 import { networksToLayOut } from '../../scheduler/addresses/plan-edits.ts'
 import {
@@ -25,8 +24,6 @@ import { recordDeployedImages } from '../../scheduler/images/deployed-images.ts'
 import { placeOneOff } from '../../scheduler/place-one-off.ts'
 import { setProjectHandlers } from '../../scheduler/project-handlers.ts'
 import { rebalance } from '../../scheduler/rebalance.ts'
-import { toReleaseViews } from '../../scheduler/releases/release-view.ts'
-import type { ServiceView } from '../../scheduler/service-view.ts'
 import { simulate } from '../../scheduler/simulate.ts'
 import { hostName } from '../../scheduler/state.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
@@ -44,6 +41,9 @@ import {
   parseServiceSpec,
 } from '../../spec/service/schema.ts'
 import type { ServiceSpec } from '../../spec/service/service-spec.ts'
+import type { DiagnosedPlacement } from '../../views/diagnosis/problem.ts'
+import { toReleaseViews } from '../../views/release-view.ts'
+import type { ServiceView } from '../../views/service-view.ts'
 import type { HostScheduling } from './host-scheduling.ts'
 import type { Standby } from './identity/standby.ts'
 import { createPolicyActions } from './policy-actions.ts'

@@ -1,10 +1,10 @@
+import { createHostClient } from '../../connect/api/host-client.ts'
+import { findHostNode } from '../../connect/nodes/find-host.ts'
+import { isNode, primaryContainerName } from '../../connect/nodes/nodes.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
 import { pause } from '../../lib/time.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import type { CommandContext } from '../command.ts'
-import { isNode, primaryContainerName } from '../engine/nodes.ts'
-import { findHostNode } from '../hosts/find-host.ts'
-import { createHostClient } from '../hosts/host-client.ts'
 
 /** Short, since the user waits for the completion. */
 const DEADLINE_MS = 1_000

@@ -1,10 +1,10 @@
 // The options that every command of `serfnode compose` takes, before or after its name.
 
 import { InvalidArgumentError, type Option } from 'commander'
+import { restyle, warn } from '../../lib/terminal/screen.ts'
+import type { ProjectOptions } from '../../operations/project/find-project.ts'
 import { type CommandContext, option } from '../command.ts'
 import { projectOptions } from '../options/project.ts'
-import { restyle, warn } from '../output/screen.ts'
-import type { ProjectOptions } from '../services/project-options.ts'
 import { refusingOptions, unsupportedError } from './unsupported.ts'
 
 export type ComposeOptions = ProjectOptions & {

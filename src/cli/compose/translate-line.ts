@@ -2,7 +2,7 @@
 // mean something else than after it, and `--flag=false` and `-n=5` are valid.
 
 import type { Option } from 'commander'
-import { CliError } from '../cli-error.ts'
+import { CliError } from '../../lib/command-error.ts'
 import { type Command, option } from '../command.ts'
 import { globalOptions } from './global-options.ts'
 import { COMPOSE_COMMANDS, UNSUPPORTED_COMMANDS } from './registry.ts'

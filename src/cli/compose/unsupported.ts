@@ -1,5 +1,5 @@
 import type { Option } from 'commander'
-import { CliError } from '../cli-error.ts'
+import { CliError } from '../../lib/command-error.ts'
 import { option } from '../command.ts'
 
 /** Flags of Compose in Commander's notation, such as `-w, --watch`, each with what to use instead. */

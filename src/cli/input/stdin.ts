@@ -1,5 +1,5 @@
 import { MAX_LARGE_PAYLOAD_BYTES } from '../../events/bus/limits.ts'
-import { CliError } from '../cli-error.ts'
+import { CliError } from '../../lib/command-error.ts'
 import type { CommandContext } from '../command.ts'
 
 /** Reads all of stdin. Throws CliError `usage` if it exceeds the largest payload. */

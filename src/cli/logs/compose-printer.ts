@@ -1,10 +1,10 @@
+import { printable } from '../../lib/terminal/printable.ts'
+import { restyle, type Style, warn } from '../../lib/terminal/screen.ts'
+import type { ProjectContainer } from '../../operations/containers/project-containers.ts'
+import { createProgramLineFormatter } from '../../operations/logs/program-line.ts'
+import type { LogSink } from '../../operations/logs/read-logs.ts'
 import type { CommandContext } from '../command.ts'
-import { printable } from '../output/printable.ts'
-import { restyle, type Style, warn } from '../output/screen.ts'
-import type { ProjectContainer } from '../services/containers/project-containers.ts'
 import { type LogStyle, PREFIX_STYLES, unreadableWarning } from './log-style.ts'
-import { createProgramLineFormatter } from './program-line.ts'
-import type { LogSink } from './read-logs.ts'
 
 type Source = Pick<ProjectContainer, 'containerId' | 'container' | 'project' | 'service' | 'number'>
 

@@ -1,6 +1,6 @@
 import type { Option } from 'commander'
+import type { Style } from '../../lib/terminal/screen.ts'
 import { option } from '../command.ts'
-import type { Style } from '../output/screen.ts'
 
 export type LogStyle = {
   /** Both are on unless they are false. */

@@ -1,12 +1,12 @@
 import type { ContainerLogLine } from '../../drivers/docker/log-lines.ts'
-import { printable } from '../output/printable.ts'
-import { restyle, type Screen, type Style, warn } from '../output/screen.ts'
-import { truncateMiddle } from '../output/text-width.ts'
-import { renderAgentLine } from './agent-line.ts'
+import { printable } from '../../lib/terminal/printable.ts'
+import { restyle, type Screen, type Style, warn } from '../../lib/terminal/screen.ts'
+import { truncateMiddle } from '../../lib/terminal/text-width.ts'
+import { renderAgentLine } from '../../operations/logs/agent-line.ts'
+import { createProgramLineFormatter } from '../../operations/logs/program-line.ts'
+import type { LogSink } from '../../operations/logs/read-logs.ts'
+import type { LogSource } from '../../operations/logs/sources.ts'
 import { type LogStyle, PREFIX_STYLES, unreadableWarning } from './log-style.ts'
-import { createProgramLineFormatter } from './program-line.ts'
-import type { LogSink } from './read-logs.ts'
-import type { LogSource } from './sources.ts'
 
 export type SourcedLogLine = ContainerLogLine & { source: LogSource }
 

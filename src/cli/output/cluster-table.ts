@@ -1,4 +1,5 @@
-import type { ClusterNodeView } from '../remote/cluster-view.ts'
+import type { Screen } from '../../lib/terminal/screen.ts'
+import type { ClusterNodeView } from '../../operations/inspect/cluster-view.ts'
 import {
   formatImage,
   type NodeRow,
@@ -7,7 +8,6 @@ import {
   rowState,
   stateStyle,
 } from './node-table.ts'
-import type { Screen } from './screen.ts'
 import type { Column } from './table.ts'
 
 type ClusterRow = NodeRow<ClusterNodeView>

@@ -1,6 +1,6 @@
+import type { Screen } from '../../lib/terminal/screen.ts'
+import { truncate } from '../../lib/terminal/text-width.ts'
 import type { CommandContext } from '../command.ts'
-import type { Screen } from './screen.ts'
-import { truncate } from './text-width.ts'
 
 // Switch to the alternate screen, hide the cursor and turn off line wrapping; LEAVE restores all
 // three.

@@ -1,7 +1,7 @@
-import type { JobRunView, JobView } from '../../scheduler/policy-views.ts'
+import type { Screen, Style } from '../../lib/terminal/screen.ts'
 import { formatAge } from '../../spec/units.ts'
-import { formatUtc } from './format.ts'
-import type { Screen, Style } from './screen.ts'
+import { formatUtc } from '../../views/format.ts'
+import type { JobRunView, JobView } from '../../views/policy-views.ts'
 import { type Column, renderTable } from './table.ts'
 
 const NONE = '-'

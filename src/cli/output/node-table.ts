@@ -1,10 +1,10 @@
 import { memberDisplayState, UNREACHABLE } from '../../cluster/catalog/display-state.ts'
+import type { Screen, Style } from '../../lib/terminal/screen.ts'
+import type { EngineNodeView } from '../../operations/inspect/node-views.ts'
 import { CRASH_LOOP, taskState } from '../../spec/task/task-state.ts'
-import type { EngineNodeView } from '../engine/node-views.ts'
-import type { ReportedChild } from '../node-status.ts'
-import type { Screen, Style } from './screen.ts'
+import type { ReportedChild } from '../../views/node-status.ts'
+import { formatChildReason } from '../../views/task-reason.ts'
 import { type Column, renderTable } from './table.ts'
-import { formatChildReason } from './task-reason.ts'
 
 type TableNode = Pick<EngineNodeView, 'state' | 'phase' | 'warnings' | 'children'>
 

@@ -1,6 +1,6 @@
-import type { ClusterProblem, Severity } from '../../diagnosis/problem.ts'
-import { printable } from './printable.ts'
-import type { Screen, Style } from './screen.ts'
+import { printable } from '../../lib/terminal/printable.ts'
+import type { Screen, Style } from '../../lib/terminal/screen.ts'
+import type { ClusterProblem, Severity } from '../../views/diagnosis/problem.ts'
 
 export const severityStyle = (severity: Severity): Style =>
   severity === 'critical' ? 'red' : 'yellow'

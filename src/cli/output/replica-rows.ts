@@ -1,11 +1,11 @@
-import { diagnoseReplica, type ReplicaDiagnosis } from '../../diagnosis/replica-diagnosis.ts'
-import type { ReplicaView } from '../../scheduler/placement-view.ts'
-import type { VersionView } from '../../scheduler/replica-details.ts'
 import { taskState, UNKNOWN } from '../../spec/task/task-state.ts'
-import { hostState, type Machines } from './machines.ts'
+import { diagnoseReplica, type ReplicaDiagnosis } from '../../views/diagnosis/replica-diagnosis.ts'
+import { hostState, type Machines } from '../../views/machines.ts'
+import type { ReplicaView } from '../../views/placement-view.ts'
+import type { VersionView } from '../../views/replica-details.ts'
+import { replicaName } from '../../views/replica-labels.ts'
+import { formatChildReason } from '../../views/task-reason.ts'
 import { formatImage } from './node-table.ts'
-import { replicaName } from './replica-labels.ts'
-import { formatChildReason } from './task-reason.ts'
 
 /** A replica as `ps` lists it, in the table and in JSON. What is not known is absent. */
 export type ReplicaRow = Partial<VersionView> & {

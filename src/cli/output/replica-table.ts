@@ -1,21 +1,21 @@
+import { printable } from '../../lib/terminal/printable.ts'
+import type { Screen } from '../../lib/terminal/screen.ts'
+import { formatAge } from '../../spec/units.ts'
 import {
   describeHandover,
   describeMove,
   describeStandby,
   isUnderWay,
   listVolumes,
-} from '../../diagnosis/custody-notes.ts'
-import type { DiagnosedPlacement } from '../../diagnosis/problem.ts'
-import type { HostView, PlacementView } from '../../scheduler/placement-view.ts'
-import { formatAge } from '../../spec/units.ts'
-import { formatUtc } from './format.ts'
+} from '../../views/diagnosis/custody-notes.ts'
+import type { DiagnosedPlacement } from '../../views/diagnosis/problem.ts'
+import { formatUtc } from '../../views/format.ts'
+import { hostState, type Machines } from '../../views/machines.ts'
+import type { HostView, PlacementView } from '../../views/placement-view.ts'
 import { renderJobs } from './job-table.ts'
-import { hostState, type Machines } from './machines.ts'
 import { formatImage, stateStyle } from './node-table.ts'
-import { printable } from './printable.ts'
 import { formatProblemLine } from './problems.ts'
 import { type ReplicaRow, toReplicaRow } from './replica-rows.ts'
-import type { Screen } from './screen.ts'
 import { type Column, renderTable } from './table.ts'
 
 const NONE = '-'

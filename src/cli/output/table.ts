@@ -1,6 +1,12 @@
-import { printable } from './printable.ts'
-import type { Screen, Style } from './screen.ts'
-import { displayWidth, truncate, truncateMiddle, truncateStart, wrap } from './text-width.ts'
+import { printable } from '../../lib/terminal/printable.ts'
+import type { Screen, Style } from '../../lib/terminal/screen.ts'
+import {
+  displayWidth,
+  truncate,
+  truncateMiddle,
+  truncateStart,
+  wrap,
+} from '../../lib/terminal/text-width.ts'
 
 export type Column<Row> = {
   title: string

@@ -1,6 +1,6 @@
 // Describes what an action would do, for the confirmation dialog.
 
-import type { PlacementView, ReplicaView } from '../../scheduler/placement-view.ts'
+import type { PlacementView, ReplicaView } from '../../views/placement-view.ts'
 import { hostToQuery } from '../cluster-data.ts'
 import type { ClusterMonitor } from '../collect/monitor.ts'
 import { HostsResponseSchema } from '../collect/schemas.ts'

@@ -4,8 +4,8 @@ import {
   findBestCopy,
   isUnderWay,
   nameOfHost,
-} from '../../diagnosis/custody-notes.ts'
-import type { PlacementView } from '../../scheduler/placement-view.ts'
+} from '../../views/diagnosis/custody-notes.ts'
+import type { PlacementView } from '../../views/placement-view.ts'
 import type { DashboardItem } from '../protocol.ts'
 import { joinReasons } from './item-status.ts'
 

@@ -1,7 +1,8 @@
 // Maps the cluster's diagnosis to items. Nothing here depends on the kind of a fault.
-import { diagnoseCluster } from '../../diagnosis/cluster-diagnosis.ts'
-import type { ClusterProblem, Fault } from '../../diagnosis/problem.ts'
+
 import type { StatusLevel } from '../../history/timeline.ts'
+import { diagnoseCluster } from '../../views/diagnosis/cluster-diagnosis.ts'
+import type { ClusterProblem, Fault } from '../../views/diagnosis/problem.ts'
 import type { ClusterData } from '../cluster-data.ts'
 import { groupBy, type ItemStatus, type ProblemStarts } from './item-status.ts'
 

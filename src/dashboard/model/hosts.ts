@@ -1,7 +1,7 @@
 import type { Member } from '../../api/client/api-types.ts'
 import { hostDisplayState } from '../../cluster/catalog/display-state.ts'
 import type { MachineUsage } from '../../history/machine-usage.ts'
-import type { HostView } from '../../scheduler/placement-view.ts'
+import type { HostView } from '../../views/placement-view.ts'
 import { type ClusterData, isAlive, machineAddress } from '../cluster-data.ts'
 import { formatBytes } from '../format.ts'
 import type { DashboardItem, Gauge } from '../protocol.ts'

@@ -1,5 +1,5 @@
-import { joinWords } from '../../diagnosis/problem.ts'
 import { isProblem, type StatusLevel } from '../../history/timeline.ts'
+import { joinWords } from '../../views/diagnosis/problem.ts'
 import type { DashboardItem } from '../protocol.ts'
 import { groupBy } from './item-status.ts'
 

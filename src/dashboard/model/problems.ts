@@ -1,6 +1,7 @@
 // The problems of the summary: the cluster's diagnosis, and what it does not cover.
-import type { ClusterProblem } from '../../diagnosis/problem.ts'
+
 import { isProblem } from '../../history/timeline.ts'
+import type { ClusterProblem } from '../../views/diagnosis/problem.ts'
 import type { DashboardItem, DashboardProblem } from '../protocol.ts'
 import { faultLevel, type ModelContext, subjectId } from './faults.ts'
 import { undiagnosedWarning } from './hosts.ts'

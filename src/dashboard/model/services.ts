@@ -1,14 +1,14 @@
 import { hostDisplayState, UNREACHABLE } from '../../cluster/catalog/display-state.ts'
+import { splitHostPort } from '../../lib/net.ts'
+import { UNKNOWN } from '../../spec/task/task-state.ts'
 import {
   diagnoseReplica,
   isHostReporting,
   type ReplicaDiagnosis,
-} from '../../diagnosis/replica-diagnosis.ts'
-import { splitHostPort } from '../../lib/net.ts'
-import type { HostView, ReplicaView } from '../../scheduler/placement-view.ts'
-import type { VersionView } from '../../scheduler/replica-details.ts'
-import type { ServiceView } from '../../scheduler/service-view.ts'
-import { UNKNOWN } from '../../spec/task/task-state.ts'
+} from '../../views/diagnosis/replica-diagnosis.ts'
+import type { HostView, ReplicaView } from '../../views/placement-view.ts'
+import type { VersionView } from '../../views/replica-details.ts'
+import type { ServiceView } from '../../views/service-view.ts'
 import { machineAddress } from '../cluster-data.ts'
 import type { DashboardItem, PortLink } from '../protocol.ts'
 import { custodyFacts, findStandby } from './custody.ts'

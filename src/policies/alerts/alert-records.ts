@@ -1,9 +1,9 @@
 // What the hosts tell each other about the messages that they have sent.
 import * as v from 'valibot'
 import type { Table } from '../../cluster/store/table.ts'
-import type { ClusterProblem } from '../../diagnosis/problem.ts'
 import { IntegerSchema, partlyChecked, UnixTimeSchema } from '../../lib/json-schemas.ts'
 import { getRecord, plainCodec, updateRecord } from '../../scheduler/codec.ts'
+import type { ClusterProblem } from '../../views/diagnosis/problem.ts'
 
 const AlertRecordSchema = v.object({
   status: v.picklist(['firing', 'resolved']),

@@ -1,5 +1,5 @@
 import type { Table } from '../../cluster/store/table.ts'
-import type { ClusterProblem } from '../../diagnosis/problem.ts'
+import type { ClusterProblem } from '../../views/diagnosis/problem.ts'
 import { readAlertRecords, readReceiverError } from './alert-records.ts'
 import type { AlertReceiver } from './receivers.ts'
 

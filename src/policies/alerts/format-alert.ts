@@ -1,6 +1,6 @@
 // The request that each kind of receiver takes. Anything in a problem may come from a log or a label.
 import { stripVTControlCharacters } from 'node:util'
-import type { Fault } from '../../diagnosis/problem.ts'
+import type { Fault } from '../../views/diagnosis/problem.ts'
 import type { AlertRecord } from './alert-records.ts'
 import type { AlertReceiver } from './receivers.ts'
 

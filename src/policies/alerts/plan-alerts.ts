@@ -1,6 +1,6 @@
 // Decides which message this host sends to one receiver, and when. Pure. The hosts take turns: each
 // waits for those before it, and stays silent once a record says that the message has arrived.
-import type { ClusterProblem, ProblemKind } from '../../diagnosis/problem.ts'
+import type { ClusterProblem, ProblemKind } from '../../views/diagnosis/problem.ts'
 import type { AlertRecord } from './alert-records.ts'
 
 /** What this host has seen of one problem. Times are in milliseconds of a monotonic clock. */

@@ -1,7 +1,6 @@
 // Moves, copies and hands over the volumes of one host. After each pass of the scheduler it finds
 // what the records ask of this host, so whatever a crash has interrupted is finished or undone.
 import { handoverCodec, putRecord } from '../../scheduler/codec.ts'
-import { listCurrentSeries } from '../../scheduler/custody/custody-view.ts'
 import { findStandbyPolicy } from '../../scheduler/custody/data-unit.ts'
 import { usesVolume } from '../../scheduler/custody/handovers.ts'
 import { currentSession, hasHeardFrom } from '../../scheduler/custody/holds.ts'
@@ -17,6 +16,7 @@ import { hostName } from '../../scheduler/state.ts'
 import { type ClusterView, isWorking } from '../../scheduler/view.ts'
 import { DEFAULT_CONSISTENCY } from '../../spec/service/standby.ts'
 import { parseCopyName } from '../../spec/service/volume-copies.ts'
+import { listCurrentSeries } from '../../views/custody-view.ts'
 import { type CustodyOptions, createCustodyContext } from './custody-context.ts'
 import { listDuties, performDuty, planImport } from './handover-duties.ts'
 import { beginMove, commitMove, findMoveObstacle, runMove, updateMove } from './move.ts'

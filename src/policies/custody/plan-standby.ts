@@ -1,5 +1,5 @@
 // Which series of standby copies this host keeps up, and when a copy here takes over by itself. Pure.
-import type { HostedSeries } from '../../scheduler/custody/custody-view.ts'
+
 import {
   findStandbyPolicy,
   listLinkedServices,
@@ -17,6 +17,7 @@ import { quorumMargin } from '../../scheduler/liveness.ts'
 import { volumeKey } from '../../scheduler/state.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
 import { isLost } from '../../scheduler/volumes/lost-volumes.ts'
+import type { HostedSeries } from '../../views/custody-view.ts'
 import { checkFit, checkMovable, chooseTarget } from './check-target.ts'
 
 type SeriesOrigin = { newId(): string; clock: number }

@@ -1,6 +1,5 @@
 // Makes consistent copies of this host's volumes, and promotes those that it keeps for others.
 import { handoverCodec, updateRecord } from '../../scheduler/codec.ts'
-import { type HostedSeries, listCurrentSeries } from '../../scheduler/custody/custody-view.ts'
 import { listUsers, listVolumesOn } from '../../scheduler/custody/data-unit.ts'
 import {
   type DataVolume,
@@ -15,6 +14,7 @@ import { hostName, volumeKey } from '../../scheduler/state.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
 import { isLost } from '../../scheduler/volumes/lost-volumes.ts'
 import type { Consistency } from '../../spec/service/standby.ts'
+import { type HostedSeries, listCurrentSeries } from '../../views/custody-view.ts'
 import { checkMovable, checkTarget } from './check-target.ts'
 import { type CustodyContext, untilJobsEnd, untilStopped } from './custody-context.ts'
 import { overlap } from './plan-standby.ts'

@@ -1,12 +1,13 @@
 // Decides when a scheduled job gets its next run. Pure. Only the host that is to run it writes that
 // down, so a host that has died unnoticed uses up no run: its successor finds the run still due.
-import { withLastLine } from '../../diagnosis/service-faults.ts'
+
 import type { CronTimes } from '../../lib/cron.ts'
 import { stableHash } from '../../lib/hash.ts'
 import { hasFailed, isInProgress, type RunStatus } from '../../scheduler/jobs/run-status.ts'
 import type { LoggedRun } from '../../scheduler/jobs/scheduled-runs.ts'
 import type { RunTrigger, ScheduleRecord } from '../../scheduler/policy-records.ts'
 import { formatSchedule, type Schedule } from '../../spec/service/policies.ts'
+import { withLastLine } from '../../views/diagnosis/service-faults.ts'
 
 /** Where a new run would go. With an obstacle it cannot begin now. */
 export type RunPlacement = {

@@ -2,12 +2,12 @@
 import type { Table } from '../../cluster/store/table.ts'
 import { getRecord, putRecord, runLogCodec } from '../../scheduler/codec.ts'
 import { quorumMargin } from '../../scheduler/liveness.ts'
-import { MAX_LISTED_RUNS } from '../../scheduler/policy-views.ts'
 import type { Slot } from '../../scheduler/slots.ts'
 import { type RunRecord, runLogKey } from '../../scheduler/state.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
 import { needsQuorum } from '../../spec/service/service-spec.ts'
 import { formatGoDuration } from '../../spec/units.ts'
+import { MAX_LISTED_RUNS } from '../../views/policy-views.ts'
 
 /** From the time `at`, the output of this run is to be read. With `stopReason` it is then stopped. */
 export type RunEnding = { replicaKey: string; id: string; at: number; stopReason?: string }

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { describe, test } from 'node:test'
 import { parseSshAddress } from '../../../src/cli/commands/cluster/host-add.ts'
 import type { Docker } from '../../../src/drivers/docker/client.ts'
-import { container, fakeEngine, id } from '../engine/fake-engine.ts'
+import { container, fakeEngine, id } from '../../connect/fake-engine.ts'
 import { serfnode } from '../harness.ts'
 
 const host = (name: string, state: string) => ({

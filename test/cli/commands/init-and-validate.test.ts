@@ -14,14 +14,17 @@ import { tmpdir } from 'node:os'
 import { join, relative } from 'node:path'
 import { after, before, beforeEach, describe, test } from 'node:test'
 import { extract } from 'tar-stream'
-import { type BuildContextOptions, packBuildContext } from '../../../src/cli/build/build-context.ts'
+import {
+  type BuildContextOptions,
+  packBuildContext,
+} from '../../../src/operations/build/build-context.ts'
 import {
   appendCopy,
   appendExpose,
   findUncopiedFiles,
   generateDockerfile,
-} from '../../../src/cli/build/dockerfile.ts'
-import { projectName } from '../../../src/cli/project-name.ts'
+} from '../../../src/operations/build/dockerfile.ts'
+import { projectName } from '../../../src/operations/build/project-name.ts'
 import { serfnode } from '../harness.ts'
 
 let top: string

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { Readable } from 'node:stream'
 import { describe, type TestContext, test } from 'node:test'
-import { confirm, readAnswer, requireConsent } from '../../../src/cli/input/confirm.ts'
+import { confirm, readAnswer, requireConsent } from '../../../src/operations/streams/confirm.ts'
 import { createStockedHost } from '../stocked-host.ts'
 
 const [ID, OTHER_ID] = ['20270115-020011-ab12', '20270116-020011-cd34']

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { applyGlobalOptions } from '../../../src/cli/compose/global-options.ts'
 import { translateComposeLine } from '../../../src/cli/compose/translate-line.ts'
-import { createProgress } from '../../../src/cli/output/progress.ts'
-import { createScreen } from '../../../src/cli/output/screen.ts'
+import { createProgress } from '../../../src/lib/terminal/progress.ts'
+import { createScreen } from '../../../src/lib/terminal/screen.ts'
 import { serfnode } from '../harness.ts'
 
 const translate = async (line: string): Promise<string> =>

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { formatChildReason } from '../../../src/cli/output/task-reason.ts'
 import { toTaskStatus } from '../../../src/runtime/reconciler/task-status.ts'
 import { taskState } from '../../../src/spec/task/task-state.ts'
+import { formatChildReason } from '../../../src/views/task-reason.ts'
 import { container } from '../../runtime/fixtures.ts'
 import { child, NOW, RUN } from '../../runtime/reconcile-input.ts'
 

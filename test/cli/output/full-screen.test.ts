@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { PassThrough } from 'node:stream'
 import { describe, test } from 'node:test'
 import { renderFrame, withFullScreen } from '../../../src/cli/output/full-screen.ts'
-import { createScreen } from '../../../src/cli/output/screen.ts'
+import { createScreen } from '../../../src/lib/terminal/screen.ts'
 
 const ENTERED = '\u001b[?1049h\u001b[?25l\u001b[?7l'
 const LEFT = '\u001b[?7h\u001b[?25h\u001b[?1049l'

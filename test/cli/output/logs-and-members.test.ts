@@ -6,13 +6,13 @@ import {
   parseTags,
   stripSuccessSuffix,
 } from '../../../src/cli/commands/node/query.ts'
-import { renderAgentLine } from '../../../src/cli/logs/agent-line.ts'
-import { mergeOrdered } from '../../../src/cli/logs/merge.ts'
 import { createLogPrinter } from '../../../src/cli/logs/printer.ts'
-import { createProgramLineFormatter } from '../../../src/cli/logs/program-line.ts'
-import { formatPorts } from '../../../src/cli/output/format.ts'
 import { createLineSplitter } from '../../../src/drivers/docker/log-lines.ts'
 import type { SerfMember } from '../../../src/drivers/serf/client.ts'
+import { renderAgentLine } from '../../../src/operations/logs/agent-line.ts'
+import { mergeOrdered } from '../../../src/operations/logs/merge.ts'
+import { createProgramLineFormatter } from '../../../src/operations/logs/program-line.ts'
+import { formatPorts } from '../../../src/views/format.ts'
 
 const plain = { paint: (_: unknown, text: string): string => text, colours: false }
 

@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import type { EngineNodeView } from '../../../src/cli/engine/node-views.ts'
+import { renderReport } from '../../../src/cli/output/node-report.ts'
+import { renderNodes } from '../../../src/cli/output/node-table.ts'
+import { displayWidth } from '../../../src/lib/terminal/text-width.ts'
 import {
   countMembers,
   hiddenServiceReason,
   type NodeReport,
-} from '../../../src/cli/local/collect-report.ts'
-import type { ReportedChild } from '../../../src/cli/node-status.ts'
-import { renderReport } from '../../../src/cli/output/node-report.ts'
-import { renderNodes } from '../../../src/cli/output/node-table.ts'
-import { displayWidth } from '../../../src/cli/output/text-width.ts'
+} from '../../../src/operations/inspect/collect-report.ts'
+import type { EngineNodeView } from '../../../src/operations/inspect/node-views.ts'
+import type { ReportedChild } from '../../../src/views/node-status.ts'
 
 const NOW = Date.parse('2030-01-01T00:01:00Z')
 const paint = (_: unknown, text: string): string => text

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { renderPlacement } from '../../../src/cli/output/replica-table.ts'
-import type { Screen } from '../../../src/cli/output/screen.ts'
-import { CLOCK, PLACEMENT } from '../../diagnosis/placement-fixture.ts'
+import type { Screen } from '../../../src/lib/terminal/screen.ts'
+import { CLOCK, PLACEMENT } from '../../views/diagnosis/placement-fixture.ts'
 
 const render = (columns: number | undefined): string[] => {
   const screen = { columns, paint: (_, text) => text } as Screen

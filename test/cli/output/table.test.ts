@@ -1,9 +1,14 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { printable, printableLines } from '../../../src/cli/output/printable.ts'
-import { createScreen, type Screen } from '../../../src/cli/output/screen.ts'
 import { type Column, renderTable } from '../../../src/cli/output/table.ts'
-import { displayWidth, truncate, truncateMiddle, wrap } from '../../../src/cli/output/text-width.ts'
+import { printable, printableLines } from '../../../src/lib/terminal/printable.ts'
+import { createScreen, type Screen } from '../../../src/lib/terminal/screen.ts'
+import {
+  displayWidth,
+  truncate,
+  truncateMiddle,
+  wrap,
+} from '../../../src/lib/terminal/text-width.ts'
 
 type Row = { name: string; state: string; image: string; reason: string }
 

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict'
 import type { Socket } from 'node:net'
 import { Readable } from 'node:stream'
 import { describe, test } from 'node:test'
-import { buildImage } from '../../../src/cli/image/build-image.ts'
 import { getString, readFields, writeBytes } from '../../../src/drivers/docker/buildkit/protobuf.ts'
+import { buildImage } from '../../../src/operations/base-image/build-image.ts'
 import { chunked, http, malformed, withFakeEngine } from './fake-engine.ts'
 
 describe('a BuildKit build', () => {

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
-import type { PlacementView } from '../../../src/scheduler/placement-view.ts'
+import type { PlacementView } from '../../../src/views/placement-view.ts'
 import { eventually, untilEqual } from '../../support/eventually.ts'
 import { BASE, IMAGE } from '../../support/images.ts'
 import { commandOn } from '../../support/lab/command.ts'

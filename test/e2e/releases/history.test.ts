@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
-import type { UpPlan } from '../../../src/cli/services/dry-run/plan-up.ts'
+import type { UpPlan } from '../../../src/operations/dry-run/plan-up.ts'
 import { fetchedTag } from '../../../src/runtime/images/fetched-tag.ts'
-import type { ReleaseView } from '../../../src/scheduler/releases/release-view.ts'
+import type { ReleaseView } from '../../../src/views/release-view.ts'
 import { untilEqual, untilMatch } from '../../support/eventually.ts'
 import { BASE, IMAGE } from '../../support/images.ts'
 import { commandOn, commandOnTerminal } from '../../support/lab/command.ts'

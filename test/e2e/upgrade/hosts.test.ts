@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
-import type { HostView, ReplicaView } from '../../../src/scheduler/placement-view.ts'
+import type { HostView, ReplicaView } from '../../../src/views/placement-view.ts'
 import { untilEqual, untilMatch } from '../../support/eventually.ts'
 import { BASE, IMAGE, SOCKET } from '../../support/images.ts'
 import { commandOn } from '../../support/lab/command.ts'

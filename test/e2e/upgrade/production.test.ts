@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
-import { CONTENT_LABEL } from '../../../src/cli/image/build-identity.ts'
+import { CONTENT_LABEL } from '../../../src/operations/base-image/build-identity.ts'
 import { LABEL } from '../../../src/runtime/labels.ts'
 import { eventually, untilEqual, untilMatch } from '../../support/eventually.ts'
 import { BASE, IMAGE } from '../../support/images.ts'

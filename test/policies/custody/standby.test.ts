@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { findStaleCopies } from '../../../src/diagnosis/custody-notes.ts'
-import { toPlacementView } from '../../../src/scheduler/placement-view.ts'
 import { forgetVolumes } from '../../../src/scheduler/volumes/volume-edits.ts'
+import { findStaleCopies } from '../../../src/views/diagnosis/custody-notes.ts'
+import { toPlacementView } from '../../../src/views/placement-view.ts'
 import { includesRows } from './row-ledger.ts'
 import {
   type CustodySimulation,

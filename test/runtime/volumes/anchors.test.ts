@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { removeStrayAnchors } from '../../../src/cli/services/down/stray-anchors.ts'
 import type { Docker } from '../../../src/drivers/docker/client.ts'
 import { RESYNC_MS } from '../../../src/lib/time.ts'
+import { removeStrayAnchors } from '../../../src/operations/down/stray-anchors.ts'
 import { listAnchors } from '../../../src/runtime/volumes/anchors/anchor-container.ts'
 import {
   type AnchorPlan,

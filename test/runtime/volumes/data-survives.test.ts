@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { findLeftovers, removeLeftover } from '../../../src/cli/gc/leftover-volumes.ts'
+import { findLeftovers, removeLeftover } from '../../../src/operations/gc/leftover-volumes.ts'
 import { findOrphans, removeOrphans } from '../../../src/runtime/children/orphans.ts'
 import { removeNode } from '../../../src/runtime/children/remove-node.ts'
 import { LABEL } from '../../../src/runtime/labels.ts'

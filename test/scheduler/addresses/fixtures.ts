@@ -4,9 +4,9 @@ import { clusterNetworks } from '../../../src/scheduler/addresses/cluster-networ
 import { findAddressProblems } from '../../../src/scheduler/addresses/problems.ts'
 import { toTopology } from '../../../src/scheduler/addresses/topology.ts'
 import { deleteServices } from '../../../src/scheduler/desired-state.ts'
-import { currentNotices } from '../../../src/scheduler/placement-view.ts'
 import type { NetworkAttachment, NetworkDefinition } from '../../../src/spec/service/networking.ts'
 import type { ServiceSpec } from '../../../src/spec/service/service-spec.ts'
+import { currentNotices } from '../../../src/views/placement-view.ts'
 import { spec } from '../../runtime/replicas/fixtures.ts'
 import type { Simulation } from '../simulation.ts'
 

@@ -1,6 +1,6 @@
-import { toPlacementView } from '../../../src/scheduler/placement-view.ts'
 import { capabilityLabels } from '../../../src/spec/service/capabilities.ts'
 import type { ServiceSpec } from '../../../src/spec/service/service-spec.ts'
+import { toPlacementView } from '../../../src/views/placement-view.ts'
 import type { SimulatedHost } from '../simulated-host.ts'
 import { createSimulation, type Simulation } from '../simulation.ts'
 

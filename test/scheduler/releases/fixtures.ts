@@ -1,7 +1,7 @@
 import { planProject, writeEdits } from '../../../src/scheduler/desired-state.ts'
-import { type ReleaseView, toReleaseViews } from '../../../src/scheduler/releases/release-view.ts'
-import { toServiceViews } from '../../../src/scheduler/service-view.ts'
 import type { ServiceSpec } from '../../../src/spec/service/service-spec.ts'
+import { type ReleaseView, toReleaseViews } from '../../../src/views/release-view.ts'
+import { toServiceViews } from '../../../src/views/service-view.ts'
 import { spec } from '../../runtime/replicas/fixtures.ts'
 import type { Simulation } from '../simulation.ts'
 

@@ -1,6 +1,6 @@
 // PostgreSQL, MariaDB and SQLite, each under a writer that reports every acknowledged row to a receiver.
 import assert from 'node:assert/strict'
-import type { DiagnosedPlacement } from '../../../src/diagnosis/problem.ts'
+import type { DiagnosedPlacement } from '../../../src/views/diagnosis/problem.ts'
 import { buildDatabases, DATABASES } from '../databases.ts'
 import { eventually } from '../eventually.ts'
 import { IMAGE } from '../images.ts'

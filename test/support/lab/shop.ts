@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import type { PlacementView } from '../../../src/scheduler/placement-view.ts'
+import type { PlacementView } from '../../../src/views/placement-view.ts'
 import { eventually } from '../eventually.ts'
 import { IMAGE, SOCKET } from '../images.ts'
 import { commandOn } from './command.ts'

@@ -1,5 +1,5 @@
 // Collects the evidence, and hands it to the invariants.
-import { HOST_NODE } from '../../../src/cli/hosts/host-node.ts'
+import { HOST_NODE } from '../../../src/operations/hosts/host-node.ts'
 import { eventually } from '../eventually.ts'
 import type { LabHost } from '../lab/host.ts'
 import type { Lab } from '../lab/lab.ts'

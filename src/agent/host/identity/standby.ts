@@ -9,7 +9,7 @@ import { removePath } from '../../../lib/files.ts'
 import type { Logger } from '../../../lib/log.ts'
 import { stopHostContainers } from '../../../runtime/replicas/stop-host.ts'
 import { SchedulerError } from '../../../scheduler/desired-state.ts'
-import type { PlacementView } from '../../../scheduler/placement-view.ts'
+import type { PlacementView } from '../../../views/placement-view.ts'
 import {
   CLUSTER_STATE_FILE,
   HOOK_JOURNAL_FILE,

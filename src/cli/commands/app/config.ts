@@ -1,12 +1,12 @@
 import { defineCommand, jsonOption } from '../../command.ts'
-import { projectOptions } from '../../options/project.ts'
 import {
   CONFIG_DESCRIPTION,
   type ConfigOptions,
   configArguments,
   configOptions,
-} from '../../services/config/options.ts'
-import { printConfig } from '../../services/config/print-config.ts'
+} from '../../config/options.ts'
+import { printConfig } from '../../config/print-config.ts'
+import { projectOptions } from '../../options/project.ts'
 
 export const config = defineCommand<ConfigOptions & { json?: boolean }>({
   summary: 'print the resolved Compose file',

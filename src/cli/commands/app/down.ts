@@ -1,9 +1,9 @@
+import { type DownFlags, downProject } from '../../../operations/down/down-project.ts'
+import { resolveDownProject, toDownTarget } from '../../../operations/down/down-target.ts'
+import type { ProjectOptions } from '../../../operations/project/find-project.ts'
 import { argument, defineCommand } from '../../command.ts'
 import { downOptions } from '../../options/down.ts'
 import { projectOptions } from '../../options/project.ts'
-import { type DownFlags, downProject } from '../../services/down/down-project.ts'
-import { resolveDownProject, toDownTarget } from '../../services/down/down-target.ts'
-import type { ProjectOptions } from '../../services/project-options.ts'
 
 export const down = defineCommand<ProjectOptions & DownFlags>({
   summary: 'stop and remove the services of a Compose file',

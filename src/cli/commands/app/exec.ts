@@ -1,11 +1,11 @@
-import { CliError } from '../../cli-error.ts'
+import { type ChildContainer, findChildContainer } from '../../../connect/nodes/find-child.ts'
+import { CliError } from '../../../lib/command-error.ts'
+import { type ExecFlags, execInContainer } from '../../../operations/containers/exec-command.ts'
+import { type ReplicaContainer, selectReplicas } from '../../../operations/containers/replicas.ts'
+import type { ProjectOptions } from '../../../operations/project/find-project.ts'
 import { argument, type CommandContext, defineCommand } from '../../command.ts'
 import { execOptions } from '../../options/exec.ts'
 import { projectOptions } from '../../options/project.ts'
-import { type ChildContainer, findChildContainer } from '../../remote/find-child.ts'
-import { type ExecFlags, execInContainer } from '../../services/containers/exec-command.ts'
-import type { ProjectOptions } from '../../services/project-options.ts'
-import { type ReplicaContainer, selectReplicas } from '../../services/replicas.ts'
 
 type ExecCommandOptions = ProjectOptions & ExecFlags & { service: string }
 

@@ -1,11 +1,11 @@
-import { CliError } from '../../cli-error.ts'
+import { requireHost } from '../../../connect/nodes/find-host.ts'
+import { CliError } from '../../../lib/command-error.ts'
+import { currentProjectName, matchReplicas } from '../../../operations/containers/replicas.ts'
+import type { ProjectOptions } from '../../../operations/project/find-project.ts'
+import { readReleases, requireHistory } from '../../../operations/releases/read-releases.ts'
 import { argument, defineCommand, jsonOption } from '../../command.ts'
-import { requireHost } from '../../hosts/find-host.ts'
 import { projectOptions } from '../../options/project.ts'
-import type { ProjectOptions } from '../../services/project-options.ts'
-import { readReleases, requireHistory } from '../../services/releases/read-releases.ts'
-import { renderReleases } from '../../services/releases/release-table.ts'
-import { currentProjectName, matchReplicas } from '../../services/replicas.ts'
+import { renderReleases } from '../../output/release-table.ts'
 
 type HistoryCommandOptions = ProjectOptions & { service?: string; json?: boolean }
 

@@ -1,13 +1,17 @@
 import type { ApiBody } from '../../../api/schema/components.ts'
-import type { JobHistoryView, JobRunView } from '../../../scheduler/policy-views.ts'
+import type { HostClient } from '../../../connect/api/host-client.ts'
+import { requireHost } from '../../../connect/nodes/find-host.ts'
+import { CliError } from '../../../lib/command-error.ts'
+import { printable } from '../../../lib/terminal/printable.ts'
+import { createProgress, type Progress } from '../../../lib/terminal/progress.ts'
+import { currentProjectName, matchReplicas } from '../../../operations/containers/replicas.ts'
+import { requireOwnCapability } from '../../../operations/hosts/check-capabilities.ts'
+import type { ProjectOptions } from '../../../operations/project/find-project.ts'
 import { SCHEDULES_CAPABILITY } from '../../../spec/service/capabilities.ts'
-import { CliError } from '../../cli-error.ts'
+import { formatUtc } from '../../../views/format.ts'
+import type { JobHistoryView, JobRunView } from '../../../views/policy-views.ts'
 import { argument, type CommandContext, defineCommand, jsonOption, option } from '../../command.ts'
-import { requireOwnCapability } from '../../hosts/check-capabilities.ts'
-import { requireHost } from '../../hosts/find-host.ts'
-import type { HostClient } from '../../hosts/host-client.ts'
 import { projectOptions } from '../../options/project.ts'
-import { formatUtc } from '../../output/format.ts'
 import {
   formatRunDuration,
   jobName,
@@ -15,10 +19,6 @@ import {
   renderJobs,
   renderRuns,
 } from '../../output/job-table.ts'
-import { printable } from '../../output/printable.ts'
-import { createProgress, type Progress } from '../../output/progress.ts'
-import type { ProjectOptions } from '../../services/project-options.ts'
-import { currentProjectName, matchReplicas } from '../../services/replicas.ts'
 
 const RUNS_IN_OVERVIEW = 3
 const SETUP_HINT = 'give a service x-serfnode.schedule, as docs/guides/schedules.md shows'

@@ -1,10 +1,10 @@
-import { CliError } from '../../cli-error.ts'
+import { requireHost } from '../../../connect/nodes/find-host.ts'
+import { CliError } from '../../../lib/command-error.ts'
+import { createServiceResolver } from '../../../operations/containers/replicas.ts'
+import type { ProjectOptions } from '../../../operations/project/find-project.ts'
+import { rollBackServices } from '../../../operations/releases/roll-back-services.ts'
 import { argument, defineCommand, option } from '../../command.ts'
-import { requireHost } from '../../hosts/find-host.ts'
 import { projectOptions } from '../../options/project.ts'
-import type { ProjectOptions } from '../../services/project-options.ts'
-import { rollBackServices } from '../../services/releases/roll-back-services.ts'
-import { createServiceResolver } from '../../services/replicas.ts'
 
 type RollbackCommandOptions = ProjectOptions & { services: string[]; to?: string; yes?: boolean }
 

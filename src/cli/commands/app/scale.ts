@@ -1,13 +1,13 @@
+import { requireHost } from '../../../connect/nodes/find-host.ts'
+import { createProgress } from '../../../lib/terminal/progress.ts'
+import { warn } from '../../../lib/terminal/screen.ts'
+import { createServiceResolver } from '../../../operations/containers/replicas.ts'
+import type { ProjectOptions } from '../../../operations/project/find-project.ts'
+import { describeServiceState, followProject } from '../../../operations/project/follow-project.ts'
+import { findServiceFailure, warnOfDependencies } from '../../../operations/project/outcome.ts'
+import { parseScale } from '../../../operations/up/options.ts'
 import { argument, defineCommand } from '../../command.ts'
-import { requireHost } from '../../hosts/find-host.ts'
 import { projectOptions } from '../../options/project.ts'
-import { createProgress } from '../../output/progress.ts'
-import { warn } from '../../output/screen.ts'
-import { describeServiceState, followProject } from '../../services/follow-project.ts'
-import { findServiceFailure, warnOfDependencies } from '../../services/outcome.ts'
-import type { ProjectOptions } from '../../services/project-options.ts'
-import { createServiceResolver } from '../../services/replicas.ts'
-import { parseScale } from '../../services/up/options.ts'
 
 type ScaleCommandOptions = ProjectOptions & { services: string[] }
 

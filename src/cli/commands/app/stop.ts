@@ -1,15 +1,15 @@
+import { findNodes, isOnEngine, resolveNode } from '../../../connect/nodes/nodes.ts'
+import { createProgress } from '../../../lib/terminal/progress.ts'
+import { assertNoProblems } from '../../../operations/lifecycle/replica-control.ts'
+import { openTargetFinder } from '../../../operations/lifecycle/select-targets.ts'
+import { stopReplicas } from '../../../operations/lifecycle/stop-replicas.ts'
+import type { ProjectOptions } from '../../../operations/project/find-project.ts'
+import { nodeStopTimeoutS } from '../../../operations/run-node/stop-timeout.ts'
 import { stopNodeContainer } from '../../../runtime/children/stop-node-container.ts'
 import { argument, defineCommand, option } from '../../command.ts'
-import { findNodes, isOnEngine, resolveNode } from '../../engine/nodes.ts'
-import { nodeStopTimeoutS } from '../../engine/stop-timeout.ts'
 import { parseDurationOption } from '../../input/duration.ts'
 import { stopTimeoutOption } from '../../options/lifecycle.ts'
 import { projectOptions } from '../../options/project.ts'
-import { createProgress } from '../../output/progress.ts'
-import { assertNoProblems } from '../../services/lifecycle/replica-control.ts'
-import { openTargetFinder } from '../../services/lifecycle/select-targets.ts'
-import { stopReplicas } from '../../services/lifecycle/stop-replicas.ts'
-import type { ProjectOptions } from '../../services/project-options.ts'
 
 type StopCommandOptions = ProjectOptions & { nodes: string[]; time?: number; timeout?: number }
 

@@ -1,11 +1,11 @@
+import { resolveEngineAddress } from '../../../connect/engine/connect.ts'
+import { requireProject } from '../../../operations/project/find-project.ts'
+import { publishedAddresses } from '../../../operations/project/outcome.ts'
+import type { UpOptions } from '../../../operations/up/options.ts'
+import { upProject } from '../../../operations/up/up-project.ts'
 import { argument, defineCommand, jsonOption, option } from '../../command.ts'
-import { resolveEngineAddress } from '../../engine/connect.ts'
 import { projectOptions } from '../../options/project.ts'
 import { upOptions } from '../../options/up.ts'
-import { publishedAddresses } from '../../services/outcome.ts'
-import { requireProject } from '../../services/project-options.ts'
-import type { UpOptions } from '../../services/up/options.ts'
-import { upProject } from '../../services/up/up-project.ts'
 
 type UpCommandOptions = UpOptions & { yes?: boolean; json?: boolean }
 
@@ -32,7 +32,7 @@ export const up = defineCommand<UpCommandOptions>({
     const project = await requireProject(options, context, 'up', { services: options.services })
     const request = { ...options, asksAboutOrphans: true, ...(yes && { removeOrphans: true }) }
     if (options.dryRun) {
-      const { printUpPlan } = await import('../../services/dry-run/print-plan.ts')
+      const { printUpPlan } = await import('../../output/print-plan.ts')
       await printUpPlan(project, { ...request, json }, context)
       return 0
     }

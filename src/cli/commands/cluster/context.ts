@@ -1,3 +1,4 @@
+import { resolveEngineAddress } from '../../../connect/engine/connect.ts'
 import { formatEngineAddress } from '../../../drivers/docker/endpoint/address.ts'
 import {
   contextName,
@@ -5,10 +6,9 @@ import {
   listEngines,
 } from '../../../drivers/docker/endpoint/resolve.ts'
 import { describeError } from '../../../lib/errors.ts'
+import { printable } from '../../../lib/terminal/printable.ts'
+import { warn } from '../../../lib/terminal/screen.ts'
 import { defineCommand, jsonOption } from '../../command.ts'
-import { resolveEngineAddress } from '../../engine/connect.ts'
-import { printable } from '../../output/printable.ts'
-import { warn } from '../../output/screen.ts'
 import { type Column, renderTable } from '../../output/table.ts'
 
 type ContextCommandOptions = { json?: boolean }

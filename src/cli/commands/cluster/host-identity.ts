@@ -1,12 +1,13 @@
 // The two ways out for a machine that has a copy of another host's identity.
-import { CliError } from '../../cli-error.ts'
+
+import type { HostClient } from '../../../connect/api/host-client.ts'
+import { requireHost } from '../../../connect/nodes/find-host.ts'
+import { CliError } from '../../../lib/command-error.ts'
+import { printable } from '../../../lib/terminal/printable.ts'
+import { awaitCluster } from '../../../operations/hosts/await-cluster.ts'
+import { hostPath } from '../../../operations/hosts/follow-moves.ts'
+import { removeReplicas } from '../../../operations/hosts/remove-host.ts'
 import { type CommandContext, defineCommand } from '../../command.ts'
-import { awaitCluster } from '../../hosts/await-cluster.ts'
-import { requireHost } from '../../hosts/find-host.ts'
-import { hostPath } from '../../hosts/follow-moves.ts'
-import type { HostClient } from '../../hosts/host-client.ts'
-import { removeReplicas } from '../../hosts/remove-host.ts'
-import { printable } from '../../output/printable.ts'
 
 /** A node that stops is given this long. */
 const STOP_TIMEOUT_S = 30

@@ -1,18 +1,18 @@
 // `serfnode host set` and `host settings`: the settings that the nodes of all hosts share.
 import type { ApiBody } from '../../../api/schema/components.ts'
+import type { HostClient } from '../../../connect/api/host-client.ts'
+import { requireHost } from '../../../connect/nodes/find-host.ts'
+import { CliError } from '../../../lib/command-error.ts'
+import { printable } from '../../../lib/terminal/printable.ts'
+import { createProgress } from '../../../lib/terminal/progress.ts'
+import { warn } from '../../../lib/terminal/screen.ts'
 import { pause } from '../../../lib/time.ts'
+import { requireOwnCapability } from '../../../operations/hosts/check-capabilities.ts'
+import { startHost } from '../../../operations/hosts/host-node.ts'
 import { SETTINGS_CAPABILITY } from '../../../spec/service/capabilities.ts'
 import { HOST_SETTING_NAMES } from '../../../spec/settings/host-settings.ts'
 import { settingList } from '../../../spec/settings/settings.ts'
-import { CliError } from '../../cli-error.ts'
 import { argument, type CommandContext, defineCommand, jsonOption, option } from '../../command.ts'
-import { requireOwnCapability } from '../../hosts/check-capabilities.ts'
-import { requireHost } from '../../hosts/find-host.ts'
-import type { HostClient } from '../../hosts/host-client.ts'
-import { startHost } from '../../hosts/host-node.ts'
-import { printable } from '../../output/printable.ts'
-import { createProgress } from '../../output/progress.ts'
-import { warn } from '../../output/screen.ts'
 
 type SettingsView = ApiBody<'HostSettings'>
 type HostStatus = SettingsView['hosts'][number]

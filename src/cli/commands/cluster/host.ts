@@ -1,18 +1,18 @@
 // `serfnode host ...`: the machines that share the services of Compose files.
 
-import { isHostReporting } from '../../../diagnosis/replica-diagnosis.ts'
+import { requireHost } from '../../../connect/nodes/find-host.ts'
+import { CliError } from '../../../lib/command-error.ts'
+import { printable } from '../../../lib/terminal/printable.ts'
+import { warn } from '../../../lib/terminal/screen.ts'
+import { drainHost } from '../../../operations/hosts/drain-host.ts'
+import { followMoves, hostPath, setHostDrained } from '../../../operations/hosts/follow-moves.ts'
+import { requireConsent } from '../../../operations/streams/confirm.ts'
 import { REMOVAL_CAPABILITY } from '../../../spec/service/capabilities.ts'
-import { CliError } from '../../cli-error.ts'
+import { isHostReporting } from '../../../views/diagnosis/replica-diagnosis.ts'
+import { replicaName } from '../../../views/replica-labels.ts'
 import { argument, defineCommand, jsonOption, option } from '../../command.ts'
-import { drainHost } from '../../hosts/drain-host.ts'
-import { requireHost } from '../../hosts/find-host.ts'
-import { followMoves, hostPath, setHostDrained } from '../../hosts/follow-moves.ts'
-import { requireConsent } from '../../input/confirm.ts'
 import { withDataOption } from '../../options/hosts.ts'
-import { printable } from '../../output/printable.ts'
-import { replicaName } from '../../output/replica-labels.ts'
 import { renderHosts } from '../../output/replica-table.ts'
-import { warn } from '../../output/screen.ts'
 
 export const hostLs = defineCommand<{ json?: boolean }>({
   summary: 'list the hosts of the cluster',

@@ -4,7 +4,16 @@ import { advertisedKeyEpoch } from '../../../cluster/keys/keyring.ts'
 import { renderKeyring } from '../../../cluster/membership/serf-config.ts'
 import { gossipKeys } from '../../../cluster/secret/secret.ts'
 import { readSecret, type SavedSecret } from '../../../cluster/secret/secret-file.ts'
-import { CliError } from '../../cli-error.ts'
+import {
+  fetchKeyHoldouts,
+  isAgentDown,
+  rotateKeysViaAgent,
+} from '../../../connect/api/agent-api.ts'
+import { openSerf } from '../../../connect/open-serf.ts'
+import { CliError } from '../../../lib/command-error.ts'
+import { printable } from '../../../lib/terminal/printable.ts'
+import { fetchMachines } from '../../../operations/inspect/fetch-machines.ts'
+import { displayName } from '../../../views/machines.ts'
 import {
   argument,
   type CommandContext,
@@ -13,11 +22,6 @@ import {
   listOption,
   nodeOption,
 } from '../../command.ts'
-import { fetchKeyHoldouts, isAgentDown, rotateKeysViaAgent } from '../../local/agent-api.ts'
-import { fetchMachines } from '../../local/machines.ts'
-import { openSerf } from '../../local/open-serf.ts'
-import { displayName } from '../../output/machines.ts'
-import { printable } from '../../output/printable.ts'
 import { type Column, renderTable } from '../../output/table.ts'
 import { rejoin, replaceSecret } from './replace-secret.ts'
 

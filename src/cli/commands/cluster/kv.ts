@@ -1,6 +1,8 @@
 import { isUtf8 } from 'node:buffer'
 import type { KvItem } from '../../../cluster/store/kv.ts'
-import { CliError } from '../../cli-error.ts'
+import { callAgent } from '../../../connect/api/agent-api.ts'
+import { CliError } from '../../../lib/command-error.ts'
+import { printable } from '../../../lib/terminal/printable.ts'
 import {
   argument,
   type CommandContext,
@@ -9,8 +11,6 @@ import {
   nodeOption,
 } from '../../command.ts'
 import { readStdin } from '../../input/stdin.ts'
-import { callAgent } from '../../local/agent-api.ts'
-import { printable } from '../../output/printable.ts'
 
 type KvCommandOptions = {
   action: 'get' | 'put' | 'rm' | 'ls' | 'watch'

@@ -1,14 +1,18 @@
+import { createHostClient } from '../../../connect/api/host-client.ts'
+import { isHostReachable } from '../../../connect/engine/host-engines.ts'
+import { findHostNode } from '../../../connect/nodes/find-host.ts'
 import type { Docker } from '../../../drivers/docker/client.ts'
 import { isDockerError } from '../../../drivers/docker/errors.ts'
-import type { PlacementView } from '../../../scheduler/placement-view.ts'
-import { CliError } from '../../cli-error.ts'
+import { CliError } from '../../../lib/command-error.ts'
+import { printable } from '../../../lib/terminal/printable.ts'
+import { awaitCluster } from '../../../operations/hosts/await-cluster.ts'
+import {
+  drainAndRemoveHost,
+  removeDeadHost,
+  removeHost,
+} from '../../../operations/hosts/remove-host.ts'
+import type { PlacementView } from '../../../views/placement-view.ts'
 import { defineCommand } from '../../command.ts'
-import { awaitCluster } from '../../hosts/await-cluster.ts'
-import { isHostReachable } from '../../hosts/engines.ts'
-import { findHostNode } from '../../hosts/find-host.ts'
-import { createHostClient } from '../../hosts/host-client.ts'
-import { drainAndRemoveHost, removeDeadHost, removeHost } from '../../hosts/remove-host.ts'
-import { printable } from '../../output/printable.ts'
 
 export const leave = defineCommand<object>({
   summary: 'remove this machine from the cluster of hosts',

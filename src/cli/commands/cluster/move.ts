@@ -1,21 +1,25 @@
+import { CliError } from '../../../lib/command-error.ts'
+import { printable } from '../../../lib/terminal/printable.ts'
+import { currentProjectName, requireMatch } from '../../../operations/containers/replicas.ts'
+import type { ProjectOptions } from '../../../operations/project/find-project.ts'
+import { requireConsent } from '../../../operations/streams/confirm.ts'
+import { followTransfer } from '../../../operations/volumes/follow-transfer.ts'
+import {
+  findHostView,
+  openHostAccess,
+  openVolumeCluster,
+} from '../../../operations/volumes/host-access.ts'
+import { moveService } from '../../../operations/volumes/move-service.ts'
+import { formatAge } from '../../../spec/units.ts'
 import {
   findBestCopy,
   isUnderWay,
   listVolumes,
   nameOfHost,
-} from '../../../diagnosis/custody-notes.ts'
-import { formatAge } from '../../../spec/units.ts'
-import { CliError } from '../../cli-error.ts'
+} from '../../../views/diagnosis/custody-notes.ts'
+import { formatUtc } from '../../../views/format.ts'
 import { argument, type CommandContext, defineCommand, option } from '../../command.ts'
-import { requireConsent } from '../../input/confirm.ts'
 import { projectOptions } from '../../options/project.ts'
-import { formatUtc } from '../../output/format.ts'
-import { printable } from '../../output/printable.ts'
-import type { ProjectOptions } from '../../services/project-options.ts'
-import { currentProjectName, requireMatch } from '../../services/replicas.ts'
-import { followTransfer } from '../../volumes/follow-transfer.ts'
-import { findHostView, openHostAccess, openVolumeCluster } from '../../volumes/host-access.ts'
-import { moveService } from '../../volumes/move-service.ts'
 
 /** The service that `name` means, and the hosts that have its data or else its replicas. */
 const locateService = async (name: string, options: ProjectOptions, context: CommandContext) => {

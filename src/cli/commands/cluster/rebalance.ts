@@ -1,6 +1,6 @@
+import { requireHost } from '../../../connect/nodes/find-host.ts'
+import { followMoves } from '../../../operations/hosts/follow-moves.ts'
 import { defineCommand } from '../../command.ts'
-import { requireHost } from '../../hosts/find-host.ts'
-import { followMoves } from '../../hosts/follow-moves.ts'
 
 export const rebalance = defineCommand<object>({
   summary: 'spread the replicas evenly over the hosts',

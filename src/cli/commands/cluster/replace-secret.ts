@@ -2,12 +2,12 @@
 
 import type { ReplacementReport } from '../../../cluster/secret/replace/replace-secret.ts'
 import { decodeToken } from '../../../cluster/secret/token.ts'
+import { postToAgent } from '../../../connect/api/agent-api.ts'
+import { CliError } from '../../../lib/command-error.ts'
 import { describeError } from '../../../lib/errors.ts'
-import { CliError } from '../../cli-error.ts'
+import { printable } from '../../../lib/terminal/printable.ts'
 import type { CommandContext } from '../../command.ts'
 import { readStdin } from '../../input/stdin.ts'
-import { postToAgent } from '../../local/agent-api.ts'
-import { printable } from '../../output/printable.ts'
 
 /** Long enough to finish an interrupted replacement first. */
 const TIMEOUT_MS = 240_000

@@ -3,10 +3,15 @@ import { type ParsedMember, parseMember } from '../../../cluster/catalog/member.
 import { newSecret } from '../../../cluster/secret/secret.ts'
 import { readSecret } from '../../../cluster/secret/secret-file.ts'
 import { encodeToken, type Seed } from '../../../cluster/secret/token.ts'
+import { openSerf, readBootFile } from '../../../connect/open-serf.ts'
+import { CliError } from '../../../lib/command-error.ts'
 import { readFileIfExists } from '../../../lib/files.ts'
 import { joinHostPort } from '../../../lib/net.ts'
+import { warn } from '../../../lib/terminal/screen.ts'
 import { pause } from '../../../lib/time.ts'
-import { CliError } from '../../cli-error.ts'
+import { openToHosts } from '../../../operations/hosts/open-to-hosts.ts'
+import { localSeedsWarning } from '../../../operations/hosts/token-warning.ts'
+import { parseStatus } from '../../../views/node-status.ts'
 import {
   type CommandContext,
   defineCommand,
@@ -14,11 +19,6 @@ import {
   nodeOption,
   option,
 } from '../../command.ts'
-import { openSerf, readBootFile } from '../../local/open-serf.ts'
-import { openToHosts } from '../../local/open-to-hosts.ts'
-import { localSeedsWarning } from '../../local/token-warning.ts'
-import { parseStatus } from '../../node-status.ts'
-import { warn } from '../../output/screen.ts'
 
 type TokenCommandOptions = { json?: boolean; new?: boolean }
 

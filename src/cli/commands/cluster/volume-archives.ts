@@ -5,7 +5,27 @@ import { createReadStream, createWriteStream } from 'node:fs'
 import { rename, rm } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { pipeline } from 'node:stream/promises'
+import { findHost } from '../../../connect/nodes/find-host.ts'
+import { CliError } from '../../../lib/command-error.ts'
 import { describeError } from '../../../lib/errors.ts'
+import { printable } from '../../../lib/terminal/printable.ts'
+import { createProgress } from '../../../lib/terminal/progress.ts'
+import { findProjectQuietly } from '../../../operations/containers/replicas.ts'
+import { startHost } from '../../../operations/hosts/host-node.ts'
+import { requireConsent } from '../../../operations/streams/confirm.ts'
+import { readArchive, writeArchive } from '../../../operations/volumes/archives.ts'
+import { followTransfer } from '../../../operations/volumes/follow-transfer.ts'
+import {
+  type HostAccess,
+  openHostAccess,
+  openVolumeCluster,
+} from '../../../operations/volumes/host-access.ts'
+import {
+  type ListedVolume,
+  listClusterVolumes,
+  matchVolumes,
+  requireVolume,
+} from '../../../operations/volumes/volume-listing.ts'
 import {
   createCopyVolume,
   findVolume,
@@ -20,23 +40,7 @@ import {
   VOLUME_NAME_PATTERN,
 } from '../../../spec/service/volume-copies.ts'
 import { formatSize } from '../../../spec/units.ts'
-import { CliError } from '../../cli-error.ts'
 import { argument, type CommandContext, defineCommand, option } from '../../command.ts'
-import { findHost } from '../../hosts/find-host.ts'
-import { startHost } from '../../hosts/host-node.ts'
-import { requireConsent } from '../../input/confirm.ts'
-import { printable } from '../../output/printable.ts'
-import { createProgress } from '../../output/progress.ts'
-import { findProjectQuietly } from '../../services/replicas.ts'
-import { readArchive, writeArchive } from '../../volumes/archives.ts'
-import { followTransfer } from '../../volumes/follow-transfer.ts'
-import { type HostAccess, openHostAccess, openVolumeCluster } from '../../volumes/host-access.ts'
-import {
-  type ListedVolume,
-  listClusterVolumes,
-  matchVolumes,
-  requireVolume,
-} from '../../volumes/volume-listing.ts'
 
 async function* withProgress(
   chunks: AsyncIterable<Uint8Array>,

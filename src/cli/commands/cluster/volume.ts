@@ -1,25 +1,25 @@
 // `serfnode volume ...`: the volumes of Compose services, on all hosts.
 
-import { isUnderWay, nameOfHost, shortVolumeName } from '../../../diagnosis/custody-notes.ts'
-import { removeAnchors } from '../../../runtime/volumes/anchors/anchor-container.ts'
-import type { PlacementView } from '../../../scheduler/placement-view.ts'
-import type { VolumeView } from '../../../scheduler/volumes/lost-volumes.ts'
-import { parseCopyName } from '../../../spec/service/volume-copies.ts'
-import { formatAge, formatSize } from '../../../spec/units.ts'
-import { CliError } from '../../cli-error.ts'
-import { argument, defineCommand, jsonOption, option } from '../../command.ts'
-import { awaitCluster } from '../../hosts/await-cluster.ts'
-import { requireHost } from '../../hosts/find-host.ts'
-import { requireConsent } from '../../input/confirm.ts'
-import { printable } from '../../output/printable.ts'
-import { type Column, renderTable } from '../../output/table.ts'
-import { forgetVolumes } from '../../services/forget-volumes.ts'
-import { openHostAccess, openVolumeCluster } from '../../volumes/host-access.ts'
+import { requireHost } from '../../../connect/nodes/find-host.ts'
+import { CliError } from '../../../lib/command-error.ts'
+import { printable } from '../../../lib/terminal/printable.ts'
+import { awaitCluster } from '../../../operations/hosts/await-cluster.ts'
+import { requireConsent } from '../../../operations/streams/confirm.ts'
+import { forgetVolumes } from '../../../operations/volumes/forget-volumes.ts'
+import { openHostAccess, openVolumeCluster } from '../../../operations/volumes/host-access.ts'
 import {
   type ListedVolume,
   listClusterVolumes,
   requireVolume,
-} from '../../volumes/volume-listing.ts'
+} from '../../../operations/volumes/volume-listing.ts'
+import { removeAnchors } from '../../../runtime/volumes/anchors/anchor-container.ts'
+import type { VolumeView } from '../../../scheduler/volumes/lost-volumes.ts'
+import { parseCopyName } from '../../../spec/service/volume-copies.ts'
+import { formatAge, formatSize } from '../../../spec/units.ts'
+import { isUnderWay, nameOfHost, shortVolumeName } from '../../../views/diagnosis/custody-notes.ts'
+import type { PlacementView } from '../../../views/placement-view.ts'
+import { argument, defineCommand, jsonOption, option } from '../../command.ts'
+import { type Column, renderTable } from '../../output/table.ts'
 
 /** The length to which `ps` abbreviates the name of an anonymous volume. */
 const MIN_PREFIX_LENGTH = 12

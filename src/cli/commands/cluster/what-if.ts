@@ -1,7 +1,7 @@
+import { requireHost } from '../../../connect/nodes/find-host.ts'
+import { findMoves, printMoves } from '../../../operations/hosts/follow-moves.ts'
+import { replicaHostName, replicaName } from '../../../views/replica-labels.ts'
 import { defineCommand, jsonOption, listOption } from '../../command.ts'
-import { requireHost } from '../../hosts/find-host.ts'
-import { findMoves, printMoves } from '../../hosts/follow-moves.ts'
-import { replicaHostName, replicaName } from '../../output/replica-labels.ts'
 
 type WhatIfCommandOptions = { kill: string[]; json?: boolean }
 

@@ -1,13 +1,13 @@
 import { InvalidArgumentError } from 'commander'
+import { warn } from '../../../lib/terminal/screen.ts'
+import type { BuildFlags } from '../../../operations/images/build-flags.ts'
+import { buildServices } from '../../../operations/images/build-services.ts'
+import { pushServiceImages } from '../../../operations/images/push-images.ts'
+import { requireProject } from '../../../operations/project/find-project.ts'
+import { selectServices } from '../../../operations/project/select-services.ts'
 import { parseBytes } from '../../../spec/compose/units.ts'
 import { argument, listOption, option } from '../../command.ts'
 import { defineComposeCommand } from '../../compose/define-command.ts'
-import { warn } from '../../output/screen.ts'
-import type { BuildFlags } from '../../services/images/build-flags.ts'
-import { buildServices } from '../../services/images/build-services.ts'
-import { pushServiceImages } from '../../services/images/push-images.ts'
-import { requireProject } from '../../services/project-options.ts'
-import { selectServices } from '../../services/select-services.ts'
 
 type ComposeBuildOptions = Omit<BuildFlags, 'noCache' | 'allPlatforms'> & {
   services: string[]

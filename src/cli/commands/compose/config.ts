@@ -5,8 +5,8 @@ import {
   configArguments,
   configOptions,
   UNSUPPORTED_CONFIG_FLAGS,
-} from '../../services/config/options.ts'
-import { printConfig } from '../../services/config/print-config.ts'
+} from '../../config/options.ts'
+import { printConfig } from '../../config/print-config.ts'
 
 export const composeConfig = defineComposeCommand<ConfigOptions>({
   summary: 'check and print the resolved Compose file',

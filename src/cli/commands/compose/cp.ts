@@ -1,17 +1,17 @@
-import { CliError } from '../../cli-error.ts'
-import { argument, option } from '../../command.ts'
-import { defineComposeCommand } from '../../compose/define-command.ts'
-import { indexOption } from '../../options/exec.ts'
-import { createProgress } from '../../output/progress.ts'
-import { connectClusterEngines } from '../../services/containers/cluster-engines.ts'
-import { listContainerStates } from '../../services/containers/container-states.ts'
+import { connectClusterEngines } from '../../../connect/engine/cluster-engines.ts'
+import { CliError } from '../../../lib/command-error.ts'
+import { createProgress } from '../../../lib/terminal/progress.ts'
+import { listContainerStates } from '../../../operations/containers/container-states.ts'
 import {
   listProjectContainers,
   noContainerError,
-} from '../../services/containers/project-containers.ts'
-import { copyFromContainer, copyToContainers } from '../../services/copy/copy-files.ts'
-import { parseCopyArguments } from '../../services/copy/plan-copy.ts'
-import { resolveProject } from '../../services/project-options.ts'
+} from '../../../operations/containers/project-containers.ts'
+import { copyFromContainer, copyToContainers } from '../../../operations/copy/copy-files.ts'
+import { parseCopyArguments } from '../../../operations/copy/plan-copy.ts'
+import { resolveProject } from '../../../operations/project/find-project.ts'
+import { argument, option } from '../../command.ts'
+import { defineComposeCommand } from '../../compose/define-command.ts'
+import { indexOption } from '../../options/exec.ts'
 
 type CpOptions = {
   source: string

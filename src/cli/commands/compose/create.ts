@@ -1,9 +1,9 @@
+import { requireProject } from '../../../operations/project/find-project.ts'
+import type { UpOptions } from '../../../operations/up/options.ts'
+import { upProject } from '../../../operations/up/up-project.ts'
 import { argument, option } from '../../command.ts'
 import { defineComposeCommand } from '../../compose/define-command.ts'
 import { createOptions } from '../../options/up.ts'
-import { requireProject } from '../../services/project-options.ts'
-import type { UpOptions } from '../../services/up/options.ts'
-import { upProject } from '../../services/up/up-project.ts'
 
 export const composeCreate = defineComposeCommand<UpOptions>({
   summary: 'create the containers of services without starting them',

@@ -1,10 +1,10 @@
+import { type DownFlags, downProject } from '../../../operations/down/down-project.ts'
+import { toDownTarget } from '../../../operations/down/down-target.ts'
+import { resolveProject } from '../../../operations/project/find-project.ts'
+import { withOrphanSetting } from '../../../operations/up/orphans.ts'
 import { argument } from '../../command.ts'
 import { defineComposeCommand } from '../../compose/define-command.ts'
 import { downOptions } from '../../options/down.ts'
-import { type DownFlags, downProject } from '../../services/down/down-project.ts'
-import { toDownTarget } from '../../services/down/down-target.ts'
-import { withOrphanSetting } from '../../services/orphans.ts'
-import { resolveProject } from '../../services/project-options.ts'
 
 export const composeDown = defineComposeCommand<DownFlags>({
   summary: 'stop and remove the containers of services',

@@ -1,10 +1,10 @@
+import { connectClusterEngines } from '../../../connect/engine/cluster-engines.ts'
+import { type ExecFlags, execInContainer } from '../../../operations/containers/exec-command.ts'
+import { requireRunningContainer } from '../../../operations/containers/project-containers.ts'
+import { resolveProject } from '../../../operations/project/find-project.ts'
 import { argument } from '../../command.ts'
 import { defineComposeCommand } from '../../compose/define-command.ts'
 import { execOptions } from '../../options/exec.ts'
-import { connectClusterEngines } from '../../services/containers/cluster-engines.ts'
-import { type ExecFlags, execInContainer } from '../../services/containers/exec-command.ts'
-import { requireRunningContainer } from '../../services/containers/project-containers.ts'
-import { resolveProject } from '../../services/project-options.ts'
 
 export const composeExec = defineComposeCommand<ExecFlags & { service: string }>({
   summary: 'run a command in a running container',

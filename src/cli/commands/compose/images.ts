@@ -1,10 +1,10 @@
+import { formatAgo } from '../../../operations/containers/container-states.ts'
+import { type ContainerImage, listContainerImages } from '../../../operations/images/list-images.ts'
+import { resolveProject } from '../../../operations/project/find-project.ts'
 import { formatSize } from '../../../spec/units.ts'
 import { argument, option } from '../../command.ts'
 import { defineComposeCommand } from '../../compose/define-command.ts'
 import { alignColumns } from '../../compose/format/format-records.ts'
-import { formatAgo } from '../../services/containers/container-states.ts'
-import { type ContainerImage, listContainerImages } from '../../services/images/list-images.ts'
-import { resolveProject } from '../../services/project-options.ts'
 
 type ImagesOptions = { services: string[]; format?: 'table' | 'json'; quiet?: boolean }
 

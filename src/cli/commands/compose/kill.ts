@@ -1,12 +1,12 @@
 import { InvalidArgumentError } from 'commander'
+import { assertNoProblems } from '../../../operations/lifecycle/replica-control.ts'
+import { isAtRest } from '../../../operations/lifecycle/replica-target.ts'
+import { reportAs } from '../../../operations/lifecycle/report-container.ts'
+import { selectComposeTargets } from '../../../operations/lifecycle/select-targets.ts'
+import { killReplicas, signalNumber } from '../../../operations/lifecycle/stop-replicas.ts'
 import { isSettingOn } from '../../../spec/compose/load/project-variables.ts'
 import { argument, option } from '../../command.ts'
 import { defineComposeCommand } from '../../compose/define-command.ts'
-import { assertNoProblems } from '../../services/lifecycle/replica-control.ts'
-import { isAtRest } from '../../services/lifecycle/replica-target.ts'
-import { reportAs } from '../../services/lifecycle/report-container.ts'
-import { selectComposeTargets } from '../../services/lifecycle/select-targets.ts'
-import { killReplicas, signalNumber } from '../../services/lifecycle/stop-replicas.ts'
 
 type KillCommandOptions = { services: string[]; signal: string; removeOrphans?: boolean }
 

@@ -1,20 +1,20 @@
+import { connectClusterEngines } from '../../../connect/engine/cluster-engines.ts'
+import { CliError } from '../../../lib/command-error.ts'
 import { untilAborted } from '../../../lib/time.ts'
-import type { ComposeProject } from '../../../spec/compose/model.ts'
-import { CliError } from '../../cli-error.ts'
-import { argument, option } from '../../command.ts'
-import { defineComposeCommand } from '../../compose/define-command.ts'
-import { createComposeLogPrinter } from '../../logs/compose-printer.ts'
-import { followProjectLogs } from '../../logs/follow-project.ts'
-import { type LogRangeOptions, logRangeOptions, toLogRange } from '../../logs/log-range.ts'
-import { type LogStyle, logStyleOptions } from '../../logs/log-style.ts'
-import { printLogs } from '../../logs/read-logs.ts'
-import { indexOption } from '../../options/exec.ts'
-import { connectClusterEngines } from '../../services/containers/cluster-engines.ts'
 import {
   listProjectContainers,
   noContainerError,
-} from '../../services/containers/project-containers.ts'
-import { resolveProject } from '../../services/project-options.ts'
+} from '../../../operations/containers/project-containers.ts'
+import { followProjectLogs } from '../../../operations/logs/follow-project.ts'
+import { printLogs } from '../../../operations/logs/read-logs.ts'
+import { resolveProject } from '../../../operations/project/find-project.ts'
+import type { ComposeProject } from '../../../spec/compose/model.ts'
+import { argument, option } from '../../command.ts'
+import { defineComposeCommand } from '../../compose/define-command.ts'
+import { createComposeLogPrinter } from '../../logs/compose-printer.ts'
+import { type LogStyle, logStyleOptions } from '../../logs/log-style.ts'
+import { indexOption } from '../../options/exec.ts'
+import { type LogRangeOptions, logRangeOptions, toLogRange } from '../../options/log-range.ts'
 
 type LogsOptions = LogRangeOptions &
   LogStyle & { services: string[]; follow?: boolean; index?: number }

@@ -1,14 +1,14 @@
 import { InvalidArgumentError } from 'commander'
-import { option } from '../../command.ts'
-import { defineComposeCommand } from '../../compose/define-command.ts'
-import { alignColumns } from '../../compose/format/format-records.ts'
-import { connectClusterEngines } from '../../services/containers/cluster-engines.ts'
+import { connectClusterEngines } from '../../../connect/engine/cluster-engines.ts'
 import {
   isActive,
   type ListedContainer,
   listContainerStates,
-} from '../../services/containers/container-states.ts'
-import { listProjectContainers } from '../../services/containers/project-containers.ts'
+} from '../../../operations/containers/container-states.ts'
+import { listProjectContainers } from '../../../operations/containers/project-containers.ts'
+import { option } from '../../command.ts'
+import { defineComposeCommand } from '../../compose/define-command.ts'
+import { alignColumns } from '../../compose/format/format-records.ts'
 
 type LsOptions = { all?: boolean; filter?: RegExp[]; format?: 'table' | 'json'; quiet?: boolean }
 

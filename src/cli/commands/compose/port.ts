@@ -1,23 +1,20 @@
 import { InvalidArgumentError } from 'commander'
-import { CliError } from '../../cli-error.ts'
-import { argument, option } from '../../command.ts'
-import { defineComposeCommand } from '../../compose/define-command.ts'
-import { indexOption } from '../../options/exec.ts'
-import { printable } from '../../output/printable.ts'
-import { warn } from '../../output/screen.ts'
-import {
-  connectClusterEngines,
-  listServiceViews,
-} from '../../services/containers/cluster-engines.ts'
-import { requireRunningContainer } from '../../services/containers/project-containers.ts'
+import { connectClusterEngines, listServiceViews } from '../../../connect/engine/cluster-engines.ts'
+import { CliError } from '../../../lib/command-error.ts'
+import { printable } from '../../../lib/terminal/printable.ts'
+import { warn } from '../../../lib/terminal/screen.ts'
+import { requireRunningContainer } from '../../../operations/containers/project-containers.ts'
 import {
   formatPublishers,
   listPublishers,
   type Publisher,
   proxiedPublishers,
   publisherAddress,
-} from '../../services/containers/publishers.ts'
-import { resolveProject } from '../../services/project-options.ts'
+} from '../../../operations/containers/publishers.ts'
+import { resolveProject } from '../../../operations/project/find-project.ts'
+import { argument, option } from '../../command.ts'
+import { defineComposeCommand } from '../../compose/define-command.ts'
+import { indexOption } from '../../options/exec.ts'
 
 type PortOptions = { service: string; port: number; index?: number; protocol: string }
 

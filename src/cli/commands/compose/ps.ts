@@ -1,21 +1,21 @@
 import { InvalidArgumentError } from 'commander'
-import { argument, option } from '../../command.ts'
-import { defineComposeCommand } from '../../compose/define-command.ts'
-import { formatOption, formatRecords } from '../../compose/format/format-records.ts'
 import {
   connectClusterEngines,
   hasSeveralHosts,
   listServiceViews,
-} from '../../services/containers/cluster-engines.ts'
+} from '../../../connect/engine/cluster-engines.ts'
 import {
   CONTAINER_STATES,
   isActive,
   listContainerStates,
-} from '../../services/containers/container-states.ts'
-import { listProjectContainers } from '../../services/containers/project-containers.ts'
-import { toPsRecord } from '../../services/containers/ps-record.ts'
-import { listPublishers } from '../../services/containers/publishers.ts'
-import { resolveProject } from '../../services/project-options.ts'
+} from '../../../operations/containers/container-states.ts'
+import { listProjectContainers } from '../../../operations/containers/project-containers.ts'
+import { listPublishers } from '../../../operations/containers/publishers.ts'
+import { resolveProject } from '../../../operations/project/find-project.ts'
+import { argument, option } from '../../command.ts'
+import { defineComposeCommand } from '../../compose/define-command.ts'
+import { formatOption, formatRecords } from '../../compose/format/format-records.ts'
+import { toPsRecord } from '../../compose/ps-record.ts'
 
 type PsOptions = {
   service: string[]

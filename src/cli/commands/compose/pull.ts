@@ -1,8 +1,8 @@
+import { type PullFlags, pullOnAllHosts } from '../../../operations/images/pull-on-hosts.ts'
+import { requireProject } from '../../../operations/project/find-project.ts'
+import { selectServices } from '../../../operations/project/select-services.ts'
 import { argument, option } from '../../command.ts'
 import { defineComposeCommand } from '../../compose/define-command.ts'
-import { type PullFlags, pullOnAllHosts } from '../../services/images/pull-on-hosts.ts'
-import { requireProject } from '../../services/project-options.ts'
-import { selectServices } from '../../services/select-services.ts'
 
 export const composePull = defineComposeCommand<
   PullFlags & { services: string[]; includeDeps?: boolean }

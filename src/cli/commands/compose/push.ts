@@ -1,8 +1,8 @@
+import { type PushFlags, pushServiceImages } from '../../../operations/images/push-images.ts'
+import { requireProject } from '../../../operations/project/find-project.ts'
+import { selectServices } from '../../../operations/project/select-services.ts'
 import { argument, option } from '../../command.ts'
 import { defineComposeCommand } from '../../compose/define-command.ts'
-import { type PushFlags, pushServiceImages } from '../../services/images/push-images.ts'
-import { requireProject } from '../../services/project-options.ts'
-import { selectServices } from '../../services/select-services.ts'
 
 export const composePush = defineComposeCommand<
   PushFlags & { services: string[]; includeDeps?: boolean }

@@ -1,13 +1,16 @@
+import { requireHost } from '../../../connect/nodes/find-host.ts'
+import { refreshServiceFiles } from '../../../operations/lifecycle/refresh-files.ts'
+import { assertNoProblems } from '../../../operations/lifecycle/replica-control.ts'
+import { reportAs } from '../../../operations/lifecycle/report-container.ts'
+import { restartReplicas } from '../../../operations/lifecycle/restart-replicas.ts'
+import {
+  selectComposeTargets,
+  withDependents,
+} from '../../../operations/lifecycle/select-targets.ts'
+import { findRestartLinks, selectStartable } from '../../../operations/lifecycle/start-selection.ts'
 import { argument } from '../../command.ts'
 import { defineComposeCommand } from '../../compose/define-command.ts'
-import { requireHost } from '../../hosts/find-host.ts'
 import { noDepsOption, stopTimeoutOption } from '../../options/lifecycle.ts'
-import { refreshServiceFiles } from '../../services/lifecycle/refresh-files.ts'
-import { assertNoProblems } from '../../services/lifecycle/replica-control.ts'
-import { reportAs } from '../../services/lifecycle/report-container.ts'
-import { restartReplicas } from '../../services/lifecycle/restart-replicas.ts'
-import { selectComposeTargets, withDependents } from '../../services/lifecycle/select-targets.ts'
-import { findRestartLinks, selectStartable } from '../../services/lifecycle/start-selection.ts'
 
 type RestartCommandOptions = { services: string[]; deps: boolean; timeout?: number }
 

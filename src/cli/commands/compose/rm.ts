@@ -1,14 +1,14 @@
-import { CliError } from '../../cli-error.ts'
+import { CliError } from '../../../lib/command-error.ts'
+import { printable } from '../../../lib/terminal/printable.ts'
+import { removeReplicas } from '../../../operations/lifecycle/remove-replicas.ts'
+import { assertNoProblems, withoutProblems } from '../../../operations/lifecycle/replica-control.ts'
+import { isAtRest } from '../../../operations/lifecycle/replica-target.ts'
+import { reportAs } from '../../../operations/lifecycle/report-container.ts'
+import { selectComposeTargets } from '../../../operations/lifecycle/select-targets.ts'
+import { stopReplicas } from '../../../operations/lifecycle/stop-replicas.ts'
+import { readAnswer } from '../../../operations/streams/confirm.ts'
 import { argument, type CommandContext, option } from '../../command.ts'
 import { defineComposeCommand } from '../../compose/define-command.ts'
-import { readAnswer } from '../../input/confirm.ts'
-import { printable } from '../../output/printable.ts'
-import { removeReplicas } from '../../services/lifecycle/remove-replicas.ts'
-import { assertNoProblems, withoutProblems } from '../../services/lifecycle/replica-control.ts'
-import { isAtRest } from '../../services/lifecycle/replica-target.ts'
-import { reportAs } from '../../services/lifecycle/report-container.ts'
-import { selectComposeTargets } from '../../services/lifecycle/select-targets.ts'
-import { stopReplicas } from '../../services/lifecycle/stop-replicas.ts'
 
 type RmCommandOptions = { services: string[]; force?: boolean; stop?: boolean; volumes?: boolean }
 

@@ -1,9 +1,9 @@
+import { restyle } from '../../../lib/terminal/screen.ts'
+import { type RunOptions, runOneOff } from '../../../operations/one-off/run-one-off.ts'
+import { requireProject } from '../../../operations/project/find-project.ts'
 import { argument, listOption, option } from '../../command.ts'
 import { defineComposeCommand } from '../../compose/define-command.ts'
 import { imageOptions } from '../../options/up.ts'
-import { restyle } from '../../output/screen.ts'
-import { type RunOptions, runOneOff } from '../../services/one-off/run-one-off.ts'
-import { requireProject } from '../../services/project-options.ts'
 
 type RunCommandOptions = RunOptions & {
   quiet?: boolean

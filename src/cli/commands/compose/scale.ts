@@ -1,8 +1,8 @@
+import { requireProject } from '../../../operations/project/find-project.ts'
+import { parseScale } from '../../../operations/up/options.ts'
+import { upProject } from '../../../operations/up/up-project.ts'
 import { argument, option } from '../../command.ts'
 import { defineComposeCommand } from '../../compose/define-command.ts'
-import { requireProject } from '../../services/project-options.ts'
-import { parseScale } from '../../services/up/options.ts'
-import { upProject } from '../../services/up/up-project.ts'
 
 export const composeScale = defineComposeCommand<{ counts: string[]; deps?: boolean }>({
   summary: 'run services with a number of replicas',

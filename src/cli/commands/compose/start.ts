@@ -1,16 +1,19 @@
-import { CliError } from '../../cli-error.ts'
+import { requireHost } from '../../../connect/nodes/find-host.ts'
+import { CliError } from '../../../lib/command-error.ts'
+import { toDeadline, type WaitOptions } from '../../../operations/lifecycle/options.ts'
+import { refreshServiceFiles } from '../../../operations/lifecycle/refresh-files.ts'
+import { assertNoProblems } from '../../../operations/lifecycle/replica-control.ts'
+import { isRunning } from '../../../operations/lifecycle/replica-target.ts'
+import { reportAs } from '../../../operations/lifecycle/report-container.ts'
+import {
+  selectComposeTargets,
+  withDependencies,
+} from '../../../operations/lifecycle/select-targets.ts'
+import { awaitReady, startReplicas } from '../../../operations/lifecycle/start-replicas.ts'
+import { selectStartable } from '../../../operations/lifecycle/start-selection.ts'
 import { argument } from '../../command.ts'
 import { defineComposeCommand } from '../../compose/define-command.ts'
-import { requireHost } from '../../hosts/find-host.ts'
 import { waitOptions } from '../../options/lifecycle.ts'
-import { toDeadline, type WaitOptions } from '../../services/lifecycle/options.ts'
-import { refreshServiceFiles } from '../../services/lifecycle/refresh-files.ts'
-import { assertNoProblems } from '../../services/lifecycle/replica-control.ts'
-import { isRunning } from '../../services/lifecycle/replica-target.ts'
-import { reportAs } from '../../services/lifecycle/report-container.ts'
-import { selectComposeTargets, withDependencies } from '../../services/lifecycle/select-targets.ts'
-import { awaitReady, startReplicas } from '../../services/lifecycle/start-replicas.ts'
-import { selectStartable } from '../../services/lifecycle/start-selection.ts'
 
 export const composeStart = defineComposeCommand<WaitOptions & { services: string[] }>({
   summary: 'start services that are stopped, created or finished',

@@ -1,10 +1,10 @@
+import { assertNoProblems } from '../../../operations/lifecycle/replica-control.ts'
+import { reportAs } from '../../../operations/lifecycle/report-container.ts'
+import { selectComposeTargets } from '../../../operations/lifecycle/select-targets.ts'
+import { stopReplicas } from '../../../operations/lifecycle/stop-replicas.ts'
 import { argument } from '../../command.ts'
 import { defineComposeCommand } from '../../compose/define-command.ts'
 import { stopTimeoutOption } from '../../options/lifecycle.ts'
-import { assertNoProblems } from '../../services/lifecycle/replica-control.ts'
-import { reportAs } from '../../services/lifecycle/report-container.ts'
-import { selectComposeTargets } from '../../services/lifecycle/select-targets.ts'
-import { stopReplicas } from '../../services/lifecycle/stop-replicas.ts'
 
 export const composeStop = defineComposeCommand<{ services: string[]; timeout?: number }>({
   summary: 'stop services',

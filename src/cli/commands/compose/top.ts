@@ -1,16 +1,13 @@
+import { connectClusterEngines, hasSeveralHosts } from '../../../connect/engine/cluster-engines.ts'
 import { isDockerError } from '../../../drivers/docker/errors.ts'
-import { argument } from '../../command.ts'
-import { defineComposeCommand } from '../../compose/define-command.ts'
-import { alignColumns } from '../../compose/format/format-records.ts'
-import {
-  connectClusterEngines,
-  hasSeveralHosts,
-} from '../../services/containers/cluster-engines.ts'
 import {
   listProjectContainers,
   type ProjectContainer,
-} from '../../services/containers/project-containers.ts'
-import { resolveProject } from '../../services/project-options.ts'
+} from '../../../operations/containers/project-containers.ts'
+import { resolveProject } from '../../../operations/project/find-project.ts'
+import { argument } from '../../command.ts'
+import { defineComposeCommand } from '../../compose/define-command.ts'
+import { alignColumns } from '../../compose/format/format-records.ts'
 
 /** The cells by title. */
 type ProcessRow = Map<string, string>

@@ -1,9 +1,9 @@
+import { setPaused } from '../../../operations/lifecycle/pause-replicas.ts'
+import { assertNoProblems } from '../../../operations/lifecycle/replica-control.ts'
+import { reportAs } from '../../../operations/lifecycle/report-container.ts'
+import { selectComposeTargets } from '../../../operations/lifecycle/select-targets.ts'
 import { argument } from '../../command.ts'
 import { defineComposeCommand } from '../../compose/define-command.ts'
-import { setPaused } from '../../services/lifecycle/pause-replicas.ts'
-import { assertNoProblems } from '../../services/lifecycle/replica-control.ts'
-import { reportAs } from '../../services/lifecycle/report-container.ts'
-import { selectComposeTargets } from '../../services/lifecycle/select-targets.ts'
 
 export const composeUnpause = defineComposeCommand<{ services: string[] }>({
   summary: 'let paused services go on',

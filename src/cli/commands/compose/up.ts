@@ -1,14 +1,14 @@
 import type { Option } from 'commander'
-import { CliError } from '../../cli-error.ts'
+import { CliError } from '../../../lib/command-error.ts'
+import { requireProject } from '../../../operations/project/find-project.ts'
+import { type AttachedUpOptions, upAttached } from '../../../operations/up/attach.ts'
+import { withoutDefaultRestarts } from '../../../operations/up/attached-services.ts'
+import { refuseCombination } from '../../../operations/up/options.ts'
+import { withOrphanSetting } from '../../../operations/up/orphans.ts'
+import { upProject } from '../../../operations/up/up-project.ts'
 import { argument, listOption, option } from '../../command.ts'
 import { defineComposeCommand } from '../../compose/define-command.ts'
 import { upOptions } from '../../options/up.ts'
-import { withOrphanSetting } from '../../services/orphans.ts'
-import { requireProject } from '../../services/project-options.ts'
-import { type AttachedUpOptions, upAttached } from '../../services/up/attach.ts'
-import { withoutDefaultRestarts } from '../../services/up/attached-services.ts'
-import { refuseCombination } from '../../services/up/options.ts'
-import { upProject } from '../../services/up/up-project.ts'
 
 type UpCommandOptions = AttachedUpOptions & { detach?: boolean; wait?: boolean; json?: boolean }
 
@@ -77,7 +77,7 @@ export const composeUp = defineComposeCommand<UpCommandOptions>({
       })
     const isAttached = !options.detach && !options.wait && options.start !== false
     if (options.dryRun) {
-      const { printUpPlan } = await import('../../services/dry-run/print-plan.ts')
+      const { printUpPlan } = await import('../../output/print-plan.ts')
       await printUpPlan(isAttached ? withoutDefaultRestarts(project) : project, options, context)
       return 0
     }

@@ -1,18 +1,18 @@
-import { argument, option } from '../../command.ts'
-import { defineComposeCommand } from '../../compose/define-command.ts'
-import { formatOption, formatRecords } from '../../compose/format/format-records.ts'
 import {
   connectClusterEngines,
   type HostEngine,
   hasSeveralHosts,
   readEachEngine,
-} from '../../services/containers/cluster-engines.ts'
+} from '../../../connect/engine/cluster-engines.ts'
 import {
   listEngineContainers,
   PROJECT_LABEL,
-} from '../../services/containers/project-containers.ts'
-import { formatLabels } from '../../services/containers/ps-record.ts'
-import { resolveProject } from '../../services/project-options.ts'
+} from '../../../operations/containers/project-containers.ts'
+import { resolveProject } from '../../../operations/project/find-project.ts'
+import { argument, option } from '../../command.ts'
+import { defineComposeCommand } from '../../compose/define-command.ts'
+import { formatOption, formatRecords } from '../../compose/format/format-records.ts'
+import { formatLabels } from '../../compose/ps-record.ts'
 
 type VolumesOptions = { services: string[]; format?: string; quiet?: boolean }
 

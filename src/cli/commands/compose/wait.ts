@@ -1,10 +1,10 @@
-import { CliError } from '../../cli-error.ts'
+import { CliError } from '../../../lib/command-error.ts'
+import { printable } from '../../../lib/terminal/printable.ts'
+import { downProject } from '../../../operations/down/down-project.ts'
+import { awaitExits } from '../../../operations/lifecycle/await-exits.ts'
+import { selectComposeTargets } from '../../../operations/lifecycle/select-targets.ts'
 import { argument, option } from '../../command.ts'
 import { defineComposeCommand } from '../../compose/define-command.ts'
-import { printable } from '../../output/printable.ts'
-import { downProject } from '../../services/down/down-project.ts'
-import { awaitExits } from '../../services/lifecycle/await-exits.ts'
-import { selectComposeTargets } from '../../services/lifecycle/select-targets.ts'
 
 export const composeWait = defineComposeCommand<{ services: string[]; downProject?: boolean }>({
   summary: 'wait until the containers of services exit',

@@ -1,13 +1,13 @@
 import type { ApiBody } from '../../../api/schema/components.ts'
+import { requireHost } from '../../../connect/nodes/find-host.ts'
+import { CliError } from '../../../lib/command-error.ts'
+import { printable } from '../../../lib/terminal/printable.ts'
+import type { Screen } from '../../../lib/terminal/screen.ts'
+import { requireOwnCapability } from '../../../operations/hosts/check-capabilities.ts'
 import { ALERTS_CAPABILITY } from '../../../spec/service/capabilities.ts'
 import { formatAge } from '../../../spec/units.ts'
-import { CliError } from '../../cli-error.ts'
 import { type CommandContext, defineCommand, jsonOption } from '../../command.ts'
-import { requireOwnCapability } from '../../hosts/check-capabilities.ts'
-import { requireHost } from '../../hosts/find-host.ts'
-import { printable } from '../../output/printable.ts'
 import { formatProblemLine } from '../../output/problems.ts'
-import type { Screen } from '../../output/screen.ts'
 
 type AlertsView = ApiBody<'Alerts'>
 

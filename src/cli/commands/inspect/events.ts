@@ -1,7 +1,10 @@
 import { join } from 'node:path'
+import { isLocalNode, openRemoteNode, readRemoteEvents } from '../../../connect/api/remote-node.ts'
 import type { JournalEntry } from '../../../events/bus/journal.ts'
 import type { EventRecord } from '../../../events/bus/types.ts'
-import { CliError } from '../../cli-error.ts'
+import { CliError } from '../../../lib/command-error.ts'
+import { fetchMachines } from '../../../operations/inspect/fetch-machines.ts'
+import { NO_MACHINES } from '../../../views/machines.ts'
 import {
   anyNodeOption,
   type CommandContext,
@@ -12,9 +15,6 @@ import {
 import { formatEvent, formatHandlerResult } from '../../events/format-event.ts'
 import { collectEvents, readHistory } from '../../events/read-history.ts'
 import { parseSince, type SinceFilter } from '../../events/since.ts'
-import { fetchMachines } from '../../local/machines.ts'
-import { NO_MACHINES } from '../../output/machines.ts'
-import { isLocalNode, openRemoteNode, readRemoteEvents } from '../../remote/remote-node.ts'
 
 type EventsCommandOptions = { follow?: boolean; since?: SinceFilter; node?: string; json?: boolean }
 

@@ -1,15 +1,15 @@
-import type { ReplicaView } from '../../../scheduler/placement-view.ts'
-import type { AutoscalerView, JobView } from '../../../scheduler/policy-views.ts'
+import { requireHost } from '../../../connect/nodes/find-host.ts'
+import { CliError } from '../../../lib/command-error.ts'
+import { printable } from '../../../lib/terminal/printable.ts'
+import { currentProjectName, matchReplicas } from '../../../operations/containers/replicas.ts'
 import { formatAge } from '../../../spec/units.ts'
-import { CliError } from '../../cli-error.ts'
+import { formatUtc } from '../../../views/format.ts'
+import type { Machines } from '../../../views/machines.ts'
+import type { ReplicaView } from '../../../views/placement-view.ts'
+import type { AutoscalerView, JobView } from '../../../views/policy-views.ts'
 import { argument, defineCommand, jsonOption } from '../../command.ts'
-import { requireHost } from '../../hosts/find-host.ts'
-import { formatUtc } from '../../output/format.ts'
 import { describeNextRun, jobName } from '../../output/job-table.ts'
-import type { Machines } from '../../output/machines.ts'
-import { printable } from '../../output/printable.ts'
 import { toReplicaRow } from '../../output/replica-rows.ts'
-import { currentProjectName, matchReplicas } from '../../services/replicas.ts'
 
 type ExplainCommandOptions = { replica: string; json?: boolean }
 

@@ -1,11 +1,11 @@
 import { join } from 'node:path'
+import { isLocalNode, openRemoteNode } from '../../../connect/api/remote-node.ts'
 import type { HandlerReport } from '../../../events/handlers/types.ts'
+import { CliError } from '../../../lib/command-error.ts'
 import { readFileIfExists } from '../../../lib/files.ts'
-import { CliError } from '../../cli-error.ts'
+import type { Style } from '../../../lib/terminal/screen.ts'
 import { anyNodeOption, type CommandContext, defineCommand, jsonOption } from '../../command.ts'
-import type { Style } from '../../output/screen.ts'
 import { type Column, renderTable } from '../../output/table.ts'
-import { isLocalNode, openRemoteNode } from '../../remote/remote-node.ts'
 
 type HandlersCommandOptions = { node?: string; json?: boolean }
 

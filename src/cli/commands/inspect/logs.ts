@@ -1,4 +1,16 @@
-import { CliError } from '../../cli-error.ts'
+import { isLocalNode, openRemoteNode } from '../../../connect/api/remote-node.ts'
+import { findGateway, findMembers } from '../../../connect/nodes/gateway.ts'
+import { findNodes, isOnEngine } from '../../../connect/nodes/nodes.ts'
+import { CliError } from '../../../lib/command-error.ts'
+import { fetchMachines } from '../../../operations/inspect/fetch-machines.ts'
+import { createLogFollower, type LogEngine } from '../../../operations/logs/follower.ts'
+import { printLogs } from '../../../operations/logs/read-logs.ts'
+import {
+  findLogEngines,
+  type LogSource,
+  localLogEngines,
+} from '../../../operations/logs/sources.ts'
+import { displayName } from '../../../views/machines.ts'
 import {
   anyNodeOption,
   argument,
@@ -7,19 +19,11 @@ import {
   jsonOption,
   option,
 } from '../../command.ts'
-import { findNodes, isOnEngine } from '../../engine/nodes.ts'
-import { runInNode } from '../../engine/run-in-node.ts'
-import { fetchMachines } from '../../local/machines.ts'
-import { createLogFollower, type LogEngine } from '../../logs/follower.ts'
-import { type LogRangeOptions, logRangeOptions, toLogRange } from '../../logs/log-range.ts'
+import { runInNode } from '../../forward/run-in-node.ts'
 import { type LogStyle, logStyleOptions } from '../../logs/log-style.ts'
 import { createLogPrinter } from '../../logs/printer.ts'
-import { printLogs } from '../../logs/read-logs.ts'
-import { findLogEngines, type LogSource, localLogEngines } from '../../logs/sources.ts'
-import { displayName } from '../../output/machines.ts'
-import { findGateway, findMembers } from '../../remote/gateway.ts'
-import { printRemoteLogs } from '../../remote/remote-logs.ts'
-import { isLocalNode, openRemoteNode } from '../../remote/remote-node.ts'
+import { printRemoteLogs } from '../../logs/remote-logs.ts'
+import { type LogRangeOptions, logRangeOptions, toLogRange } from '../../options/log-range.ts'
 
 type LogsCommandOptions = LogRangeOptions &
   LogStyle & { target?: string; node?: string; follow?: boolean; json?: boolean }

@@ -1,16 +1,16 @@
 import { spawn } from 'node:child_process'
 import { X509Certificate } from 'node:crypto'
 import { renderANSI } from 'uqr'
+import { resolveEngineAddress } from '../../../connect/engine/connect.ts'
+import { findNodes, selectRunningNode } from '../../../connect/nodes/nodes.ts'
+import { openLinks } from '../../../dashboard/links.ts'
 import { serveDashboard } from '../../../dashboard/server/serve-dashboard.ts'
+import { CliError } from '../../../lib/command-error.ts'
+import { printable } from '../../../lib/terminal/printable.ts'
 import { untilAborted } from '../../../lib/time.ts'
-import { CliError } from '../../cli-error.ts'
+import { findInstalledFile } from '../../../operations/installed-files.ts'
 import { defineCommand, nodeOption, option } from '../../command.ts'
-import { openLinks } from '../../dashboard/links.ts'
-import { parseListenAddress } from '../../dashboard/listen-address.ts'
-import { resolveEngineAddress } from '../../engine/connect.ts'
-import { findNodes, selectRunningNode } from '../../engine/nodes.ts'
-import { findInstalledFile } from '../../installed-files.ts'
-import { printable } from '../../output/printable.ts'
+import { parseListenAddress } from '../../options/listen-address.ts'
 
 type OpenCommandOptions = { node?: string; control?: boolean; listen?: string; browser: boolean }
 

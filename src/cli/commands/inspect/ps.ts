@@ -1,6 +1,14 @@
 import { join } from 'node:path'
+import { findNodes, HOST_ROLE, isOnEngine, resolveNode } from '../../../connect/nodes/nodes.ts'
+import { CliError } from '../../../lib/command-error.ts'
 import { readFileIfExists } from '../../../lib/files.ts'
-import { CliError } from '../../cli-error.ts'
+import {
+  type EngineNodeView,
+  listNodeViews,
+  withHostNames,
+} from '../../../operations/inspect/node-views.ts'
+import { withMachines } from '../../../views/machines.ts'
+import { parseStatus, type ReportedNodeStatus } from '../../../views/node-status.ts'
 import {
   anyNodeOption,
   type CommandContext,
@@ -9,11 +17,7 @@ import {
   option,
 } from '../../command.ts'
 import { refusingOptions } from '../../compose/unsupported.ts'
-import { type EngineNodeView, listNodeViews, withHostNames } from '../../engine/node-views.ts'
-import { findNodes, HOST_ROLE, isOnEngine, resolveNode } from '../../engine/nodes.ts'
-import { runInNode } from '../../engine/run-in-node.ts'
-import { parseStatus, type ReportedNodeStatus } from '../../node-status.ts'
-import { withMachines } from '../../output/machines.ts'
+import { runInNode } from '../../forward/run-in-node.ts'
 import { NO_NODE, renderNodes } from '../../output/node-table.ts'
 
 type PsCommandOptions = { node?: string; cluster?: boolean; services?: boolean; json?: boolean }
@@ -48,9 +52,11 @@ const fetchMemberNode = async (
   node: string,
   context: CommandContext,
 ): Promise<EngineNodeView[]> => {
-  const { isLocalNode, openRemoteNode } = await import('../../remote/remote-node.ts')
+  const { isLocalNode, openRemoteNode } = await import('../../../connect/api/remote-node.ts')
   if (await isLocalNode(node, context)) return listLocalNodes(context)
-  const { fetchRemoteStatus, inferNodeContainer } = await import('../../remote/remote-status.ts')
+  const { fetchRemoteStatus, inferNodeContainer } = await import(
+    '../../../operations/inspect/remote-status.ts'
+  )
   const remote = openRemoteNode(node, context)
   try {
     const status = await fetchRemoteStatus(remote)
@@ -94,7 +100,7 @@ const nameMachines = async (
 ): Promise<EngineNodeView[]> => {
   if (!nodes.some(({ role }) => role === HOST_ROLE)) return nodes
   if (!context.inNode) return withHostNames(await context.docker(), nodes)
-  const { fetchMachines } = await import('../../local/machines.ts')
+  const { fetchMachines } = await import('../../../operations/inspect/fetch-machines.ts')
   return withMachines(await fetchMachines(context), nodes)
 }
 
@@ -105,12 +111,14 @@ const printCluster = async (
   if (!context.inNode) {
     return runInNode(context.argv, { node, stdin: false, allowsRemoteNode: true }, context)
   }
-  const { byHostAndName, listClusterNodes } = await import('../../remote/cluster-view.ts')
+  const { byHostAndName, listClusterNodes } = await import(
+    '../../../operations/inspect/cluster-view.ts'
+  )
   const nodes = await listClusterNodes(context)
   if (json) context.out.line(JSON.stringify(nodes, null, 2))
   else {
     const { renderCluster } = await import('../../output/cluster-table.ts')
-    const { fetchMachines } = await import('../../local/machines.ts')
+    const { fetchMachines } = await import('../../../operations/inspect/fetch-machines.ts')
     const named = withMachines(await fetchMachines(context), nodes).sort(byHostAndName)
     context.out.write(renderCluster(named, context.out, Date.now()))
   }
@@ -147,7 +155,7 @@ export const ps = defineCommand<PsCommandOptions>({
   allowsRemoteNode: true,
   run: async ({ node, cluster, services, json }, context) => {
     if (services)
-      return (await import('../../services/print-services.ts')).printServices(json, context)
+      return (await import('../../output/print-services.ts')).printServices(json, context)
     if (cluster) return printCluster({ ...(node !== undefined && { node }), json }, context)
     const nodes = await selectNodes(node, context)
     if (nodes === undefined) {
@@ -155,7 +163,7 @@ export const ps = defineCommand<PsCommandOptions>({
     }
     const isHost = nodes.some(({ role, phase }) => role === HOST_ROLE && phase === 'up')
     if (isHost && node === undefined) {
-      const { printNodesAndServices } = await import('../../services/print-services.ts')
+      const { printNodesAndServices } = await import('../../output/print-services.ts')
       await printNodesAndServices(nodes, json, context)
     } else if (json) context.out.line(JSON.stringify(nodes, null, 2))
     else if (nodes.length === 0) context.err.line(NO_NODE)

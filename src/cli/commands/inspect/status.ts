@@ -1,3 +1,7 @@
+import { isLocalNode, openRemoteNode } from '../../../connect/api/remote-node.ts'
+import { collectNodeReport, type NodeReport } from '../../../operations/inspect/collect-report.ts'
+import { fetchMachinesForReport } from '../../../operations/inspect/fetch-machines.ts'
+import { fetchRemoteReport } from '../../../operations/inspect/remote-status.ts'
 import {
   anyNodeOption,
   argument,
@@ -5,12 +9,8 @@ import {
   defineCommand,
   jsonOption,
 } from '../../command.ts'
-import { runInNode } from '../../engine/run-in-node.ts'
-import { collectNodeReport, type NodeReport } from '../../local/collect-report.ts'
-import { fetchMachinesForReport } from '../../local/machines.ts'
+import { runInNode } from '../../forward/run-in-node.ts'
 import { renderReport } from '../../output/node-report.ts'
-import { isLocalNode, openRemoteNode } from '../../remote/remote-node.ts'
-import { fetchRemoteReport } from '../../remote/remote-status.ts'
 
 type StatusCommandOptions = { node?: string; json?: boolean }
 

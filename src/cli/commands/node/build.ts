@@ -1,28 +1,31 @@
 import { stat } from 'node:fs/promises'
 import { join, relative, resolve } from 'node:path'
 import type { Docker } from '../../../drivers/docker/client.ts'
+import { CliError } from '../../../lib/command-error.ts'
 import { readFileIfExists } from '../../../lib/files.ts'
-import { readNodeProject, SERFNODE_YML } from '../../../spec/node-file/project.ts'
-import { packBuildContext } from '../../build/build-context.ts'
-import { explainBuildFailure } from '../../build/build-failure.ts'
-import { createBuildOutput } from '../../build/build-output.ts'
+import { printable } from '../../../lib/terminal/printable.ts'
+import { warn } from '../../../lib/terminal/screen.ts'
+import { ensureSerfnodeImage, isSerfnodeImage } from '../../../operations/base-image/base-image.ts'
+import { buildImage } from '../../../operations/base-image/build-image.ts'
+import { packBuildContext } from '../../../operations/build/build-context.ts'
+import { explainBuildFailure } from '../../../operations/build/build-failure.ts'
+import { createBuildOutput } from '../../../operations/build/build-output.ts'
 import {
   appendCopy,
   appendExpose,
   findBaseImages,
   findUncopiedFiles,
   generateDockerfile,
-} from '../../build/dockerfile.ts'
-import { findBuildkitFeatures, unsupportedMountWarnings } from '../../build/needs-buildkit.ts'
-import { planHandlers } from '../../build/plan-handlers.ts'
-import { HANDLERS_FOLDER } from '../../build/project-handlers.ts'
-import { CliError } from '../../cli-error.ts'
+} from '../../../operations/build/dockerfile.ts'
+import {
+  findBuildkitFeatures,
+  unsupportedMountWarnings,
+} from '../../../operations/build/needs-buildkit.ts'
+import { planHandlers } from '../../../operations/build/plan-handlers.ts'
+import { HANDLERS_FOLDER } from '../../../operations/build/project-handlers.ts'
+import { projectName } from '../../../operations/build/project-name.ts'
+import { readNodeProject, SERFNODE_YML } from '../../../spec/node-file/project.ts'
 import { argument, type CommandContext, defineCommand, jsonOption, option } from '../../command.ts'
-import { ensureSerfnodeImage, isSerfnodeImage } from '../../image/base-image.ts'
-import { buildImage } from '../../image/build-image.ts'
-import { printable } from '../../output/printable.ts'
-import { warn } from '../../output/screen.ts'
-import { projectName } from '../../project-name.ts'
 
 type BuildCommandOptions = {
   dir?: string

@@ -1,13 +1,13 @@
-import { CliError } from '../../cli-error.ts'
+import { drainViaAgent } from '../../../connect/api/agent-api.ts'
+import { isLocalNode } from '../../../connect/api/remote-node.ts'
+import { findHost, isHostNode } from '../../../connect/nodes/find-host.ts'
+import { findNodes, isOnEngine, resolveNode } from '../../../connect/nodes/nodes.ts'
+import { CliError } from '../../../lib/command-error.ts'
+import { drainHost } from '../../../operations/hosts/drain-host.ts'
+import { setHostDrained } from '../../../operations/hosts/follow-moves.ts'
 import { argument, type CommandContext, defineCommand } from '../../command.ts'
-import { findNodes, isOnEngine, resolveNode } from '../../engine/nodes.ts'
-import { runInNode } from '../../engine/run-in-node.ts'
-import { drainHost } from '../../hosts/drain-host.ts'
-import { findHost, isHostNode } from '../../hosts/find-host.ts'
-import { setHostDrained } from '../../hosts/follow-moves.ts'
-import { drainViaAgent } from '../../local/agent-api.ts'
+import { runInNode } from '../../forward/run-in-node.ts'
 import { withDataOption } from '../../options/hosts.ts'
-import { isLocalNode } from '../../remote/remote-node.ts'
 
 type DrainCommandOptions = { node?: string; withData?: boolean }
 

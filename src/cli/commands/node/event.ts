@@ -1,3 +1,5 @@
+import { emitViaAgent, isAgentDown } from '../../../connect/api/agent-api.ts'
+import { openSerf } from '../../../connect/open-serf.ts'
 import {
   checkEvent,
   MAX_LARGE_PAYLOAD_BYTES,
@@ -5,11 +7,9 @@ import {
   maxPayloadBytes,
 } from '../../../events/bus/limits.ts'
 import { EVENT_BURST, EVENTS_PER_SECOND } from '../../../events/bus/rate-limiter.ts'
-import { CliError } from '../../cli-error.ts'
+import { CliError } from '../../../lib/command-error.ts'
 import { argument, defineCommand, nodeOption } from '../../command.ts'
 import { readStdin } from '../../input/stdin.ts'
-import { emitViaAgent, isAgentDown } from '../../local/agent-api.ts'
-import { openSerf } from '../../local/open-serf.ts'
 
 type EventCommandOptions = { name: string; payload?: string }
 

@@ -1,20 +1,23 @@
 import type { Docker } from '../../../drivers/docker/client.ts'
 import { describeError } from '../../../lib/errors.ts'
 import { SILENT_LOG } from '../../../lib/log.ts'
-import { removeChildrenAfterNode } from '../../../runtime/children/auto-remove.ts'
-import { findOrphans, type Orphan, removeOrphans } from '../../../runtime/children/orphans.ts'
-import { removeUnusedFileVolumes } from '../../../runtime/files/file-volume.ts'
-import { type CommandContext, defineCommand, jsonOption, option } from '../../command.ts'
 import {
   type CollectableVolume,
   describeLeftover,
   findLeftovers,
   removeLeftover,
-} from '../../gc/leftover-volumes.ts'
-import { findOrphanedHelpers, removeOrphanedHelper } from '../../gc/orphaned-helpers.ts'
-import { findLeftoverSharedVolumes } from '../../gc/shared-volumes.ts'
-import { confirm } from '../../input/confirm.ts'
-import { guardOneOff } from '../../services/one-off/lease.ts'
+} from '../../../operations/gc/leftover-volumes.ts'
+import {
+  findOrphanedHelpers,
+  removeOrphanedHelper,
+} from '../../../operations/gc/orphaned-helpers.ts'
+import { findLeftoverSharedVolumes } from '../../../operations/gc/shared-volumes.ts'
+import { guardOneOff } from '../../../operations/one-off/lease.ts'
+import { confirm } from '../../../operations/streams/confirm.ts'
+import { removeChildrenAfterNode } from '../../../runtime/children/auto-remove.ts'
+import { findOrphans, type Orphan, removeOrphans } from '../../../runtime/children/orphans.ts'
+import { removeUnusedFileVolumes } from '../../../runtime/files/file-volume.ts'
+import { type CommandContext, defineCommand, jsonOption, option } from '../../command.ts'
 
 type GcCommandOptions = {
   cluster?: string

@@ -1,9 +1,9 @@
 import { lstat, mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
 import { dirname, join, relative, resolve } from 'node:path'
+import { CliError } from '../../../lib/command-error.ts'
+import { findInstalledFile } from '../../../operations/installed-files.ts'
 import { serfnodeSchema } from '../../../spec/node-file/serfnode-yml.ts'
-import { CliError } from '../../cli-error.ts'
 import { argument, defineCommand } from '../../command.ts'
-import { findInstalledFile } from '../../installed-files.ts'
 
 type InitCommandOptions = { dir?: string }
 

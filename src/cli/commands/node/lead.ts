@@ -1,9 +1,9 @@
-import { CliError } from '../../cli-error.ts'
+import { leadViaAgent } from '../../../connect/api/agent-api.ts'
+import { isLocalNode } from '../../../connect/api/remote-node.ts'
+import { findNodes, isOnEngine, selectRunningNode } from '../../../connect/nodes/nodes.ts'
+import { CliError } from '../../../lib/command-error.ts'
 import { argument, type CommandContext, defineCommand, jsonOption } from '../../command.ts'
-import { findNodes, isOnEngine, selectRunningNode } from '../../engine/nodes.ts'
-import { captureInNode } from '../../engine/run-in-node.ts'
-import { leadViaAgent } from '../../local/agent-api.ts'
-import { isLocalNode } from '../../remote/remote-node.ts'
+import { captureInNode } from '../../forward/run-in-node.ts'
 
 type LeadCommandOptions = { node?: string; json?: boolean }
 

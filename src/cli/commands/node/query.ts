@@ -4,8 +4,12 @@ import type {
   MemberQueryRecord,
   MemberQueryRequest,
 } from '../../../events/bus/types.ts'
+import { CliError } from '../../../lib/command-error.ts'
 import { type PayloadFields, toPayloadFields } from '../../../lib/strings.ts'
-import { CliError } from '../../cli-error.ts'
+import { printable, printableLines } from '../../../lib/terminal/printable.ts'
+import { fetchMachines } from '../../../operations/inspect/fetch-machines.ts'
+import { queryMembers } from '../../../operations/inspect/query-members.ts'
+import { displayName, type Machines, NO_MACHINES, toMemberName } from '../../../views/machines.ts'
 import {
   argument,
   type CommandContext,
@@ -17,10 +21,6 @@ import {
 } from '../../command.ts'
 import { parseDurationOption } from '../../input/duration.ts'
 import { readStdin } from '../../input/stdin.ts'
-import { fetchMachines } from '../../local/machines.ts'
-import { queryMembers } from '../../local/query-members.ts'
-import { displayName, type Machines, NO_MACHINES, toMemberName } from '../../output/machines.ts'
-import { printable, printableLines } from '../../output/printable.ts'
 
 type QueryCommandOptions = {
   name: string

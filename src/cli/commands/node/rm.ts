@@ -1,13 +1,13 @@
+import { runsServices } from '../../../connect/nodes/find-host.ts'
+import { findNodes, type NodeOnEngine, resolveNode } from '../../../connect/nodes/nodes.ts'
 import { inspectIfExists } from '../../../drivers/docker/inspect.ts'
 import { getSelfContainerId } from '../../../drivers/docker/self-container.ts'
+import { CliError } from '../../../lib/command-error.ts'
+import { createProgress } from '../../../lib/terminal/progress.ts'
+import { HOST_NODE } from '../../../operations/hosts/host-node.ts'
+import { nodeStopTimeoutS } from '../../../operations/run-node/stop-timeout.ts'
 import { removeNode } from '../../../runtime/children/remove-node.ts'
-import { CliError } from '../../cli-error.ts'
 import { argument, defineCommand, option } from '../../command.ts'
-import { findNodes, type NodeOnEngine, resolveNode } from '../../engine/nodes.ts'
-import { nodeStopTimeoutS } from '../../engine/stop-timeout.ts'
-import { runsServices } from '../../hosts/find-host.ts'
-import { HOST_NODE } from '../../hosts/host-node.ts'
-import { createProgress } from '../../output/progress.ts'
 
 type RmCommandOptions = { nodes: string[]; volumes?: boolean; force?: boolean }
 

@@ -1,15 +1,15 @@
 import { stat } from 'node:fs/promises'
 import { dirname, relative, resolve } from 'node:path'
+import { printable } from '../../../lib/terminal/printable.ts'
+import { warn } from '../../../lib/terminal/screen.ts'
+import { findProjectHandlers } from '../../../operations/build/project-handlers.ts'
 import {
   type NodeProject,
   readNodeProject,
   readNodeProjectFile,
 } from '../../../spec/node-file/project.ts'
 import { ConfigError, formatProblem } from '../../../spec/yaml/config-error.ts'
-import { findProjectHandlers } from '../../build/project-handlers.ts'
 import { argument, defineCommand, jsonOption } from '../../command.ts'
-import { printable } from '../../output/printable.ts'
-import { warn } from '../../output/screen.ts'
 
 type ValidateCommandOptions = { path?: string; json?: boolean }
 

@@ -1,9 +1,9 @@
 // Docker's `--format`. Unlike our own tables, these never shorten a value, since scripts read them.
 
 import type { Option } from 'commander'
+import { printable, printableLines } from '../../../lib/terminal/printable.ts'
+import { displayWidth } from '../../../lib/terminal/text-width.ts'
 import { option } from '../../command.ts'
-import { printable, printableLines } from '../../output/printable.ts'
-import { displayWidth } from '../../output/text-width.ts'
 import { parseTemplate, type TemplateNode } from './parse-template.ts'
 import { renderTemplate } from './render-template.ts'
 

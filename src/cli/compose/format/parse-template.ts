@@ -1,7 +1,7 @@
 // Parses the part of Go's template language that `--format` arguments use: fields, literals,
 // functions, pipelines, `if`, `with` and `range`. It has no variables.
 
-import { CliError } from '../../cli-error.ts'
+import { CliError } from '../../../lib/command-error.ts'
 
 export type Operand =
   | { type: 'literal'; value: string | number | boolean }

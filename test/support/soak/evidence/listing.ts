@@ -1,4 +1,4 @@
-import type { PlacementView } from '../../../../src/scheduler/placement-view.ts'
+import type { PlacementView } from '../../../../src/views/placement-view.ts'
 import type { LabHost } from '../../lab/host.ts'
 import { run } from '../../lab/shop.ts'
 

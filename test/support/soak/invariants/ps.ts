@@ -1,5 +1,5 @@
-import { diagnoseReplica } from '../../../../src/diagnosis/replica-diagnosis.ts'
-import type { ReplicaView } from '../../../../src/scheduler/placement-view.ts'
+import { diagnoseReplica } from '../../../../src/views/diagnosis/replica-diagnosis.ts'
+import type { ReplicaView } from '../../../../src/views/placement-view.ts'
 import { JOB } from '../app/compose-file.ts'
 import type { RunningReplica } from '../evidence/engines.ts'
 import type { Listing } from '../evidence/listing.ts'

@@ -1,5 +1,5 @@
 // A kind is one card of the soak test's deck: a fault, or something that a user does.
-import type { HostView } from '../../../../src/scheduler/placement-view.ts'
+import type { HostView } from '../../../../src/views/placement-view.ts'
 import type { LabHost } from '../../lab/host.ts'
 import type { Lab } from '../../lab/lab.ts'
 import type { Release } from '../app/compose-file.ts'

@@ -1,4 +1,4 @@
-import { HOST_NODE } from '../../../../src/cli/hosts/host-node.ts'
+import { HOST_NODE } from '../../../../src/operations/hosts/host-node.ts'
 import { joinHost } from '../app/install.ts'
 import { readListing } from '../evidence/listing.ts'
 import { type Fault, isGone, notOnTarget, untilShown } from './kind.ts'

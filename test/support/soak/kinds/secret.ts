@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import { DIST } from '../../../../scripts/setup/paths.ts'
-import { HOST_NODE } from '../../../../src/cli/hosts/host-node.ts'
+import { HOST_NODE } from '../../../../src/operations/hosts/host-node.ts'
 import { type Fault, isGone, untilShown } from './kind.ts'
 
 const REPLACE = ['keys', 'replace-secret', '--node', HOST_NODE]

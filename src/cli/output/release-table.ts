@@ -1,0 +1,61 @@
+import type { Screen, Style } from '../../lib/terminal/screen.ts'
+import { formatImage, releaseName } from '../../operations/releases/release-names.ts'
+import { formatAge } from '../../spec/units.ts'
+import { formatList } from '../../views/format.ts'
+import type { ReleaseOutcome, ReleaseView } from '../../views/release-view.ts'
+import { type Column, renderTable } from './table.ts'
+
+const MAX_CHANGES_SHOWN = 6
+
+const OUTCOMES: Readonly<Record<ReleaseOutcome, { text: string; style?: Style }>> = {
+  'in-progress': { text: 'in progress', style: 'yellow' },
+  waiting: { text: 'waiting', style: 'yellow' },
+  deployed: { text: 'deployed', style: 'green' },
+  failed: { text: 'failed', style: 'red' },
+  'rolled-back': { text: 'rolled back', style: 'red' },
+  superseded: { text: 'superseded' },
+  overruled: { text: 'overruled', style: 'yellow' },
+  removed: { text: 'removed' },
+}
+
+/** `clock` is in Unix ms. */
+export const renderReleases = (
+  releases: readonly ReleaseView[],
+  screen: Pick<Screen, 'columns' | 'paint'>,
+  clock: number,
+): string => {
+  const columns: Column<ReleaseView>[] = [
+    { title: 'SERVICE', rank: 2, value: ({ project, service }) => `${project}/${service}` },
+    { title: 'RELEASE', rank: 0, overflow: 'never', value: (each) => releaseName(each, releases) },
+    {
+      title: 'WHEN',
+      rank: 3,
+      overflow: 'never',
+      value: ({ time }) => (time ? `${formatAge(clock - Date.parse(time))} ago` : '-'),
+    },
+    { title: 'FROM', rank: 5, value: describeOrigin },
+    { title: 'IMAGE', rank: 4, minWidth: 16, value: ({ image }) => formatImage(image) },
+    {
+      title: 'OUTCOME',
+      rank: 1,
+      overflow: 'never',
+      value: ({ outcome }) => OUTCOMES[outcome]?.text ?? outcome,
+      style: ({ outcome }) => OUTCOMES[outcome]?.style,
+    },
+    { title: 'CHANGES', rank: 6, overflow: 'below', optional: true, value: describeChanges },
+    { title: 'REASON', rank: 7, overflow: 'below', optional: true, value: describeReason },
+  ]
+  return renderTable(columns, releases, screen)
+}
+
+const describeOrigin = ({ host, user }: ReleaseView): string =>
+  [user, host].filter(Boolean).join('@') || '-'
+
+const describeChanges = ({ changes, rollback_to }: ReleaseView): string => {
+  if (!changes) return ''
+  const names = changes.length > 0 ? formatList(changes, MAX_CHANGES_SHOWN) : 'recreated'
+  return rollback_to === undefined ? names : `rollback to ${rollback_to}: ${names}`
+}
+
+const describeReason = ({ outcome, reason = '' }: ReleaseView): string =>
+  outcome === 'overruled' ? 'a later change on the other side of a partition won' : reason

@@ -1,0 +1,111 @@
+// The Docker engines of all hosts, for commands that go on when some of them are unreachable.
+
+import type { CommandContext } from '../../cli/command.ts'
+import { UNREACHABLE } from '../../cluster/catalog/display-state.ts'
+import type { Docker } from '../../drivers/docker/client.ts'
+import { describeError } from '../../lib/errors.ts'
+import { printable } from '../../lib/terminal/printable.ts'
+import { warn } from '../../lib/terminal/screen.ts'
+import { deadlineSignal } from '../../lib/time.ts'
+import { hostState } from '../../views/machines.ts'
+import type { PlacementView } from '../../views/placement-view.ts'
+import type { ServiceView } from '../../views/service-view.ts'
+import { createHostClient, type HostClient } from '../api/host-client.ts'
+import { findHost } from '../nodes/find-host.ts'
+import { connectHostEngine, type HostEngineOptions, isHostReachable } from './host-engines.ts'
+
+const RESPONSE_TIMEOUT_MS = 30_000
+
+export type HostEngine = {
+  docker: Docker
+  /** The host's name; empty if no node runs here. */
+  host: string
+  hostId?: string
+  isLocal: boolean
+}
+
+export type ClusterEngines = {
+  /** This host's engine, then those of the other reachable hosts. */
+  engines: HostEngine[]
+  /** Both are absent if no node runs services here. */
+  node?: HostClient
+  placement?: PlacementView
+}
+
+/** Whether tables need a column for the host. */
+export const hasSeveralHosts = ({ placement }: ClusterEngines): boolean =>
+  (placement?.hosts.length ?? 0) > 1
+
+export const toHostEngines = (
+  node: HostClient,
+  { self, hosts }: PlacementView,
+  options: HostEngineOptions = {},
+): HostEngine[] => [
+  {
+    docker: node.docker,
+    host: hosts.find(({ id }) => id === self)?.name ?? '',
+    hostId: self,
+    isLocal: true,
+  },
+  ...hosts
+    .filter((host) => host.id !== self && isHostReachable(host))
+    .map((host) => ({
+      docker: connectHostEngine(node, host, options),
+      host: host.name,
+      hostId: host.id,
+      isLocal: false,
+    })),
+]
+
+const withDeadline = ({ docker, id, signal }: HostClient): HostClient =>
+  createHostClient(docker, id, deadlineSignal(RESPONSE_TIMEOUT_MS, signal))
+
+/** The services of all projects, with the ports that this host publishes for them. */
+export const listServiceViews = async ({
+  node,
+}: ClusterEngines): Promise<readonly ServiceView[]> => (node ? withDeadline(node).services() : [])
+
+/** Finds the engines of all hosts, and warns about those that are unreachable. */
+export const connectClusterEngines = async (
+  context: CommandContext,
+  options: HostEngineOptions = {},
+): Promise<ClusterEngines> => {
+  const { err, signal } = context
+  const onlyLocal = { engines: [{ docker: await context.docker(), host: '', isLocal: true }] }
+  const node = await findHost(context)
+  if (!node) return onlyLocal
+  const client = withDeadline(node)
+  try {
+    const placement = await client.hosts()
+    const machines = await client.machines(placement.hosts)
+    for (const host of placement.hosts) {
+      const state = hostState(machines, host)
+      const isLeftOut =
+        state === UNREACHABLE || (state === 'degraded' && host.id !== placement.self)
+      const name = printable(host.name)
+      if (isLeftOut) warn(err, `the host ${name} is ${state}, so it is left out`)
+      if (state === 'node-stopped' && placement.replicas.some((each) => each.host === host.id))
+        warn(err, `the node of the host ${name} is stopped, so the host is left out`)
+    }
+    return { engines: toHostEngines(node, placement, options), node, placement }
+  } catch (error) {
+    signal.throwIfAborted()
+    warn(err, `other hosts are left out: ${printable(describeError(error))}`)
+    return onlyLocal
+  }
+}
+
+/** Collects what `read` finds on each engine. Another host that fails is left out with a warning. */
+export const readEachEngine = async <Item>(
+  engines: readonly HostEngine[],
+  read: (engine: HostEngine) => Promise<Item[]>,
+  { err, signal }: Pick<CommandContext, 'err' | 'signal'>,
+): Promise<Item[]> => {
+  const readOrWarn = (engine: HostEngine): Promise<Item[]> =>
+    read(engine).catch((error: unknown) => {
+      if (engine.isLocal || signal.aborted) throw error
+      warn(err, printable(`the host ${engine.host} is left out: ${describeError(error)}`))
+      return []
+    })
+  return (await Promise.all(engines.map(readOrWarn))).flat()
+}

@@ -1,0 +1,101 @@
+// Finds the child that `serfnode exec` means by a node or a role, on any machine of the cluster.
+import type { Child, Member } from '../../api/client/api-types.ts'
+import { CHILDREN_TUNNEL_PREFIX } from '../../api/server/tunnel.ts'
+import type { CommandContext } from '../../cli/command.ts'
+import type { Docker } from '../../drivers/docker/client.ts'
+import { CliError } from '../../lib/command-error.ts'
+import { LABEL } from '../../runtime/labels.ts'
+import type { HostClient } from '../api/host-client.ts'
+import { connectHostEngine } from '../engine/host-engines.ts'
+import { askGateway, findGateway, findMembers } from './gateway.ts'
+import { findNodes, isOnEngine, type NodeOnEngine, resolveNode } from './nodes.ts'
+
+export type ChildContainer = { docker: Docker; containerId: string }
+
+type ChildChoice = { name: string; container: string; isRunning: boolean }
+
+/**
+ * `target` is `NODE` or `ROLE`, with `/CHILD` if there are several. `index` counts the nodes of a role
+ * from the oldest. Undefined if there is no such node or role. Throws CliError.
+ */
+export const findChildContainer = async (
+  target: string,
+  index: number | undefined,
+  context: CommandContext,
+): Promise<ChildContainer | undefined> => {
+  const [name = '', child] = target.split('/')
+  const docker = await context.docker()
+  const nodes = await findNodes(docker, index === undefined ? [name] : [])
+  if (isOnEngine(nodes, name) && index === undefined)
+    return findLocalChild(docker, resolveNode(nodes, name), child)
+  const gateway = await findGateway(context)
+  const members = gateway ? await findMembers(gateway, name) : []
+  if (!gateway || members.length === 0) return undefined
+  const member = members[(index ?? 1) - 1]
+  if (!member) {
+    throw new CliError('not-found', `${name} has no node number ${index}`, {
+      hint: `its nodes: ${members.map((each) => each.name).join(', ')}`,
+    })
+  }
+  const local = nodes.find(({ boot }) => boot?.id === member.id)
+  return local ? findLocalChild(docker, local, child) : findRemoteChild(gateway, member, child)
+}
+
+const findLocalChild = async (docker: Docker, node: NodeOnEngine, child: string | undefined) => {
+  const labels = [`${LABEL.owner}=${node.containerId}`, LABEL.child]
+  const children = (await docker.listContainers({ all: true, labels })).map(
+    ({ Id, Labels, State }) => ({
+      name: Labels[LABEL.child] ?? '',
+      container: Id,
+      isRunning: State === 'running',
+    }),
+  )
+  return { docker, containerId: chooseChild(node.name, children, child) }
+}
+
+const findRemoteChild = async (
+  gateway: HostClient,
+  { id, name }: Member,
+  child: string | undefined,
+) => {
+  const path = `/v1/nodes/${encodeURIComponent(id)}/children`
+  const { children } = await askGateway<{ children: Child[] }>(gateway, path)
+  const choices = children.map((each) => ({ ...each, isRunning: each.state === 'running' }))
+  const containerId = chooseChild(name, choices, child)
+  const docker = connectHostEngine(gateway, { id: `${CHILDREN_TUNNEL_PREFIX}${id}`, name })
+  await docker.ping().catch((cause: unknown) => {
+    throw new CliError('failed', `node ${name} does not run commands for other machines`, {
+      cause,
+      hint: 'it has SERFNODE_API=read or off, or an older release; run the command on its machine',
+    })
+  })
+  return { docker, containerId }
+}
+
+/** Without a name, the only child that runs. */
+export const chooseChild = (
+  node: string,
+  children: readonly ChildChoice[],
+  name: string | undefined,
+): string => {
+  const [first, second] = children.filter(
+    (each) => each.isRunning && each.name === (name ?? each.name),
+  )
+  if (first && !second) return first.container
+  const targets = children.map((each) => `${node}/${each.name}`).join(', ')
+  if (second)
+    throw new CliError('usage', `node ${node} has several children`, {
+      hint: `name one of them: ${targets}`,
+    })
+  if (name !== undefined && !children.some((each) => each.name === name))
+    throw new CliError('not-found', `node ${node} has no child ${name}`, {
+      hint: `its children: ${targets || 'none'}`,
+    })
+  throw new CliError(
+    'conflict',
+    `${name === undefined ? 'no child' : `child ${name}`} of node ${node} is ${name === undefined ? '' : 'not '}running`,
+    {
+      hint: `see why with: serfnode status --node ${node}`,
+    },
+  )
+}

@@ -1,0 +1,49 @@
+import type { CommandContext } from '../../cli/command.ts'
+import type { ContainerInspect, Docker } from '../../drivers/docker/client.ts'
+import { inspectIfExists } from '../../drivers/docker/inspect.ts'
+import { CliError } from '../../lib/command-error.ts'
+import { LABEL } from '../../runtime/labels.ts'
+import { createHostClient, type HostClient } from '../api/host-client.ts'
+import { isNode } from './nodes.ts'
+
+const isHostSetting = (variable: string): boolean =>
+  /^SERFNODE_HOST=(1|true|yes|on)$/i.test(variable)
+
+/** Inside a node: whether this is a host's node. */
+export const isHostNode = (env: NodeJS.ProcessEnv): boolean =>
+  isHostSetting(`SERFNODE_HOST=${env['SERFNODE_HOST']}`)
+
+/** Whether the container is a host's node. */
+export const runsServices = ({ Config }: ContainerInspect): boolean =>
+  Config.Env.some(isHostSetting)
+
+/** Finds the node that runs this engine's services, however it was started. */
+export const findHostNode = async (
+  docker: Pick<Docker, 'listContainers' | 'inspectContainer'>,
+): Promise<ContainerInspect | undefined> => {
+  const containers = await docker.listContainers({ all: true, labels: [LABEL.image] })
+  const nodes = await Promise.all(
+    containers.filter(isNode).map(({ Id }) => inspectIfExists(docker, Id)),
+  )
+  const hostNodes = nodes.filter((node) => node && runsServices(node))
+  return hostNodes.find((node) => node?.State.Running) ?? hostNodes[0]
+}
+
+/** A client for this engine's host node; undefined if none is running. */
+export const findHost = async (context: CommandContext): Promise<HostClient | undefined> => {
+  const docker = await context.docker()
+  const node = await findHostNode(docker)
+  return node?.State.Running ? createHostClient(docker, node.Id, context.signal) : undefined
+}
+
+/** Like `findHost`, but throws CliError `no-node`. */
+export const requireHost = async (context: CommandContext): Promise<HostClient> => {
+  const host = await findHost(context)
+  if (host) return host
+  const stopped = await findHostNode(await context.docker())
+  throw new CliError('no-node', 'no node runs services on this host', {
+    hint: stopped
+      ? `start it: docker start ${stopped.Name.slice(1)}`
+      : 'start some with: serfnode up',
+  })
+}

@@ -1,0 +1,70 @@
+// Any running node of this engine is a way into its cluster, also on a machine that is no host.
+import type { Member, Members } from '../../api/client/api-types.ts'
+import type { CommandContext } from '../../cli/command.ts'
+import type { ReplicaListing } from '../../cluster/catalog/replicas/schema.ts'
+import { deadlineSignal } from '../../lib/time.ts'
+import { getHostId } from '../../views/host-id.ts'
+import { createHostClient, type HostClient } from '../api/host-client.ts'
+import { connectClusterEngines, type HostEngine } from '../engine/cluster-engines.ts'
+import { connectHostEngine } from '../engine/host-engines.ts'
+import { findHostNode } from './find-host.ts'
+import { listNodes } from './nodes.ts'
+
+const RESPONSE_TIMEOUT_MS = 15_000
+
+/** The newest node, which is the most likely to be of this release. */
+export const findGateway = async (context: CommandContext): Promise<HostClient | undefined> => {
+  const docker = await context.docker()
+  const node = (await listNodes(docker)).find(({ State }) => State === 'running')
+  return node && createHostClient(docker, node.Id, context.signal)
+}
+
+export const askGateway = <Response>({ docker, id, signal }: HostClient, path: string) =>
+  createHostClient(docker, id, deadlineSignal(RESPONSE_TIMEOUT_MS, signal)).get<Response>(path)
+
+/** The engines of all hosts, and this one. Unlike `connectClusterEngines`, also on a machine that is no host. */
+export const connectEnginesFromAnyMember = async (
+  context: CommandContext,
+): Promise<HostEngine[]> => {
+  const { engines, node } = await connectClusterEngines(context)
+  // Where a host's node is only stopped, this engine would be among the hosts' too.
+  const isHost = node !== undefined || (await findHostNode(await context.docker())) !== undefined
+  return isHost ? engines : [...engines, ...(await connectThroughGateway(context))]
+}
+
+const connectThroughGateway = async (context: CommandContext): Promise<HostEngine[]> => {
+  const gateway = await findGateway(context)
+  if (!gateway) return []
+  // It fails in a cluster without hosts, and on a node of an older release.
+  const response = await askGateway<{ listing: ReplicaListing }>(gateway, '/v1/listing').catch(
+    () => undefined,
+  )
+  return (response?.listing.hosts ?? [])
+    .filter(({ state }) => state === 'up')
+    .map((host) => ({
+      docker: connectHostEngine(gateway, host),
+      host: host.name,
+      hostId: host.id,
+      isLocal: false,
+    }))
+}
+
+/**
+ * The live node with this name or member name, or else those of this role, the oldest first, or else
+ * the node of the host with this name.
+ */
+export const matchMembers = (members: readonly Member[], target: string): Member[] => {
+  const live = members
+    .filter(({ status }) => status === 'alive')
+    .sort((a, b) => Number(a.tags['timestamp']) - Number(b.tags['timestamp']))
+  const nodes = live.filter((member) => getHostId(member) === undefined)
+  const isNamed = ({ id, name }: Member): boolean => id === target || name === target
+  const matches = [nodes.filter(isNamed), nodes.filter(({ role }) => role === target)]
+  return matches.find(({ length }) => length > 0) ?? live.filter(isNamed)
+}
+
+/** Finds no member if the node does not answer, so that the caller reports its own error. */
+export const findMembers = async (gateway: HostClient, target: string): Promise<Member[]> => {
+  const response = await askGateway<Members>(gateway, '/v1/members').catch(() => undefined)
+  return matchMembers(response?.members ?? [], target)
+}

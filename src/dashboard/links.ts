@@ -1,0 +1,127 @@
+import { isIP } from 'node:net'
+import type { Member } from '../api/client/api-types.ts'
+import { findPeerAddress } from '../cluster/rpc/peer-address.ts'
+import { openBridge } from '../connect/api/bridge.ts'
+import { openPeerAccess } from '../connect/api/peer-access.ts'
+import { REMOTE_TIMEOUT_MS } from '../connect/engine/connect.ts'
+import { connectHostEngine } from '../connect/engine/host-engines.ts'
+import { findHostNode } from '../connect/nodes/find-host.ts'
+import { readNodeSecret } from '../connect/nodes/node-secret.ts'
+import { findNodes, type NodeOnEngine } from '../connect/nodes/nodes.ts'
+import { connectDocker, type Docker } from '../drivers/docker/client.ts'
+import { createAsyncHttpAgent } from '../drivers/docker/endpoint/agent.ts'
+import { getHostId } from '../views/host-id.ts'
+import { DashboardError, type NodeLink, type NodeLinks } from './link.ts'
+import type { PortLink } from './protocol.ts'
+
+/** Longer than a watch waits; callers have their own deadlines. */
+const RESPONSE_TIMEOUT_MS = 60_000
+
+/** Opens links to the cluster of `entryNode`: through the engine, and with its secret to other hosts. */
+export const openLinks = async (
+  docker: Docker,
+  entryNode: NodeOnEngine,
+  machine: string | undefined,
+): Promise<NodeLinks> => {
+  // By name, which a replaced node keeps.
+  const getPeerClient = await openPeerAccess(
+    async () => (await readNodeSecret(docker, entryNode.container))?.secret,
+  )
+  const published = new Map<string, readonly PortLink[]>()
+
+  const peerChannelTo = (member: Member) => {
+    const peerClient = getPeerClient()
+    const address =
+      !member.refused && isIP(member.addr) && findPeerAddress({ ...member, refused: undefined })
+    if (peerClient && address) return { peerClient, address }
+    throw new DashboardError('refused', `${member.name} has no peer channel`)
+  }
+  const listRunningNodes = async (engine: Docker) =>
+    (await findNodes(engine)).filter(({ state }) => state === 'running')
+  const locateMember = async (engine: Docker, id: string) => {
+    const node = (await listRunningNodes(engine)).find(({ boot }) => boot?.id === id)
+    if (node) return { engine, containerId: node.containerId }
+    throw new DashboardError('not-found', `${id} is not on this engine`)
+  }
+
+  /** Two routes to a host's engine: through this engine's host node, and directly. */
+  const connectEngines = (host: Member, signal: AbortSignal): Promise<Docker>[] => {
+    const target = { id: getHostId(host) ?? '', name: host.name }
+    const agent = createAsyncHttpAgent(async () => {
+      const { peerClient, address } = peerChannelTo(host)
+      return peerClient.tunnel(address, { path: target.id, timeoutMs: REMOTE_TIMEOUT_MS, signal })
+    })
+    return [
+      findHostNode(docker).then((hostNode) =>
+        hostNode ? connectHostEngine({ docker, id: hostNode.Id, signal }, target) : docker,
+      ),
+      Promise.resolve(
+        connectDocker({
+          endpoint: { at: target.name, target: { agent } },
+          timeoutMs: REMOTE_TIMEOUT_MS,
+        }),
+      ),
+    ]
+  }
+
+  const readPublished = async (member: string): Promise<void> => {
+    const { NetworkSettings } = await docker.inspectContainer(
+      (await locateMember(docker, member)).containerId,
+    )
+    const ports = Object.entries(NetworkSettings.Ports).flatMap(([name, bindings]) => {
+      const [port, { HostIp = '', HostPort } = {}] = [Number.parseInt(name, 10), bindings?.[0]]
+      if (!HostPort || !name.endsWith('/tcp')) return []
+      return {
+        label: `port ${port}`,
+        host: ['', '0.0.0.0', '::'].includes(HostIp) ? machine : HostIp,
+        port: Number(HostPort),
+      }
+    })
+    published.set(member, ports)
+  }
+
+  return {
+    machine,
+    local: async (lost, signal) => {
+      const rank = ({ boot, container }: NodeOnEngine): number =>
+        boot?.id === lost ? 2 : container === entryNode.container ? 0 : 1
+      const [node] = (await listRunningNodes(docker))
+        .filter(
+          ({ boot, container }) =>
+            container === entryNode.container || boot?.cluster === entryNode.boot?.cluster,
+        )
+        .sort((a, b) => rank(a) - rank(b))
+      if (!node)
+        throw new DashboardError('no-answer', 'no node of this cluster is running on the engine')
+      return openBridge(docker, node.containerId, signal)
+    },
+    remote:
+      async (member): Promise<NodeLink> =>
+      async (path, { target, signal }) => {
+        const { peerClient, address } = peerChannelTo(target ?? member)
+        // After a restart another member of the cluster has that address, and can answer instead.
+        return peerClient.open(
+          { ...address, id: target?.id },
+          { path: `/v1${path}`, timeoutMs: RESPONSE_TIMEOUT_MS, signal },
+        )
+      },
+    control: async (member, host, signal) => {
+      const engines = [docker, ...(host ? connectEngines(host, signal) : [])]
+      const location = await Promise.any(
+        engines.map(async (engine) => locateMember(await engine, member.id)),
+      ).catch(() => {
+        const command = `serfnode --host ssh://root@${member.addr} open --control`
+        throw new DashboardError(
+          'conflict',
+          `${member.name} can be controlled only through the Docker engine of its host: ${command}`,
+        )
+      })
+      return openBridge(location.engine, location.containerId, signal)
+    },
+    published: async (member) => {
+      // For a node on another engine, the dashboard shows its advertised ports instead.
+      if (!published.has(member)) await readPublished(member).catch(() => published.set(member, []))
+      return published.get(member) ?? []
+    },
+  }
+}

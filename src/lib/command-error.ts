@@ -1,0 +1,25 @@
+import { SerfnodeError } from './errors.ts'
+
+export type CliErrorCode =
+  | 'usage'
+  | 'configuration'
+  | 'no-node'
+  | 'no-engine'
+  | 'not-found'
+  | 'conflict'
+  | 'exists'
+  | 'failed'
+
+/**
+ * An error that ends a command. `facts.hint` is the next step, on one or more lines. The exit code
+ * is 2 for `usage` and `configuration`, otherwise 1.
+ */
+export class CliError extends SerfnodeError<CliErrorCode> {
+  constructor(
+    code: CliErrorCode,
+    message: string,
+    { hint, cause }: { hint?: string; cause?: unknown } = {},
+  ) {
+    super(code, message, { cause, facts: hint === undefined ? {} : { hint } })
+  }
+}

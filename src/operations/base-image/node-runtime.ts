@@ -1,0 +1,109 @@
+import { type ExecFileException, execFile } from 'node:child_process'
+import { createHash } from 'node:crypto'
+import { existsSync } from 'node:fs'
+import { mkdir, readFile, rename, rm } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
+import { promisify } from 'node:util'
+import { CliError } from '../../lib/command-error.ts'
+
+const DOWNLOAD_TIMEOUT_MS = 600_000
+const UNPACK_TIMEOUT_MS = 120_000
+
+/** A CPU architecture, as Node.js names it. */
+export type Arch = 'x64' | 'arm64'
+
+export const LOCAL_ARCH: Arch = process.arch === 'arm64' ? 'arm64' : 'x64'
+
+/** Local paths. */
+export type NodeRuntimeFiles = { binary: string; license: string }
+
+type NodePin = { version: string; integrity: Record<Arch, string> }
+
+/**
+ * Reads the pinned Node.js version of the image and its package hashes from `root`/image/node.json.
+ */
+export const readNodePin = async (root: string): Promise<NodePin> =>
+  JSON.parse(await readFile(join(root, 'image/node.json'), 'utf8'))
+
+/** Whether `bytes` match an npm integrity string (`sha512-` and base64). */
+export const hasIntegrity = (bytes: Uint8Array, integrity: string): boolean =>
+  `sha512-${createHash('sha512').update(bytes).digest('base64')}` === integrity
+
+const MAX_ERROR_LINES = 5
+
+const run = async (
+  program: string,
+  args: string[],
+  {
+    purpose,
+    hint,
+    ...options
+  }: { purpose: string; hint: string; timeout: number; signal: AbortSignal },
+): Promise<void> => {
+  try {
+    await promisify(execFile)(program, args, { ...options, maxBuffer: 16 * 1024 * 1024 })
+  } catch (error) {
+    options.signal.throwIfAborted()
+    const { stderr = '', message, code, killed } = error as ExecFileException & { stderr?: string }
+    if (code === 'ENOENT') {
+      throw new CliError('failed', `${purpose}: ${program} was not found`, {
+        hint: `install ${program} on this machine, or add it to PATH`,
+      })
+    }
+    // npm begins with the cause, and ends with general advice.
+    const output = stderr.trim().split('\n').slice(0, MAX_ERROR_LINES).join('\n  ') || message
+    const reason = killed ? `${program} did not finish in ${options.timeout / 1000} s` : output
+    throw new CliError('failed', `${purpose}: ${reason}`, { hint })
+  }
+}
+
+/**
+ * Downloads the official Node.js binary with the local npm, which has the user's registry and proxy
+ * settings. An earlier download in `folder` is reused.
+ */
+export const fetchNodeRuntime = async (
+  { root, folder, arch }: { root: string; folder: string; arch: Arch },
+  { note, signal }: { note: (text: string) => void; signal: AbortSignal },
+): Promise<NodeRuntimeFiles> => {
+  const { version, integrity } = await readNodePin(root)
+  const installDir = join(folder, `node-${version}-${arch}`)
+  const files = { binary: join(installDir, 'bin/node'), license: join(installDir, 'LICENSE') }
+  if (Object.values(files).every(existsSync)) return files
+
+  await mkdir(folder, { recursive: true })
+  const name = `node-linux-${arch}`
+  const archive = join(folder, `${name}-${version}.tgz`)
+  note(`npm pack ${name}@${version} (50 MB)`)
+  const args = ['pack', `${name}@${version}`, '--pack-destination', folder, '--loglevel=error']
+  await run('npm', args, {
+    purpose: `download Node.js (the npm package ${name}@${version})`,
+    hint: 'check that npm reaches its registry from this machine: npm ping',
+    timeout: DOWNLOAD_TIMEOUT_MS,
+    signal,
+  })
+  if (!hasIntegrity(await readFile(archive), integrity[arch])) {
+    await rm(archive)
+    throw new CliError(
+      'failed',
+      `fetch ${name}@${version}: the package does not match the pinned hash`,
+      {
+        hint: 'try again; if it fails again, the registry that npm uses serves a different package',
+      },
+    )
+  }
+  note('unpacking Node.js')
+  const stagingDir = `${installDir}.new`
+  await rm(stagingDir, { recursive: true, force: true })
+  await mkdir(stagingDir)
+  const extractArgs = ['--strip-components=1', 'package/bin/node', 'package/LICENSE']
+  await run('tar', ['-xzf', archive, '-C', stagingDir, ...extractArgs], {
+    purpose: 'unpack Node.js',
+    hint: `check that ${dirname(folder)} has room for 200 MB`,
+    timeout: UNPACK_TIMEOUT_MS,
+    signal,
+  })
+  await rm(installDir, { recursive: true, force: true })
+  await rename(stagingDir, installDir)
+  await rm(archive)
+  return files
+}

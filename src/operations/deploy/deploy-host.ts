@@ -1,0 +1,162 @@
+import type { CommandContext } from '../../cli/command.ts'
+import { createHostClient, type HostClient } from '../../connect/api/host-client.ts'
+import { isHostReachable } from '../../connect/engine/host-engines.ts'
+import { findHost, findHostNode, requireHost } from '../../connect/nodes/find-host.ts'
+import { findNodes } from '../../connect/nodes/nodes.ts'
+import type { Docker } from '../../drivers/docker/client.ts'
+import { CliError } from '../../lib/command-error.ts'
+import { printable } from '../../lib/terminal/printable.ts'
+import { createProgress } from '../../lib/terminal/progress.ts'
+import { isHostReporting } from '../../views/diagnosis/replica-diagnosis.ts'
+import { SERFNODE_IMAGE } from '../base-image/base-image.ts'
+import { awaitCluster } from '../hosts/await-cluster.ts'
+import { hostPath } from '../hosts/follow-moves.ts'
+import { HOST_ENV, HOST_NODE, HOST_VOLUME } from '../hosts/host-node.ts'
+import { drainAndRemoveHost, removeDeadHost, removeHost } from '../hosts/remove-host.ts'
+import { assertRunsRemoteNodes } from '../run-node/security-modes.ts'
+import { requestToken } from './cluster-token.ts'
+import { type DeployNodeOptions, deploy } from './deploy.ts'
+import { planHostImage } from './host-image.ts'
+
+const JOIN_TIMEOUT_MS = 60_000
+
+/**
+ * Adds another machine as a host that runs this cluster's services. Resolves to its node's
+ * `ip:port`.
+ */
+export const deployHost = async (
+  target: Parameters<typeof deploy>[0],
+  options: DeployNodeOptions,
+  context: CommandContext,
+): Promise<string> => {
+  const local = await context.docker()
+  const hasExplicitCluster = options.peer !== undefined || options.tokenFile !== undefined
+  const localHost = hasExplicitCluster ? undefined : await requireHost(context)
+  if (localHost) assertRunsRemoteNodes(await local.info())
+  assertRunsRemoteNodes(await target.docker.info())
+  const provideImage = await planHostImage(target, context)
+  await clearExcludedHost(target.docker, context)
+  const existing = await findHostNode(target.docker)
+  if (existing && existing.Name !== `/${HOST_NODE}`) {
+    throw new CliError(
+      'exists',
+      `${target.host.at} is already a host: it runs the node ${existing.Name.slice(1)}`,
+    )
+  }
+  const imageEngine = await provideImage()
+  const progress = createProgress(context.err)
+  progress.update('getting the token of this cluster')
+  const peer = localHost && (await requestToken(local, localHost.id)).stdout.trim()
+  progress.done()
+  if (peer === '')
+    throw new CliError('failed', 'the node of this host has no token', {
+      hint: 'see why with: serfnode token',
+    })
+  const cluster = (await findNodes(local)).find(({ containerId }) => containerId === localHost?.id)
+    ?.boot?.cluster
+  const nodeOptions = {
+    name: HOST_NODE,
+    ...(cluster && { cluster }),
+    ...options,
+    ...(peer && { peer }),
+    image: SERFNODE_IMAGE,
+    imageEngine,
+    env: [...HOST_ENV, ...(options.env ?? [])],
+    volume: [HOST_VOLUME, ...(options.volume ?? [])],
+  }
+  const added = createHostClient(target.docker, HOST_NODE, context.signal)
+  let address = await deploy(target, local, nodeOptions, context)
+  // The new node may have found the state of a removed host in its volume.
+  if (await clearExcludedHost(target.docker, context)) {
+    address = await deploy(target, local, nodeOptions, context)
+  }
+  if (localHost) await waitUntilReady(localHost, (await added.hosts()).self, context)
+  return address
+}
+
+/** Removes a running node that is shut out of its cluster, with its state. Service data stays. */
+export const clearExcludedHost = async (
+  docker: Docker,
+  context: CommandContext,
+): Promise<boolean> => {
+  const node = await findHostNode(docker)
+  if (!node?.State.Running) return false
+  // A node that does not answer is about to be replaced, or fails the next step.
+  const placement = await awaitCluster(createHostClient(docker, node.Id, context.signal)).catch(
+    () => undefined,
+  )
+  if (placement?.excluded === undefined) return false
+  context.err.line('that machine is shut out of the cluster, so it joins as a new host')
+  await removeHost(docker, node, context)
+  return true
+}
+
+/**
+ * Waits until this host sees the new one, and the new one has fetched the images it needs to take
+ * over.
+ */
+const waitUntilReady = async (
+  localHost: HostClient,
+  id: string,
+  { err }: CommandContext,
+): Promise<void> => {
+  const progress = createProgress(err)
+  let [deadline, lastFetching] = [performance.now() + JOIN_TIMEOUT_MS, '']
+  for (
+    let snapshot = await localHost.hosts();
+    ;
+    snapshot = await localHost.hosts({ watch: snapshot.index })
+  ) {
+    const host = snapshot.hosts.find(
+      (candidate) =>
+        candidate.id === id && isHostReachable(candidate) && candidate.state !== 'starting',
+    )
+    const fetching = host?.fetching.join(', ') ?? ''
+    if (fetching !== lastFetching)
+      [deadline, lastFetching] = [performance.now() + JOIN_TIMEOUT_MS, fetching]
+    if ((!host || fetching) && performance.now() < deadline) {
+      progress.update(
+        host ? printable(`${host.name} is fetching ${fetching}`) : 'waiting for it to join',
+      )
+      continue
+    }
+    progress.done()
+    if (host)
+      return err.line(
+        printable(
+          `${host.name} has joined the cluster; to move replicas to it: serfnode rebalance`,
+        ),
+      )
+    throw new CliError(
+      'failed',
+      'the node is running there, but this host does not see it in the cluster',
+      {
+        hint: 'open the ports 7946 and 7840 (TCP and UDP) and 7947 (TCP) between the hosts',
+      },
+    )
+  }
+}
+
+/**
+ * Drains a host and removes it from the cluster. Resolves to false if the machine is not a host.
+ */
+export const removeDeployedHost = async (
+  remote: Docker,
+  context: CommandContext,
+): Promise<boolean> => {
+  const hostId = await drainAndRemoveHost(remote, context)
+  if (hostId === undefined) return removeDeadHost(remote, undefined, context)
+  const localHost = await findHost(context)
+  const deadline = performance.now() + JOIN_TIMEOUT_MS
+  for (
+    let snapshot = await localHost?.hosts();
+    localHost && snapshot;
+    snapshot = await localHost.hosts({ watch: snapshot.index })
+  ) {
+    const host = snapshot.hosts.find(({ id }) => id === hostId)
+    if (host && isHostReporting(host) && performance.now() < deadline) continue
+    if (host) await localHost.post(hostPath(hostId), { forget: true })
+    break
+  }
+  return true
+}

@@ -1,0 +1,122 @@
+import type { CommandContext } from '../../cli/command.ts'
+import type { Docker } from '../../drivers/docker/client.ts'
+import { parseEngineAddress } from '../../drivers/docker/endpoint/address.ts'
+import type { SshHost } from '../../drivers/docker/endpoint/ssh.ts'
+import { CliError } from '../../lib/command-error.ts'
+import { printable } from '../../lib/terminal/printable.ts'
+import { createProgress } from '../../lib/terminal/progress.ts'
+import { warn } from '../../lib/terminal/screen.ts'
+import { isSerfnodeImage } from '../base-image/base-image.ts'
+import { buildIdentityOf } from '../base-image/build-identity.ts'
+import { projectName } from '../build/project-name.ts'
+import { assertNoDowngrade } from '../replace-node/assert-no-downgrade.ts'
+import { createUndoLog } from '../replace-node/undo-log.ts'
+import { checkNode } from '../run-node/check-node.ts'
+import { desiredNode, type NodeRunOptions } from '../run-node/desired-node.ts'
+import { DEFAULT_DOCKER_SOCKET } from '../run-node/host-path.ts'
+import { withoutLocalPaths } from '../run-node/local-paths.ts'
+import { assertRunsRemoteNodes, nodeSecurityOptions } from '../run-node/security-modes.ts'
+import { findClusterToJoin } from './cluster-token.ts'
+import { ensureNode } from './ensure-node.ts'
+import { findImageToDeploy, type LocalImage } from './local-image.ts'
+import { findMissingImages, imageFingerprints } from './missing-images.ts'
+import { transferImages } from './transfer-images.ts'
+
+export type DeployNodeOptions = Omit<NodeRunOptions, 'image' | 'peer' | 'yaml'> & {
+  image?: string
+  /** The engine that has `image`, if not the local one. */
+  imageEngine?: Docker
+  peer?: string
+  tokenFile?: string
+  timeout: number
+}
+
+const assertSameArchitecture = async (
+  { name, image }: LocalImage,
+  remote: Docker,
+  hostName: string,
+) => {
+  const { Arch } = await remote.version()
+  if (Arch === image.Architecture) return
+  throw new CliError(
+    'usage',
+    `${name} is built for ${image.Architecture}, but ${hostName} is ${Arch}`,
+    {
+      hint: 'build the image for that architecture, or on a machine that has it',
+    },
+  )
+}
+
+/**
+ * Copies an image to a remote host and starts a node there, undoing its changes if that fails.
+ * Resolves to the node's `ip:port`.
+ */
+export const deploy = async (
+  { docker: remote, host }: { docker: Docker; host: SshHost },
+  local: Docker,
+  {
+    image: requestedImage,
+    imageEngine = local,
+    peer,
+    tokenFile,
+    timeout,
+    ...options
+  }: DeployNodeOptions,
+  context: CommandContext,
+): Promise<string> => {
+  const { err, env, cwd, signal } = context
+  const progress = createProgress(err)
+  const nodeImage = await findImageToDeploy(imageEngine, requestedImage)
+  if (isSerfnodeImage(nodeImage.name)) {
+    await assertNoDowngrade(remote, host.at, buildIdentityOf(nodeImage.image).version)
+  }
+  const cluster = await findClusterToJoin(local, {
+    ...(peer !== undefined && { peer }),
+    ...(tokenFile !== undefined && { tokenFile }),
+    ...(options.cluster !== undefined && { cluster: options.cluster }),
+  })
+  const name = options.name ?? projectName(nodeImage.name)
+  const runOptions = {
+    ...(cluster.name && cluster.name !== 'default' && { cluster: cluster.name }),
+    ...options,
+    image: nodeImage.name,
+    name,
+    ...(cluster.peer && { peer: [cluster.peer] }),
+  }
+  const spec = desiredNode(runOptions, { cwd, env })
+  const node = {
+    ...(await withoutLocalPaths(spec, options.volume ?? [], parseEngineAddress(host.at))),
+    name,
+  }
+  const { settings, warnings } = await checkNode(imageEngine, node, nodeImage.image.Config.Env)
+  for (const warning of warnings) {
+    warn(err, printable(warning))
+  }
+  if (!cluster.token)
+    err.line('no node is running on this Docker engine, so the new node starts a new cluster')
+
+  await assertSameArchitecture(nodeImage, remote, host.at)
+  const engine = await remote.info()
+  assertRunsRemoteNodes(engine)
+  const undo = createUndoLog(context)
+  try {
+    const engines = { local, remote, progress, signal }
+    const missing = await findMissingImages(nodeImage, settings.children, engines)
+    const transfer = { local, remote, hostName: host.at, progress, undo }
+    await transferImages(missing, transfer, context)
+    const volumes = [`${DEFAULT_DOCKER_SOCKET}:${DEFAULT_DOCKER_SOCKET}`, ...node.volumes]
+    const images = await imageFingerprints(nodeImage, settings.children, local)
+    const deployment = {
+      node: { ...node, volumes, ...nodeSecurityOptions(engine) },
+      settings,
+      images,
+      cluster,
+      timeoutMs: timeout,
+    }
+    return await ensureNode(remote, deployment, { undo, progress }, context)
+  } catch (error) {
+    progress.done()
+    await undo.run(host.at)
+    throw error
+  }
+}

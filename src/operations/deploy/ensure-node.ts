@@ -1,0 +1,106 @@
+import { createHash } from 'node:crypto'
+import type { CommandContext } from '../../cli/command.ts'
+import { secretHistory } from '../../cluster/secret/replace/secret-state.ts'
+import { readNodeSecret } from '../../connect/nodes/node-secret.ts'
+import type { ContainerInspect, Docker } from '../../drivers/docker/client.ts'
+import { inspectIfExists } from '../../drivers/docker/inspect.ts'
+import { CliError } from '../../lib/command-error.ts'
+import { LABEL } from '../../runtime/labels.ts'
+import type { Settings } from '../../spec/types.ts'
+import { recoverBackup } from '../replace-node/backup-node.ts'
+import { TOKEN_FILE } from '../replace-node/inherit.ts'
+import { type DeploySession, replaceNode } from '../replace-node/replace-node.ts'
+import type { NodeRunSpec } from '../run-node/docker-run-line.ts'
+import type { ClusterToJoin } from './cluster-token.ts'
+
+type NodeDeployment = {
+  node: NodeRunSpec & { name: string }
+  settings: Settings
+  /** The fingerprints of the node's image and its children's images. */
+  images: readonly string[]
+  cluster: ClusterToJoin
+  timeoutMs: number
+}
+
+/**
+ * Finds the node that `deploy` created under this name, restoring it if an interrupted run left it
+ * backed up. Throws CliError `exists` if the name belongs to another container.
+ */
+export const findDeployedNode = async (
+  docker: Docker,
+  name: string,
+): Promise<ContainerInspect | undefined> => {
+  const container = await inspectIfExists(docker, name)
+  if (container && container.Config.Labels[LABEL.deployed] === undefined) {
+    throw new CliError(
+      'exists',
+      `the container ${name} exists there and was not created by deploy`,
+      {
+        hint: 'choose another --name, or remove that container first',
+      },
+    )
+  }
+  return recoverBackup(docker, name, container)
+}
+
+/**
+ * Stored in a label, so changing what is hashed redeploys every node. It covers the cluster's id
+ * rather than the token, whose seeds and key epoch change over time.
+ */
+export const hashDeployment = ({ node, images, cluster }: NodeDeployment): string =>
+  createHash('sha256')
+    .update(JSON.stringify([node, images, cluster.id ?? null]))
+    .digest('hex')
+    .slice(0, 16)
+
+/** Whether the node was deployed like this, possibly before its cluster's secret was replaced. */
+export const isDeployedAs = async (
+  docker: Pick<Docker, 'readText'>,
+  { Id, Config }: ContainerInspect,
+  deployment: NodeDeployment,
+): Promise<boolean> => {
+  const { cluster } = deployment
+  const matches = (id: string | undefined): boolean =>
+    Config.Labels[LABEL.deployed] === hashDeployment({ ...deployment, cluster: { ...cluster, id } })
+  if (matches(cluster.id)) return true
+  // A node whose secret cannot be read is replaced, and so gets the token again.
+  const saved = await readNodeSecret(docker, Id).catch(() => undefined)
+  const ids = saved ? secretHistory(saved) : []
+  return ids.some((id) => id === cluster.id) && ids.some(matches)
+}
+
+/** Starts an existing node if it is stopped, and resolves to its address. */
+const startExisting = async (
+  docker: Docker,
+  { node: { name }, timeoutMs }: NodeDeployment,
+  id: string,
+): Promise<string> => {
+  await docker.startContainer(id)
+  const { exitCode, stdout, stderr } = await docker.exec(id, { cmd: ['/me'], timeoutMs })
+  if (exitCode === 0) return stdout.trim()
+  throw new CliError('failed', `node ${name} is running there but is not up: ${stderr.trim()}`, {
+    hint: `see why with: serfnode --host ssh://USER@HOST logs ${name}`,
+  })
+}
+
+/**
+ * Makes the deployment run, replacing an older node of that name, and resolves to its `ip:port`. A
+ * node that already matches is left alone.
+ */
+export const ensureNode = async (
+  docker: Docker,
+  deployment: NodeDeployment,
+  session: DeploySession,
+  context: Pick<CommandContext, 'err' | 'signal'>,
+): Promise<string> => {
+  const { node, settings, cluster, timeoutMs } = deployment
+  const existing = await findDeployedNode(docker, node.name)
+  if (existing && (await isDeployedAs(docker, existing, deployment))) {
+    return startExisting(docker, deployment, existing.Id)
+  }
+  const token = { name: TOKEN_FILE, content: `${cluster.token}\n`, mode: 0o400 }
+  const labels = [...node.labels, `${LABEL.deployed}=${hashDeployment(deployment)}`]
+  const labelled = { ...node, labels, files: cluster.token ? [token] : [] }
+  const replacement = { node: labelled, settings, timeoutMs, oldNodeId: existing?.Id }
+  return (await replaceNode(docker, replacement, session, context)).address
+}

@@ -1,0 +1,102 @@
+import type { CommandContext } from '../../cli/command.ts'
+import type { Docker } from '../../drivers/docker/client.ts'
+import type { SshHost } from '../../drivers/docker/endpoint/ssh.ts'
+import { createProgress } from '../../lib/terminal/progress.ts'
+import { VERSION } from '../../lib/version.ts'
+import {
+  buildSerfnodeImage,
+  ensureSerfnodeImage,
+  findImageSources,
+  SERFNODE_IMAGE,
+} from '../base-image/base-image.ts'
+import { buildIdentityOf } from '../base-image/build-identity.ts'
+import { assertNoDowngrade } from '../replace-node/assert-no-downgrade.ts'
+import { createUndoLog } from '../replace-node/undo-log.ts'
+import {
+  chooseHostImage,
+  type HostImageFacts,
+  type HostImageSource,
+  type ImageBuild,
+  variantName,
+} from './choose-host-image.ts'
+import { findImageToDeploy } from './local-image.ts'
+import { findMissingImages } from './missing-images.ts'
+import { transferImages } from './transfer-images.ts'
+
+type HostMachine = { docker: Docker; host: SshHost }
+
+/**
+ * Decides how the machine gets its image, without changing it. The returned function copies or
+ * builds an image for another processor type, and resolves to the engine whose `serfnode` to deploy.
+ */
+export const planHostImage = async (
+  machine: HostMachine,
+  context: CommandContext,
+): Promise<() => Promise<Docker>> => {
+  const { docker: remote, host } = machine
+  const { Arch: arch } = await remote.version()
+  const facts = { host: { name: host.at, arch }, remote: await findBuild(remote, SERFNODE_IMAGE) }
+  const source = await findSource(facts, context)
+  const local = await findBuild(await context.docker(), SERFNODE_IMAGE)
+  if (local) await assertNoDowngrade(remote, host.at, local.version)
+  return async () => {
+    if (source === 'local') return context.docker()
+    if (source === 'variant') await copyVariant(machine, variantName(arch), context)
+    const root = findImageSources()
+    if (source === 'build' && root !== undefined) {
+      context.err.line(`${host.at} is ${arch}, so the image ${SERFNODE_IMAGE} is built there`)
+      await buildSerfnodeImage(remote, root, context)
+    }
+    return remote
+  }
+}
+
+/** `uname` would name the kernel's type, which is arm64 also under a 32-bit Raspberry Pi OS. */
+const ARCH_WITHOUT_DOCKER =
+  'command -v docker >/dev/null || echo "arch=$(dpkg --print-architecture)"'
+
+/** Throws CliError if a machine without Docker would get no image after Docker is installed. */
+export const checkBareMachine = async (host: SshHost, context: CommandContext): Promise<void> => {
+  const lines: string[] = []
+  await host.run(`${ARCH_WITHOUT_DOCKER}\n`, (line) => lines.push(line), context.signal)
+  const arch = /^arch=(\w+)$/m.exec(lines.join('\n'))?.[1]
+  if (arch !== undefined) await findSource({ host: { name: host.at, arch } }, context)
+}
+
+const findSource = async (
+  facts: Pick<HostImageFacts, 'host' | 'remote'>,
+  context: CommandContext,
+): Promise<HostImageSource> => {
+  const docker = await context.docker()
+  await ensureSerfnodeImage(docker, context, 'current-build')
+  const local = await findBuild(docker, SERFNODE_IMAGE)
+  // `deploy` reports the missing image.
+  if (!local) return 'local'
+  const variant = await findBuild(docker, variantName(facts.host.arch))
+  const buildableVersion = findImageSources() === undefined ? undefined : VERSION
+  return chooseHostImage({ ...facts, local, variant, buildableVersion })
+}
+
+const findBuild = async (docker: Docker, name: string): Promise<ImageBuild | undefined> => {
+  const image = await docker.inspectImage(name)
+  return image && { arch: image.Architecture, ...buildIdentityOf(image) }
+}
+
+const copyVariant = async (
+  { docker: remote, host }: HostMachine,
+  name: string,
+  context: CommandContext,
+): Promise<void> => {
+  const local = await context.docker()
+  const engines = { local, remote, progress: createProgress(context.err), signal: context.signal }
+  const missing = await findMissingImages(await findImageToDeploy(local, name), [], engines)
+  const undo = createUndoLog(context)
+  try {
+    await transferImages(missing, { ...engines, hostName: host.at, undo }, context)
+    await remote.tagImage(name, SERFNODE_IMAGE)
+  } catch (error) {
+    engines.progress.done()
+    await undo.run(host.at)
+    throw error
+  }
+}

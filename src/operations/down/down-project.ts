@@ -1,0 +1,162 @@
+// What `down` and `compose down` share.
+
+import type { CommandContext } from '../../cli/command.ts'
+import { createHostClient, type HostClient } from '../../connect/api/host-client.ts'
+import {
+  connectOtherEngines,
+  describeUnreachable,
+  isHostReachable,
+} from '../../connect/engine/host-engines.ts'
+import { findHostNode } from '../../connect/nodes/find-host.ts'
+import type { Docker } from '../../drivers/docker/client.ts'
+import { printable } from '../../lib/terminal/printable.ts'
+import { createProgress } from '../../lib/terminal/progress.ts'
+import { listAnchors } from '../../runtime/volumes/anchors/anchor-container.ts'
+import type { ComposeProject } from '../../spec/compose/model.ts'
+import { listReplicas } from '../containers/replicas.ts'
+import { needsHostNetworking, removeHostNetworking } from '../hosts/host-networking.ts'
+import { HOST_NODE, STARTED_BY_UP_LABEL } from '../hosts/host-node.ts'
+import { listIdleHostData, removeHost, removeReplicas } from '../hosts/remove-host.ts'
+import { listOneOffs, removeOneOffs } from '../one-off/one-offs.ts'
+import { forgetVolumes } from '../volumes/forget-volumes.ts'
+import {
+  isInVolumeScope,
+  removeProjectVolumes,
+  type VolumeScope,
+} from '../volumes/project-volumes.ts'
+import { awaitNetworkRemoval, listClusterNetworks } from './project-networks.ts'
+import { type ImageRemoval, removeImages, selectImages } from './remove-images.ts'
+import { removeServices } from './remove-services.ts'
+import { removeStrayAnchors } from './stray-anchors.ts'
+
+export type DownFlags = {
+  services: string[]
+  volumes?: boolean
+  rmi?: ImageRemoval
+  timeout?: number
+  removeOrphans?: boolean
+}
+
+export type DownTarget = {
+  name: string
+  /** Absent when the project is given by its name alone. */
+  project?: ComposeProject | undefined
+  /** Which of the project's existing services to remove. Absent: all. */
+  select?: ((existing: readonly string[]) => string[]) | undefined
+  /** Absent: no volume is deleted. */
+  volumes?: VolumeScope | undefined
+}
+
+export const downProject = async (
+  target: DownTarget,
+  flags: DownFlags,
+  context: CommandContext,
+): Promise<void> => {
+  const { name, select, volumes } = target
+  const docker = await context.docker()
+  const node = await findHostNode(docker)
+  // A stopped node would bring the services back at its next start.
+  if (node && !node.State.Running) await docker.startContainer(node.Id)
+  const host = node && createHostClient(docker, node.Id, context.signal)
+  const [names, networks] = await Promise.all([
+    select &&
+      listExistingServices(docker, host, name).then((all) => selectServices(all, select, flags)),
+    listClusterNetworks(name, { docker, host }),
+  ])
+  if (host) {
+    const progress = createProgress(context.err)
+    await removeServices(name, names, { host, progress, context, timeoutS: flags.timeout })
+  }
+  await removeStrayAnchors(name, names, { docker, host })
+  if (host) {
+    if (volumes) await forgetVolumes(host, (volume) => isInVolumeScope(volume, volumes))
+    await reportUnreachableHosts(host, flags, context)
+  }
+  // Remove containers that no node knows about any more.
+  await removeReplicas(docker, name, names)
+  if (flags.removeOrphans || flags.volumes || flags.rmi) {
+    for (const engine of [docker, ...(await connectOtherEngines(host))])
+      await cleanEngine(engine, target, flags, context)
+  }
+  const data =
+    host && node.Config.Labels[STARTED_BY_UP_LABEL] ? await listIdleHostData(host) : undefined
+  const isIdle = node && data?.length === 0
+  if (isIdle) await removeHost(docker, node, context)
+  // The next node sets up again whatever it needs.
+  if (!node && networks.length > 0 && !(await needsHostNetworking(docker, name))) {
+    await removeHostNetworking(docker, context.err)
+  }
+  await awaitNetworkRemoval(name, networks, { docker, host: isIdle ? undefined : host }, context)
+  if (isIdle) {
+    context.err.line(`removed ${HOST_NODE} and its own volumes, since nothing else uses this host`)
+  } else if (data) {
+    context.err.line(`${HOST_NODE} stays until you delete its ${data.join(' and ')}`)
+  }
+}
+
+/** Undefined for the whole project, which also has the networks of its one-off containers. */
+const selectServices = (
+  existing: readonly string[],
+  select: NonNullable<DownTarget['select']>,
+  { services }: DownFlags,
+): string[] | undefined =>
+  existing.length === 0 && services.length === 0 ? undefined : select(existing)
+
+const listExistingServices = async (
+  docker: Docker,
+  host: HostClient | undefined,
+  project: string,
+): Promise<string[]> => {
+  // This waits for a node that has just started, which would list no services yet.
+  await host?.hosts()
+  const stored = (await host?.services()) ?? []
+  const local = (await listReplicas(docker)).map((replica) => ({
+    ...replica,
+    name: replica.service,
+  }))
+  const anchored = (await listAnchors(docker)).map(({ service = '' }) => {
+    const [owner, name = ''] = service.split('/')
+    return { project: owner, name }
+  })
+  const existing = [...stored, ...local, ...(host ? [] : anchored)].filter(
+    (service) => service.project === project,
+  )
+  return [...new Set(existing.map(({ name }) => name))]
+}
+
+/** Removes the one-off containers, volumes and images that the flags ask for from one engine. */
+const cleanEngine = async (
+  docker: Docker,
+  { name, project, volumes }: DownTarget,
+  { services, removeOrphans, rmi, timeout }: DownFlags,
+  context: CommandContext,
+): Promise<void> => {
+  if (removeOrphans) {
+    const oneOffs = (await listOneOffs(docker, { project: name })).filter(
+      ({ State, Labels }) =>
+        services.length === 0 ||
+        State !== 'running' ||
+        services.includes(Labels['com.docker.compose.service'] ?? ''),
+    )
+    await removeOneOffs(docker, oneOffs, { volumes: volumes !== undefined, timeoutS: timeout })
+  }
+  if (volumes) await removeProjectVolumes(docker, volumes, context)
+  if (!project || !rmi) return
+  const owners = services.length > 0 ? services : Object.keys(project.services)
+  await removeImages(docker, selectImages(project, owners, rmi), context)
+}
+
+const reportUnreachableHosts = async (
+  host: HostClient,
+  { volumes }: DownFlags,
+  { err }: CommandContext,
+): Promise<void> => {
+  const { hosts } = await host.hosts()
+  const hint = volumes ? '; run this command again then to delete its volumes' : ''
+  for (const away of hosts.filter((other) => !isHostReachable(other) && !other.left))
+    err.line(
+      printable(
+        `${away.name} ${describeUnreachable(away)} and will remove its containers when it is back${hint}`,
+      ),
+    )
+}

@@ -1,0 +1,73 @@
+import type { CommandContext } from '../../cli/command.ts'
+import { CliError } from '../../lib/command-error.ts'
+import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
+import { type ProjectOptions, requireProject, resolveProject } from '../project/find-project.ts'
+import { findOrphans, warnOfOrphans } from '../up/orphans.ts'
+import { namedVolumeScope, toVolumeScope } from '../volumes/project-volumes.ts'
+import type { DownFlags, DownTarget } from './down-project.ts'
+
+type DownOptions = ProjectOptions & DownFlags
+
+/** The project of the top-level `down`, which with a name reads a file only if a flag needs one. */
+export const resolveDownProject = async (
+  options: DownOptions,
+  context: CommandContext,
+): Promise<{ name: string; project?: LoadedProject }> => {
+  const { projectName: name, volumes, rmi, services } = options
+  if (name !== undefined && !volumes && !rmi) return { name }
+  const isFileInVariable = name !== undefined && !options.file && context.env['COMPOSE_FILE']
+  if (!isFileInVariable) return resolveProject(options, context, 'down', { services })
+  return { name, project: await requireProject(options, context, 'down', { services }) }
+}
+
+/**
+ * What `down` removes. Without named services that is `all` of the project, or as in Compose only
+ * the services that the file has `enabled`.
+ */
+export const toDownTarget = async (
+  { name, project }: { name: string; project?: LoadedProject },
+  options: DownOptions,
+  extent: 'all' | 'enabled',
+  context: CommandContext,
+): Promise<DownTarget> => {
+  if (!project) return toNamedTarget(name, options, context)
+  const { services, volumes, removeOrphans } = options
+  const isEverything = extent === 'all' && services.length === 0
+  const selected = services.length > 0 ? services : Object.keys(project.services)
+  const select = (existing: readonly string[]): string[] => {
+    const running = existing.map((service) => ({ project: name, name: service }))
+    const orphans = findOrphans(project, running)
+    if (orphans.length > 0 && !removeOrphans) warnOfOrphans(orphans, context)
+    return [
+      ...selected.filter((service) => existing.includes(service)),
+      ...(removeOrphans ? orphans : []),
+    ]
+  }
+  return {
+    name,
+    project,
+    select: isEverything ? undefined : select,
+    volumes: volumes ? toVolumeScope(project, isEverything ? undefined : selected) : undefined,
+  }
+}
+
+/** The Compose file may have been deleted. */
+const toNamedTarget = async (
+  name: string,
+  options: DownOptions,
+  context: CommandContext,
+): Promise<DownTarget> => {
+  const { services, volumes, rmi } = options
+  if (rmi || (volumes && services.length > 0)) {
+    const what = rmi ? 'images' : 'volumes'
+    throw new CliError('usage', `only the Compose file tells which ${what} a service has`, {
+      hint: 'name it with: -f FILE',
+    })
+  }
+  const select = (existing: readonly string[]) => existing.filter((each) => services.includes(each))
+  return {
+    name,
+    select: services.length > 0 ? select : undefined,
+    volumes: volumes ? await namedVolumeScope(name, options, context) : undefined,
+  }
+}

@@ -1,0 +1,147 @@
+// The networks and published ports of a project during `down`. Each host's node removes those that
+// nothing needs any more; the command waits for that, and reports each network as Compose does.
+
+import type { CommandContext } from '../../cli/command.ts'
+import type { HostClient } from '../../connect/api/host-client.ts'
+import { toHostEngines } from '../../connect/engine/cluster-engines.ts'
+import { connectOtherEngines } from '../../connect/engine/host-engines.ts'
+import type { ContainerSummary, Docker, DockerNetwork } from '../../drivers/docker/client.ts'
+import { isDockerError } from '../../drivers/docker/errors.ts'
+import { describeError } from '../../lib/errors.ts'
+import { printable } from '../../lib/terminal/printable.ts'
+import { warn } from '../../lib/terminal/screen.ts'
+import { pause } from '../../lib/time.ts'
+import { LABEL } from '../../runtime/labels.ts'
+import { COMPOSE_PROJECT_LABEL } from '../../runtime/networks/desired-networks.ts'
+import { isAttached } from '../../runtime/networks/plan-networks.ts'
+import { findHolders, HOLDER_LABEL } from '../../runtime/ports/holder-container.ts'
+import { removePortTable } from '../../runtime/ports/remove-ports.ts'
+import { ignoreNotFound } from '../../runtime/remove-container.ts'
+import { listReplicas } from '../containers/replicas.ts'
+import { removeNetwork } from '../hosts/remove-network.ts'
+
+/** After this time the command tries by itself, which also shows why the node cannot. */
+const NODE_TIMEOUT_MS = 30_000
+const POLL_MS = 50
+
+type LocalEngine = { docker: Docker; host: HostClient | undefined }
+
+/** Those of all reachable hosts, each of which has only the networks that it needs. */
+export const listClusterNetworks = async (
+  project: string,
+  { docker, host }: LocalEngine,
+): Promise<DockerNetwork[]> => {
+  const others = (await connectOtherEngines(host)).map((engine) =>
+    // A host that has just failed must not keep the others from removing the project.
+    listProjectNetworks(engine, project).catch(() => []),
+  )
+  return (await Promise.all([listProjectNetworks(docker, project), ...others])).flat()
+}
+
+const listProjectNetworks = (docker: Docker, project: string): Promise<DockerNetwork[]> =>
+  docker.listNetworks({ labels: [LABEL.network, `${COMPOSE_PROJECT_LABEL}=${project}`] })
+
+/**
+ * `host` is absent if this engine has no node (any more). `known`: the project's networks before
+ * the services were removed.
+ */
+export const awaitNetworkRemoval = async (
+  project: string,
+  known: readonly DockerNetwork[],
+  { docker, host }: LocalEngine,
+  context: CommandContext,
+): Promise<void> => {
+  const { engines, needed, remaining } = host
+    ? await readCluster(host)
+    : { engines: [docker], needed: new Set<string>(), remaining: await listLocalServices(docker) }
+  const isGone = new Map(known.map(({ Name }) => [Name, true]))
+  const settle = async (engine: Docker): Promise<void> => {
+    const deadline = performance.now() + (host ? NODE_TIMEOUT_MS : 0)
+    const isRemoved = (key: string): boolean => key.startsWith(`${project}/`) && !remaining.has(key)
+    const holders = await awaitClosedPorts(engine, isRemoved, deadline, context.signal)
+    if (!host && holders[0]) await removePortTable(engine, holders[0].ImageID)
+    for (const { Id } of holders) await ignoreNotFound(engine.removeContainer(Id, { force: true }))
+    for (const network of await listProjectNetworks(engine, project)) {
+      const { Name } = network
+      const stays = needed.has(Name) || (await isInUse(engine, network))
+      const hasGone = !stays && (await awaitRemoval(engine, network, deadline, context))
+      isGone.set(Name, hasGone && isGone.get(Name) !== false)
+    }
+  }
+  await Promise.all(
+    engines.map((engine) =>
+      settle(engine).catch((error: unknown) => {
+        if (engine === docker || context.signal.aborted) throw error
+        warn(context.err, printable(`could not check another host: ${describeError(error)}`))
+      }),
+    ),
+  )
+  if (context.err.hidesProgress) return
+  for (const name of [...isGone.keys()].sort()) {
+    const outcome = isGone.get(name) ? 'Removed' : 'Resource is still in use'
+    context.err.line(printable(` Network ${name} ${outcome}`))
+  }
+}
+
+const readCluster = async (host: HostClient) => {
+  const [placement, services] = await Promise.all([host.hosts(), host.services()])
+  const needed = new Set(services.flatMap(({ networks = [] }) => networks))
+  const remaining = new Set(services.map(({ project, name }) => `${project}/${name}`))
+  return { engines: toHostEngines(host, placement).map(({ docker }) => docker), needed, remaining }
+}
+
+const listLocalServices = async (docker: Docker): Promise<Set<string>> =>
+  new Set((await listReplicas(docker)).map(({ project, service }) => `${project}/${service}`))
+
+/** Returns the holders that are left at the deadline. */
+const awaitClosedPorts = async (
+  docker: Docker,
+  isRemoved: (serviceKey: string) => boolean,
+  deadline: number,
+  signal: AbortSignal,
+): Promise<ContainerSummary[]> => {
+  const listHolders = async () =>
+    findHolders(await docker.listContainers({ all: true, labels: [HOLDER_LABEL] })).filter(
+      ({ service }) => isRemoved(service),
+    )
+  let holders = await listHolders()
+  for (; holders.length > 0 && performance.now() < deadline; holders = await listHolders()) {
+    await pause(POLL_MS, signal)
+    signal.throwIfAborted()
+  }
+  return holders.map(({ container }) => container)
+}
+
+/** A replica that is stopped needs its network too. */
+const isInUse = async (docker: Docker, { Name }: DockerNetwork): Promise<boolean> =>
+  (await listMembers(docker, Name)).some(
+    (member) => LABEL.replica in member.Labels || (isAttached(member) && !isRouter(member)),
+  )
+
+const listMembers = async (docker: Docker, network: string) =>
+  (await docker.listContainers({ all: true })).filter(({ NetworkSettings }) =>
+    Object.hasOwn(NetworkSettings.Networks, network),
+  )
+
+const isRouter = ({ Labels }: { Labels: Record<string, string> }): boolean =>
+  Labels[LABEL.helper] === 'router'
+
+const awaitRemoval = async (
+  docker: Docker,
+  network: DockerNetwork,
+  deadline: number,
+  { err, signal }: CommandContext,
+): Promise<boolean> => {
+  for (; performance.now() < deadline; await pause(POLL_MS, signal)) {
+    signal.throwIfAborted()
+    const listed = await docker.listNetworks({ names: [network.Name] })
+    if (!listed.some(({ Id }) => Id === network.Id)) return true
+  }
+  for (const { Id } of (await listMembers(docker, network.Name)).filter(isRouter)) {
+    await docker.disconnectNetwork(network.Id, Id).catch((error: unknown) => {
+      // The removal says what is in the way.
+      if (!isDockerError(error)) throw error
+    })
+  }
+  return removeNetwork(docker, network, err)
+}

@@ -1,0 +1,34 @@
+import type { CommandContext } from '../../cli/command.ts'
+import type { HostClient } from '../../connect/api/host-client.ts'
+import { CliError } from '../../lib/command-error.ts'
+import type { Progress } from '../../lib/terminal/progress.ts'
+import { followProject } from '../project/follow-project.ts'
+import { stopProjectServices } from './stop-services.ts'
+
+export type ServiceDeps = { host: HostClient; progress: Progress; context: CommandContext }
+
+/** `timeoutS` replaces the grace period of the containers. */
+export type RemovalDeps = ServiceDeps & { timeoutS?: number | undefined }
+
+/** Removes the services `names`, or all of the project, from all hosts, and waits for that only. */
+export const removeServices = async (
+  project: string,
+  names: readonly string[] | undefined,
+  { host, progress, context, timeoutS }: RemovalDeps,
+): Promise<void> => {
+  if (names?.length === 0) return
+  if (timeoutS !== undefined) await stopProjectServices(project, names ?? [], timeoutS, context)
+  const path = `/v1/projects/${encodeURIComponent(project)}/down${names ? `?only=${names.join()}` : ''}`
+  const selectedStates = async function* () {
+    for await (const state of host.follow(path)) {
+      const services = state.services.filter(({ name }) => names?.includes(name) ?? true)
+      yield { ...state, services }
+      // Other services of the project may never settle.
+      if (names && services.length === 0) return
+    }
+  }
+  const [remaining] = await followProject(selectedStates(), progress, context)
+  if (!remaining) return
+  const reason = remaining.trouble?.reason ?? 'it was started again'
+  throw new CliError('failed', `${remaining.name} has not stopped: ${reason}`)
+}

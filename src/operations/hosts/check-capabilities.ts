@@ -1,0 +1,119 @@
+import type { Member } from '../../api/client/api-types.ts'
+import type { HostClient } from '../../connect/api/host-client.ts'
+import { CliError } from '../../lib/command-error.ts'
+import {
+  describeCapability,
+  NETWORKS_CAPABILITY,
+  requiredCapabilities,
+} from '../../spec/service/capabilities.ts'
+import type { ServiceSpec } from '../../spec/service/service-spec.ts'
+import type { HostView, PlacementView } from '../../views/placement-view.ts'
+
+type Specs = Readonly<Record<string, ServiceSpec>>
+
+type MissingCapability = { service: string; capability: string; host: HostView }
+
+type Cluster = Pick<PlacementView, 'hosts' | 'replicas'>
+
+/** Throws CliError `conflict` if a host is too old for one of the services. */
+export const checkCapabilities = async (
+  client: HostClient,
+  cluster: Cluster,
+  project: string,
+  specs: Specs,
+): Promise<void> => {
+  // A project that has its networks keeps them when an old host joins, and stays off that host.
+  const missing = findMissingCapabilities(cluster, project, specs).filter(
+    ({ service, host }) => !specs[service]?.networking || hasCapability(host, NETWORKS_CAPABILITY),
+  )
+  if (missing.length === 0) return
+  const lines = missing.map(
+    ({ service, capability, host }) =>
+      `${service} uses ${describeCapability(capability)}, but the Serfnode on ${host.name} is too old for that`,
+  )
+  const hint = await describeUpdates([...new Set(missing.map(({ host }) => host))], client)
+  throw new CliError('conflict', lines.join('\n'), { hint })
+}
+
+/** A host that is gone matters only for a replica that it would resume when it returns. */
+export const findMissingCapabilities = (
+  { hosts, replicas }: Cluster,
+  project: string,
+  specs: Specs,
+): MissingCapability[] =>
+  Object.entries(specs).flatMap(([service, spec]) => {
+    const hasReplica = ({ id }: HostView): boolean =>
+      replicas.some(
+        (replica) =>
+          replica.project === project && replica.service === service && replica.host === id,
+      )
+    return hosts
+      .filter((host) => host.state !== 'gone' || hasReplica(host))
+      .flatMap((host) =>
+        requiredCapabilities(spec)
+          .filter((capability) => !hasCapability(host, capability))
+          .map((capability) => ({ service, capability, host })),
+      )
+  })
+
+/** Like `findMissingCapabilities`, for a whole project. */
+export const findHostsWithout = (
+  capability: string,
+  { hosts, replicas }: Cluster,
+  project: string,
+): HostView[] =>
+  hosts.filter(
+    (host) =>
+      !hasCapability(host, capability) &&
+      (host.state !== 'gone' ||
+        replicas.some((replica) => replica.project === project && replica.host === host.id)),
+  )
+
+/**
+ * Whether to send a setting of a whole project: an older node refuses even an empty one. Throws
+ * CliError `conflict` if the project uses it, and a host would ignore it.
+ */
+export const checkProjectSupport = async (
+  { capability, isUsed }: { capability: string; isUsed: boolean },
+  client: HostClient,
+  cluster: Cluster & Pick<PlacementView, 'self'>,
+  project: string,
+): Promise<boolean> => {
+  const outdated = findHostsWithout(capability, cluster, project)
+  if (!isUsed || outdated.length === 0) return outdated.every(({ id }) => id !== cluster.self)
+  const names = outdated.map(({ name }) => name).join(', ')
+  const message = `${project} uses ${describeCapability(capability)}, but the Serfnode on ${names} is too old for that`
+  throw new CliError('conflict', message, { hint: await describeUpdates(outdated, client) })
+}
+
+/** Throws CliError `conflict` if this host's node lacks the capability, which `feature` names. */
+export const requireOwnCapability = async (
+  client: HostClient,
+  capability: string,
+  feature: string,
+): Promise<HostClient> => {
+  const { self, hosts } = await client.hosts()
+  const own = hosts.filter((host) => host.id === self && !hasCapability(host, capability))
+  if (own.length === 0) return client
+  throw new CliError('conflict', `the Serfnode on this host is too old for ${feature}`, {
+    hint: await describeUpdates(own, client),
+  })
+}
+
+export const hasCapability = ({ capabilities = [] }: HostView, capability: string): boolean =>
+  capabilities.includes(capability)
+
+/** How to bring these hosts up to date. */
+export const describeUpdates = async (
+  hosts: readonly HostView[],
+  client: Pick<HostClient, 'get'>,
+): Promise<string> => {
+  const { members } = await client.get<{ members: readonly Member[] }>('/v1/members')
+  return hosts.map((host) => describeUpdate(host, members)).join('; ')
+}
+
+const describeUpdate = ({ name, member, state }: HostView, members: readonly Member[]): string => {
+  const address = members.find(({ id }) => id === member)?.addr ?? name
+  const update = `update ${name} with: serfnode host add ${address}`
+  return state === 'gone' ? `${update}, or forget it with: serfnode host rm ${name}` : update
+}

@@ -1,0 +1,98 @@
+import type { CommandContext } from '../../cli/command.ts'
+import type { HostClient } from '../../connect/api/host-client.ts'
+import { CliError } from '../../lib/command-error.ts'
+import { printable } from '../../lib/terminal/printable.ts'
+import { createProgress } from '../../lib/terminal/progress.ts'
+import type { PlacementView, ReplicaView } from '../../views/placement-view.ts'
+import { replicaHostName, replicaName, replicaReason } from '../../views/replica-labels.ts'
+
+const MOVE_TIMEOUT_MS = 600_000
+
+const isSameReplica = (a: ReplicaView) => (b: ReplicaView) => replicaName(a) === replicaName(b)
+
+/** The replicas that change host or become stuck between two views, each with its previous host. */
+export const findMoves = (before: PlacementView, after: PlacementView) =>
+  after.replicas.flatMap((replica) => {
+    const previous = before.replicas.filter(isSameReplica(replica))
+    const stays = previous.some(
+      ({ host, stuck }) => host === replica.host && (stuck || !replica.stuck),
+    )
+    const isNew = previous.every(({ host, stuck }) => host === undefined && stuck === undefined)
+    return stays || isNew
+      ? []
+      : {
+          replica,
+          from: previous[0] && previous.length === 1 ? replicaHostName(before, previous[0]) : '-',
+        }
+  })
+
+export const printMoves = (
+  before: PlacementView,
+  after: PlacementView,
+  { out }: Pick<CommandContext, 'out'>,
+): void => {
+  const moves = findMoves(before, after)
+  for (const { replica, from } of moves) {
+    out.line(
+      printable(
+        `${replicaName(replica)}  ${replica.stuck ?? `${from} -> ${replicaHostName(after, replica)}`}`,
+      ),
+    )
+  }
+  if (moves.length === 0) out.line('no replica moves')
+}
+
+/** `count` includes `replica`. It changes too often for output that cannot be rewritten. */
+const describeMove = (replica: ReplicaView, count: number): string => {
+  const reason = replicaReason(replica)
+  const others = count > 1 ? ` and ${count - 1} more` : ''
+  return `moving ${replicaName(replica)}${others}${reason && `: ${reason}`}`
+}
+
+/** Posts an operation on hosts, waits until the replicas have moved, and prints where they went. */
+export const followMoves = async (
+  host: HostClient,
+  path: string,
+  body: object | undefined,
+  context: CommandContext,
+): Promise<PlacementView> => {
+  const before = await host.hosts()
+  await host.post(path, body)
+  const progress = createProgress(context.err)
+  const deadline = performance.now() + MOVE_TIMEOUT_MS
+  for (let current = await host.hosts(); ; current = await host.hosts({ watch: current.index })) {
+    const moved = new Set(findMoves(before, current).map(({ replica }) => replica))
+    const pending = current.replicas.filter(
+      (replica) =>
+        replica.stuck === undefined && (replica.moving || (moved.has(replica) && !replica.ready)),
+    )
+    const [first] = pending
+    const failing = pending.find(
+      ({ status }) => status?.state === 'failed' || (status?.restarts ?? 0) > 2,
+    )
+    if (first && !failing && performance.now() < deadline) {
+      progress.update(printable(describeMove(first, progress.rewrites ? pending.length : 1)))
+      continue
+    }
+    progress.done()
+    printMoves(before, current, context)
+    const unready = failing ?? first
+    if (!unready) return current
+    throw new CliError(
+      'failed',
+      `${replicaName(unready)} is not ready on ${replicaHostName(current, unready)}: ${replicaReason(unready)}`,
+      {
+        hint: 'the hosts keep trying; see: serfnode ps',
+      },
+    )
+  }
+}
+
+export const setHostDrained = (
+  host: HostClient,
+  name: string,
+  drained: boolean,
+  context: CommandContext,
+): Promise<PlacementView> => followMoves(host, hostPath(name), { drained }, context)
+
+export const hostPath = (name: string): string => `/v1/hosts/${encodeURIComponent(name)}`

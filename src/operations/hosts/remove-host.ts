@@ -1,0 +1,153 @@
+import type { ApiBody } from '../../api/schema/components.ts'
+import type { CommandContext } from '../../cli/command.ts'
+import { createHostClient, type HostClient } from '../../connect/api/host-client.ts'
+import { findHostNode } from '../../connect/nodes/find-host.ts'
+import type { ContainerInspect, Docker } from '../../drivers/docker/client.ts'
+import { CliError } from '../../lib/command-error.ts'
+import { warn } from '../../lib/terminal/screen.ts'
+import { removeNode } from '../../runtime/children/remove-node.ts'
+import { removeUnusedFileVolumes } from '../../runtime/files/file-volume.ts'
+import { runPreStop } from '../../runtime/hooks/exec-hooks.ts'
+import { removeReleaseTags } from '../../runtime/images/keep-release-images.ts'
+import { joinedContainers, LABEL } from '../../runtime/labels.ts'
+import { type ObservedContainer, toObservedContainer } from '../../runtime/observed-container.ts'
+import { stopAndRemoveContainer } from '../../runtime/remove-container.ts'
+import { inspectReplicas } from '../../runtime/replicas/observe-engine.ts'
+import { HOST_VOLUME_SCOPE } from '../../runtime/replicas/replica-container.ts'
+import { parseReplicaId } from '../../runtime/replicas/rollout.ts'
+import { listAnchors, removeAnchors } from '../../runtime/volumes/anchors/anchor-container.ts'
+import { removeVolumeIfFree } from '../../runtime/volumes/remove-volume.ts'
+import { REMOVAL_CAPABILITY, SETTINGS_CAPABILITY } from '../../spec/service/capabilities.ts'
+import { HOST_SETTING_NAMES } from '../../spec/settings/host-settings.ts'
+import { replicaName } from '../../views/replica-labels.ts'
+import { awaitCluster } from './await-cluster.ts'
+import { hasCapability } from './check-capabilities.ts'
+import { hostPath, setHostDrained } from './follow-moves.ts'
+import { hasHostNetworking, removeHostNetworking } from './host-networking.ts'
+import { HOST_NODE } from './host-node.ts'
+
+/**
+ * Undefined while the node has a service or another host. Otherwise what its removal would lose, each
+ * with the command that deletes it.
+ */
+export const listIdleHostData = async (host: HostClient): Promise<string[] | undefined> => {
+  const [services, { hosts }, containers, oneOffs] = await Promise.all([
+    host.services(),
+    host.hosts(),
+    host.docker.listContainers({ all: true, labels: [LABEL.replica] }),
+    host.docker.listContainers({ labels: [LABEL.oneOff] }),
+  ])
+  if (hosts.length !== 1 || [services, containers, oneOffs].flat().length > 0) return undefined
+  const [{ items }, shared] = await Promise.all([
+    host.get<{ items: unknown[] }>('/v1/kv'),
+    hosts.every((own) => hasCapability(own, SETTINGS_CAPABILITY))
+      ? host.get<ApiBody<'HostSettings'>>('/v1/settings')
+      : undefined,
+  ])
+  const resets = HOST_SETTING_NAMES.flatMap((name) => (shared?.settings[name] ? `${name}=` : []))
+  return [
+    ...(items.length > 0 ? ['shared values (serfnode kv rm KEY)'] : []),
+    ...(resets.length > 0 ? [`settings (serfnode host set ${resets.join(' ')})`] : []),
+  ]
+}
+
+/**
+ * Removes replicas from an engine: all, those of a project, or those of some of its services. Their
+ * volumes stay.
+ */
+export const removeReplicas = async (
+  docker: Docker,
+  project?: string,
+  services?: readonly string[],
+): Promise<void> => {
+  const containers = (await inspectReplicas(docker)).map(toObservedContainer)
+  const selected = containers.filter(({ taskId }) => {
+    const slot = parseReplicaId(taskId)
+    return slot.project === (project ?? slot.project) && (services?.includes(slot.service) ?? true)
+  })
+  const removals = new Map<string, Promise<void>>()
+  const remove = async (container: ObservedContainer): Promise<void> => {
+    // Those that join its namespaces go first.
+    const joiners = containers.filter(({ labels }) =>
+      joinedContainers(labels).includes(container.id),
+    )
+    await Promise.all(joiners.map(removeOnce))
+    await runPreStop(docker, container, { signal: new AbortController().signal }).catch(() => {
+      // As on a node, a hook that fails does not keep its container from being removed.
+    })
+    await stopAndRemoveContainer(docker, container, { scope: HOST_VOLUME_SCOPE })
+  }
+  const removeOnce = (container: ObservedContainer): Promise<void> => {
+    const removal = removals.get(container.id) ?? remove(container)
+    removals.set(container.id, removal)
+    return removal
+  }
+  await Promise.all(selected.map(removeOnce))
+}
+
+/** Removes a host's node, if it still has one, and everything it created, except service data. */
+export const removeHost = async (
+  docker: Docker,
+  node: ContainerInspect | undefined,
+  { err }: Pick<CommandContext, 'err'>,
+): Promise<void> => {
+  if (node) await removeNode(docker, node.Id, { volumes: false })
+  await removeReplicas(docker)
+  await removeAnchors(docker)
+  await removeUnusedFileVolumes(docker, await docker.listVolumes())
+  await removeVolumeIfFree(docker, HOST_NODE)
+  await removeHostNetworking(docker, err)
+  await removeReleaseTags([], { docker })
+}
+
+/**
+ * Removes what a node has left that is gone or does not stay up. Its replicas cannot be moved first.
+ * Resolves to false if there is nothing.
+ */
+export const removeDeadHost = async (
+  docker: Docker,
+  node: ContainerInspect | undefined,
+  context: Pick<CommandContext, 'err'>,
+): Promise<boolean> => {
+  if (!node && !(await hasHostNetworking(docker)) && (await listAnchors(docker)).length === 0)
+    return false
+  warn(
+    context.err,
+    `the node of this host ${node ? 'does not start' : 'is gone'}, so its replicas are removed without a handover; other hosts take over those without data`,
+  )
+  await removeHost(docker, node, context)
+  return true
+}
+
+/**
+ * Moves a host's replicas to the others, then removes everything from its engine except images and
+ * data. Resolves to the host's id, or to undefined if the engine is not a host.
+ */
+export const drainAndRemoveHost = async (
+  docker: Docker,
+  context: CommandContext,
+): Promise<string | undefined> => {
+  const node = await findHostNode(docker)
+  if (!node) return undefined
+  await docker.startContainer(node.Id)
+  const leaving = createHostClient(docker, node.Id, context.signal)
+  const { self, hosts, excluded } = await awaitCluster(leaving)
+  const { replicas = [] } = excluded ? {} : await setHostDrained(leaving, self, true, context)
+  const pinned = replicas.filter(({ host, stuck }) => host === self && stuck !== undefined)
+  if (pinned.length > 0) {
+    throw new CliError(
+      'conflict',
+      `${pinned.map(replicaName).join(', ')} cannot move off that host, so the host is drained but not removed`,
+      {
+        hint: `to see why: serfnode explain ${pinned.map(replicaName)[0]}\nif it has data, see "Moving a service with its data" in docs/guides/data.md`,
+      },
+    )
+  }
+  // An older node refuses the request.
+  const { capabilities = [] } = hosts.find(({ id }) => id === self) ?? {}
+  if (!excluded && capabilities.includes(REMOVAL_CAPABILITY)) {
+    await leaving.post(hostPath(self), { leaving: true })
+  }
+  await removeHost(docker, node, context)
+  return self
+}

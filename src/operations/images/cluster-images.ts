@@ -1,0 +1,70 @@
+// What the cluster knows about a project's images, as far as this command can reach it.
+import type { ApiBody } from '../../api/schema/components.ts'
+import type { HostClient } from '../../connect/api/host-client.ts'
+import { connectHostEngine, isHostReachable } from '../../connect/engine/host-engines.ts'
+import type { Docker } from '../../drivers/docker/client.ts'
+import { LABEL } from '../../runtime/labels.ts'
+import { IMAGES_CAPABILITY } from '../../spec/service/capabilities.ts'
+import { imageNameKey } from '../../spec/service/image-identity.ts'
+import type { PlacementView } from '../../views/placement-view.ts'
+import { HOST_NODE } from '../hosts/host-node.ts'
+import type { ImageUse } from './service-images.ts'
+
+export type DeployedImageView = ApiBody<'DeployedImages'>['images'][number]
+
+export type ClusterConnection = { host: HostClient; cluster: PlacementView }
+
+export type ClusterImages = {
+  /** Of all hosts. Undefined if this host's node is too old to tell. */
+  architectures: readonly string[] | undefined
+  /** The image that `up` last deployed under the name, from any host. */
+  findDeployed(use: Pick<ImageUse, 'ref' | 'platform'>): DeployedImageView | undefined
+  otherEngines: readonly Docker[]
+  hasUnreachableHost: boolean
+}
+
+/** False if a host's node that starts on this engine has no cluster to join or return to. */
+export const mayBeInCluster = async (
+  docker: Pick<Docker, 'listContainers' | 'listVolumes'>,
+  env: NodeJS.ProcessEnv,
+): Promise<boolean> =>
+  Boolean(env['PEER']) ||
+  (await docker.listContainers({ all: true, labels: [LABEL.image] })).length > 0 ||
+  (await docker.listVolumes()).some(({ Name }) => Name === HOST_NODE)
+
+export const hasImagesApi = ({ self, hosts }: PlacementView): boolean =>
+  hosts.some(({ id, capabilities }) => id === self && capabilities?.includes(IMAGES_CAPABILITY))
+
+/** Without `connection`, this engine is all there is. */
+export const readClusterImages = async (
+  uses: readonly ImageUse[],
+  docker: Pick<Docker, 'version'>,
+  connection: ClusterConnection | undefined,
+): Promise<ClusterImages> => {
+  if (!connection) {
+    const architectures = [(await docker.version()).Arch]
+    return {
+      architectures,
+      findDeployed: () => undefined,
+      otherEngines: [],
+      hasUnreachableHost: false,
+    }
+  }
+  const { host, cluster } = connection
+  const names = [...new Set(uses.map(({ ref }) => ref))]
+  const answer =
+    names.length > 0 && hasImagesApi(cluster)
+      ? await host.ask<ApiBody<'DeployedImages'>>('/v1/images/resolve', { names })
+      : undefined
+  const others = cluster.hosts.filter(({ id }) => id !== cluster.self)
+  return {
+    architectures: answer?.architectures,
+    findDeployed: ({ ref, platform }) =>
+      answer?.images.find(
+        ({ image, image_platform }) =>
+          imageNameKey(image, image_platform) === imageNameKey(ref, platform),
+      ),
+    otherEngines: others.filter(isHostReachable).map((other) => connectHostEngine(host, other)),
+    hasUnreachableHost: others.some((other) => !isHostReachable(other) && !other.left),
+  }
+}

@@ -1,0 +1,59 @@
+import type { CommandContext } from '../../cli/command.ts'
+import { parseMember } from '../../cluster/catalog/member.ts'
+import { isAgentDown, queryViaAgent } from '../../connect/api/agent-api.ts'
+import { openSerf, readBootFile } from '../../connect/open-serf.ts'
+import { createQueryRunner } from '../../events/bus/queries/run-query.ts'
+import type { MemberQueryRecord, MemberQueryRequest } from '../../events/bus/types.ts'
+import { CliError } from '../../lib/command-error.ts'
+
+/** The range of timeouts that the agent's API accepts. */
+const AGENT_TIMEOUT_MS = { min: 50, max: 60_000 }
+
+/**
+ * Sends a query from the local node. Prefers the agent, which stays connected: Serf logs an error
+ * when a client disconnects during a query. Falls back to Serf itself. Throws CliError or
+ * EventError.
+ */
+export async function* queryMembers(
+  request: MemberQueryRequest,
+  context: CommandContext,
+): AsyncGenerator<MemberQueryRecord, void, undefined> {
+  const queryViaSerf = await prepareSerfQuery(request, context)
+  const { name, payload, filter = {}, timeoutMs } = request
+  if (
+    timeoutMs === undefined ||
+    (timeoutMs >= AGENT_TIMEOUT_MS.min && timeoutMs <= AGENT_TIMEOUT_MS.max)
+  ) {
+    const options = { ...filter, ...(timeoutMs !== undefined && { timeoutMs }) }
+    try {
+      return yield* queryViaAgent(name, payload, { options, context })
+    } catch (error) {
+      if (!isAgentDown(error)) throw error
+    }
+  }
+  yield* queryViaSerf()
+}
+
+/** Validates the request at once, but connects to Serf only when the first record is read. */
+const prepareSerfQuery = async (request: MemberQueryRequest, context: CommandContext) => {
+  const { id = '' } = await readBootFile(context.runDir)
+  let serf: Awaited<ReturnType<typeof openSerf>> | undefined
+  const connected = () => {
+    if (!serf) throw new CliError('failed', 'query serf: not connected')
+    return serf
+  }
+  const runQuery = createQueryRunner({
+    self: id,
+    serf: connected,
+    members: async () => (await connected().members()).map((listed) => parseMember(listed).member),
+  })
+  const records = runQuery(request, context.signal)
+  return async function* (): AsyncGenerator<MemberQueryRecord, void, undefined> {
+    serf = await openSerf(context)
+    try {
+      yield* records
+    } finally {
+      serf.close()
+    }
+  }
+}

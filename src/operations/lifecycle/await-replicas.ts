@@ -1,0 +1,73 @@
+import { describeUnreachable, isHostReachable } from '../../connect/engine/host-engines.ts'
+import { deadlineSignal } from '../../lib/time.ts'
+import type { PlacementView, ReplicaView } from '../../views/placement-view.ts'
+import type { ReplicaControl } from './replica-control.ts'
+import { findView, type ReplicaProblem, type ReplicaTarget, targetName } from './replica-target.ts'
+
+/** True: the replica has arrived. False: not yet. A text says why it never will. */
+export type Verdict = boolean | string
+
+type Expectation = {
+  judge(view: ReplicaView, target: ReplicaTarget): Verdict | Promise<Verdict>
+  /** Default: no limit. */
+  timeoutMs?: number | undefined
+  /** In place of `timeoutMs`. */
+  signal?: AbortSignal
+  /** Follows the container's name when the time is up: `is not ready`. */
+  timeoutText: string
+}
+
+/** Waits until this host sees each replica as expected, and returns those that it does not. */
+export const awaitReplicas = async (
+  control: ReplicaControl,
+  targets: readonly ReplicaTarget[],
+  { judge, timeoutMs, signal, timeoutText }: Expectation,
+): Promise<ReplicaProblem[]> => {
+  const pending = new Set(targets.filter(({ view }) => view))
+  const problems: ReplicaProblem[] = []
+  const fail = (target: ReplicaTarget, text: string, view = target.view): void => {
+    const hint = `see why with: serfnode ${view?.stuck ? 'explain' : 'logs'} ${targetName(target)}`
+    problems.push({ target, message: `${target.container} ${text}`, hint, isInStatus: true })
+  }
+  if (pending.size === 0) return []
+  const timeout = timeoutMs === undefined ? undefined : deadlineSignal(Math.ceil(timeoutMs))
+  for await (const placement of control.watch(timeout ?? signal)) {
+    for (const target of pending) {
+      const view = findView(placement, target)
+      const verdict = view
+        ? (await judge(view, target)) || (findHostProblem(view, placement) ?? false)
+        : 'is no longer part of its project'
+      if (verdict !== false) pending.delete(target)
+      if (typeof verdict === 'string') fail(target, verdict, view)
+    }
+    if (pending.size === 0) break
+  }
+  for (const target of pending) fail(target, timeoutText)
+  return problems
+}
+
+const findHostProblem = (view: ReplicaView, { hosts }: PlacementView): string | undefined => {
+  const host = hosts.find(({ id }) => id === view.host)
+  if (host)
+    return isHostReachable(host)
+      ? undefined
+      : `is on ${host.name}, which ${describeUnreachable(host)}`
+  return view.stuck && `has no host: ${view.stuck}`
+}
+
+/** Whether the replica's state is newer than the one from before the command. */
+export const hasChanged = ({ status }: ReplicaView, { view }: ReplicaTarget): boolean =>
+  status !== undefined &&
+  (status.state !== view?.status?.state || status.since !== view.status.since)
+
+/** Why a waiting replica will not start without help, if so. */
+export const findStartObstacle = async (
+  control: ReplicaControl,
+  { project, service, status }: ReplicaView,
+): Promise<string | undefined> => {
+  if (status?.state !== 'waiting') return undefined
+  const services = (await control.node?.services()) ?? []
+  const { state, trouble } =
+    services.find((each) => each.project === project && each.name === service) ?? {}
+  return state === 'failed' ? `does not run: ${trouble?.reason}` : undefined
+}

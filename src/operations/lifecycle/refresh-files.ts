@@ -1,0 +1,92 @@
+// Compose mounts the `file` of a config or secret, so a container sees a change at its next start.
+// Here the content has to travel: to the cluster's state, and to the containers that exist.
+import type { ApiBody } from '../../api/schema/components.ts'
+import type { CommandContext } from '../../cli/command.ts'
+import type { HostClient } from '../../connect/api/host-client.ts'
+import { describeError } from '../../lib/errors.ts'
+import { printable } from '../../lib/terminal/printable.ts'
+import { warn } from '../../lib/terminal/screen.ts'
+import { toFilesToWrite, updateContainerFiles } from '../../runtime/files/container-files.ts'
+import { LABEL } from '../../runtime/labels.ts'
+import type { ReplicaFile } from '../../spec/service/service-spec.ts'
+import type { ProjectContainer } from '../containers/project-containers.ts'
+import { findProjectQuietly } from '../containers/replicas.ts'
+import type { ProjectOptions } from '../project/find-project.ts'
+import { checkTotalFileSize, readFilesFromDisk } from '../project/service-files.ts'
+import type { ReplicaControl } from './replica-control.ts'
+import type { ReplicaTarget } from './replica-target.ts'
+
+/** Call it before `targets` are started or restarted. Those of other projects are left alone. */
+export const refreshServiceFiles = async (
+  { node: host, context }: ReplicaControl,
+  options: ProjectOptions,
+  targets: readonly ReplicaTarget[],
+): Promise<void> => {
+  const { err } = context
+  const project = await findProjectQuietly({ ...options, profile: ['*'] }, context)
+  if (!project || !host) return
+  const own = targets.filter((target) => target.view && target.project === project.name)
+  for (const service of new Set(own.map((target) => target.service))) {
+    const onDisk = await readFilesFromDisk(project, service).catch((error: unknown) => {
+      warn(err, printable(`${service} keeps its configs and secrets: ${describeError(error)}`))
+      return []
+    })
+    if (onDisk.length === 0) continue
+    // The folder may be that of another deployment, whose secrets must not get into this one.
+    if (options.projectName !== undefined && options.file === undefined) {
+      warn(err, `${service} keeps its configs and secrets; to read them again, add -f FILE to -p`)
+      continue
+    }
+    const stored = await storeFiles(host, `${project.name}/${service}`, onDisk, err)
+    const containers = own.flatMap((target) =>
+      target.service === service ? target.containers : [],
+    )
+    if (stored) await Promise.all(containers.map((container) => writeFiles(container, stored)))
+  }
+}
+
+type StoredFiles = { version: string; files: readonly ReplicaFile[] }
+
+/** Resolves to those of the files that the deployed version has. */
+const storeFiles = async (
+  host: HostClient,
+  serviceKey: string,
+  onDisk: readonly ReplicaFile[],
+  err: CommandContext['err'],
+): Promise<StoredFiles | undefined> => {
+  const [project, service] = serviceKey.split('/')
+  const { self, hosts } = await host.hosts()
+  if (!hosts.find(({ id }) => id === self)?.capabilities) {
+    warn(
+      err,
+      `${service} keeps its configs and secrets: this host's Serfnode is too old to change them; apply changes with: serfnode up`,
+    )
+    return undefined
+  }
+  checkTotalFileSize([{ files: onDisk }])
+  const contents = new Map(onDisk.map(({ path, content }) => [path, content]))
+  const body = { service, files: onDisk.map(({ path, content }) => ({ path, content })) }
+  const { version, files } = await host.ask<ApiBody<'ServiceFiles'>>(
+    `/v1/projects/${project}/files`,
+    body,
+  )
+  for (const path of contents.keys()) {
+    const file = files.find((each) => each.path === path)
+    if (!file)
+      warn(err, printable(`${service} does not have ${path} yet; add it with: serfnode up`))
+    else if (file.is_changed) err.line(printable(`${service}: ${path} has changed`))
+  }
+  return {
+    version,
+    files: files.map((file) => ({ ...file, content: contents.get(file.path) ?? '' })),
+  }
+}
+
+/** A container of another version keeps its own files. */
+const writeFiles = async (
+  { docker, containerId, summary }: ProjectContainer,
+  { version, files }: StoredFiles,
+): Promise<void> => {
+  if (summary.Labels[LABEL.spec] !== version) return
+  await updateContainerFiles(docker, containerId, toFilesToWrite(files))
+}

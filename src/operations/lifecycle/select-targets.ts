@@ -1,0 +1,113 @@
+// Which replicas a command acts on. The top-level commands take any name of a service, replica,
+// container or project. Those of `serfnode compose` take the services of one project.
+
+import type { CommandContext } from '../../cli/command.ts'
+import { connectClusterEngines } from '../../connect/engine/cluster-engines.ts'
+import { CliError } from '../../lib/command-error.ts'
+import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
+import { currentProjectName, matchReplicas, requireMatch } from '../containers/replicas.ts'
+import { type ProjectOptions, resolveProject } from '../project/find-project.ts'
+import { createReplicaControl, type ReplicaControl } from './replica-control.ts'
+import type { ReplicaTarget } from './replica-target.ts'
+import { dependsOn, type ServiceLinks } from './service-graph.ts'
+
+export type TargetSelection = {
+  control: ReplicaControl
+  /** All replicas that could have been selected. */
+  candidates: ReplicaTarget[]
+  targets: ReplicaTarget[]
+  /** Whether the user has named this replica or its service, and not only its project. */
+  isNamed(target: ReplicaTarget): boolean
+}
+
+/** Finds replicas by any of their names. `match` returns none for an unknown name. */
+export const openTargetFinder = async (options: ProjectOptions, context: CommandContext) => {
+  const [cluster, project] = await Promise.all([
+    connectClusterEngines(context),
+    currentProjectName(options, context),
+  ])
+  const control = createReplicaControl(cluster, context)
+  const candidates = await control.targets({ project: options.projectName })
+  return {
+    control,
+    candidates,
+    project,
+    match: (name: string): ReplicaTarget[] => matchReplicas(candidates, name, project),
+  }
+}
+
+/** Without names, the project in this folder. Throws CliError `not-found`. */
+export const selectNamedTargets = async (
+  names: readonly string[],
+  options: ProjectOptions,
+  context: CommandContext,
+): Promise<TargetSelection> => {
+  const { control, candidates, project } = await openTargetFinder(options, context)
+  const matches = names.map((name) => ({ name, found: requireMatch(candidates, name, project) }))
+  const targets =
+    names.length > 0
+      ? [...new Set(matches.flatMap(({ found }) => found))]
+      : candidates.filter((target) => target.project === project)
+  if (targets.length === 0) {
+    throw new CliError('not-found', `no service of ${project ?? 'this folder'} is running`, {
+      hint: 'start some with: serfnode up',
+    })
+  }
+  const isNamed = (target: ReplicaTarget): boolean =>
+    matches.some(
+      ({ name, found }) =>
+        found.includes(target) && (name !== target.project || name === target.service),
+    )
+  return { control, candidates, targets, isNamed }
+}
+
+type ComposeSelection = {
+  services: readonly string[]
+  /** Also services that are not in the file, or whose profile is off. */
+  withOrphans?(project: LoadedProject): boolean
+  withOneOffs?: boolean
+}
+
+/** Without names, all services of the file. `command` is for the hint if there is no file. */
+export const selectComposeTargets = async (
+  command: string,
+  { services, withOrphans, withOneOffs }: ComposeSelection,
+  options: ProjectOptions,
+  context: CommandContext,
+): Promise<TargetSelection & { name: string; project: LoadedProject | undefined }> => {
+  const [{ name, project }, cluster] = await Promise.all([
+    resolveProject(options, context, `compose ${command}`, { services }),
+    connectClusterEngines(context),
+  ])
+  const control = createReplicaControl(cluster, context)
+  const candidates = (await control.targets({ project: name, withOneOffs })).filter(
+    ({ service }) => !project || Object.hasOwn(project.services, service) || withOrphans?.(project),
+  )
+  const unknown = services.find((each) => !candidates.some(({ service }) => service === each))
+  if (!project && unknown !== undefined) {
+    throw new CliError('not-found', `no service ${unknown} in project ${name}`, {
+      hint: `see its services with: serfnode compose -p ${name} ps -a`,
+    })
+  }
+  const isNamed = ({ service }: ReplicaTarget): boolean => services.includes(service)
+  const targets = services.length > 0 ? candidates.filter(isNamed) : candidates
+  return { control, candidates, targets, isNamed, name, project }
+}
+
+/** Adds what the targets depend on, according to `links`. */
+export const withDependencies = (
+  { candidates, targets }: TargetSelection,
+  links: readonly ServiceLinks[],
+): ReplicaTarget[] =>
+  candidates.filter(
+    (each) => targets.includes(each) || targets.some((target) => dependsOn(target, each, links)),
+  )
+
+/** Adds what depends on the targets, according to `links`. */
+export const withDependents = (
+  { candidates, targets }: TargetSelection,
+  links: readonly ServiceLinks[],
+): ReplicaTarget[] =>
+  candidates.filter(
+    (each) => targets.includes(each) || targets.some((target) => dependsOn(each, target, links)),
+  )

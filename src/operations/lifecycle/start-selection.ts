@@ -1,0 +1,53 @@
+// What `start` and `restart` make of a selection, for the top-level and the compose command alike.
+
+import { CliError } from '../../lib/command-error.ts'
+import type { ComposeProject } from '../../spec/compose/model.ts'
+import { isJob, isRunning, type ReplicaTarget, targetName } from './replica-target.ts'
+import type { TargetSelection } from './select-targets.ts'
+import type { ServiceLinks } from './service-graph.ts'
+import { isJobThatHasRun } from './start-replicas.ts'
+
+/**
+ * Leaves out what `compose rm` has removed, and a job that has run, unless it is named. Throws
+ * CliError if a removed replica is named.
+ */
+export const selectStartable = (
+  { isNamed }: Pick<TargetSelection, 'isNamed'>,
+  targets: readonly ReplicaTarget[],
+): ReplicaTarget[] => {
+  const removed = targets.filter(({ view }) => view?.status?.removed)
+  const missed = removed.length === targets.length ? removed[0] : removed.find(isNamed)
+  if (missed) {
+    throw new CliError(
+      'not-found',
+      `${targetName(missed)} has no container to start: it was removed`,
+      {
+        hint: `create it again with: serfnode up ${missed.service}`,
+      },
+    )
+  }
+  return targets.filter((target) => {
+    const hasHadItsRun = isJobThatHasRun(target) || (isJob(target) && isRunning(target))
+    return target.view && !removed.includes(target) && (isNamed(target) || !hasHadItsRun)
+  })
+}
+
+/** Each service with its dependencies that have `restart: true`: in the file, or else as deployed. */
+export const findRestartLinks = async (
+  { control }: TargetSelection,
+  project?: ComposeProject,
+): Promise<ServiceLinks[]> => {
+  if (!project) {
+    const services = await control.services()
+    return services.map(({ project, name, restarts_with = [] }) => ({
+      project,
+      name,
+      needs: restarts_with,
+    }))
+  }
+  return Object.entries(project.services).map(([name, { depends_on = {} }]) => ({
+    project: project.name,
+    name,
+    needs: Object.keys(depends_on).filter((dependency) => depends_on[dependency]?.restart),
+  }))
+}

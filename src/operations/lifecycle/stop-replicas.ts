@@ -1,0 +1,167 @@
+// Stops and kills replicas. The CLI signals the containers itself, which a host of any release
+// understands. It first sends the stop request to a newer host, so that a replica without a running
+// container stays stopped too.
+import { constants } from 'node:os'
+import { isDockerError } from '../../drivers/docker/errors.ts'
+import { inspectIfExists } from '../../drivers/docker/inspect.ts'
+import { DEFAULT_GRACE_S, ignoreNotFound } from '../../runtime/remove-container.ts'
+import { isFinalState } from '../../spec/task/status.ts'
+import { listEngineContainers, type ProjectContainer } from '../containers/project-containers.ts'
+import { awaitReplicas } from './await-replicas.ts'
+import { beforeStop } from './hooks.ts'
+import { attemptEach, type ReplicaControl, withoutProblems } from './replica-control.ts'
+import {
+  hasProcess,
+  hostTooOld,
+  isAtRest,
+  isRunning,
+  outOfReach,
+  type ReplicaProblem,
+  type ReplicaTarget,
+  takesRequests,
+} from './replica-target.ts'
+import { inStartOrder } from './service-graph.ts'
+
+export type StopOptions = {
+  /** Default: the service's `stop_grace_period`. */
+  timeoutS?: number | undefined
+  onDone?: ((target: ReplicaTarget) => void) | undefined
+}
+
+/** How long the report of a stop may take to reach this host. */
+const REPORT_TIMEOUT_MS = 60_000
+
+const { SIGINT, SIGQUIT, SIGTERM, SIGKILL } = constants.signals
+
+/** Dependents first. They stay stopped until `start` or `up`. */
+export const stopReplicas = async (
+  control: ReplicaControl,
+  targets: readonly ReplicaTarget[],
+  { timeoutS, onDone }: StopOptions = {},
+): Promise<ReplicaProblem[]> => {
+  const problems: ReplicaProblem[] = []
+  const stop = async (container: ProjectContainer): Promise<void> => {
+    await beforeStop(container, control.context.signal)
+    await stopContainer(container, timeoutS)
+  }
+  for (const group of inStartOrder(targets, await control.services()).toReversed()) {
+    problems.push(...(await halt(control, group, stop)))
+    for (const target of withoutProblems(group, problems)) onDone?.(target)
+  }
+  return problems
+}
+
+const stopContainer = async (container: ProjectContainer, timeoutS?: number): Promise<void> => {
+  const grace = timeoutS ?? (await readGraceS(container))
+  await ignoreNotFound(container.docker.stopContainer(container.containerId, { timeoutS: grace }))
+}
+
+export const readGraceS = async ({ docker, containerId }: ProjectContainer): Promise<number> =>
+  (await inspectIfExists(docker, containerId))?.Config.StopTimeout ?? DEFAULT_GRACE_S
+
+/** Ends the containers with `end`, and waits until the replicas are seen to be stopped. */
+const halt = async (
+  control: ReplicaControl,
+  targets: readonly ReplicaTarget[],
+  end: (container: ProjectContainer, target: ReplicaTarget) => Promise<void>,
+): Promise<ReplicaProblem[]> => {
+  // Even one that looks stopped may have been started a moment ago.
+  const told = targets.filter(takesRequests)
+  const problems = [
+    ...targets.flatMap(findStopProblem),
+    ...(await control.request(told, { action: 'stop' })),
+  ]
+  const failures = await attemptEach(
+    withoutProblems(targets, problems),
+    control.context,
+    (target) =>
+      currentContainers(target).then((containers) =>
+        Promise.all(containers.filter(hasProcess).map((container) => end(container, target))),
+      ),
+  )
+  const unconfirmed = await awaitReplicas(
+    control,
+    withoutProblems(told, [...problems, ...failures]),
+    {
+      judge: ({ status }) => isFinalState(status?.state),
+      timeoutMs: REPORT_TIMEOUT_MS,
+      timeoutText: 'has not stopped',
+    },
+  )
+  return [...problems, ...failures, ...unconfirmed]
+}
+
+const findStopProblem = (target: ReplicaTarget): ReplicaProblem | [] => {
+  if (isAtRest(target) || takesRequests(target)) return []
+  if (!target.engine) return outOfReach(target)
+  const isPending = ['waiting', 'backoff'].includes(target.view?.status?.state ?? '')
+  return isPending && !isRunning(target) ? hostTooOld(target, 'stop it between two runs') : []
+}
+
+/** Its host may have started another container before it took the request. */
+const currentContainers = async (target: ReplicaTarget): Promise<readonly ProjectContainer[]> => {
+  const { engine, project, service, number } = target
+  if (!engine || !takesRequests(target)) return target.containers
+  return listEngineContainers(engine, { project, services: [service], index: number })
+}
+
+/** `HUP`, `SIGHUP` and `1` are the same signal. Undefined for one that has no number here. */
+export const signalNumber = (signal: string): number | undefined => {
+  if (/^\d+$/.test(signal)) return Number(signal)
+  const name = signal.toUpperCase().replace(/^(SIG)?/, 'SIG')
+  return Object.entries(constants.signals).find(([known]) => known === name)?.[1]
+}
+
+/**
+ * Sends a signal to all at once. A replica stays stopped if a signal that asks for that ends it.
+ * After any other, such as SIGHUP, its restart policy applies.
+ */
+export const killReplicas = async (
+  control: ReplicaControl,
+  targets: readonly ReplicaTarget[],
+  { signal, onDone }: { signal: string } & Pick<StopOptions, 'onDone'>,
+): Promise<ReplicaProblem[]> => {
+  const problems =
+    signalNumber(signal) === SIGKILL
+      ? await halt(control, targets, killForGood)
+      : await sendSignal(control, targets, signal)
+  for (const target of withoutProblems(targets, problems)) onDone?.(target)
+  return problems
+}
+
+/** An older host would take SIGKILL for a crash, and restart the container. */
+const killForGood = (container: ProjectContainer, target: ReplicaTarget): Promise<void> =>
+  target.view && !takesRequests(target)
+    ? stopContainer(container, 0)
+    : killContainer(container, 'SIGKILL')
+
+const sendSignal = async (
+  control: ReplicaControl,
+  targets: readonly ReplicaTarget[],
+  signal: string,
+): Promise<ReplicaProblem[]> => {
+  const isTerminating = [SIGINT, SIGQUIT, SIGTERM].includes(signalNumber(signal) ?? 0)
+  const outdated = targets.filter((each) => each.view && isRunning(each) && !takesRequests(each))
+  const problems = [
+    ...targets.filter(({ engine }) => !engine).map(outOfReach),
+    ...(isTerminating
+      ? outdated.map((each) => hostTooOld(each, `keep it stopped after ${signal}`))
+      : []),
+    ...(await control.request(isTerminating ? targets.filter(takesRequests) : [], {
+      action: 'stop',
+    })),
+  ]
+  const failures = await attemptEach(
+    withoutProblems(targets, problems),
+    control.context,
+    (target) =>
+      Promise.all(target.containers.filter(hasProcess).map((each) => killContainer(each, signal))),
+  )
+  return [...problems, ...failures]
+}
+
+const killContainer = ({ docker, containerId }: ProjectContainer, signal: string): Promise<void> =>
+  ignoreNotFound(docker.killContainer(containerId, signal)).catch((error: unknown) => {
+    // It has just exited by itself.
+    if (!isDockerError(error, 'conflict')) throw error
+  })

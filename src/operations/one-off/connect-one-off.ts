@@ -1,0 +1,57 @@
+// What a one-off container needs from its host to be connected like a replica of its service: its
+// addresses, and the containers whose namespaces it joins.
+import type { ApiBody } from '../../api/schema/components.ts'
+import { createHostClient } from '../../connect/api/host-client.ts'
+import { findHostNode } from '../../connect/nodes/find-host.ts'
+import { CliError } from '../../lib/command-error.ts'
+import { LABEL } from '../../runtime/labels.ts'
+import { parseReplicaId } from '../../runtime/replicas/rollout.ts'
+import { namespaceOwners } from '../../spec/service/namespaces.ts'
+import { type OneOff, type OneOffConnections, oneOffName } from './one-off-container.ts'
+import type { TargetHost } from './target-host.ts'
+
+/** The addresses are reserved for a minute, so call this just before the container is created. */
+export const connectOneOff = async (
+  target: TargetHost,
+  oneOff: OneOff,
+  signal: AbortSignal,
+): Promise<OneOffConnections> => {
+  const owners = await findOwners(target, oneOff)
+  if (!oneOff.spec.networking?.attachments.length) return { owners }
+  const node = await findHostNode(target.docker)
+  if (!node) throw new CliError('no-node', `no node runs services on ${target.name}`)
+  const { project, service, spec, useAliases } = oneOff
+  const reservation = await createHostClient(target.docker, node.Id, signal).ask<
+    ApiBody<'OneOffReservation'>
+  >(`/v1/projects/${project}/reserve`, {
+    service,
+    spec: { ...spec, files: [] },
+    name: oneOffName(oneOff),
+    use_aliases: useAliases,
+  })
+  return { owners, reservation }
+}
+
+const findOwners = async (
+  { docker }: TargetHost,
+  { project, service, spec }: OneOff,
+): Promise<Map<string, string>> => {
+  const names = namespaceOwners(spec)
+  const running = names.length > 0 ? await docker.listContainers({ labels: [LABEL.replica] }) : []
+  return new Map(
+    names.map((name) => {
+      const owner = running.find(({ Labels }) => {
+        const slot = parseReplicaId(Labels[LABEL.replica] ?? '')
+        return slot.project === project && slot.service === name && slot.number === 1
+      })
+      if (owner) return [name, owner.Id]
+      throw new CliError(
+        'conflict',
+        `${service} joins a namespace of ${name}, which does not run`,
+        {
+          hint: `start it: serfnode up ${name}`,
+        },
+      )
+    }),
+  )
+}

@@ -1,0 +1,138 @@
+// `compose run`: starts the dependencies of a service, then one container with its settings.
+
+import { randomBytes } from 'node:crypto'
+import { homedir } from 'node:os'
+import type { CommandContext } from '../../cli/command.ts'
+import type { HostClient } from '../../connect/api/host-client.ts'
+import { resolveEngineAddress } from '../../connect/engine/connect.ts'
+import { isDockerError } from '../../drivers/docker/errors.ts'
+import { CliError } from '../../lib/command-error.ts'
+import { printable } from '../../lib/terminal/printable.ts'
+import { createProgress } from '../../lib/terminal/progress.ts'
+import { warn } from '../../lib/terminal/screen.ts'
+import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
+import { selectServices } from '../project/select-services.ts'
+import { refuseCombination, type UpOptions } from '../up/options.ts'
+import { buildServiceSpecs } from '../up/service-specs.ts'
+import { applyUp, prepareUp } from '../up/up-project.ts'
+import { connectOneOff } from './connect-one-off.ts'
+import { type EnvironmentFlags, readEnvironment } from './environment.ts'
+import { holdLease } from './lease.ts'
+import { type OneOff, oneOffContainer } from './one-off-container.ts'
+import { listOneOffs, removeOneOffs } from './one-offs.ts'
+import { overrideService, type ServiceOverrides } from './overrides.ts'
+import { createOneOff, runInBackground, runInForeground } from './run-container.ts'
+import { chooseTargetHost, prepareTargetHost, type TargetHost } from './target-host.ts'
+import { lostConnection, watchConnection } from './watch-connection.ts'
+
+export type RunOptions = Omit<UpOptions, 'services'> &
+  ServiceOverrides &
+  EnvironmentFlags & {
+    service: string
+    name?: string
+    rm?: boolean
+    detach?: boolean
+    useAliases?: boolean
+    /** On unless it is false. */
+    interactive?: boolean
+    /** Absent: only on a terminal. */
+    tty?: boolean | undefined
+  }
+
+/** Resolves to the exit code of the command. */
+export const runOneOff = async (
+  project: LoadedProject,
+  options: RunOptions,
+  context: CommandContext,
+): Promise<number> => {
+  const { service, name, rm: autoRemove = false, useAliases = false, interactive = true } = options
+  const { cwd, env, err } = context
+  refuseCombination({ '--service-ports': options.servicePorts }, { '--publish': options.publish })
+  const tty = chooseTty(options, context)
+  const dependencies = selectServices(project, [service]).filter((other) => other !== service)
+  const environment = await readEnvironment(options, project.source.variables, cwd)
+  const surroundings = { environment, cwd, home: env['HOME'] ?? homedir() }
+  const overridden = overrideService(project, service, options, surroundings)
+
+  const selected = options.deps === false ? [] : dependencies
+  const prepared = await prepareUp(project, selected, { ...options, services: selected }, context)
+  const { host, cluster, convert } = prepared
+  const progress = createProgress(err)
+  const deps = { docker: host.docker, progress, context, connection: { host, cluster } }
+  const spec = (await buildServiceSpecs(overridden.project, [service], options, convert, deps))[
+    service
+  ]!
+  progress.done()
+  if (spec.templates || spec.uses_api)
+    warn(err, 'a one-off container gets no templates and no API token from x-serfnode')
+  const failure = selected.length > 0 && (await applyUp(prepared, {}, context)).failure
+  if (failure) throw failure
+
+  const slug = randomBytes(32).toString('hex')
+  const identity = { project: project.name, service, slug, name }
+  const oneOff: OneOff = { ...identity, spec, tty, interactive, autoRemove, useAliases }
+  const target = await chooseTargetHost(host, oneOff, overridden.usesLocalPath)
+  if (!target.isLocal && !err.hidesProgress) err.line(printable(`running on ${target.name}`))
+  return runOnHost(target, oneOff, { host, detach: options.detach ?? false }, context)
+}
+
+const chooseTty = (
+  { tty, detach, interactive = true }: RunOptions,
+  { stdin, out }: CommandContext,
+): boolean => {
+  if (tty && interactive && !detach && !stdin.isTTY) {
+    throw new CliError('usage', '--tty: the input is not a terminal', {
+      hint: 'leave out --tty, or add --interactive=false',
+    })
+  }
+  return tty ?? (stdin.isTTY === true && out.isTty)
+}
+
+const runOnHost = async (
+  target: TargetHost,
+  oneOff: OneOff,
+  { host, detach }: { host: HostClient; detach: boolean },
+  context: CommandContext,
+): Promise<number> => {
+  const { docker } = target
+  const { slug, autoRemove } = oneOff
+  const progress = createProgress(context.err)
+  const isRemote = !target.isLocal || (await resolveEngineAddress(context)).type !== 'unix'
+  const [environment, lease] = await Promise.all([
+    prepareTargetHost(target, oneOff.spec, { host, progress, context }).finally(progress.done),
+    autoRemove && !detach
+      ? holdLease({ docker, hostName: target.name, slug, needsHeartbeats: isRemote })
+      : undefined,
+  ])
+  const ended = new AbortController()
+  try {
+    context.signal.throwIfAborted()
+    const connections = await connectOneOff(target, oneOff, context.signal)
+    const id = await createOneOff(docker, oneOff, oneOffContainer(oneOff, environment, connections))
+    if (detach) {
+      await runInBackground(docker, id, oneOff, context.signal)
+      context.out.line(id)
+      return 0
+    }
+    // Aborting also restores the terminal when the connection is lost.
+    const signal = AbortSignal.any([context.signal, ended.signal])
+    const running = runInForeground(docker, id, oneOff, { ...context, signal })
+    const watching = isRemote ? [watchConnection(target, signal).then(() => running)] : []
+    const code = await Promise.race([running, ...watching])
+    lease?.release()
+    return code
+  } catch (error) {
+    ended.abort()
+    if (autoRemove) {
+      await listOneOffs(docker, { slug })
+        .then((oneOffs) => removeOneOffs(docker, oneOffs, { volumes: true }))
+        .catch(() => {
+          // The guard removes it when this process ends.
+        })
+    }
+    const isDisconnect = isDockerError(error, 'closed') || isDockerError(error, 'unreachable')
+    throw isDisconnect ? lostConnection(target.name, error) : error
+  } finally {
+    ended.abort()
+  }
+}

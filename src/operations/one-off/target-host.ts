@@ -1,0 +1,102 @@
+import type { ApiBody } from '../../api/schema/components.ts'
+import type { CommandContext } from '../../cli/command.ts'
+import type { HostClient } from '../../connect/api/host-client.ts'
+import { localRegistryLogins } from '../../connect/engine/connect.ts'
+import { connectHostEngine, isHostReachable } from '../../connect/engine/host-engines.ts'
+import { findHostNode } from '../../connect/nodes/find-host.ts'
+import type { Docker } from '../../drivers/docker/client.ts'
+import { createWaker } from '../../lib/async.ts'
+import { CliError } from '../../lib/command-error.ts'
+import { SILENT_LOG } from '../../lib/log.ts'
+import type { Progress } from '../../lib/terminal/progress.ts'
+import { findImage } from '../../runtime/images/find-image.ts'
+import { createImageFetcher } from '../../runtime/images/image-fetcher.ts'
+import { ensureHostNetwork } from '../../runtime/replicas/host-network.ts'
+import { defaultLogConfig } from '../../runtime/replicas/log-config.ts'
+import type { ReplicaEnvironment } from '../../runtime/replicas/replica-container.ts'
+import type { ServiceSpec } from '../../spec/service/service-spec.ts'
+import type { OneOff } from './one-off-container.ts'
+
+/** The host on which a one-off container runs. */
+export type TargetHost = { id: string; name: string; isLocal: boolean; docker: Docker }
+
+type FetchDeps = { host: HostClient; progress: Progress; context: Pick<CommandContext, 'env'> }
+
+/** How often an image fetch is looked at when it reports nothing. */
+const FETCH_POLL_MS = 1_000
+
+/** Asks the scheduler, which refuses if the host with the service's data is unreachable. */
+export const chooseTargetHost = async (
+  host: HostClient,
+  { project, service, spec }: Pick<OneOff, 'project' | 'service' | 'spec'>,
+  usesLocalPath: boolean,
+): Promise<TargetHost> => {
+  const { self, hosts } = await host.hosts()
+  const local = hosts.find(({ id }) => id === self)
+  if (local && !local.capabilities) {
+    throw new CliError('conflict', `the Serfnode on ${local.name} is too old for compose run`, {
+      hint: `update it with: serfnode host add ${local.name}`,
+    })
+  }
+  const body = { service, spec, uses_local_path: usesLocalPath }
+  const chosen = await host.ask<ApiBody<'OneOffHost'>>(`/v1/projects/${project}/place`, body)
+  const { id, name, is_local: isLocal } = chosen
+  return { id, name, isLocal, docker: isLocal ? host.docker : connectHostEngine(host, chosen) }
+}
+
+/** What the host's node gives to each container of a service. Fetches the image if it is missing. */
+export const prepareTargetHost = async (
+  target: TargetHost,
+  spec: ServiceSpec,
+  deps: FetchDeps,
+): Promise<Omit<ReplicaEnvironment, 'takenNames'>> => {
+  const [node, subnet, image] = await Promise.all([
+    findHostNode(target.docker),
+    ensureHostNetwork(target.docker),
+    findImage(target.docker, spec).then((name) => name ?? fetchImage(target, spec, deps)),
+  ])
+  return {
+    dns: subnet.node,
+    logConfig: node && defaultLogConfig(node),
+    images: new Map([[spec.version, image]]),
+  }
+}
+
+const fetchImage = async (
+  target: TargetHost,
+  spec: ServiceSpec,
+  { host, progress, context }: FetchDeps,
+): Promise<string> => {
+  const { self, hosts } = await host.hosts()
+  const sources = hosts
+    .filter((other) => other.id !== target.id && isHostReachable(other))
+    .map((other) => ({
+      name: other.name,
+      docker: other.id === self ? host.docker : connectHostEngine(host, other),
+    }))
+  const wake = createWaker()
+  const fetcher = createImageFetcher({
+    docker: target.docker,
+    remoteEngines: () => sources,
+    findLogin: (digest) => localRegistryLogins(context.env).forImage(digest),
+    onChange: wake.now,
+    log: SILENT_LOG,
+    signal: host.signal,
+  })
+  try {
+    for (;;) {
+      const name = await findImage(target.docker, spec)
+      const [fetch] = (
+        name === undefined ? fetcher.sync([spec]) : fetcher.sync([], [spec])
+      ).values()
+      if (name !== undefined && !fetch) return name
+      if (fetch?.isStuck)
+        throw new CliError('failed', `${target.name} could not get ${fetch.description}`)
+      if (fetch) progress.update(`${target.name}: fetching ${fetch.description}`)
+      await wake.next(FETCH_POLL_MS, host.signal)
+      host.signal.throwIfAborted()
+    }
+  } finally {
+    fetcher.sync([])
+  }
+}

@@ -1,0 +1,78 @@
+import { CliError } from '../../lib/command-error.ts'
+import { findNameSetting } from '../../spec/compose/load/load-sources.ts'
+import {
+  type LoadedProject,
+  openProject,
+  type ProjectSelection,
+} from '../../spec/compose/load/open-project.ts'
+import { type ProjectContext, withProjectFiles } from './project-files.ts'
+import { assertServicesExist } from './select-services.ts'
+
+export type ProjectOptions = {
+  file?: string[]
+  projectName?: string
+  projectDirectory?: string
+  envFile?: string[]
+  profile?: string[]
+}
+
+/** The command-line options under the loader's names. */
+export const toLoadOptions = (options: ProjectOptions) => ({
+  files: options.file,
+  name: options.projectName,
+  projectDirectory: options.projectDirectory,
+  envFiles: options.envFile,
+  profiles: options.profile,
+})
+
+/** Reads the selected project; undefined if there is no file. Throws errors and prints warnings. */
+export const findProject = async (
+  options: ProjectOptions,
+  context: ProjectContext,
+  selection: ProjectSelection = {},
+): Promise<LoadedProject | undefined> => {
+  const project = await withProjectFiles(context, (files) =>
+    openProject({ ...files, ...toLoadOptions(options), ...selection }),
+  )
+  if (project) assertServicesExist(project, selection.services ?? [])
+  return project
+}
+
+/**
+ * Like `findProject`, but throws CliError `usage` if there is no file. `command` is for the hint.
+ */
+export const requireProject = async (
+  options: ProjectOptions,
+  context: ProjectContext,
+  command: string,
+  selection: ProjectSelection = {},
+): Promise<LoadedProject> => {
+  const project = await findProject(options, context, selection)
+  if (project) return project
+  throw noFileError(command)
+}
+
+/**
+ * The project of a command that acts on existing containers, for which its name is enough: `-p`
+ * without `-f` reads no file, and COMPOSE_PROJECT_NAME does not need one.
+ */
+export const resolveProject = async (
+  options: ProjectOptions,
+  context: ProjectContext,
+  command: string,
+  selection: ProjectSelection = {},
+): Promise<{ name: string; project?: LoadedProject }> => {
+  if (options.projectName && options.file === undefined) return { name: options.projectName }
+  const project = await findProject(options, context, { skipsEnvFiles: true, ...selection })
+  if (project) return { name: project.name, project }
+  const name = await withProjectFiles(context, (files) =>
+    findNameSetting({ ...files, ...toLoadOptions(options) }),
+  )
+  if (name) return { name }
+  throw noFileError(command, ', or the project: -p NAME')
+}
+
+export const noFileError = (command: string, alternative = ''): CliError =>
+  new CliError('usage', 'no compose.yaml here or in a folder above', {
+    hint: `name the file: serfnode ${command} -f FILE${alternative}`,
+  })

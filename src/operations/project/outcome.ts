@@ -1,0 +1,118 @@
+import { CliError } from '../../lib/command-error.ts'
+import { joinHostPort } from '../../lib/net.ts'
+import { printable } from '../../lib/terminal/printable.ts'
+import { type Screen, warn } from '../../lib/terminal/screen.ts'
+import type { ServiceView } from '../../views/service-view.ts'
+import { formatChildReason } from '../../views/task-reason.ts'
+
+/**
+ * The reason of a service that failed only because of a dependency, in the words of any version.
+ */
+const DEPENDENCY_FAILURE = /^(waits for|(cannot start: )?dependency)/
+
+/**
+ * An error for the services that did not reach their requested version, if any. A service that was
+ * rolled back counts too, although it is running. An optional dependency of another does not.
+ * `advice` follows the hint.
+ */
+export const findServiceFailure = (
+  services: readonly ServiceView[],
+  requestedVersions: ReadonlyMap<string, string>,
+  advice: readonly string[] = [],
+): CliError | undefined => {
+  const requested = services.filter(({ name }) => requestedVersions.has(name))
+  const failed = requested.filter(
+    ({ name, state, trouble }) =>
+      (state === 'failed' || trouble?.version === requestedVersions.get(name)) &&
+      !isOptional(name, requested),
+  )
+  const rootCause =
+    failed.find(({ trouble }) => !DEPENDENCY_FAILURE.test(trouble?.reason ?? '')) ?? failed[0]
+  if (!rootCause) return undefined
+  const lines = failed.map((service) => {
+    const { name, trouble } = service
+    const logTail = (trouble?.lines ?? []).map((line) => `\n  ${line}`).join('')
+    return `${name} ${describeFailure(service)}: ${trouble?.reason ?? 'reason unknown'}${logTail}`
+  })
+  const hasLog = rootCause.replicas.length > 0 && !rootCause.is_blocked
+  const hint = `to see more: serfnode ${hasLog ? 'logs' : 'explain'} ${rootCause.name}`
+  return new CliError('failed', lines.join('\n'), { hint: [hint, ...advice].join('\n') })
+}
+
+const describeFailure = (service: ServiceView): string => {
+  const { state, run, replicas, ready, wanted, version, is_blocked } = service
+  if (state !== 'failed') return 'was not updated and runs as before'
+  if (run !== undefined)
+    return replicas.some(({ state }) => state === 'failed') ? 'failed' : 'has not completed'
+  // It may well run on a host that does not report.
+  if (is_blocked && replicas.length === 0) return 'is not ready'
+  if (!is_blocked || ready === 0) return 'does not run'
+  return replicas.some((replica) => replica.version === version)
+    ? `has ${ready} of ${wanted} replicas ready`
+    : 'is not updated yet and runs as before'
+}
+
+/** Every service that depends on it starts without it. */
+const isOptional = (name: string, services: readonly ServiceView[]): boolean => {
+  const dependents = services.filter(({ needs }) => needs.includes(name))
+  return (
+    dependents.length > 0 &&
+    dependents.every(({ skips = [] }) => skips.some(({ service }) => service === name))
+  )
+}
+
+export const warnOfDependencies = (services: readonly ServiceView[], err: Screen): void => {
+  for (const { name, skips = [], unchecked = [] } of services) {
+    for (const other of unchecked) {
+      const problem = `${name} waits for ${other} to be healthy, but ${other} has finished or has no health check`
+      warn(
+        err,
+        printable(`${problem}; Compose refuses that: add a healthcheck, or use service_started`),
+      )
+    }
+    for (const { reason } of skips) {
+      warn(err, printable(`${name} does not wait for a dependency: ${reason}`))
+    }
+  }
+}
+
+export const warnOfMisplacement = (
+  services: readonly Pick<ServiceView, 'name' | 'misplaced'>[],
+  err: Screen,
+): void => {
+  const hint = 'see "Moving a service with its data" in docs/guides/data.md'
+  for (const { name, misplaced = [] } of services) {
+    for (const reason of misplaced) warn(err, printable(`${name} ${reason}; ${hint}`))
+  }
+}
+
+/** Such a service is ready between its crashes, which is enough for `up`, as it is for Compose. */
+export const warnOfCrashLoops = (services: readonly ServiceView[], err: Screen): void => {
+  for (const { name, state, replicas } of services) {
+    const looping = state === 'ready' && replicas.find(({ crash_loop }) => crash_loop)
+    if (!looping) continue
+    const reason = formatChildReason(looping, Date.now())
+    warn(err, printable(`${name} is in a crash loop: ${reason}; see: serfnode logs ${name}`))
+  }
+}
+
+/** Well-known ports that do not speak HTTP. */
+const NON_WEB_PORTS = new Set([
+  21, 22, 25, 53, 110, 143, 389, 465, 587, 636, 993, 1433, 1521, 1883, 2181, 3306, 4222, 5432, 5672,
+  6379, 7687, 8883, 9042, 9092, 11_211, 27_017,
+])
+
+/**
+ * Where a service is published on this host. Web ports become URLs, which terminals turn into
+ * links.
+ */
+export const publishedAddresses = (
+  { open_at }: Pick<ServiceView, 'open_at'>,
+  host: string,
+): string[] =>
+  open_at.map(({ port, at, protocol }) => {
+    const address = at.includes(':') ? at : joinHostPort(host, Number(at))
+    if (protocol) return `${address}/${protocol}`
+    if (NON_WEB_PORTS.has(port)) return address
+    return `${port === 443 || port === 8443 ? 'https' : 'http'}://${address}`
+  })

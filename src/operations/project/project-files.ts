@@ -1,0 +1,67 @@
+import { homedir } from 'node:os'
+import type { CommandContext } from '../../cli/command.ts'
+import type { Stdin } from '../../lib/terminal/screen.ts'
+import { warn } from '../../lib/terminal/screen.ts'
+import type { SourceOptions } from '../../spec/compose/load/load-sources.ts'
+import { STDIN_FILE } from '../../spec/compose/load/locate-project.ts'
+import { createDiagnostics } from '../../spec/yaml/config-error.ts'
+import { MAX_FILE_BYTES, readBytesFile } from '../../spec/yaml/read-file.ts'
+
+export type ProjectContext = Pick<CommandContext, 'cwd' | 'env' | 'err' | 'stdin'>
+
+type FileOptions = Pick<SourceOptions, 'folder' | 'env' | 'home' | 'readFile' | 'diagnostics'>
+
+/** Runs `load` on this machine's files and variables. Prints its warnings and throws its problems. */
+export const withProjectFiles = async <Result>(
+  { cwd, env, err, stdin }: ProjectContext,
+  load: (options: FileOptions) => Promise<Result>,
+): Promise<Result> => {
+  const diagnostics = createDiagnostics()
+  const readFile = async (path: string): Promise<string | undefined> => {
+    const bytes = await (path === STDIN_FILE ? readStdinOnce(stdin) : readIfExists(path))
+    return bytes && decode(bytes)
+  }
+  try {
+    const home = env['HOME'] ?? homedir()
+    const result = await load({ folder: cwd, env, home, readFile, diagnostics })
+    diagnostics.throwIfAny()
+    return result
+  } finally {
+    for (const warning of diagnostics.warnings()) warn(err, warning)
+  }
+}
+
+const readIfExists = (path: string): Promise<Buffer | undefined> =>
+  readBytesFile(path).catch((error: NodeJS.ErrnoException) => {
+    if (error.code === 'ENOENT' || error.code === 'ENOTDIR') return undefined
+    throw error
+  })
+
+/** A command may load its project more than once. */
+const stdinContents = new WeakMap<Stdin, Promise<Buffer>>()
+
+const readStdinOnce = (stdin: Stdin): Promise<Buffer> => {
+  const content = stdinContents.get(stdin) ?? readUpToLimit(stdin)
+  stdinContents.set(stdin, content)
+  return content
+}
+
+/** Stops just past the limit, so that the loader rejects the file. */
+const readUpToLimit = async (stdin: Stdin): Promise<Buffer> => {
+  const chunks: Uint8Array[] = []
+  let size = 0
+  for await (const chunk of stdin) {
+    chunks.push(chunk)
+    size += chunk.length
+    if (size > MAX_FILE_BYTES) break
+  }
+  return Buffer.concat(chunks)
+}
+
+/** UTF-8, unless a byte order mark says UTF-16, which is what `>` writes in Windows PowerShell. */
+const decode = (bytes: Buffer): string => {
+  const mark = bytes.subarray(0, 2).toString('hex')
+  const isUtf16 = ['fffe', 'feff'].includes(mark) && bytes.length % 2 === 0
+  if (!isUtf16 || bytes.length > MAX_FILE_BYTES) return bytes.toString()
+  return (mark === 'feff' ? Buffer.from(bytes).swap16() : bytes).toString('utf16le')
+}

@@ -1,0 +1,46 @@
+// How users see and name releases and their images.
+
+import { CliError } from '../../lib/command-error.ts'
+import type { ReleaseView } from '../../views/release-view.ts'
+
+/** Its number, or `5@h1` if the other side of a partition has given the same one. */
+export const releaseName = (release: ReleaseView, all: readonly ReleaseView[]): string => {
+  const { project, service, number, host, id } = release
+  const twins = all.filter(
+    (other) =>
+      other !== release &&
+      other.project === project &&
+      other.service === service &&
+      other.number === number,
+  )
+  if (twins.length === 0) return String(number)
+  return host === undefined || twins.some((twin) => twin.host === host) ? id : `${number}@${host}`
+}
+
+/** Finds a release of one service by the name that `history` shows. Throws CliError. */
+export const requireRelease = (
+  service: string,
+  releases: readonly ReleaseView[],
+  name: string,
+): ReleaseView => {
+  const named = releases.find(
+    (release) =>
+      releaseName(release, releases) === name || `${release.number}@${release.host}` === name,
+  )
+  if (named) return named
+  const twins = releases.filter(({ number }) => String(number) === name)
+  const list = (some: readonly ReleaseView[]): string =>
+    some.map((release) => releaseName(release, releases)).join(', ')
+  if (twins.length > 0) {
+    throw new CliError('conflict', `a partition has given ${service} several releases ${name}`, {
+      hint: `name one of them: ${list(twins)}`,
+    })
+  }
+  throw new CliError('not-found', `${service} has no release ${name}`, {
+    hint: `its history has: ${list(releases) || 'none'}`,
+  })
+}
+
+/** With the start of its id, since a tag such as `latest` names another image in each release. */
+export const formatImage = ({ name, id }: { name: string; id: string }): string =>
+  `${name} (${id.replace(/^sha256:/, '').slice(0, 12)})`

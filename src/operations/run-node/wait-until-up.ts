@@ -1,0 +1,55 @@
+import type { Docker } from '../../drivers/docker/client.ts'
+import { isDockerError } from '../../drivers/docker/errors.ts'
+import { inspectIfExists } from '../../drivers/docker/inspect.ts'
+import type { Progress } from '../../lib/terminal/progress.ts'
+import { pause } from '../../lib/time.ts'
+import { parseStatus } from '../../views/node-status.ts'
+
+const POLL_MS = 200
+
+/** The outcome of starting a node. `address` is its `ip:port`. */
+export type NodeStartResult =
+  | { type: 'up'; address: string }
+  | { type: 'exited'; exitCode: number }
+  | { type: 'timeout'; warnings: string[] }
+  | { type: 'interrupted' }
+
+/** Polls a started node until it is up, has exited, or `timeoutMs` has passed. */
+export const waitUntilUp = async (
+  docker: Pick<Docker, 'inspectContainer' | 'readText'>,
+  id: string,
+  { timeoutMs, progress, signal }: { timeoutMs: number; progress: Progress; signal: AbortSignal },
+): Promise<NodeStartResult> => {
+  const start = performance.now()
+  let warnings: string[] = []
+  for (;;) {
+    let readError: unknown
+    try {
+      const container = await inspectIfExists(docker, id)
+      if (!container) return { type: 'exited', exitCode: 1 }
+      const { State } = container
+      // While Docker restarts the container its exit code is unknown, but it will soon exit again.
+      if (!State.Running || State.Restarting) return { type: 'exited', exitCode: State.ExitCode }
+      if ((await docker.readText(id, '/agent_up')) !== undefined) {
+        const address = (await docker.readText(id, '/run/serfnode/me'))?.trim()
+        if (address) return { type: 'up', address }
+      }
+      const status = parseStatus(await docker.readText(id, '/run/serfnode/status.json'))
+      warnings = status?.warnings ?? []
+      progress.update([`node is ${status?.phase ?? 'starting'}`, ...warnings].join('; '))
+    } catch (error) {
+      // Reading fails between restarts, and if the container exits meanwhile. Engines report that
+      // in many ways, so let the next poll decide.
+      if (!isDockerError(error)) throw error
+      const isTransient = error.retryable || error.code === 'not-found'
+      if (!isTransient && ['unreachable', 'denied'].includes(error.code)) throw error
+      if (!isTransient) readError = error
+    }
+    if (signal.aborted) return { type: 'interrupted' }
+    if (performance.now() - start > timeoutMs) {
+      if (readError !== undefined) throw readError
+      return { type: 'timeout', warnings }
+    }
+    await pause(POLL_MS, signal)
+  }
+}

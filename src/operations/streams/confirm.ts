@@ -1,0 +1,45 @@
+import type { CommandContext } from '../../cli/command.ts'
+import { CliError } from '../../lib/command-error.ts'
+import { printable } from '../../lib/terminal/printable.ts'
+import { untilAborted } from '../../lib/time.ts'
+
+type PromptContext = Pick<CommandContext, 'stdin' | 'err' | 'signal'>
+
+/** Asks a yes/no question on the terminal. Resolves to undefined if there is no terminal. */
+export const confirm = async (
+  question: string,
+  context: PromptContext,
+): Promise<boolean | undefined> =>
+  context.stdin.isTTY === true && context.err.isTty
+    ? ((await readAnswer(question, context)) ?? false)
+    : undefined
+
+/** Throws CliError `usage` unless the user agrees to the consequence. `command` lacks only `--yes`. */
+export const requireConsent = async (
+  consequence: string,
+  command: string,
+  context: PromptContext,
+): Promise<void> => {
+  if (await confirm(printable(`${consequence}. Continue?`), context)) return
+  throw new CliError('usage', consequence, { hint: `to confirm: ${command} --yes` })
+}
+
+/** Like `confirm`, but also takes the answer from a pipe. Undefined if the input just ends. */
+export const readAnswer = async (
+  question: string,
+  { stdin, err, signal }: PromptContext,
+): Promise<boolean | undefined> => {
+  err.write(`${question} [y/N] `)
+  const answer = await Promise.race([readLine(stdin), untilAborted(signal).then(() => 'no')])
+  if (stdin.isTTY !== true) err.write('\n')
+  return answer === undefined ? undefined : /^y(es)?$/i.test(answer.trim())
+}
+
+const readLine = async (stdin: CommandContext['stdin']): Promise<string | undefined> => {
+  let text = ''
+  for await (const chunk of stdin) {
+    text += Buffer.from(chunk).toString()
+    if (text.includes('\n')) break
+  }
+  return text === '' ? undefined : text.split('\n')[0]
+}

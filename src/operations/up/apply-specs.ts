@@ -1,0 +1,106 @@
+import { createHostClient, type ProjectProgress } from '../../connect/api/host-client.ts'
+import { CliError } from '../../lib/command-error.ts'
+import type { UpdateOptions } from '../../scheduler/recreate.ts'
+import type { NewRelease } from '../../scheduler/releases/new-release.ts'
+import type { ServiceView } from '../../views/service-view.ts'
+import type { ServiceDeps } from '../down/remove-services.ts'
+import { prepareResume } from '../lifecycle/resume-replicas.ts'
+import { followProject } from '../project/follow-project.ts'
+import type { Specs } from './adjust-specs.ts'
+import { guardRuns } from './guard-runs.ts'
+import { parseScale, type UpOptions } from './options.ts'
+import type { ProjectSettings } from './project-settings.ts'
+import { prepareDependentRestarts } from './restart-dependents.ts'
+
+export type ApplyOptions = Pick<UpOptions, 'start' | 'scale' | 'waitTimeout'> & UpdateOptions
+
+/** `user` is for the history. An older node refuses it. */
+type StoreOptions = ApplyOptions & {
+  hasReplicas: boolean
+  user?: string
+  settings?: Partial<ProjectSettings>
+}
+
+/** All services of the project, and the releases that were made unless the node is an older one. */
+type Applied = { services: readonly ServiceView[]; released: readonly NewRelease[] | undefined }
+
+/** Stores the specs, and waits until the project has settled. */
+export const applySpecs = async (
+  project: string,
+  specs: Specs,
+  options: StoreOptions,
+  deps: ServiceDeps,
+): Promise<Applied> => {
+  const { waitTimeout = 0 } = options
+  const expired = new AbortController()
+  const timer = waitTimeout > 0 ? setTimeout(() => expired.abort(), waitTimeout * 1000) : undefined
+  const signal = AbortSignal.any([deps.context.signal, expired.signal])
+  const host = createHostClient(deps.host.docker, deps.host.id, signal)
+  const context = { ...deps.context, signal }
+  try {
+    return await storeAndStart(project, specs, options, { ...deps, host, context })
+  } catch (error) {
+    deps.progress.done()
+    if (!expired.signal.aborted) throw error
+    throw new CliError('failed', `${project} is not ready after ${waitTimeout} s`, {
+      hint: 'it goes on starting; see what it waits for with: serfnode ps',
+    })
+  } finally {
+    clearTimeout(timer)
+  }
+}
+
+const storeAndStart = async (
+  project: string,
+  specs: Specs,
+  options: StoreOptions,
+  { host, progress, context }: ServiceDeps,
+): Promise<Applied> => {
+  let released: Applied['released']
+  async function* noteReleases(states: AsyncIterable<ProjectProgress>) {
+    for await (const state of states) {
+      released ??= state.released
+      yield state
+    }
+  }
+  const send = (action: string, body: object) => {
+    const states = noteReleases(host.follow(`/v1/projects/${project}/${action}`, body))
+    return followProject(guardRuns(states, Object.keys(specs)), progress, context)
+  }
+  const restartDependents = await prepareDependentRestarts(project, specs, {
+    host,
+    progress,
+    context,
+  })
+  const resume =
+    options.start === false
+      ? undefined
+      : await prepareResume(project, specs, options, { host, progress, context })
+  // An older node refuses fields that it does not know, so the defaults are left out.
+  let services = await send('up', {
+    services: specs,
+    ...(options.recreate === false && { recreate: false }),
+    ...(options.rollback === false && { rollback: false }),
+    ...options.settings,
+    ...(options.user !== undefined && { user: options.user }),
+  })
+  const replicas = findOverriddenCounts(services, specs, options)
+  if (Object.keys(replicas).length > 0) services = await send('scale', { replicas })
+  if (await resume?.(services)) services = await send('up', { services: {} })
+  await restartDependents(services)
+  return { services, released }
+}
+
+/** An earlier `serfnode scale` outlasts an `up` with the file's number, but not `--scale`. */
+const findOverriddenCounts = (
+  services: readonly ServiceView[],
+  specs: Specs,
+  { scale = [] }: ApplyOptions,
+): Record<string, number> =>
+  Object.fromEntries(
+    [...new Map(scale.map(parseScale))].filter(
+      ([name, count]) =>
+        Object.hasOwn(specs, name) &&
+        services.some((service) => service.name === name && service.wanted !== count),
+    ),
+  )

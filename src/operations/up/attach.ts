@@ -1,0 +1,156 @@
+// `compose up` without `--detach`: prints the logs until the services have ended, and stops them on
+// Ctrl-C or when a container's exit is to abort the run.
+
+import type { CommandContext } from '../../cli/command.ts'
+import { createComposeLogPrinter } from '../../cli/logs/compose-printer.ts'
+import type { LogStyle } from '../../cli/logs/log-style.ts'
+import { createHostClient } from '../../connect/api/host-client.ts'
+import { deferred } from '../../lib/async.ts'
+import { restyle } from '../../lib/terminal/screen.ts'
+import { LABEL } from '../../runtime/labels.ts'
+import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
+import type { ServiceView } from '../../views/service-view.ts'
+import type { ProjectContainer } from '../containers/project-containers.ts'
+import { killProjectServices, stopProjectServices } from '../down/stop-services.ts'
+import { followProjectLogs } from '../logs/follow-project.ts'
+import type { LogSink } from '../logs/read-logs.ts'
+import { interceptSignals } from '../streams/intercept-signals.ts'
+import { type AttachOptions, selectAttached, withoutDefaultRestarts } from './attached-services.ts'
+import {
+  type ContainerExit,
+  chooseExitCode,
+  couldNotStart,
+  type ExitOptions,
+  hasEnded,
+  isAbortingExit,
+} from './exit-policy.ts'
+import type { UpOptions } from './options.ts'
+import { applyUp, type PreparedUp, prepareUp, selectUpServices } from './up-project.ts'
+
+export type AttachedUpOptions = UpOptions & AttachOptions & ExitOptions & LogStyle
+
+type StopCause = 'interrupted' | 'a container has exited'
+
+const INTERRUPTED = 130
+
+/** Resolves to the exit code of the command. */
+export const upAttached = async (
+  project: LoadedProject,
+  options: AttachedUpOptions,
+  outer: CommandContext,
+): Promise<number> => {
+  const selected = selectUpServices(project, options)
+  const { printed, watched } = selectAttached(project, selected, options)
+  const prepared = await prepareUp(withoutDefaultRestarts(project), selected, options, outer)
+  // A progress line that is rewritten would overwrite the logs.
+  const context = { ...outer, err: restyle(outer.err, { isTty: false }) }
+  const exits: ContainerExit[] = []
+  const stopRequest = deferred<StopCause>()
+  const onExit = (exit: ContainerExit): void => {
+    exits.push(exit)
+    if (isAbortingExit(exit, options)) stopRequest.resolve('a container has exited')
+  }
+  const sink = createSink({ printed, watched, prepared, onExit }, options, context)
+  const selection = { project: project.name, services: selected }
+  const logs = await followProjectLogs(selection, { tail: 0 }, sink, context)
+
+  let cause: StopCause | undefined
+  const restoreSignals = interceptSignals(['SIGINT', 'SIGTERM'], () => {
+    if (!cause) return stopRequest.resolve('interrupted')
+    killProjectServices(project.name, selected, context).catch(() => {
+      // The stop that is under way reports what goes wrong.
+    })
+  })
+  const running = new AbortController()
+  const signal = AbortSignal.any([context.signal, running.signal])
+  const run = async (): Promise<undefined> => {
+    const lastExits = await runUntilEnded(prepared, watched, options, { ...context, signal })
+    // The node may report the end before the engine's events arrive here.
+    await sink.settled()
+    for (const exit of lastExits) onExit(exit)
+  }
+  try {
+    cause = await Promise.race([stopRequest.promise, run()])
+    running.abort()
+    if (cause) {
+      context.err.line(`${cause}: stopping the services; Ctrl-C kills them`)
+      await stopProjectServices(project.name, selected, options.timeout, context)
+    }
+  } finally {
+    running.abort()
+    restoreSignals()
+    await logs.close()
+    await sink.settled()
+  }
+  return cause === 'interrupted' ? INTERRUPTED : chooseExitCode(exits, options)
+}
+
+/** Starts the services, and resolves to the last exits of the watched ones when all have ended. */
+const runUntilEnded = async (
+  prepared: PreparedUp,
+  watched: readonly string[],
+  options: UpOptions,
+  context: CommandContext,
+): Promise<ContainerExit[]> => {
+  const { services, failure } = await applyUp(prepared, { ...options, rollback: false }, context)
+  if (failure && services.some(couldNotStart)) throw failure
+  const host = createHostClient(prepared.host.docker, prepared.host.id, context.signal)
+  for (let query = ''; ; ) {
+    const state = await host.get<{ index: string; services: ServiceView[] }>(`/v1/projects${query}`)
+    const views = state.services.filter(
+      ({ project, name }) => project === prepared.project.name && watched.includes(name),
+    )
+    if (views.every(hasEnded)) {
+      return views.flatMap(({ name, replicas }) =>
+        replicas.flatMap(({ exit_code: code }) =>
+          code === undefined ? [] : { service: name, code },
+        ),
+      )
+    }
+    query = `?${new URLSearchParams({ watch: state.index })}`
+  }
+}
+
+/** False for a container that exits because this `up` replaces it or scales it away. */
+const isCurrent = async (
+  { project, service, number, summary }: ProjectContainer,
+  { host }: PreparedUp,
+): Promise<boolean> =>
+  (await host.services()).some(
+    (view) =>
+      view.project === project &&
+      view.name === service &&
+      view.version === summary.Labels[LABEL.spec] &&
+      number <= view.wanted,
+  )
+
+type SinkTargets = ReturnType<typeof selectAttached> & {
+  prepared: PreparedUp
+  onExit(exit: ContainerExit): void
+}
+
+/** Prints the logs of the printed services, and passes on the exits of the watched ones in order. */
+const createSink = (
+  { printed, watched, prepared, onExit }: SinkTargets,
+  style: LogStyle,
+  context: CommandContext,
+): LogSink<ProjectContainer> & { settled(): Promise<void> } => {
+  const printer = createComposeLogPrinter(style, context)
+  const isPrinted = ({ service }: ProjectContainer): boolean => printed.includes(service)
+  let queue = Promise.resolve()
+  const passExit = async (source: ProjectContainer, code: string): Promise<void> => {
+    // If the node does not answer, the exit counts.
+    if (await isCurrent(source, prepared).catch(() => true))
+      onExit({ service: source.service, code: /^\d+$/.test(code) ? Number(code) : 1 })
+  }
+  return {
+    announce: (source) => isPrinted(source) && printer.announce(source),
+    print: (line) => isPrinted(line.source) && printer.print(line),
+    unreadable: (source) => isPrinted(source) && printer.unreadable(source),
+    exited: (source, code) => {
+      if (isPrinted(source)) printer.exited?.(source, code)
+      if (watched.includes(source.service)) queue = queue.then(() => passExit(source, code))
+    },
+    settled: () => queue,
+  }
+}

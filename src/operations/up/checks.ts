@@ -1,0 +1,67 @@
+import type { Docker } from '../../drivers/docker/client.ts'
+import { CliError } from '../../lib/command-error.ts'
+import { LABEL } from '../../runtime/labels.ts'
+import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
+import type { ComposeProject } from '../../spec/compose/model.ts'
+import { type Finding, locateFinding } from '../../spec/compose/parse/context.ts'
+import { findUnsupported } from '../../spec/compose/unsupported.ts'
+import { ConfigError } from '../../spec/yaml/config-error.ts'
+import { assertServicesExist } from '../project/select-services.ts'
+import { parseScale, refuseCombination, type UpOptions } from './options.ts'
+
+const OWN_LABELS = [LABEL.replica, LABEL.oneOff, LABEL.helper]
+
+export const checkFlags = (project: ComposeProject, options: UpOptions): void => {
+  refuseCombination(
+    { '--no-recreate': options.recreate === false },
+    {
+      '--force-recreate': options.forceRecreate,
+      '--always-recreate-deps': options.alwaysRecreateDeps,
+      '--renew-anon-volumes': options.renewAnonVolumes,
+    },
+  )
+  const scaled = (options.scale ?? []).map((text) => parseScale(text)[0])
+  assertServicesExist(project, scaled)
+}
+
+/** Refuses a project that uses what cannot be run. */
+export const checkProject = (project: LoadedProject): void =>
+  throwIfAny(project, findUnsupported(project))
+
+export const throwIfAny = ({ source }: LoadedProject, findings: readonly Finding[]): void => {
+  const problems = findings.map((finding) => locateFinding(finding, source.locate))
+  if (problems.length > 0) throw new ConfigError(problems)
+}
+
+/**
+ * Fails early on conflicts that the engine would report only after half the project has started.
+ */
+export const checkEngine = async (docker: Docker, project: ComposeProject): Promise<void> => {
+  const labels = [`com.docker.compose.project=${project.name}`]
+  const foreign = (await docker.listContainers({ labels })).filter(
+    ({ Labels }) => !OWN_LABELS.some((label) => label in Labels),
+  )
+  if (foreign.length > 0) {
+    throw new CliError('conflict', `project ${project.name} is run by Docker Compose`, {
+      hint: 'stop it first with: docker compose down (its volumes will be reused)',
+    })
+  }
+  if (!Object.values(project.volumes ?? {}).some(({ external }) => external)) return
+  const volumes = (await docker.listVolumes()).map(({ Name }) => ({ name: Name }))
+  assertExternalsExist(project, 'volumes', volumes)
+}
+
+export const assertExternalsExist = (
+  project: ComposeProject,
+  kind: 'volumes' | 'networks',
+  existing: readonly { name: string }[],
+): void => {
+  for (const [key, { name, external }] of Object.entries(project[kind] ?? {})) {
+    if (!external || existing.some((other) => other.name === name)) continue
+    const noun = kind.slice(0, -1)
+    const create = `create it: docker ${noun} create ${name}`
+    throw new CliError('usage', `${kind}.${key}: there is no ${noun} ${name}`, {
+      hint: kind === 'networks' ? `start the project that defines it, or ${create}` : create,
+    })
+  }
+}

@@ -1,0 +1,54 @@
+// What `up` does while a host of the cluster has only the legacy network. Loaded only then.
+
+import type { HostClient } from '../../connect/api/host-client.ts'
+import { CliError } from '../../lib/command-error.ts'
+import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
+import { findLegacyObstacles, toLegacySpec } from '../../spec/compose/networks/legacy-spec.ts'
+import { NETWORKS_CAPABILITY } from '../../spec/service/capabilities.ts'
+import type { HostView, PlacementView } from '../../views/placement-view.ts'
+import { describeUpdates } from '../hosts/check-capabilities.ts'
+import { throwIfAny } from './checks.ts'
+import type { SpecConverter } from './choose-networks.ts'
+
+const LEGACY_LIMITS =
+  "services are not isolated from each other or from other projects, internal networks reach out, subnets and fixed addresses are ignored, and programs do not see their clients' addresses"
+
+/** `convert` is absent if the project has its networks already, and so keeps them. */
+export const chooseForOldHosts = async (
+  project: LoadedProject,
+  oldHosts: readonly HostView[],
+  cluster: PlacementView,
+  host: Pick<HostClient, 'get' | 'services'>,
+): Promise<{ convert?: SpecConverter; warning: string }> => {
+  const names = oldHosts.map(({ name }) => name).join(', ')
+  const cause = `the Serfnode on ${names} is too old for Compose networks`
+  const hint = await describeUpdates(oldHosts, host)
+  if (isRuledOutHere(project.name, cluster)) {
+    throw new CliError('conflict', `${project.name} has its own networks, but ${cause}`, {
+      hint: `${hint}; or run this command on another host`,
+    })
+  }
+  const services = await host.services()
+  if (services.some((service) => service.project === project.name && service.networks))
+    return { warning: `${cause}, so no service of ${project.name} can run there; ${hint}` }
+  throwIfAny(
+    project,
+    findLegacyObstacles(project).map(({ path, message }) => ({
+      path,
+      message: `${message} cannot run while ${cause}; ${hint}`,
+    })),
+  )
+  return {
+    convert: toLegacySpec,
+    warning: `${cause}, so ${project.name} runs on the one network that all projects share: ${LEGACY_LIMITS}; ${hint}, then run serfnode up again`,
+  }
+}
+
+/**
+ * An old node does not report a service's networks, but it names the placement constraint by which
+ * they rule out its own host.
+ */
+const isRuledOutHere = (project: string, { self, replicas }: PlacementView): boolean =>
+  replicas.some(
+    (replica) => replica.project === project && replica.unfit[self]?.includes(NETWORKS_CAPABILITY),
+  )

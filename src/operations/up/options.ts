@@ -1,0 +1,47 @@
+import { CliError } from '../../lib/command-error.ts'
+import { MAX_REPLICAS } from '../../spec/service/service-spec.ts'
+import type { ProjectImageOptions } from '../images/project-images.ts'
+import type { ProjectOptions } from '../project/find-project.ts'
+
+export type UpOptions = ProjectOptions &
+  ProjectImageOptions & {
+    services: string[]
+    /** False: a job that is deployed does not run again, unless it is named. */
+    rerunsJobs?: boolean
+    /** These three are on unless they are false. */
+    deps?: boolean
+    recreate?: boolean
+    start?: boolean
+    forceRecreate?: boolean
+    alwaysRecreateDeps?: boolean
+    renewAnonVolumes?: boolean
+    /** Each is `SERVICE=NUMBER`. */
+    scale?: string[]
+    /** In seconds. */
+    timeout?: number
+    waitTimeout?: number
+    dryRun?: boolean
+    removeOrphans?: boolean
+    /** Whether to offer the removal of orphans on a terminal. */
+    asksAboutOrphans?: boolean
+  }
+
+export const parseScale = (text: string): [service: string, count: number] => {
+  const [, service, count] = /^([^=]+)=(\d+)$/.exec(text) ?? []
+  if (service !== undefined && Number(count) <= MAX_REPLICAS) return [service, Number(count)]
+  throw new CliError(
+    'usage',
+    `${text}: expected SERVICE=NUMBER, such as web=3, with at most ${MAX_REPLICAS}`,
+  )
+}
+
+/** Throws CliError `usage` if a flag of `first` and one of `second` are both set. */
+export const refuseCombination = (
+  first: Readonly<Record<string, unknown>>,
+  second: Readonly<Record<string, unknown>>,
+): void => {
+  const [one, other] = [first, second].map((flags) =>
+    Object.keys(flags).find((flag) => flags[flag]),
+  )
+  if (one && other) throw new CliError('usage', `${one} cannot be combined with ${other}`)
+}

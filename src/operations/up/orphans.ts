@@ -1,0 +1,82 @@
+import type { CommandContext } from '../../cli/command.ts'
+import { connectOtherEngines } from '../../connect/engine/host-engines.ts'
+import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
+import { isSettingOn } from '../../spec/compose/load/project-variables.ts'
+import { listReplicas } from '../containers/replicas.ts'
+import { type RemovalDeps, removeServices } from '../down/remove-services.ts'
+import { listOneOffs, removeOneOffs } from '../one-off/one-offs.ts'
+import { confirm } from '../streams/confirm.ts'
+import type { UpOptions } from './options.ts'
+
+type NamedService = { project: string; name: string }
+
+/** The names of the project's services among `running` that are in no profile of the file. */
+export const findOrphans = (project: LoadedProject, running: readonly NamedService[]): string[] => {
+  const defined = [...Object.keys(project.services), ...project.source.disabledServices]
+  const orphans = running.filter(
+    (service) => service.project === project.name && !defined.includes(service.name),
+  )
+  return [...new Set(orphans.map(({ name }) => name))]
+}
+
+/** In `serfnode compose`, COMPOSE_REMOVE_ORPHANS is the default of `--remove-orphans`. */
+export const withOrphanSetting = <Options extends { removeOrphans?: boolean }>(
+  options: Options,
+  project: LoadedProject | undefined,
+): Options =>
+  project && isSettingOn(project.source.variables, 'COMPOSE_REMOVE_ORPHANS')
+    ? { removeOrphans: true, ...options }
+    : options
+
+export const ignoresOrphans = (project: LoadedProject, { removeOrphans }: UpOptions): boolean =>
+  !removeOrphans && isSettingOn(project.source.variables, 'COMPOSE_IGNORE_ORPHANS')
+
+export const warnOfOrphans = (names: readonly string[], { err }: CommandContext): void =>
+  err.line(
+    `still running, but no longer in the file: ${names.join(', ')}; to remove: --remove-orphans`,
+  )
+
+/** Removes services that are no longer in the file, if the user agrees. Asks once per service. */
+export const createOrphanRemover = (
+  project: LoadedProject,
+  options: UpOptions,
+  deps: RemovalDeps,
+) => {
+  const { host, context } = deps
+  const { removeOrphans, asksAboutOrphans } = options
+  const isIgnoring = ignoresOrphans(project, options)
+  const handled = new Set<string>()
+
+  const removeAmong = async (running: readonly NamedService[]): Promise<void> => {
+    const unhandled = running.filter(({ name }) => !handled.has(name))
+    const orphans = findOrphans(project, unhandled)
+    if (orphans.length === 0 || isIgnoring) return
+    for (const name of orphans) handled.add(name)
+    const question = `${orphans.join(', ')}: no longer in the file. Remove?`
+    if (removeOrphans || (asksAboutOrphans && (await confirm(question, context))))
+      await removeServices(project.name, orphans, deps)
+    else warnOfOrphans(orphans, context)
+  }
+
+  /** For Compose, a one-off container that has exited is an orphan too. */
+  const removeExitedOneOffs = async (): Promise<void> => {
+    for (const docker of [host.docker, ...(await connectOtherEngines(host))]) {
+      const oneOffs = await listOneOffs(docker, { project: project.name })
+      const exited = oneOffs.filter(({ State }) => State === 'exited' || State === 'dead')
+      await removeOneOffs(docker, exited)
+    }
+  }
+
+  return {
+    removeAmong,
+    /** Querying all hosts is slow, so without --remove-orphans only this engine is checked. */
+    removeKnown: async (): Promise<void> => {
+      if (!removeOrphans) {
+        const replicas = await listReplicas(host.docker)
+        return removeAmong(replicas.map((replica) => ({ ...replica, name: replica.service })))
+      }
+      await removeExitedOneOffs()
+      await removeAmong(await host.services())
+    },
+  }
+}

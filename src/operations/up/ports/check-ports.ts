@@ -1,0 +1,111 @@
+// Fails `up` before anything changes if a port that it is going to publish is taken on some host.
+
+import { createHostClient, type HostClient } from '../../../connect/api/host-client.ts'
+import { type HostEngine, toHostEngines } from '../../../connect/engine/cluster-engines.ts'
+import { CliError } from '../../../lib/command-error.ts'
+import { printable } from '../../../lib/terminal/printable.ts'
+import { deadlineSignal } from '../../../lib/time.ts'
+import type { LoadedProject } from '../../../spec/compose/load/open-project.ts'
+import { locateFinding } from '../../../spec/compose/parse/context.ts'
+import {
+  formatHostPort,
+  type HostPort,
+  portsOnEveryHost,
+  portsOnOwnHost,
+} from '../../../spec/service/host-ports.ts'
+import type { ServiceSpec } from '../../../spec/service/service-spec.ts'
+import { formatProblem } from '../../../spec/yaml/config-error.ts'
+import type { PlacementView } from '../../../views/placement-view.ts'
+import type { Specs } from '../adjust-specs.ts'
+import { findProgram, readListeners } from './listeners.ts'
+import { findNewPorts, indexByPort, toPortOwners, type WantedPort } from './port-owners.ts'
+
+type Conflict = { port: WantedPort; takenBy: string; host: string }
+
+const TIMEOUT_MS = 10_000
+
+export const checkPorts = async (
+  project: LoadedProject,
+  specs: Specs,
+  node: HostClient,
+  cluster: PlacementView,
+): Promise<void> => {
+  const listPorts = (portsOf: (spec: ServiceSpec, name: string) => HostPort[]): WantedPort[] =>
+    Object.entries(specs).flatMap(([service, spec]) =>
+      // As in Compose, a container that is only created takes no port.
+      spec.no_start ? [] : portsOf(spec, service).map((port) => ({ ...port, service })),
+    )
+  const everywhere = listPorts(portsOnEveryHost)
+  const here = listPorts((spec, service) =>
+    runsElsewhere(project.name, service, cluster) ? [] : portsOnOwnHost(spec),
+  )
+  if (everywhere.length + here.length === 0) return
+  const owners = toPortOwners(await node.docker.listContainers({ all: true }))
+  const [newEverywhere = [], newHere = []] = [everywhere, here].map((ports) =>
+    findNewPorts(ports, owners, project.name),
+  )
+
+  const signal = deadlineSignal(TIMEOUT_MS, node.signal)
+  const engines = toHostEngines(createHostClient(node.docker, node.id, signal), cluster)
+  const checks = engines.map((engine) => {
+    const wanted = engine.isLocal ? [...newEverywhere, ...newHere] : newEverywhere
+    // A host that cannot be asked reports a port that is taken when it tries to open it.
+    return findConflict(engine, project.name, wanted, signal).catch(() => undefined)
+  })
+  const conflict = (await Promise.all(checks)).find(Boolean)
+  node.signal.throwIfAborted()
+  if (conflict) throw toError(project, conflict)
+}
+
+const runsElsewhere = (project: string, service: string, { replicas, self }: PlacementView) =>
+  replicas.some(
+    (replica) =>
+      replica.project === project && replica.service === service && (replica.host ?? self) !== self,
+  )
+
+const findConflict = async (
+  { docker, host, isLocal }: HostEngine,
+  project: string,
+  wanted: readonly WantedPort[],
+  signal: AbortSignal,
+): Promise<Conflict | undefined> => {
+  if (wanted.length === 0) return undefined
+  const where = isLocal ? 'this host' : `the host ${host}`
+  const containers = await docker.listContainers({ all: true })
+  const owners = toPortOwners(containers)
+  const findOwner = indexByPort(owners, ({ ports }) => ports)
+  const added = findNewPorts(wanted, owners, project)
+  for (const port of added) {
+    const owner = findOwner(port)
+    if (owner) return { port, takenBy: owner.description, host: where }
+  }
+
+  const listeners = await readListeners(docker, containers, signal)
+  const findListener = indexByPort(listeners, (listener) => [listener])
+  const port = added.find(findListener)
+  const listener = port && findListener(port)
+  if (!listener || (await isStarting(docker, project, port))) return undefined
+  const program = await findProgram(listener)
+  return { port, takenBy: program ? `the program ${program}` : 'a program', host: where }
+}
+
+/** The listener may be Docker's, for a container that a concurrent `up` of the project is starting. */
+const isStarting = async (docker: HostEngine['docker'], project: string, port: WantedPort) => {
+  const containers = await docker.listContainers({ all: true })
+  const owners = toPortOwners(containers)
+  return (
+    findNewPorts([port], owners, project).length === 0 ||
+    containers.some(({ State }, index) => State === 'created' && owners[index]?.project === project)
+  )
+}
+
+const toError = ({ source }: LoadedProject, { port, takenBy, host }: Conflict): CliError => {
+  const finding = {
+    path: ['services', port.service, 'ports'],
+    message: `port ${formatHostPort(port)} is taken on ${host} by ${takenBy}`,
+  }
+  const search = takenBy === 'a program' ? '; to find the program: sudo ss -ltnup' : ''
+  return new CliError('conflict', printable(formatProblem(locateFinding(finding, source.locate))), {
+    hint: `no service was changed; publish another port, or free this one${search}`,
+  })
+}

@@ -1,0 +1,59 @@
+// Which containers of an engine have the ports that a project wants. Pure.
+
+import { primaryContainerName } from '../../../connect/nodes/nodes.ts'
+import type { ContainerSummary } from '../../../drivers/docker/container-types.ts'
+import { LABEL } from '../../../runtime/labels.ts'
+import { findHolders } from '../../../runtime/ports/holder-container.ts'
+import { heldPorts } from '../../../runtime/ports/plan-holders.ts'
+import { boundPorts } from '../../../runtime/ports/taken-ports.ts'
+import { PORT_PUBLISHER, parseReplicaId } from '../../../runtime/replicas/rollout.ts'
+import { type HostPort, portsCollide } from '../../../spec/service/host-ports.ts'
+
+export type WantedPort = HostPort & { service: string }
+
+export type PortOwner = {
+  /** Absent unless it belongs to a project of the cluster. */
+  project?: string
+  /** Such as `the service shop/web`. */
+  description: string
+  ports: readonly HostPort[]
+}
+
+export const toPortOwners = (containers: readonly ContainerSummary[]): PortOwner[] =>
+  containers.map((container) => {
+    // A holder that is still starting lists no ports yet.
+    const [holder] = findHolders([container])
+    const ports = [...boundPorts(container), ...(holder ? heldPorts(holder) : [])]
+    const id = holder?.service ?? container.Labels[LABEL.replica]
+    if (id === undefined)
+      return { description: `the container ${primaryContainerName(container)}`, ports }
+    const { project, service } = parseReplicaId(id)
+    const description =
+      service === PORT_PUBLISHER ? `the project ${project}` : `the service ${project}/${service}`
+    return { project, description, ports }
+  })
+
+/** Returns a function that finds who among `takers` has a port. */
+export const indexByPort = <Taker>(
+  takers: readonly Taker[],
+  portsOf: (taker: Taker) => readonly HostPort[],
+): ((wanted: HostPort) => Taker | undefined) => {
+  const byNumber = new Map<number, { port: HostPort; taker: Taker }[]>()
+  for (const taker of takers) {
+    for (const port of portsOf(taker))
+      byNumber.set(port.port, [...(byNumber.get(port.port) ?? []), { port, taker }])
+  }
+  return (wanted) =>
+    byNumber.get(wanted.port)?.find(({ port }) => portsCollide(wanted, port))?.taker
+}
+
+/** The wanted ports that no service of the project has yet. Its services hand theirs over. */
+export const findNewPorts = (
+  wanted: readonly WantedPort[],
+  owners: readonly PortOwner[],
+  project: string,
+): WantedPort[] => {
+  const own = owners.filter((owner) => owner.project === project)
+  const findOwner = indexByPort(own, ({ ports }) => ports)
+  return wanted.filter((port) => !findOwner(port))
+}

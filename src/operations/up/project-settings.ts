@@ -1,0 +1,35 @@
+import { type Screen, warn } from '../../lib/terminal/screen.ts'
+import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
+import { listEmptyReceivers, toAlertSettings } from '../../spec/compose/policies.ts'
+import { ALERTS_CAPABILITY, HANDLERS_CAPABILITY } from '../../spec/service/capabilities.ts'
+import { type AlertSettings, hasReceivers } from '../../spec/service/policies.ts'
+import type { ProjectHandler } from '../../spec/service/project-handlers.ts'
+import { checkProjectSupport } from '../hosts/check-capabilities.ts'
+import type { ClusterConnection } from '../images/cluster-images.ts'
+import { readHandlers } from './project-code.ts'
+
+/** What `up` stores for a project as a whole. */
+export type ProjectSettings = { handlers: readonly ProjectHandler[]; alerts: AlertSettings }
+
+export const readProjectSettings = async (
+  project: LoadedProject,
+  err: Screen,
+): Promise<ProjectSettings> => {
+  for (const key of listEmptyReceivers(project))
+    warn(err, `x-serfnode.alerts.${key} is empty, so nothing is sent there; is its variable set?`)
+  return { handlers: await readHandlers(project), alerts: toAlertSettings(project) }
+}
+
+/** Leaves out those that are unused, and unknown to this host's node. Throws CliError `conflict`. */
+export const selectSupportedSettings = async (
+  { handlers, alerts }: ProjectSettings,
+  project: string,
+  { host, cluster }: ClusterConnection,
+): Promise<Partial<ProjectSettings>> => {
+  const isSupported = (capability: string, isUsed: boolean): Promise<boolean> =>
+    checkProjectSupport({ capability, isUsed }, host, cluster, project)
+  return {
+    ...((await isSupported(HANDLERS_CAPABILITY, handlers.length > 0)) && { handlers }),
+    ...((await isSupported(ALERTS_CAPABILITY, hasReceivers(alerts))) && { alerts }),
+  }
+}

@@ -1,0 +1,124 @@
+// The part of `up` that a dry run shares: all checks, and the specs that the cluster is to store.
+import { randomUUID } from 'node:crypto'
+import type { CommandContext } from '../../cli/command.ts'
+import type { HostClient } from '../../connect/api/host-client.ts'
+import type { Docker } from '../../drivers/docker/client.ts'
+import { printable } from '../../lib/terminal/printable.ts'
+import type { Progress } from '../../lib/terminal/progress.ts'
+import { warn } from '../../lib/terminal/screen.ts'
+import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
+import { withCapabilityConstraints } from '../../spec/service/capabilities.ts'
+import { isJob } from '../../spec/service/service-spec.ts'
+import { checkCapabilities } from '../hosts/check-capabilities.ts'
+import { type ClusterConnection, mayBeInCluster } from '../images/cluster-images.ts'
+import type { ImageSupplier } from '../images/project-images.ts'
+import { adjustSpec, isForced, type Specs, withoutIdleDependencies } from './adjust-specs.ts'
+import { warnOfChangedVolumes } from './changed-volumes.ts'
+import { checkEngine, checkFlags, checkProject } from './checks.ts'
+import { checkNetworksWithoutNode, chooseNetworks, type SpecConverter } from './choose-networks.ts'
+import type { UpOptions } from './options.ts'
+import { checkPorts } from './ports/check-ports.ts'
+import {
+  type ProjectSettings,
+  readProjectSettings,
+  selectSupportedSettings,
+} from './project-settings.ts'
+import { buildServiceSpecs } from './service-specs.ts'
+
+/** `resolveUp` changes nothing except through these. */
+type UpMeans = {
+  docker(): Promise<Docker>
+  connect(docker: Docker): Promise<ClusterConnection>
+  supplier?: ImageSupplier
+  progress: Progress
+}
+
+export type ResolvedUp = ClusterConnection & {
+  specs: Specs
+  settings: Partial<ProjectSettings>
+  /** For further services of the project. */
+  convert: SpecConverter
+  /** Those to which `--renew-anon-volumes` applies, if it is given. */
+  renewable: Specs
+}
+
+export const resolveUp = async (
+  project: LoadedProject,
+  selected: readonly string[],
+  options: UpOptions,
+  context: CommandContext,
+  means: UpMeans,
+): Promise<ResolvedUp> => {
+  const { supplier, progress } = means
+  const declared = await readProjectSettings(project, context.err)
+  checkProject(project)
+  checkFlags(project, options)
+  const docker = await means.docker()
+  await checkEngine(docker, project)
+  await checkNetworksWithoutNode(docker, project, context.env)
+  await warnOfChangedVolumes(docker, project, context.err)
+  const isInCluster = await mayBeInCluster(docker, context.env)
+  const connecting = means.connect(docker).then(async ({ host, cluster }) => ({
+    host,
+    cluster,
+    ...(await chooseNetworks(project, cluster, host)),
+  }))
+  const converter = connecting.then(({ convert }) => convert)
+  // The first `up` gets its images while the node starts.
+  const connection = isInCluster ? connecting : undefined
+  const imageDeps = { docker, progress, context, connection, supplier }
+  const [{ host, cluster, warnings }, convert, built] = await Promise.all([
+    connecting,
+    converter,
+    buildServiceSpecs(project, selected, options, converter, imageDeps),
+  ])
+  if (warnings.length > 0) progress.done()
+  for (const warning of warnings) warn(context.err, printable(warning))
+  const specs = await applyFlags(
+    project.name,
+    await selectJobs(project.name, built, options, host),
+    options,
+    host,
+  )
+  await checkCapabilities(host, cluster, project.name, specs)
+  await checkPorts(project, specs, host, cluster)
+  const settings = await selectSupportedSettings(declared, project.name, { host, cluster })
+  const renewable = Object.entries(built).filter(([name]) => isForced(name, options))
+  return { host, cluster, specs, settings, convert, renewable: Object.fromEntries(renewable) }
+}
+
+/** Sending a job's spec runs it. */
+const selectJobs = async (
+  project: string,
+  specs: Specs,
+  { rerunsJobs = true, services: named }: UpOptions,
+  host: HostClient,
+): Promise<Specs> => {
+  if (rerunsJobs || !Object.values(specs).some(isJob)) return specs
+  const deployed = (await host.services()).filter((service) => service.project === project)
+  const isLeftAlone = (name: string): boolean =>
+    !named.includes(name) && deployed.some((service) => service.name === name)
+  return Object.fromEntries(
+    Object.entries(specs).filter(([name, spec]) => !(isJob(spec) && isLeftAlone(name))),
+  )
+}
+
+const applyFlags = async (
+  project: string,
+  built: Specs,
+  options: UpOptions,
+  host: HostClient,
+): Promise<Specs> => {
+  const nonce = randomUUID()
+  const specs = Object.fromEntries(
+    Object.entries(built).map(([name, spec]) => [
+      name,
+      withCapabilityConstraints(adjustSpec(name, spec, options, nonce)),
+    ]),
+  )
+  if (options.deps !== false || Object.keys(specs).length === 0) return specs
+  const ready = (await host.services())
+    .filter((service) => service.project === project && service.state === 'ready')
+    .map(({ name }) => name)
+  return withoutIdleDependencies(specs, ready)
+}

@@ -1,0 +1,20 @@
+// What a file asks of standby copies that this cluster cannot give. Hosts may be added later, so `up` goes on.
+import type { StandbyPolicy } from '../../spec/service/standby.ts'
+
+const MIN_FAILOVER_HOSTS = 3
+
+export const listStandbyWarnings = (
+  specs: Readonly<
+    Record<string, { standby?: Pick<StandbyPolicy, 'host' | 'failover'> | undefined }>
+  >,
+  hosts: readonly { name: string }[],
+): string[] =>
+  Object.entries(specs).flatMap(([service, { standby }]) => {
+    if (!standby) return []
+    if (hosts.length < 2) return `${service} gets no standby copy until there is a second host`
+    if (standby.host !== undefined && !hosts.some(({ name }) => name === standby.host))
+      return `${service} gets no standby copy until there is a host ${standby.host}`
+    return standby.failover && hosts.length < MIN_FAILOVER_HOSTS
+      ? `${service} does not fail over by itself until there are three hosts; use: serfnode promote ${service}`
+      : []
+  })

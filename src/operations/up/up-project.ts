@@ -1,0 +1,153 @@
+// What `up`, `create`, `compose scale` and the dependencies of `run` share: `prepareUp` builds what
+// the cluster is to store, and `applyUp` stores it and waits.
+
+import type { CommandContext } from '../../cli/command.ts'
+import { createHostClient, type HostClient } from '../../connect/api/host-client.ts'
+import { localRegistryLogins } from '../../connect/engine/connect.ts'
+import type { Docker } from '../../drivers/docker/client.ts'
+import type { CliError } from '../../lib/command-error.ts'
+import { printable } from '../../lib/terminal/printable.ts'
+import { createProgress, type Progress } from '../../lib/terminal/progress.ts'
+import { warn } from '../../lib/terminal/screen.ts'
+import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
+import type { PlacementView } from '../../views/placement-view.ts'
+import type { ServiceView } from '../../views/service-view.ts'
+import { awaitCluster } from '../hosts/await-cluster.ts'
+import { ensureHostNode } from '../hosts/host-node.ts'
+import type { ClusterConnection } from '../images/cluster-images.ts'
+import { lendLogins } from '../images/lend-logins.ts'
+import {
+  findServiceFailure,
+  warnOfCrashLoops,
+  warnOfDependencies,
+  warnOfMisplacement,
+} from '../project/outcome.ts'
+import { selectServices } from '../project/select-services.ts'
+import { describeCaller, keepsReleases } from '../releases/read-releases.ts'
+import { adviseAfterRollback, adviseOfWaiting, summarizeUp } from '../releases/up-summary.ts'
+import type { Specs } from './adjust-specs.ts'
+import { type ApplyOptions, applySpecs } from './apply-specs.ts'
+import type { SpecConverter } from './choose-networks.ts'
+import type { UpOptions } from './options.ts'
+import { createOrphanRemover } from './orphans.ts'
+import type { ProjectSettings } from './project-settings.ts'
+import { disownAnonymousVolumes } from './renew-volumes.ts'
+import { resolveUp } from './resolve-up.ts'
+import { listStandbyWarnings } from './standby-warnings.ts'
+
+export type PreparedUp = {
+  project: LoadedProject
+  host: HostClient
+  /** As it was before this command. */
+  cluster: PlacementView
+  specs: Specs
+  settings: Partial<ProjectSettings>
+  /** For further services of the project. */
+  convert: SpecConverter
+  orphans: ReturnType<typeof createOrphanRemover>
+  /** Whether the cluster has replicas of the project already. */
+  hasReplicas: boolean
+}
+
+/** The requested services as they ended up, and the error if one of them did not get ready. */
+export type UpResult = {
+  services: ServiceView[]
+  failure: CliError | undefined
+  /** What was deployed, in lines for the user. */
+  summary: readonly string[]
+}
+
+/** Brings the selected services to the state that the file describes, and returns them. */
+export const upProject = async (
+  project: LoadedProject,
+  options: UpOptions,
+  context: CommandContext,
+): Promise<ServiceView[]> => {
+  const prepared = await prepareUp(project, selectUpServices(project, options), options, context)
+  const { services, failure, summary } = await applyUp(prepared, options, context)
+  if (!context.err.hidesProgress) for (const line of summary) context.err.line(printable(line))
+  if (failure) throw failure
+  return services
+}
+
+export const selectUpServices = (project: LoadedProject, { services, deps }: UpOptions): string[] =>
+  selectServices(project, services, { withDependencies: deps !== false })
+
+/** Starts the host's node, gets the images, and removes what is in the way of the new containers. */
+export const prepareUp = async (
+  project: LoadedProject,
+  selected: readonly string[],
+  options: UpOptions,
+  context: CommandContext,
+): Promise<PreparedUp> => {
+  const progress = createProgress(context.err)
+  const { host, cluster, specs, settings, convert, renewable } = await resolveUp(
+    project,
+    selected,
+    options,
+    context,
+    {
+      docker: context.docker,
+      connect: (docker) => connect(docker, context, progress),
+      progress,
+    },
+  )
+  const deps = { host, progress, context, timeoutS: options.timeout }
+  const orphans = createOrphanRemover(project, options, deps)
+  // Orphans go first: a renamed service needs the ports and volumes of its old name.
+  await orphans.removeKnown()
+  if (options.renewAnonVolumes) await disownAnonymousVolumes(project.name, renewable, deps)
+  progress.done()
+  const hasReplicas = cluster.replicas.some((replica) => replica.project === project.name)
+  return { project, host, cluster, specs, settings, convert, orphans, hasReplicas }
+}
+
+/** Starts or upgrades the host's node if need be. */
+const connect = async (
+  docker: Docker,
+  context: CommandContext,
+  progress: Progress,
+): Promise<ClusterConnection> => {
+  const node = await ensureHostNode(docker, context, progress)
+  const host = createHostClient(docker, node.Id, context.signal)
+  return { host, cluster: await awaitCluster(host) }
+}
+
+export const applyUp = async (
+  { project, host, cluster, specs, settings, orphans, hasReplicas }: PreparedUp,
+  options: ApplyOptions,
+  context: CommandContext,
+): Promise<UpResult> => {
+  const progress = createProgress(context.err)
+  const deps = { host, progress, context }
+  await lendLogins(Object.values(specs), localRegistryLogins(context.env), { host, cluster })
+  const request = {
+    ...options,
+    hasReplicas,
+    settings,
+    ...(keepsReleases(cluster) && describeCaller(context)),
+  }
+  const { services, released } = await applySpecs(project.name, specs, request, deps)
+  await orphans.removeAmong(services)
+  const requestedVersions = new Map([
+    ...Object.entries(specs).map(([name, { version }]) => [name, version] as const),
+    // The node may store a spec under a version of its own.
+    ...(released ?? []).map(({ service, version }) => [service, version] as const),
+  ])
+  const finished = released && { released, services, specs }
+  const requested = services.filter(({ name }) => requestedVersions.has(name))
+  warnOfDependencies(requested, context.err)
+  warnOfMisplacement(requested, context.err)
+  warnOfCrashLoops(requested, context.err)
+  for (const warning of listStandbyWarnings(specs, cluster.hosts))
+    warn(context.err, printable(warning))
+  return {
+    services: requested,
+    failure: findServiceFailure(
+      services,
+      requestedVersions,
+      finished && [...adviseAfterRollback(finished), ...adviseOfWaiting(finished)],
+    ),
+    summary: finished ? summarizeUp(finished) : [],
+  }
+}

@@ -1,0 +1,103 @@
+// Follows a move, a promotion or an import. The hosts carry it out, so the command may be closed.
+
+import type { CommandContext } from '../../cli/command.ts'
+import type { HostClient } from '../../connect/api/host-client.ts'
+import { isHostReachable } from '../../connect/engine/host-engines.ts'
+import { CliError } from '../../lib/command-error.ts'
+import { printable } from '../../lib/terminal/printable.ts'
+import { createProgress } from '../../lib/terminal/progress.ts'
+import { pause } from '../../lib/time.ts'
+import type { HandoverView } from '../../views/custody-view.ts'
+import {
+  describeHandover,
+  describeMove,
+  isUnderWay,
+  listVolumes,
+  nameOfHost,
+} from '../../views/diagnosis/custody-notes.ts'
+import type { PlacementView } from '../../views/placement-view.ts'
+import { replicaName, replicaReason } from '../../views/replica-labels.ts'
+
+/** For a start, and for a transfer of which this host has not heard. Copying takes as long as it takes. */
+const TIMEOUT_MS = 600_000
+const POLL_MS = 200
+const GOES_ON = { hint: 'the hosts finish or undo it by themselves; see: serfnode ps' }
+
+export const followTransfer = async (
+  local: HostClient,
+  id: string,
+  context: CommandContext,
+): Promise<void> => {
+  const progress = createProgress(context.err)
+  let deadline = performance.now() + TIMEOUT_MS
+  try {
+    for (let view = await local.hosts(); ; view = await local.hosts({ watch: view.index })) {
+      const handover = view.custody?.handovers.find((each) => each.id === id)
+      const copying = handover ? undefined : describeCopying(view, id)
+      const step = handover
+        ? describeTakeover(view, handover)
+        : (copying ?? 'waiting for the hosts')
+      if (handover && !step) {
+        progress.done()
+        return context.out.line(
+          printable(`${listVolumes(handover)}: ${describeHandover(handover, view)}`),
+        )
+      }
+      if (copying) deadline = performance.now() + TIMEOUT_MS
+      if (performance.now() > deadline) throw new CliError('failed', `gave up: ${step}`, GOES_ON)
+      progress.update(printable(step ?? ''))
+      await pause(POLL_MS, context.signal)
+    }
+  } finally {
+    progress.done()
+  }
+}
+
+const assertReachable = (view: PlacementView, hostId: string): void => {
+  if (view.hosts.some(({ id, state }) => id === hostId && state !== 'gone')) return
+  throw new CliError('failed', `${nameOfHost(view, hostId)} has become unreachable`, GOES_ON)
+}
+
+const describeCopying = (view: PlacementView, id: string): string | undefined => {
+  const move = view.custody?.moves.find((each) => each.id === id)
+  if (move?.phase === 'failed') {
+    throw new CliError('failed', `could not move ${move.services.join(', ')}: ${move.error}`, {
+      hint: `the data stays on ${nameOfHost(view, move.from)}`,
+    })
+  }
+  if (!move || !isUnderWay(move)) return undefined
+  assertReachable(view, move.from)
+  return `${move.services.join(', ')}: ${describeMove(move, view)}`
+}
+
+/** Undefined once the services run on the new data, and the old data is set aside. */
+const describeTakeover = (view: PlacementView, handover: HandoverView): string | undefined => {
+  const { from, to, services, volumes, installed, kept, error } = handover
+  const host = nameOfHost(view, to)
+  assertReachable(view, to)
+  if (!installed && error)
+    throw new CliError('failed', `${host} cannot take over: ${error}`, GOES_ON)
+  if (!installed) return `${host} is taking over`
+  const unready = view.replicas.find(
+    (replica) =>
+      services.includes(`${replica.project}/${replica.service}`) &&
+      (replica.host ?? to) === to &&
+      !replica.run &&
+      !replica.ready &&
+      replica.status?.state !== 'stopped',
+  )
+  if (unready?.stuck || unready?.status?.crash_loop || unready?.status?.state === 'failed') {
+    throw new CliError(
+      'failed',
+      `${replicaName(unready)} does not start on ${host}: ${replicaReason(unready)}`,
+      {
+        hint: describeHandover(handover, view),
+      },
+    )
+  }
+  if (unready) return `starting ${replicaName(unready)} on ${host}`
+  const isInPlace = !error && kept.some(({ name }) => volumes.includes(name))
+  return isInPlace && view.hosts.some((each) => each.id === from && isHostReachable(each))
+    ? 'setting the old data aside'
+    : undefined
+}

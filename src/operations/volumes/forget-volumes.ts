@@ -1,0 +1,13 @@
+import type { HostClient } from '../../connect/api/host-client.ts'
+import type { VolumeView } from '../../scheduler/volumes/lost-volumes.ts'
+
+/** Tells the cluster that the user agrees to empty volumes in place of these. */
+export const forgetVolumes = async (
+  host: HostClient,
+  isSelected: (volume: VolumeView) => boolean,
+): Promise<void> => {
+  // An older node keeps no records of volumes.
+  const { volumes = [] } = await host.hosts()
+  const selected = volumes.filter(isSelected).map(({ host, name }) => ({ host, name }))
+  if (selected.length > 0) await host.post('/v1/volumes/forget', { volumes: selected })
+}

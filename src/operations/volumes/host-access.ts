@@ -1,0 +1,66 @@
+// A host changes only its own data, so the commands for volumes ask the node of that host.
+
+import type { CommandContext } from '../../cli/command.ts'
+import { createHostClient, type HostClient } from '../../connect/api/host-client.ts'
+import {
+  connectHostEngine,
+  describeUnreachable,
+  isHostReachable,
+} from '../../connect/engine/host-engines.ts'
+import { findHostNode, requireHost } from '../../connect/nodes/find-host.ts'
+import { CliError } from '../../lib/command-error.ts'
+import type { VolumeEngine } from '../../runtime/volumes/copies/copy-volumes.ts'
+import { CUSTODY_CAPABILITY } from '../../spec/service/capabilities.ts'
+import type { HostView, PlacementView } from '../../views/placement-view.ts'
+import { awaitCluster } from '../hosts/await-cluster.ts'
+import { describeUpdates, hasCapability } from '../hosts/check-capabilities.ts'
+
+/** This host's node, and what it saw when the command began. */
+export type VolumeCluster = { local: HostClient; placement: PlacementView }
+
+export const openVolumeCluster = async (context: CommandContext): Promise<VolumeCluster> => {
+  const local = await requireHost(context)
+  return { local, placement: await awaitCluster(local) }
+}
+
+/** By name or id. */
+export const findHostView = ({ hosts }: PlacementView, name: string): HostView => {
+  const named = hosts.filter((host) => host.id === name || host.name === name)
+  const host = named.find(isHostReachable) ?? named[0]
+  if (host) return host
+  throw new CliError('not-found', `there is no host ${name}`, {
+    hint: `hosts: ${hosts.map((each) => each.name).join(', ')}`,
+  })
+}
+
+export type HostAccess = VolumeEngine & {
+  /** Posts to `/v1/volumes/ACTION`, and resolves to the id in the response. */
+  request(action: string, body: object): Promise<string>
+}
+
+export const openHostAccess = async (
+  { local, placement }: VolumeCluster,
+  hostId: string,
+): Promise<HostAccess> => {
+  const host = findHostView(placement, hostId)
+  if (!isHostReachable(host))
+    throw new CliError('conflict', `${host.name} ${describeUnreachable(host)}`, {
+      hint: 'see what you can do: serfnode alerts',
+    })
+  const docker = host.id === placement.self ? local.docker : connectHostEngine(local, host)
+  const node = await findHostNode(docker)
+  if (!node) throw new CliError('failed', `${host.name} has no node`)
+  const request: HostAccess['request'] = async (action, body) => {
+    const outdated = placement.hosts.filter((each) => !hasCapability(each, CUSTODY_CAPABILITY))
+    if (outdated.length > 0) {
+      const message = `the Serfnode on ${outdated.map(({ name }) => name).join(', ')} is too old to move or copy volumes`
+      throw new CliError('conflict', message, { hint: await describeUpdates(outdated, local) })
+    }
+    const { id = '' } = await createHostClient(docker, node.Id, local.signal).ask<{ id?: string }>(
+      `/v1/volumes/${action}`,
+      body,
+    )
+    return id
+  }
+  return { docker, name: host.name, image: node.Image, request }
+}

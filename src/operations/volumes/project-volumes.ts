@@ -1,0 +1,111 @@
+// Which volumes `down --volumes` deletes. It follows Compose: the volumes that the file names and
+// does not mark as external, and the anonymous volumes of the file's services.
+
+import type { CommandContext } from '../../cli/command.ts'
+import type { Docker, DockerVolume } from '../../drivers/docker/client.ts'
+import { printable } from '../../lib/terminal/printable.ts'
+import { originalLabels } from '../../runtime/volumes/copies/copy-volumes.ts'
+import { findLeftoverVolumes } from '../../runtime/volumes/leftover-volumes.ts'
+import { removeVolumeIfFree } from '../../runtime/volumes/remove-volume.ts'
+import type { VolumeView } from '../../scheduler/volumes/lost-volumes.ts'
+import type { ComposeProject } from '../../spec/compose/model.ts'
+import { parseCopyName } from '../../spec/service/volume-copies.ts'
+import { findProject, type ProjectOptions } from '../project/find-project.ts'
+import type { ProjectContext } from '../project/project-files.ts'
+
+export type VolumeScope = {
+  project: string
+  /** Never deleted, even if the project once created them. */
+  external: readonly string[]
+  /** What the file declares. Absent when the project is given by its name alone. */
+  declared?: { volumes: readonly string[]; services: readonly string[] }
+}
+
+/** `marker` is the empty volume that records the owner of an anonymous one. */
+type VolumeDeletion = { name: string; marker?: string }
+
+/** For a project that is given by its name alone. */
+export const namedVolumeScope = async (
+  project: string,
+  options: ProjectOptions,
+  context: ProjectContext,
+): Promise<VolumeScope> => {
+  // A file in this folder may be another project's, or broken: it can only protect volumes.
+  const nearby = await findProject(options, context).catch(() => undefined)
+  return { project, external: nearby ? toVolumeScope(nearby).external : [] }
+}
+
+/** With `services`, only the volumes that those mount. */
+export const toVolumeScope = (
+  project: ComposeProject,
+  services?: readonly string[],
+): VolumeScope => {
+  const volumes = Object.entries(project.volumes ?? {})
+  const mounted = services
+    ?.flatMap((name) => project.services[name]?.volumes ?? [])
+    .flatMap(({ type, source }) => (type === 'volume' && source) || [])
+  return {
+    project: project.name,
+    external: volumes.filter(([, { external }]) => external).map(([, { name }]) => name),
+    declared: {
+      volumes: volumes
+        .filter(([key]) => mounted?.includes(key) ?? true)
+        .map(([, { name }]) => name),
+      services: services ?? Object.keys(project.services),
+    },
+  }
+}
+
+export const selectVolumes = (
+  volumes: readonly DockerVolume[],
+  { project, external, declared }: VolumeScope,
+): VolumeDeletion[] => {
+  // A standby copy goes with its volume. Superseded data stays until `volume rm`.
+  const named = volumes.flatMap((volume) => {
+    const copy = parseCopyName(volume.Name)
+    const isStandby = copy?.role === 'standby' || copy?.role === 'stage'
+    const [name, labels] = isStandby
+      ? [copy.volume, originalLabels(volume)]
+      : [volume.Name, volume.Labels]
+    const isOwn = labels['com.docker.compose.project'] === project && !external.includes(name)
+    return isOwn && (declared?.volumes.includes(name) ?? true) ? { name: volume.Name } : []
+  })
+  const anonymous = findLeftoverVolumes(volumes).flatMap(({ child = '', name, marker }) => {
+    const [owner, service = ''] = child.split('/')
+    const isInScope = owner === project && (declared?.services.includes(service) ?? true)
+    return isInScope ? [{ name, marker }] : []
+  })
+  return [...named, ...anonymous].filter(({ name }) => !external.includes(name))
+}
+
+/** Like `selectVolumes`, for a volume that the cluster has a record of, and that may be gone. */
+export const isInVolumeScope = (
+  { name, project, service, number }: VolumeView,
+  { external, declared, ...scope }: VolumeScope,
+): boolean =>
+  project === scope.project &&
+  !external.includes(name) &&
+  (!declared ||
+    (number === undefined ? declared.volumes.includes(name) : declared.services.includes(service)))
+
+/** Deletes the volumes of `scope` from one engine, and prints a line for each. */
+export const removeProjectVolumes = async (
+  docker: Pick<Docker, 'listVolumes' | 'removeVolume'>,
+  scope: VolumeScope,
+  { err }: Pick<CommandContext, 'err'>,
+): Promise<void> => {
+  const volumes = await docker.listVolumes()
+  for (const volume of volumes) {
+    const isOwn = originalLabels(volume)['com.docker.compose.project'] === scope.project
+    if (isOwn && parseCopyName(volume.Name)?.role === 'superseded')
+      err.line(printable(`kept volume ${volume.Name}: only serfnode volume rm deletes old data`))
+  }
+  for (const { name, marker } of selectVolumes(volumes, scope)) {
+    if (!(await removeVolumeIfFree(docker, name))) {
+      err.line(printable(`kept volume ${name}: a container uses it`))
+      continue
+    }
+    if (marker !== undefined) await removeVolumeIfFree(docker, marker)
+    err.line(printable(`deleted volume ${name}`))
+  }
+}

@@ -1,0 +1,169 @@
+// Moves, standby copies and superseded volumes in the response of `GET /v1/hosts`. Hosts are given by id.
+
+import { findStandbyPolicy, listUsers } from '../scheduler/custody/data-unit.ts'
+import {
+  currentGeneration,
+  findHandover,
+  findOpenHandover,
+  isDoneOn,
+} from '../scheduler/custody/handovers.ts'
+import {
+  type DataMove,
+  type Handover,
+  type StandbySeries,
+  volumeNames,
+} from '../scheduler/custody/records.ts'
+import type { ClusterState } from '../scheduler/state.ts'
+import { copyName } from '../spec/service/volume-copies.ts'
+
+type TransferView = {
+  id: string
+  volumes: readonly string[]
+  services: readonly string[]
+  from: string
+}
+
+export type MoveView = TransferView & {
+  to: string
+  phase: DataMove['phase']
+  pass?: number | undefined
+  total_bytes?: number | undefined
+  sent_bytes?: number | undefined
+  error?: string | undefined
+}
+
+export type StandbyView = TransferView & {
+  /** Absent while no host fits. */
+  to?: string | undefined
+  /** When copying began. */
+  since: string
+  max_age_ms: number
+  failover: boolean
+  copy?: { taken: string; sent_bytes: number; pause_ms: number } | undefined
+  /** Why the last attempt has failed. */
+  error?: string | undefined
+}
+
+export type HandoverView = TransferView & {
+  to: string
+  via: Handover['via']
+  /** For a promotion: when its copy was taken. */
+  taken?: string | undefined
+  /** The new data is in place. */
+  installed: boolean
+  /** The volumes that still have the data which it has replaced. */
+  kept: readonly { host: string; name: string }[]
+  error?: string | undefined
+}
+
+export type CustodyView = {
+  moves: readonly MoveView[]
+  standbys: readonly StandbyView[]
+  /** The latest of each volume, and those of which old data is kept. */
+  handovers: readonly HandoverView[]
+}
+
+const toIso = (time: number): string => new Date(time).toISOString()
+
+export type HostedSeries = StandbySeries & { from: string }
+
+/** The series of the current generations. A copy whose volume has been removed does not count. */
+export const listCurrentSeries = (state: ClusterState): HostedSeries[] =>
+  [...state.custody.hosts].flatMap(([from, { standbys }]) =>
+    standbys
+      .filter(
+        ({ generation, volumes }) =>
+          state.hosts.has(from) && generation === currentGeneration(state, volumes),
+      )
+      .map((series) => {
+        const { data = [] } = state.hosts.get(series.to ?? '') ?? {}
+        const exists = series.volumes.every(({ name }) =>
+          data.includes(copyName(name, 'standby', series.id)),
+        )
+        return { ...series, from, copy: exists ? series.copy : undefined }
+      }),
+  )
+
+export const toCustodyView = (state: ClusterState): CustodyView => {
+  const describe = (
+    { id, volumes }: Pick<DataMove, 'id' | 'volumes'>,
+    from: string,
+  ): TransferView => ({
+    id,
+    from,
+    volumes: volumeNames(volumes),
+    services: listUsers(state, volumes),
+  })
+  const toMove = (move: DataMove, from: string): MoveView => {
+    const { to, phase, pass, totalBytes, sentBytes, error } = move
+    return {
+      ...describe(move, from),
+      to,
+      phase,
+      pass,
+      total_bytes: totalBytes,
+      sent_bytes: sentBytes,
+      error,
+    }
+  }
+  const toStandby = (series: HostedSeries): StandbyView | [] => {
+    const { from, to, at, copy, error, volumes } = series
+    const policy = findStandbyPolicy(state, volumes)
+    if (!policy) return []
+    return {
+      ...describe(series, from),
+      to,
+      since: toIso(at),
+      max_age_ms: policy.max_age,
+      failover: policy.failover !== undefined,
+      copy: copy && {
+        taken: toIso(copy.takenAt),
+        sent_bytes: copy.sentBytes,
+        pause_ms: copy.pauseMs,
+      },
+      error: state.custody.hosts.get(to ?? '')?.errors[series.id] ?? error,
+    }
+  }
+  const toHandover = (handover: Handover): HandoverView | [] => {
+    const { id, from, to, via, copy } = handover
+    const [installed, kept] = [isDoneOn(state, handover, to), listKeptVolumes(state, handover)]
+    if (kept.length === 0 && !isLatest(state, handover)) return []
+    const error = [to, from]
+      .map((hostId) => state.custody.hosts.get(hostId)?.errors[id])
+      .find(Boolean)
+    return {
+      ...describe(handover, from),
+      to,
+      via,
+      taken: copy && toIso(copy.takenAt),
+      installed,
+      kept,
+      error,
+    }
+  }
+  return {
+    moves: [...state.custody.hosts].flatMap(([from, { moves }]) =>
+      state.hosts.has(from) ? moves.map((move) => toMove(move, from)) : [],
+    ),
+    standbys: listCurrentSeries(state).flatMap(toStandby),
+    handovers: state.custody.handovers.flatMap(toHandover),
+  }
+}
+
+const isLatest = (state: ClusterState, handover: Handover): boolean =>
+  handover.volumes.some(({ name }) => findHandover(state, name) === handover)
+
+/** Until the old host has set it aside, the data is under its own name there. */
+const listKeptVolumes = (state: ClusterState, handover: Handover): HandoverView['kept'] =>
+  [...state.hosts].flatMap(([host, { data }]) =>
+    handover.volumes.flatMap(({ name, anonymous }) => {
+      const superseded = copyName(name, 'superseded', handover.id)
+      const isInPlace =
+        host === handover.from &&
+        (anonymous || data.includes(name)) &&
+        !isDoneOn(state, handover, host)
+      // The superseded volume exists a moment before it gets the data.
+      if (isInPlace && findOpenHandover(state, name, host)) return { host, name }
+      return data.includes(superseded) ? { host, name: superseded } : []
+    }),
+  )

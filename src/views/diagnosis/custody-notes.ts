@@ -1,0 +1,110 @@
+// What people read about moves, standby copies and superseded volumes, and when a copy is too old.
+
+import { formatAge } from '../../spec/units.ts'
+import type { HandoverView, MoveView, StandbyView } from '../custody-view.ts'
+import type { PlacementView } from '../placement-view.ts'
+import { type DiagnosisInput, hostFaultId, type LinkedFault } from './problem.ts'
+
+type Hosts = Pick<PlacementView, 'hosts'>
+
+export const nameOfHost = ({ hosts }: Hosts, id: string | undefined): string =>
+  hosts.find((host) => host.id === id)?.name ?? 'a removed host'
+
+/** The engine abbreviates the name of an anonymous volume in the same way. */
+export const shortVolumeName = (name: string): string =>
+  name.replace(/^([0-9a-f]{12})[0-9a-f]{52}/, '$1')
+
+export const listVolumes = ({ volumes }: { volumes: readonly string[] }): string =>
+  volumes.map(shortVolumeName).join(', ')
+
+export const isUnderWay = ({ phase }: MoveView): boolean => phase !== 'done' && phase !== 'failed'
+
+export const describeMove = (move: MoveView, placement: Hosts): string => {
+  const { phase, pass = 1, sent_bytes = 0, total_bytes = 0 } = move
+  const { fetching = [] } = placement.hosts.find(({ id }) => id === move.to) ?? {}
+  const steps: Partial<Record<MoveView['phase'], string>> = {
+    checking: fetching.length > 0 ? `fetching ${fetching.join(', ')}` : 'checking room and images',
+    copying:
+      pass > 1
+        ? `copying what has changed, pass ${pass}`
+        : `copying, ${Math.round(sent_bytes / 1e6)} of about ${Math.round(total_bytes / 1e6)} MB`,
+    stopping: 'stopped for the last pass',
+  }
+  const state = `moving to ${nameOfHost(placement, move.to)}: ${steps[phase] ?? 'handing over'}`
+  return move.error ? `${state}; ${move.error}` : state
+}
+
+export const describeStandby = (
+  { to, copy, error }: StandbyView,
+  placement: Hosts,
+  clock: number,
+): string => {
+  const where = to === undefined ? '' : ` on ${nameOfHost(placement, to)}`
+  const state = copy
+    ? `standby copy${where}, ${formatAge(clock - Date.parse(copy.taken))} old`
+    : `no standby copy${where} yet`
+  return error ? `${state}; ${error}` : state
+}
+
+export const describeHandover = (
+  { via, to, taken, kept, installed, error }: HandoverView,
+  placement: Hosts,
+): string => {
+  const host = nameOfHost(placement, to)
+  const places = kept
+    .map((each) => `${shortVolumeName(each.name)} on ${nameOfHost(placement, each.host)}`)
+    .join(', ')
+  const event = taken
+    ? `promoted on ${host} from the copy of ${taken.slice(0, 19)}Z`
+    : `${via === 'move' ? 'moved to' : 'imported on'} ${host}`
+  const rest = taken
+    ? `what was written after that is only in ${places}`
+    : `the old data is kept in ${places}`
+  return [event, !installed && `${host} has not taken over yet`, places && rest, error]
+    .filter(Boolean)
+    .join('; ')
+}
+
+/** The newest copy that the service could start on. */
+export const findBestCopy = (
+  { custody }: PlacementView,
+  serviceKey: string,
+): StandbyView | undefined =>
+  custody?.standbys.findLast(({ services, copy }) => copy && services.includes(serviceKey))
+
+export const findStaleCopies = ({ placement, clock }: DiagnosisInput): LinkedFault[] => {
+  const { standbys = [] } = placement.custody ?? {}
+  // While a copy changes its host there are two series, and the later one counts.
+  return [...new Map(standbys.map((standby) => [standby.services[0] ?? '', standby]))].flatMap(
+    ([serviceKey, standby]) => {
+      const taken = findBestCopy(placement, serviceKey)?.copy?.taken
+      if (clock - Date.parse(taken ?? standby.since) <= standby.max_age_ms) return []
+      const [project, service] = serviceKey.split('/')
+      return {
+        id: `standby/${serviceKey}`,
+        kind: 'copy-stale' as const,
+        severity: 'warning' as const,
+        project,
+        service,
+        summary: `the standby copy of ${listVolumes(standby)} is ${taken ? 'too old' : 'missing'}`,
+        detail:
+          [taken && `it was taken at ${taken.slice(0, 19)}Z`, standby.error]
+            .filter(Boolean)
+            .join('; ') || undefined,
+        advice: 'see the copies: serfnode volume ls',
+        causes: [hostFaultId(standby.from)],
+      }
+    },
+  )
+}
+
+/** For a service that is down because its host is. */
+export const advisePromotion = (
+  placement: PlacementView,
+  serviceKey: string,
+): string | undefined => {
+  const { from, to, copy } = findBestCopy(placement, serviceKey) ?? {}
+  if (!copy || !placement.hosts.some(({ id, state }) => id === from && state === 'gone'))
+    return undefined
+  return `to start ${serviceKey} on ${nameOfHost(placement, to)} without what was written after ${copy.taken.slice(0, 19)}Z: serfnode promote ${serviceKey}`
+}

@@ -1,0 +1,89 @@
+import type { HostView } from '../placement-view.ts'
+import { type DiagnosisInput, hostFaultId, joinWords, type LinkedFault } from './problem.ts'
+import { isHostReporting } from './replica-diagnosis.ts'
+
+export const findHostFaults = ({ placement, members }: DiagnosisInput): LinkedFault[] => {
+  const hosts = placement.hosts.filter((host) => !isAwayByPlan(host))
+  const isNodeStopped = ({ member }: HostView): boolean =>
+    members.some(({ id, status }) => id === member && (status === 'left' || status === 'leaving'))
+  const reachable = hosts.filter(isHostReporting)
+  const absent = hosts.filter((host) => !isHostReporting(host))
+  const lost = absent.filter((host) => !isNodeStopped(host))
+  const ownSide = placement.hosts.filter(isHostReporting)
+  const minority = lost.length > ownSide.length ? [toMinority(ownSide, lost)] : []
+  return [
+    ...minority,
+    ...lost.map((host) => ({ ...toLoss(host), causes: minority.map(({ id }) => id) })),
+    ...absent.filter(isNodeStopped).map(toStoppedNode),
+    ...reachable.filter(({ state }) => state === 'degraded').map(toDegraded),
+    ...findBrokenLinks(reachable),
+    ...reachable.filter(({ disk_warnings }) => disk_warnings?.length).map(toLowDisk),
+  ]
+}
+
+/** A host is drained so that it can be switched off, or its engine updated. */
+const isAwayByPlan = ({ left, drained }: HostView): boolean => Boolean(left || drained)
+
+const names = (hosts: readonly HostView[]): string => joinWords(hosts.map(({ name }) => name))
+
+const about = ({ id }: HostView) => ({
+  id: hostFaultId(id),
+  host: id,
+  severity: 'warning' as const,
+})
+
+/** A side that has lost most hosts at once is more likely cut off itself. */
+const toMinority = (reachable: readonly HostView[], lost: readonly HostView[]): LinkedFault => ({
+  id: `partition/${reachable[0]?.id}`,
+  kind: 'partition',
+  severity: 'warning',
+  host: reachable[0]?.id,
+  summary: `${names(reachable)} ${reachable.length > 1 ? 'are' : 'is'} cut off from ${names(lost)}`,
+  detail: 'the network is partitioned, or those hosts are down',
+  advice: `check the network of ${names(reachable)}; the other hosts may be working`,
+})
+
+const toLoss = (host: HostView): LinkedFault => ({
+  ...about(host),
+  kind: 'host-lost',
+  summary: `${host.name} is lost`,
+  detail: host.warnings[0] ?? 'it is down, or the network is partitioned',
+  advice: `check that ${host.name} is on and connected, and that Docker and its node run there`,
+})
+
+const toStoppedNode = (host: HostView): LinkedFault => ({
+  ...about(host),
+  kind: 'node-stopped',
+  summary: `the node of ${host.name} is stopped`,
+  advice: `switch ${host.name} on, or run there: docker start serfnode-host`,
+})
+
+const toDegraded = (host: HostView): LinkedFault => ({
+  ...about(host),
+  kind: 'host-degraded',
+  summary: `${host.name} is degraded`,
+  detail: host.warnings[0],
+})
+
+const toLowDisk = (host: HostView): LinkedFault => ({
+  ...about(host),
+  id: `disk/${host.id}`,
+  kind: 'disk-low',
+  summary: `the disk of ${host.name} is nearly full`,
+  detail: host.disk_warnings?.join('; '),
+})
+
+/** Both must say so: a host that has just died is unreached too, but reports nothing. */
+const findBrokenLinks = (hosts: readonly HostView[]): LinkedFault[] =>
+  hosts.flatMap((host, index) =>
+    hosts
+      .slice(index + 1)
+      .filter((other) => host.unreached?.includes(other.id) && other.unreached?.includes(host.id))
+      .map((other) => ({
+        ...about(host),
+        id: `partition/${host.id}/${other.id}`,
+        kind: 'partition' as const,
+        summary: `${host.name} and ${other.name} cannot reach each other`,
+        advice: 'check the routes and firewalls between them',
+      })),
+  )

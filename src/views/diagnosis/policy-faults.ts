@@ -1,0 +1,36 @@
+import type { AutoscalerView, JobView } from '../policy-views.ts'
+import { type DiagnosisInput, hostFaultId, type LinkedFault } from './problem.ts'
+
+export const findPolicyFaults = ({ placement }: DiagnosisInput): LinkedFault[] => [
+  ...(placement.jobs ?? []).flatMap((job) => findJobFault(job) ?? []),
+  ...(placement.autoscalers ?? []).filter(({ at_max }) => at_max).map(toMaximum),
+]
+
+/** A missed run is no symptom: a backup that fails hours after its cause is news. */
+const findJobFault = ({ project, service, failure }: JobView): LinkedFault | undefined => {
+  if (!failure) return undefined
+  const key = `${project}/${service}`
+  const isMissed = failure.type === 'missed'
+  return {
+    id: `job/${key}`,
+    kind: isMissed ? 'job-missed' : 'job-failed',
+    severity: 'warning',
+    project,
+    service,
+    summary: `the job ${key} ${isMissed ? 'has missed a run' : 'has failed'}`,
+    detail: `due at ${failure.planned.slice(0, 19)}Z: ${failure.reason}`,
+    advice: `correct the cause, then run it now: serfnode jobs run ${key}`,
+    causes: failure.host === undefined ? [] : [hostFaultId(failure.host)],
+  }
+}
+
+const toMaximum = ({ project, service, max, steps }: AutoscalerView): LinkedFault => ({
+  id: `autoscale/${project}/${service}`,
+  kind: 'autoscale-max',
+  severity: 'warning',
+  project,
+  service,
+  summary: `${project}/${service} has reached its maximum of ${max} replicas`,
+  detail: steps.findLast(({ to }) => to === max)?.reason,
+  advice: 'if the load is expected, raise max in the Compose file, then: serfnode up',
+})

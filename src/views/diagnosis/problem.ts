@@ -1,0 +1,71 @@
+// The field names and values here are part of the HTTP API and of the JSON that webhooks get.
+import type { PlacementView } from '../placement-view.ts'
+import type { ServiceView } from '../service-view.ts'
+
+export type ProblemKind =
+  | 'partition'
+  | 'host-lost'
+  | 'node-stopped'
+  | 'host-degraded'
+  | 'disk-low'
+  | 'service-down'
+  | 'service-degraded'
+  | 'crash-loop'
+  | 'rolled-back'
+  | 'job-failed'
+  | 'job-missed'
+  | 'autoscale-max'
+  | 'copy-stale'
+
+/** `critical`: a service has no working replica. */
+export type Severity = 'critical' | 'warning'
+
+/** One thing that is wrong. */
+export type Fault = {
+  /** Such as `host/ID` or `service/shop/web`. It stays the same while the kind changes. */
+  id: string
+  kind: ProblemKind
+  severity: Severity
+  /** A clause with names only: `h1 is lost`. */
+  summary: string
+  /** May quote a log. */
+  detail?: string | undefined
+  advice?: string | undefined
+  /** The id of the host that it is about. */
+  host?: string | undefined
+  project?: string | undefined
+  service?: string | undefined
+}
+
+/** `causes` has the ids of the faults that would explain it. The first that exists does. */
+export type LinkedFault = Fault & { causes?: readonly string[] }
+
+/** A cause with all its symptoms. Its severity is the highest of them. */
+export type ClusterProblem = Fault & {
+  /** `h1 is lost, so shop/db is down`. */
+  title: string
+  symptoms: readonly Fault[]
+}
+
+/** The response of `GET /v1/hosts`. An older node sends no problems. */
+export type DiagnosedPlacement = PlacementView & { problems?: readonly ClusterProblem[] }
+
+export type DiagnosisInput = {
+  placement: PlacementView
+  services: readonly ServiceView[]
+  /** Serf's status tells a node that was stopped from a host that died. */
+  members: readonly { id: string; status: string }[]
+  /** Unix ms. */
+  clock: number
+}
+
+export const hostFaultId = (hostId: string): string => `host/${hostId}`
+
+const MAX_LISTED = 3
+
+/** `a, b and c`, or `a, b, c and 2 more`. */
+export const joinWords = (words: readonly string[]): string => {
+  const more = words.length - MAX_LISTED
+  const listed = more > 1 ? [...words.slice(0, MAX_LISTED), `${more} more`] : words
+  return [listed.slice(0, -1).join(', '), listed.at(-1)].filter(Boolean).join(' and ')
+}

@@ -1,0 +1,143 @@
+import type { TaskStatus } from '../../spec/task/status.ts'
+import { CRASH_LOOP, UNKNOWN } from '../../spec/task/task-state.ts'
+import type { HostView, ReplicaView } from '../placement-view.ts'
+import type { ServiceView } from '../service-view.ts'
+import { type DiagnosisInput, hostFaultId, type LinkedFault } from './problem.ts'
+import { diagnoseReplica, isHostReporting } from './replica-diagnosis.ts'
+
+/** Why a replica does not work. `hosts` are those whose absence would explain it. */
+type Failing = { state: string; detail: string | undefined; hosts: readonly HostView[] }
+
+const FAILING_STATES = [CRASH_LOOP, 'backoff', 'failed', 'unhealthy']
+const STARTING_STATES = ['waiting', 'pulling', 'starting']
+/** An update or a move takes a replica through those states, so only a long stay is a fault. */
+const START_LIMIT_MS = 600_000
+
+export const findServiceFaults = (input: DiagnosisInput): LinkedFault[] => {
+  const replicas = new Map(input.services.map((service) => [keyOf(service), [] as ReplicaView[]]))
+  for (const replica of input.placement.replicas)
+    replicas.get(`${replica.project}/${replica.service}`)?.push(replica)
+  const services = input.services.filter(({ state, schedule }) => state !== 'stopping' && !schedule)
+  const faults = services.map((service) =>
+    service.run
+      ? findFailedJob(service)
+      : findOutage(service, replicas.get(keyOf(service)) ?? [], input),
+  )
+  const isOut = (id: string): boolean =>
+    faults.some(
+      (each) => each?.id === id && (each.severity === 'critical' || each.kind === 'job-failed'),
+    )
+  return services.flatMap((service, index) =>
+    [faults[index], findRollback(service)].flatMap((fault) =>
+      fault
+        ? { ...fault, causes: [...(fault.causes ?? []), ...dependencyIds(service).filter(isOut)] }
+        : [],
+    ),
+  )
+}
+
+const keyOf = ({ project, name }: ServiceView): string => `${project}/${name}`
+
+const dependencyIds = ({ project, needs }: ServiceView): string[] =>
+  needs.map((name) => `service/${project}/${name}`)
+
+const about = (service: ServiceView) => ({
+  id: `service/${keyOf(service)}`,
+  project: service.project,
+  service: service.name,
+})
+
+const findOutage = (
+  service: ServiceView,
+  replicas: readonly ReplicaView[],
+  input: DiagnosisInput,
+): LinkedFault | undefined => {
+  const key = keyOf(service)
+  const verdicts = replicas.map((replica) => findFailing(replica, input))
+  const failing = verdicts.flatMap((verdict) => verdict ?? [])
+  const isNowhere = replicas.length === 0 && service.state === 'failed'
+  if (failing.length === 0 && !isNowhere) return undefined
+  const working = replicas.filter(
+    ({ ready, predecessor }, index) => (ready || predecessor) && !verdicts[index],
+  ).length
+  const looping = failing.find(({ state }) => state === CRASH_LOOP)
+  const [kind, phrase] = looping
+    ? (['crash-loop', 'is in a crash loop'] as const)
+    : working === 0
+      ? (['service-down', 'is down'] as const)
+      : (['service-degraded', `has ${working} of ${replicas.length} replicas ready`] as const)
+  const isOwnFault = failing.some(({ hosts }) => hosts.length === 0)
+  return {
+    ...about(service),
+    kind,
+    severity: working === 0 ? 'critical' : 'warning',
+    summary: `${key} ${phrase}`,
+    detail: (looping ?? failing[0])?.detail ?? service.trouble?.reason,
+    advice: failing.some(({ state }) => FAILING_STATES.includes(state))
+      ? `read its log: serfnode logs ${key}`
+      : `see why: serfnode explain ${key}`,
+    causes: isOwnFault
+      ? []
+      : failing.flatMap(({ hosts }) => hosts.map(({ id }) => hostFaultId(id))),
+  }
+}
+
+/** Undefined if it works, is on its way, or has been stopped by a user. */
+const findFailing = (
+  replica: ReplicaView,
+  { placement, clock }: DiagnosisInput,
+): Failing | undefined => {
+  const { ready, stuck, unfit } = replica
+  const { state, host, status } = diagnoseReplica(replica, placement.hosts)
+  if (status && FAILING_STATES.includes(state))
+    return { state, detail: describeStatus(status), hosts: [] }
+  if (ready || replica.status?.state === 'stopped') return undefined
+  if (state === UNKNOWN) return { state, detail: stuck, hosts: host ? [host] : [] }
+  if (!STARTING_STATES.includes(state)) return undefined
+  // A replica that cannot leave a drained host is `stuck` too, but starts there.
+  if (stuck !== undefined && (host?.state !== 'drained' || !status)) {
+    const candidates = host ? [host] : placement.hosts.filter(({ id }) => unfit[id] === undefined)
+    return { state, detail: stuck, hosts: candidates.filter(isImpaired) }
+  }
+  if (!status || clock - Date.parse(status.since) < START_LIMIT_MS) return undefined
+  const wait = status.waiting_for && `waits for ${status.waiting_for.join(', ')}`
+  return { state, detail: wait ?? 'it has been starting for more than 10 minutes', hosts: [] }
+}
+
+const isImpaired = (host: HostView): boolean => !isHostReporting(host) || host.state === 'degraded'
+
+const describeStatus = ({ health, last_reason, last_lines }: TaskStatus): string =>
+  health?.status === 'unhealthy'
+    ? withLastLine('it is unhealthy', health.output?.trim().split('\n'))
+    : withLastLine(last_reason, last_lines)
+
+export const withLastLine = (reason: string | undefined, lines: readonly string[] = []): string =>
+  [reason, lines.at(-1) && `“${lines.at(-1)}”`].filter(Boolean).join('; ')
+
+/** For a job that runs at `up`. */
+const findFailedJob = (service: ServiceView): LinkedFault | undefined => {
+  const { state, trouble, is_blocked } = service
+  if (state !== 'failed' || is_blocked) return undefined
+  return {
+    ...about(service),
+    kind: 'job-failed',
+    severity: 'warning',
+    summary: `the job ${keyOf(service)} has failed`,
+    detail: withLastLine(trouble?.reason, trouble?.lines),
+    advice: 'correct the cause, then run it again: serfnode up',
+  }
+}
+
+const findRollback = (service: ServiceView): LinkedFault | undefined => {
+  const { trouble, version } = service
+  if (!trouble || trouble.version === version) return undefined
+  return {
+    ...about(service),
+    id: `release/${keyOf(service)}`,
+    kind: 'rolled-back',
+    severity: 'warning',
+    summary: `the update of ${keyOf(service)} was rolled back`,
+    detail: withLastLine(trouble.reason, trouble.lines),
+    advice: 'correct the Compose file or the image, then: serfnode up',
+  }
+}

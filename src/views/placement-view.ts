@@ -1,0 +1,240 @@
+// The response of `GET /v1/hosts`: which replica runs where, and why. Field names and the values of
+// `state` are part of the HTTP API.
+
+import { type ClusterNetwork, clusterNetworks } from '../scheduler/addresses/cluster-networks.ts'
+import { hasAnnouncedLeave } from '../scheduler/departed-hosts.ts'
+import { createDependencyChecker } from '../scheduler/dependencies.ts'
+import { describeUnattendedHost } from '../scheduler/fencing.ts'
+import { checkGroupConstraints } from '../scheduler/groups/namespace-groups.ts'
+import { isDegraded, listHealthWarnings } from '../scheduler/health/host-health.ts'
+import { checkRejection } from '../scheduler/health/rejections.ts'
+import { explainHeldByData } from '../scheduler/held-by-data.ts'
+import { isRemovedHost, REMOVED_HOST_MESSAGE } from '../scheduler/host-removal.ts'
+import type { RunState, RunStatus } from '../scheduler/jobs/run-status.ts'
+import { isDown } from '../scheduler/liveness.ts'
+import { type Slot, trustedReport } from '../scheduler/slots.ts'
+import { type ClusterState, type HostRecord, splitServiceKey } from '../scheduler/state.ts'
+import { type ClusterView, isWorking } from '../scheduler/view.ts'
+import { toVolumeViews, type VolumeView } from '../scheduler/volumes/lost-volumes.ts'
+import { advertisedCapabilities } from '../spec/service/capabilities.ts'
+import { HOST_BINDING_OPTION } from '../spec/service/host-ports.ts'
+import type { TaskStatus } from '../spec/task/status.ts'
+import { type CustodyView, toCustodyView } from './custody-view.ts'
+import { type AutoscalerView, type JobView, toAutoscalerViews, toJobViews } from './policy-views.ts'
+import { type DetailsContext, type ReplicaDetails, toReplicaDetails } from './replica-details.ts'
+import type { ServiceView } from './service-view.ts'
+
+export type HostView = {
+  id: string
+  name: string
+  /** The member name of the host's node. */
+  member: string
+  /**
+   * `degraded`: its node works, but its engine does not answer. `missing`: unreachable, but not yet
+   * for long enough that other hosts take over.
+   */
+  state: 'up' | 'starting' | 'degraded' | 'drained' | 'missing' | 'gone'
+  /** It is missing or gone because it has run `serfnode leave`. */
+  left?: true
+  /** It is drained, although `state` says something more urgent. */
+  drained?: true
+  /** Those of its `warnings` that are about a disk. */
+  disk_warnings?: readonly string[]
+  /** The ids of the hosts that it cannot reach, although others can. */
+  unreached?: readonly string[]
+  labels: Readonly<Record<string, string>>
+  /** Absent in the response of an older node. */
+  capabilities?: readonly string[]
+  /** Includes replicas that are being removed. */
+  replicas: number
+  fetching: readonly string[]
+  warnings: readonly string[]
+}
+
+export type ReplicaView = ReplicaDetails & {
+  project: string
+  service: string
+  number: number
+  /** The id of the replica's host, or of the host that it is moving to. */
+  host?: string
+  /** For a global service: the id of the host that the replica belongs to. */
+  only?: string
+  ready: boolean
+  /** The replica is being placed or handed over. */
+  moving: boolean
+  /** The rule that chose the host. */
+  why?: string
+  since?: string
+  /** Why the replica runs nowhere, or cannot leave its host. */
+  stuck?: string
+  /** By host id: why that host cannot run the replica. */
+  unfit: Readonly<Record<string, string>>
+  /** Of its newest container. */
+  status?: TaskStatus
+  /** For a job: the run that the last `serfnode up` asked for. */
+  run?: { id: string; state: RunState; exit_code?: number }
+}
+
+/** A Compose network that spans the hosts. */
+export type NetworkView = {
+  name: string
+  subnet: string
+  internal: boolean
+  host_binding_ipv4?: string
+}
+
+export type PlacementView = {
+  self: string
+  /** Why this node does not act as a host of its cluster. */
+  excluded?: string
+  /** The reason is that its machine has a copy of another host's identity. */
+  clone?: boolean
+  hosts: readonly HostView[]
+  replicas: readonly ReplicaView[]
+  /** Absent in the response of an older node. */
+  networks?: readonly NetworkView[]
+  /** Absent in the response of an older node. */
+  volumes?: readonly VolumeView[]
+  /** The scheduled jobs. Absent in the response of an older node, like the next two. */
+  jobs?: readonly JobView[]
+  autoscalers?: readonly AutoscalerView[]
+  custody?: CustodyView
+  notices: readonly { text: string; time: string }[]
+}
+
+const NOTICE_TTL_MS = 24 * 3_600_000
+
+/** `clock` is in Unix ms. `services` supplies the ports that are open on this host. */
+export const toPlacementView = (
+  view: ClusterView,
+  clock: number,
+  services: readonly ServiceView[] = [],
+): PlacementView => ({
+  self: view.self,
+  ...(isRemovedHost(view.state, view.self) && { excluded: REMOVED_HOST_MESSAGE }),
+  hosts: [...view.state.hosts]
+    .map(([id, host]) => toHostView(id, host, view))
+    .sort((a, b) => (a.name < b.name ? -1 : 1)),
+  replicas: toReplicaViews({ view, services, dependencies: createDependencyChecker(view) }),
+  networks: [...clusterNetworks(view.state.services).values()].map(toNetworkView),
+  volumes: toVolumeViews(view.state),
+  jobs: toJobViews(view),
+  autoscalers: toAutoscalerViews(view),
+  custody: toCustodyView(view.state),
+  notices: currentNotices(view, clock),
+})
+
+/** The last day's notices about services that still exist. */
+export const currentNotices = ({ state }: ClusterView, clock: number): PlacementView['notices'] =>
+  [...state.notices].flatMap(([key, { text, at }]) => {
+    const serviceKey = key.slice(key.indexOf('/') + 1)
+    const isCurrent = at > clock - NOTICE_TTL_MS && state.services.has(serviceKey)
+    return isCurrent ? { text, time: new Date(at).toISOString() } : []
+  })
+
+const toHostView = (id: string, host: HostRecord, view: ClusterView): HostView => {
+  const isUp = view.liveness.get(id) === 'up'
+  const state = toHostState(id, host, view)
+  return {
+    id,
+    name: host.name,
+    member: host.member,
+    labels: view.state.hostSpecs.get(id)?.labels ?? {},
+    capabilities: advertisedCapabilities(host.engineLabels),
+    state,
+    ...(state !== 'drained' && view.state.hostSpecs.get(id)?.isDrained && { drained: true }),
+    ...(isUp && host.diskWarnings && { disk_warnings: host.diskWarnings }),
+    ...(isUp && host.unreachedHosts && { unreached: host.unreachedHosts }),
+    ...(!isUp && hasAnnouncedLeave(view.state, id) && { left: true }),
+    replicas: isUp ? Object.keys(host.claims).length : 0,
+    fetching: isUp ? host.fetching : [],
+    warnings: findWarnings(id, host, view),
+  }
+}
+
+const findWarnings = (id: string, host: HostRecord, { state, liveness }: ClusterView): string[] => {
+  if (isRemovedHost(state, id)) return [REMOVED_HOST_MESSAGE]
+  if (liveness.get(id) === 'unattended') return [describeUnattendedHost(host.name)]
+  return liveness.get(id) === 'up' ? listWarnings(host) : []
+}
+
+const listWarnings = ({ ports, network, warnings = [], ...health }: HostRecord): string[] => [
+  ...listHealthWarnings(health),
+  ...warnings,
+  ...Object.entries(ports).flatMap(([project, { error }]) =>
+    error === undefined ? [] : `the ports of ${project} are not open: ${error}`,
+  ),
+  ...(network?.problems ?? []),
+]
+
+const toHostState = (id: string, host: HostRecord, view: ClusterView): HostView['state'] => {
+  const liveness = view.liveness.get(id)
+  if (liveness !== 'up') return isDown(liveness) ? 'gone' : 'missing'
+  if (isDegraded(view.state, id)) return 'degraded'
+  if (view.state.hostSpecs.get(id)?.isDrained) return 'drained'
+  return host.isSyncing ? 'starting' : 'up'
+}
+
+const toReplicaViews = (context: DetailsContext): ReplicaView[] =>
+  context.view.slots.map((slot) => toReplicaView(slot, context))
+
+const toReplicaView = (slot: Slot, context: DetailsContext): ReplicaView => {
+  const { state, liveness } = context.view
+  const { serviceKey, number, globalHost, owner, target, claimants, run } = slot
+  const [project, service] = splitServiceKey(serviceKey)
+  const report = target ? undefined : trustedReport(slot, liveness)
+  const unfit = findUnfitHosts(slot, state)
+  const stuck = slot.blocked ?? explainHeldByData(slot, state)
+  const isHandover = claimants.filter(({ host }) => isWorking({ state, liveness }, host)).length > 1
+  const isPlaced = owner?.claim.phase === 'active' && owner.evictionReason === undefined
+  return {
+    project,
+    service,
+    number,
+    unfit,
+    ...(globalHost && { only: globalHost }),
+    ...describeLocation(slot),
+    ready: report !== undefined && (report.isReady || report.serves === 'ready'),
+    moving: !run && (isHandover || (stuck === undefined && !isPlaced)),
+    ...(stuck !== undefined && { stuck }),
+    ...(report && { status: report.status }),
+    ...(run && { run: toRunView(run) }),
+    ...toReplicaDetails(slot, report, context),
+  }
+}
+
+const toRunView = ({ id, state, record }: RunStatus): NonNullable<ReplicaView['run']> => ({
+  id,
+  state,
+  ...(record?.exitCode !== undefined && { exit_code: record.exitCode }),
+})
+
+const describeLocation = ({
+  target,
+  owner,
+  run,
+}: Slot): Pick<ReplicaView, 'host' | 'why' | 'since'> => {
+  if (target) return { host: target.host, why: target.reason }
+  if (!owner) return run?.host ? { host: run.host, why: run.reason } : {}
+  const { reason, claimedAt } = owner.claim
+  return { host: owner.host, why: reason, since: new Date(claimedAt).toJSON() }
+}
+
+const findUnfitHosts = (slot: Slot, state: ClusterState): Record<string, string> => {
+  const unfit: Record<string, string> = {}
+  for (const id of state.hosts.keys()) {
+    const reason = checkGroupConstraints(slot, id, state) ?? checkRejection(slot, id, state)
+    if (reason !== undefined) unfit[id] = reason
+  }
+  return unfit
+}
+
+const toNetworkView = ({ name, layout, definition }: ClusterNetwork): NetworkView => {
+  const binding = definition.options[HOST_BINDING_OPTION]
+  return {
+    name,
+    subnet: layout.subnet,
+    internal: definition.internal,
+    ...(binding !== undefined && { host_binding_ipv4: binding }),
+  }
+}

@@ -1,0 +1,128 @@
+// The response of `GET /v1/releases`. Field names and the values of `outcome` are part of the HTTP API.
+
+import { findCurrent, findLineage, findSpec } from '../scheduler/releases/lineage.ts'
+import {
+  hasOutcome,
+  type Release,
+  type ServiceHistory,
+  type StoredOutcome,
+} from '../scheduler/releases/release.ts'
+import { type ClusterState, type ServiceRecord, splitServiceKey } from '../scheduler/state.ts'
+import { diffSecrets } from '../spec/service/diff-specs.ts'
+import { isJob } from '../spec/service/service-spec.ts'
+import type { ServiceView } from './service-view.ts'
+
+export type ReleaseOutcome = StoredOutcome | 'in-progress' | 'waiting' | 'superseded' | 'removed'
+
+export type ReleaseView = {
+  project: string
+  service: string
+  number: number
+  /** Unique within the service, which the number is not after a partition. */
+  id: string
+  version: string
+  time?: string
+  host?: string
+  user?: string
+  image: Release['image']
+  changes?: readonly string[]
+  rollback_to?: number
+  outcome: ReleaseOutcome
+  reason?: string
+  /** The service has this version now. */
+  is_current: boolean
+  /** Present if a rollback can return to it. `old_secrets`: the names that would get an old value. */
+  restore?: { old_secrets: readonly string[] }
+}
+
+export type ReleaseFilter = { project?: string | undefined; service?: string | undefined }
+
+type Verdict = Pick<ReleaseView, 'outcome' | 'reason'>
+
+const FINAL_OUTCOMES: readonly StoredOutcome[] = ['failed', 'rolled-back', 'overruled']
+
+/** By project and service, and the newest first. */
+export const toReleaseViews = (
+  state: ClusterState,
+  services: readonly ServiceView[],
+  filter: ReleaseFilter = {},
+): ReleaseView[] =>
+  [...state.histories]
+    .sort(([a], [b]) => (a < b ? -1 : 1))
+    .flatMap(([serviceKey, history]) => {
+      const [project, name] = splitServiceKey(serviceKey)
+      if (project !== (filter.project ?? project) || name !== (filter.service ?? name)) return []
+      const record = state.services.get(serviceKey)
+      const service = record?.deleting ? undefined : record
+      const lineage = service ? findLineage(history.releases, service) : []
+      const current = service && findCurrent(lineage, service)
+      // Its replicas run until the update is complete.
+      const stable = lineage.findLast(({ version }) => version === service?.rollbackTarget?.version)
+      const view = services.find((each) => each.project === project && each.name === name)
+      const judge = (release: Release): Verdict => {
+        if (release === current) return judgeCurrent(release, view)
+        return release === stable ? { outcome: 'deployed' } : judgePast(release, history)
+      }
+      return history.releases.toReversed().map((release) => ({
+        project,
+        service: name,
+        ...describeRelease(release),
+        ...judge(release),
+        is_current: release === current,
+        ...describeRestore(release, service, history),
+      }))
+    })
+
+const describeRelease = (release: Release) => {
+  const { number, id, version, at, host, user, image, changes, rollbackTo } = release
+  const { name, mark, digest } = image
+  return {
+    number,
+    id,
+    version,
+    ...(at !== undefined && { time: new Date(at).toISOString() }),
+    ...(host !== undefined && { host }),
+    ...(user !== undefined && { user }),
+    image: { name, id: image.id, mark, ...(digest !== undefined && { digest }) },
+    ...(changes && { changes }),
+    ...(rollbackTo !== undefined && { rollback_to: rollbackTo }),
+  }
+}
+
+const findFinalVerdict = (release: Release): Verdict | undefined => {
+  const outcome = FINAL_OUTCOMES.find((each) => hasOutcome(release, each))
+  return outcome && { outcome, ...(release.reason !== undefined && { reason: release.reason }) }
+}
+
+/** The service's state also covers what is not stored, such as that no host fits at present. */
+const judgeCurrent = (release: Release, view: ServiceView | undefined): Verdict => {
+  if (hasOutcome(release, 'deployed') || view?.state === 'ready') return { outcome: 'deployed' }
+  if (view?.state === 'failed' && view.trouble)
+    return { outcome: view.is_blocked ? 'waiting' : 'failed', reason: view.trouble.reason }
+  return findFinalVerdict(release) ?? { outcome: 'in-progress' }
+}
+
+const judgePast = (release: Release, { releases }: ServiceHistory): Verdict => {
+  const later = releases.slice(releases.indexOf(release) + 1)
+  const isSuccessor = ({ outcome }: Release): boolean =>
+    outcome !== 'rolled-back' && outcome !== 'overruled'
+  const end = later.findIndex(isSuccessor)
+  const wasRemoved = [release, ...(end < 0 ? later : later.slice(0, end))].some(
+    ({ removedAt }) => removedAt !== undefined,
+  )
+  return (
+    findFinalVerdict(release) ?? {
+      outcome: wasRemoved ? 'removed' : 'superseded',
+      ...(!release.outcome && { reason: 'before it was ready' }),
+    }
+  )
+}
+
+const describeRestore = (
+  { version }: Release,
+  service: ServiceRecord | undefined,
+  history: ServiceHistory,
+): Pick<ReleaseView, 'restore'> => {
+  const kept = service && !isJob(service.spec) && findSpec(version, service, history)
+  return kept ? { restore: { old_secrets: diffSecrets(service.spec, kept.spec) } } : {}
+}

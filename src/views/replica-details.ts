@@ -1,0 +1,124 @@
+// What runs for a replica, as opposed to what is to run: during an update or a move the two differ.
+import type { OpenPort } from '../runtime/ports/port-status.ts'
+import type { ReplicaReport } from '../runtime/replicas/replica-report.ts'
+import { type DependencyChecker, formatDependency } from '../scheduler/dependencies.ts'
+import type { LivenessMap } from '../scheduler/liveness.ts'
+import { findReleaseNumber } from '../scheduler/releases/lineage.ts'
+import type { Slot } from '../scheduler/slots.ts'
+import type { ServiceRecord } from '../scheduler/state.ts'
+import type { ClusterView } from '../scheduler/view.ts'
+import { boundHostPorts, canPublish, formatHostPort } from '../spec/service/host-ports.ts'
+import type { ServiceSpec } from '../spec/service/service-spec.ts'
+import type { TaskStatus } from '../spec/task/status.ts'
+import type { ServiceView } from './service-view.ts'
+
+/** A version of a service, as people know it. */
+export type VersionView = { image: string; version: string; release?: number }
+
+/** Every field is absent in the response of an older node. */
+export type ReplicaDetails = Partial<VersionView> & {
+  /** The version that it is to be updated to. */
+  pending?: VersionView & { waiting_for?: readonly string[] }
+  /** The container that does its work until the one in `status` is ready. `host` is an id. */
+  predecessor?: { host: string; status: TaskStatus }
+  /** As the answering host publishes them: `8080->80`. */
+  ports?: readonly string[]
+}
+
+type ReportedContainer = Pick<ReplicaReport, 'version' | 'status'>
+
+export type DetailsContext = {
+  view: ClusterView
+  dependencies: DependencyChecker
+  /** They have the ports that are open on this host. */
+  services: readonly ServiceView[]
+}
+
+/** `report` is the one that the view shows. */
+export const toReplicaDetails = (
+  slot: Slot,
+  report: ReplicaReport | undefined,
+  context: DetailsContext,
+): ReplicaDetails => {
+  const { service, serviceKey } = slot
+  const { view, services } = context
+  const predecessor = findPredecessor(slot, report, view.liveness)
+  const last = report ?? slot.owner?.claim.report
+  const container = predecessor ?? last?.predecessor ?? last
+  const version = container?.version || guessVersion(service, last)
+  const spec = findSpec(service, version)
+  const isOutdated = version !== service.spec.version
+  const image = spec?.image ?? container?.status.image ?? ''
+  const { open_at: openPorts = [] } =
+    services.find(({ project, name }) => `${project}/${name}` === serviceKey) ?? {}
+  return {
+    ...toVersionView({ image, version }, serviceKey, view),
+    ...(isOutdated && { pending: toPendingView(slot, context) }),
+    ...(predecessor && { predecessor: { host: predecessor.host, status: predecessor.status } }),
+    ports: [
+      ...new Set([...openPorts.map(formatOpenPort), ...formatOwnPorts(spec ?? service.spec)]),
+    ],
+  }
+}
+
+/** An older version on the same host, or the container on the host that the replica is leaving. */
+const findPredecessor = (
+  { claimants }: Slot,
+  shown: ReplicaReport | undefined,
+  liveness: LivenessMap,
+): (ReportedContainer & { host: string }) | undefined => {
+  if (shown?.isReady) return undefined
+  return claimants.flatMap(({ host, claim: { phase, report } }) => {
+    if (!report || phase !== 'active' || liveness.get(host) !== 'up') return []
+    const container = report.predecessor ?? (report !== shown && report.serves && report)
+    return container ? { host, version: container.version, status: container.status } : []
+  })[0]
+}
+
+/** An older host does not say which version serves while the new one has no container. */
+const guessVersion = (
+  { spec, rollbackTarget }: ServiceRecord,
+  report: ReplicaReport | undefined,
+): string => ((report?.serves && rollbackTarget) || spec).version
+
+const findSpec = (
+  { spec, rollbackTarget, lastStable }: ServiceRecord,
+  version: string,
+): ServiceSpec | undefined =>
+  [spec, rollbackTarget, lastStable?.spec].find((candidate) => candidate?.version === version)
+
+const toVersionView = (
+  { image, version }: Pick<ServiceSpec, 'image' | 'version'>,
+  serviceKey: string,
+  { state }: ClusterView,
+): VersionView => {
+  const release = findReleaseNumber(state, serviceKey, version)
+  return { image, version, ...(release !== undefined && { release }) }
+}
+
+/** A host reports no wait while it holds an update back. */
+const toPendingView = (
+  slot: Slot,
+  { view, dependencies }: DetailsContext,
+): NonNullable<ReplicaDetails['pending']> => {
+  const unmet = dependencies.unmet(slot).map(formatDependency)
+  return {
+    ...toVersionView(slot.service.spec, slot.serviceKey, view),
+    ...(unmet.length > 0 && { waiting_for: unmet }),
+  }
+}
+
+const formatOpenPort = ({ port, at, protocol }: OpenPort): string =>
+  formatMapping(at, `${port}`, protocol ?? 'tcp')
+
+/** The ports that only the replica's own host publishes. */
+const formatOwnPorts = (spec: ServiceSpec): string[] =>
+  Object.entries((canPublish(spec) && spec.host.PortBindings) || {}).flatMap(([name, bindings]) => {
+    const [target = '', protocol = 'tcp'] = name.split('/')
+    return boundHostPorts({ [name]: bindings })
+      .map((port) => formatHostPort({ ...port, protocol: 'tcp' }))
+      .map((at) => formatMapping(at, target, protocol))
+  })
+
+const formatMapping = (at: string, target: string, protocol: string): string =>
+  `${at === target ? at : `${at}->${target}`}${protocol === 'tcp' ? '' : `/${protocol}`}`

@@ -1,0 +1,11 @@
+import type { PlacementView, ReplicaView } from './placement-view.ts'
+import { formatChildReason } from './task-reason.ts'
+
+export const replicaName = ({ project, service, number }: ReplicaView): string =>
+  `${project}/${service}.${number}`
+
+export const replicaHostName = ({ hosts }: PlacementView, { host }: ReplicaView): string =>
+  hosts.find(({ id }) => id === host)?.name ?? '-'
+
+export const replicaReason = ({ status, stuck }: ReplicaView): string =>
+  [stuck, status && formatChildReason(status, Date.now())].filter(Boolean).join('; ')

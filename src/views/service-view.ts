@@ -1,0 +1,174 @@
+// The response of `GET /v1/projects`: the state of each service across all hosts, which `serfnode
+// up` waits on. Field names and the values of `state` are part of the HTTP API.
+
+import type { OpenPort, ServicePorts } from '../runtime/ports/port-status.ts'
+import type { ProjectPorts } from '../runtime/replicas/legacy/port-publisher.ts'
+import type { ReplicaFailure } from '../runtime/replicas/replica-report.ts'
+import { createDependencyChecker, formatDependency } from '../scheduler/dependencies.ts'
+import { describeObstacle } from '../scheduler/dependency-obstacles.ts'
+import { listUnmetPlacements } from '../scheduler/held-by-data.ts'
+import { groupByService, type Slot, trustedReport } from '../scheduler/slots.ts'
+import { previousVersion, type ServiceRecord, splitServiceKey } from '../scheduler/state.ts'
+import { type ClusterView, isWorking, servicesWithClaims } from '../scheduler/view.ts'
+import { diffSpecs } from '../spec/service/diff-specs.ts'
+import { formatSchedule } from '../spec/service/policies.ts'
+import { isOneOffSpec, isSuspended } from '../spec/service/service-spec.ts'
+import type { TaskStatus } from '../spec/task/status.ts'
+import { determineStatus, failed, type ServiceState, type StatusContext } from './service-status.ts'
+
+export type ServiceView = {
+  project: string
+  name: string
+  image: string
+  version: string
+  /** The version that a rollback returns to. */
+  previous?: { image: string; version: string; in_place: boolean; differs: readonly string[] }
+  /**
+   * `updating`: some replicas are not in the desired version yet. `stopped`: manually. `failed`: it
+   * makes no progress without help.
+   */
+  state: ServiceState
+  /** The desired number of replicas. */
+  wanted: number
+  /** The number of replicas that receive connections. */
+  ready: number
+  /** Why the service failed, or why its last update was rolled back. */
+  trouble?: ReplicaFailure
+  /** The version whose update failed. `trouble` is about another if the rollback has failed too. */
+  rolled_back_from?: string
+  /** It has failed only for lack of a host, a volume or a dependency, and goes on once that is there. */
+  is_blocked?: boolean
+  /** The ports that this host publishes, each with its address here: `8080`, `127.0.0.1:8080`. */
+  open_at: readonly OpenPort[]
+  /** The names of its Compose networks. Absent on the legacy network. */
+  networks?: readonly string[]
+  /** The services of the same project that it depends on. */
+  needs: readonly string[]
+  /** Those of them with `restart: true`. */
+  restarts_with?: readonly string[]
+  /** Those of them that it starts without, because they are absent, or optional and have failed. */
+  skips?: readonly { service: string; reason: string }[]
+  /** Those of them that meet `service_healthy` without a health check. */
+  unchecked?: readonly string[]
+  /** Why replicas run on a host that the Compose file rules out. */
+  misplaced?: readonly string[]
+  /** For a job: the id of the run that the last `serfnode up` asked for. */
+  run?: string
+  /** For a scheduled job: its expression and zone. `wanted` is 0 while it is suspended. */
+  schedule?: string
+  /** `version` is that of the replica's newest container. An older node does not send it. */
+  replicas: readonly (TaskStatus & { version?: string })[]
+}
+
+/** The ports that this host publishes are in `legacyPorts` by project, and `localPorts` by service. */
+export const toServiceViews = (
+  view: ClusterView,
+  legacyPorts: ReadonlyMap<string, ProjectPorts>,
+  localPorts: ReadonlyMap<string, ServicePorts> = new Map(),
+): ServiceView[] => {
+  const context: StatusContext = {
+    view,
+    slotsByService: groupByService(view.slots),
+    liveHosts: [...view.state.hosts].filter(([id]) => isWorking(view, id)),
+    releasing: servicesWithClaims(view, 'releasing'),
+    legacyPorts,
+    localPorts,
+    dependencies: createDependencyChecker(view),
+  }
+  return [...view.state.services]
+    .filter(([, { spec }]) => !isOneOffSpec(spec))
+    .map(([key, service]) => toServiceView(key, service, context))
+}
+
+const toServiceView = (
+  serviceKey: string,
+  service: ServiceRecord,
+  context: StatusContext,
+): ServiceView => {
+  const { spec, rolloutFailure } = service
+  const previous = previousVersion(service)?.spec
+  const [project, name] = splitServiceKey(serviceKey)
+  const slots = context.slotsByService.get(serviceKey) ?? []
+  const reports = slots.flatMap((slot) => trustedReport(slot, context.view.liveness) ?? [])
+  const misplaced = listUnmetPlacements(slots, context.view.state)
+  return {
+    project,
+    name,
+    image: spec.image,
+    version: spec.version,
+    wanted: slots.length,
+    ...(previous && {
+      previous: {
+        image: previous.image,
+        version: previous.version,
+        in_place: previous.in_place,
+        differs: diffSpecs(spec, previous),
+      },
+    }),
+    ...(rolloutFailure && { trouble: rolloutFailure, rolled_back_from: rolloutFailure.version }),
+    ...determineStatus(serviceKey, service, context),
+    ready: reports.filter(({ isReady, serves }) => isReady || serves === 'ready').length,
+    open_at:
+      context.localPorts.get(serviceKey)?.open ??
+      context.legacyPorts.get(project)?.at.get(name) ??
+      [],
+    ...(spec.networking && {
+      networks: spec.networking.attachments.map(({ network }) => network.name),
+    }),
+    ...describeDependencies(serviceKey, service, context),
+    ...(misplaced.length > 0 && { misplaced }),
+    ...(service.run && { run: service.run.id }),
+    ...(spec.schedule && {
+      schedule: formatSchedule(spec.schedule),
+      wanted: isSuspended(spec) ? 0 : 1,
+    }),
+    replicas: slots.flatMap((slot) => describeReplica(slot, context) ?? []),
+  }
+}
+
+const describeReplica = (
+  slot: Slot,
+  { view, dependencies }: StatusContext,
+): ServiceView['replicas'][number] | undefined => {
+  const report = trustedReport(slot, view.liveness)
+  if (!report) return undefined
+  const { status, version } = report
+  // Its host runs the stable version while the update is held, and reports no wait.
+  const unmet = version === slot.service.rollbackTarget?.version ? dependencies.unmet(slot) : []
+  return {
+    ...status,
+    ...(version && { version }),
+    ...(unmet.length > 0 && { waiting_for: unmet.map(formatDependency) }),
+  }
+}
+
+const describeDependencies = (
+  serviceKey: string,
+  { spec: { needs } }: ServiceRecord,
+  { dependencies }: StatusContext,
+): Pick<ServiceView, 'needs' | 'restarts_with' | 'skips' | 'unchecked'> => {
+  const restartsWith = needs.flatMap(({ service, restart }) => (restart ? service : []))
+  const skips = dependencies
+    .skipped(serviceKey)
+    .flatMap(({ service, obstacle }) =>
+      obstacle ? { service, reason: describeObstacle(service, obstacle) } : [],
+    )
+  const unchecked = dependencies.unchecked(serviceKey)
+  return {
+    needs: needs.map(({ service }) => service),
+    ...(restartsWith.length > 0 && { restarts_with: restartsWith }),
+    ...(skips.length > 0 && { skips }),
+    ...(unchecked.length > 0 && { unchecked }),
+  }
+}
+
+/** For when a live host's records do not arrive: unfinished services would never be seen to finish. */
+export const failUnfinishedServices = (
+  services: readonly ServiceView[],
+  reason: string,
+): ServiceView[] =>
+  services.map((service) =>
+    ['starting', 'updating', 'stopping'].includes(service.state)
+      ? { ...service, ...failed(service, reason) }
+      : service,
+  )
