@@ -9,67 +9,33 @@ const ROOT = resolve(import.meta.dirname, '..')
  * The folders of src/, lowest first, each with what it may import. `:types` allows only
  * `import type`. docs/internals/architecture.md has the reasons.
  */
-const MAY_IMPORT: Record<string, string[]> = {
-  'api/client': [],
-  lib: [],
-  drivers: ['lib'],
-  spec: ['lib', 'drivers:types'],
-  cluster: ['lib', 'drivers:types'],
-  network: ['lib', 'drivers', 'cluster'],
-  events: ['lib', 'spec', 'cluster', 'api/client:types'],
-  runtime: ['lib', 'drivers', 'spec', 'network:types'],
-  scheduler: ['lib', 'spec', 'cluster:types', 'network:types', 'runtime:types'],
-  diagnosis: ['spec', 'scheduler:types'],
-  policies: ['lib', 'spec', 'cluster:types', 'scheduler', 'diagnosis'],
-  history: ['cluster', 'scheduler'],
-  api: [
-    'lib',
-    'spec',
-    'cluster',
-    'events:types',
-    'scheduler:types',
-    'diagnosis:types',
-    'history:types',
-    'api/client',
-  ],
-  dashboard: [
-    'lib',
-    'spec',
-    'cluster',
-    'scheduler:types',
-    'diagnosis',
-    'history',
-    'api',
-    'api/client',
-  ],
-  agent: [
-    'lib',
-    'drivers',
-    'spec',
-    'cluster',
-    'network',
-    'events',
-    'runtime',
-    'scheduler',
-    'diagnosis',
-    'policies',
-    'history',
-    'api',
-  ],
-  cli: [
-    'lib',
-    'drivers',
-    'spec',
-    'cluster',
-    'events',
-    'runtime',
-    'scheduler:types',
-    'diagnosis',
-    'api',
-    'api/client',
-    'dashboard',
-  ],
+const LAYERS = {
+  'api/client': '',
+  lib: '',
+  drivers: 'lib',
+  spec: 'lib drivers:types',
+  cluster: 'lib drivers:types',
+  network: 'lib drivers cluster',
+  events: 'lib spec cluster api/client:types',
+  runtime: 'lib drivers spec network:types',
+  scheduler: 'lib spec cluster:types network:types runtime:types',
+  views: 'lib spec cluster network:types runtime:types scheduler api/client:types',
+  policies: 'lib spec cluster:types scheduler views',
+  history: 'cluster scheduler views',
+  api: 'lib spec cluster events:types scheduler:types views history:types api/client',
+  host: 'lib drivers:types spec cluster network events runtime scheduler views policies history api:types',
+  agent:
+    'lib drivers spec cluster network events runtime scheduler views policies history api host',
+  connect: 'lib drivers spec cluster events:types runtime scheduler:types views api api/client',
+  operations:
+    'lib drivers spec cluster events runtime scheduler:types views api api/client connect',
+  dashboard:
+    'lib drivers spec cluster scheduler:types views history api api/client connect operations',
+  cli: 'lib drivers spec cluster events runtime scheduler:types views api api/client connect operations dashboard',
 }
+const MAY_IMPORT = Object.fromEntries(
+  Object.entries(LAYERS).map(([layer, allowed]) => [layer, allowed.split(' ').filter(Boolean)]),
+)
 
 /** Folders that must not import each other: each output depends only on the catalog and endpoints. */
 const OUTPUTS = [

@@ -4,30 +4,11 @@
 import { Argument, Option } from 'commander'
 import type { Docker } from '../drivers/docker/client.ts'
 import type { EngineChoice } from '../drivers/docker/endpoint/resolve.ts'
-import type { Screen, Stdin } from '../lib/terminal/screen.ts'
+import type { StreamingContext } from '../operations/context.ts'
 
-/** What a command may use. Connections are opened on first use. */
-export type CommandContext = {
+export type CommandContext = StreamingContext & {
   /** The command line, without `node`, `serfnode` and the options that choose the engine. */
   argv: readonly string[]
-  /** The options that choose the engine. */
-  engine: EngineChoice
-  env: NodeJS.ProcessEnv
-  cwd: string
-  stdin: Stdin
-  out: Screen
-  err: Screen
-  /** Aborts on Ctrl-C and SIGTERM. */
-  signal: AbortSignal
-  /** Whether this process runs inside a node. */
-  inNode: boolean
-  /** The node's runtime folder, `/run/serfnode`. */
-  runDir: string
-  /**
-   * Connects to the engine chosen by `engine`, DOCKER_HOST or the current context; else the local
-   * one.
-   */
-  docker(): Promise<Docker>
 }
 
 /** The part of the context that exists before the command line is parsed. */

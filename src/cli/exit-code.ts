@@ -1,5 +1,5 @@
 import { isDockerError } from '../drivers/docker/errors.ts'
-import { CliError } from '../lib/command-error.ts'
+import { CommandError } from '../lib/command-error.ts'
 import { ConfigError } from '../spec/yaml/config-error.ts'
 
 const USAGE_CODES: readonly string[] = ['usage', 'configuration']
@@ -8,6 +8,6 @@ const USAGE_CODES: readonly string[] = ['usage', 'configuration']
 export const toExitCode = (error: unknown): number =>
   error instanceof ConfigError ||
   isDockerError(error, 'bad-address') ||
-  (error instanceof CliError && USAGE_CODES.includes(error.code))
+  (error instanceof CommandError && USAGE_CODES.includes(error.code))
     ? 2
     : 1

@@ -1,8 +1,8 @@
 // How the dashboard talks to nodes. `serfnode open` supplies the links; the dashboard does not know
 // how a node is reached.
 import * as v from 'valibot'
-
 import type { Member } from '../api/client/api-types.ts'
+import type { LinkRequest, NodeLink } from '../connect/api/node-link.ts'
 import { createTimeoutSignal } from '../lib/async.ts'
 import { SerfnodeError } from '../lib/errors.ts'
 import { isJsonObject } from '../lib/json-schemas.ts'
@@ -12,20 +12,6 @@ import type { PortLink } from './protocol.ts'
 export class DashboardError extends SerfnodeError<
   'refused' | 'no-answer' | 'not-found' | 'conflict'
 > {}
-
-export type LinkRequest = {
-  /** The member that the request is for. If absent, the one at the other end of the link. */
-  target?: Member | undefined
-  method?: 'POST'
-  body?: object
-  signal: AbortSignal
-}
-
-/** The HTTP API of a node. `path` is what follows `/v1`. */
-export type NodeLink = (
-  path: string,
-  request: LinkRequest,
-) => Promise<{ status: number; body: AsyncIterable<Buffer> }>
 
 /** Opens links to the nodes of a cluster. Each link lasts until its signal aborts. */
 export type NodeLinks = {

@@ -1,3 +1,5 @@
+import { setMaxListeners } from 'node:events'
+
 export type Deferred<T> = {
   promise: Promise<T>
   resolve: (value: T) => void
@@ -22,6 +24,30 @@ export const runOnEachChange = async (
 ): Promise<void> => {
   await action()
   for await (const _ of changes) await action()
+}
+
+/**
+ * Runs loops until all have ended. If one throws, the others are aborted and awaited before the
+ * error is passed on, so that a caller who starts over does not run them twice. Each loop has to end
+ * with the signal that it is given.
+ */
+export const runTogether = async (
+  signal: AbortSignal,
+  loops: readonly ((signal: AbortSignal) => Promise<unknown> | undefined)[],
+): Promise<void> => {
+  const failure = new AbortController()
+  const shared = AbortSignal.any([signal, failure.signal])
+  setMaxListeners(0, shared)
+  await Promise.all(
+    loops.map(async (loop) => {
+      try {
+        await loop(shared)
+      } catch (error) {
+        failure.abort(error)
+      }
+    }),
+  )
+  failure.signal.throwIfAborted()
 }
 
 /** Returns a function that runs tasks one at a time, each after the previous one has settled. */

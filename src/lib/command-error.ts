@@ -1,6 +1,6 @@
 import { SerfnodeError } from './errors.ts'
 
-export type CliErrorCode =
+export type CommandErrorCode =
   | 'usage'
   | 'configuration'
   | 'no-node'
@@ -14,9 +14,9 @@ export type CliErrorCode =
  * An error that ends a command. `facts.hint` is the next step, on one or more lines. The exit code
  * is 2 for `usage` and `configuration`, otherwise 1.
  */
-export class CliError extends SerfnodeError<CliErrorCode> {
+export class CommandError extends SerfnodeError<CommandErrorCode> {
   constructor(
-    code: CliErrorCode,
+    code: CommandErrorCode,
     message: string,
     { hint, cause }: { hint?: string; cause?: unknown } = {},
   ) {

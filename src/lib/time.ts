@@ -64,3 +64,24 @@ const OFFSET_STEP_MS = 10_000
  */
 export const wallClockOffsetMs = (): number =>
   Math.round((Date.now() - monotonicNow()) / OFFSET_STEP_MS) * OFFSET_STEP_MS
+
+type PollOptions = { timeoutMs: number; intervalMs: number; signal?: AbortSignal | undefined }
+
+/**
+ * Calls `check` until its result is truthy, at least once, and resolves to that result. Resolves to
+ * undefined when the time is up or `signal` aborts.
+ */
+export const pollUntil = async <T>(
+  check: () => T | false | undefined | Promise<T | false | undefined>,
+  { timeoutMs, intervalMs, signal }: PollOptions,
+): Promise<T | undefined> => {
+  const deadline = performance.now() + timeoutMs
+  do {
+    const result = await check()
+    if (result) return result
+    const remainingMs = deadline - performance.now()
+    if (remainingMs <= 0) break
+    await pause(Math.min(intervalMs, remainingMs), signal)
+  } while (!signal?.aborted)
+  return undefined
+}

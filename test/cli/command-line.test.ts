@@ -10,7 +10,7 @@ import { decodeToken } from '../../src/cluster/secret/token.ts'
 import { defaultSocketPath } from '../../src/connect/engine/default-socket.ts'
 import { connectDocker } from '../../src/drivers/docker/client.ts'
 import { DockerError } from '../../src/drivers/docker/errors.ts'
-import { CliError } from '../../src/lib/command-error.ts'
+import { CommandError } from '../../src/lib/command-error.ts'
 import { formatError } from '../../src/operations/format-error.ts'
 import { formatAge } from '../../src/spec/units.ts'
 import { ConfigError } from '../../src/spec/yaml/config-error.ts'
@@ -173,7 +173,7 @@ describe('the default engine socket', () => {
 describe('an error', () => {
   test('is printed as one line of causes, then a hint', () => {
     const cause = new Error('connection refused')
-    const error = new CliError('failed', 'ask serf', { cause, hint: 'look at the logs' })
+    const error = new CommandError('failed', 'ask serf', { cause, hint: 'look at the logs' })
     assert.deepEqual(formatError(error, { paint }), [
       'error: ask serf: connection refused',
       'look at the logs',
@@ -185,18 +185,18 @@ describe('an error', () => {
     const error = new ConfigError([{ file: 'a.yml', line: 3, column: 5, message: 'found x' }])
     assert.deepEqual(formatError(error, { paint }), ['a.yml:3:5: found x'])
     assert.equal(toExitCode(error), 2)
-    assert.equal(toExitCode(new CliError('usage', 'x')), 2)
+    assert.equal(toExitCode(new CommandError('usage', 'x')), 2)
   })
 
   test('caused by a full disk says so, overriding any other hint', () => {
     const full = new DockerError('server', 'pull image web: write /x: no space left on device')
-    const error = new CliError('failed', 'start a node', {
+    const error = new CommandError('failed', 'start a node', {
       cause: full,
       hint: 'is the name right?',
     })
     assert.match(formatError(error, { paint })[1] ?? '', /disk is full/)
     const otherResult = new DockerError('server', 'pull image web: lookup x: no such host')
-    const hinted = new CliError('failed', 'start', {
+    const hinted = new CommandError('failed', 'start', {
       cause: otherResult,
       hint: 'is the name right?',
     })
@@ -214,7 +214,7 @@ describe('an error', () => {
   })
 
   test('has its control characters escaped', () => {
-    assert.deepEqual(formatError(new CliError('failed', 'a\u001b[2J'), { paint }), [
+    assert.deepEqual(formatError(new CommandError('failed', 'a\u001b[2J'), { paint }), [
       'error: a\\x1b[2J',
     ])
   })

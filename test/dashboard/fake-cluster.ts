@@ -1,6 +1,7 @@
 import { Readable } from 'node:stream'
 import type { Child, Member, NodeStatus } from '../../src/api/client/api-types.ts'
-import type { NodeLink, NodeLinks } from '../../src/dashboard/link.ts'
+import type { NodeLink } from '../../src/connect/api/node-link.ts'
+import type { NodeLinks } from '../../src/dashboard/link.ts'
 import { createFeed } from '../../src/lib/feed.ts'
 
 export const SINCE = '2027-01-15T08:00:00.000Z'

@@ -2,7 +2,7 @@
 // mean something else than after it, and `--flag=false` and `-n=5` are valid.
 
 import type { Option } from 'commander'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import { type Command, option } from '../command.ts'
 import { globalOptions } from './global-options.ts'
 import { COMPOSE_COMMANDS, UNSUPPORTED_COMMANDS } from './registry.ts'
@@ -18,7 +18,8 @@ const engineOptions = (): Option[] => [
 /** `--x=false` is `--no-x`, and the reverse, if the command has it; else it is the default. */
 const spellBoolean = (flag: string, value: string, options: readonly Option[]): string[] => {
   const isOn = BOOLEANS[value.toLowerCase()]
-  if (isOn === undefined) throw new CliError('usage', `${flag}=${value}: expected true or false`)
+  if (isOn === undefined)
+    throw new CommandError('usage', `${flag}=${value}: expected true or false`)
   const opposite = flag.startsWith('--no-') ? `--${flag.slice(5)}` : `--no-${flag.slice(2)}`
   if (isOn) return [flag]
   return options.some(({ long }) => long === opposite) ? [opposite] : []
@@ -36,7 +37,7 @@ const readOption = (
   const value = attached.replace(/^=/, '')
   if (attached === '') {
     if (!required) return { spelled: [long], length: 1 }
-    if (next === undefined) throw new CliError('usage', `${flag}: a value must follow`)
+    if (next === undefined) throw new CommandError('usage', `${flag}: a value must follow`)
     return { spelled: [`${long}=${next}`], length: 2 }
   }
   if (required || optional) return { spelled: [`${long}=${value}`], length: 1 }
@@ -68,7 +69,7 @@ const isEngineFlag = (flag: string): boolean => /^--(host|context)=/.test(flag)
 
 /**
  * Translates the words after `serfnode compose` to an ordinary command line: engine options,
- * `compose`, the command, and then all other options. Throws CliError `usage`.
+ * `compose`, the command, and then all other options. Throws CommandError `usage`.
  */
 export const translateComposeLine = async (words: readonly string[]): Promise<string[]> => {
   const { flags, rest } = readOptions(words, [...globalOptions(), ...engineOptions()])

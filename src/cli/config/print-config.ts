@@ -1,6 +1,6 @@
 import { writeFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import {
   noFileError,
@@ -29,7 +29,7 @@ export const printConfig = async (invocation: Invocation): Promise<void> => {
   if (options.output === undefined) return context.out.write(text)
   const file = resolve(context.cwd, options.output)
   await writeFile(file, text).catch((cause: NodeJS.ErrnoException) => {
-    throw new CliError('failed', `write ${file}: ${cause.code}`)
+    throw new CommandError('failed', `write ${file}: ${cause.code}`)
   })
 }
 

@@ -1,5 +1,5 @@
 import { findNodes, isOnEngine } from '../../connect/nodes/nodes.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import { fetchMemberStatuses } from '../../operations/inspect/cluster-view.ts'
 import { fetchMachines } from '../../operations/inspect/fetch-machines.ts'
 import { inferNodeContainer } from '../../operations/inspect/remote-status.ts'
@@ -18,7 +18,7 @@ export const retryByOtherName = async (
   context: CommandContext,
   retry: (node: string) => Promise<number>,
 ): Promise<number> => {
-  const isUnknown = error instanceof CliError && error.code === 'no-node'
+  const isUnknown = error instanceof CommandError && error.code === 'no-node'
   if (!isUnknown || typeof node !== 'string') throw error
   if (await isOnLocalEngine(node, context)) {
     const isOption = stripNodeOption(context.argv).length < context.argv.length
@@ -29,7 +29,7 @@ export const retryByOtherName = async (
   const hostNode = toMemberName(await fetchMachines(context), node)
   if (hostNode !== node) {
     return retry(hostNode).catch((failure: unknown) => {
-      if (failure instanceof CliError)
+      if (failure instanceof CommandError)
         failure.message = useHostName(failure.message, hostNode, node)
       throw failure
     })
@@ -49,7 +49,7 @@ const isOnLocalEngine = async (node: string, { docker }: CommandContext): Promis
 }
 
 /**
- * Finds the node in the container of this name, on any host. Throws CliError `usage` if there are
+ * Finds the node in the container of this name, on any host. Throws CommandError `usage` if there are
  * several.
  */
 const findNodeByContainer = async (
@@ -61,7 +61,7 @@ const findNodeByContainer = async (
   const [match, second] = running.filter((status) => inferNodeContainer(status) === container)
   if (match && second) {
     const both = [match, second].map(({ name, serf_ip }) => `${name} (${serf_ip})`).join(' and ')
-    throw new CliError('usage', `several hosts have a container ${container}: ${both}`, {
+    throw new CommandError('usage', `several hosts have a container ${container}: ${both}`, {
       hint: 'give the name of the node',
     })
   }

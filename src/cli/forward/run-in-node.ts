@@ -9,7 +9,7 @@ import {
   selectRunningNode,
 } from '../../connect/nodes/nodes.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import type { CommandContext } from '../command.ts'
 import { ENDS_WITH_STDIN, readStdin } from '../input/stdin.ts'
 
@@ -35,7 +35,7 @@ const terminalEnv = ({ out, env }: Pick<CommandContext, 'out' | 'env'>): string[
 }
 
 /**
- * Runs a command line inside a node and returns its stdout. Rejects with CliError `failed` and its
+ * Runs a command line inside a node and returns its stdout. Rejects with CommandError `failed` and its
  * stderr.
  */
 export const captureInNode = async (
@@ -52,7 +52,7 @@ export const captureInNode = async (
   })
   if (exitCode === 0) return stdout
   const reason = stderr.replace(/^error: /, '').trim() || `exit ${exitCode}`
-  throw new CliError('failed', `run a command in node ${container}: ${reason}`)
+  throw new CommandError('failed', `run a command in node ${container}: ${reason}`)
 }
 
 type RunInNodeOptions = {

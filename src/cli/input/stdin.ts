@@ -1,8 +1,8 @@
 import { MAX_LARGE_PAYLOAD_BYTES } from '../../events/bus/limits.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import type { CommandContext } from '../command.ts'
 
-/** Reads all of stdin. Throws CliError `usage` if it exceeds the largest payload. */
+/** Reads all of stdin. Throws CommandError `usage` if it exceeds the largest payload. */
 export const readStdin = async (stdin: AsyncIterable<Uint8Array>): Promise<Buffer> => {
   const chunks: Uint8Array[] = []
   let bytes = 0
@@ -10,7 +10,7 @@ export const readStdin = async (stdin: AsyncIterable<Uint8Array>): Promise<Buffe
     chunks.push(chunk)
     bytes += chunk.length
     if (bytes > MAX_LARGE_PAYLOAD_BYTES) {
-      throw new CliError(
+      throw new CommandError(
         'usage',
         `read the payload from stdin: more than ${MAX_LARGE_PAYLOAD_BYTES} bytes`,
         {

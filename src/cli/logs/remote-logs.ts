@@ -1,5 +1,5 @@
 import type { RemoteNode } from '../../connect/api/remote-node.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import { pause } from '../../lib/time.ts'
 import { mergeOrdered } from '../../operations/logs/merge.ts'
 import type { LogRange } from '../../operations/logs/read-logs.ts'
@@ -26,7 +26,7 @@ type RemoteLogRecord =
   | { time: string; stream: SourcedLogLine['stream']; line: string }
   | { error: { detail: string } }
 
-/** Prints the logs of another node. Rejects with CliError. */
+/** Prints the logs of another node. Rejects with CommandError. */
 export const printRemoteLogs = async (
   remote: RemoteNode,
   options: RemoteLogsOptions,
@@ -103,7 +103,7 @@ async function* readLines(
     const record: RemoteLogRecord = JSON.parse(text)
     if ('error' in record) {
       const name = source.child ?? source.node
-      throw new CliError('failed', `read the log of ${name}: ${record.error.detail}`)
+      throw new CommandError('failed', `read the log of ${name}: ${record.error.detail}`)
     }
     const { time, stream, line } = record
     yield { time, stream, text: line, source }
@@ -115,4 +115,4 @@ async function* toAsyncIterable<T>(items: readonly T[]): AsyncGenerator<T, void,
 }
 
 const hasNoContainer = (error: unknown): boolean =>
-  error instanceof CliError && error.code === 'conflict'
+  error instanceof CommandError && error.code === 'conflict'

@@ -1,5 +1,5 @@
 import type { EngineChoice } from '../../drivers/docker/endpoint/resolve.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 
 const FLAGS: Record<string, keyof EngineChoice> = {
   '-H': 'host',
@@ -10,7 +10,7 @@ const FLAGS: Record<string, keyof EngineChoice> = {
 
 /**
  * Removes the options that choose the engine from the front of a command line. Throws
- * CliError `usage`.
+ * CommandError `usage`.
  */
 export const extractEngineFlags = (
   argv: readonly string[],
@@ -22,7 +22,7 @@ export const extractEngineFlags = (
     const name = FLAGS[flag]
     if (name === undefined) return { engine, argv: argv.slice(index) }
     const value = inlineValue ?? argv[index + 1] ?? ''
-    if (value === '') throw new CliError('usage', `${flag}: a value must follow`)
+    if (value === '') throw new CommandError('usage', `${flag}: a value must follow`)
     engine[name] = value
     index += inlineValue === undefined ? 2 : 1
   }

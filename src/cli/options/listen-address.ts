@@ -1,7 +1,7 @@
 import { generateKeyPairSync, randomBytes } from 'node:crypto'
 import { isIP } from 'node:net'
 import type { DashboardOptions } from '../../dashboard/server/serve-dashboard.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import { isLoopback, splitHostPort } from '../../lib/net.ts'
 import { createSelfSignedPem } from '../../lib/x509.ts'
 
@@ -18,7 +18,7 @@ export const parseListenAddress = (
     /^[0.:]+$/.test(listenAddress.host) ||
     !(listenAddress.port <= 65_535)
   ) {
-    throw new CliError(
+    throw new CommandError(
       'usage',
       `--listen ${listen}: expected a port, one IP address of this machine, or both`,
       {

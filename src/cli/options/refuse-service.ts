@@ -1,5 +1,5 @@
 import type { Option } from 'commander'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import { isSerfnodeImage } from '../../operations/base-image/base-image.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import { SERVICE_NAME_PATTERN } from '../../spec/service/service-spec.ts'
@@ -18,7 +18,7 @@ const firstOperand = (words: readonly string[], options: readonly Option[]): str
 }
 
 /**
- * Throws CliError `usage` if `serfnode run` names a service of the project in this folder instead
+ * Throws CommandError `usage` if `serfnode run` names a service of the project in this folder instead
  * of a node image. It sees the raw words, because such a line rarely parses as a node's.
  */
 export const refuseServiceAsImage = async (
@@ -31,7 +31,7 @@ export const refuseServiceAsImage = async (
   if (!(await isService(name, context))) return
   const image = await (await context.docker()).inspectImage(name)
   if (image?.Config.Labels[LABEL.image] !== undefined) return
-  throw new CliError(
+  throw new CommandError(
     'usage',
     `${name} is a service of this project, and serfnode run starts nodes`,
     {

@@ -1,4 +1,4 @@
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import { planUp, type UpPlan } from '../../operations/dry-run/plan-up.ts'
@@ -10,7 +10,7 @@ import type { CommandContext } from '../command.ts'
 
 const IMAGE_VERBS = { pull: 'pull', build: 'build', 'pull-or-build': 'pull or else build' }
 
-/** Prints what `up` would do. Throws CliError if it would refuse, or find no host for a replica. */
+/** Prints what `up` would do. Throws CommandError if it would refuse, or find no host for a replica. */
 export const printUpPlan = async (
   project: LoadedProject,
   options: UpOptions & { json?: boolean | undefined },
@@ -29,7 +29,7 @@ export const printUpPlan = async (
   const problems = plan.services.flatMap(({ name, problem }) =>
     problem === undefined ? [] : `${name} would not run: ${problem}`,
   )
-  if (problems.length > 0) throw new CliError('failed', problems.join('\n'))
+  if (problems.length > 0) throw new CommandError('failed', problems.join('\n'))
 }
 
 /** One line for each change, in the order in which `up` makes them. */

@@ -1,18 +1,22 @@
 // Calls from a command inside a node to that node's agent, over the control socket. Unless noted,
-// they reject with CliError, or with an error that `isAgentDown` accepts.
+// they reject with CommandError, or with an error that `isAgentDown` accepts.
 
 import { join } from 'node:path'
 import { ApiError } from '../../api/client/api-error.ts'
 import type { AskOptions, Keys } from '../../api/client/api-types.ts'
 import { connect } from '../../api/client/connect.ts'
 import { createTransport } from '../../api/client/transport.ts'
-import type { CommandContext } from '../../cli/command.ts'
 import type { MemberQueryRecord } from '../../events/bus/types.ts'
-import { CliError, type CliErrorCode } from '../../lib/command-error.ts'
+import { CommandError, type CommandErrorCode } from '../../lib/command-error.ts'
+import type { ConnectContext } from '../context.ts'
 
-export type AgentContext = Pick<CommandContext, 'runDir' | 'signal'>
+export type AgentContext = Pick<ConnectContext, 'runDir' | 'signal'>
 
-const ERROR_CODES: Record<number, CliErrorCode> = { 400: 'usage', 404: 'not-found', 413: 'usage' }
+const ERROR_CODES: Record<number, CommandErrorCode> = {
+  400: 'usage',
+  404: 'not-found',
+  413: 'usage',
+}
 
 /**
  * Whether the connection to the agent failed, so the caller may fall back to Serf. An agent that
@@ -25,10 +29,10 @@ export const isAgentDown = (error: unknown): boolean =>
 export const apiErrorMessage = ({ message }: ApiError): string =>
   message.replace(/^\/v1\/\S+: /, '')
 
-const asCliError = (error: unknown, operation: string, hint?: string): unknown => {
+const asCommandError = (error: unknown, operation: string, hint?: string): unknown => {
   if (!(error instanceof ApiError) || isAgentDown(error)) return error
   const isOutcomeUnknown = error.status === 0 && hint !== undefined
-  return new CliError(
+  return new CommandError(
     ERROR_CODES[error.status] ?? 'failed',
     `${operation}: ${apiErrorMessage(error)}`,
     isOutcomeUnknown ? { hint } : {},
@@ -51,7 +55,7 @@ export const emitViaAgent = async (
   try {
     await agent.raise(name, payload)
   } catch (error) {
-    throw asCliError(error, 'send the event', MAYBE_SENT_HINT)
+    throw asCommandError(error, 'send the event', MAYBE_SENT_HINT)
   } finally {
     agent.close()
   }
@@ -85,7 +89,7 @@ export const fetchKeyHoldouts = async (
   try {
     return (await agent.keys()).kept_for
   } catch (error) {
-    if (!isAgentDown(error)) throw asCliError(error, 'find out why older gossip keys are kept')
+    if (!isAgentDown(error)) throw asCommandError(error, 'find out why older gossip keys are kept')
     return undefined
   } finally {
     agent.close()
@@ -102,7 +106,7 @@ export const leadViaAgent = async (
     await check(await agent.node())
     return await agent.lead()
   } catch (error) {
-    throw asCliError(
+    throw asCommandError(
       error,
       'lead the role',
       'it may have worked anyway; check with: serfnode status',
@@ -120,7 +124,7 @@ export const drainViaAgent = async (
   try {
     await agent[verb]()
   } catch (error) {
-    throw asCliError(
+    throw asCommandError(
       error,
       `${verb} the node`,
       'it may still be in progress; check with: serfnode ps',
@@ -135,7 +139,7 @@ export const rotateKeysViaAgent = async (context: AgentContext): Promise<Keys> =
   try {
     return await agent.rotateKeys({ signal: context.signal })
   } catch (error) {
-    throw asCliError(error, 'rotate the gossip key', MAYBE_ROTATING_HINT)
+    throw asCommandError(error, 'rotate the gossip key', MAYBE_ROTATING_HINT)
   } finally {
     agent.close()
   }
@@ -151,7 +155,7 @@ export async function* queryViaAgent(
   try {
     yield* agent.ask(name, payload, { ...options, signal: context.signal })
   } catch (error) {
-    throw asCliError(error, 'query the members')
+    throw asCommandError(error, 'query the members')
   } finally {
     agent.close()
   }
@@ -165,7 +169,7 @@ type AgentPost = {
   hint: string
 }
 
-/** Sends a POST that may take long, and returns the response text. Rejects with CliError. */
+/** Sends a POST that may take long, and returns the response text. Rejects with CommandError. */
 export const postToAgent = async (
   { operation, path, timeoutMs, hint }: AgentPost,
   body: object,
@@ -175,8 +179,8 @@ export const postToAgent = async (
   try {
     return await agent.text(path, { method: 'POST', body: JSON.stringify(body), timeoutMs, signal })
   } catch (error) {
-    if (!isAgentDown(error)) throw asCliError(error, operation, hint)
-    throw new CliError('failed', `${operation}: the agent of this node is not running`, {
+    if (!isAgentDown(error)) throw asCommandError(error, operation, hint)
+    throw new CommandError('failed', `${operation}: the agent of this node is not running`, {
       hint: 'it restarts by itself within seconds; check with: serfnode status',
     })
   } finally {
@@ -202,7 +206,7 @@ export const callAgent = async (
       signal,
     })
   } catch (error) {
-    throw asCliError(error, operation)
+    throw asCommandError(error, operation)
   } finally {
     agent.close()
   }

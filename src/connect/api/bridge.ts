@@ -1,7 +1,7 @@
 import { connect } from 'node:http2'
-import type { NodeLink } from '../../dashboard/link.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
 import { execSocket } from '../../drivers/docker/exec-socket.ts'
+import type { NodeLink } from './node-link.ts'
 
 /**
  * Runs inside the node and forwards HTTP/2 on stdin to the control socket, so that one process

@@ -4,7 +4,7 @@
 import type { Members } from '../../api/client/api-types.ts'
 import { hostDisplayState, UNREACHABLE } from '../../cluster/catalog/display-state.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import type { NewRelease } from '../../scheduler/releases/new-release.ts'
 import type { DiagnosedPlacement } from '../../views/diagnosis/problem.ts'
 import type { Machines } from '../../views/machines.ts'
@@ -55,7 +55,7 @@ async function* callHost<Line = ProjectProgress>(
   }
   signal.throwIfAborted()
   if ((await exitCode()) === 0) return
-  throw new CliError('failed', errorDetail(stderr))
+  throw new CommandError('failed', errorDetail(stderr))
 }
 
 /** What `call` says, in this release or an older one, when the agent dies during a request. */
@@ -77,7 +77,7 @@ const errorDetail = (stderr: string): string => {
 export const createHostClient = (docker: Docker, id: string, signal: AbortSignal) => {
   const firstLine = async <Line>(lines: AsyncIterable<Line>): Promise<Line> => {
     for await (const line of lines) return line
-    throw new CliError('failed', errorDetail(''))
+    throw new CommandError('failed', errorDetail(''))
   }
   const get = <Response>(path: string): Promise<Response> =>
     firstLine(callHost<Response>(docker, id, { method: 'GET', path, signal }))

@@ -3,7 +3,7 @@ import { ApiError } from '../../api/client/api-error.ts'
 import { splitStream } from '../../api/client/stream-parsing.ts'
 import { createTransport } from '../../api/client/transport.ts'
 import type { EventRecord } from '../../events/bus/types.ts'
-import { CliError, type CliErrorCode } from '../../lib/command-error.ts'
+import { CommandError, type CommandErrorCode } from '../../lib/command-error.ts'
 import { readFileIfExists } from '../../lib/files.ts'
 import { matchesContainerId } from '../nodes/nodes.ts'
 import { type AgentContext, apiErrorMessage } from './agent-api.ts'
@@ -14,10 +14,13 @@ import { type AgentContext, apiErrorMessage } from './agent-api.ts'
 const RESPONSE_TIMEOUT_MS = 15_000
 /** A followed log may be idle for long; the agents notice when the other side dies. */
 const IDLE_TIMEOUT_MS = 24 * 60 * 60_000
-const ERROR_CODES: Record<string, CliErrorCode> = { 'no-route': 'no-node', conflict: 'conflict' }
+const ERROR_CODES: Record<string, CommandErrorCode> = {
+  'no-route': 'no-node',
+  conflict: 'conflict',
+}
 
 /**
- * Another node, queried through the local agent. Calls reject with CliError, with the code
+ * Another node, queried through the local agent. Calls reject with CommandError, with the code
  * `no-node` if no member has that name.
  */
 export type RemoteNode = {
@@ -53,7 +56,7 @@ export const openRemoteNode = (
       try {
         return JSON.parse(await transport.text(`/v1${path}`, { timeoutMs, signal })) as T
       } catch (error) {
-        throw asCliError(error, node)
+        throw asCommandError(error, node)
       }
     },
     lines: async function* (path) {
@@ -61,24 +64,24 @@ export const openRemoteNode = (
       try {
         yield* splitStream(transport.chunks(`/v1${path}`, call), '\n')
       } catch (error) {
-        throw asCliError(error, node)
+        throw asCommandError(error, node)
       }
     },
     close: transport.close,
   }
 }
 
-const asCliError = (error: unknown, node: string | undefined): unknown => {
+const asCommandError = (error: unknown, node: string | undefined): unknown => {
   if (!(error instanceof ApiError)) return error
   const operation = node === undefined ? 'list the members' : `query node ${node}`
   if (error.status === 0) {
-    return new CliError('failed', `${operation}: the agent of this node does not answer`, {
+    return new CommandError('failed', `${operation}: the agent of this node does not answer`, {
       cause: error,
       hint: 'only the agent can query other nodes; check it with: serfnode status',
     })
   }
   const isUnreachable = error.status === 502 || error.status === 504
-  return new CliError(
+  return new CommandError(
     ERROR_CODES[error.code] ?? 'failed',
     `${operation}: ${apiErrorMessage(error)}`,
     {
@@ -95,7 +98,7 @@ type EventsResponse = { index: string; events: EventRecord[] }
 
 /**
  * Yields batches of another node's event history and, with `follow`, of new events. Throws
- * CliError.
+ * CommandError.
  */
 export async function* readRemoteEvents(
   remote: RemoteNode,

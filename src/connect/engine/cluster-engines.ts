@@ -1,6 +1,5 @@
 // The Docker engines of all hosts, for commands that go on when some of them are unreachable.
 
-import type { CommandContext } from '../../cli/command.ts'
 import { UNREACHABLE } from '../../cluster/catalog/display-state.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
 import { describeError } from '../../lib/errors.ts'
@@ -11,6 +10,7 @@ import { hostState } from '../../views/machines.ts'
 import type { PlacementView } from '../../views/placement-view.ts'
 import type { ServiceView } from '../../views/service-view.ts'
 import { createHostClient, type HostClient } from '../api/host-client.ts'
+import type { ConnectContext } from '../context.ts'
 import { findHost } from '../nodes/find-host.ts'
 import { connectHostEngine, type HostEngineOptions, isHostReachable } from './host-engines.ts'
 
@@ -67,7 +67,7 @@ export const listServiceViews = async ({
 
 /** Finds the engines of all hosts, and warns about those that are unreachable. */
 export const connectClusterEngines = async (
-  context: CommandContext,
+  context: ConnectContext,
   options: HostEngineOptions = {},
 ): Promise<ClusterEngines> => {
   const { err, signal } = context
@@ -99,7 +99,7 @@ export const connectClusterEngines = async (
 export const readEachEngine = async <Item>(
   engines: readonly HostEngine[],
   read: (engine: HostEngine) => Promise<Item[]>,
-  { err, signal }: Pick<CommandContext, 'err' | 'signal'>,
+  { err, signal }: Pick<ConnectContext, 'err' | 'signal'>,
 ): Promise<Item[]> => {
   const readOrWarn = (engine: HostEngine): Promise<Item[]> =>
     read(engine).catch((error: unknown) => {

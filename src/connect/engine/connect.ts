@@ -1,11 +1,11 @@
 import { join } from 'node:path'
-import type { CommandContext } from '../../cli/command.ts'
 import { connectDocker, type Docker } from '../../drivers/docker/client.ts'
 import { type CredentialStore, createCredentialStore } from '../../drivers/docker/credentials.ts'
 import type { EngineAddress } from '../../drivers/docker/endpoint/address.ts'
 import { openEndpoint } from '../../drivers/docker/endpoint/open.ts'
 import { getConfigFolders, resolveEngine } from '../../drivers/docker/endpoint/resolve.ts'
 import type { SshOptions } from '../../drivers/docker/endpoint/ssh-args.ts'
+import type { ConnectContext } from '../context.ts'
 import { defaultSocketPath } from './default-socket.ts'
 
 /** Each call to a remote engine starts a process on a host that may be busy. */
@@ -18,7 +18,7 @@ export type ConnectedEngine = { docker: Docker; close(): Promise<void> }
 export const resolveEngineAddress = async ({
   engine,
   env,
-}: Pick<CommandContext, 'engine' | 'env'>): Promise<EngineAddress> =>
+}: Pick<ConnectContext, 'engine' | 'env'>): Promise<EngineAddress> =>
   (await resolveEngine(engine, env, () => defaultSocketPath(env))).address
 
 /** The credentials from `docker login` on this machine, even if the engine is remote. */

@@ -1,12 +1,12 @@
 // The ssh login that `deploy` and `host add` share.
 
 import { access, constants } from 'node:fs/promises'
-import type { CommandContext } from '../../cli/command.ts'
 import { connectDocker, type Docker } from '../../drivers/docker/client.ts'
 import { parseEngineAddress } from '../../drivers/docker/endpoint/address.ts'
 import { connectSshHost, type SshHost } from '../../drivers/docker/endpoint/ssh.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
+import type { ConnectContext } from '../context.ts'
 import { localRegistryLogins, REMOTE_TIMEOUT_MS } from './connect.ts'
 
 /** `ip` is HOST[:PORT]. */
@@ -15,18 +15,18 @@ export type SshLoginOptions = { ip: string; user: string; key?: string; acceptNe
 /** Stays logged in to a machine, and connected to its Docker engine, for as long as `use` runs. */
 export const withSshEngine = async <T>(
   { ip, user, key, acceptNew }: SshLoginOptions,
-  { signal, env }: CommandContext,
+  { signal, env }: ConnectContext,
   use: (target: { host: SshHost; docker: Docker }) => Promise<T>,
 ): Promise<T> => {
   if (ip.includes('@')) {
-    throw new CliError('usage', `--ip ${ip}: expected only a host`, {
+    throw new CommandError('usage', `--ip ${ip}: expected only a host`, {
       hint: 'give the user with --user',
     })
   }
   if (key !== undefined) await assertReadable(key)
   const address = parseEngineAddress(`ssh://${encodeURIComponent(user)}@${ip}`)
   if (address.type !== 'ssh')
-    throw new CliError('usage', `--ip ${ip}: this is not a host name or address`)
+    throw new CommandError('usage', `--ip ${ip}: this is not a host name or address`)
   const login = { signal, ...(key && { key }), ...(acceptNew && { acceptNew }) }
   const host = await connectSshHost(address, login).catch((error: unknown) => {
     throw withHostKeyHint(error)
@@ -48,7 +48,7 @@ export const withSshEngine = async <T>(
 /** A container keeps no known_hosts file, and has no shell in which to try ssh manually. */
 const withHostKeyHint = (error: unknown): unknown => {
   if (!isDockerError(error) || error.facts['hostKey'] !== 'unknown') return error
-  return new CliError('failed', error.message, {
+  return new CommandError('failed', error.message, {
     hint: 'compare it with the fingerprint on that host: ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub\nthen add --accept-new, or mount your known hosts: -v ~/.ssh/known_hosts:/root/.ssh/known_hosts:ro',
   })
 }
@@ -56,7 +56,7 @@ const withHostKeyHint = (error: unknown): unknown => {
 /** ssh would only warn about an unreadable key, and then try other keys. */
 const assertReadable = async (key: string): Promise<void> => {
   await access(key, constants.R_OK).catch((cause: unknown) => {
-    throw new CliError('usage', `read the key ${key}`, {
+    throw new CommandError('usage', `read the key ${key}`, {
       cause,
       hint: 'inside a container, mount the key and give its path there: -v ~/.ssh/id_ed25519:/key:ro ... --key /key',
     })

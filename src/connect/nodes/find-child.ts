@@ -1,11 +1,11 @@
 // Finds the child that `serfnode exec` means by a node or a role, on any machine of the cluster.
 import type { Child, Member } from '../../api/client/api-types.ts'
 import { CHILDREN_TUNNEL_PREFIX } from '../../api/server/tunnel.ts'
-import type { CommandContext } from '../../cli/command.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import type { HostClient } from '../api/host-client.ts'
+import type { ConnectContext } from '../context.ts'
 import { connectHostEngine } from '../engine/host-engines.ts'
 import { askGateway, findGateway, findMembers } from './gateway.ts'
 import { findNodes, isOnEngine, type NodeOnEngine, resolveNode } from './nodes.ts'
@@ -16,12 +16,12 @@ type ChildChoice = { name: string; container: string; isRunning: boolean }
 
 /**
  * `target` is `NODE` or `ROLE`, with `/CHILD` if there are several. `index` counts the nodes of a role
- * from the oldest. Undefined if there is no such node or role. Throws CliError.
+ * from the oldest. Undefined if there is no such node or role. Throws CommandError.
  */
 export const findChildContainer = async (
   target: string,
   index: number | undefined,
-  context: CommandContext,
+  context: ConnectContext,
 ): Promise<ChildContainer | undefined> => {
   const [name = '', child] = target.split('/')
   const docker = await context.docker()
@@ -33,7 +33,7 @@ export const findChildContainer = async (
   if (!gateway || members.length === 0) return undefined
   const member = members[(index ?? 1) - 1]
   if (!member) {
-    throw new CliError('not-found', `${name} has no node number ${index}`, {
+    throw new CommandError('not-found', `${name} has no node number ${index}`, {
       hint: `its nodes: ${members.map((each) => each.name).join(', ')}`,
     })
   }
@@ -64,7 +64,7 @@ const findRemoteChild = async (
   const containerId = chooseChild(name, choices, child)
   const docker = connectHostEngine(gateway, { id: `${CHILDREN_TUNNEL_PREFIX}${id}`, name })
   await docker.ping().catch((cause: unknown) => {
-    throw new CliError('failed', `node ${name} does not run commands for other machines`, {
+    throw new CommandError('failed', `node ${name} does not run commands for other machines`, {
       cause,
       hint: 'it has SERFNODE_API=read or off, or an older release; run the command on its machine',
     })
@@ -84,14 +84,14 @@ export const chooseChild = (
   if (first && !second) return first.container
   const targets = children.map((each) => `${node}/${each.name}`).join(', ')
   if (second)
-    throw new CliError('usage', `node ${node} has several children`, {
+    throw new CommandError('usage', `node ${node} has several children`, {
       hint: `name one of them: ${targets}`,
     })
   if (name !== undefined && !children.some((each) => each.name === name))
-    throw new CliError('not-found', `node ${node} has no child ${name}`, {
+    throw new CommandError('not-found', `node ${node} has no child ${name}`, {
       hint: `its children: ${targets || 'none'}`,
     })
-  throw new CliError(
+  throw new CommandError(
     'conflict',
     `${name === undefined ? 'no child' : `child ${name}`} of node ${node} is ${name === undefined ? '' : 'not '}running`,
     {

@@ -1,9 +1,9 @@
-import type { CommandContext } from '../../cli/command.ts'
 import type { ContainerInspect, Docker } from '../../drivers/docker/client.ts'
 import { inspectIfExists } from '../../drivers/docker/inspect.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import { createHostClient, type HostClient } from '../api/host-client.ts'
+import type { ConnectContext } from '../context.ts'
 import { isNode } from './nodes.ts'
 
 const isHostSetting = (variable: string): boolean =>
@@ -30,18 +30,18 @@ export const findHostNode = async (
 }
 
 /** A client for this engine's host node; undefined if none is running. */
-export const findHost = async (context: CommandContext): Promise<HostClient | undefined> => {
+export const findHost = async (context: ConnectContext): Promise<HostClient | undefined> => {
   const docker = await context.docker()
   const node = await findHostNode(docker)
   return node?.State.Running ? createHostClient(docker, node.Id, context.signal) : undefined
 }
 
-/** Like `findHost`, but throws CliError `no-node`. */
-export const requireHost = async (context: CommandContext): Promise<HostClient> => {
+/** Like `findHost`, but throws CommandError `no-node`. */
+export const requireHost = async (context: ConnectContext): Promise<HostClient> => {
   const host = await findHost(context)
   if (host) return host
   const stopped = await findHostNode(await context.docker())
-  throw new CliError('no-node', 'no node runs services on this host', {
+  throw new CommandError('no-node', 'no node runs services on this host', {
     hint: stopped
       ? `start it: docker start ${stopped.Name.slice(1)}`
       : 'start some with: serfnode up',

@@ -1,10 +1,10 @@
 // Any running node of this engine is a way into its cluster, also on a machine that is no host.
 import type { Member, Members } from '../../api/client/api-types.ts'
-import type { CommandContext } from '../../cli/command.ts'
 import type { ReplicaListing } from '../../cluster/catalog/replicas/schema.ts'
 import { deadlineSignal } from '../../lib/time.ts'
 import { getHostId } from '../../views/host-id.ts'
 import { createHostClient, type HostClient } from '../api/host-client.ts'
+import type { ConnectContext } from '../context.ts'
 import { connectClusterEngines, type HostEngine } from '../engine/cluster-engines.ts'
 import { connectHostEngine } from '../engine/host-engines.ts'
 import { findHostNode } from './find-host.ts'
@@ -13,7 +13,7 @@ import { listNodes } from './nodes.ts'
 const RESPONSE_TIMEOUT_MS = 15_000
 
 /** The newest node, which is the most likely to be of this release. */
-export const findGateway = async (context: CommandContext): Promise<HostClient | undefined> => {
+export const findGateway = async (context: ConnectContext): Promise<HostClient | undefined> => {
   const docker = await context.docker()
   const node = (await listNodes(docker)).find(({ State }) => State === 'running')
   return node && createHostClient(docker, node.Id, context.signal)
@@ -24,7 +24,7 @@ export const askGateway = <Response>({ docker, id, signal }: HostClient, path: s
 
 /** The engines of all hosts, and this one. Unlike `connectClusterEngines`, also on a machine that is no host. */
 export const connectEnginesFromAnyMember = async (
-  context: CommandContext,
+  context: ConnectContext,
 ): Promise<HostEngine[]> => {
   const { engines, node } = await connectClusterEngines(context)
   // Where a host's node is only stopped, this engine would be among the hosts' too.
@@ -32,7 +32,7 @@ export const connectEnginesFromAnyMember = async (
   return isHost ? engines : [...engines, ...(await connectThroughGateway(context))]
 }
 
-const connectThroughGateway = async (context: CommandContext): Promise<HostEngine[]> => {
+const connectThroughGateway = async (context: ConnectContext): Promise<HostEngine[]> => {
   const gateway = await findGateway(context)
   if (!gateway) return []
   // It fails in a cluster without hosts, and on a node of an older release.

@@ -5,7 +5,7 @@
 import type { Docker } from '../../drivers/docker/client.ts'
 import type { ContainerSummary } from '../../drivers/docker/container-types.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import { isNodeContainer, LABEL } from '../../runtime/labels.ts'
 import { COMMAND_NAMES } from './command-names.ts'
 
@@ -205,14 +205,18 @@ export const resolveNode = (
   for (const matches of matchers) {
     const [match, second] = nodes.filter(matches)
     if (match && second) {
-      throw new CliError('usage', `${name} matches ${match.container} and ${second.container}`, {
-        hint: 'give the name of its container',
-      })
+      throw new CommandError(
+        'usage',
+        `${name} matches ${match.container} and ${second.container}`,
+        {
+          hint: 'give the name of its container',
+        },
+      )
     }
     if (match) return match
   }
   const known = nodes.map(({ container }) => container)
-  throw new CliError('no-node', `no node ${name} on this engine`, {
+  throw new CommandError('no-node', `no node ${name} on this engine`, {
     hint: known.length > 0 ? `nodes here: ${known.join(', ')}` : START_HINT,
   })
 }
@@ -236,7 +240,7 @@ export const isOnEngine = (nodes: readonly NodeOnEngine[], target: string): bool
 
 /**
  * Selects a running node to query for its cluster: the named one, else the oldest that is up.
- * Throws CliError `no-node`, or `usage` with `chooseHint` if none is named and several clusters are
+ * Throws CommandError `no-node`, or `usage` with `chooseHint` if none is named and several clusters are
  * running.
  */
 export const selectRunningNode = (
@@ -247,7 +251,7 @@ export const selectRunningNode = (
   if (name !== undefined) {
     const node = resolveNode(nodes, name)
     if (node.state === 'running') return node
-    throw new CliError('no-node', `node ${node.container} is not running (${node.state})`, {
+    throw new CommandError('no-node', `node ${node.container} is not running (${node.state})`, {
       hint:
         node.state === 'restarting'
           ? `it keeps exiting and restarting; to see why: serfnode logs ${node.container}`
@@ -259,14 +263,14 @@ export const selectRunningNode = (
   const clusters = new Set(up.map(({ boot }) => boot?.cluster))
   if (clusters.size > 1) {
     const choices = up.map(({ container, boot }) => `${container} (${boot?.cluster})`)
-    throw new CliError('usage', `nodes of ${clusters.size} clusters run on this engine`, {
+    throw new CommandError('usage', `nodes of ${clusters.size} clusters run on this engine`, {
       hint: `${chooseHint}: ${choices.join(', ')}`,
     })
   }
   const node = up[0] ?? running[0]
   if (node) return node
   const stopped = nodes.map(({ container }) => container)
-  throw new CliError('no-node', 'no node runs on this engine', {
+  throw new CommandError('no-node', 'no node runs on this engine', {
     hint: stopped.length > 0 ? `start one: docker start ${stopped.join(' ')}` : START_HINT,
   })
 }

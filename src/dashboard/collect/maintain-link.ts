@@ -2,10 +2,11 @@
 // other member, and switches back when the local node has recovered.
 
 import type { NodeStatus } from '../../api/client/api-types.ts'
+import type { NodeLink } from '../../connect/api/node-link.ts'
 import { describeError } from '../../lib/errors.ts'
 import { pause } from '../../lib/time.ts'
 import { type ClusterData, isAlive, machineAddress } from '../cluster-data.ts'
-import { fetchJson, type NodeLink, type NodeLinks, withDeadline } from '../link.ts'
+import { fetchJson, type NodeLinks, withDeadline } from '../link.ts'
 import { NodeResponseSchema } from './schemas.ts'
 import { childController } from './watch.ts'
 

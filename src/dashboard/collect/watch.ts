@@ -1,9 +1,10 @@
 import { setMaxListeners } from 'node:events'
 import type * as v from 'valibot'
 import type { Member } from '../../api/client/api-types.ts'
+import type { NodeLink } from '../../connect/api/node-link.ts'
 import { pause } from '../../lib/time.ts'
 import type { ClusterData } from '../cluster-data.ts'
-import { DashboardError, fetchJson, type NodeLink } from '../link.ts'
+import { DashboardError, fetchJson } from '../link.ts'
 
 /** Shared by everything that fills `data` over one link. */
 export type CollectContext = {

@@ -1,11 +1,11 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
-import type { CommandContext } from '../../cli/command.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import { createProgress, type Progress } from '../../lib/terminal/progress.ts'
 import { VERSION } from '../../lib/version.ts'
+import type { OperationContext } from '../context.ts'
 import { findInstalledFile } from '../installed-files.ts'
 import { buildBaseImage } from './build-base-image.ts'
 import {
@@ -34,7 +34,7 @@ export const isSupportedArch = (arch: string): boolean =>
 export const isSerfnodeImage = (name: string): boolean =>
   name === SERFNODE_IMAGE || name === `${SERFNODE_IMAGE}:latest`
 
-type BuildEnvironment = Pick<CommandContext, 'env' | 'err' | 'signal'>
+type BuildEnvironment = Pick<OperationContext, 'env' | 'err' | 'signal'>
 
 /**
  * Builds the `serfnode` image from this installation's files if the engine does not have it. With
@@ -86,7 +86,7 @@ export const buildSerfnodeImage = async (
     progress.update(`built the image ${SERFNODE_IMAGE}`)
   } catch (cause) {
     signal.throwIfAborted()
-    throw new CliError('failed', `build the image ${SERFNODE_IMAGE}`, { cause })
+    throw new CommandError('failed', `build the image ${SERFNODE_IMAGE}`, { cause })
   } finally {
     progress.done()
     await rm(folder, { recursive: true, force: true })
@@ -97,7 +97,7 @@ const engineArch = async (docker: Docker): Promise<Arch> => {
   const { Arch } = await docker.version()
   const arch = NODE_ARCH_BY_DOCKER_ARCH[Arch]
   if (arch) return arch
-  throw new CliError('failed', `this engine runs on ${Arch}`, {
+  throw new CommandError('failed', `this engine runs on ${Arch}`, {
     hint: 'Serfnode runs on amd64 and arm64',
   })
 }
@@ -114,7 +114,7 @@ const findBase = async (
   progress.update(`pulling ${name}`)
   await docker.pullImage(name, { signal }).catch((cause: unknown) => {
     signal.throwIfAborted()
-    throw new CliError('failed', 'get its base image', {
+    throw new CommandError('failed', 'get its base image', {
       cause,
       hint: 'it needs a Debian 13 base image: load one with docker load, and set its name in SERFNODE_BASE',
     })

@@ -1,6 +1,6 @@
 import { stripVTControlCharacters } from 'node:util'
 import { isDockerError } from '../../drivers/docker/errors.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import { truncate } from '../../lib/terminal/text-width.ts'
 import { redactUrls } from '../build/build-output.ts'
 
@@ -23,7 +23,7 @@ export const explainFailedStep = (error: unknown, output: string): unknown => {
   const download = DOWNLOAD_FAILURE.exec(text)
   const lines = new Set([...(download ?? []), ...lastLines])
   const step = truncate(String(error.facts['step'] ?? 'a step'), MAX_STEP_LENGTH)
-  return new CliError('failed', redactUrls([`${step} has failed`, ...lines].join('\n  ')), {
+  return new CommandError('failed', redactUrls([`${step} has failed`, ...lines].join('\n  ')), {
     ...(download && {
       hint: "the build installs Debian's packages: check that containers on this engine have DNS and reach that server",
     }),

@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs'
 import { mkdir, readFile, rename, rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { promisify } from 'node:util'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 
 const DOWNLOAD_TIMEOUT_MS = 600_000
 const UNPACK_TIMEOUT_MS = 120_000
@@ -46,14 +46,14 @@ const run = async (
     options.signal.throwIfAborted()
     const { stderr = '', message, code, killed } = error as ExecFileException & { stderr?: string }
     if (code === 'ENOENT') {
-      throw new CliError('failed', `${purpose}: ${program} was not found`, {
+      throw new CommandError('failed', `${purpose}: ${program} was not found`, {
         hint: `install ${program} on this machine, or add it to PATH`,
       })
     }
     // npm begins with the cause, and ends with general advice.
     const output = stderr.trim().split('\n').slice(0, MAX_ERROR_LINES).join('\n  ') || message
     const reason = killed ? `${program} did not finish in ${options.timeout / 1000} s` : output
-    throw new CliError('failed', `${purpose}: ${reason}`, { hint })
+    throw new CommandError('failed', `${purpose}: ${reason}`, { hint })
   }
 }
 
@@ -83,7 +83,7 @@ export const fetchNodeRuntime = async (
   })
   if (!hasIntegrity(await readFile(archive), integrity[arch])) {
     await rm(archive)
-    throw new CliError(
+    throw new CommandError(
       'failed',
       `fetch ${name}@${version}: the package does not match the pinned hash`,
       {

@@ -1,6 +1,6 @@
 import { requiresLogin } from '../../drivers/docker/diagnose.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import { redactUrls } from './build-output.ts'
 import { findBuildkitFeatures, findSyntaxDirective } from './needs-buildkit.ts'
 
@@ -58,14 +58,14 @@ const findHint = (
   return unsupportedFeatureHint(message, dockerfile)
 }
 
-/** Turns a failed build into a CliError with a hint. Other errors are returned unchanged. */
+/** Turns a failed build into a CommandError with a hint. Other errors are returned unchanged. */
 export const explainBuildFailure = (cause: unknown, failed: FailedBuild): unknown => {
   if (!isDockerError(cause) || cause.code === 'unreachable' || cause.code === 'denied') return cause
   const step = (cause.facts['step'] as string | undefined) ?? failed.step
   const message = String(cause.facts['message'] ?? cause.message)
   const stepSuffix = step === undefined ? '' : ` at ${step}`
   const hint = findHint(message, { ...failed, step })
-  return new CliError('failed', redactUrls(`build ${failed.tag}${stepSuffix}: ${message}`), {
+  return new CommandError('failed', redactUrls(`build ${failed.tag}${stepSuffix}: ${message}`), {
     ...(hint && { hint }),
   })
 }

@@ -1,6 +1,6 @@
 import { Readable } from 'node:stream'
-import type { CommandContext } from '../../cli/command.ts'
 import type { ExecProcess } from '../../drivers/docker/api/exec.ts'
+import type { StreamingContext } from '../context.ts'
 import { connectTerminal, passOutput } from '../streams/terminal.ts'
 import type { ReplicaContainer } from './replicas.ts'
 
@@ -30,7 +30,7 @@ export const execInContainer = async (
   { docker, containerId }: Pick<ReplicaContainer, 'docker' | 'containerId'>,
   flags: ExecFlags,
   variables: Variables,
-  context: CommandContext,
+  context: StreamingContext,
 ): Promise<number> => {
   const { command, env = [], user, workdir, privileged, interactive = true } = flags
   const { stdin, out, signal } = context

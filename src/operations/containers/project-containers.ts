@@ -1,6 +1,5 @@
 // The containers of a Compose project, on all hosts: its replicas and its one-off containers.
 
-import type { CommandContext } from '../../cli/command.ts'
 import {
   type ClusterEngines,
   type HostEngine,
@@ -8,9 +7,10 @@ import {
 } from '../../connect/engine/cluster-engines.ts'
 import { primaryContainerName } from '../../connect/nodes/nodes.ts'
 import type { ContainerSummary } from '../../drivers/docker/client.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import { PORT_PUBLISHER, parseReplicaId } from '../../runtime/replicas/rollout.ts'
+import type { OperationContext } from '../context.ts'
 import type { ReplicaContainer } from './replicas.ts'
 
 /** `number` is 0 for a one-off container. */
@@ -86,7 +86,7 @@ export const listEngineContainers = async (
 export const listProjectContainers = async (
   { engines }: ClusterEngines,
   selection: ContainerSelection,
-  context: Pick<CommandContext, 'err' | 'signal'>,
+  context: Pick<OperationContext, 'err' | 'signal'>,
 ): Promise<ProjectContainer[]> => {
   const list = (engine: HostEngine) => listEngineContainers(engine, selection)
   return (await readEachEngine(engines, list, context)).sort(compareContainers)
@@ -95,18 +95,18 @@ export const listProjectContainers = async (
 export const noContainerError = (
   service: string,
   { index, isRunning = false }: { index?: number | undefined; isRunning?: boolean },
-): CliError => {
+): CommandError => {
   const container = `${isRunning ? 'running ' : ''}container${index ? ` with index ${index}` : ''}`
-  return new CliError('not-found', `service ${service} has no ${container}`, {
+  return new CommandError('not-found', `service ${service} has no ${container}`, {
     hint: 'see its state with: serfnode compose ps -a',
   })
 }
 
-/** The first running container of a service. Throws CliError `not-found`. */
+/** The first running container of a service. Throws CommandError `not-found`. */
 export const requireRunningContainer = async (
   cluster: ClusterEngines,
   { service, ...selection }: Omit<ContainerSelection, 'services'> & { service: string },
-  context: Pick<CommandContext, 'err' | 'signal'>,
+  context: Pick<OperationContext, 'err' | 'signal'>,
 ): Promise<ProjectContainer> => {
   const all = await listProjectContainers(cluster, { ...selection, services: [service] }, context)
   const running = all.find(({ isUp }) => isUp)

@@ -1,15 +1,15 @@
-import type { CommandContext } from '../../cli/command.ts'
 import type { HostClient } from '../../connect/api/host-client.ts'
 import { readEachEngine } from '../../connect/engine/cluster-engines.ts'
 import { findHost } from '../../connect/nodes/find-host.ts'
 import { connectEnginesFromAnyMember } from '../../connect/nodes/gateway.ts'
 import { primaryContainerName } from '../../connect/nodes/nodes.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import { PORT_PUBLISHER, parseReplicaId } from '../../runtime/replicas/rollout.ts'
 import type { ComposeProject } from '../../spec/compose/model.ts'
 import { replicaName, replicaReason } from '../../views/replica-labels.ts'
+import type { OperationContext } from '../context.ts'
 import { findProject, type ProjectOptions } from '../project/find-project.ts'
 
 /** A container of a service. */
@@ -58,7 +58,7 @@ export const matchReplicas = <Item extends ReplicaIdentity>(
     const matched = items.filter(matches)
     const projects = [...new Set(matched.map((item) => item.project))]
     if (projects.length > 1) {
-      throw new CliError('usage', `several projects have a service ${target}`, {
+      throw new CommandError('usage', `several projects have a service ${target}`, {
         hint: `name one of them: ${projects.map((name) => `${name}/${target}`).join(', ')}`,
       })
     }
@@ -73,7 +73,7 @@ export const matchReplicas = <Item extends ReplicaIdentity>(
 /** The name of the project in this folder, if it has a readable one. */
 export const currentProjectName = async (
   options: ProjectOptions,
-  context: CommandContext,
+  context: OperationContext,
 ): Promise<string | undefined> => {
   return options.projectName ?? (await findProjectQuietly(options, context))?.name
 }
@@ -81,14 +81,14 @@ export const currentProjectName = async (
 /** The project in this folder, for a command that also works without it. Shows no warning. */
 export const findProjectQuietly = async (
   options: ProjectOptions,
-  context: CommandContext,
+  context: OperationContext,
 ): Promise<ComposeProject | undefined> => {
   if (context.inNode) return undefined
   const silent = { ...context, err: { ...context.err, line: () => {} } }
   return findProject(options, silent, { skipsEnvFiles: true }).catch(() => undefined)
 }
 
-/** Like `matchReplicas`, but throws CliError `not-found` if nothing matches. */
+/** Like `matchReplicas`, but throws CommandError `not-found` if nothing matches. */
 export const requireMatch = <Item extends ReplicaIdentity>(
   items: readonly Item[],
   target: string,
@@ -97,26 +97,26 @@ export const requireMatch = <Item extends ReplicaIdentity>(
   const matched = matchReplicas(items, target, currentProject)
   if (matched.length > 0) return matched
   const known = [...new Set(items.map(({ project, service }) => `${project}/${service}`))]
-  throw new CliError('not-found', `no service ${target} is running`, {
+  throw new CommandError('not-found', `no service ${target} is running`, {
     hint: known.length > 0 ? `known services: ${known.join(', ')}` : 'start some with: serfnode up',
   })
 }
 
 /**
- * For a name without a container: if that service is waiting, throws CliError `not-found` with the
+ * For a name without a container: if that service is waiting, throws CommandError `not-found` with the
  * reason.
  */
 export const assertNotWaiting = async (
   target: string,
   currentProject: string | undefined,
-  context: CommandContext,
+  context: OperationContext,
 ): Promise<void> => {
   const { replicas = [] } = (await (await findHost(context))?.hosts()) ?? {}
   const waiting = matchReplicas(replicas, target, currentProject).find(
     (replica) => replicaReason(replica) !== '',
   )
   if (!waiting) return
-  throw new CliError(
+  throw new CommandError(
     'not-found',
     `${replicaName(waiting)} has no container on a host that is up: ${replicaReason(waiting)}`,
     { hint: `to see more: serfnode explain ${replicaName(waiting)}` },
@@ -127,7 +127,7 @@ export const assertNotWaiting = async (
 export const createServiceResolver = async (
   host: HostClient,
   options: ProjectOptions,
-  context: CommandContext,
+  context: OperationContext,
 ) => {
   const [services, currentProject] = await Promise.all([
     host.services(),
@@ -143,7 +143,7 @@ export const createServiceResolver = async (
 export const selectReplicas = async (
   target: string,
   options: ProjectOptions,
-  context: CommandContext,
+  context: OperationContext,
 ): Promise<ReplicaContainer[]> => {
   const [engines, currentProject] = await Promise.all([
     connectEnginesFromAnyMember(context),

@@ -1,11 +1,11 @@
 import { realpath } from 'node:fs/promises'
 import { isAbsolute, posix } from 'node:path'
 import { addAbortSignal, PassThrough, Readable } from 'node:stream'
-import type { CommandContext } from '../../cli/command.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import type { ReplicaContainer } from '../containers/replicas.ts'
+import type { StreamingContext } from '../context.ts'
 import { extractArchive, lstatIfExists } from './extract-archive.ts'
 import { packPath } from './pack-path.ts'
 import { type CopyEnd, planCopy } from './plan-copy.ts'
@@ -44,21 +44,21 @@ const toAbsolute = (path: string, cwd: string): string =>
   isAbsolute(path) ? path : `${cwd}/${path}`
 
 const warnSkipped =
-  ({ err }: CommandContext) =>
+  ({ err }: StreamingContext) =>
   (name: string): void =>
     warn(err, `${printable(name)} is skipped: it is no file, folder or link`)
 
-const noFolderError = (folder: string): CliError =>
-  new CliError('not-found', `copy into ${folder}: there is no such folder`)
+const noFolderError = (folder: string): CommandError =>
+  new CommandError('not-found', `copy into ${folder}: there is no such folder`)
 
 export const copyFromContainer = async (
   container: Container,
   { source, destination, archive = false, followLink = false }: CopyRequest,
-  context: CommandContext,
+  context: StreamingContext,
 ): Promise<void> => {
   const { out, cwd, signal } = context
   const { path, type } = await statInContainer(container, source, followLink)
-  if (!type) throw new CliError('not-found', `${container.container} has no ${path}`)
+  if (!type) throw new CommandError('not-found', `${container.container} has no ${path}`)
   const open = async (): Promise<Readable> =>
     addAbortSignal(signal, await container.docker.getArchive(container.containerId, path))
   if (destination === '-') {
@@ -87,7 +87,7 @@ export const copyFromContainer = async (
 export const copyToContainers = async (
   containers: readonly Container[],
   { source, destination, archive = false, followLink = false }: CopyRequest,
-  context: CommandContext,
+  context: StreamingContext,
 ): Promise<void> => {
   const { stdin, cwd, signal } = context
   const path = toAbsolute(source, cwd)

@@ -8,7 +8,7 @@ import { dirname, resolve } from 'node:path'
 import type { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { extract, type Header } from 'tar-stream'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import type { CopyTarget } from './plan-copy.ts'
 
 export type ExtractOptions = {
@@ -19,8 +19,8 @@ export type ExtractOptions = {
   onSkip(name: string): void
 }
 
-const refuse = (name: string, reason: string): CliError =>
-  new CliError('failed', `unpack ${name}: ${reason}`)
+const refuse = (name: string, reason: string): CommandError =>
+  new CommandError('failed', `unpack ${name}: ${reason}`)
 
 const toSegments = (name: string): string[] =>
   name.split('/').filter((segment) => segment !== '' && segment !== '.')

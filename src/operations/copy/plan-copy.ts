@@ -1,7 +1,7 @@
 // The rules of `docker cp`, which are the same in both directions.
 
 import { posix } from 'node:path'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 
 export type CopyArguments = {
   service: string
@@ -18,14 +18,18 @@ const splitArgument = (text: string): { service?: string; path: string } => {
   return service ? { service, path: path.startsWith('/') ? path : `/${path}` } : { path: text }
 }
 
-/** Throws CliError `usage` unless exactly one of them is `SERVICE:PATH`. */
+/** Throws CommandError `usage` unless exactly one of them is `SERVICE:PATH`. */
 export const parseCopyArguments = (source: string, destination: string): CopyArguments => {
   const [from, to] = [splitArgument(source), splitArgument(destination)]
   const service = from.service ?? to.service
   if (service === undefined || (from.service && to.service) || !from.path || !to.path) {
-    throw new CliError('usage', 'one side must be SERVICE:PATH, and the other a local path or -', {
-      hint: 'between services use: serfnode compose cp A:PATH - | serfnode compose cp - B:FOLDER',
-    })
+    throw new CommandError(
+      'usage',
+      'one side must be SERVICE:PATH, and the other a local path or -',
+      {
+        hint: 'between services use: serfnode compose cp A:PATH - | serfnode compose cp - B:FOLDER',
+      },
+    )
   }
   return {
     service,
@@ -41,11 +45,11 @@ export type CopyEnd = { path: string; type: 'file' | 'directory' | 'symlink' | '
 /** The copy is `name` in `folder`. Without a name, the source's contents go into `folder`. */
 export type CopyTarget = { folder: string; name?: string }
 
-/** The symlinks of `destination` must be resolved. Throws CliError. */
+/** The symlinks of `destination` must be resolved. Throws CommandError. */
 export const planCopy = (source: CopyEnd, destination: CopyEnd): CopyTarget => {
   const { path, type } = destination
-  const refuse = (reason: string): CliError =>
-    new CliError('failed', `copy ${source.path} to ${path}: ${reason}`)
+  const refuse = (reason: string): CommandError =>
+    new CommandError('failed', `copy ${source.path} to ${path}: ${reason}`)
   if (source.type === undefined) throw refuse('the source does not exist')
   if (type === 'directory') {
     const name = posix.basename(source.path)

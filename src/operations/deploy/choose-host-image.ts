@@ -1,4 +1,4 @@
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import { isSupportedArch, SERFNODE_IMAGE } from '../base-image/base-image.ts'
 import { type BuildIdentity, isSameBuild } from '../base-image/build-identity.ts'
 
@@ -19,7 +19,7 @@ export type HostImageFacts = {
 
 export type HostImageSource = 'local' | 'variant' | 'remote' | 'build'
 
-/** Where a new host gets an image that its processor runs. Throws CliError if from nowhere. */
+/** Where a new host gets an image that its processor runs. Throws CommandError if from nowhere. */
 export const chooseHostImage = (facts: HostImageFacts): HostImageSource => {
   const { host, local, variant, remote, buildableVersion } = facts
   const fits = (image: ImageBuild | undefined): boolean =>
@@ -29,7 +29,7 @@ export const chooseHostImage = (facts: HostImageFacts): HostImageSource => {
   if (fits(variant)) return 'variant'
   if (fits(remote)) return 'remote'
   if (buildableVersion === local.version) return 'build'
-  throw new CliError(
+  throw new CommandError(
     'failed',
     `add ${host.name}: it is ${host.arch}, and this build of ${SERFNODE_IMAGE} ${local.version} exists only for ${local.arch}`,
     {
@@ -40,7 +40,7 @@ export const chooseHostImage = (facts: HostImageFacts): HostImageSource => {
 
 export const variantName = (arch: string): string => `${SERFNODE_IMAGE}:${arch}`
 
-const unsupportedProcessor = ({ name, arch }: HostImageFacts['host']): CliError =>
-  new CliError('failed', `add ${name}: it is ${arch}, and Serfnode runs on amd64 and arm64`, {
+const unsupportedProcessor = ({ name, arch }: HostImageFacts['host']): CommandError =>
+  new CommandError('failed', `add ${name}: it is ${arch}, and Serfnode runs on amd64 and arm64`, {
     hint: 'if its processor is one of these, as in a Raspberry Pi 3 or newer, install a 64-bit system',
   })

@@ -3,7 +3,7 @@ import { clusterId } from '../../cluster/secret/secret.ts'
 import { decodeToken } from '../../cluster/secret/token.ts'
 import { findNodes, selectRunningNode } from '../../connect/nodes/nodes.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 
 const TOKEN_PREFIX = /^SN\d-/
 /** Generous, because a host's node opens its ports before it has a token. */
@@ -33,7 +33,7 @@ export const findClusterToJoin = async (
     : await fetchLocalToken(docker, cluster, address)
   const { token } = credentials
   if (!token && address !== undefined) {
-    throw new CliError(
+    throw new CommandError(
       'usage',
       `join ${address}: no node on this Docker engine is in that cluster, so its token is not known`,
       {
@@ -49,7 +49,7 @@ const readToken = async (path: string): Promise<string> => {
   try {
     return (await readFile(path, 'utf8')).trim()
   } catch (cause) {
-    throw new CliError('usage', `read the token in ${path}`, { cause })
+    throw new CommandError('usage', `read the token in ${path}`, { cause })
   }
 }
 
@@ -86,7 +86,7 @@ const fetchLocalToken = async (
       (await findNodes(docker)).find(({ containerId }) => containerId === node.containerId)?.boot
     return { token: result.stdout.trim(), ...(boot && { name: boot.cluster }) }
   }
-  throw new CliError('failed', `get the token of node ${node.container}: ${problem}`, {
+  throw new CommandError('failed', `get the token of node ${node.container}: ${problem}`, {
     ...(details.length > 0 && { hint: details.join('\n') }),
   })
 }

@@ -1,14 +1,14 @@
-import type { CommandContext } from '../../cli/command.ts'
 import { createHostClient, type HostClient } from '../../connect/api/host-client.ts'
 import { isHostReachable } from '../../connect/engine/host-engines.ts'
 import { findHost, findHostNode, requireHost } from '../../connect/nodes/find-host.ts'
 import { findNodes } from '../../connect/nodes/nodes.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
 import { isHostReporting } from '../../views/diagnosis/replica-diagnosis.ts'
 import { SERFNODE_IMAGE } from '../base-image/base-image.ts'
+import type { StreamingContext } from '../context.ts'
 import { awaitCluster } from '../hosts/await-cluster.ts'
 import { hostPath } from '../hosts/follow-moves.ts'
 import { HOST_ENV, HOST_NODE, HOST_VOLUME } from '../hosts/host-node.ts'
@@ -27,7 +27,7 @@ const JOIN_TIMEOUT_MS = 60_000
 export const deployHost = async (
   target: Parameters<typeof deploy>[0],
   options: DeployNodeOptions,
-  context: CommandContext,
+  context: StreamingContext,
 ): Promise<string> => {
   const local = await context.docker()
   const hasExplicitCluster = options.peer !== undefined || options.tokenFile !== undefined
@@ -38,7 +38,7 @@ export const deployHost = async (
   await clearExcludedHost(target.docker, context)
   const existing = await findHostNode(target.docker)
   if (existing && existing.Name !== `/${HOST_NODE}`) {
-    throw new CliError(
+    throw new CommandError(
       'exists',
       `${target.host.at} is already a host: it runs the node ${existing.Name.slice(1)}`,
     )
@@ -49,7 +49,7 @@ export const deployHost = async (
   const peer = localHost && (await requestToken(local, localHost.id)).stdout.trim()
   progress.done()
   if (peer === '')
-    throw new CliError('failed', 'the node of this host has no token', {
+    throw new CommandError('failed', 'the node of this host has no token', {
       hint: 'see why with: serfnode token',
     })
   const cluster = (await findNodes(local)).find(({ containerId }) => containerId === localHost?.id)
@@ -77,7 +77,7 @@ export const deployHost = async (
 /** Removes a running node that is shut out of its cluster, with its state. Service data stays. */
 export const clearExcludedHost = async (
   docker: Docker,
-  context: CommandContext,
+  context: StreamingContext,
 ): Promise<boolean> => {
   const node = await findHostNode(docker)
   if (!node?.State.Running) return false
@@ -98,7 +98,7 @@ export const clearExcludedHost = async (
 const waitUntilReady = async (
   localHost: HostClient,
   id: string,
-  { err }: CommandContext,
+  { err }: StreamingContext,
 ): Promise<void> => {
   const progress = createProgress(err)
   let [deadline, lastFetching] = [performance.now() + JOIN_TIMEOUT_MS, '']
@@ -127,7 +127,7 @@ const waitUntilReady = async (
           `${host.name} has joined the cluster; to move replicas to it: serfnode rebalance`,
         ),
       )
-    throw new CliError(
+    throw new CommandError(
       'failed',
       'the node is running there, but this host does not see it in the cluster',
       {
@@ -142,7 +142,7 @@ const waitUntilReady = async (
  */
 export const removeDeployedHost = async (
   remote: Docker,
-  context: CommandContext,
+  context: StreamingContext,
 ): Promise<boolean> => {
   const hostId = await drainAndRemoveHost(remote, context)
   if (hostId === undefined) return removeDeadHost(remote, undefined, context)

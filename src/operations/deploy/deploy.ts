@@ -1,14 +1,14 @@
-import type { CommandContext } from '../../cli/command.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
 import { parseEngineAddress } from '../../drivers/docker/endpoint/address.ts'
 import type { SshHost } from '../../drivers/docker/endpoint/ssh.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import { isSerfnodeImage } from '../base-image/base-image.ts'
 import { buildIdentityOf } from '../base-image/build-identity.ts'
 import { projectName } from '../build/project-name.ts'
+import type { OperationContext } from '../context.ts'
 import { assertNoDowngrade } from '../replace-node/assert-no-downgrade.ts'
 import { createUndoLog } from '../replace-node/undo-log.ts'
 import { checkNode } from '../run-node/check-node.ts'
@@ -38,7 +38,7 @@ const assertSameArchitecture = async (
 ) => {
   const { Arch } = await remote.version()
   if (Arch === image.Architecture) return
-  throw new CliError(
+  throw new CommandError(
     'usage',
     `${name} is built for ${image.Architecture}, but ${hostName} is ${Arch}`,
     {
@@ -62,7 +62,7 @@ export const deploy = async (
     timeout,
     ...options
   }: DeployNodeOptions,
-  context: CommandContext,
+  context: OperationContext,
 ): Promise<string> => {
   const { err, env, cwd, signal } = context
   const progress = createProgress(err)

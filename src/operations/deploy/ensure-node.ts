@@ -1,12 +1,12 @@
 import { createHash } from 'node:crypto'
-import type { CommandContext } from '../../cli/command.ts'
 import { secretHistory } from '../../cluster/secret/replace/secret-state.ts'
 import { readNodeSecret } from '../../connect/nodes/node-secret.ts'
 import type { ContainerInspect, Docker } from '../../drivers/docker/client.ts'
 import { inspectIfExists } from '../../drivers/docker/inspect.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import type { Settings } from '../../spec/types.ts'
+import type { OperationContext } from '../context.ts'
 import { recoverBackup } from '../replace-node/backup-node.ts'
 import { TOKEN_FILE } from '../replace-node/inherit.ts'
 import { type DeploySession, replaceNode } from '../replace-node/replace-node.ts'
@@ -24,7 +24,7 @@ type NodeDeployment = {
 
 /**
  * Finds the node that `deploy` created under this name, restoring it if an interrupted run left it
- * backed up. Throws CliError `exists` if the name belongs to another container.
+ * backed up. Throws CommandError `exists` if the name belongs to another container.
  */
 export const findDeployedNode = async (
   docker: Docker,
@@ -32,7 +32,7 @@ export const findDeployedNode = async (
 ): Promise<ContainerInspect | undefined> => {
   const container = await inspectIfExists(docker, name)
   if (container && container.Config.Labels[LABEL.deployed] === undefined) {
-    throw new CliError(
+    throw new CommandError(
       'exists',
       `the container ${name} exists there and was not created by deploy`,
       {
@@ -78,9 +78,13 @@ const startExisting = async (
   await docker.startContainer(id)
   const { exitCode, stdout, stderr } = await docker.exec(id, { cmd: ['/me'], timeoutMs })
   if (exitCode === 0) return stdout.trim()
-  throw new CliError('failed', `node ${name} is running there but is not up: ${stderr.trim()}`, {
-    hint: `see why with: serfnode --host ssh://USER@HOST logs ${name}`,
-  })
+  throw new CommandError(
+    'failed',
+    `node ${name} is running there but is not up: ${stderr.trim()}`,
+    {
+      hint: `see why with: serfnode --host ssh://USER@HOST logs ${name}`,
+    },
+  )
 }
 
 /**
@@ -91,7 +95,7 @@ export const ensureNode = async (
   docker: Docker,
   deployment: NodeDeployment,
   session: DeploySession,
-  context: Pick<CommandContext, 'err' | 'signal'>,
+  context: Pick<OperationContext, 'err' | 'signal'>,
 ): Promise<string> => {
   const { node, settings, cluster, timeoutMs } = deployment
   const existing = await findDeployedNode(docker, node.name)

@@ -1,4 +1,3 @@
-import type { CommandContext } from '../../cli/command.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
 import type { SshHost } from '../../drivers/docker/endpoint/ssh.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
@@ -10,6 +9,7 @@ import {
   SERFNODE_IMAGE,
 } from '../base-image/base-image.ts'
 import { buildIdentityOf } from '../base-image/build-identity.ts'
+import type { OperationContext } from '../context.ts'
 import { assertNoDowngrade } from '../replace-node/assert-no-downgrade.ts'
 import { createUndoLog } from '../replace-node/undo-log.ts'
 import {
@@ -31,7 +31,7 @@ type HostMachine = { docker: Docker; host: SshHost }
  */
 export const planHostImage = async (
   machine: HostMachine,
-  context: CommandContext,
+  context: OperationContext,
 ): Promise<() => Promise<Docker>> => {
   const { docker: remote, host } = machine
   const { Arch: arch } = await remote.version()
@@ -55,8 +55,8 @@ export const planHostImage = async (
 const ARCH_WITHOUT_DOCKER =
   'command -v docker >/dev/null || echo "arch=$(dpkg --print-architecture)"'
 
-/** Throws CliError if a machine without Docker would get no image after Docker is installed. */
-export const checkBareMachine = async (host: SshHost, context: CommandContext): Promise<void> => {
+/** Throws CommandError if a machine without Docker would get no image after Docker is installed. */
+export const checkBareMachine = async (host: SshHost, context: OperationContext): Promise<void> => {
   const lines: string[] = []
   await host.run(`${ARCH_WITHOUT_DOCKER}\n`, (line) => lines.push(line), context.signal)
   const arch = /^arch=(\w+)$/m.exec(lines.join('\n'))?.[1]
@@ -65,7 +65,7 @@ export const checkBareMachine = async (host: SshHost, context: CommandContext): 
 
 const findSource = async (
   facts: Pick<HostImageFacts, 'host' | 'remote'>,
-  context: CommandContext,
+  context: OperationContext,
 ): Promise<HostImageSource> => {
   const docker = await context.docker()
   await ensureSerfnodeImage(docker, context, 'current-build')
@@ -85,7 +85,7 @@ const findBuild = async (docker: Docker, name: string): Promise<ImageBuild | und
 const copyVariant = async (
   { docker: remote, host }: HostMachine,
   name: string,
-  context: CommandContext,
+  context: OperationContext,
 ): Promise<void> => {
   const local = await context.docker()
   const engines = { local, remote, progress: createProgress(context.err), signal: context.signal }

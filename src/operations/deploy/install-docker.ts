@@ -1,8 +1,8 @@
-import type { CommandContext } from '../../cli/command.ts'
 import type { SshHost } from '../../drivers/docker/endpoint/ssh.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import type { Progress } from '../../lib/terminal/progress.ts'
+import type { OperationContext } from '../context.ts'
 
 /** The script's own exit codes. Any other comes from apt. */
 const EXIT_CODES: Record<number, [what: string, hint: string]> = {
@@ -55,7 +55,7 @@ main </dev/null
 export const installDocker = async (
   host: SshHost,
   progress: Progress,
-  { err, signal }: Pick<CommandContext, 'err' | 'signal'>,
+  { err, signal }: Pick<OperationContext, 'err' | 'signal'>,
 ): Promise<void> => {
   const recentLines: string[] = []
   progress.update(`installing Docker on ${host.at}`)
@@ -75,5 +75,5 @@ export const installDocker = async (
     'the last lines of its output are above; the next run continues where this one stopped',
   ]
   if (!(code in EXIT_CODES)) for (const line of recentLines) err.line(`  ${line}`)
-  throw new CliError('failed', `install Docker on ${host.at}: ${problem}`, { hint })
+  throw new CommandError('failed', `install Docker on ${host.at}: ${problem}`, { hint })
 }

@@ -1,6 +1,6 @@
 import type { Docker, ImageInspect } from '../../drivers/docker/client.ts'
 import { getSelfContainerId } from '../../drivers/docker/self-container.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import { assertNodeImage } from '../run-node/check-node.ts'
 
 /** An image on the local engine, with the name that it gets on other engines too. */
@@ -13,15 +13,19 @@ export const findImageToDeploy = async (
 ): Promise<LocalImage> => {
   const name = requested ?? (await currentImageName(docker))
   if (name === undefined) {
-    throw new CliError('usage', 'deploy: no image given', {
+    throw new CommandError('usage', 'deploy: no image given', {
       hint: 'serfnode deploy IMAGE --ip HOST, or docker run ... IMAGE --deploy --ip HOST\nto share the services of a Compose file, start them here first: serfnode up',
     })
   }
   const image = await docker.inspectImage(name)
   if (!image) {
-    throw new CliError('usage', `deploy ${name}: there is no such image on this Docker engine`, {
-      hint: 'get it with docker build or docker pull',
-    })
+    throw new CommandError(
+      'usage',
+      `deploy ${name}: there is no such image on this Docker engine`,
+      {
+        hint: 'get it with docker build or docker pull',
+      },
+    )
   }
   assertNodeImage(name, image)
   return { name, image }

@@ -1,10 +1,10 @@
 import { pipeline } from 'node:stream/promises'
 import { createGzip } from 'node:zlib'
-import type { CommandContext } from '../../cli/command.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
 import { loadMissingLayers } from '../../drivers/docker/transfer/load-missing-layers.ts'
 import { type LayerOmission, omitLayers } from '../../drivers/docker/transfer/omit-layers.ts'
 import type { Progress } from '../../lib/terminal/progress.ts'
+import type { OperationContext } from '../context.ts'
 import type { UndoLog } from '../replace-node/undo-log.ts'
 import type { LocalImage } from './local-image.ts'
 
@@ -44,7 +44,7 @@ const compress = (bytes: AsyncIterable<Buffer>): AsyncIterable<Buffer> => {
 export const transferImages = async (
   images: readonly LocalImage[],
   { local, remote, hostName, progress, undo }: ImageTransfer,
-  { err, signal }: Pick<CommandContext, 'err' | 'signal'>,
+  { err, signal }: Pick<OperationContext, 'err' | 'signal'>,
 ): Promise<void> => {
   if (images.length === 0) return
   const names = images.map(({ name }) => name)

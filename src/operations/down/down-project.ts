@@ -1,6 +1,5 @@
 // What `down` and `compose down` share.
 
-import type { CommandContext } from '../../cli/command.ts'
 import { createHostClient, type HostClient } from '../../connect/api/host-client.ts'
 import {
   connectOtherEngines,
@@ -14,6 +13,7 @@ import { createProgress } from '../../lib/terminal/progress.ts'
 import { listAnchors } from '../../runtime/volumes/anchors/anchor-container.ts'
 import type { ComposeProject } from '../../spec/compose/model.ts'
 import { listReplicas } from '../containers/replicas.ts'
+import type { OperationContext } from '../context.ts'
 import { needsHostNetworking, removeHostNetworking } from '../hosts/host-networking.ts'
 import { HOST_NODE, STARTED_BY_UP_LABEL } from '../hosts/host-node.ts'
 import { listIdleHostData, removeHost, removeReplicas } from '../hosts/remove-host.ts'
@@ -50,7 +50,7 @@ export type DownTarget = {
 export const downProject = async (
   target: DownTarget,
   flags: DownFlags,
-  context: CommandContext,
+  context: OperationContext,
 ): Promise<void> => {
   const { name, select, volumes } = target
   const docker = await context.docker()
@@ -129,7 +129,7 @@ const cleanEngine = async (
   docker: Docker,
   { name, project, volumes }: DownTarget,
   { services, removeOrphans, rmi, timeout }: DownFlags,
-  context: CommandContext,
+  context: OperationContext,
 ): Promise<void> => {
   if (removeOrphans) {
     const oneOffs = (await listOneOffs(docker, { project: name })).filter(
@@ -149,7 +149,7 @@ const cleanEngine = async (
 const reportUnreachableHosts = async (
   host: HostClient,
   { volumes }: DownFlags,
-  { err }: CommandContext,
+  { err }: OperationContext,
 ): Promise<void> => {
   const { hosts } = await host.hosts()
   const hint = volumes ? '; run this command again then to delete its volumes' : ''

@@ -1,6 +1,6 @@
-import type { CommandContext } from '../../cli/command.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
+import type { OperationContext } from '../context.ts'
 import { type ProjectOptions, requireProject, resolveProject } from '../project/find-project.ts'
 import { findOrphans, warnOfOrphans } from '../up/orphans.ts'
 import { namedVolumeScope, toVolumeScope } from '../volumes/project-volumes.ts'
@@ -11,7 +11,7 @@ type DownOptions = ProjectOptions & DownFlags
 /** The project of the top-level `down`, which with a name reads a file only if a flag needs one. */
 export const resolveDownProject = async (
   options: DownOptions,
-  context: CommandContext,
+  context: OperationContext,
 ): Promise<{ name: string; project?: LoadedProject }> => {
   const { projectName: name, volumes, rmi, services } = options
   if (name !== undefined && !volumes && !rmi) return { name }
@@ -28,7 +28,7 @@ export const toDownTarget = async (
   { name, project }: { name: string; project?: LoadedProject },
   options: DownOptions,
   extent: 'all' | 'enabled',
-  context: CommandContext,
+  context: OperationContext,
 ): Promise<DownTarget> => {
   if (!project) return toNamedTarget(name, options, context)
   const { services, volumes, removeOrphans } = options
@@ -55,12 +55,12 @@ export const toDownTarget = async (
 const toNamedTarget = async (
   name: string,
   options: DownOptions,
-  context: CommandContext,
+  context: OperationContext,
 ): Promise<DownTarget> => {
   const { services, volumes, rmi } = options
   if (rmi || (volumes && services.length > 0)) {
     const what = rmi ? 'images' : 'volumes'
-    throw new CliError('usage', `only the Compose file tells which ${what} a service has`, {
+    throw new CommandError('usage', `only the Compose file tells which ${what} a service has`, {
       hint: 'name it with: -f FILE',
     })
   }

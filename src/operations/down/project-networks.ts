@@ -1,7 +1,6 @@
 // The networks and published ports of a project during `down`. Each host's node removes those that
 // nothing needs any more; the command waits for that, and reports each network as Compose does.
 
-import type { CommandContext } from '../../cli/command.ts'
 import type { HostClient } from '../../connect/api/host-client.ts'
 import { toHostEngines } from '../../connect/engine/cluster-engines.ts'
 import { connectOtherEngines } from '../../connect/engine/host-engines.ts'
@@ -18,6 +17,7 @@ import { findHolders, HOLDER_LABEL } from '../../runtime/ports/holder-container.
 import { removePortTable } from '../../runtime/ports/remove-ports.ts'
 import { ignoreNotFound } from '../../runtime/remove-container.ts'
 import { listReplicas } from '../containers/replicas.ts'
+import type { OperationContext } from '../context.ts'
 import { removeNetwork } from '../hosts/remove-network.ts'
 
 /** After this time the command tries by itself, which also shows why the node cannot. */
@@ -49,7 +49,7 @@ export const awaitNetworkRemoval = async (
   project: string,
   known: readonly DockerNetwork[],
   { docker, host }: LocalEngine,
-  context: CommandContext,
+  context: OperationContext,
 ): Promise<void> => {
   const { engines, needed, remaining } = host
     ? await readCluster(host)
@@ -130,7 +130,7 @@ const awaitRemoval = async (
   docker: Docker,
   network: DockerNetwork,
   deadline: number,
-  { err, signal }: CommandContext,
+  { err, signal }: OperationContext,
 ): Promise<boolean> => {
   for (; performance.now() < deadline; await pause(POLL_MS, signal)) {
     signal.throwIfAborted()

@@ -1,10 +1,10 @@
-import type { CommandContext } from '../../cli/command.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { isInternalReference } from '../../runtime/images/release-tag.ts'
 import { ignoreNotFound } from '../../runtime/remove-container.ts'
 import type { ComposeProject } from '../../spec/compose/model.ts'
+import type { OperationContext } from '../context.ts'
 
 /** `local`: the images that the project builds under their default name. `all`: every service's. */
 export type ImageRemoval = 'local' | 'all'
@@ -26,7 +26,7 @@ export const selectImages = (
 export const removeImages = async (
   docker: Pick<Docker, 'inspectImage' | 'removeImage'>,
   names: readonly string[],
-  { err }: Pick<CommandContext, 'err'>,
+  { err }: Pick<OperationContext, 'err'>,
 ): Promise<void> => {
   for (const name of names) {
     const image = await docker.inspectImage(name)

@@ -1,11 +1,11 @@
-import type { CommandContext } from '../../cli/command.ts'
 import type { HostClient } from '../../connect/api/host-client.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import type { Progress } from '../../lib/terminal/progress.ts'
+import type { OperationContext } from '../context.ts'
 import { followProject } from '../project/follow-project.ts'
 import { stopProjectServices } from './stop-services.ts'
 
-export type ServiceDeps = { host: HostClient; progress: Progress; context: CommandContext }
+export type ServiceDeps = { host: HostClient; progress: Progress; context: OperationContext }
 
 /** `timeoutS` replaces the grace period of the containers. */
 export type RemovalDeps = ServiceDeps & { timeoutS?: number | undefined }
@@ -30,5 +30,5 @@ export const removeServices = async (
   const [remaining] = await followProject(selectedStates(), progress, context)
   if (!remaining) return
   const reason = remaining.trouble?.reason ?? 'it was started again'
-  throw new CliError('failed', `${remaining.name} has not stopped: ${reason}`)
+  throw new CommandError('failed', `${remaining.name} has not stopped: ${reason}`)
 }

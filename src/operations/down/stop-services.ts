@@ -1,6 +1,7 @@
 // Stopping on the way out of another command, which goes on without hosts that are unreachable.
-import type { CommandContext } from '../../cli/command.ts'
+
 import { connectClusterEngines } from '../../connect/engine/cluster-engines.ts'
+import type { OperationContext } from '../context.ts'
 import { assertNoProblems, createReplicaControl } from '../lifecycle/replica-control.ts'
 import { isAtRest, isRunning, takesRequests } from '../lifecycle/replica-target.ts'
 import { killReplicas, stopReplicas } from '../lifecycle/stop-replicas.ts'
@@ -8,7 +9,7 @@ import { killReplicas, stopReplicas } from '../lifecycle/stop-replicas.ts'
 const findStoppable = async (
   project: string,
   services: readonly string[],
-  context: CommandContext,
+  context: OperationContext,
 ) => {
   const control = createReplicaControl(await connectClusterEngines(context), context)
   const targets = (await control.targets({ project })).filter(
@@ -24,7 +25,7 @@ export const stopProjectServices = async (
   project: string,
   services: readonly string[],
   timeoutS: number | undefined,
-  context: CommandContext,
+  context: OperationContext,
 ): Promise<void> => {
   const { control, targets } = await findStoppable(project, services, context)
   assertNoProblems(await stopReplicas(control, targets, { timeoutS }))
@@ -33,7 +34,7 @@ export const stopProjectServices = async (
 export const killProjectServices = async (
   project: string,
   services: readonly string[],
-  context: CommandContext,
+  context: OperationContext,
 ): Promise<void> => {
   const { control, targets } = await findStoppable(project, services, context)
   assertNoProblems(await killReplicas(control, targets, { signal: 'SIGKILL' }))

@@ -1,14 +1,14 @@
 // `up --dry-run`: runs the checks and conversions of `up`, and asks the node what it would do.
 
-import type { CommandContext } from '../../cli/command.ts'
 import { createHostClient } from '../../connect/api/host-client.ts'
 import { findHostNode } from '../../connect/nodes/find-host.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
 import type { ProjectPreview } from '../../scheduler/releases/preview.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import type { PlacementView } from '../../views/placement-view.ts'
+import type { OperationContext } from '../context.ts'
 import { awaitCluster } from '../hosts/await-cluster.ts'
 import { HOST_NODE } from '../hosts/host-node.ts'
 import type { ClusterConnection } from '../images/cluster-images.ts'
@@ -43,7 +43,7 @@ const NO_CLUSTER: PlacementView = { self: '', hosts: [], replicas: [], notices: 
 export const planUp = async (
   project: LoadedProject,
   options: UpOptions,
-  context: CommandContext,
+  context: OperationContext,
 ): Promise<UpPlan> => {
   const engine = await context.docker()
   const recorder = createImageRecorder(project, engine)
@@ -92,7 +92,7 @@ export const planUp = async (
 /** Unlike `up`, it neither starts nor upgrades a node. */
 const connect = async (
   docker: Docker,
-  { env, signal }: CommandContext,
+  { env, signal }: OperationContext,
 ): Promise<ClusterConnection> => {
   const node = await findHostNode(docker)
   if (node?.State.Running) {
@@ -102,14 +102,18 @@ const connect = async (
     return { host, cluster }
   }
   if (node) {
-    throw new CliError('no-node', 'a dry run needs the node of this host, which is stopped', {
+    throw new CommandError('no-node', 'a dry run needs the node of this host, which is stopped', {
       hint: `start it: docker start ${node.Name.slice(1)}`,
     })
   }
   if (env['PEER'] || (await docker.listVolumes()).some(({ Name }) => Name === HOST_NODE)) {
-    throw new CliError('no-node', 'a dry run cannot see the cluster that this host would join', {
-      hint: 'run it on a host of that cluster',
-    })
+    throw new CommandError(
+      'no-node',
+      'a dry run cannot see the cluster that this host would join',
+      {
+        hint: 'run it on a host of that cluster',
+      },
+    )
   }
   const host = { ...createHostClient(docker, '', signal), services: async () => [] }
   return { host, cluster: NO_CLUSTER }

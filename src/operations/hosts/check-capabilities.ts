@@ -1,6 +1,6 @@
 import type { Member } from '../../api/client/api-types.ts'
 import type { HostClient } from '../../connect/api/host-client.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import {
   describeCapability,
   NETWORKS_CAPABILITY,
@@ -15,7 +15,7 @@ type MissingCapability = { service: string; capability: string; host: HostView }
 
 type Cluster = Pick<PlacementView, 'hosts' | 'replicas'>
 
-/** Throws CliError `conflict` if a host is too old for one of the services. */
+/** Throws CommandError `conflict` if a host is too old for one of the services. */
 export const checkCapabilities = async (
   client: HostClient,
   cluster: Cluster,
@@ -32,7 +32,7 @@ export const checkCapabilities = async (
       `${service} uses ${describeCapability(capability)}, but the Serfnode on ${host.name} is too old for that`,
   )
   const hint = await describeUpdates([...new Set(missing.map(({ host }) => host))], client)
-  throw new CliError('conflict', lines.join('\n'), { hint })
+  throw new CommandError('conflict', lines.join('\n'), { hint })
 }
 
 /** A host that is gone matters only for a replica that it would resume when it returns. */
@@ -71,7 +71,7 @@ export const findHostsWithout = (
 
 /**
  * Whether to send a setting of a whole project: an older node refuses even an empty one. Throws
- * CliError `conflict` if the project uses it, and a host would ignore it.
+ * CommandError `conflict` if the project uses it, and a host would ignore it.
  */
 export const checkProjectSupport = async (
   { capability, isUsed }: { capability: string; isUsed: boolean },
@@ -83,10 +83,10 @@ export const checkProjectSupport = async (
   if (!isUsed || outdated.length === 0) return outdated.every(({ id }) => id !== cluster.self)
   const names = outdated.map(({ name }) => name).join(', ')
   const message = `${project} uses ${describeCapability(capability)}, but the Serfnode on ${names} is too old for that`
-  throw new CliError('conflict', message, { hint: await describeUpdates(outdated, client) })
+  throw new CommandError('conflict', message, { hint: await describeUpdates(outdated, client) })
 }
 
-/** Throws CliError `conflict` if this host's node lacks the capability, which `feature` names. */
+/** Throws CommandError `conflict` if this host's node lacks the capability, which `feature` names. */
 export const requireOwnCapability = async (
   client: HostClient,
   capability: string,
@@ -95,7 +95,7 @@ export const requireOwnCapability = async (
   const { self, hosts } = await client.hosts()
   const own = hosts.filter((host) => host.id === self && !hasCapability(host, capability))
   if (own.length === 0) return client
-  throw new CliError('conflict', `the Serfnode on this host is too old for ${feature}`, {
+  throw new CommandError('conflict', `the Serfnode on this host is too old for ${feature}`, {
     hint: await describeUpdates(own, client),
   })
 }

@@ -1,5 +1,5 @@
-import type { CommandContext } from '../../cli/command.ts'
 import type { HostClient } from '../../connect/api/host-client.ts'
+import type { StreamingContext } from '../context.ts'
 import { setHostDrained } from './follow-moves.ts'
 
 /** Resolves to the exit code. */
@@ -7,7 +7,7 @@ export const drainHost = async (
   host: HostClient,
   name: string,
   withData: boolean | undefined,
-  context: CommandContext,
+  context: StreamingContext,
 ): Promise<number> => {
   await setHostDrained(host, name, true, context)
   if (!withData) return 0

@@ -1,10 +1,10 @@
-import type { CommandContext } from '../../cli/command.ts'
 import type { HostClient } from '../../connect/api/host-client.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
 import type { PlacementView, ReplicaView } from '../../views/placement-view.ts'
 import { replicaHostName, replicaName, replicaReason } from '../../views/replica-labels.ts'
+import type { StreamingContext } from '../context.ts'
 
 const MOVE_TIMEOUT_MS = 600_000
 
@@ -29,7 +29,7 @@ export const findMoves = (before: PlacementView, after: PlacementView) =>
 export const printMoves = (
   before: PlacementView,
   after: PlacementView,
-  { out }: Pick<CommandContext, 'out'>,
+  { out }: Pick<StreamingContext, 'out'>,
 ): void => {
   const moves = findMoves(before, after)
   for (const { replica, from } of moves) {
@@ -54,7 +54,7 @@ export const followMoves = async (
   host: HostClient,
   path: string,
   body: object | undefined,
-  context: CommandContext,
+  context: StreamingContext,
 ): Promise<PlacementView> => {
   const before = await host.hosts()
   await host.post(path, body)
@@ -78,7 +78,7 @@ export const followMoves = async (
     printMoves(before, current, context)
     const unready = failing ?? first
     if (!unready) return current
-    throw new CliError(
+    throw new CommandError(
       'failed',
       `${replicaName(unready)} is not ready on ${replicaHostName(current, unready)}: ${replicaReason(unready)}`,
       {
@@ -92,7 +92,7 @@ export const setHostDrained = (
   host: HostClient,
   name: string,
   drained: boolean,
-  context: CommandContext,
+  context: StreamingContext,
 ): Promise<PlacementView> => followMoves(host, hostPath(name), { drained }, context)
 
 export const hostPath = (name: string): string => `/v1/hosts/${encodeURIComponent(name)}`

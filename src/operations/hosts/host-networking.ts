@@ -1,19 +1,19 @@
 // What carries a host's traffic, and therefore outlives its node: the router, the holders of ports,
 // and the Docker networks. It is removed only with the host.
 
-import type { CommandContext } from '../../cli/command.ts'
 import type { ContainerSummary, Docker } from '../../drivers/docker/client.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import { isAttached } from '../../runtime/networks/plan-networks.ts'
 import { findHolders } from '../../runtime/ports/holder-container.ts'
 import { HOST_NETWORK_LABEL } from '../../runtime/replicas/host-network.ts'
 import { listNetworkHelpers, removeNetworkHelpers } from '../../runtime/replicas/stop-host.ts'
+import type { OperationContext } from '../context.ts'
 import { removeNetwork } from './remove-network.ts'
 
 /** The node must be gone, or it would create them again. */
 export const removeHostNetworking = async (
   docker: Docker,
-  err: CommandContext['err'],
+  err: OperationContext['err'],
 ): Promise<void> => {
   await removeNetworkHelpers(docker)
   for (const network of await listNetworks(docker)) await removeNetwork(docker, network, err)

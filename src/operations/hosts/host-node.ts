@@ -1,4 +1,3 @@
-import type { CommandContext } from '../../cli/command.ts'
 import { STATE_DIR } from '../../cluster/secret/secret-file.ts'
 import { createHostClient, type HostClient } from '../../connect/api/host-client.ts'
 import { resolveEngineAddress } from '../../connect/engine/connect.ts'
@@ -6,7 +5,7 @@ import { findHostNode, runsServices } from '../../connect/nodes/find-host.ts'
 import type { ContainerInspect, Docker, ImageInspect } from '../../drivers/docker/client.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
 import { inspectIfExists } from '../../drivers/docker/inspect.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { createProgress, type Progress } from '../../lib/terminal/progress.ts'
 import { warn } from '../../lib/terminal/screen.ts'
@@ -17,6 +16,7 @@ import { ensureHostNetwork } from '../../runtime/replicas/host-network.ts'
 import { HOST_VOLUME_SCOPE } from '../../runtime/replicas/replica-container.ts'
 import { ensureSerfnodeImage, SERFNODE_IMAGE } from '../base-image/base-image.ts'
 import { buildIdentityOf, isNewerVersion } from '../base-image/build-identity.ts'
+import type { OperationContext } from '../context.ts'
 import { findEngineAccess } from '../run-node/engine-access.ts'
 import { assertRunsNodes } from '../run-node/security-modes.ts'
 import { replaceHostNode } from './replace-host-node.ts'
@@ -32,7 +32,7 @@ export const STARTED_BY_UP_LABEL = 'io.serfnode.by-up'
 /** Returns this engine's host node, after starting, creating or upgrading it as needed. */
 export const ensureHostNode = async (
   docker: Docker,
-  context: CommandContext,
+  context: OperationContext,
   progress: Progress,
 ): Promise<ContainerInspect> => {
   const existing = await findHostNode(docker)
@@ -53,7 +53,7 @@ export const ensureHostNode = async (
 const upgradeHostNode = async (
   docker: Docker,
   before: ContainerInspect,
-  context: CommandContext,
+  context: OperationContext,
 ): Promise<ContainerInspect> => {
   const name = `${HOST_NODE}_new`
   for (;;) {
@@ -99,7 +99,7 @@ const awaitUpgrade = async (
 const isOutdated = async (
   docker: Docker,
   node: ContainerInspect,
-  context: CommandContext,
+  context: OperationContext,
 ): Promise<boolean> => {
   if (node.Config.Labels[STARTED_BY_UP_LABEL] === undefined) return false
   const { version } = buildIdentityOf(node)
@@ -133,7 +133,7 @@ const createHostNode = async (
   docker: Docker,
   name: string,
   env: readonly string[],
-  context: CommandContext,
+  context: OperationContext,
 ): Promise<{ id: string; isOwn: boolean }> => {
   const engine = await docker.info()
   assertRunsNodes(engine)
@@ -165,14 +165,14 @@ const createHostNode = async (
   }
 }
 
-const nameTaken = (name: string, cause: unknown): CliError =>
-  new CliError('exists', `start the node of this host: another container is named ${name}`, {
+const nameTaken = (name: string, cause: unknown): CommandError =>
+  new CommandError('exists', `start the node of this host: another container is named ${name}`, {
     cause,
     hint: `rename or remove it: docker rename ${name} OTHER`,
   })
 
 /** For what may come before the first `up`. */
-export const startHost = async (context: CommandContext): Promise<HostClient> => {
+export const startHost = async (context: OperationContext): Promise<HostClient> => {
   const [docker, progress] = [await context.docker(), createProgress(context.err)]
   const node = await ensureHostNode(docker, context, progress).finally(progress.done)
   return createHostClient(docker, node.Id, context.signal)

@@ -1,9 +1,8 @@
 import type { ApiBody } from '../../api/schema/components.ts'
-import type { CommandContext } from '../../cli/command.ts'
 import { createHostClient, type HostClient } from '../../connect/api/host-client.ts'
 import { findHostNode } from '../../connect/nodes/find-host.ts'
 import type { ContainerInspect, Docker } from '../../drivers/docker/client.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import { removeNode } from '../../runtime/children/remove-node.ts'
 import { removeUnusedFileVolumes } from '../../runtime/files/file-volume.ts'
@@ -20,6 +19,7 @@ import { removeVolumeIfFree } from '../../runtime/volumes/remove-volume.ts'
 import { REMOVAL_CAPABILITY, SETTINGS_CAPABILITY } from '../../spec/service/capabilities.ts'
 import { HOST_SETTING_NAMES } from '../../spec/settings/host-settings.ts'
 import { replicaName } from '../../views/replica-labels.ts'
+import type { OperationContext, StreamingContext } from '../context.ts'
 import { awaitCluster } from './await-cluster.ts'
 import { hasCapability } from './check-capabilities.ts'
 import { hostPath, setHostDrained } from './follow-moves.ts'
@@ -89,7 +89,7 @@ export const removeReplicas = async (
 export const removeHost = async (
   docker: Docker,
   node: ContainerInspect | undefined,
-  { err }: Pick<CommandContext, 'err'>,
+  { err }: Pick<OperationContext, 'err'>,
 ): Promise<void> => {
   if (node) await removeNode(docker, node.Id, { volumes: false })
   await removeReplicas(docker)
@@ -107,7 +107,7 @@ export const removeHost = async (
 export const removeDeadHost = async (
   docker: Docker,
   node: ContainerInspect | undefined,
-  context: Pick<CommandContext, 'err'>,
+  context: Pick<OperationContext, 'err'>,
 ): Promise<boolean> => {
   if (!node && !(await hasHostNetworking(docker)) && (await listAnchors(docker)).length === 0)
     return false
@@ -125,7 +125,7 @@ export const removeDeadHost = async (
  */
 export const drainAndRemoveHost = async (
   docker: Docker,
-  context: CommandContext,
+  context: StreamingContext,
 ): Promise<string | undefined> => {
   const node = await findHostNode(docker)
   if (!node) return undefined
@@ -135,7 +135,7 @@ export const drainAndRemoveHost = async (
   const { replicas = [] } = excluded ? {} : await setHostDrained(leaving, self, true, context)
   const pinned = replicas.filter(({ host, stuck }) => host === self && stuck !== undefined)
   if (pinned.length > 0) {
-    throw new CliError(
+    throw new CommandError(
       'conflict',
       `${pinned.map(replicaName).join(', ')} cannot move off that host, so the host is drained but not removed`,
       {

@@ -1,14 +1,14 @@
-import type { CommandContext } from '../../cli/command.ts'
 import type { Docker, DockerNetwork } from '../../drivers/docker/client.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { warn } from '../../lib/terminal/screen.ts'
+import type { OperationContext } from '../context.ts'
 
 /** Resolves to whether the network is gone. Warns if the engine refuses. */
 export const removeNetwork = async (
   docker: Pick<Docker, 'inspectNetwork' | 'removeNetwork'>,
   { Id, Name }: Pick<DockerNetwork, 'Id' | 'Name'>,
-  err: Pick<CommandContext['err'], 'line' | 'paint'>,
+  err: Pick<OperationContext['err'], 'line' | 'paint'>,
 ): Promise<boolean> => {
   try {
     await docker.removeNetwork(Id)

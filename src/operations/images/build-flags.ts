@@ -1,6 +1,6 @@
 // Combines a service's `build` with the command line, the proxies and the service's platform.
 import { parsePlatform } from '../../drivers/docker/platform.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import type { ComposeBuild, StringMap } from '../../spec/compose/model.ts'
 
 export type BuildFlags = {
@@ -37,9 +37,13 @@ const choosePlatforms = (
   { allPlatforms }: BuildFlags,
 ): readonly string[] => {
   if (platform && listed.length > 0 && !listed.some((other) => isSamePlatform(other, platform))) {
-    throw new CliError('configuration', `${service}: build.platforms does not list ${platform}`, {
-      hint: "add it, or change the service's platform or DOCKER_DEFAULT_PLATFORM",
-    })
+    throw new CommandError(
+      'configuration',
+      `${service}: build.platforms does not list ${platform}`,
+      {
+        hint: "add it, or change the service's platform or DOCKER_DEFAULT_PLATFORM",
+      },
+    )
   }
   if (allPlatforms && listed.length > 0) return listed
   if (platform) return [platform]

@@ -6,7 +6,7 @@ import type {
   ImageBuildOptions,
 } from '../../drivers/docker/api/build-options.ts'
 import type { EngineFeatures } from '../../drivers/docker/engine-features.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import type { ComposeBuild } from '../../spec/compose/model.ts'
 import { toUlimits } from '../../spec/keys/conversions.ts'
 import { findBuildkitFeatures, findSyntaxDirective } from '../build/needs-buildkit.ts'
@@ -193,14 +193,14 @@ const toOptions = ({ tag, build }: BuildRequest): ImageBuildOptions => ({
   ulimits: toUlimits(build.ulimits ?? {}),
 })
 
-/** Throws CliError `configuration` if the engine cannot build what the file says. */
+/** Throws CommandError `configuration` if the engine cannot build what the file says. */
 export const planBuild = (request: BuildRequest): BuildPlan => {
   const { service, engine, memory } = request
   const [limitation] = findLimitations(request)
   if (limitation) {
     const { key, needs, hint } = limitation
     const message = `${service}: build.${key} needs ${needs}; this engine is ${engine.title}`
-    throw new CliError('configuration', message, { hint })
+    throw new CommandError('configuration', message, { hint })
   }
   const mayChoose = buildkitLimitations(request).length === 0 && memory === undefined
   const buildkit = needsBuildkit(request) || (mayChoose && prefersBuildkit(request))

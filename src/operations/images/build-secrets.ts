@@ -1,5 +1,5 @@
 import { readFile } from 'node:fs/promises'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import { type LoadedProject, variablesFor } from '../../spec/compose/load/open-project.ts'
 import type { ComposeFileReference } from '../../spec/compose/model.ts'
 
@@ -19,12 +19,12 @@ const readSecret = async (
     return Buffer.from(value ?? '')
   }
   if (file === undefined) {
-    throw new CliError('configuration', `${label}: a build cannot read this secret`, {
+    throw new CommandError('configuration', `${label}: a build cannot read this secret`, {
       hint: `give the top-level secrets.${name} a file or an environment`,
     })
   }
   return readFile(file).catch((error: NodeJS.ErrnoException) => {
-    throw new CliError('usage', `${label}: read ${file}: ${error.code}`)
+    throw new CommandError('usage', `${label}: read ${file}: ${error.code}`)
   })
 }
 
@@ -41,7 +41,7 @@ export const readBuildSecrets = async (
       warn(`${label}: uid, gid and mode have no effect; set them in RUN --mount=type=secret`)
     const content = await readSecret(project, source, { label, warn })
     if (content.length > MAX_SECRET_BYTES) {
-      throw new CliError('usage', `${label}: it is larger than 500 KiB`, {
+      throw new CommandError('usage', `${label}: it is larger than 500 KiB`, {
         hint: 'put it into an additional context, and use RUN --mount=from=NAME',
       })
     }

@@ -1,4 +1,3 @@
-import type { CommandContext } from '../../cli/command.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
 import { type EngineFeatures, readEngineFeatures } from '../../drivers/docker/engine-features.ts'
 import { stableHash } from '../../lib/hash.ts'
@@ -10,6 +9,7 @@ import { buildImage } from '../base-image/build-image.ts'
 import { explainBuildFailure } from '../build/build-failure.ts'
 import { createBuildOutput } from '../build/build-output.ts'
 import { findBaseImages } from '../build/dockerfile.ts'
+import type { OperationContext } from '../context.ts'
 import { applyBuildFlags, type BuildFlags } from './build-flags.ts'
 import { type BuildPlan, planBuild } from './build-plan.ts'
 import { readBuildSecrets } from './build-secrets.ts'
@@ -25,7 +25,7 @@ import {
 } from './service-images.ts'
 import { withSshAgents } from './ssh-agents.ts'
 
-type BuildDeps = { docker: Docker; context: CommandContext }
+type BuildDeps = { docker: Docker; context: OperationContext }
 
 type PreparedBuild = BuildPlan & { service: string; build: ComposeBuild; source: BuildSource }
 
@@ -37,7 +37,7 @@ const prepareBuild = async (
   project: LoadedProject,
   service: string,
   { flags, engine, proxies }: SharedInputs,
-  { err }: CommandContext,
+  { err }: OperationContext,
 ): Promise<PreparedBuild> => {
   const { variables } = project.source
   const settings = { service, platform: servicePlatform(project, service), variables, proxies }

@@ -2,7 +2,7 @@
 import { stat } from 'node:fs/promises'
 import { relative, resolve } from 'node:path'
 import type { SharedFolder } from '../../drivers/docker/buildkit/file-sync.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import { readFileIfExists } from '../../lib/files.ts'
 import { stableHash } from '../../lib/hash.ts'
 import type { ComposeBuild } from '../../spec/compose/model.ts'
@@ -41,7 +41,7 @@ export const isRemoteContext = (context: string): boolean =>
 const requireFolder = async (dir: string, label: string): Promise<void> => {
   if ((await stat(dir).catch(() => undefined))?.isDirectory()) return
   const [, scheme] = /^([\w-]+):\/\//.exec(dir) ?? []
-  throw new CliError(
+  throw new CommandError(
     'usage',
     scheme ? `${label}: ${scheme}:// is not supported` : `${label}: ${dir} is not a folder`,
     {
@@ -88,7 +88,7 @@ const readLocalContext = async (
   const path = resolve(dir, file)
   const dockerfile = inline ?? (await readFileIfExists(path))
   if (dockerfile === undefined)
-    throw new CliError('usage', `${service}: build.dockerfile: ${path} does not exist`)
+    throw new CommandError('usage', `${service}: build.dockerfile: ${path} does not exist`)
   const ownRules =
     inline === undefined ? await readFileIfExists(`${path}${IGNORE_FILE}`) : undefined
   const rules = ownRules ?? (await readIgnoreRules(dir))

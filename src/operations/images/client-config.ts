@@ -1,15 +1,15 @@
 // What the config.json of this machine's Docker CLI adds to a project: proxies, and the registry
 // logins of `use_api_socket`. It is applied only when containers are created, so `config` never prints it.
 import { join } from 'node:path'
-import type { CommandContext } from '../../cli/command.ts'
 import { localRegistryLogins, resolveEngineAddress } from '../../connect/engine/connect.ts'
 import type { RegistryCredentials } from '../../drivers/docker/credentials.ts'
 import { formatEngineAddress } from '../../drivers/docker/endpoint/address.ts'
 import { getConfigFolders } from '../../drivers/docker/endpoint/resolve.ts'
 import { readProxyVariables } from '../../drivers/docker/proxies.ts'
 import type { ComposeProject, ComposeService, StringMap } from '../../spec/compose/model.ts'
+import type { OperationContext } from '../context.ts'
 
-type ClientContext = Pick<CommandContext, 'engine' | 'env'>
+type ClientContext = Pick<OperationContext, 'engine' | 'env'>
 
 const ENGINE_SOCKET = '/var/run/docker.sock'
 const LOGINS_FOLDER = '/run/secrets/docker'

@@ -1,4 +1,3 @@
-import type { CommandContext } from '../../cli/command.ts'
 import {
   connectClusterEngines,
   type HostEngine,
@@ -12,6 +11,7 @@ import {
   listEngineContainers,
   type ProjectContainer,
 } from '../containers/project-containers.ts'
+import type { OperationContext } from '../context.ts'
 
 /** The fields of `docker compose images --format json`, and `Host`. */
 export type ContainerImage = {
@@ -56,7 +56,7 @@ const describeImage = (
 /** The image of each selected container on all reachable hosts, sorted by the container's name. */
 export const listContainerImages = async (
   selection: ContainerSelection,
-  context: CommandContext,
+  context: OperationContext,
 ): Promise<ContainerImage[]> => {
   const read = async (engine: HostEngine): Promise<ContainerImage[]> => {
     const containers = await listEngineContainers(engine, { ...selection, withOneOffs: true })

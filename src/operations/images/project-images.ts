@@ -1,11 +1,10 @@
 // Gets the images that `up`, `create` and `run` need, in Compose's order: first it pulls what the
 // pull policies ask for, and then it builds what is still missing.
 
-import type { CommandContext } from '../../cli/command.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
 import { readEngineFeatures } from '../../drivers/docker/engine-features.ts'
 import { formatImagePlatform } from '../../drivers/docker/platform.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import { describeError } from '../../lib/errors.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import type { Progress } from '../../lib/terminal/progress.ts'
@@ -14,6 +13,7 @@ import { type ServiceInputs, toIdentityFields } from '../../spec/compose/assembl
 import { hookImageRefs } from '../../spec/compose/hooks.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import type { ServiceImageInfo } from '../../spec/compose/service-spec.ts'
+import type { OperationContext } from '../context.ts'
 import { buildServices } from './build-services.ts'
 import { type ClusterConnection, type ClusterImages, readClusterImages } from './cluster-images.ts'
 import {
@@ -60,7 +60,7 @@ const ENGINE_SUPPLIER: ImageSupplier = { pull: pullImage, build: buildServices }
 export type ProjectImageDeps = {
   docker: Docker
   progress: Progress
-  context: CommandContext
+  context: OperationContext
   /** Undefined if this engine is in no cluster yet. */
   connection: ClusterConnection | Promise<ClusterConnection> | undefined
   supplier?: ImageSupplier | undefined
@@ -152,20 +152,20 @@ const missingImageError = async (
   use: ImageUse,
   isBuildable: boolean,
   { docker, cluster }: ImageDeps,
-): Promise<CliError> => {
+): Promise<CommandError> => {
   const { service, ref, platform, policy } = use
   const other = await docker.inspectImage(ref)
   if (other) {
     const actual = formatImagePlatform(other)
     const wanted = platform ?? cluster.architectures?.map((arch) => `linux/${arch}`).join(' or ')
-    return new CliError('failed', `${service}: image ${ref} is for ${actual}, not ${wanted}`, {
+    return new CommandError('failed', `${service}: image ${ref} is for ${actual}, not ${wanted}`, {
       hint: platform
         ? "get one for that platform, or change the service's platform or DOCKER_DEFAULT_PLATFORM"
         : `get one that a host can run, or to emulate it give the service: platform: ${actual}`,
     })
   }
   const reason = isBuildable ? '--no-build is given' : `pull is "${policy.type}"`
-  return new CliError('failed', `${service}: image ${ref} is not here, and ${reason}`, {
+  return new CommandError('failed', `${service}: image ${ref} is not here, and ${reason}`, {
     hint: isBuildable
       ? 'build it: serfnode compose build'
       : 'get it with docker build or docker pull',
@@ -204,7 +204,7 @@ export const prepareProjectImages = async (
   { connection, supplier = ENGINE_SUPPLIER, ...local }: ProjectImageDeps,
 ): Promise<Map<string, ServiceImages>> => {
   if (options.build && options.noBuild)
-    throw new CliError('usage', '--build and --no-build exclude each other')
+    throw new CommandError('usage', '--build and --no-build exclude each other')
   const { docker, progress } = local
   const mains = names.map((name) => mainImage(project, name, options))
   const uses = [

@@ -1,7 +1,7 @@
 import type { Docker, ImageInspect } from '../../drivers/docker/client.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
 import { matchesPlatform } from '../../drivers/docker/platform.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import type { Progress } from '../../lib/terminal/progress.ts'
 import type { ImageUse } from './service-images.ts'
 
@@ -23,8 +23,8 @@ export const showLayers =
     if (progress?.rewrites) progress.update([`${label}:`, id, status].filter(Boolean).join(' '))
   }
 
-export const transferError = (operation: string, cause: unknown): CliError =>
-  new CliError('failed', operation, {
+export const transferError = (operation: string, cause: unknown): CommandError =>
+  new CommandError('failed', operation, {
     cause,
     ...(isDockerError(cause, 'denied') && { hint: 'log in first: docker login REGISTRY' }),
   })

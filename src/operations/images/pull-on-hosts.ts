@@ -1,12 +1,12 @@
-import type { CommandContext } from '../../cli/command.ts'
 import { connectClusterEngines, type HostEngine } from '../../connect/engine/cluster-engines.ts'
 import { localRegistryLogins } from '../../connect/engine/connect.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import { describeError } from '../../lib/errors.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
+import type { OperationContext } from '../context.ts'
 import { inspectUsableImage, pullImage } from './pull-image.ts'
 import { reasonToSkipPull } from './pull-policy.ts'
 import { findService, hookImages, type ImageUse, imageKey, mainImage } from './service-images.ts'
@@ -33,7 +33,7 @@ export const pullOnAllHosts = async (
   project: LoadedProject,
   names: readonly string[],
   flags: PullFlags,
-  context: CommandContext,
+  context: OperationContext,
 ): Promise<void> => {
   const { env, err, signal } = context
   const { engines } = await connectClusterEngines(context, { logins: localRegistryLogins(env) })
@@ -72,7 +72,7 @@ export const pullOnAllHosts = async (
     }
   }
   if (mustBuild.length === 0 || flags.ignorePullFailures) return
-  throw new CliError('failed', `could not pull the images of ${mustBuild.join(', ')}`, {
+  throw new CommandError('failed', `could not pull the images of ${mustBuild.join(', ')}`, {
     hint: `build them: serfnode compose build ${mustBuild.join(' ')}; or skip them with --ignore-buildable`,
   })
 }

@@ -1,9 +1,9 @@
-import type { CommandContext } from '../../cli/command.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
 import { describeError } from '../../lib/errors.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
+import type { OperationContext } from '../context.ts'
 import { showLayers, transferError } from './pull-image.ts'
 import { findService } from './service-images.ts'
 
@@ -14,7 +14,7 @@ export const pushServiceImages = async (
   project: LoadedProject,
   names: readonly string[],
   { quiet, ignorePushFailures }: PushFlags,
-  { docker, context: { err, signal } }: { docker: Docker; context: CommandContext },
+  { docker, context: { err, signal } }: { docker: Docker; context: OperationContext },
 ): Promise<void> => {
   const progress = quiet ? undefined : createProgress(err)
   for (const name of names) {

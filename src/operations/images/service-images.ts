@@ -1,6 +1,6 @@
 // Which images a project uses, for which platform, and which service builds them.
 
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import type { ComposeBuild, ComposeMount, ComposeService } from '../../spec/compose/model.ts'
 import { type PullPolicy, parsePullPolicy } from './pull-policy.ts'
@@ -93,8 +93,8 @@ export const orderBuilds = (project: LoadedProject, names: readonly string[]): s
   const ordered = new Set<string>()
   const visit = (name: string, users: readonly string[]): void => {
     const { build } = findService(project, name)
-    const refuse = (problem: string): CliError =>
-      new CliError('configuration', `${users.at(-1)}: build.additional_contexts: ${problem}`, {
+    const refuse = (problem: string): CommandError =>
+      new CommandError('configuration', `${users.at(-1)}: build.additional_contexts: ${problem}`, {
         hint: 'name a service that has a build, or an image: docker-image://IMAGE',
       })
     if (users.includes(name))

@@ -6,7 +6,7 @@ import { mkdtemp, readFile, rm, stat } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import { deadlineSignal } from '../../lib/time.ts'
 
 type AgentRequest = { label: string; env: NodeJS.ProcessEnv; cleanups: (() => unknown)[] }
@@ -17,7 +17,7 @@ const USE_OWN_AGENT = 'load the key into your own agent with ssh-add, and write:
 /** Sends the key on standard input, since ssh-add refuses a file that others may read. */
 const addKey = async (path: string, socket: string, { label, env }: AgentRequest) => {
   const key = await readFile(path).catch((error: NodeJS.ErrnoException) => {
-    throw new CliError('usage', `${label}: read ${path}: ${error.code}`)
+    throw new CommandError('usage', `${label}: read ${path}: ${error.code}`)
   })
   const adding = promisify(execFile)('ssh-add', ['-'], {
     // A passphrase prompt would be lost in the build's output, so it fails at once.
@@ -28,7 +28,7 @@ const addKey = async (path: string, socket: string, { label, env }: AgentRequest
   adding.child.stdin?.on('error', () => {}).end(key)
   await adding.catch(() => {
     const message = `${label}: ${path} is not a private key without a passphrase`
-    throw new CliError('usage', message, { hint: USE_OWN_AGENT })
+    throw new CommandError('usage', message, { hint: USE_OWN_AGENT })
   })
 }
 
@@ -46,7 +46,7 @@ const startAgent = async (keys: readonly string[], request: AgentRequest): Promi
     await once(agent.stdout, 'data', { signal: deadlineSignal(AGENT_TIMEOUT_MS) })
   } catch (cause) {
     const hint = "a key file needs OpenSSH's client on this machine"
-    throw new CliError('failed', `${label}: start ssh-agent`, { cause, hint })
+    throw new CommandError('failed', `${label}: start ssh-agent`, { cause, hint })
   }
   for (const key of keys) await addKey(key, socket, request)
   return socket
@@ -59,7 +59,7 @@ const findAgent = async (paths: readonly string[], request: AgentRequest): Promi
   const [first = request.env['SSH_AUTH_SOCK'] ?? ''] = paths
   if (await isSocket(first)) return first
   if (paths.length > 0) return startAgent(paths, request)
-  throw new CliError('usage', `${request.label}: SSH_AUTH_SOCK names no running ssh agent`, {
+  throw new CommandError('usage', `${request.label}: SSH_AUTH_SOCK names no running ssh agent`, {
     hint: 'start one with: eval $(ssh-agent); ssh-add. Or name a key: ssh: [default=PATH]',
   })
 }

@@ -26,7 +26,7 @@ type ClusterMember = Members['members'][number]
 
 /**
  * Lists all nodes of the cluster, queried through the local agent. A node that does not answer is
- * listed with the reason. Rejects with CliError if the local agent does not answer.
+ * listed with the reason. Rejects with CommandError if the local agent does not answer.
  */
 export const listClusterNodes = async (context: AgentContext): Promise<ClusterNodeView[]> => {
   const results = await fetchMemberStatuses(context)

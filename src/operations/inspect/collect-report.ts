@@ -2,14 +2,14 @@ import { execFile } from 'node:child_process'
 import { stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import type { CommandContext } from '../../cli/command.ts'
 import { parseMember } from '../../cluster/catalog/member.ts'
 import { openSerf } from '../../connect/open-serf.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import { describeError } from '../../lib/errors.ts'
 import { readFileIfExists } from '../../lib/files.ts'
 import { formatList } from '../../views/format.ts'
 import { parseStatus, type ReportedNodeStatus } from '../../views/node-status.ts'
+import type { OperationContext } from '../context.ts'
 
 /** The agent touches status.json every 10 s. */
 const SILENT_AFTER_MS = 30_000
@@ -36,14 +36,14 @@ export type NodeReport = ReportedNodeStatus & {
   serf: ProcessReport
 }
 
-type ReportContext = Pick<CommandContext, 'runDir' | 'env' | 'signal'>
+type ReportContext = Pick<OperationContext, 'runDir' | 'env' | 'signal'>
 
-/** Reports on the local node, even if parts of it are down. Rejects with CliError `failed`. */
+/** Reports on the local node, even if parts of it are down. Rejects with CommandError `failed`. */
 export const collectNodeReport = async (context: ReportContext): Promise<NodeReport> => {
   const path = join(context.runDir, 'status.json')
   const status = parseStatus(await readFileIfExists(path))
   if (!status) {
-    throw new CliError('failed', 'read the status of this node: it has not written one yet', {
+    throw new CommandError('failed', 'read the status of this node: it has not written one yet', {
       hint: 'it may still be starting; see: serfnode logs',
     })
   }

@@ -1,22 +1,22 @@
-import type { CommandContext } from '../../cli/command.ts'
 import { parseMember } from '../../cluster/catalog/member.ts'
 import { isAgentDown, queryViaAgent } from '../../connect/api/agent-api.ts'
 import { openSerf, readBootFile } from '../../connect/open-serf.ts'
 import { createQueryRunner } from '../../events/bus/queries/run-query.ts'
 import type { MemberQueryRecord, MemberQueryRequest } from '../../events/bus/types.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
+import type { OperationContext } from '../context.ts'
 
 /** The range of timeouts that the agent's API accepts. */
 const AGENT_TIMEOUT_MS = { min: 50, max: 60_000 }
 
 /**
  * Sends a query from the local node. Prefers the agent, which stays connected: Serf logs an error
- * when a client disconnects during a query. Falls back to Serf itself. Throws CliError or
+ * when a client disconnects during a query. Falls back to Serf itself. Throws CommandError or
  * EventError.
  */
 export async function* queryMembers(
   request: MemberQueryRequest,
-  context: CommandContext,
+  context: OperationContext,
 ): AsyncGenerator<MemberQueryRecord, void, undefined> {
   const queryViaSerf = await prepareSerfQuery(request, context)
   const { name, payload, filter = {}, timeoutMs } = request
@@ -35,11 +35,11 @@ export async function* queryMembers(
 }
 
 /** Validates the request at once, but connects to Serf only when the first record is read. */
-const prepareSerfQuery = async (request: MemberQueryRequest, context: CommandContext) => {
+const prepareSerfQuery = async (request: MemberQueryRequest, context: OperationContext) => {
   const { id = '' } = await readBootFile(context.runDir)
   let serf: Awaited<ReturnType<typeof openSerf>> | undefined
   const connected = () => {
-    if (!serf) throw new CliError('failed', 'query serf: not connected')
+    if (!serf) throw new CommandError('failed', 'query serf: not connected')
     return serf
   }
   const runQuery = createQueryRunner({

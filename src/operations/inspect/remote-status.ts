@@ -1,23 +1,23 @@
 import type { Members } from '../../api/client/api-types.ts'
 import type { RemoteNode } from '../../connect/api/remote-node.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import { childContainerName } from '../../runtime/labels.ts'
 import { parseStatus, type ReportedNodeStatus } from '../../views/node-status.ts'
 import { countMembers, hiddenServiceReason, type NodeReport } from './collect-report.ts'
 
 const SERF_DOWN_REASON = 'the agent of that node reports that serf does not answer'
 
-/** The status of another node. Rejects with CliError. */
+/** The status of another node. Rejects with CommandError. */
 export const fetchRemoteStatus = async (remote: RemoteNode): Promise<ReportedNodeStatus> => {
   const status = parseStatus(JSON.stringify(await remote.json<object>('/node')))
   if (status) return status
-  throw new CliError(
+  throw new CommandError(
     'failed',
     'read the status of the other node: it runs another version of Serfnode',
   )
 }
 
-/** What `serfnode status` shows of another node. Rejects with CliError. */
+/** What `serfnode status` shows of another node. Rejects with CommandError. */
 export const fetchRemoteReport = async (remote: RemoteNode): Promise<NodeReport> => {
   const status = await fetchRemoteStatus(remote)
   const { stale, members } = await remote.json<Members>('/members')

@@ -1,7 +1,7 @@
 // The part of lifecycle hooks that falls to a command. It runs `pre_stop` itself, because it also
 // stops the container itself. The host runs the other hooks, and the command waits for them.
 import { inspectIfExists } from '../../drivers/docker/inspect.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { runPreStop } from '../../runtime/hooks/exec-hooks.ts'
 import { HookError } from '../../runtime/hooks/hook-error.ts'
@@ -33,7 +33,7 @@ export const beforeStop = async (
       // A hook that makes its container exit is killed with it.
       if (!(await inspectIfExists(docker, containerId))?.State.Running) return
       const message = `${error.message}, so it keeps running; serfnode compose kill runs no hook`
-      throw new CliError('failed', withOutput(message, error.lines))
+      throw new CommandError('failed', withOutput(message, error.lines))
     },
   )
 }

@@ -1,7 +1,6 @@
 // Compose mounts the `file` of a config or secret, so a container sees a change at its next start.
 // Here the content has to travel: to the cluster's state, and to the containers that exist.
 import type { ApiBody } from '../../api/schema/components.ts'
-import type { CommandContext } from '../../cli/command.ts'
 import type { HostClient } from '../../connect/api/host-client.ts'
 import { describeError } from '../../lib/errors.ts'
 import { printable } from '../../lib/terminal/printable.ts'
@@ -11,6 +10,7 @@ import { LABEL } from '../../runtime/labels.ts'
 import type { ReplicaFile } from '../../spec/service/service-spec.ts'
 import type { ProjectContainer } from '../containers/project-containers.ts'
 import { findProjectQuietly } from '../containers/replicas.ts'
+import type { OperationContext } from '../context.ts'
 import type { ProjectOptions } from '../project/find-project.ts'
 import { checkTotalFileSize, readFilesFromDisk } from '../project/service-files.ts'
 import type { ReplicaControl } from './replica-control.ts'
@@ -52,7 +52,7 @@ const storeFiles = async (
   host: HostClient,
   serviceKey: string,
   onDisk: readonly ReplicaFile[],
-  err: CommandContext['err'],
+  err: OperationContext['err'],
 ): Promise<StoredFiles | undefined> => {
   const [project, service] = serviceKey.split('/')
   const { self, hosts } = await host.hosts()

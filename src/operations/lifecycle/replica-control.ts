@@ -1,14 +1,14 @@
 // The connection through which a command finds replicas, asks their hosts, and watches the result.
 import type { ApiBody } from '../../api/schema/components.ts'
-import type { CommandContext } from '../../cli/command.ts'
 import { createHostClient, type HostClient } from '../../connect/api/host-client.ts'
 import type { ClusterEngines, HostEngine } from '../../connect/engine/cluster-engines.ts'
 import { findHostNode } from '../../connect/nodes/find-host.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import { describeError } from '../../lib/errors.ts'
 import type { PlacementView } from '../../views/placement-view.ts'
 import type { ServiceView } from '../../views/service-view.ts'
 import { type ContainerSelection, listProjectContainers } from '../containers/project-containers.ts'
+import type { OperationContext } from '../context.ts'
 import { type ReplicaProblem, type ReplicaTarget, toReplicaTargets } from './replica-target.ts'
 
 type ReplicaRequest = Omit<ApiBody<'ProjectReplicas'>, 'replicas'>
@@ -17,7 +17,7 @@ export type ReplicaControl = ReturnType<typeof createReplicaControl>
 
 const NO_PLACEMENT = { hosts: [], replicas: [] }
 
-export const createReplicaControl = (cluster: ClusterEngines, context: CommandContext) => {
+export const createReplicaControl = (cluster: ClusterEngines, context: OperationContext) => {
   const { node, placement = NO_PLACEMENT, engines } = cluster
   const hostNodes = new Map<HostEngine, Promise<HostClient>>()
   let services: Promise<readonly ServiceView[]> | undefined
@@ -25,7 +25,7 @@ export const createReplicaControl = (cluster: ClusterEngines, context: CommandCo
   const connectHostNode = async ({ docker, host, isLocal }: HostEngine): Promise<HostClient> => {
     if (isLocal && node) return node
     const found = await findHostNode(docker)
-    if (!found) throw new CliError('no-node', `no node runs services on ${host}`)
+    if (!found) throw new CommandError('no-node', `no node runs services on ${host}`)
     return createHostClient(docker, found.Id, context.signal)
   }
 
@@ -97,7 +97,7 @@ export const createReplicaControl = (cluster: ClusterEngines, context: CommandCo
 /** Turns a failure into a problem of these targets, so that the command goes on with the others. */
 export const attempt = async (
   targets: readonly ReplicaTarget[],
-  { signal }: Pick<CommandContext, 'signal'>,
+  { signal }: Pick<OperationContext, 'signal'>,
   action: () => Promise<unknown>,
 ): Promise<ReplicaProblem[]> => {
   try {
@@ -115,7 +115,7 @@ export const attempt = async (
 /** Like `attempt`, for each target at once. */
 export const attemptEach = async (
   targets: readonly ReplicaTarget[],
-  context: Pick<CommandContext, 'signal'>,
+  context: Pick<OperationContext, 'signal'>,
   action: (target: ReplicaTarget) => Promise<unknown>,
 ): Promise<ReplicaProblem[]> =>
   (await Promise.all(targets.map((each) => attempt([each], context, () => action(each))))).flat()
@@ -125,10 +125,10 @@ export const withoutProblems = (
   problems: readonly ReplicaProblem[],
 ): ReplicaTarget[] => targets.filter((each) => !problems.some(({ target }) => target === each))
 
-/** Throws CliError `failed` with a line for each problem, if there is any. */
+/** Throws CommandError `failed` with a line for each problem, if there is any. */
 export const assertNoProblems = (problems: readonly ReplicaProblem[]): void => {
   if (problems.length === 0) return
   const hint = problems.find((problem) => problem.hint !== undefined)?.hint
   const lines = problems.map(({ message }) => message)
-  throw new CliError('failed', lines.join('\n'), { ...(hint !== undefined && { hint }) })
+  throw new CommandError('failed', lines.join('\n'), { ...(hint !== undefined && { hint }) })
 }

@@ -1,12 +1,12 @@
 // `up` starts again what was at rest before it. Storing an unchanged spec does not do that.
 
-import type { CommandContext } from '../../cli/command.ts'
 import type { HostClient } from '../../connect/api/host-client.ts'
 import { toHostEngines } from '../../connect/engine/cluster-engines.ts'
 import type { Progress } from '../../lib/terminal/progress.ts'
 import { isJob, type ServiceSpec } from '../../spec/service/service-spec.ts'
 import { isFinalState, type TaskStatus } from '../../spec/task/status.ts'
 import type { ServiceView } from '../../views/service-view.ts'
+import type { OperationContext } from '../context.ts'
 import { assertNoProblems, createReplicaControl } from './replica-control.ts'
 import { startReplicas } from './start-replicas.ts'
 
@@ -34,7 +34,7 @@ export const prepareResume = async (
   project: string,
   specs: Specs,
   { hasReplicas }: { hasReplicas: boolean },
-  { host, progress, context }: { host: HostClient; progress: Progress; context: CommandContext },
+  { host, progress, context }: { host: HostClient; progress: Progress; context: OperationContext },
 ): Promise<(settled: readonly ServiceView[]) => Promise<boolean>> => {
   const before = (hasReplicas ? await host.services() : [])
     .filter((service) => service.project === project)

@@ -1,11 +1,11 @@
 // Which replicas a command acts on. The top-level commands take any name of a service, replica,
 // container or project. Those of `serfnode compose` take the services of one project.
 
-import type { CommandContext } from '../../cli/command.ts'
 import { connectClusterEngines } from '../../connect/engine/cluster-engines.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import { currentProjectName, matchReplicas, requireMatch } from '../containers/replicas.ts'
+import type { OperationContext } from '../context.ts'
 import { type ProjectOptions, resolveProject } from '../project/find-project.ts'
 import { createReplicaControl, type ReplicaControl } from './replica-control.ts'
 import type { ReplicaTarget } from './replica-target.ts'
@@ -21,7 +21,7 @@ export type TargetSelection = {
 }
 
 /** Finds replicas by any of their names. `match` returns none for an unknown name. */
-export const openTargetFinder = async (options: ProjectOptions, context: CommandContext) => {
+export const openTargetFinder = async (options: ProjectOptions, context: OperationContext) => {
   const [cluster, project] = await Promise.all([
     connectClusterEngines(context),
     currentProjectName(options, context),
@@ -36,11 +36,11 @@ export const openTargetFinder = async (options: ProjectOptions, context: Command
   }
 }
 
-/** Without names, the project in this folder. Throws CliError `not-found`. */
+/** Without names, the project in this folder. Throws CommandError `not-found`. */
 export const selectNamedTargets = async (
   names: readonly string[],
   options: ProjectOptions,
-  context: CommandContext,
+  context: OperationContext,
 ): Promise<TargetSelection> => {
   const { control, candidates, project } = await openTargetFinder(options, context)
   const matches = names.map((name) => ({ name, found: requireMatch(candidates, name, project) }))
@@ -49,7 +49,7 @@ export const selectNamedTargets = async (
       ? [...new Set(matches.flatMap(({ found }) => found))]
       : candidates.filter((target) => target.project === project)
   if (targets.length === 0) {
-    throw new CliError('not-found', `no service of ${project ?? 'this folder'} is running`, {
+    throw new CommandError('not-found', `no service of ${project ?? 'this folder'} is running`, {
       hint: 'start some with: serfnode up',
     })
   }
@@ -73,7 +73,7 @@ export const selectComposeTargets = async (
   command: string,
   { services, withOrphans, withOneOffs }: ComposeSelection,
   options: ProjectOptions,
-  context: CommandContext,
+  context: OperationContext,
 ): Promise<TargetSelection & { name: string; project: LoadedProject | undefined }> => {
   const [{ name, project }, cluster] = await Promise.all([
     resolveProject(options, context, `compose ${command}`, { services }),
@@ -85,7 +85,7 @@ export const selectComposeTargets = async (
   )
   const unknown = services.find((each) => !candidates.some(({ service }) => service === each))
   if (!project && unknown !== undefined) {
-    throw new CliError('not-found', `no service ${unknown} in project ${name}`, {
+    throw new CommandError('not-found', `no service ${unknown} in project ${name}`, {
       hint: `see its services with: serfnode compose -p ${name} ps -a`,
     })
   }

@@ -1,6 +1,6 @@
 // What `start` and `restart` make of a selection, for the top-level and the compose command alike.
 
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import type { ComposeProject } from '../../spec/compose/model.ts'
 import { isJob, isRunning, type ReplicaTarget, targetName } from './replica-target.ts'
 import type { TargetSelection } from './select-targets.ts'
@@ -9,7 +9,7 @@ import { isJobThatHasRun } from './start-replicas.ts'
 
 /**
  * Leaves out what `compose rm` has removed, and a job that has run, unless it is named. Throws
- * CliError if a removed replica is named.
+ * CommandError if a removed replica is named.
  */
 export const selectStartable = (
   { isNamed }: Pick<TargetSelection, 'isNamed'>,
@@ -18,7 +18,7 @@ export const selectStartable = (
   const removed = targets.filter(({ view }) => view?.status?.removed)
   const missed = removed.length === targets.length ? removed[0] : removed.find(isNamed)
   if (missed) {
-    throw new CliError(
+    throw new CommandError(
       'not-found',
       `${targetName(missed)} has no container to start: it was removed`,
       {

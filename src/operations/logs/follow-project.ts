@@ -1,6 +1,5 @@
 // Follows the logs of a project on all hosts, also on those that join or come back later.
 
-import type { CommandContext } from '../../cli/command.ts'
 import {
   connectClusterEngines,
   type HostEngine,
@@ -21,6 +20,7 @@ import {
   listEngineContainers,
   type ProjectContainer,
 } from '../containers/project-containers.ts'
+import type { OperationContext } from '../context.ts'
 import { createLogFollower, type LogEngine, type LogFollower } from './follower.ts'
 import type { LogRange, LogSink } from './read-logs.ts'
 
@@ -60,7 +60,7 @@ export const followProjectLogs = async (
   selection: ContainerSelection,
   range: LogRange,
   sink: LogSink<ProjectContainer>,
-  context: CommandContext,
+  context: OperationContext,
 ): Promise<ProjectLogs> => {
   const closed = new AbortController()
   const signal = AbortSignal.any([context.signal, closed.signal])

@@ -1,9 +1,8 @@
-import type { CommandContext } from '../../cli/command.ts'
 import { readEachEngine } from '../../connect/engine/cluster-engines.ts'
 import { connectEnginesFromAnyMember } from '../../connect/nodes/gateway.ts'
 import { findNodes, isOnEngine, resolveNode } from '../../connect/nodes/nodes.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import {
   assertNotWaiting,
@@ -12,6 +11,7 @@ import {
   matchReplicas,
   type ReplicaContainer,
 } from '../containers/replicas.ts'
+import type { OperationContext } from '../context.ts'
 import type { LogEngine } from './follower.ts'
 
 /** A container whose log is read. */
@@ -26,7 +26,7 @@ export type LogSource = {
 
 /**
  * The containers that `target` names: all nodes and children, `NODE` with its children, or
- * `NODE/CHILD`. Throws CliError `no-node` or `not-found`.
+ * `NODE/CHILD`. Throws CommandError `no-node` or `not-found`.
  */
 const findSources = async (docker: Docker, target: string | undefined): Promise<LogSource[]> => {
   const [nodeName, child] = splitTarget(target)
@@ -48,7 +48,7 @@ const findSources = async (docker: Docker, target: string | undefined): Promise<
   const childSources = sources.filter((source) => source.child === child)
   if (childSources.length > 0) return childSources
   const childNames = sources.flatMap((source) => source.child ?? [])
-  throw new CliError('not-found', `node ${nodeName} has no container for child ${child}`, {
+  throw new CommandError('not-found', `node ${nodeName} has no container for child ${child}`, {
     hint:
       childNames.length > 0
         ? `its children: ${childNames.join(', ')}`
@@ -82,7 +82,7 @@ const splitTarget = (target: string | undefined): [string | undefined, string | 
 /** This engine for a node; the engines of all hosts for a service. Undefined if `target` is neither. */
 export const findLogEngines = async (
   target: string | undefined,
-  context: CommandContext,
+  context: OperationContext,
 ): Promise<LogEngine<LogSource>[] | undefined> => {
   const local = await context.docker()
   const forNodes = localLogEngines(local, target)

@@ -3,7 +3,7 @@
 import type { ApiBody } from '../../api/schema/components.ts'
 import { createHostClient } from '../../connect/api/host-client.ts'
 import { findHostNode } from '../../connect/nodes/find-host.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import { parseReplicaId } from '../../runtime/replicas/rollout.ts'
 import { namespaceOwners } from '../../spec/service/namespaces.ts'
@@ -19,7 +19,7 @@ export const connectOneOff = async (
   const owners = await findOwners(target, oneOff)
   if (!oneOff.spec.networking?.attachments.length) return { owners }
   const node = await findHostNode(target.docker)
-  if (!node) throw new CliError('no-node', `no node runs services on ${target.name}`)
+  if (!node) throw new CommandError('no-node', `no node runs services on ${target.name}`)
   const { project, service, spec, useAliases } = oneOff
   const reservation = await createHostClient(target.docker, node.Id, signal).ask<
     ApiBody<'OneOffReservation'>
@@ -45,7 +45,7 @@ const findOwners = async (
         return slot.project === project && slot.service === name && slot.number === 1
       })
       if (owner) return [name, owner.Id]
-      throw new CliError(
+      throw new CommandError(
         'conflict',
         `${service} joins a namespace of ${name}, which does not run`,
         {

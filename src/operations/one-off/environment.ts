@@ -1,5 +1,5 @@
 import { resolve } from 'node:path'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import { readFileIfExists } from '../../lib/files.ts'
 import { parseDotEnv } from '../../spec/compose/load/env-files.ts'
 import { createDiagnostics } from '../../spec/yaml/config-error.ts'
@@ -19,12 +19,13 @@ export const readEnvironment = async (
   for (const text of env) {
     const [name = '', ...rest] = text.split('=')
     const value = rest.length > 0 ? rest.join('=') : variables[name]
-    if (name === '') throw new CliError('usage', '--env: expected NAME=VALUE or NAME')
+    if (name === '') throw new CommandError('usage', '--env: expected NAME=VALUE or NAME')
     if (typeof value === 'string') values.set(name, value)
   }
   for (const file of envFromFile) {
     const text = await readFileIfExists(resolve(cwd, file))
-    if (text === undefined) throw new CliError('usage', `--env-from-file: there is no file ${file}`)
+    if (text === undefined)
+      throw new CommandError('usage', `--env-from-file: there is no file ${file}`)
     const diagnostics = createDiagnostics()
     const lines = parseDotEnv(file, text, {
       lookup: (name) => values.get(name),

@@ -3,13 +3,13 @@
 // the node of the container's host. If that stdin closes or falls silent, the guard removes the
 // container.
 import { PassThrough } from 'node:stream'
-import type { CommandContext } from '../../cli/command.ts'
 import { findHostNode } from '../../connect/nodes/find-host.ts'
 import { CLI_PATH } from '../../connect/nodes/nodes.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
 import { deferred } from '../../lib/async.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import { pause } from '../../lib/time.ts'
+import type { StreamingContext } from '../context.ts'
 import { listOneOffs, removeOneOffs } from './one-offs.ts'
 
 const HEARTBEAT = '.'
@@ -52,7 +52,7 @@ export const holdLease = async (request: LeaseRequest): Promise<Lease> => {
 
 const startGuard = async ({ docker, hostName, slug, needsHeartbeats }: LeaseRequest) => {
   const node = await findHostNode(docker)
-  if (!node) throw new CliError('no-node', `no node runs services on ${hostName}`)
+  if (!node) throw new CommandError('no-node', `no node runs services on ${hostName}`)
   const input = new PassThrough()
   const cmd = [CLI_PATH, 'gc', '--one-off', slug]
   const { output } = await docker.execStream(node.Id, { cmd, stdin: input })
@@ -75,18 +75,21 @@ const startGuard = async ({ docker, hostName, slug, needsHeartbeats }: LeaseRequ
   return { input, ended }
 }
 
-const explainGuardFailure = (hostName: string, stderr: string): CliError =>
+const explainGuardFailure = (hostName: string, stderr: string): CommandError =>
   stderr.includes('unknown option')
-    ? new CliError('conflict', `the Serfnode on ${hostName} is too old for run --rm`, {
+    ? new CommandError('conflict', `the Serfnode on ${hostName} is too old for run --rm`, {
         hint: `update it with: serfnode host add ${hostName}`,
       })
-    : new CliError('failed', `prepare the removal on ${hostName}: ${stderr.trim() || 'no answer'}`)
+    : new CommandError(
+        'failed',
+        `prepare the removal on ${hostName}: ${stderr.trim() || 'no answer'}`,
+      )
 
 /** The guard, which runs in the node. */
 export const guardOneOff = async (
   docker: Docker,
   slug: string,
-  { stdin, out }: Pick<CommandContext, 'stdin' | 'out'>,
+  { stdin, out }: Pick<StreamingContext, 'stdin' | 'out'>,
 ): Promise<void> => {
   await docker.version()
   out.line('ready')

@@ -1,6 +1,6 @@
 // What the command line of `compose run` changes in its service. Pure.
 import { resolve } from 'node:path'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import type {
   ComposeMount,
   ComposePort,
@@ -68,7 +68,7 @@ export const overrideService = <Project extends ComposeProject>(
 const overrideCommand = ({ command, entrypoint }: ServiceOverrides): ComposeService => {
   if (entrypoint === undefined) return command.length > 0 ? { command } : {}
   const words = tokenizeCommand(entrypoint)
-  if (!Array.isArray(words)) throw new CliError('usage', `--entrypoint: ${words.problem}`)
+  if (!Array.isArray(words)) throw new CommandError('usage', `--entrypoint: ${words.problem}`)
   return { entrypoint: words.map(({ text }) => text), command }
 }
 
@@ -78,18 +78,18 @@ const without = (items: readonly string[], excluded: readonly string[]): string[
 const parseLabel = (text: string): [string, string] => {
   const at = text.indexOf('=')
   if (at > 0) return [text.slice(0, at), text.slice(at + 1)]
-  throw new CliError('usage', `--label ${text}: expected KEY=VALUE`)
+  throw new CommandError('usage', `--label ${text}: expected KEY=VALUE`)
 }
 
 const parsePort = (text: string): ComposePort[] => {
   const ports = parsePortOption(text)
   if (ports) return ports
-  throw new CliError('usage', `--publish ${text}: expected ports such as 8080:80`)
+  throw new CommandError('usage', `--publish ${text}: expected ports such as 8080:80`)
 }
 
 const parseMount = (text: string, { cwd, home }: Surroundings): ComposeMount => {
   const toAbsolute = (path: string): string => resolve(cwd, path.replace(/^~(?=\/|$)/, home))
   const mount = parseMountOption(text, toAbsolute)
   if (mount) return mount
-  throw new CliError('usage', `--volume ${text}: expected SOURCE:/PATH, with an absolute path`)
+  throw new CommandError('usage', `--volume ${text}: expected SOURCE:/PATH, with an absolute path`)
 }

@@ -1,14 +1,14 @@
 // Creates and runs a one-off container on its host, in the foreground or the background.
 
-import type { CommandContext } from '../../cli/command.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import { describeError } from '../../lib/errors.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import { createContainerWithFiles, toFilesToWrite } from '../../runtime/files/container-files.ts'
 import { runExecHooks } from '../../runtime/hooks/exec-hooks.ts'
+import type { StreamingContext } from '../context.ts'
 import { interceptSignals } from '../streams/intercept-signals.ts'
 import { connectTerminal, forwardStdin, passOutput } from '../streams/terminal.ts'
 import type { OneOff, oneOffContainer } from './one-off-container.ts'
@@ -24,7 +24,7 @@ export const createOneOff = async (
   const files = toFilesToWrite(spec.files)
   const { Id } = await createContainerWithFiles(docker, name, body, files).catch((cause) => {
     if (!isDockerError(cause, 'conflict')) throw cause
-    throw new CliError('exists', `another container is named ${name}`, {
+    throw new CommandError('exists', `another container is named ${name}`, {
       hint: 'choose another --name, or remove that container',
     })
   })
@@ -54,7 +54,7 @@ export const runInForeground = async (
   docker: Docker,
   id: string,
   oneOff: OneOff,
-  context: CommandContext,
+  context: StreamingContext,
 ): Promise<number> => {
   const { tty, interactive, autoRemove } = oneOff
   const { stdin, err, signal } = context

@@ -2,15 +2,15 @@
 
 import { randomBytes } from 'node:crypto'
 import { homedir } from 'node:os'
-import type { CommandContext } from '../../cli/command.ts'
 import type { HostClient } from '../../connect/api/host-client.ts'
 import { resolveEngineAddress } from '../../connect/engine/connect.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
+import type { StreamingContext } from '../context.ts'
 import { selectServices } from '../project/select-services.ts'
 import { refuseCombination, type UpOptions } from '../up/options.ts'
 import { buildServiceSpecs } from '../up/service-specs.ts'
@@ -43,7 +43,7 @@ export type RunOptions = Omit<UpOptions, 'services'> &
 export const runOneOff = async (
   project: LoadedProject,
   options: RunOptions,
-  context: CommandContext,
+  context: StreamingContext,
 ): Promise<number> => {
   const { service, name, rm: autoRemove = false, useAliases = false, interactive = true } = options
   const { cwd, env, err } = context
@@ -78,10 +78,10 @@ export const runOneOff = async (
 
 const chooseTty = (
   { tty, detach, interactive = true }: RunOptions,
-  { stdin, out }: CommandContext,
+  { stdin, out }: StreamingContext,
 ): boolean => {
   if (tty && interactive && !detach && !stdin.isTTY) {
-    throw new CliError('usage', '--tty: the input is not a terminal', {
+    throw new CommandError('usage', '--tty: the input is not a terminal', {
       hint: 'leave out --tty, or add --interactive=false',
     })
   }
@@ -92,7 +92,7 @@ const runOnHost = async (
   target: TargetHost,
   oneOff: OneOff,
   { host, detach }: { host: HostClient; detach: boolean },
-  context: CommandContext,
+  context: StreamingContext,
 ): Promise<number> => {
   const { docker } = target
   const { slug, autoRemove } = oneOff

@@ -1,12 +1,11 @@
 import type { ApiBody } from '../../api/schema/components.ts'
-import type { CommandContext } from '../../cli/command.ts'
 import type { HostClient } from '../../connect/api/host-client.ts'
 import { localRegistryLogins } from '../../connect/engine/connect.ts'
 import { connectHostEngine, isHostReachable } from '../../connect/engine/host-engines.ts'
 import { findHostNode } from '../../connect/nodes/find-host.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
 import { createWaker } from '../../lib/async.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import { SILENT_LOG } from '../../lib/log.ts'
 import type { Progress } from '../../lib/terminal/progress.ts'
 import { findImage } from '../../runtime/images/find-image.ts'
@@ -15,12 +14,13 @@ import { ensureHostNetwork } from '../../runtime/replicas/host-network.ts'
 import { defaultLogConfig } from '../../runtime/replicas/log-config.ts'
 import type { ReplicaEnvironment } from '../../runtime/replicas/replica-container.ts'
 import type { ServiceSpec } from '../../spec/service/service-spec.ts'
+import type { OperationContext } from '../context.ts'
 import type { OneOff } from './one-off-container.ts'
 
 /** The host on which a one-off container runs. */
 export type TargetHost = { id: string; name: string; isLocal: boolean; docker: Docker }
 
-type FetchDeps = { host: HostClient; progress: Progress; context: Pick<CommandContext, 'env'> }
+type FetchDeps = { host: HostClient; progress: Progress; context: Pick<OperationContext, 'env'> }
 
 /** How often an image fetch is looked at when it reports nothing. */
 const FETCH_POLL_MS = 1_000
@@ -34,7 +34,7 @@ export const chooseTargetHost = async (
   const { self, hosts } = await host.hosts()
   const local = hosts.find(({ id }) => id === self)
   if (local && !local.capabilities) {
-    throw new CliError('conflict', `the Serfnode on ${local.name} is too old for compose run`, {
+    throw new CommandError('conflict', `the Serfnode on ${local.name} is too old for compose run`, {
       hint: `update it with: serfnode host add ${local.name}`,
     })
   }
@@ -91,7 +91,7 @@ const fetchImage = async (
       ).values()
       if (name !== undefined && !fetch) return name
       if (fetch?.isStuck)
-        throw new CliError('failed', `${target.name} could not get ${fetch.description}`)
+        throw new CommandError('failed', `${target.name} could not get ${fetch.description}`)
       if (fetch) progress.update(`${target.name}: fetching ${fetch.description}`)
       await wake.next(FETCH_POLL_MS, host.signal)
       host.signal.throwIfAborted()

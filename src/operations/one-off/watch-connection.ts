@@ -1,5 +1,5 @@
 import type { Docker } from '../../drivers/docker/client.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import { pause } from '../../lib/time.ts'
 
 const PROBE_INTERVAL_MS = 5_000
@@ -29,7 +29,7 @@ export const watchConnection = async (
   }
 }
 
-export const lostConnection = (hostName: string, cause: unknown): CliError =>
-  new CliError('failed', `lost the connection to ${hostName}, so the exit code is unknown`, {
+export const lostConnection = (hostName: string, cause: unknown): CommandError =>
+  new CommandError('failed', `lost the connection to ${hostName}, so the exit code is unknown`, {
     cause,
   })

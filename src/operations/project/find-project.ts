@@ -1,4 +1,4 @@
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import { findNameSetting } from '../../spec/compose/load/load-sources.ts'
 import {
   type LoadedProject,
@@ -39,7 +39,7 @@ export const findProject = async (
 }
 
 /**
- * Like `findProject`, but throws CliError `usage` if there is no file. `command` is for the hint.
+ * Like `findProject`, but throws CommandError `usage` if there is no file. `command` is for the hint.
  */
 export const requireProject = async (
   options: ProjectOptions,
@@ -72,7 +72,7 @@ export const resolveProject = async (
   throw noFileError(command, ', or the project: -p NAME')
 }
 
-export const noFileError = (command: string, alternative = ''): CliError =>
-  new CliError('usage', 'no compose.yaml here or in a folder above', {
+export const noFileError = (command: string, alternative = ''): CommandError =>
+  new CommandError('usage', 'no compose.yaml here or in a folder above', {
     hint: `name the file: serfnode ${command} -f FILE${alternative}`,
   })

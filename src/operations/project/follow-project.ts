@@ -1,4 +1,3 @@
-import type { CommandContext } from '../../cli/command.ts'
 import type { ProjectProgress } from '../../connect/api/host-client.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import type { Progress } from '../../lib/terminal/progress.ts'
@@ -6,6 +5,7 @@ import { createTransferLineFilter } from '../../lib/terminal/transfer-lines.ts'
 import { THE_ROUTER } from '../../runtime/networks/start-gate.ts'
 import { CRASH_LOOP, taskState } from '../../spec/task/task-state.ts'
 import type { ServiceView } from '../../views/service-view.ts'
+import type { OperationContext } from '../context.ts'
 
 /** How far an update or rollback is. An older node does not tell the replicas' versions. */
 const describeProgress = (service: ServiceView): string => {
@@ -47,7 +47,7 @@ export const describeServiceState = (service: ServiceView): string => {
 export const followProject = async (
   states: AsyncIterable<ProjectProgress>,
   progress: Progress,
-  { signal }: Pick<CommandContext, 'signal'>,
+  { signal }: Pick<OperationContext, 'signal'>,
 ): Promise<readonly ServiceView[]> => {
   const lineFilters = new Map<string, (message: string) => boolean>()
   let last: readonly ServiceView[] = []

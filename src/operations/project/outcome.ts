@@ -1,4 +1,4 @@
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import { joinHostPort } from '../../lib/net.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { type Screen, warn } from '../../lib/terminal/screen.ts'
@@ -19,7 +19,7 @@ export const findServiceFailure = (
   services: readonly ServiceView[],
   requestedVersions: ReadonlyMap<string, string>,
   advice: readonly string[] = [],
-): CliError | undefined => {
+): CommandError | undefined => {
   const requested = services.filter(({ name }) => requestedVersions.has(name))
   const failed = requested.filter(
     ({ name, state, trouble }) =>
@@ -36,7 +36,7 @@ export const findServiceFailure = (
   })
   const hasLog = rootCause.replicas.length > 0 && !rootCause.is_blocked
   const hint = `to see more: serfnode ${hasLog ? 'logs' : 'explain'} ${rootCause.name}`
-  return new CliError('failed', lines.join('\n'), { hint: [hint, ...advice].join('\n') })
+  return new CommandError('failed', lines.join('\n'), { hint: [hint, ...advice].join('\n') })
 }
 
 const describeFailure = (service: ServiceView): string => {

@@ -1,13 +1,13 @@
 import { homedir } from 'node:os'
-import type { CommandContext } from '../../cli/command.ts'
 import type { Stdin } from '../../lib/terminal/screen.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import type { SourceOptions } from '../../spec/compose/load/load-sources.ts'
 import { STDIN_FILE } from '../../spec/compose/load/locate-project.ts'
 import { createDiagnostics } from '../../spec/yaml/config-error.ts'
 import { MAX_FILE_BYTES, readBytesFile } from '../../spec/yaml/read-file.ts'
+import type { OperationContext } from '../context.ts'
 
-export type ProjectContext = Pick<CommandContext, 'cwd' | 'env' | 'err' | 'stdin'>
+export type ProjectContext = Pick<OperationContext, 'cwd' | 'env' | 'err' | 'stdin'>
 
 type FileOptions = Pick<SourceOptions, 'folder' | 'env' | 'home' | 'readFile' | 'diagnostics'>
 

@@ -1,4 +1,4 @@
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import { withDependencies } from '../../spec/compose/load/profiles.ts'
 import type { ComposeProject } from '../../spec/compose/model.ts'
@@ -23,7 +23,7 @@ export const assertServicesExist = (project: Project, names: readonly string[]):
   const unknown = names.find((name) => !Object.hasOwn(project.services, name))
   if (unknown === undefined) return
   const defined = [...Object.keys(project.services), ...(project.source?.disabledServices ?? [])]
-  throw new CliError('usage', `no service ${unknown} in project ${project.name}`, {
+  throw new CommandError('usage', `no service ${unknown} in project ${project.name}`, {
     hint: `its services: ${defined.join(', ')}`,
   })
 }

@@ -1,7 +1,7 @@
 // Reads the configs and secrets of a service, as the files that its containers get.
 import { readdir, readFile, stat } from 'node:fs/promises'
 import { join, posix } from 'node:path'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import type { ComposeConfig, ComposeProject } from '../../spec/compose/model.ts'
 import type { ComposeFileReference } from '../../spec/compose/model-parts.ts'
 import type { ReplicaFile, ServiceSpec } from '../../spec/service/service-spec.ts'
@@ -52,9 +52,13 @@ export const readFilesFromDisk = (
 export const checkTotalFileSize = (specs: readonly Pick<ServiceSpec, 'files'>[]): void => {
   const files = specs.flatMap((spec) => spec.files)
   if (files.reduce((sum, { content }) => sum + content.length, 0) <= MAX_ENCODED_BYTES) return
-  throw new CliError('usage', 'the configs and secrets of these services exceed 12 MiB together', {
-    hint: 'each counts once for every service that uses it; mount the largest with volumes',
-  })
+  throw new CommandError(
+    'usage',
+    'the configs and secrets of these services exceed 12 MiB together',
+    {
+      hint: 'each counts once for every service that uses it; mount the largest with volumes',
+    },
+  )
 }
 
 const listEntries = (project: ComposeProject, service: string): FileEntry[] =>
@@ -102,18 +106,20 @@ const readSource = async (
   const text = content ?? (environment === undefined ? undefined : variables(label)[environment])
   if (text !== undefined) return [{ name: '', content: Buffer.from(text), isProgram: false }]
   if (environment !== undefined) {
-    throw new CliError('usage', `${label}: the variable ${environment} is not set`)
+    throw new CommandError('usage', `${label}: the variable ${environment} is not set`)
   }
   return readPath(file, label).catch((error: NodeJS.ErrnoException) => {
-    if (error instanceof CliError) throw error
-    throw new CliError('usage', `${label}: read ${error.path ?? file}: ${error.code}`)
+    if (error instanceof CommandError) throw error
+    throw new CommandError('usage', `${label}: read ${error.path ?? file}: ${error.code}`)
   })
 }
 
 /** A file, or all files below a folder in a stable order. Links are followed. */
 const readPath = async (root: string, label: string): Promise<SourceFile[]> => {
   const refuse = (problem: string): never => {
-    throw new CliError('usage', `${label}: ${root} ${problem}`, { hint: 'mount it with volumes' })
+    throw new CommandError('usage', `${label}: ${root} ${problem}`, {
+      hint: 'mount it with volumes',
+    })
   }
   const files: SourceFile[] = []
   const names = ['']

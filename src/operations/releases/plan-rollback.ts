@@ -1,6 +1,6 @@
 // Decides what `serfnode rollback` returns a service to, and what the user must know before. Pure.
 
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import type { ReleaseView } from '../../views/release-view.ts'
 import type { ServiceView } from '../../views/service-view.ts'
 import { releaseName, requireRelease } from './release-names.ts'
@@ -21,7 +21,7 @@ export type RollbackPlan = {
 /** How a node names them among the settings that differ, an older one included. */
 const SECRET_SETTING = /^(\$|secret |file |configs or secrets$)/
 
-/** Without `to`, it returns to the previous stable version. Throws CliError. */
+/** Without `to`, it returns to the previous stable version. Throws CommandError. */
 export const planRollback = (
   service: ServiceView,
   history: readonly ReleaseView[],
@@ -55,7 +55,11 @@ export const planRollback = (
   }
 }
 
-const notKept = (service: string, release: string): CliError =>
-  new CliError('conflict', `the settings of release ${release} of ${service} are no longer kept`, {
-    hint: 'down deletes them, and of large ones only the newest stay; to deploy it again, restore its files and run: serfnode up',
-  })
+const notKept = (service: string, release: string): CommandError =>
+  new CommandError(
+    'conflict',
+    `the settings of release ${release} of ${service} are no longer kept`,
+    {
+      hint: 'down deletes them, and of large ones only the newest stay; to deploy it again, restore its files and run: serfnode up',
+    },
+  )

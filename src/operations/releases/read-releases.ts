@@ -1,9 +1,9 @@
-import type { CommandContext } from '../../cli/command.ts'
 import type { HostClient } from '../../connect/api/host-client.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import { RELEASES_CAPABILITY } from '../../spec/service/capabilities.ts'
 import type { PlacementView } from '../../views/placement-view.ts'
 import type { ReleaseView } from '../../views/release-view.ts'
+import type { OperationContext } from '../context.ts'
 
 /** Whether the node that answers keeps a history. An older one refuses its routes and fields. */
 export const keepsReleases = ({ self, hosts }: Pick<PlacementView, 'self' | 'hosts'>): boolean =>
@@ -11,13 +11,13 @@ export const keepsReleases = ({ self, hosts }: Pick<PlacementView, 'self' | 'hos
     ({ id, capabilities = [] }) => id === self && capabilities.includes(RELEASES_CAPABILITY),
   )
 
-/** Throws CliError `conflict` on an older node. `lack` is what it does not do: `keeps no history`. */
+/** Throws CommandError `conflict` on an older node. `lack` is what it does not do: `keeps no history`. */
 export const requireHistory = (
   cluster: Pick<PlacementView, 'self' | 'hosts'>,
   lack: string,
 ): void => {
   if (keepsReleases(cluster)) return
-  throw new CliError('conflict', `the node of this host is of an older version, and ${lack}`, {
+  throw new CommandError('conflict', `the node of this host is of an older version, and ${lack}`, {
     hint: 'serfnode up upgrades it; or run this command on a host that is upgraded',
   })
 }
@@ -31,7 +31,7 @@ export const readReleases = async (
     .releases
 
 /** The field by which a request tells the history who made it. */
-export const describeCaller = ({ env }: Pick<CommandContext, 'env'>): { user?: string } => {
+export const describeCaller = ({ env }: Pick<OperationContext, 'env'>): { user?: string } => {
   const user = env['SUDO_USER'] || env['USER'] || env['LOGNAME']
   return user ? { user: user.slice(0, 64) } : {}
 }

@@ -1,6 +1,6 @@
 // How users see and name releases and their images.
 
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import type { ReleaseView } from '../../views/release-view.ts'
 
 /** Its number, or `5@h1` if the other side of a partition has given the same one. */
@@ -17,7 +17,7 @@ export const releaseName = (release: ReleaseView, all: readonly ReleaseView[]): 
   return host === undefined || twins.some((twin) => twin.host === host) ? id : `${number}@${host}`
 }
 
-/** Finds a release of one service by the name that `history` shows. Throws CliError. */
+/** Finds a release of one service by the name that `history` shows. Throws CommandError. */
 export const requireRelease = (
   service: string,
   releases: readonly ReleaseView[],
@@ -32,11 +32,15 @@ export const requireRelease = (
   const list = (some: readonly ReleaseView[]): string =>
     some.map((release) => releaseName(release, releases)).join(', ')
   if (twins.length > 0) {
-    throw new CliError('conflict', `a partition has given ${service} several releases ${name}`, {
-      hint: `name one of them: ${list(twins)}`,
-    })
+    throw new CommandError(
+      'conflict',
+      `a partition has given ${service} several releases ${name}`,
+      {
+        hint: `name one of them: ${list(twins)}`,
+      },
+    )
   }
-  throw new CliError('not-found', `${service} has no release ${name}`, {
+  throw new CommandError('not-found', `${service} has no release ${name}`, {
     hint: `its history has: ${list(releases) || 'none'}`,
   })
 }

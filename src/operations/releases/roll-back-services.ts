@@ -1,10 +1,10 @@
-import type { CommandContext } from '../../cli/command.ts'
 import type { HostClient } from '../../connect/api/host-client.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import type { ServiceView } from '../../views/service-view.ts'
+import type { StreamingContext } from '../context.ts'
 import { describeServiceState, followProject } from '../project/follow-project.ts'
 import { findServiceFailure } from '../project/outcome.ts'
 import { confirm } from '../streams/confirm.ts'
@@ -19,7 +19,7 @@ export const rollBackServices = async (
   services: readonly ServiceView[],
   { to, yes }: RollbackOptions,
   host: HostClient,
-  context: CommandContext,
+  context: StreamingContext,
 ): Promise<void> => {
   const cluster = await host.hosts()
   if (to !== undefined) requireHistory(cluster, 'keeps no history')
@@ -37,7 +37,7 @@ export const rollBackServices = async (
 const confirmOldSecrets = async (
   plans: readonly RollbackPlan[],
   yes: boolean | undefined,
-  context: CommandContext,
+  context: StreamingContext,
 ): Promise<void> => {
   const warnings = plans.flatMap(({ service, target }) =>
     target?.oldSecrets.length
@@ -46,7 +46,7 @@ const confirmOldSecrets = async (
   )
   for (const warning of warnings) warn(context.err, printable(warning))
   if (warnings.length === 0 || yes || (await confirm('Roll back?', context)) !== false) return
-  throw new CliError('failed', 'nothing was rolled back', {
+  throw new CommandError('failed', 'nothing was rolled back', {
     hint: 'for the old image with the current secrets, name it in the file and run: serfnode up',
   })
 }
@@ -56,7 +56,7 @@ const rollBack = async (
   { service: { project, name }, target }: RollbackPlan,
   fields: object | undefined,
   host: HostClient,
-  context: CommandContext,
+  context: StreamingContext,
 ): Promise<void> => {
   if (target) {
     const { image, version, release } = target

@@ -1,10 +1,10 @@
 import { findHostNode } from '../../connect/nodes/find-host.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import { SERFNODE_IMAGE } from '../base-image/base-image.ts'
 import { buildIdentityOf, isNewerVersion } from '../base-image/build-identity.ts'
 
-/** Throws CliError `conflict` if the machine's host node or its image `serfnode` is newer than `version`. */
+/** Throws CommandError `conflict` if the machine's host node or its image `serfnode` is newer than `version`. */
 export const assertNoDowngrade = async (
   remote: Pick<Docker, 'inspectImage' | 'listContainers' | 'inspectContainer'>,
   hostName: string,
@@ -13,7 +13,7 @@ export const assertNoDowngrade = async (
   for (const existing of [await findHostNode(remote), await remote.inspectImage(SERFNODE_IMAGE)]) {
     const installed = existing && buildIdentityOf(existing).version
     if (!installed || !isNewerVersion(installed, version)) continue
-    throw new CliError(
+    throw new CommandError(
       'conflict',
       `${hostName} has Serfnode ${installed}, and this would downgrade it to ${version}`,
       {

@@ -1,8 +1,7 @@
-import type { CommandContext } from '../../cli/command.ts'
 import { findNodes } from '../../connect/nodes/nodes.ts'
 import type { ContainerInspect, Docker } from '../../drivers/docker/client.ts'
 import { inspectIfExists } from '../../drivers/docker/inspect.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import { describeError } from '../../lib/errors.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import type { Progress } from '../../lib/terminal/progress.ts'
@@ -10,6 +9,7 @@ import { warn } from '../../lib/terminal/screen.ts'
 import { removeNode } from '../../runtime/children/remove-node.ts'
 import type { Settings } from '../../spec/types.ts'
 import type { ReportedNodeStatus } from '../../views/node-status.ts'
+import type { OperationContext } from '../context.ts'
 import { checkChildren } from '../run-node/check-children.ts'
 import { formatDockerRun, type NodeRunSpec } from '../run-node/docker-run-line.ts'
 import { explainStartFailure } from '../run-node/explain-failure.ts'
@@ -74,7 +74,7 @@ export const replaceNode = async (
   docker: Docker,
   { node, settings, timeoutMs, wait = false, oldNodeId }: NodeReplacement,
   { undo, progress }: DeploySession,
-  context: Pick<CommandContext, 'err' | 'signal'>,
+  context: Pick<OperationContext, 'err' | 'signal'>,
 ): Promise<{ id: string; address: string }> => {
   const { name } = node
   const status = oldNodeId === undefined ? undefined : await fetchNodeStatus(docker, oldNodeId)
@@ -118,7 +118,7 @@ export const replaceNode = async (
   if (result.type !== 'up') {
     const failure = await explainStartFailure(docker, { id, name }, result, context)
     if (result.type === 'exited') throw failure
-    throw new CliError('failed', failure.message, {
+    throw new CommandError('failed', failure.message, {
       hint: TIMEOUT_HINT,
     })
   }

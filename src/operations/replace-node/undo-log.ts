@@ -1,6 +1,6 @@
-import type { CommandContext } from '../../cli/command.ts'
 import { describeError } from '../../lib/errors.ts'
 import { printable } from '../../lib/terminal/printable.ts'
+import type { OperationContext } from '../context.ts'
 
 type UndoStep = { description: string; revert: () => Promise<unknown> }
 
@@ -11,7 +11,7 @@ export type UndoLog = {
   run(hostName: string): Promise<void>
 }
 
-export const createUndoLog = ({ err }: Pick<CommandContext, 'err'>): UndoLog => {
+export const createUndoLog = ({ err }: Pick<OperationContext, 'err'>): UndoLog => {
   const steps: UndoStep[] = []
   return {
     add: (description, revert) => void steps.push({ description, revert }),

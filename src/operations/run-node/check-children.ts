@@ -1,7 +1,7 @@
-import type { CommandContext } from '../../cli/command.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import type { Progress } from '../../lib/terminal/progress.ts'
+import type { OperationContext } from '../context.ts'
 import { describeChildProblem, explainChildren } from './explain-failure.ts'
 import { hasGivenUp, QUICK_CHECK_MS, watchChildren } from './watch-children.ts'
 
@@ -19,13 +19,13 @@ type CheckChildrenOptions = {
 
 /**
  * Checks the children of a node that has just come up, and reports on stderr those that are down.
- * If they are required, waits for all of them and throws CliError on timeout.
+ * If they are required, waits for all of them and throws CommandError on timeout.
  */
 export const checkChildren = async (
   docker: Docker,
   { id, name }: { id: string; name: string },
   { timeoutMs, requireAll, progress, hint }: CheckChildrenOptions,
-  { err, signal }: Pick<CommandContext, 'err' | 'signal'>,
+  { err, signal }: Pick<OperationContext, 'err' | 'signal'>,
 ): Promise<void> => {
   const { isUp, down } = await watchChildren(docker, id, {
     timeoutMs: requireAll ? timeoutMs : QUICK_CHECK_MS,
@@ -39,7 +39,7 @@ export const checkChildren = async (
   await explainChildren(docker, down, { err })
   const [problem = 'it came up but is no longer running'] = down.map(describeChildProblem)
   if (requireAll) {
-    throw new CliError('failed', `start node ${name}: ${problem}`, {
+    throw new CommandError('failed', `start node ${name}: ${problem}`, {
       hint: hint(down.some(hasGivenUp)),
     })
   }

@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises'
 import type { Docker, ImageInspect } from '../../drivers/docker/client.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import type { LoadedSettings } from '../../spec/node-file/load-settings.ts'
 import type { NodeRunSpec } from './docker-run-line.ts'
@@ -12,7 +12,7 @@ const readYaml = async (path: string | undefined) => {
     return { path, text: await readFile(path, 'utf8') }
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException
-    throw new CliError('usage', `read ${path}: ${code === 'ENOENT' ? 'no such file' : code}`)
+    throw new CommandError('usage', `read ${path}: ${code === 'ENOENT' ? 'no such file' : code}`)
   }
 }
 
@@ -44,10 +44,10 @@ export const checkNode = async (
   return loadImageSettings(docker, { image: node.image, env, mounted, ...(yaml && { yaml }) })
 }
 
-/** Throws CliError `usage` unless the image is based on the Serfnode image. */
+/** Throws CommandError `usage` unless the image is based on the Serfnode image. */
 export const assertNodeImage = (name: string, { Config }: ImageInspect): void => {
   if (Config.Labels[LABEL.image] !== undefined) return
-  throw new CliError(
+  throw new CommandError(
     'usage',
     `start a node from ${name}: this image is not based on the image serfnode`,
     {

@@ -2,7 +2,7 @@ import type { Docker } from '../../drivers/docker/client.ts'
 import type { ContainerCreate, PortMap } from '../../drivers/docker/container-types.ts'
 import { parsePortConflict } from '../../drivers/docker/diagnose.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import type { NodeRunSpec } from './docker-run-line.ts'
 
 /** `-v` without a colon is an anonymous volume. */
@@ -58,7 +58,7 @@ export const createNode = async (
     .createContainer(node.name ?? '', toContainerCreate(node))
     .catch((cause: unknown) => {
       if (!isDockerError(cause, 'conflict')) throw cause
-      throw new CliError(
+      throw new CommandError(
         'exists',
         `start the node: a container named ${node.name} already exists`,
         {

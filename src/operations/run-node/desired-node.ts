@@ -1,5 +1,5 @@
 import { resolve } from 'node:path'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import type { Settings } from '../../spec/types.ts'
 import type { NodeRunSpec } from './docker-run-line.ts'
 import { type PortPublication, parsePublish } from './publish.ts'
@@ -24,17 +24,20 @@ type ShellContext = { cwd: string; env: NodeJS.ProcessEnv }
 
 const RESTART = /^(no|always|unless-stopped|on-failure(:\d+)?)$/
 
-/** Builds a node's spec from the command-line options alone. Throws CliError `usage`. */
+/** Builds a node's spec from the command-line options alone. Throws CommandError `usage`. */
 export const desiredNode = (options: NodeRunOptions, shell: ShellContext): NodeRunSpec => {
   const { image, yaml, name, network, restart, privileged, volume = [], publish = [] } = options
   if (!RESTART.test(restart)) {
-    throw new CliError(
+    throw new CommandError(
       'usage',
       `--restart ${restart}: expected no, on-failure[:N], always or unless-stopped`,
     )
   }
   if (name !== undefined && !/^[a-zA-Z0-9][a-zA-Z0-9_.-]+$/.test(name)) {
-    throw new CliError('usage', `--name ${name}: expected two or more letters, digits, _ . and -`)
+    throw new CommandError(
+      'usage',
+      `--name ${name}: expected two or more letters, digits, _ . and -`,
+    )
   }
   return {
     image,
@@ -65,7 +68,7 @@ const toEnvEntries = (options: NodeRunOptions, env: NodeJS.ProcessEnv): string[]
   const fromEnvOption = (options.env ?? []).flatMap((entry) => {
     if (/^[^=\s]+=/.test(entry)) return [entry]
     if (/[=\s]/.test(entry) || entry === '') {
-      throw new CliError('usage', `--env ${JSON.stringify(entry)}: expected NAME=VALUE or NAME`)
+      throw new CommandError('usage', `--env ${JSON.stringify(entry)}: expected NAME=VALUE or NAME`)
     }
     const value = env[entry]
     return value === undefined ? [] : [`${entry}=${value}`]
@@ -73,7 +76,8 @@ const toEnvEntries = (options: NodeRunOptions, env: NodeJS.ProcessEnv): string[]
   const entries = [...fromFlags, ...fromEnvOption]
   const names = entries.map((entry) => entry.slice(0, entry.indexOf('=')))
   const duplicate = names.find((name, index) => names.indexOf(name) !== index)
-  if (duplicate !== undefined) throw new CliError('usage', `${duplicate} is given twice; keep one`)
+  if (duplicate !== undefined)
+    throw new CommandError('usage', `${duplicate} is given twice; keep one`)
   return entries
 }
 

@@ -4,7 +4,7 @@ import type { Docker } from '../../drivers/docker/client.ts'
 import type { EngineAddress } from '../../drivers/docker/endpoint/address.ts'
 import { isDockerError, isEngineOff } from '../../drivers/docker/errors.ts'
 import { readFirstLogLine } from '../../drivers/docker/first-log-line.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import { deadlineSignal } from '../../lib/time.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import { DEFAULT_DOCKER_SOCKET, findHostSocketPath } from './host-path.ts'
@@ -13,7 +13,7 @@ import { hasSecurityMode, nodeSecurityOptions } from './security-modes.ts'
 /** What a node's container needs to use its engine. `socketMount` is in the syntax of `-v`. */
 type EngineAccess = { socketMount: string; securityOpt?: string[] }
 
-/** Throws CliError if a node of `image` could not use the engine. */
+/** Throws CommandError if a node of `image` could not use the engine. */
 export const findEngineAccess = async (
   docker: Docker,
   { address, engine, image }: { address: EngineAddress; engine: EngineInfo; image: string },
@@ -27,7 +27,7 @@ export const findEngineAccess = async (
     if (isCertain || (await reachesEngine(docker, { socket, image, ...security }, signal)))
       return { socketMount: `${socket}:${DEFAULT_DOCKER_SOCKET}`, ...security }
   }
-  throw new CliError(
+  throw new CommandError(
     'failed',
     `start a node on ${engine.Name}: a container there does not reach its Docker engine at ${candidates.join(' or ')}`,
     {

@@ -1,12 +1,12 @@
-import type { CommandContext } from '../../cli/command.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
 import { logLines } from '../../drivers/docker/log-lines.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { type Screen, warn } from '../../lib/terminal/screen.ts'
 import type { ReportedChild } from '../../views/node-status.ts'
 import { formatChildReason } from '../../views/task-reason.ts'
+import type { OperationContext } from '../context.ts'
 import { renderAgentLine } from '../logs/agent-line.ts'
 import { createProgramLineFormatter } from '../logs/program-line.ts'
 import type { NodeStartResult } from './wait-until-up.ts'
@@ -29,8 +29,8 @@ export const explainStartFailure = async (
   docker: Docker,
   { id, name }: { id: string; name: string },
   result: Exclude<NodeStartResult, { type: 'up' | 'interrupted' }>,
-  context: Pick<CommandContext, 'err'>,
-): Promise<CliError> => {
+  context: Pick<OperationContext, 'err'>,
+): Promise<CommandError> => {
   const phase = result.type === 'timeout' ? (await fetchNodeStatus(docker, id))?.phase : undefined
   const notUpYet =
     phase === undefined ? 'it has not come up yet' : `it has not come up yet (phase: ${phase})`
@@ -41,7 +41,7 @@ export const explainStartFailure = async (
     await printLogTail(docker, id, { err, lines: 20, render: (text) => renderAgentLine(text, err) })
   }
   if (result.type === 'timeout') {
-    return new CliError('failed', `start node ${name}: ${reason}`, {
+    return new CommandError('failed', `start node ${name}: ${reason}`, {
       hint: retryingHint(name),
     })
   }
@@ -49,9 +49,13 @@ export const explainStartFailure = async (
   await docker.removeContainer(id, { force: true, volumes: true })
   const { exitCode } = result
   const code = exitCode === 2 ? 'configuration' : 'failed'
-  return new CliError(code, `start node ${name}: it exited with code ${exitCode} and was removed`, {
-    hint: 'see the log above',
-  })
+  return new CommandError(
+    code,
+    `start node ${name}: it exited with code ${exitCode} and was removed`,
+    {
+      hint: 'see the log above',
+    },
+  )
 }
 
 const CHILD_LOG_LINES = 10
@@ -66,7 +70,7 @@ export const describeChildProblem = (child: ReportedChild): string =>
 export const explainChildren = async (
   docker: Pick<Docker, 'logs'>,
   children: readonly ReportedChild[],
-  { err }: Pick<CommandContext, 'err'>,
+  { err }: Pick<OperationContext, 'err'>,
 ): Promise<void> => {
   for (const child of children) {
     if (!hasFailed(child)) {

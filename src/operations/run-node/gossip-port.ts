@@ -1,6 +1,6 @@
 import { listNodes } from '../../connect/nodes/nodes.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import { LABEL } from '../../runtime/labels.ts'
 
 /** Serf's default port. */
@@ -38,5 +38,5 @@ export const findUsedHostPorts = async (
 /** The first port from `first` upwards that is not taken. */
 export const firstFreePort = (taken: ReadonlySet<number>, first = GOSSIP_PORT): number => {
   for (let port = first; port <= 65_535; port++) if (!taken.has(port)) return port
-  throw new CliError('failed', `no port above ${first} is free for gossip`)
+  throw new CommandError('failed', `no port above ${first} is free for gossip`)
 }

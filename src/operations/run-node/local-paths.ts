@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises'
 import { type EngineAddress, formatEngineAddress } from '../../drivers/docker/endpoint/address.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import type { NodeRunSpec } from './docker-run-line.ts'
 
 /**
@@ -16,7 +16,7 @@ export const withoutLocalPaths = async (
   const localVolume = volumeOptions.find((volume) => /^\..*:/.test(volume))
   if (localVolume !== undefined) {
     const engine = formatEngineAddress(address)
-    throw new CliError(
+    throw new CommandError(
       'usage',
       `--volume ${localVolume}: this path is on this machine, but the Docker engine is at ${engine}`,
       {

@@ -1,5 +1,5 @@
 import type { PortBinding } from '../../drivers/docker/container-types.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 
 /** A container port and its host binding, such as `80/tcp` and `{ HostPort: '8080' }`. */
 export type PortPublication = { port: string; binding: PortBinding }
@@ -9,7 +9,7 @@ const PUBLISH_SYNTAX =
 
 /**
  * Parses one `-p` value: `80`, `8080:80`, `127.0.0.1:8080:80/udp` or `8000-8009:80-89`.
- * Throws CliError `usage`.
+ * Throws CommandError `usage`.
  */
 export const parsePublish = (text: string): PortPublication[] => {
   const groups = PUBLISH_SYNTAX.exec(text)?.groups
@@ -39,8 +39,8 @@ const parseRange = (text: string, ports: string, min = 1): number[] => {
   return Array.from({ length: last - first + 1 }, (_, index) => first + index)
 }
 
-const invalidPublish = (text: string, reason: string): CliError =>
-  new CliError('usage', `--publish ${text}: ${reason}`)
+const invalidPublish = (text: string, reason: string): CommandError =>
+  new CommandError('usage', `--publish ${text}: ${reason}`)
 
 /** Formats a publication as a `-p` value. */
 export const formatPublish = ({ port, binding }: PortPublication): string => {

@@ -1,7 +1,7 @@
 // What an engine's security modes mean for a node, which has to use the engine's socket.
 
 import type { EngineInfo } from '../../drivers/docker/api/system.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 
 type EngineModes = Pick<EngineInfo, 'Name' | 'SecurityOptions'>
 
@@ -20,7 +20,7 @@ export const nodeSecurityOptions = (engine: EngineModes): { securityOpt?: string
  */
 export const assertRunsNodes = (engine: EngineModes): void => {
   if (!hasSecurityMode(engine, 'userns')) return
-  throw new CliError(
+  throw new CommandError(
     'failed',
     `start a node on ${engine.Name}: its Docker engine uses userns-remap, which denies a node the Docker socket`,
     {
@@ -33,7 +33,7 @@ export const assertRunsNodes = (engine: EngineModes): void => {
 export const assertRunsRemoteNodes = (engine: EngineModes): void => {
   assertRunsNodes(engine)
   if (!hasSecurityMode(engine, 'rootless')) return
-  throw new CliError(
+  throw new CommandError(
     'failed',
     `connect ${engine.Name} with other machines: its Docker engine is rootless, so a node cannot see the address of the machine`,
     { hint: 'use an engine that runs as root there; a rootless one serves a single machine' },

@@ -1,5 +1,5 @@
 import type { Docker } from '../../drivers/docker/client.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import type { Settings } from '../../spec/types.ts'
 import { createNode } from './create-node.ts'
 import {
@@ -79,10 +79,10 @@ const portConflictError = (
   { taken, message }: { taken: number | undefined; message: string },
   isGossip: boolean,
   publish: readonly PortPublication[],
-): CliError => {
+): CommandError => {
   const conflicting = publish.find(({ binding }) => Number(binding.HostPort) === taken)
   const port = conflicting?.port.replace('/tcp', '') ?? 'PORT'
-  return new CliError('failed', `start the node: ${message}`, {
+  return new CommandError('failed', `start the node: ${message}`, {
     hint: isGossip
       ? 'choose another gossip port: -e SERF_PORT=7950'
       : `publish it elsewhere: -p OTHER:${port}; to see which container uses it: docker ps`,

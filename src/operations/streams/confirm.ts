@@ -1,9 +1,9 @@
-import type { CommandContext } from '../../cli/command.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { untilAborted } from '../../lib/time.ts'
+import type { OperationContext } from '../context.ts'
 
-type PromptContext = Pick<CommandContext, 'stdin' | 'err' | 'signal'>
+type PromptContext = Pick<OperationContext, 'stdin' | 'err' | 'signal'>
 
 /** Asks a yes/no question on the terminal. Resolves to undefined if there is no terminal. */
 export const confirm = async (
@@ -14,14 +14,14 @@ export const confirm = async (
     ? ((await readAnswer(question, context)) ?? false)
     : undefined
 
-/** Throws CliError `usage` unless the user agrees to the consequence. `command` lacks only `--yes`. */
+/** Throws CommandError `usage` unless the user agrees to the consequence. `command` lacks only `--yes`. */
 export const requireConsent = async (
   consequence: string,
   command: string,
   context: PromptContext,
 ): Promise<void> => {
   if (await confirm(printable(`${consequence}. Continue?`), context)) return
-  throw new CliError('usage', consequence, { hint: `to confirm: ${command} --yes` })
+  throw new CommandError('usage', consequence, { hint: `to confirm: ${command} --yes` })
 }
 
 /** Like `confirm`, but also takes the answer from a pipe. Undefined if the input just ends. */
@@ -35,7 +35,7 @@ export const readAnswer = async (
   return answer === undefined ? undefined : /^y(es)?$/i.test(answer.trim())
 }
 
-const readLine = async (stdin: CommandContext['stdin']): Promise<string | undefined> => {
+const readLine = async (stdin: OperationContext['stdin']): Promise<string | undefined> => {
   let text = ''
   for await (const chunk of stdin) {
     text += Buffer.from(chunk).toString()

@@ -1,8 +1,8 @@
 // Connects the caller's standard streams to a process in a container.
 
 import type { Writable } from 'node:stream'
-import type { CommandContext } from '../../cli/command.ts'
 import type { OutputChunk } from '../../drivers/docker/client.ts'
+import type { StreamingContext } from '../context.ts'
 
 /** The pseudo-terminal of a process in a container. */
 export type RemoteTerminal = {
@@ -18,7 +18,7 @@ export type RemoteTerminal = {
  */
 export const connectTerminal = async (
   { output, input, resize }: RemoteTerminal,
-  { stdin, out }: Pick<CommandContext, 'stdin' | 'out'>,
+  { stdin, out }: Pick<StreamingContext, 'stdin' | 'out'>,
 ): Promise<void> => {
   const syncSize = (): void => {
     resize(out.columns ?? 80, out.rows ?? 24).catch(() => {
@@ -39,7 +39,7 @@ export const connectTerminal = async (
 }
 
 /** Copies stdin to a process in the background, as fast as it reads, and then closes its input. */
-export const forwardStdin = (stdin: CommandContext['stdin'], input: Writable): void => {
+export const forwardStdin = (stdin: StreamingContext['stdin'], input: Writable): void => {
   const copy = async (): Promise<void> => {
     for await (const bytes of stdin) {
       const error = await new Promise((resolve) => input.write(bytes, resolve))
@@ -54,7 +54,7 @@ export const forwardStdin = (stdin: CommandContext['stdin'], input: Writable): v
 /** Copies the output of a process without a terminal to stdout and stderr, until it ends. */
 export const passOutput = async (
   output: AsyncIterable<OutputChunk>,
-  { out, err }: Pick<CommandContext, 'out' | 'err'>,
+  { out, err }: Pick<StreamingContext, 'out' | 'err'>,
 ): Promise<void> => {
   for await (const { stream, data } of output) await (stream === 'stdout' ? out : err).pass(data)
 }

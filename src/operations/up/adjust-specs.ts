@@ -1,6 +1,6 @@
 // What the flags of `up` change in the specs that the Compose file describes. Pure.
 
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import { stableHash } from '../../lib/hash.ts'
 import { findScalingObstacle, type ServiceSpec } from '../../spec/service/service-spec.ts'
 import { parseScale, type UpOptions } from './options.ts'
@@ -36,7 +36,7 @@ const replicaCount = (name: string, spec: ServiceSpec, { scale = [] }: UpOptions
   if (count === undefined) return spec.replicas
   const obstacle = findScalingObstacle(spec)
   if (obstacle && (count > 1 || spec.placement.is_global))
-    throw new CliError('conflict', `${name} cannot be scaled, because it has ${obstacle}`)
+    throw new CommandError('conflict', `${name} cannot be scaled, because it has ${obstacle}`)
   return count
 }
 

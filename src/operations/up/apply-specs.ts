@@ -1,5 +1,5 @@
 import { createHostClient, type ProjectProgress } from '../../connect/api/host-client.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import type { UpdateOptions } from '../../scheduler/recreate.ts'
 import type { NewRelease } from '../../scheduler/releases/new-release.ts'
 import type { ServiceView } from '../../views/service-view.ts'
@@ -42,7 +42,7 @@ export const applySpecs = async (
   } catch (error) {
     deps.progress.done()
     if (!expired.signal.aborted) throw error
-    throw new CliError('failed', `${project} is not ready after ${waitTimeout} s`, {
+    throw new CommandError('failed', `${project} is not ready after ${waitTimeout} s`, {
       hint: 'it goes on starting; see what it waits for with: serfnode ps',
     })
   } finally {

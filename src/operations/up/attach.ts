@@ -1,9 +1,6 @@
 // `compose up` without `--detach`: prints the logs until the services have ended, and stops them on
 // Ctrl-C or when a container's exit is to abort the run.
 
-import type { CommandContext } from '../../cli/command.ts'
-import { createComposeLogPrinter } from '../../cli/logs/compose-printer.ts'
-import type { LogStyle } from '../../cli/logs/log-style.ts'
 import { createHostClient } from '../../connect/api/host-client.ts'
 import { deferred } from '../../lib/async.ts'
 import { restyle } from '../../lib/terminal/screen.ts'
@@ -11,6 +8,7 @@ import { LABEL } from '../../runtime/labels.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import type { ServiceView } from '../../views/service-view.ts'
 import type { ProjectContainer } from '../containers/project-containers.ts'
+import type { OperationContext } from '../context.ts'
 import { killProjectServices, stopProjectServices } from '../down/stop-services.ts'
 import { followProjectLogs } from '../logs/follow-project.ts'
 import type { LogSink } from '../logs/read-logs.ts'
@@ -27,7 +25,7 @@ import {
 import type { UpOptions } from './options.ts'
 import { applyUp, type PreparedUp, prepareUp, selectUpServices } from './up-project.ts'
 
-export type AttachedUpOptions = UpOptions & AttachOptions & ExitOptions & LogStyle
+export type AttachedUpOptions = UpOptions & AttachOptions & ExitOptions
 
 type StopCause = 'interrupted' | 'a container has exited'
 
@@ -37,7 +35,8 @@ const INTERRUPTED = 130
 export const upAttached = async (
   project: LoadedProject,
   options: AttachedUpOptions,
-  outer: CommandContext,
+  printer: LogSink<ProjectContainer>,
+  outer: OperationContext,
 ): Promise<number> => {
   const selected = selectUpServices(project, options)
   const { printed, watched } = selectAttached(project, selected, options)
@@ -50,7 +49,7 @@ export const upAttached = async (
     exits.push(exit)
     if (isAbortingExit(exit, options)) stopRequest.resolve('a container has exited')
   }
-  const sink = createSink({ printed, watched, prepared, onExit }, options, context)
+  const sink = createSink({ printed, watched, prepared, onExit }, printer)
   const selection = { project: project.name, services: selected }
   const logs = await followProjectLogs(selection, { tail: 0 }, sink, context)
 
@@ -90,7 +89,7 @@ const runUntilEnded = async (
   prepared: PreparedUp,
   watched: readonly string[],
   options: UpOptions,
-  context: CommandContext,
+  context: OperationContext,
 ): Promise<ContainerExit[]> => {
   const { services, failure } = await applyUp(prepared, { ...options, rollback: false }, context)
   if (failure && services.some(couldNotStart)) throw failure
@@ -132,10 +131,8 @@ type SinkTargets = ReturnType<typeof selectAttached> & {
 /** Prints the logs of the printed services, and passes on the exits of the watched ones in order. */
 const createSink = (
   { printed, watched, prepared, onExit }: SinkTargets,
-  style: LogStyle,
-  context: CommandContext,
+  printer: LogSink<ProjectContainer>,
 ): LogSink<ProjectContainer> & { settled(): Promise<void> } => {
-  const printer = createComposeLogPrinter(style, context)
   const isPrinted = ({ service }: ProjectContainer): boolean => printed.includes(service)
   let queue = Promise.resolve()
   const passExit = async (source: ProjectContainer, code: string): Promise<void> => {

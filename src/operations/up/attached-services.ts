@@ -1,4 +1,4 @@
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import type { ComposeProject } from '../../spec/compose/model.ts'
 import type { ExitOptions } from './exit-policy.ts'
 
@@ -18,7 +18,7 @@ export const selectAttached = (
   const exitService = exitCodeFrom === undefined ? [] : [exitCodeFrom]
   const missing = [...attach, ...exitService].find((name) => !selected.includes(name))
   if (missing !== undefined) {
-    throw new CliError('usage', `${missing} is not among the services of this up`, {
+    throw new CommandError('usage', `${missing} is not among the services of this up`, {
       hint: `they are: ${selected.join(', ')}`,
     })
   }

@@ -1,5 +1,5 @@
 import type { Docker } from '../../drivers/docker/client.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import type { ComposeProject } from '../../spec/compose/model.ts'
@@ -42,7 +42,7 @@ export const checkEngine = async (docker: Docker, project: ComposeProject): Prom
     ({ Labels }) => !OWN_LABELS.some((label) => label in Labels),
   )
   if (foreign.length > 0) {
-    throw new CliError('conflict', `project ${project.name} is run by Docker Compose`, {
+    throw new CommandError('conflict', `project ${project.name} is run by Docker Compose`, {
       hint: 'stop it first with: docker compose down (its volumes will be reused)',
     })
   }
@@ -60,7 +60,7 @@ export const assertExternalsExist = (
     if (!external || existing.some((other) => other.name === name)) continue
     const noun = kind.slice(0, -1)
     const create = `create it: docker ${noun} create ${name}`
-    throw new CliError('usage', `${kind}.${key}: there is no ${noun} ${name}`, {
+    throw new CommandError('usage', `${kind}.${key}: there is no ${noun} ${name}`, {
       hint: kind === 'networks' ? `start the project that defines it, or ${create}` : create,
     })
   }

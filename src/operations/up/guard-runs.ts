@@ -1,8 +1,8 @@
 import type { ProjectProgress } from '../../connect/api/host-client.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 
 /**
- * Passes the states of an `up` on, and throws CliError `conflict` once another command has replaced
+ * Passes the states of an `up` on, and throws CommandError `conflict` once another command has replaced
  * or removed one of its jobs. A later run of the same version does the same work, and counts.
  */
 export async function* guardRuns(
@@ -18,7 +18,7 @@ export async function* guardRuns(
     )
     if (lost) {
       const message = `another command has replaced or removed the job ${lost.name} meanwhile`
-      throw new CliError('conflict', message, { hint: 'to run it: serfnode up' })
+      throw new CommandError('conflict', message, { hint: 'to run it: serfnode up' })
     }
     yield state
   }

@@ -5,7 +5,7 @@ import { readFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { findUnsupportedMount } from '../../drivers/docker/api/prepare-mounts.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import type { ComposeMount } from '../../spec/compose/model.ts'
 import { toMounts } from '../../spec/compose/mounts.ts'
@@ -69,7 +69,7 @@ export const checkImageMounts = async (
     if (!Mounts.some(({ Type }) => Type === 'image')) continue
     const problem = findUnsupportedMount(Mounts, (await docker.version()).ApiVersion)
     if (problem === undefined) continue
-    throw new CliError('configuration', `${name}: ${problem}`, {
+    throw new CommandError('configuration', `${name}: ${problem}`, {
       hint: 'update Docker, or copy the files into the image with COPY --from',
     })
   }
@@ -84,7 +84,11 @@ const withImageId = async (
   const ref = mountedImageName(project, mount)
   const image = await docker.inspectImage(ref)
   if (image) return { ...mount, source: image.Id }
-  throw new CliError('failed', `mount image ${ref} at ${mount.target}: it is not on this host`, {
-    hint: 'get it with docker build or docker pull',
-  })
+  throw new CommandError(
+    'failed',
+    `mount image ${ref} at ${mount.target}: it is not on this host`,
+    {
+      hint: 'get it with docker build or docker pull',
+    },
+  )
 }

@@ -1,7 +1,7 @@
 // What `up` does while a host of the cluster has only the legacy network. Loaded only then.
 
 import type { HostClient } from '../../connect/api/host-client.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import { findLegacyObstacles, toLegacySpec } from '../../spec/compose/networks/legacy-spec.ts'
 import { NETWORKS_CAPABILITY } from '../../spec/service/capabilities.ts'
@@ -24,7 +24,7 @@ export const chooseForOldHosts = async (
   const cause = `the Serfnode on ${names} is too old for Compose networks`
   const hint = await describeUpdates(oldHosts, host)
   if (isRuledOutHere(project.name, cluster)) {
-    throw new CliError('conflict', `${project.name} has its own networks, but ${cause}`, {
+    throw new CommandError('conflict', `${project.name} has its own networks, but ${cause}`, {
       hint: `${hint}; or run this command on another host`,
     })
   }

@@ -1,4 +1,4 @@
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import { MAX_REPLICAS } from '../../spec/service/service-spec.ts'
 import type { ProjectImageOptions } from '../images/project-images.ts'
 import type { ProjectOptions } from '../project/find-project.ts'
@@ -29,13 +29,13 @@ export type UpOptions = ProjectOptions &
 export const parseScale = (text: string): [service: string, count: number] => {
   const [, service, count] = /^([^=]+)=(\d+)$/.exec(text) ?? []
   if (service !== undefined && Number(count) <= MAX_REPLICAS) return [service, Number(count)]
-  throw new CliError(
+  throw new CommandError(
     'usage',
     `${text}: expected SERVICE=NUMBER, such as web=3, with at most ${MAX_REPLICAS}`,
   )
 }
 
-/** Throws CliError `usage` if a flag of `first` and one of `second` are both set. */
+/** Throws CommandError `usage` if a flag of `first` and one of `second` are both set. */
 export const refuseCombination = (
   first: Readonly<Record<string, unknown>>,
   second: Readonly<Record<string, unknown>>,
@@ -43,5 +43,5 @@ export const refuseCombination = (
   const [one, other] = [first, second].map((flags) =>
     Object.keys(flags).find((flag) => flags[flag]),
   )
-  if (one && other) throw new CliError('usage', `${one} cannot be combined with ${other}`)
+  if (one && other) throw new CommandError('usage', `${one} cannot be combined with ${other}`)
 }

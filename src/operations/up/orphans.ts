@@ -1,8 +1,8 @@
-import type { CommandContext } from '../../cli/command.ts'
 import { connectOtherEngines } from '../../connect/engine/host-engines.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import { isSettingOn } from '../../spec/compose/load/project-variables.ts'
 import { listReplicas } from '../containers/replicas.ts'
+import type { OperationContext } from '../context.ts'
 import { type RemovalDeps, removeServices } from '../down/remove-services.ts'
 import { listOneOffs, removeOneOffs } from '../one-off/one-offs.ts'
 import { confirm } from '../streams/confirm.ts'
@@ -31,7 +31,7 @@ export const withOrphanSetting = <Options extends { removeOrphans?: boolean }>(
 export const ignoresOrphans = (project: LoadedProject, { removeOrphans }: UpOptions): boolean =>
   !removeOrphans && isSettingOn(project.source.variables, 'COMPOSE_IGNORE_ORPHANS')
 
-export const warnOfOrphans = (names: readonly string[], { err }: CommandContext): void =>
+export const warnOfOrphans = (names: readonly string[], { err }: OperationContext): void =>
   err.line(
     `still running, but no longer in the file: ${names.join(', ')}; to remove: --remove-orphans`,
   )

@@ -2,7 +2,7 @@
 
 import { readFile } from 'node:fs/promises'
 import { extname, posix, relative } from 'node:path'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import { describeError } from '../../lib/errors.ts'
 import { compileTemplate } from '../../lib/template.ts'
 import type { KeyPath } from '../../spec/compose/compose-value.ts'
@@ -26,12 +26,12 @@ const MAX_HANDLER_BYTES = 2 * 1024 * 1024
 const MAX_TEMPLATE_LENGTH = 500_000
 
 /** Makes the error for a value of the Compose file. */
-type Refusal = (message: string, hint?: string) => CliError
+type Refusal = (message: string, hint?: string) => CommandError
 
 const refusalAt =
   ({ source }: LoadedProject, path: KeyPath): Refusal =>
   (message, hint) =>
-    new CliError('usage', formatProblem(locateFinding({ path, message }, source.locate)), {
+    new CommandError('usage', formatProblem(locateFinding({ path, message }, source.locate)), {
       ...(hint && { hint }),
     })
 

@@ -20,7 +20,7 @@ export const readProjectSettings = async (
   return { handlers: await readHandlers(project), alerts: toAlertSettings(project) }
 }
 
-/** Leaves out those that are unused, and unknown to this host's node. Throws CliError `conflict`. */
+/** Leaves out those that are unused, and unknown to this host's node. Throws CommandError `conflict`. */
 export const selectSupportedSettings = async (
   { handlers, alerts }: ProjectSettings,
   project: string,

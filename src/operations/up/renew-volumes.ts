@@ -4,7 +4,7 @@ import {
   describeUnreachable,
   isHostReachable,
 } from '../../connect/engine/host-engines.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import { isAnonymousVolume, LABEL } from '../../runtime/labels.ts'
 import { parseReplicaId } from '../../runtime/replicas/rollout.ts'
 import { findLeftoverVolumes } from '../../runtime/volumes/leftover-volumes.ts'
@@ -41,7 +41,7 @@ export const disownAnonymousVolumes = async (
   }
 }
 
-/** Those of the services that have anonymous volumes. Throws CliError if one cannot be renewed. */
+/** Those of the services that have anonymous volumes. Throws CommandError if one cannot be renewed. */
 export const findRenewedServices = async (
   project: string,
   specs: Specs,
@@ -61,7 +61,7 @@ export const findRenewedServices = async (
       ),
   )
   if (unreachable)
-    throw new CliError(
+    throw new CommandError(
       'conflict',
       `cannot renew the volumes on ${unreachable.name}: it ${describeUnreachable(unreachable)}`,
     )
@@ -102,7 +102,7 @@ export const assertPathsAreLocal = (
       .map(({ host }) => host)
     const home = hosts.find(({ id }) => hostIds.includes(id))
     if (!home || hostIds.includes(self)) continue
-    throw new CliError(
+    throw new CommandError(
       'conflict',
       `cannot renew the volumes of ${name}: it uses the ${resource} of ${home.name}`,
       {

@@ -1,6 +1,5 @@
 // The part of `up` that a dry run shares: all checks, and the specs that the cluster is to store.
 import { randomUUID } from 'node:crypto'
-import type { CommandContext } from '../../cli/command.ts'
 import type { HostClient } from '../../connect/api/host-client.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
 import { printable } from '../../lib/terminal/printable.ts'
@@ -9,6 +8,7 @@ import { warn } from '../../lib/terminal/screen.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import { withCapabilityConstraints } from '../../spec/service/capabilities.ts'
 import { isJob } from '../../spec/service/service-spec.ts'
+import type { OperationContext } from '../context.ts'
 import { checkCapabilities } from '../hosts/check-capabilities.ts'
 import { type ClusterConnection, mayBeInCluster } from '../images/cluster-images.ts'
 import type { ImageSupplier } from '../images/project-images.ts'
@@ -46,7 +46,7 @@ export const resolveUp = async (
   project: LoadedProject,
   selected: readonly string[],
   options: UpOptions,
-  context: CommandContext,
+  context: OperationContext,
   means: UpMeans,
 ): Promise<ResolvedUp> => {
   const { supplier, progress } = means

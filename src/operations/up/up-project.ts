@@ -1,17 +1,17 @@
 // What `up`, `create`, `compose scale` and the dependencies of `run` share: `prepareUp` builds what
 // the cluster is to store, and `applyUp` stores it and waits.
 
-import type { CommandContext } from '../../cli/command.ts'
 import { createHostClient, type HostClient } from '../../connect/api/host-client.ts'
 import { localRegistryLogins } from '../../connect/engine/connect.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
-import type { CliError } from '../../lib/command-error.ts'
+import type { CommandError } from '../../lib/command-error.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { createProgress, type Progress } from '../../lib/terminal/progress.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import type { PlacementView } from '../../views/placement-view.ts'
 import type { ServiceView } from '../../views/service-view.ts'
+import type { OperationContext } from '../context.ts'
 import { awaitCluster } from '../hosts/await-cluster.ts'
 import { ensureHostNode } from '../hosts/host-node.ts'
 import type { ClusterConnection } from '../images/cluster-images.ts'
@@ -52,7 +52,7 @@ export type PreparedUp = {
 /** The requested services as they ended up, and the error if one of them did not get ready. */
 export type UpResult = {
   services: ServiceView[]
-  failure: CliError | undefined
+  failure: CommandError | undefined
   /** What was deployed, in lines for the user. */
   summary: readonly string[]
 }
@@ -61,7 +61,7 @@ export type UpResult = {
 export const upProject = async (
   project: LoadedProject,
   options: UpOptions,
-  context: CommandContext,
+  context: OperationContext,
 ): Promise<ServiceView[]> => {
   const prepared = await prepareUp(project, selectUpServices(project, options), options, context)
   const { services, failure, summary } = await applyUp(prepared, options, context)
@@ -78,7 +78,7 @@ export const prepareUp = async (
   project: LoadedProject,
   selected: readonly string[],
   options: UpOptions,
-  context: CommandContext,
+  context: OperationContext,
 ): Promise<PreparedUp> => {
   const progress = createProgress(context.err)
   const { host, cluster, specs, settings, convert, renewable } = await resolveUp(
@@ -105,7 +105,7 @@ export const prepareUp = async (
 /** Starts or upgrades the host's node if need be. */
 const connect = async (
   docker: Docker,
-  context: CommandContext,
+  context: OperationContext,
   progress: Progress,
 ): Promise<ClusterConnection> => {
   const node = await ensureHostNode(docker, context, progress)
@@ -116,7 +116,7 @@ const connect = async (
 export const applyUp = async (
   { project, host, cluster, specs, settings, orphans, hasReplicas }: PreparedUp,
   options: ApplyOptions,
-  context: CommandContext,
+  context: OperationContext,
 ): Promise<UpResult> => {
   const progress = createProgress(context.err)
   const deps = { host, progress, context }

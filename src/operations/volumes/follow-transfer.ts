@@ -1,9 +1,8 @@
 // Follows a move, a promotion or an import. The hosts carry it out, so the command may be closed.
 
-import type { CommandContext } from '../../cli/command.ts'
 import type { HostClient } from '../../connect/api/host-client.ts'
 import { isHostReachable } from '../../connect/engine/host-engines.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
 import { pause } from '../../lib/time.ts'
@@ -17,6 +16,7 @@ import {
 } from '../../views/diagnosis/custody-notes.ts'
 import type { PlacementView } from '../../views/placement-view.ts'
 import { replicaName, replicaReason } from '../../views/replica-labels.ts'
+import type { StreamingContext } from '../context.ts'
 
 /** For a start, and for a transfer of which this host has not heard. Copying takes as long as it takes. */
 const TIMEOUT_MS = 600_000
@@ -26,7 +26,7 @@ const GOES_ON = { hint: 'the hosts finish or undo it by themselves; see: serfnod
 export const followTransfer = async (
   local: HostClient,
   id: string,
-  context: CommandContext,
+  context: StreamingContext,
 ): Promise<void> => {
   const progress = createProgress(context.err)
   let deadline = performance.now() + TIMEOUT_MS
@@ -44,7 +44,8 @@ export const followTransfer = async (
         )
       }
       if (copying) deadline = performance.now() + TIMEOUT_MS
-      if (performance.now() > deadline) throw new CliError('failed', `gave up: ${step}`, GOES_ON)
+      if (performance.now() > deadline)
+        throw new CommandError('failed', `gave up: ${step}`, GOES_ON)
       progress.update(printable(step ?? ''))
       await pause(POLL_MS, context.signal)
     }
@@ -55,13 +56,13 @@ export const followTransfer = async (
 
 const assertReachable = (view: PlacementView, hostId: string): void => {
   if (view.hosts.some(({ id, state }) => id === hostId && state !== 'gone')) return
-  throw new CliError('failed', `${nameOfHost(view, hostId)} has become unreachable`, GOES_ON)
+  throw new CommandError('failed', `${nameOfHost(view, hostId)} has become unreachable`, GOES_ON)
 }
 
 const describeCopying = (view: PlacementView, id: string): string | undefined => {
   const move = view.custody?.moves.find((each) => each.id === id)
   if (move?.phase === 'failed') {
-    throw new CliError('failed', `could not move ${move.services.join(', ')}: ${move.error}`, {
+    throw new CommandError('failed', `could not move ${move.services.join(', ')}: ${move.error}`, {
       hint: `the data stays on ${nameOfHost(view, move.from)}`,
     })
   }
@@ -76,7 +77,7 @@ const describeTakeover = (view: PlacementView, handover: HandoverView): string |
   const host = nameOfHost(view, to)
   assertReachable(view, to)
   if (!installed && error)
-    throw new CliError('failed', `${host} cannot take over: ${error}`, GOES_ON)
+    throw new CommandError('failed', `${host} cannot take over: ${error}`, GOES_ON)
   if (!installed) return `${host} is taking over`
   const unready = view.replicas.find(
     (replica) =>
@@ -87,7 +88,7 @@ const describeTakeover = (view: PlacementView, handover: HandoverView): string |
       replica.status?.state !== 'stopped',
   )
   if (unready?.stuck || unready?.status?.crash_loop || unready?.status?.state === 'failed') {
-    throw new CliError(
+    throw new CommandError(
       'failed',
       `${replicaName(unready)} does not start on ${host}: ${replicaReason(unready)}`,
       {

@@ -1,6 +1,5 @@
 // A host changes only its own data, so the commands for volumes ask the node of that host.
 
-import type { CommandContext } from '../../cli/command.ts'
 import { createHostClient, type HostClient } from '../../connect/api/host-client.ts'
 import {
   connectHostEngine,
@@ -8,17 +7,18 @@ import {
   isHostReachable,
 } from '../../connect/engine/host-engines.ts'
 import { findHostNode, requireHost } from '../../connect/nodes/find-host.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import type { VolumeEngine } from '../../runtime/volumes/copies/copy-volumes.ts'
 import { CUSTODY_CAPABILITY } from '../../spec/service/capabilities.ts'
 import type { HostView, PlacementView } from '../../views/placement-view.ts'
+import type { OperationContext } from '../context.ts'
 import { awaitCluster } from '../hosts/await-cluster.ts'
 import { describeUpdates, hasCapability } from '../hosts/check-capabilities.ts'
 
 /** This host's node, and what it saw when the command began. */
 export type VolumeCluster = { local: HostClient; placement: PlacementView }
 
-export const openVolumeCluster = async (context: CommandContext): Promise<VolumeCluster> => {
+export const openVolumeCluster = async (context: OperationContext): Promise<VolumeCluster> => {
   const local = await requireHost(context)
   return { local, placement: await awaitCluster(local) }
 }
@@ -28,7 +28,7 @@ export const findHostView = ({ hosts }: PlacementView, name: string): HostView =
   const named = hosts.filter((host) => host.id === name || host.name === name)
   const host = named.find(isHostReachable) ?? named[0]
   if (host) return host
-  throw new CliError('not-found', `there is no host ${name}`, {
+  throw new CommandError('not-found', `there is no host ${name}`, {
     hint: `hosts: ${hosts.map((each) => each.name).join(', ')}`,
   })
 }
@@ -44,17 +44,17 @@ export const openHostAccess = async (
 ): Promise<HostAccess> => {
   const host = findHostView(placement, hostId)
   if (!isHostReachable(host))
-    throw new CliError('conflict', `${host.name} ${describeUnreachable(host)}`, {
+    throw new CommandError('conflict', `${host.name} ${describeUnreachable(host)}`, {
       hint: 'see what you can do: serfnode alerts',
     })
   const docker = host.id === placement.self ? local.docker : connectHostEngine(local, host)
   const node = await findHostNode(docker)
-  if (!node) throw new CliError('failed', `${host.name} has no node`)
+  if (!node) throw new CommandError('failed', `${host.name} has no node`)
   const request: HostAccess['request'] = async (action, body) => {
     const outdated = placement.hosts.filter((each) => !hasCapability(each, CUSTODY_CAPABILITY))
     if (outdated.length > 0) {
       const message = `the Serfnode on ${outdated.map(({ name }) => name).join(', ')} is too old to move or copy volumes`
-      throw new CliError('conflict', message, { hint: await describeUpdates(outdated, local) })
+      throw new CommandError('conflict', message, { hint: await describeUpdates(outdated, local) })
     }
     const { id = '' } = await createHostClient(docker, node.Id, local.signal).ask<{ id?: string }>(
       `/v1/volumes/${action}`,

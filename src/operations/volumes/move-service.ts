@@ -1,7 +1,7 @@
-import type { CommandContext } from '../../cli/command.ts'
 import type { HostClient } from '../../connect/api/host-client.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import type { ReplicaView } from '../../views/placement-view.ts'
+import type { StreamingContext } from '../context.ts'
 import { formatError } from '../format-error.ts'
 import { followTransfer } from './follow-transfer.ts'
 import { findHostView, openHostAccess, type VolumeCluster } from './host-access.ts'
@@ -10,7 +10,7 @@ import { findHostView, openHostAccess, type VolumeCluster } from './host-access.
 export const moveService = async (
   cluster: VolumeCluster,
   { service, from, to }: { service: string; from: string; to?: string | undefined },
-  context: CommandContext,
+  context: StreamingContext,
 ): Promise<void> => {
   const id = await (await openHostAccess(cluster, from)).request('move', { service, host: to })
   try {
@@ -28,7 +28,7 @@ const keyOf = ({ project, service }: Pick<ReplicaView, 'project' | 'service'>): 
 export const moveAllData = async (
   local: HostClient,
   hostName: string,
-  context: CommandContext,
+  context: StreamingContext,
 ): Promise<boolean> => {
   const tried = new Set<string>()
   let isComplete = true
@@ -50,7 +50,7 @@ export const moveAllData = async (
     try {
       await moveService({ local, placement }, { service, from }, context)
     } catch (error) {
-      if (context.signal.aborted || !(error instanceof CliError)) throw error
+      if (context.signal.aborted || !(error instanceof CommandError)) throw error
       for (const line of formatError(error, context.err)) context.err.line(line)
       isComplete = false
     }

@@ -1,7 +1,6 @@
 // Which volumes `down --volumes` deletes. It follows Compose: the volumes that the file names and
 // does not mark as external, and the anonymous volumes of the file's services.
 
-import type { CommandContext } from '../../cli/command.ts'
 import type { Docker, DockerVolume } from '../../drivers/docker/client.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { originalLabels } from '../../runtime/volumes/copies/copy-volumes.ts'
@@ -10,6 +9,7 @@ import { removeVolumeIfFree } from '../../runtime/volumes/remove-volume.ts'
 import type { VolumeView } from '../../scheduler/volumes/lost-volumes.ts'
 import type { ComposeProject } from '../../spec/compose/model.ts'
 import { parseCopyName } from '../../spec/service/volume-copies.ts'
+import type { OperationContext } from '../context.ts'
 import { findProject, type ProjectOptions } from '../project/find-project.ts'
 import type { ProjectContext } from '../project/project-files.ts'
 
@@ -92,7 +92,7 @@ export const isInVolumeScope = (
 export const removeProjectVolumes = async (
   docker: Pick<Docker, 'listVolumes' | 'removeVolume'>,
   scope: VolumeScope,
-  { err }: Pick<CommandContext, 'err'>,
+  { err }: Pick<OperationContext, 'err'>,
 ): Promise<void> => {
   const volumes = await docker.listVolumes()
   for (const volume of volumes) {

@@ -2,7 +2,7 @@
 
 import { isHostReachable } from '../../connect/engine/host-engines.ts'
 import type { DockerVolume } from '../../drivers/docker/client.ts'
-import { CliError } from '../../lib/command-error.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import { isPlainVolume, runAmongVolumes } from '../../runtime/volumes/copies/copy-volumes.ts'
 import { type CopyRole, copyName, parseCopyName } from '../../spec/service/volume-copies.ts'
@@ -117,7 +117,7 @@ export const matchVolumes = (
   return current.length > 0 ? current : named
 }
 
-/** Throws CliError unless exactly one volume matches. */
+/** Throws CommandError unless exactly one volume matches. */
 export const requireVolume = async (
   cluster: VolumeCluster,
   name: string,
@@ -126,11 +126,11 @@ export const requireVolume = async (
   const matches = matchVolumes(cluster, await listClusterVolumes(cluster), name, host)
   const [first, second] = matches
   if (!first)
-    throw new CliError('not-found', `there is no volume ${name}${host ? ` on ${host}` : ''}`, {
+    throw new CommandError('not-found', `there is no volume ${name}${host ? ` on ${host}` : ''}`, {
       hint: 'to list them: serfnode volume ls',
     })
   if (!second) return first
-  throw new CliError(
+  throw new CommandError(
     'usage',
     `${name} exists on ${matches.map((each) => each.host).join(' and ')}`,
     { hint: `choose one: --on ${first.host}` },

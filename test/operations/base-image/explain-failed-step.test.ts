@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { DockerError } from '../../../src/drivers/docker/errors.ts'
-import type { CliError } from '../../../src/lib/command-error.ts'
+import type { CommandError } from '../../../src/lib/command-error.ts'
 import { explainFailedStep } from '../../../src/operations/base-image/explain-failed-step.ts'
 
 const SCRIPT = 'apt-get update; '.repeat(100)
@@ -10,7 +10,7 @@ const failure = new DockerError(
   `The command '${SCRIPT}' returned a non-zero code: 100`,
   { facts: { step: `Step 5/22 : RUN ${SCRIPT}` } },
 )
-const explain = (output: string) => explainFailedStep(failure, output) as CliError
+const explain = (output: string) => explainFailedStep(failure, output) as CommandError
 
 describe("a failed step of the image's build", () => {
   test('is explained by the end of its output, without its whole script', () => {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { DockerError } from '../../../src/drivers/docker/client.ts'
-import { CliError } from '../../../src/lib/command-error.ts'
+import { CommandError } from '../../../src/lib/command-error.ts'
 import { explainBuildFailure } from '../../../src/operations/build/build-failure.ts'
 import {
   findBuildkitFeatures,
@@ -95,7 +95,7 @@ describe('the hint for a failed build', () => {
       facts: { message, step },
     })
     const error = explainBuildFailure(cause, { tag: 'x', dockerfile: dockerfile.join('\n'), step })
-    assert.ok(error instanceof CliError)
+    assert.ok(error instanceof CommandError)
     assert.ok(error.message.endsWith(message))
     return error.facts['hint'] ?? ''
   }

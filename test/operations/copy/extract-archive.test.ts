@@ -60,7 +60,7 @@ describe('an archive from a container', () => {
   for (const [title, entries] of Object.entries(refused)) {
     test(`is refused if it has ${title}`, async (t) => {
       const { unpack, assertUntouched } = await setUp(t)
-      await assert.rejects(unpack(...entries), /^CliError: unpack /)
+      await assert.rejects(unpack(...entries), /^CommandError: unpack /)
       await assertUntouched()
     })
   }

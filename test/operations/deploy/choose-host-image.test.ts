@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import type { CliError } from '../../../src/lib/command-error.ts'
+import type { CommandError } from '../../../src/lib/command-error.ts'
 import {
   chooseHostImage,
   type HostImageFacts,
@@ -12,7 +12,7 @@ const choose = (arch: string, facts: Partial<HostImageFacts> = {}) =>
   chooseHostImage({ host: { name: 'pi', arch }, local: amd, buildableVersion: '2.0.0', ...facts })
 const saying =
   (text: RegExp) =>
-  ({ message, facts }: CliError) =>
+  ({ message, facts }: CommandError) =>
     text.test(`${message}\n${facts['hint']}`)
 
 describe('the image of a new host', () => {

@@ -1,5 +1,5 @@
 import { type ChildContainer, findChildContainer } from '../../../connect/nodes/find-child.ts'
-import { CliError } from '../../../lib/command-error.ts'
+import { CommandError } from '../../../lib/command-error.ts'
 import { type ExecFlags, execInContainer } from '../../../operations/containers/exec-command.ts'
 import { type ReplicaContainer, selectReplicas } from '../../../operations/containers/replicas.ts'
 import type { ProjectOptions } from '../../../operations/project/find-project.ts'
@@ -41,7 +41,7 @@ const findContainer = async (
   try {
     replicas = await selectReplicas(service, options, context)
   } catch (error) {
-    const isUnknown = error instanceof CliError && error.code === 'not-found'
+    const isUnknown = error instanceof CommandError && error.code === 'not-found'
     const child = isUnknown && (await findChildContainer(service, index, context))
     if (child) return child
     throw error
@@ -49,7 +49,7 @@ const findContainer = async (
   const replica = replicas.find(({ isUp, number }) => isUp && number === (index ?? number))
   if (replica) return replica
   const name = index === undefined ? service : `${service}.${index}`
-  throw new CliError('conflict', `no container of ${name} is running`, {
+  throw new CommandError('conflict', `no container of ${name} is running`, {
     hint: 'see why with: serfnode ps',
   })
 }

@@ -1,7 +1,7 @@
 import type { ApiBody } from '../../../api/schema/components.ts'
 import type { HostClient } from '../../../connect/api/host-client.ts'
 import { requireHost } from '../../../connect/nodes/find-host.ts'
-import { CliError } from '../../../lib/command-error.ts'
+import { CommandError } from '../../../lib/command-error.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
 import { createProgress, type Progress } from '../../../lib/terminal/progress.ts'
 import { currentProjectName, matchReplicas } from '../../../operations/containers/replicas.ts'
@@ -39,7 +39,7 @@ const findJobs = async (
   if (name === undefined) return { host, jobs: all }
   const jobs = matchReplicas(all, name, await currentProjectName(options, context))
   if (jobs.length > 0) return { host, jobs }
-  throw new CliError('not-found', `there is no scheduled job ${name}`, {
+  throw new CommandError('not-found', `there is no scheduled job ${name}`, {
     hint: all.length > 0 ? `scheduled jobs: ${all.map(jobName).join(', ')}` : SETUP_HINT,
   })
 }
@@ -101,7 +101,7 @@ const awaitRun = async (
     )
       return run
     const obstacle = !run && explainNoRun(job, planned)
-    if (obstacle) throw new CliError('failed', `${name} was not run: ${obstacle}`)
+    if (obstacle) throw new CommandError('failed', `${name} was not run: ${obstacle}`)
     const line = printable(
       `${name}: ${run ? `running on ${run.host}` : (job?.obstacle ?? 'starting')}`,
     )
@@ -129,7 +129,7 @@ export const jobsRun = defineCommand<ProjectOptions & { job: string; detach?: bo
     const { host, jobs } = await findJobs(job, options, context)
     const [name = '', ...others] = jobs.map(jobName)
     if (others.length > 0)
-      throw new CliError('usage', `name one job of ${job}: ${[name, ...others].join(', ')}`)
+      throw new CommandError('usage', `name one job of ${job}: ${[name, ...others].join(', ')}`)
     const { planned } = await host.ask<ApiBody<'JobRequest'>>(`/v1/jobs/${name}/run`)
     if (detach) return 0
     const progress = createProgress(context.err)

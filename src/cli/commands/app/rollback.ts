@@ -1,5 +1,5 @@
 import { requireHost } from '../../../connect/nodes/find-host.ts'
-import { CliError } from '../../../lib/command-error.ts'
+import { CommandError } from '../../../lib/command-error.ts'
 import { createServiceResolver } from '../../../operations/containers/replicas.ts'
 import type { ProjectOptions } from '../../../operations/project/find-project.ts'
 import { rollBackServices } from '../../../operations/releases/roll-back-services.ts'
@@ -28,7 +28,7 @@ export const rollback = defineCommand<RollbackCommandOptions>({
     const resolveService = await createServiceResolver(host, options, context)
     const services = [...new Set(names.flatMap(resolveService))]
     if (to !== undefined && services.length > 1) {
-      throw new CliError('usage', '--to needs exactly one service', {
+      throw new CommandError('usage', '--to needs exactly one service', {
         hint: 'each service numbers its own releases; see them with: serfnode history',
       })
     }

@@ -1,6 +1,6 @@
 import { type SshLoginOptions, withSshEngine } from '../../../connect/engine/ssh-engine.ts'
 import { requireHost } from '../../../connect/nodes/find-host.ts'
-import { CliError } from '../../../lib/command-error.ts'
+import { CommandError } from '../../../lib/command-error.ts'
 import { createProgress } from '../../../lib/terminal/progress.ts'
 import type { DeployNodeOptions } from '../../../operations/deploy/deploy.ts'
 import { deployHost } from '../../../operations/deploy/deploy-host.ts'
@@ -17,14 +17,14 @@ type HostAddCommandOptions = Omit<SshLoginOptions, 'ip'> &
     docker?: boolean
   }
 
-/** Splits `[USER@]HOST[:PORT]`. Throws CliError `usage`. */
+/** Splits `[USER@]HOST[:PORT]`. Throws CommandError `usage`. */
 export const parseSshAddress = (
   address: string,
   defaultUser: string,
 ): Pick<SshLoginOptions, 'ip' | 'user'> => {
   const [, user = defaultUser, ip] = /^(?:ssh:\/\/)?(?:([^@\s/]+)@)?([^@\s/]+)$/.exec(address) ?? []
   if (ip !== undefined) return { ip, user }
-  throw new CliError('usage', `${address}: expected [USER@]HOST[:PORT], such as ops@10.0.0.5`)
+  throw new CommandError('usage', `${address}: expected [USER@]HOST[:PORT], such as ops@10.0.0.5`)
 }
 
 export const hostAdd = defineCommand<HostAddCommandOptions>({

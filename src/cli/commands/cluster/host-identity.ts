@@ -2,7 +2,7 @@
 
 import type { HostClient } from '../../../connect/api/host-client.ts'
 import { requireHost } from '../../../connect/nodes/find-host.ts'
-import { CliError } from '../../../lib/command-error.ts'
+import { CommandError } from '../../../lib/command-error.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
 import { awaitCluster } from '../../../operations/hosts/await-cluster.ts'
 import { hostPath } from '../../../operations/hosts/follow-moves.ts'
@@ -18,7 +18,7 @@ const requireClone = async (
   const host = await requireHost(context)
   const { self, clone } = await awaitCluster(host)
   if (clone) return { host, path: hostPath(self) }
-  throw new CliError('conflict', "this machine has no copy of another host's identity", {
+  throw new CommandError('conflict', "this machine has no copy of another host's identity", {
     hint: 'run the command on the machine that serfnode ps names',
   })
 }
@@ -51,7 +51,7 @@ export const hostTakeover = defineCommand<object>({
   runsIn: 'anywhere',
   run: async (_, context) => {
     if (context.inNode) {
-      throw new CliError('usage', 'a node cannot restart itself', {
+      throw new CommandError('usage', 'a node cannot restart itself', {
         hint: 'on its host: serfnode host takeover',
       })
     }
@@ -60,7 +60,7 @@ export const hostTakeover = defineCommand<object>({
     // Otherwise the replicas that the node has stopped would count as having exited by themselves.
     await host.docker.restartContainer(host.id, { timeoutS: STOP_TIMEOUT_S })
     const { excluded } = await awaitCluster(host)
-    if (excluded !== undefined) throw new CliError('conflict', excluded)
+    if (excluded !== undefined) throw new CommandError('conflict', excluded)
     context.err.line('this machine has taken the place of its original')
     return 0
   },

@@ -2,7 +2,7 @@
 import type { ApiBody } from '../../../api/schema/components.ts'
 import type { HostClient } from '../../../connect/api/host-client.ts'
 import { requireHost } from '../../../connect/nodes/find-host.ts'
-import { CliError } from '../../../lib/command-error.ts'
+import { CommandError } from '../../../lib/command-error.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
 import { createProgress } from '../../../lib/terminal/progress.ts'
 import { warn } from '../../../lib/terminal/screen.ts'
@@ -26,7 +26,7 @@ const checkRelease = (client: HostClient): Promise<HostClient> =>
 const parseAssignment = (text: string): [name: string, value: string] => {
   const [, name, value = ''] = /^(\w+)=(.*)$/s.exec(text) ?? []
   if (name !== undefined) return [name, value.trim()]
-  throw new CliError('usage', 'expected NAME=VALUE, such as log_level=debug')
+  throw new CommandError('usage', 'expected NAME=VALUE, such as log_level=debug')
 }
 
 const STATE_TEXTS: Readonly<Record<HostStatus['state'], string | undefined>> = {
@@ -108,7 +108,7 @@ export const hostSettings = defineCommand<{ json?: boolean; token?: boolean }>({
     )
     const { api_token, ...settings } = view.settings
     if (token && api_token === undefined) {
-      throw new CliError('not-found', 'there is no token, because no API is published', {
+      throw new CommandError('not-found', 'there is no token, because no API is published', {
         hint: 'publish it with: serfnode host set api_publish=7381',
       })
     }

@@ -1,7 +1,7 @@
 // `serfnode host ...`: the machines that share the services of Compose files.
 
 import { requireHost } from '../../../connect/nodes/find-host.ts'
-import { CliError } from '../../../lib/command-error.ts'
+import { CommandError } from '../../../lib/command-error.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
 import { warn } from '../../../lib/terminal/screen.ts'
 import { drainHost } from '../../../operations/hosts/drain-host.ts'
@@ -108,7 +108,7 @@ export const hostUndrain = defineCommand<{ name: string }>({
 const parseLabel = (text: string): [key: string, value: string] => {
   const [, key, value = ''] = /^([\w./-]{1,128})=(.*)$/.exec(text) ?? []
   if (key !== undefined) return [key, value]
-  throw new CliError('usage', `${text}: expected KEY=VALUE, such as disk=ssd`)
+  throw new CommandError('usage', `${text}: expected KEY=VALUE, such as disk=ssd`)
 }
 
 export const hostLabel = defineCommand<{ name: string; labels: string[] }>({

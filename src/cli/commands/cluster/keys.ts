@@ -10,7 +10,7 @@ import {
   rotateKeysViaAgent,
 } from '../../../connect/api/agent-api.ts'
 import { openSerf } from '../../../connect/open-serf.ts'
-import { CliError } from '../../../lib/command-error.ts'
+import { CommandError } from '../../../lib/command-error.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
 import { fetchMachines } from '../../../operations/inspect/fetch-machines.ts'
 import { displayName } from '../../../views/machines.ts'
@@ -52,7 +52,7 @@ const NO_SECRET_HINT =
 const requireSecret = async (): Promise<SavedSecret> => {
   const saved = await readSecret()
   if (saved) return saved
-  throw new CliError('failed', 'read the gossip keys: this node has no secret', {
+  throw new CommandError('failed', 'read the gossip keys: this node has no secret', {
     hint: NO_SECRET_HINT,
   })
 }
@@ -120,9 +120,13 @@ const rotate = async (json: boolean, context: CommandContext): Promise<void> => 
     }
   } catch (error) {
     if (!isAgentDown(error)) throw error
-    throw new CliError('failed', 'rotate the gossip key: the agent of this node is not running', {
-      hint: 'it restarts by itself within seconds; check with: serfnode status',
-    })
+    throw new CommandError(
+      'failed',
+      'rotate the gossip key: the agent of this node is not running',
+      {
+        hint: 'it restarts by itself within seconds; check with: serfnode status',
+      },
+    )
   }
 }
 
@@ -156,7 +160,7 @@ export const keys = defineCommand<KeysCommandOptions>({
       await replaceSecret({ exclude, json }, context)
       return 0
     }
-    if (exclude) throw new CliError('usage', '--exclude is an option of: keys replace-secret')
+    if (exclude) throw new CommandError('usage', '--exclude is an option of: keys replace-secret')
     if (action === 'rejoin') {
       await rejoin(context)
       return 0

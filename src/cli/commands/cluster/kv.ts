@@ -1,7 +1,7 @@
 import { isUtf8 } from 'node:buffer'
 import type { KvItem } from '../../../cluster/store/kv.ts'
 import { callAgent } from '../../../connect/api/agent-api.ts'
-import { CliError } from '../../../lib/command-error.ts'
+import { CommandError } from '../../../lib/command-error.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
 import {
   argument,
@@ -51,11 +51,11 @@ const watch = async (prefix: string, json: boolean, context: CommandContext): Pr
 
 const readValue = async (value: string | undefined, { stdin }: CommandContext): Promise<string> => {
   if (value === undefined)
-    throw new CliError('usage', 'kv put needs a value, or - for standard input')
+    throw new CommandError('usage', 'kv put needs a value, or - for standard input')
   if (value !== '-') return value
   const bytes = await readStdin(stdin)
   if (isUtf8(bytes)) return bytes.toString()
-  throw new CliError('usage', 'a value must be UTF-8 text', {
+  throw new CommandError('usage', 'a value must be UTF-8 text', {
     hint: 'encode other data with base64',
   })
 }
@@ -86,7 +86,7 @@ export const kv = defineCommand<KvCommandOptions>({
         out.line(line)
       return 0
     }
-    if (key === undefined) throw new CliError('usage', `kv ${action} needs a key`)
+    if (key === undefined) throw new CommandError('usage', `kv ${action} needs a key`)
     if (action !== 'get') {
       const body = { key, value: action === 'rm' ? null : await readValue(value, context) }
       await callAgent(`write ${key}`, '/v1/kv', body, context)
@@ -94,7 +94,7 @@ export const kv = defineCommand<KvCommandOptions>({
     }
     const [item] = (await readItems({ key }, context)).items
     if (!item)
-      throw new CliError('not-found', `there is no key ${key}`, {
+      throw new CommandError('not-found', `there is no key ${key}`, {
         hint: 'to list them: serfnode kv ls',
       })
     if (json) out.line(JSON.stringify(item, null, 2))

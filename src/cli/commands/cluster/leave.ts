@@ -3,7 +3,7 @@ import { isHostReachable } from '../../../connect/engine/host-engines.ts'
 import { findHostNode } from '../../../connect/nodes/find-host.ts'
 import type { Docker } from '../../../drivers/docker/client.ts'
 import { isDockerError } from '../../../drivers/docker/errors.ts'
-import { CliError } from '../../../lib/command-error.ts'
+import { CommandError } from '../../../lib/command-error.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
 import { awaitCluster } from '../../../operations/hosts/await-cluster.ts'
 import {
@@ -24,7 +24,7 @@ export const leave = defineCommand<object>({
   runsIn: 'anywhere',
   run: async (_, context) => {
     if (context.inNode) {
-      throw new CliError('usage', 'a node cannot remove itself', {
+      throw new CommandError('usage', 'a node cannot remove itself', {
         hint: 'on its host: serfnode leave',
       })
     }
@@ -33,7 +33,7 @@ export const leave = defineCommand<object>({
     const placement = node && (await reviveNode(docker, node.Id, context.signal))
     if (!placement) {
       if (!(await removeDeadHost(docker, node, context))) {
-        throw new CliError('no-node', 'no node runs services on this host', {
+        throw new CommandError('no-node', 'no node runs services on this host', {
           hint: 'start some with: serfnode up',
         })
       }
@@ -49,7 +49,7 @@ export const leave = defineCommand<object>({
       return 0
     }
     if (!hosts.some((other) => other.id !== self && isHostReachable(other))) {
-      throw new CliError('conflict', 'no other host is up that could take over', {
+      throw new CommandError('conflict', 'no other host is up that could take over', {
         hint: 'to remove the services instead: serfnode down',
       })
     }
@@ -76,10 +76,10 @@ const reviveNode = async (
     return await awaitCluster(host)
   } catch (cause) {
     signal.throwIfAborted()
-    if (!(cause instanceof CliError || isDockerError(cause))) throw cause
+    if (!(cause instanceof CommandError || isDockerError(cause))) throw cause
     const { Name, State } = await docker.inspectContainer(id)
     if (!State.Running || State.Restarting) return undefined
-    throw new CliError('failed', 'the node of this host does not answer', {
+    throw new CommandError('failed', 'the node of this host does not answer', {
       cause,
       hint: `to leave without it: docker rm --force ${Name.slice(1)}, then serfnode leave`,
     })

@@ -1,4 +1,4 @@
-import { CliError } from '../../../lib/command-error.ts'
+import { CommandError } from '../../../lib/command-error.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
 import { currentProjectName, requireMatch } from '../../../operations/containers/replicas.ts'
 import type { ProjectOptions } from '../../../operations/project/find-project.ts'
@@ -33,7 +33,7 @@ const locateService = async (name: string, options: ProjectOptions, context: Com
     matches.map((each) => `${each.project}/${each.service}`),
   )
   if (others.length > 0)
-    throw new CliError('usage', `name one service: ${[service, ...others].join(', ')}`)
+    throw new CommandError('usage', `name one service: ${[service, ...others].join(', ')}`)
   // A stopped replica, or a volume that is not set aside yet, may be on a host that the data has left.
   const handover = cluster.placement.custody?.handovers.findLast(({ services }) =>
     services.includes(service),
@@ -71,13 +71,13 @@ export const move = defineCommand<
     )
     const sources = hosts.filter((id) => id !== to)
     if (cancel) {
-      if (!current) throw new CliError('conflict', `${service} is not being moved`)
+      if (!current) throw new CommandError('conflict', `${service} is not being moved`)
       await (await openHostAccess(cluster, current.from)).request('cancel', { id: current.id })
       context.err.line(`cancelled the move of ${service}`)
     } else if (current && current.to === (to ?? current.to))
       await followTransfer(cluster.local, current.id, context)
     else if (hosts.length === 0)
-      throw new CliError('conflict', `${service} is on no host`, {
+      throw new CommandError('conflict', `${service} is on no host`, {
         hint: `to see why: serfnode explain ${service}`,
       })
     else if (sources.length === 0) context.err.line(printable(`${service} is on ${host} already`))
@@ -99,7 +99,7 @@ export const promote = defineCommand<ProjectOptions & { service: string; yes?: b
     const { placement } = cluster
     const standby = findBestCopy(placement, service)
     if (!standby?.copy || !standby.to)
-      throw new CliError('conflict', `${service} has no standby copy`, {
+      throw new CommandError('conflict', `${service} has no standby copy`, {
         hint: 'see what there is: serfnode volume ls',
       })
     const [from, to, { taken }] = [

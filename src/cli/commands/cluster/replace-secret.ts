@@ -3,7 +3,7 @@
 import type { ReplacementReport } from '../../../cluster/secret/replace/replace-secret.ts'
 import { decodeToken } from '../../../cluster/secret/token.ts'
 import { postToAgent } from '../../../connect/api/agent-api.ts'
-import { CliError } from '../../../lib/command-error.ts'
+import { CommandError } from '../../../lib/command-error.ts'
 import { describeError } from '../../../lib/errors.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
 import type { CommandContext } from '../../command.ts'
@@ -65,7 +65,7 @@ export const rejoin = async (context: CommandContext): Promise<void> => {
   try {
     decodeToken(token)
   } catch (error) {
-    throw new CliError('usage', token ? describeError(error) : 'there is no token on stdin', {
+    throw new CommandError('usage', token ? describeError(error) : 'there is no token on stdin', {
       hint: 'on a member with the new secret: serfnode token > FILE; then here: serfnode keys rejoin < FILE',
     })
   }

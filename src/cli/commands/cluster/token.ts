@@ -4,7 +4,7 @@ import { newSecret } from '../../../cluster/secret/secret.ts'
 import { readSecret } from '../../../cluster/secret/secret-file.ts'
 import { encodeToken, type Seed } from '../../../cluster/secret/token.ts'
 import { openSerf, readBootFile } from '../../../connect/open-serf.ts'
-import { CliError } from '../../../lib/command-error.ts'
+import { CommandError } from '../../../lib/command-error.ts'
 import { readFileIfExists } from '../../../lib/files.ts'
 import { joinHostPort } from '../../../lib/net.ts'
 import { warn } from '../../../lib/terminal/screen.ts'
@@ -129,7 +129,7 @@ export const token = defineCommand<TokenCommandOptions>({
     await openToHosts(context)
     const result = await readToken(context)
     if (!result) {
-      throw new CliError('failed', 'print the join token: this node has no secret yet', {
+      throw new CommandError('failed', 'print the join token: this node has no secret yet', {
         hint: 'it may be waiting for its cluster, or encryption is off (SERFNODE_INSECURE=1); see: serfnode logs',
       })
     }

@@ -6,7 +6,7 @@ import { rename, rm } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { findHost } from '../../../connect/nodes/find-host.ts'
-import { CliError } from '../../../lib/command-error.ts'
+import { CommandError } from '../../../lib/command-error.ts'
 import { describeError } from '../../../lib/errors.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
 import { createProgress } from '../../../lib/terminal/progress.ts'
@@ -74,14 +74,14 @@ async function* exportVolume(
 ) {
   const { signal, err } = context
   if (state === 'stage' || state === 'incoming' || state === 'export')
-    throw new CliError('conflict', `${name} may be incomplete`, {
+    throw new CommandError('conflict', `${name} may be incomplete`, {
       hint: `export ${copy_of} instead`,
     })
   if (!(await findVolume(access.docker, name)))
-    throw new CliError('not-found', `${name} is gone from ${access.name}`)
+    throw new CommandError('not-found', `${name} is gone from ${access.name}`)
   if (copy_of) {
     const folder = state === 'superseded' ? '' : await findStandbyCopy(access, [name])
-    if (folder === undefined) throw new CliError('conflict', `${name} has no complete copy`)
+    if (folder === undefined) throw new CommandError('conflict', `${name} has no complete copy`)
     return yield* readArchive(access, name, `${folder}`, signal)
   }
   err.line(printable(`making a consistent copy of ${name} on ${access.name}`))
@@ -99,7 +99,7 @@ const saveArchive = async (archive: AsyncIterable<Uint8Array>, path: string): Pr
   const file = createWriteStream(partial, { mode: 0o600, flush: true })
   // Before any service is paused.
   await once(file, 'open').catch((error: unknown) => {
-    throw new CliError('failed', `cannot write ${path}: ${describeError(error)}`)
+    throw new CommandError('failed', `cannot write ${path}: ${describeError(error)}`)
   })
   try {
     await pipeline(archive, file)
@@ -122,7 +122,7 @@ export const volumeExport = defineCommand<{ name: string; output?: string; on?: 
   runsIn: 'anywhere',
   run: async ({ name, output = '-', on }, context) => {
     if (output === '-' && context.out.isTty)
-      throw new CliError('usage', 'an archive is not for a terminal', {
+      throw new CommandError('usage', 'an archive is not for a terminal', {
         hint: 'give --output FILE, or redirect it',
       })
     const cluster = await openVolumeCluster(context)
@@ -159,9 +159,9 @@ const findLabels = async (
     : {}
 }
 
-const unknownVolumeError = (name: string, all: readonly ListedVolume[]): CliError => {
+const unknownVolumeError = (name: string, all: readonly ListedVolume[]): CommandError => {
   const names = all.flatMap((each) => (each.copy_of ? [] : each.name))
-  return new CliError(
+  return new CommandError(
     'not-found',
     `there is no volume ${name}, neither in the cluster nor in the project of this folder`,
     {
@@ -198,9 +198,9 @@ export const volumeImport = defineCommand<{
   runsIn: 'anywhere',
   run: async ({ name: given, file = '-', on, yes }, context) => {
     if (!VOLUME_NAME_PATTERN.test(given) || parseCopyName(given))
-      throw new CliError('usage', `${given} cannot be the name of a service's volume`)
+      throw new CommandError('usage', `${given} cannot be the name of a service's volume`)
     if (file === '-' && context.stdin.isTTY)
-      throw new CliError('usage', 'name a file, or pipe an archive into the command')
+      throw new CommandError('usage', 'name a file, or pipe an archive into the command')
     if (!(await findHost(context))) await startHost(context)
     const cluster = await openVolumeCluster(context)
     const all = await listClusterVolumes(cluster)
@@ -230,7 +230,7 @@ export const volumeImport = defineCommand<{
       )
     } catch (error) {
       await discard(access, incoming)
-      throw new CliError('failed', `import ${given}: ${describeError(error)}`, {
+      throw new CommandError('failed', `import ${given}: ${describeError(error)}`, {
         hint: 'nothing was changed',
       })
     }

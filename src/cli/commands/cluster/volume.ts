@@ -1,7 +1,7 @@
 // `serfnode volume ...`: the volumes of Compose services, on all hosts.
 
 import { requireHost } from '../../../connect/nodes/find-host.ts'
-import { CliError } from '../../../lib/command-error.ts'
+import { CommandError } from '../../../lib/command-error.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
 import { awaitCluster } from '../../../operations/hosts/await-cluster.ts'
 import { requireConsent } from '../../../operations/streams/confirm.ts'
@@ -84,15 +84,15 @@ export const volumeRm = defineCommand<{ name: string; on?: string; yes?: boolean
     )
     if (!copy) {
       throw volume.service
-        ? new CliError('conflict', `${name} is the volume of a service, and no copy`, {
+        ? new CommandError('conflict', `${name} is the volume of a service, and no copy`, {
             hint: 'to delete all data of its project: serfnode down -v',
           })
-        : new CliError('conflict', `${name} is no copy`, {
+        : new CommandError('conflict', `${name} is no copy`, {
             hint: `to delete it, on ${volume.host}: docker volume rm ${name}`,
           })
     }
     if (isAwaited || [...moves.filter(isUnderWay), ...standbys].some(({ id }) => id === copy.id))
-      throw new CliError('conflict', `${name} is still needed for a move or a standby copy`, {
+      throw new CommandError('conflict', `${name} is still needed for a move or a standby copy`, {
         hint: 'see: serfnode ps',
       })
     const access = await openHostAccess(cluster, volume.host_id)
@@ -128,7 +128,7 @@ export const volumeAccept = defineCommand<{ name: string; yes?: boolean }>({
       ({ to, volumes }) => to && volumes.includes(name),
     )
     if (!transfer)
-      throw new CliError('conflict', `no volume ${name} has a standby copy or is being moved`, {
+      throw new CommandError('conflict', `no volume ${name} has a standby copy or is being moved`, {
         hint: 'see what the replicas wait for with: serfnode ps',
       })
     const [from, to] = [transfer.from, transfer.to].map((id) => nameOfHost(cluster.placement, id))
@@ -158,7 +158,7 @@ export const volumeForget = defineCommand<{ name: string; yes?: boolean }>({
     const lost = volumes.filter(isSelected)
     if (lost.length === 0) {
       const names = volumes.flatMap((volume) => (volume.state === 'lost' ? volume.name : []))
-      throw new CliError('conflict', `no volume called ${name} is missing`, {
+      throw new CommandError('conflict', `no volume called ${name} is missing`, {
         hint:
           names.length > 0
             ? `missing volumes: ${[...new Set(names)].join(', ')}`

@@ -1,5 +1,5 @@
 import { connectClusterEngines } from '../../../connect/engine/cluster-engines.ts'
-import { CliError } from '../../../lib/command-error.ts'
+import { CommandError } from '../../../lib/command-error.ts'
 import { createProgress } from '../../../lib/terminal/progress.ts'
 import { listContainerStates } from '../../../operations/containers/container-states.ts'
 import {
@@ -64,7 +64,7 @@ export const composeCp = defineComposeCommand<CpOptions>({
       .filter(({ state }) => direction === 'to' && state === 'unknown')
       .map((replica) => replica.name)
     if (missed.length === 0) return 0
-    throw new CliError('failed', `copy into ${missed.join(', ')}: the host is unreachable`, {
+    throw new CommandError('failed', `copy into ${missed.join(', ')}: the host is unreachable`, {
       hint: 'the other containers have the files; repeat the command when the host is back',
     })
   },

@@ -1,5 +1,5 @@
 import { connectClusterEngines } from '../../../connect/engine/cluster-engines.ts'
-import { CliError } from '../../../lib/command-error.ts'
+import { CommandError } from '../../../lib/command-error.ts'
 import { untilAborted } from '../../../lib/time.ts'
 import {
   listProjectContainers,
@@ -43,7 +43,7 @@ export const composeLogs = defineComposeCommand<LogsOptions>({
     const { services: named, index } = options
     const { signal } = context
     if (index !== undefined && named.length !== 1)
-      throw new CliError('usage', '--index needs exactly one service')
+      throw new CommandError('usage', '--index needs exactly one service')
     const { name, project } = await resolveProject(options, context, 'compose', { services: named })
     const services = named.length === 0 && project ? defaultServices(project) : named
     const selection = { project: name, services, index }

@@ -1,6 +1,6 @@
 import { InvalidArgumentError } from 'commander'
 import { connectClusterEngines, listServiceViews } from '../../../connect/engine/cluster-engines.ts'
-import { CliError } from '../../../lib/command-error.ts'
+import { CommandError } from '../../../lib/command-error.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
 import { warn } from '../../../lib/terminal/screen.ts'
 import { requireRunningContainer } from '../../../operations/containers/project-containers.ts'
@@ -44,7 +44,7 @@ export const composePort = defineComposeCommand<PortOptions>({
       TargetPort === port && Protocol === protocol.toLowerCase()
     const publisher = published.find(isWanted)
     if (!publisher) {
-      throw new CliError(
+      throw new CommandError(
         'not-found',
         `${container.container} does not publish ${port}/${protocol}`,
         {

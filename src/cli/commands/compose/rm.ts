@@ -1,4 +1,4 @@
-import { CliError } from '../../../lib/command-error.ts'
+import { CommandError } from '../../../lib/command-error.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
 import { removeReplicas } from '../../../operations/lifecycle/remove-replicas.ts'
 import { assertNoProblems, withoutProblems } from '../../../operations/lifecycle/replica-control.ts'
@@ -16,7 +16,7 @@ type RmCommandOptions = { services: string[]; force?: boolean; stop?: boolean; v
 const isConfirmed = async (plan: string, context: CommandContext): Promise<boolean> => {
   const answer = await readAnswer(`${plan}. Are you sure?`, context)
   if (answer !== undefined) return answer
-  throw new CliError('usage', 'nothing was removed, because nobody confirmed it', {
+  throw new CommandError('usage', 'nothing was removed, because nobody confirmed it', {
     hint: 'to remove without asking, add: --force',
   })
 }

@@ -1,5 +1,5 @@
 import { requireHost } from '../../../connect/nodes/find-host.ts'
-import { CliError } from '../../../lib/command-error.ts'
+import { CommandError } from '../../../lib/command-error.ts'
 import { toDeadline, type WaitOptions } from '../../../operations/lifecycle/options.ts'
 import { refreshServiceFiles } from '../../../operations/lifecycle/refresh-files.ts'
 import { assertNoProblems } from '../../../operations/lifecycle/replica-control.ts'
@@ -26,9 +26,13 @@ export const composeStart = defineComposeCommand<WaitOptions & { services: strin
     const selection = await selectComposeTargets('start', { services }, options, context)
     const { control, name } = selection
     if (selection.targets.length === 0) {
-      throw new CliError('not-found', `${services.join(', ') || name} has no container to start`, {
-        hint: 'create them with: serfnode compose up -d',
-      })
+      throw new CommandError(
+        'not-found',
+        `${services.join(', ') || name} has no container to start`,
+        {
+          hint: 'create them with: serfnode compose up -d',
+        },
+      )
     }
     if (!control.node) await requireHost(context)
     const needed = withDependencies(selection, await control.services())

@@ -1,5 +1,5 @@
 import type { Option } from 'commander'
-import { CliError } from '../../../lib/command-error.ts'
+import { CommandError } from '../../../lib/command-error.ts'
 import { requireProject } from '../../../operations/project/find-project.ts'
 import { type AttachedUpOptions, upAttached } from '../../../operations/up/attach.ts'
 import { withoutDefaultRestarts } from '../../../operations/up/attached-services.ts'
@@ -8,9 +8,12 @@ import { withOrphanSetting } from '../../../operations/up/orphans.ts'
 import { upProject } from '../../../operations/up/up-project.ts'
 import { argument, listOption, option } from '../../command.ts'
 import { defineComposeCommand } from '../../compose/define-command.ts'
+import { createComposeLogPrinter } from '../../logs/compose-printer.ts'
+import type { LogStyle } from '../../logs/log-style.ts'
 import { upOptions } from '../../options/up.ts'
 
-type UpCommandOptions = AttachedUpOptions & { detach?: boolean; wait?: boolean; json?: boolean }
+type UpCommandOptions = AttachedUpOptions &
+  LogStyle & { detach?: boolean; wait?: boolean; json?: boolean }
 
 /** Commander would take `--no-attach` for the negation of `--attach`. */
 const noAttachOption = (): Option =>
@@ -68,11 +71,11 @@ export const composeUp = defineComposeCommand<UpCommandOptions>({
   ],
   run: async (flags, context) => {
     checkAttachFlags(flags)
-    if (flags.json && !flags.dryRun) throw new CliError('usage', '--json needs --dry-run')
+    if (flags.json && !flags.dryRun) throw new CommandError('usage', '--json needs --dry-run')
     const project = await requireProject(flags, context, 'compose up', { services: flags.services })
     const options = withOrphanSetting(flags, project)
     if (Object.keys(project.services).length === 0)
-      throw new CliError('usage', 'no service is enabled', {
+      throw new CommandError('usage', 'no service is enabled', {
         hint: 'name one, or add: --profile NAME',
       })
     const isAttached = !options.detach && !options.wait && options.start !== false
@@ -81,7 +84,8 @@ export const composeUp = defineComposeCommand<UpCommandOptions>({
       await printUpPlan(isAttached ? withoutDefaultRestarts(project) : project, options, context)
       return 0
     }
-    if (isAttached) return upAttached(project, options, context)
+    if (isAttached)
+      return upAttached(project, options, createComposeLogPrinter(options, context), context)
     await upProject(project, options, context)
     return 0
   },

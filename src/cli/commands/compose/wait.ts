@@ -1,4 +1,4 @@
-import { CliError } from '../../../lib/command-error.ts'
+import { CommandError } from '../../../lib/command-error.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
 import { downProject } from '../../../operations/down/down-project.ts'
 import { awaitExits } from '../../../operations/lifecycle/await-exits.ts'
@@ -26,7 +26,7 @@ export const composeWait = defineComposeCommand<{ services: string[]; downProjec
       lastCode = exitCode
     })
     if (lastCode === undefined) {
-      throw new CliError(
+      throw new CommandError(
         'not-found',
         `no container of ${services.join(', ') || name} runs or has run`,
         {

@@ -1,6 +1,6 @@
 import type { ApiBody } from '../../../api/schema/components.ts'
 import { requireHost } from '../../../connect/nodes/find-host.ts'
-import { CliError } from '../../../lib/command-error.ts'
+import { CommandError } from '../../../lib/command-error.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
 import type { Screen } from '../../../lib/terminal/screen.ts'
 import { requireOwnCapability } from '../../../operations/hosts/check-capabilities.ts'
@@ -74,7 +74,9 @@ export const alertsTest = defineCommand<{ json?: boolean }>({
       '/v1/alerts/test',
     )
     if (receivers.length === 0)
-      throw new CliError('not-found', 'no project has a receiver of alerts', { hint: SETUP_HINT })
+      throw new CommandError('not-found', 'no project has a receiver of alerts', {
+        hint: SETUP_HINT,
+      })
     if (json) context.out.line(JSON.stringify(receivers, null, 2))
     else
       for (const each of receivers)

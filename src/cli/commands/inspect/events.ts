@@ -2,7 +2,7 @@ import { join } from 'node:path'
 import { isLocalNode, openRemoteNode, readRemoteEvents } from '../../../connect/api/remote-node.ts'
 import type { JournalEntry } from '../../../events/bus/journal.ts'
 import type { EventRecord } from '../../../events/bus/types.ts'
-import { CliError } from '../../../lib/command-error.ts'
+import { CommandError } from '../../../lib/command-error.ts'
 import { fetchMachines } from '../../../operations/inspect/fetch-machines.ts'
 import { NO_MACHINES } from '../../../views/machines.ts'
 import {
@@ -126,7 +126,7 @@ export const events = defineCommand<EventsCommandOptions>({
       else printer.live(entries)
     }
     if (batches === 0 && !options.follow) {
-      throw new CliError('not-found', 'this node has no event history yet', {
+      throw new CommandError('not-found', 'this node has no event history yet', {
         hint: 'its agent has not started yet; see why with: serfnode logs',
       })
     }

@@ -1,5 +1,5 @@
 import { requireHost } from '../../../connect/nodes/find-host.ts'
-import { CliError } from '../../../lib/command-error.ts'
+import { CommandError } from '../../../lib/command-error.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
 import { currentProjectName, matchReplicas } from '../../../operations/containers/replicas.ts'
 import { formatAge } from '../../../spec/units.ts'
@@ -64,7 +64,7 @@ export const explain = defineCommand<ExplainCommandOptions>({
     )
     const replicas = matches.filter((each) => 'number' in each)
     if (matches.length === 0) {
-      throw new CliError('not-found', `there is no replica ${name}`, {
+      throw new CommandError('not-found', `there is no replica ${name}`, {
         hint: 'to list them: serfnode ps --services',
       })
     }

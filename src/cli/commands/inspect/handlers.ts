@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import { isLocalNode, openRemoteNode } from '../../../connect/api/remote-node.ts'
 import type { HandlerReport } from '../../../events/handlers/types.ts'
-import { CliError } from '../../../lib/command-error.ts'
+import { CommandError } from '../../../lib/command-error.ts'
 import { readFileIfExists } from '../../../lib/files.ts'
 import type { Style } from '../../../lib/terminal/screen.ts'
 import { anyNodeOption, type CommandContext, defineCommand, jsonOption } from '../../command.ts'
@@ -86,12 +86,17 @@ const COLUMNS: Column<HandlerReport>[] = [
 
 const parseReports = (text: string | undefined): HandlerReport[] => {
   if (text === undefined) {
-    throw new CliError('failed', 'read the state of the handlers: the agent has not written it yet')
+    throw new CommandError(
+      'failed',
+      'read the state of the handlers: the agent has not written it yet',
+    )
   }
   try {
     return JSON.parse(text) as HandlerReport[]
   } catch (cause) {
-    throw new CliError('failed', 'read the state of the handlers: the file is damaged', { cause })
+    throw new CommandError('failed', 'read the state of the handlers: the file is damaged', {
+      cause,
+    })
   }
 }
 

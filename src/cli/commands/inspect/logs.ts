@@ -1,7 +1,7 @@
 import { isLocalNode, openRemoteNode } from '../../../connect/api/remote-node.ts'
 import { findGateway, findMembers } from '../../../connect/nodes/gateway.ts'
 import { findNodes, isOnEngine } from '../../../connect/nodes/nodes.ts'
-import { CliError } from '../../../lib/command-error.ts'
+import { CommandError } from '../../../lib/command-error.ts'
 import { fetchMachines } from '../../../operations/inspect/fetch-machines.ts'
 import { createLogFollower, type LogEngine } from '../../../operations/logs/follower.ts'
 import { printLogs } from '../../../operations/logs/read-logs.ts'
@@ -36,7 +36,10 @@ const printIfRemote = async (
   const { node, target } = options
   if (node === undefined) return undefined
   if (target?.includes('/')) {
-    throw new CliError('usage', `with --node ${node}, give only the name of a child, not ${target}`)
+    throw new CommandError(
+      'usage',
+      `with --node ${node}, give only the name of a child, not ${target}`,
+    )
   }
   if (!context.inNode) {
     if (isOnEngine(await findNodes(await context.docker(), [node]), node)) return undefined

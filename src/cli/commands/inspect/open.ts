@@ -5,7 +5,7 @@ import { resolveEngineAddress } from '../../../connect/engine/connect.ts'
 import { findNodes, selectRunningNode } from '../../../connect/nodes/nodes.ts'
 import { openLinks } from '../../../dashboard/links.ts'
 import { serveDashboard } from '../../../dashboard/server/serve-dashboard.ts'
-import { CliError } from '../../../lib/command-error.ts'
+import { CommandError } from '../../../lib/command-error.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
 import { untilAborted } from '../../../lib/time.ts'
 import { findInstalledFile } from '../../../operations/installed-files.ts'
@@ -38,7 +38,7 @@ export const open = defineCommand<OpenCommandOptions>({
     const { out, err, env, signal } = context
     const { listenAddress, certificate } = parseListenAddress(listen)
     if (context.inNode && !certificate) {
-      throw new CliError(
+      throw new CommandError(
         'usage',
         'a browser cannot connect to the loopback address inside a node',
         {
@@ -48,7 +48,7 @@ export const open = defineCommand<OpenCommandOptions>({
     }
     const assetDir = findInstalledFile('dist/page')
     if (!assetDir)
-      throw new CliError('failed', 'the dashboard files are missing', {
+      throw new CommandError('failed', 'the dashboard files are missing', {
         hint: 'in the checkout: npm ci',
       })
     const docker = await context.docker()
@@ -70,7 +70,7 @@ export const open = defineCommand<OpenCommandOptions>({
       onAction,
       signal,
     }).catch((cause: unknown) => {
-      throw new CliError('failed', 'serve the dashboard', {
+      throw new CommandError('failed', 'serve the dashboard', {
         cause,
         hint: 'give --listen a free port, and an address that this machine has',
       })

@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import { findNodes, HOST_ROLE, isOnEngine, resolveNode } from '../../../connect/nodes/nodes.ts'
-import { CliError } from '../../../lib/command-error.ts'
+import { CommandError } from '../../../lib/command-error.ts'
 import { readFileIfExists } from '../../../lib/files.ts'
 import {
   type EngineNodeView,
@@ -26,7 +26,7 @@ type PsCommandOptions = { node?: string; cluster?: boolean; services?: boolean; 
 const readLocalStatus = async ({ runDir }: CommandContext): Promise<EngineNodeView[]> => {
   const status = parseStatus(await readFileIfExists(join(runDir, 'status.json')))
   if (!status)
-    throw new CliError('failed', 'read the status of this node: it has not written one yet')
+    throw new CommandError('failed', 'read the status of this node: it has not written one yet')
   return [toNodeView(status)]
 }
 

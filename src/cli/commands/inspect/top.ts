@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import { findNodes, type NodeOnEngine, selectRunningNode } from '../../../connect/nodes/nodes.ts'
 import { createWaker } from '../../../lib/async.ts'
-import { CliError } from '../../../lib/command-error.ts'
+import { CommandError } from '../../../lib/command-error.ts'
 import { describeError } from '../../../lib/errors.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
 import type { Screen } from '../../../lib/terminal/screen.ts'
@@ -85,7 +85,7 @@ export const top = defineCommand<TopCommandOptions>({
   run: async ({ node, interval }, context) => {
     const { out } = context
     if (!out.isTty) {
-      throw new CliError('usage', 'top needs a terminal', {
+      throw new CommandError('usage', 'top needs a terminal', {
         hint: 'with docker exec, add -it; in a script, use serfnode status or serfnode ps',
       })
     }

@@ -1,7 +1,7 @@
 import { stat } from 'node:fs/promises'
 import { join, relative, resolve } from 'node:path'
 import type { Docker } from '../../../drivers/docker/client.ts'
-import { CliError } from '../../../lib/command-error.ts'
+import { CommandError } from '../../../lib/command-error.ts'
 import { readFileIfExists } from '../../../lib/files.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
 import { warn } from '../../../lib/terminal/screen.ts'
@@ -42,7 +42,7 @@ const planBuild = async (dir: string, from: string | undefined) => {
   // A Dockerfile may get its YAML from elsewhere; without a Dockerfile the YAML is required.
   const project = hasYaml || userDockerfile === undefined ? await readNodeProject(dir) : undefined
   if (userDockerfile !== undefined && from !== undefined) {
-    throw new CliError(
+    throw new CommandError(
       'usage',
       `--from ${from}: not possible, since ${dir} has a Dockerfile; change its FROM line instead`,
     )
@@ -83,7 +83,7 @@ const planBuild = async (dir: string, from: string | undefined) => {
 const assertFolder = async (dir: string, displayPath: string): Promise<void> => {
   const stats = await stat(dir).catch(() => undefined)
   if (stats?.isDirectory()) return
-  throw new CliError(
+  throw new CommandError(
     'usage',
     `build ${displayPath}: ${stats ? 'this is not a folder' : 'no such folder'}`,
   )

@@ -1,6 +1,6 @@
 import { type SshLoginOptions, withSshEngine } from '../../../connect/engine/ssh-engine.ts'
 import { findHostNode } from '../../../connect/nodes/find-host.ts'
-import { CliError } from '../../../lib/command-error.ts'
+import { CommandError } from '../../../lib/command-error.ts'
 import { createProgress } from '../../../lib/terminal/progress.ts'
 import { isSerfnodeImage } from '../../../operations/base-image/base-image.ts'
 import { projectName } from '../../../operations/build/project-name.ts'
@@ -104,7 +104,7 @@ export const deploy = defineCommand<DeployCommandOptions>({
   runsIn: 'anywhere',
   run: async (options, context) => {
     if (options.stop && (options.deploy || options.docker)) {
-      throw new CliError('usage', '--stop cannot be used with --deploy or --docker')
+      throw new CommandError('usage', '--stop cannot be used with --deploy or --docker')
     }
     if (options.stop) return stopNode(options, context).then(() => 0)
     if (options.docker) {

@@ -2,7 +2,7 @@ import { drainViaAgent } from '../../../connect/api/agent-api.ts'
 import { isLocalNode } from '../../../connect/api/remote-node.ts'
 import { findHost, isHostNode } from '../../../connect/nodes/find-host.ts'
 import { findNodes, isOnEngine, resolveNode } from '../../../connect/nodes/nodes.ts'
-import { CliError } from '../../../lib/command-error.ts'
+import { CommandError } from '../../../lib/command-error.ts'
 import { drainHost } from '../../../operations/hosts/drain-host.ts'
 import { setHostDrained } from '../../../operations/hosts/follow-moves.ts'
 import { argument, type CommandContext, defineCommand } from '../../command.ts'
@@ -36,10 +36,10 @@ const createRun =
       return 0
     }
     if (withData)
-      throw new CliError('usage', "--with-data is for hosts; a node's children do not move")
+      throw new CommandError('usage', "--with-data is for hosts; a node's children do not move")
     if (!context.inNode) return runInNode([verb], { node, stdin: false }, context)
     if (!(await isLocalNode(node, context))) {
-      throw new CliError('usage', `this command runs inside a node other than ${node}`, {
+      throw new CommandError('usage', `this command runs inside a node other than ${node}`, {
         hint: `on its host: serfnode ${verb} ${node}`,
       })
     }

@@ -7,7 +7,7 @@ import {
   maxPayloadBytes,
 } from '../../../events/bus/limits.ts'
 import { EVENT_BURST, EVENTS_PER_SECOND } from '../../../events/bus/rate-limiter.ts'
-import { CliError } from '../../../lib/command-error.ts'
+import { CommandError } from '../../../lib/command-error.ts'
 import { argument, defineCommand, nodeOption } from '../../command.ts'
 import { readStdin } from '../../input/stdin.ts'
 
@@ -36,7 +36,7 @@ export const event = defineCommand<EventCommandOptions>({
     try {
       checkEvent(name, isLarge ? Buffer.alloc(0) : bytes)
     } catch (cause) {
-      throw new CliError('usage', 'send the event', { cause })
+      throw new CommandError('usage', 'send the event', { cause })
     }
     try {
       // Go through the agent, which enforces the rate limit for the whole node.
@@ -48,7 +48,7 @@ export const event = defineCommand<EventCommandOptions>({
     if (isLarge) {
       const limit = `only ${maxPayloadBytes(name)} are possible with this name while the agent of this node does not answer`
       const problem = `event ${name}: the payload has ${bytes.length} bytes, ${limit}`
-      throw new CliError('usage', `send the event: ${problem}`)
+      throw new CommandError('usage', `send the event: ${problem}`)
     }
     using serf = await openSerf(context)
     await serf.event(name, bytes, { coalesce: false })

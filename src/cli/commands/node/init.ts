@@ -1,6 +1,6 @@
 import { lstat, mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
 import { dirname, join, relative, resolve } from 'node:path'
-import { CliError } from '../../../lib/command-error.ts'
+import { CommandError } from '../../../lib/command-error.ts'
 import { findInstalledFile } from '../../../operations/installed-files.ts'
 import { serfnodeSchema } from '../../../spec/node-file/serfnode-yml.ts'
 import { argument, defineCommand } from '../../command.ts'
@@ -15,7 +15,7 @@ const SCHEMA_FILE = 'serfnode.schema.json'
 const templatesDir = (): string => {
   const template = findInstalledFile('templates/serfnode.yml')
   if (template) return dirname(template)
-  throw new CliError(
+  throw new CommandError(
     'failed',
     'find the templates: they are missing in this installation of Serfnode',
   )
@@ -63,7 +63,7 @@ export const init = defineCommand<InitCommandOptions>({
     const existing: string[] = []
     for (const name of contents.keys()) if (await exists(join(target, name))) existing.push(name)
     if (existing.length > 0) {
-      throw new CliError(
+      throw new CommandError(
         'exists',
         `write a project into ${dir}: these files exist already: ${existing.join(', ')}`,
         {

@@ -1,7 +1,7 @@
 import { leadViaAgent } from '../../../connect/api/agent-api.ts'
 import { isLocalNode } from '../../../connect/api/remote-node.ts'
 import { findNodes, isOnEngine, selectRunningNode } from '../../../connect/nodes/nodes.ts'
-import { CliError } from '../../../lib/command-error.ts'
+import { CommandError } from '../../../lib/command-error.ts'
 import { argument, type CommandContext, defineCommand, jsonOption } from '../../command.ts'
 import { captureInNode } from '../../forward/run-in-node.ts'
 
@@ -16,7 +16,7 @@ const leadFromHost = async (name: string | undefined, context: CommandContext): 
   const isRole = name !== undefined && !isOnEngine(nodes, name) && only !== undefined
   if (isRole && second) {
     const names = withRole.map(({ container }) => container).join(', ')
-    throw new CliError('usage', `several nodes here have the role ${name}`, {
+    throw new CommandError('usage', `several nodes here have the role ${name}`, {
       hint: `name one of them: ${names}`,
     })
   }
@@ -30,7 +30,7 @@ const leadFromInside = async (
 ): Promise<string> => {
   const result = await leadViaAgent(context, async ({ role }) => {
     if (name === undefined || name === role || (await isLocalNode(name, context))) return
-    throw new CliError('usage', `this node has the role ${role}, not ${name}`, {
+    throw new CommandError('usage', `this node has the role ${role}, not ${name}`, {
       hint: 'a node can only lead its own role',
     })
   })

@@ -4,7 +4,7 @@ import type {
   MemberQueryRecord,
   MemberQueryRequest,
 } from '../../../events/bus/types.ts'
-import { CliError } from '../../../lib/command-error.ts'
+import { CommandError } from '../../../lib/command-error.ts'
 import { type PayloadFields, toPayloadFields } from '../../../lib/strings.ts'
 import { printable, printableLines } from '../../../lib/terminal/printable.ts'
 import { fetchMachines } from '../../../operations/inspect/fetch-machines.ts'
@@ -35,14 +35,14 @@ type QueryCommandOptions = {
 /** Removes the trailing SUCCESS that handlers of the 2015 Serfnode appended. */
 export const stripSuccessSuffix = (text: string): string => text.replace(/\n{1,2}SUCCESS\n?$/, '')
 
-/** Parses the `key=value` pairs of `--tag`. Throws CliError `usage`. */
+/** Parses the `key=value` pairs of `--tag`. Throws CommandError `usage`. */
 export const parseTags = (pairs: readonly string[]): Record<string, string> =>
   Object.fromEntries(
     pairs.map((text) => {
       const separator = text.indexOf('=')
       if (separator > 0 && separator < text.length - 1)
         return [text.slice(0, separator), text.slice(separator + 1)]
-      throw new CliError('usage', `expected --tag KEY=VALUE, found ${JSON.stringify(text)}`)
+      throw new CommandError('usage', `expected --tag KEY=VALUE, found ${JSON.stringify(text)}`)
     }),
   )
 
@@ -57,16 +57,16 @@ const toFilter = (
 
 const NO_MEMBER_HINT = 'list the members with: serfnode members'
 
-const asCliError = (error: unknown): unknown => {
-  if (error instanceof CliError && error.code === 'not-found') {
-    return new CliError('not-found', error.message, { hint: NO_MEMBER_HINT })
+const asCommandError = (error: unknown): unknown => {
+  if (error instanceof CommandError && error.code === 'not-found') {
+    return new CommandError('not-found', error.message, { hint: NO_MEMBER_HINT })
   }
   if (!(error instanceof EventError)) return error
   if (error.code === 'no-member') {
-    return new CliError('not-found', error.message, { hint: NO_MEMBER_HINT })
+    return new CommandError('not-found', error.message, { hint: NO_MEMBER_HINT })
   }
   const code = error.code === 'lost' ? 'failed' : 'usage'
-  return new CliError(code, 'query the members', { cause: error })
+  return new CommandError(code, 'query the members', { cause: error })
 }
 
 type QueryAnswerRecord = Extract<MemberQueryRecord, { type: 'answer' }>
@@ -146,7 +146,7 @@ export const query = defineCommand<QueryCommandOptions>({
         else printEnd(record, context, { json, machines })
       }
     } catch (error) {
-      throw asCliError(error)
+      throw asCommandError(error)
     }
     return signal.aborted ? 130 : 0
   },

@@ -2,7 +2,7 @@ import { runsServices } from '../../../connect/nodes/find-host.ts'
 import { findNodes, type NodeOnEngine, resolveNode } from '../../../connect/nodes/nodes.ts'
 import { inspectIfExists } from '../../../drivers/docker/inspect.ts'
 import { getSelfContainerId } from '../../../drivers/docker/self-container.ts'
-import { CliError } from '../../../lib/command-error.ts'
+import { CommandError } from '../../../lib/command-error.ts'
 import { createProgress } from '../../../lib/terminal/progress.ts'
 import { HOST_NODE } from '../../../operations/hosts/host-node.ts'
 import { nodeStopTimeoutS } from '../../../operations/run-node/stop-timeout.ts'
@@ -15,8 +15,8 @@ const HOST_STATE_NOTICE = `the services of this host keep running; to remove tho
 the volume ${HOST_NODE} remembers them and the other hosts for the next serfnode up; to forget them: docker volume rm ${HOST_NODE}`
 
 /** The command would die with the node before anything is removed. */
-const selfRemovalError = ({ container }: NodeOnEngine): CliError =>
-  new CliError('usage', `remove ${container}: a node cannot remove itself`, {
+const selfRemovalError = ({ container }: NodeOnEngine): CommandError =>
+  new CommandError('usage', `remove ${container}: a node cannot remove itself`, {
     hint: `on its host: serfnode rm ${container}`,
   })
 
@@ -45,7 +45,7 @@ export const rm = defineCommand<RmCommandOptions>({
       try {
         selected.add(resolveNode(nodes, name, { byHostName: false }))
       } catch (error) {
-        const isMissing = error instanceof CliError && error.code === 'no-node'
+        const isMissing = error instanceof CommandError && error.code === 'no-node'
         if (!force || !isMissing) throw error
         context.err.line(`no node ${name} on this engine`)
       }

@@ -3,7 +3,7 @@ import { listNodes, primaryContainerName } from '../../../connect/nodes/nodes.ts
 import type { Docker } from '../../../drivers/docker/client.ts'
 import { isDockerError } from '../../../drivers/docker/errors.ts'
 import { inspectIfExists } from '../../../drivers/docker/inspect.ts'
-import { CliError } from '../../../lib/command-error.ts'
+import { CommandError } from '../../../lib/command-error.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
 import { createProgress, type Progress } from '../../../lib/terminal/progress.ts'
 import { warn } from '../../../lib/terminal/screen.ts'
@@ -46,7 +46,7 @@ const requireImage = async (
       }
     }
     await docker.pullImage(image, { onProgress, signal }).catch((cause: unknown) => {
-      throw new CliError('failed', `start a node from ${image}`, {
+      throw new CommandError('failed', `start a node from ${image}`, {
         cause,
         // `denied` means that the registry needs a login, so this hint would mislead.
         ...(!isDockerError(cause, 'denied') && {
@@ -58,7 +58,7 @@ const requireImage = async (
   }
   const inspected = await docker.inspectImage(image)
   if (!inspected)
-    throw new CliError('failed', `start a node from ${image}: the image was removed meanwhile`)
+    throw new CommandError('failed', `start a node from ${image}: the image was removed meanwhile`)
   assertNodeImage(image, inspected)
   return inspected
 }

@@ -45,7 +45,7 @@ const renderHeader = (nodes: readonly TemplateNode[], { titles }: TableLayout): 
     })
     .join('')
 
-/** `json` gives one object per line. Throws CliError `usage` if the template is invalid. */
+/** `json` gives one object per line. Throws CommandError `usage` if the template is invalid. */
 export const formatRecords = (
   records: readonly object[],
   format: string | undefined,

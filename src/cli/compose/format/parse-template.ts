@@ -1,7 +1,7 @@
 // Parses the part of Go's template language that `--format` arguments use: fields, literals,
 // functions, pipelines, `if`, `with` and `range`. It has no variables.
 
-import { CliError } from '../../../lib/command-error.ts'
+import { CommandError } from '../../../lib/command-error.ts'
 
 export type Operand =
   | { type: 'literal'; value: string | number | boolean }
@@ -22,8 +22,8 @@ type BlockType = 'if' | 'with' | 'range'
 const ACTION = /(?:\s*\{\{- |\{\{)((?:"(?:[^"\\]|\\.)*"|`[^`]*`|[^"`])*?)(?: -\}\}\s*|\}\})/s
 const TOKEN = /"(?:[^"\\]|\\.)*"|`[^`]*`|\)[.\w]*|[(|]|[^\s()|]+/g
 
-export const templateError = (problem: string): CliError =>
-  new CliError('usage', `--format: ${problem}`, {
+export const templateError = (problem: string): CommandError =>
+  new CommandError('usage', `--format: ${problem}`, {
     hint: 'for what a template cannot do, use --format json and jq',
   })
 
@@ -98,7 +98,7 @@ const parseBlock = (type: BlockType, tokens: string[], parts: Part[]): TemplateN
   return { type, pipeline, body, otherwise: rest.nodes }
 }
 
-/** Throws CliError `usage`. */
+/** Throws CommandError `usage`. */
 export const parseTemplate = (template: string): TemplateNode[] => {
   const parts = template.split(ACTION).map((text, index): Part => {
     if (index % 2 === 1) return text.match(TOKEN) ?? []

@@ -82,6 +82,6 @@ const renderNode = (node: TemplateNode, dot: unknown): string => {
   return dots.map((item) => renderTemplate(node.body, item)).join('')
 }
 
-/** Renders a parsed template with `dot` as the current value. Throws CliError `usage`. */
+/** Renders a parsed template with `dot` as the current value. Throws CommandError `usage`. */
 export const renderTemplate = (nodes: readonly TemplateNode[], dot: unknown): string =>
   nodes.map((node) => renderNode(node, dot)).join('')

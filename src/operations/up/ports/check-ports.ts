@@ -2,7 +2,7 @@
 
 import { createHostClient, type HostClient } from '../../../connect/api/host-client.ts'
 import { type HostEngine, toHostEngines } from '../../../connect/engine/cluster-engines.ts'
-import { CliError } from '../../../lib/command-error.ts'
+import { CommandError } from '../../../lib/command-error.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
 import { deadlineSignal } from '../../../lib/time.ts'
 import type { LoadedProject } from '../../../spec/compose/load/open-project.ts'
@@ -99,13 +99,17 @@ const isStarting = async (docker: HostEngine['docker'], project: string, port: W
   )
 }
 
-const toError = ({ source }: LoadedProject, { port, takenBy, host }: Conflict): CliError => {
+const toError = ({ source }: LoadedProject, { port, takenBy, host }: Conflict): CommandError => {
   const finding = {
     path: ['services', port.service, 'ports'],
     message: `port ${formatHostPort(port)} is taken on ${host} by ${takenBy}`,
   }
   const search = takenBy === 'a program' ? '; to find the program: sudo ss -ltnup' : ''
-  return new CliError('conflict', printable(formatProblem(locateFinding(finding, source.locate))), {
-    hint: `no service was changed; publish another port, or free this one${search}`,
-  })
+  return new CommandError(
+    'conflict',
+    printable(formatProblem(locateFinding(finding, source.locate))),
+    {
+      hint: `no service was changed; publish another port, or free this one${search}`,
+    },
+  )
 }
