@@ -3,26 +3,15 @@
 // Components refer to each other in cycles, so many callbacks use a constant that is defined later.
 
 import { createCatalog } from '../cluster/catalog/catalog.ts'
-import type { NodeAdvertisement } from '../cluster/catalog/tags.ts'
-import { readPeers, savePeers } from '../cluster/partition/peers-file.ts'
 import type { PeerTimeListener } from '../cluster/rpc/probe.ts'
 import { waitForHelpers } from '../drivers/docker/helper-container.ts'
-import { answerBuiltinQuery } from '../events/bus/queries/builtin-queries.ts'
-import { deferred } from '../lib/async.ts'
 import type { Logger } from '../lib/log.ts'
 import { untilAborted } from '../lib/time.ts'
 import { createChildControl } from '../runtime/children/child-control.ts'
 import type { Settings } from '../spec/types.ts'
 import { openComposeCatalog } from './catalog/compose-catalog.ts'
 import { openRoleDetails } from './catalog/node-role-details.ts'
-import { createNodeClock } from './cluster/clock.ts'
-import { openEngineNodes } from './cluster/engine-nodes.ts'
-import { createMembership } from './cluster/membership.ts'
-import { createNodePartition } from './cluster/partition.ts'
 import { createPeerChannel } from './cluster/peer-channel.ts'
-import type { PeerScreen } from './cluster/screen-table.ts'
-import { createNodeTrust, type NodeTrust } from './cluster/secret/trust.ts'
-import { createSharedTables } from './cluster/shared-tables.ts'
 import { createComponents } from './components.ts'
 import { createAgentEvents } from './events/events.ts'
 import { createNodeHandlers } from './events/handlers.ts'
@@ -31,7 +20,6 @@ import type { SharedSettings } from './host/settings/saved-settings.ts'
 import { keepRunning } from './keep-running.ts'
 import { startNodeDns } from './network/dns.ts'
 import { createNodeProxy } from './network/proxy.ts'
-import { createNodeReachability } from './network/reachability.ts'
 import { describeLocalNode } from './node/local-node.ts'
 import { BODIES_DIR, EVENTS_FILE } from './node/paths.ts'
 import { openNode } from './open-node.ts'
@@ -39,10 +27,9 @@ import { createNodeRole } from './role/role.ts'
 import { startChildSupervision } from './runtime/child-supervision.ts'
 import { createNodeChildren } from './runtime/node-children.ts'
 import { openNodeServices } from './runtime/node-services.ts'
-import { createSerfLog } from './serf/serf-log.ts'
 import { stopNode } from './stop-node.ts'
-
-const SERF_DOWN = 'serf is not running: the list of members may be out of date'
+import { type ClusterParts, openClusterParts } from './wiring/cluster-parts.ts'
+import type { NodeContext } from './wiring/node-context.ts'
 
 type RunNodeOptions = {
   settings: Settings
@@ -70,14 +57,20 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
   })
   const { engine, boot, isAgentRestart, localNode, status, releasePorts } = node
   const catalog = createCatalog({ self: boot.id })
-  const common = { settings, boot, engine, catalog, onProblem: status.setWarning, log, signal }
+  const context: NodeContext = {
+    settings,
+    boot,
+    engine,
+    catalog,
+    onProblem: status.setWarning,
+    log,
+    signal,
+  }
   const onTime: PeerTimeListener = (id, time) => clock.recordPeerTime(id, time)
-  const channel = createPeerChannel({ ...common, onTime, onRetired: (at) => trust.onRetired(at) })
-  const proxy = createNodeProxy(common)
-  const compose = await openComposeCatalog({ ...common, channel, proxy })
-  const roleDetails = await openRoleDetails({ ...common, channel, localNode })
-  const engineNodes = openEngineNodes(engine, { boot, catalog, log })
-  const up = deferred()
+  const channel = createPeerChannel({ ...context, onTime, onRetired: (at) => trust.onRetired(at) })
+  const proxy = createNodeProxy(context)
+  const compose = await openComposeCatalog({ ...context, channel, proxy })
+  const roleDetails = await openRoleDetails({ ...context, channel, localNode })
   const childControl = createChildControl({
     docker: engine?.docker,
     owner: engine?.inspect.Id,
@@ -85,7 +78,7 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
     findReplicaContainer: (child) => children.findReplicaContainer(child),
   })
   const handlers = await createNodeHandlers({
-    ...common,
+    ...context,
     localNode,
     socketPath: engine?.socketPath,
     client: {
@@ -102,7 +95,7 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
     status,
   })
   const events = createAgentEvents({
-    ...common,
+    ...context,
     isAgentRestart,
     localNode,
     path: EVENTS_FILE,
@@ -111,76 +104,24 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
     handlers,
     channel,
   })
-  // At debug level, Serf prints everything itself.
-  const logSerfLine = settings.log_level === 'debug' ? undefined : createSerfLog(log)
-  const remembered = await readPeers()
-  const partition = createNodePartition({
-    self: boot.id,
-    isAgentRestart,
-    remembered,
-    catalog,
-    probe: channel.probe,
-    history: () => events.history.since(0),
-    emit: events.split,
-    onChange: (current) => status.set({ partition: current }),
-    onAnswer: () => membership.joinNow(),
-    save: savePeers,
-    log,
-    signal,
-  })
-  const membership = createMembership({
-    ...common,
-    engineNodes,
-    advertisement: localNode.advertisement,
-    isAgentRestart,
-    remembered: isAgentRestart ? remembered.length : 0,
-    partition,
-    onSecret: async (secret) => {
-      releasePorts()
-      await trust.useSecret(secret)
-      const clockSynced = clock.syncWithSeeds(membership.seeds())
-      // After an agent restart, Serf is already running and its events must not wait for a dead seed.
-      if (!isAgentRestart) await clockSynced
-    },
-    onWaiting: (message) => {
-      log.warn({}, message)
-      status.setWarning('secret', message)
-      status.set({ phase: 'waiting' })
-    },
-    onUp: () => {
-      for (const topic of ['secret', 'serf']) status.setWarning(topic, undefined)
-      status.set({ phase: role.isDrained() ? 'drained' : 'up' })
-      up.resolve()
-      events.onSerfUp()
-    },
-    onDown: () => status.setWarning('serf', SERF_DOWN),
-    onPeerProblem: (peer, problem) => status.setWarning(`peer ${peer}`, problem),
-    onPortsProblem: (problem) => status.setWarning('ports', problem),
-    onSerfLine: (line, isOld) => {
-      logSerfLine?.(line)
-      // A replayed line was counted and logged before, and its problem may be long resolved.
-      if (isOld) return
-      trust.onSerfLine(line)
-      partition.onSerfLine(line)
-      reachability.onSerfLine(line)
-    },
-    answer: (name, payload) => answerBuiltinQuery(name, payload, localNode.answer()),
-    onMessage: (message) => reachability.handleMessage(message) || events.message(message),
-  })
-
   let wakeChildren = (): void => {}
-  const reachability = createNodeReachability({
-    ...common,
-    session: () => membership.session,
+  const cluster: ClusterParts = await openClusterParts(context, {
+    isAgentRestart,
+    localNode,
+    status,
+    releasePorts,
+    channel,
+    proxy,
+    events,
+    isDrained: () => role.isDrained(),
+    screen: () => services.screen(),
     onPublished: () => wakeChildren(),
     restart: options.restart,
   })
-  const republish = (advertisement: NodeAdvertisement): Promise<void> => {
-    status.setAdvertised(advertisement)
-    return membership.republish(advertisement)
-  }
+  const { membership, partition, reachability, clock, trust, records, remembered, republish } =
+    cluster
   const role = createNodeRole({
-    ...common,
+    ...context,
     localNode,
     remembered,
     status,
@@ -191,38 +132,28 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
     savedRole: node.savedRole,
     onChange: () => wakeChildren(),
   })
-  const clock = createNodeClock({
-    ...common,
-    probe: channel.probe,
-    getClient: channel.getClient,
-    onTimestamp: (timestamp) => void republish(localNode.update({ timestamp })),
-    onProblem: (problem) => status.setWarning('clock', problem),
-  })
   const self = describeLocalNode(settings, boot, engine)
-  const dns = startNodeDns({ ...common, isAgentRestart, compose: compose.dnsRecords, self })
+  const dns = startNodeDns({ ...context, isAgentRestart, compose: compose.dnsRecords, self })
 
-  const records = await createSharedTables({
-    ...common,
-    channel,
-    screen: (): PeerScreen => services.screen(),
-    onTables: (tables) => void republish(localNode.update({ tables })),
-  })
-  const trust: NodeTrust = createNodeTrust({
-    ...node,
-    ...common,
-    membership,
-    partition,
-    channel,
+  const templates = await createNodeTemplates({
+    ...context,
+    replicas: compose.replicas,
+    serviceNames: compose.serviceNames,
     proxy,
-    records,
-    engineNodes,
-    republish,
-    onClockReset: events.history.resetClock,
+    kv: records.kv,
   })
-  const templates = await createNodeTemplates({ ...common, ...compose, proxy, kv: records.kv })
-  const children = createNodeChildren({ ...node, settings, events, role, proxy, membership, stop })
+  const children = createNodeChildren({
+    settings,
+    status,
+    localNode,
+    events,
+    role,
+    proxy,
+    membership,
+    stop,
+  })
   const services = await openNodeServices({
-    ...common,
+    ...context,
     proxy,
     channel,
     records,
@@ -239,7 +170,7 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
     departures: { setDeparted: partition.setDeparted, forceLeave: membership.forceLeave },
   })
   const components = createComponents({
-    ...common,
+    ...context,
     ...compose,
     isAgentRestart,
     roleDetails,
@@ -259,7 +190,7 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
     services,
     records,
     status,
-    up: up.promise,
+    up: cluster.up,
   })
   const running = Object.entries(components).map(([name, run]) =>
     keepRunning(name, run, { log, signal }),
@@ -268,7 +199,7 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
   // Start DNS first, because children with an older libc read resolv.conf only once.
   await dns.firstAttempt
   const supervision = await startChildSupervision({
-    ...common,
+    ...context,
     privatePaths: options.privatePaths,
     dependencies: compose.dependencies,
     templateFiles: templates.filesOf,

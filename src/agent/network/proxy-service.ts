@@ -17,7 +17,7 @@ import {
   parseWorkerPids,
   planRuntimeCommands,
 } from '../../network/proxy/haproxy-runtime-api.ts'
-import { PROXY_DIR } from '../node/paths.ts'
+import { PROXY_CERTIFICATE_FILE, PROXY_DIR } from '../node/paths.ts'
 import { controlService, readServiceState, startService } from '../node/s6.ts'
 
 const S6_SERVICE = 'forward'
@@ -81,11 +81,18 @@ export const applyProxyConfig = async (spec: ProxySpec, signal: AbortSignal): Pr
   await waitUntilApplied(target, signal)
 }
 
+export const saveCertificate = async (pem: string, replacesOne: boolean): Promise<void> => {
+  await mkdir(PROXY_DIR, { recursive: true, mode: 0o700 })
+  await writeAtomic(PROXY_CERTIFICATE_FILE, pem, 0o600)
+  // It fails if no proxy runs, and the reload loads the file in any case.
+  if (replacesOne) await swapCertificate(PROXY_CERTIFICATE_FILE, pem).catch(() => {})
+}
+
 /**
  * Gives the running process a new certificate, ahead of the reload. A connection that it has accepted
  * stays with it, and would retry in vain against a proxy that has already switched.
  */
-export const swapCertificate = async (file: string, pem: string): Promise<void> => {
+const swapCertificate = async (file: string, pem: string): Promise<void> => {
   // In the other order, HAProxy 3.0 refuses all connections until it is reloaded.
   const stores = ['cert', 'ca-file']
   for (const store of stores) await sendCommands([`set ssl ${store} ${file} <<\n${pem.trim()}\n`])

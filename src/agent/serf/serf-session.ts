@@ -4,22 +4,16 @@ import { createReplayedLineFilter } from '../../cluster/membership/replayed-line
 import {
   connectSerf,
   type SerfConnection,
-  SerfError,
   type SerfMember,
   type TagsRequest,
 } from '../../drivers/serf/client.ts'
 import { parseLogLines, type SerfLogLine } from '../../drivers/serf/log-line.ts'
 import { createSerialQueue } from '../../lib/async.ts'
-import { describeError, SerfnodeError } from '../../lib/errors.ts'
-import type { Logger } from '../../lib/log.ts'
-import { pause } from '../../lib/time.ts'
+import { SerfnodeError } from '../../lib/errors.ts'
+import { keepConnected, type ReconnectOptions } from './reconnect.ts'
 import { createReplayGuard } from './replay-guard.ts'
 import { hasOtherMembers, waitForRejoin } from './wait-for-rejoin.ts'
 
-const RETRY_MS = 100
-/** The retry interval while Serf is starting. Later attempts are `RETRY_MS` apart. */
-const STARTUP_RETRY_MS = 20
-const STARTUP_MS = 2_000
 /** Generous, because Serf can be slow on a busy machine and a reconnect loses events. */
 const RPC_TIMEOUT_MS = 5_000
 
@@ -28,8 +22,6 @@ const SETTLED_MS = 3_000
 /** After this long a Serf no longer counts as new, even if it has met no older member. */
 const NEW_MS = 60_000
 
-/** A Serf that does not answer for this long is killed, and s6 restarts it. */
-const HUNG_MS = 15_000
 /** More queries than one connection ever receives. */
 const IDS_PER_CONNECTION = 2 ** 32
 
@@ -38,7 +30,7 @@ class SerfDown extends SerfnodeError<'serf-down' | 'port-taken' | 'asker-gone'> 
 const notRunningError = () =>
   new SerfDown('serf-down', 'serf is not running at the moment', { retryable: true })
 
-export type SerfSessionOptions = {
+export type SerfSessionOptions = ReconnectOptions & {
   port: number
   authKey: string
   /** Whether serf may have been started before this agent. */
@@ -61,11 +53,6 @@ export type SerfSessionOptions = {
   onLogLine(line: SerfLogLine, isOld: boolean): void
   onLost(): void
   identifyListener(port: number): Promise<'serf' | 'nobody' | 'other'>
-  killSerf(): Promise<void>
-  /** Whether the node is stopping, in which case Serf exits before the agent. */
-  isLeaving?(): boolean
-  log: Logger
-  signal: AbortSignal
 }
 
 /**
@@ -174,6 +161,20 @@ export const createSerfSession = (options: SerfSessionOptions) => {
     await following
   }
 
+  const close = (): void => {
+    for (const timer of timers) clearTimeout(timer)
+    hasJoined = false
+    isSettled = false
+    replayGuard.begin()
+    if (commands) options.onLost()
+    for (const connection of opened) connection.close()
+    opened = []
+    streaming = undefined
+    commands = undefined
+    joining = undefined
+    tagging = undefined
+  }
+
   // Serf runs joins one at a time, and a join's timeout must not run while it is queued.
   const serializeJoin = createSerialQueue()
   const join = async (addresses: string[]): Promise<number> => {
@@ -236,61 +237,12 @@ export const createSerfSession = (options: SerfSessionOptions) => {
       if (!replayGuard.isNew() || !commands) return undefined
       return replayGuard.hasEscapedSuppression(commands, ltime) ?? joinOlderMembers()
     },
-    run: async (): Promise<void> => {
-      const { signal, log } = options
-      let lastWarning = ''
-      let lastAnswerAt = performance.now()
-      let downSince = performance.now()
-      while (!signal.aborted) {
-        let retryMs = RETRY_MS
-        try {
-          await runConnection()
-        } catch (error) {
-          if (signal.aborted) return
-          const wasUp = commands !== undefined
-          if (wasUp) downSince = performance.now()
-          const isStarting = performance.now() - downSince < STARTUP_MS
-          if (isStarting && hasCode(error, 'serf-down')) retryMs = STARTUP_RETRY_MS
-          const message = describeError(error)
-          const isHung = error instanceof SerfError && error.code === 'timeout'
-          if (wasUp || !isHung) lastAnswerAt = performance.now()
-          // Do not warn about a Serf that is merely starting.
-          const shouldWarn =
-            message !== lastWarning &&
-            !options.isLeaving?.() &&
-            (wasUp || !hasCode(error, 'serf-down'))
-          if (shouldWarn) log.warn({ error: message }, 'serf does not answer, trying again')
-          if (wasUp || shouldWarn) lastWarning = wasUp ? '' : message
-          if (isHung && performance.now() - lastAnswerAt > HUNG_MS) {
-            log.error({}, 'serf hangs: restarting it')
-            await options
-              .killSerf()
-              .catch((failure) => log.error({ error: `${failure}` }, 'could not kill serf'))
-            lastAnswerAt = performance.now()
-          }
-        } finally {
-          for (const timer of timers) clearTimeout(timer)
-          hasJoined = false
-          isSettled = false
-          replayGuard.begin()
-          if (commands) options.onLost()
-          for (const connection of opened) connection.close()
-          opened = []
-          streaming = undefined
-          commands = undefined
-          joining = undefined
-          tagging = undefined
-        }
-        await pause(retryMs, signal)
-      }
-    },
+    run: () =>
+      keepConnected({ run: runConnection, isUp: () => commands !== undefined, close }, options),
   }
 }
 
 export type SerfSession = ReturnType<typeof createSerfSession>
-
-const hasCode = (error: unknown, code: string): boolean =>
-  error instanceof SerfnodeError && error.code === code
 
 const describeTakenPort = (port: number): string =>
   `port ${port} on loopback is used by another program, probably in a child, so serf cannot use it: free the port, or set another RPC_PORT`

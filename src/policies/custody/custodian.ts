@@ -1,6 +1,3 @@
-// Moves, copies and hands over the volumes of one host. After each pass of the scheduler it finds
-// what the records ask of this host, so whatever a crash has interrupted is finished or undone.
-import { handoverCodec, putRecord } from '../../scheduler/codec.ts'
 import { findStandbyPolicy } from '../../scheduler/custody/data-unit.ts'
 import { usesVolume } from '../../scheduler/custody/handovers.ts'
 import { currentSession, hasHeardFrom } from '../../scheduler/custody/holds.ts'
@@ -10,16 +7,15 @@ import {
   type StandbySeries,
   volumeNames,
 } from '../../scheduler/custody/records.ts'
-import { SchedulerError } from '../../scheduler/desired-state.ts'
 import { quorumMargin } from '../../scheduler/liveness.ts'
 import { hostName } from '../../scheduler/state.ts'
 import { type ClusterView, isWorking } from '../../scheduler/view.ts'
-import { DEFAULT_CONSISTENCY } from '../../spec/service/standby.ts'
 import { parseCopyName } from '../../spec/service/volume-copies.ts'
 import { listCurrentSeries } from '../../views/custody-view.ts'
 import { type CustodyOptions, createCustodyContext } from './custody-context.ts'
-import { listDuties, performDuty, planImport } from './handover-duties.ts'
-import { beginMove, commitMove, findMoveObstacle, runMove, updateMove } from './move.ts'
+import { createCustodyRequests } from './custody-requests.ts'
+import { listDuties, performDuty } from './handover-duties.ts'
+import { commitMove, updateMove } from './move.ts'
 import {
   type Absence,
   findFailoverTime,
@@ -27,14 +23,7 @@ import {
   planSeries,
   trackAbsences,
 } from './plan-standby.ts'
-import {
-  commitPromotion,
-  promote,
-  requirePromotable,
-  sendCopy,
-  toSnapshotRequest,
-  updateSeries,
-} from './standby.ts'
+import { commitPromotion, promote, sendCopy, updateSeries } from './standby.ts'
 import { createVolumeTasks } from './volume-tasks.ts'
 
 const NEVER = Number.POSITIVE_INFINITY
@@ -45,7 +34,6 @@ export const createCustodian = (options: CustodyOptions) => {
   const { self, table, driver, now } = options
   const context = createCustodyContext(options)
   const tasks = createVolumeTasks(options)
-  const cancelled = new Set<string>()
   let absences: ReadonlyMap<string, Absence> = new Map()
 
   const noteError = (id: string) => (reason: string) =>
@@ -192,68 +180,7 @@ export const createCustodian = (options: CustodyOptions) => {
       ]
       return Math.min(...wakeTimes) - now()
     },
-    /** This and the following throw SchedulerError, and return the id of what they have begun. */
-    move: (view: ClusterView, serviceKey: string, host: string | undefined): string => {
-      const move = beginMove(context, view, serviceKey, host)
-      void tasks.enqueue({
-        key: move.id,
-        volumes: volumeNames(move.volumes),
-        run: (signal) => runMove(context, view, move, signal),
-        findObstacle: (next) =>
-          cancelled.delete(move.id) ? 'a user has cancelled it' : findMoveObstacle(next, move),
-      })
-      return move.id
-    },
-    cancel: (id: string): undefined => {
-      if (context.own().moves.some((move) => move.id === id && move.phase === 'committing'))
-        throw new SchedulerError(
-          'conflict',
-          'that move has made its last pass, and can only be finished',
-        )
-      if (!tasks.isActive(id)) throw new SchedulerError('conflict', 'that move is not under way')
-      cancelled.add(id)
-    },
-    promote: async (
-      view: ClusterView,
-      seriesId: string,
-      isDryRun = false,
-    ): Promise<string | undefined> => {
-      const series = requirePromotable(view, seriesId)
-      if (isDryRun) return undefined
-      const run = (signal: AbortSignal) => promote(context, series, signal)
-      return tasks.enqueue({
-        key: `promote ${seriesId}`,
-        volumes: volumeNames(series.volumes),
-        run,
-      })
-    },
-    /** Resolves once the export volume of that id has a consistent copy. */
-    snapshot: async (
-      { state }: ClusterView,
-      name: string,
-      closed: AbortSignal,
-    ): Promise<string> => {
-      const [id, volumes] = [context.newId(), [{ name }]]
-      const method = findStandbyPolicy(state, volumes) ?? DEFAULT_CONSISTENCY
-      const run = (stop: AbortSignal) => {
-        const signal = AbortSignal.any([stop, closed])
-        return driver.snapshot(toSnapshotRequest(context, { id, volumes }, method, signal), signal)
-      }
-      await tasks.enqueue({ key: id, volumes: [name], run })
-      return id
-    },
-    acceptImport: (view: ClusterView, name: string, id: string, isDryRun = false): string => {
-      const handover = planImport(view, name, id, table.now())
-      if (!isDryRun && !table.get(handoverCodec.key(id)))
-        putRecord(table, handoverCodec, id, handover)
-      return id
-    },
-    /** Lets the volume's services start without word of the other host. */
-    accept: ({ state }: ClusterView, name: string): undefined => {
-      context.edit(({ accepted }) => ({
-        accepted: { ...accepted, [name]: currentSession(state, self) },
-      }))
-    },
+    ...createCustodyRequests(context, tasks),
   }
 }
 

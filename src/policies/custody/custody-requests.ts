@@ -1,0 +1,84 @@
+import { handoverCodec, putRecord } from '../../scheduler/codec.ts'
+import { findStandbyPolicy } from '../../scheduler/custody/data-unit.ts'
+import { currentSession } from '../../scheduler/custody/holds.ts'
+import { volumeNames } from '../../scheduler/custody/records.ts'
+import { SchedulerError } from '../../scheduler/desired-state.ts'
+import type { ClusterView } from '../../scheduler/view.ts'
+import { DEFAULT_CONSISTENCY } from '../../spec/service/standby.ts'
+import type { CustodyContext } from './custody-context.ts'
+import { planImport } from './handover-duties.ts'
+import { beginMove, findMoveObstacle, runMove } from './move.ts'
+import { promote, requirePromotable, toSnapshotRequest } from './standby.ts'
+import type { createVolumeTasks } from './volume-tasks.ts'
+
+/** What a user can ask of a host's volumes. Each throws SchedulerError, or returns the id of what it has begun. */
+export const createCustodyRequests = (
+  context: CustodyContext,
+  tasks: ReturnType<typeof createVolumeTasks>,
+) => {
+  const { self, table, driver } = context
+  const cancelled = new Set<string>()
+  return {
+    move: (view: ClusterView, serviceKey: string, host: string | undefined): string => {
+      const move = beginMove(context, view, serviceKey, host)
+      void tasks.enqueue({
+        key: move.id,
+        volumes: volumeNames(move.volumes),
+        run: (signal) => runMove(context, view, move, signal),
+        findObstacle: (next) =>
+          cancelled.delete(move.id) ? 'a user has cancelled it' : findMoveObstacle(next, move),
+      })
+      return move.id
+    },
+    cancel: (id: string): undefined => {
+      if (context.own().moves.some((move) => move.id === id && move.phase === 'committing'))
+        throw new SchedulerError(
+          'conflict',
+          'that move has made its last pass, and can only be finished',
+        )
+      if (!tasks.isActive(id)) throw new SchedulerError('conflict', 'that move is not under way')
+      cancelled.add(id)
+    },
+    promote: async (
+      view: ClusterView,
+      seriesId: string,
+      isDryRun = false,
+    ): Promise<string | undefined> => {
+      const series = requirePromotable(view, seriesId)
+      if (isDryRun) return undefined
+      const run = (signal: AbortSignal) => promote(context, series, signal)
+      return tasks.enqueue({
+        key: `promote ${seriesId}`,
+        volumes: volumeNames(series.volumes),
+        run,
+      })
+    },
+    /** Resolves once the export volume of that id has a consistent copy. */
+    snapshot: async (
+      { state }: ClusterView,
+      name: string,
+      closed: AbortSignal,
+    ): Promise<string> => {
+      const [id, volumes] = [context.newId(), [{ name }]]
+      const method = findStandbyPolicy(state, volumes) ?? DEFAULT_CONSISTENCY
+      const run = (stop: AbortSignal) => {
+        const signal = AbortSignal.any([stop, closed])
+        return driver.snapshot(toSnapshotRequest(context, { id, volumes }, method, signal), signal)
+      }
+      await tasks.enqueue({ key: id, volumes: [name], run })
+      return id
+    },
+    acceptImport: (view: ClusterView, name: string, id: string, isDryRun = false): string => {
+      const handover = planImport(view, name, id, table.now())
+      if (!isDryRun && !table.get(handoverCodec.key(id)))
+        putRecord(table, handoverCodec, id, handover)
+      return id
+    },
+    /** Lets the volume's services start without word of the other host. */
+    accept: ({ state }: ClusterView, name: string): undefined => {
+      context.edit(({ accepted }) => ({
+        accepted: { ...accepted, [name]: currentSession(state, self) },
+      }))
+    },
+  }
+}
