@@ -2,7 +2,7 @@
 // serves it.
 import type { Catalog } from '../../cluster/catalog/catalog.ts'
 import type { ReplicaSource } from '../../cluster/catalog/replicas/replica-catalog.ts'
-import { runOnEachChange } from '../../lib/async.ts'
+import { runOnEachChange, runTogether } from '../../lib/async.ts'
 import { createNotifier } from '../../lib/feed.ts'
 import { writeDnsmasqHosts } from '../../network/dns/write-dnsmasq-hosts.ts'
 import {
@@ -75,15 +75,13 @@ export const createServiceNames = (options: ServiceNamesOptions) => {
     },
     components: (dnsOpened: Promise<unknown>) =>
       isEnabled && {
-        'service names': async (): Promise<void> => {
-          const failed = new AbortController()
-          const until = AbortSignal.any([signal, failed.signal])
-          const sources = [replicas, catalog, localHostChanges]
-          await Promise.all([
-            ...sources.map((source) => runOnEachChange(source.changes(until), plan)),
-            runOnEachChange(proxy.names.changes(until), () => publish(dnsOpened)),
-          ]).finally(() => failed.abort())
-        },
+        'service names': () =>
+          runTogether(signal, [
+            ...[replicas, catalog, localHostChanges].map(
+              (source) => (until: AbortSignal) => runOnEachChange(source.changes(until), plan),
+            ),
+            (until) => runOnEachChange(proxy.names.changes(until), () => publish(dnsOpened)),
+          ]),
       },
   }
 }

@@ -6,7 +6,7 @@ import { untilJoined } from '../../events/bus/until-joined.ts'
 import type { TemplateSource } from '../../events/templates/template-data.ts'
 import { mergeChanges } from '../../lib/feed.ts'
 import type { Logger } from '../../lib/log.ts'
-import { pause, untilAborted } from '../../lib/time.ts'
+import { pollUntil, untilAborted } from '../../lib/time.ts'
 import { inspectChildren } from '../../runtime/children/observe-children.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import type { Settings } from '../../spec/types.ts'
@@ -69,10 +69,8 @@ export const createNodeTemplates = async (
   }
   const isRouted = (): boolean =>
     routedServices().length === catalog.snapshot().services.length && serviceNames.isSettled()
-  const waitUntilRouted = async (): Promise<void> => {
-    const deadline = performance.now() + ROUTING_TIMEOUT_MS
-    while (!isRouted() && performance.now() < deadline && !signal.aborted) await pause(50)
-  }
+  const waitUntilRouted = () =>
+    pollUntil(isRouted, { timeoutMs: ROUTING_TIMEOUT_MS, intervalMs: 50, signal })
   const snapshot = (): TemplateSource => ({
     ...catalog.snapshot(),
     services: routedServices(),

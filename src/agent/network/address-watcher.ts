@@ -1,6 +1,6 @@
 import { rejoin } from '../../cluster/join/rejoin.ts'
 import { wakeOnDockerEvent } from '../../drivers/docker/wake-on-event.ts'
-import { createSerialQueue, createWaker } from '../../lib/async.ts'
+import { createSerialQueue, createWaker, runTogether } from '../../lib/async.ts'
 import type { Logger } from '../../lib/log.ts'
 import { untilAborted } from '../../lib/time.ts'
 import { decideReachability } from '../../network/advertise/decide-reachability.ts'
@@ -93,36 +93,39 @@ export const rejoinOnAddressChange = async (options: AddressWatcherOptions): Pro
     return untilAborted(signal)
   }
   const wake = createWaker()
-  const reachabilityWatchers = engine &&
-    boot.reach === 'engine' && [
-      watchReachability({
-        advertised: boot,
-        decide: async () => decideReachability(await (await advertiseOptions()).facts()),
-        onChanged: rejoinIfMoved,
-        onWarning,
-        wake,
+  const watchOwnEngine = (engine: LocalEngine, signal: AbortSignal) =>
+    runTogether(signal, [
+      (signal) =>
+        watchReachability({
+          advertised: boot,
+          decide: async () => decideReachability(await (await advertiseOptions()).facts()),
+          onChanged: rejoinIfMoved,
+          onWarning,
+          wake,
+          log,
+          signal,
+          members: options.members,
+        }),
+      (signal) =>
+        wakeOnDockerEvent({ ...engine, event: 'start', label: LABEL.image, wake, log, signal }),
+      (signal) => watchLocalAddresses(wake.now, signal),
+    ])
+  await runTogether(signal, [
+    (signal) => (engine && boot.reach === 'engine' ? watchOwnEngine(engine, signal) : undefined),
+    (signal) =>
+      watchAdvertiseAddress({
+        advertised: { ...boot, at: boot.ports_at },
+        hostAddress: async () => {
+          if (!engine) return boot.serf_ip
+          const towards = await findRemoteAddresses(settings, engine)
+          return probeHostAddressWithRetry(toHelperEngine(engine, boot), { towards, signal })
+        },
+        onMoved: rejoinIfMoved,
+        localAddresses,
+        answers,
         log,
         signal,
-        members: options.members,
       }),
-      wakeOnDockerEvent({ ...engine, event: 'start', label: LABEL.image, wake, log, signal }),
-      watchLocalAddresses(wake.now, signal),
-    ]
-  await Promise.all([
-    ...(reachabilityWatchers || []),
-    watchAdvertiseAddress({
-      advertised: { ...boot, at: boot.ports_at },
-      hostAddress: async () => {
-        if (!engine) return boot.serf_ip
-        const towards = await findRemoteAddresses(settings, engine)
-        return probeHostAddressWithRetry(toHelperEngine(engine, boot), { towards, signal })
-      },
-      onMoved: rejoinIfMoved,
-      localAddresses,
-      answers,
-      log,
-      signal,
-    }),
   ])
 }
 

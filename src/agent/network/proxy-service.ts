@@ -6,7 +6,7 @@ import { mkdir } from 'node:fs/promises'
 import { connect } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { readFileIfExists, writeAtomic } from '../../lib/files.ts'
-import { pause } from '../../lib/time.ts'
+import { pollUntil } from '../../lib/time.ts'
 import type { HaproxyBackend, ProxySpec } from '../../network/proxy/haproxy-backends.ts'
 import { renderHaproxyConfig } from '../../network/proxy/haproxy-config.ts'
 import {
@@ -118,19 +118,19 @@ const toBatches = (commands: readonly string[]): string[][] =>
   )
 
 const waitUntilApplied = async (target: ProxyTarget, signal: AbortSignal): Promise<void> => {
-  const deadline = performance.now() + READY_TIMEOUT_MS
   let resignalAt = performance.now() + RESIGNAL_MS
-  while (!isServedOnStandby(target)) {
-    if (isApplied(await pendingCommands(target).catch(() => undefined))) return
-    const now = performance.now()
-    if (now > deadline) throw new Error('HAProxy did not load its new configuration')
-    if (now > resignalAt) {
+  const hasLoaded = async (): Promise<boolean> => {
+    if (isServedOnStandby(target)) return true
+    if (isApplied(await pendingCommands(target).catch(() => undefined))) return true
+    if (performance.now() > resignalAt) {
+      resignalAt = performance.now() + RESIGNAL_MS
       await controlService(S6_SERVICE, ['-2'])
-      resignalAt = now + RESIGNAL_MS
     }
-    await pause(20, signal)
-    signal.throwIfAborted()
+    return false
   }
+  if (await pollUntil(hasLoaded, { timeoutMs: READY_TIMEOUT_MS, intervalMs: 20, signal })) return
+  signal.throwIfAborted()
+  throw new Error('HAProxy did not load its new configuration')
 }
 
 /**

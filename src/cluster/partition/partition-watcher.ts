@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { SerfLogLine } from '../../drivers/serf/log-line.ts'
-import { createWaker } from '../../lib/async.ts'
+import { createWaker, runTogether } from '../../lib/async.ts'
 import type { Logger } from '../../lib/log.ts'
 import { alignedDelayMs, monotonicNow, RESYNC_MS, wallClockOffsetMs } from '../../lib/time.ts'
 import type { Catalog } from '../catalog/catalog.ts'
@@ -102,14 +102,14 @@ export const createPartitionWatcher = (options: PartitionWatcherOptions) => {
         suspectedAt.set(line.id, monotonicNow())
     },
     /** Runs until the signal aborts. */
-    run: async (): Promise<void> => {
-      // Subscribe before the first check, so that no change in between is missed.
-      const watching = Promise.all([
-        wakeOn(catalog.changes(signal)),
-        wakeOn(probes.changes(signal), detectReturningMembers),
-      ])
-      while (!signal.aborted) await wake.next(await check(), signal)
-      await watching
-    },
+    run: () =>
+      runTogether(signal, [
+        // Subscribe before the first check, so that no change in between is missed.
+        (until) => wakeOn(catalog.changes(until)),
+        (until) => wakeOn(probes.changes(until), detectReturningMembers),
+        async (until) => {
+          while (!until.aborted) await wake.next(await check(), until)
+        },
+      ]),
   }
 }

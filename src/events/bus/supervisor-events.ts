@@ -1,7 +1,7 @@
 import { createWaker } from '../../lib/async.ts'
 import { describeError } from '../../lib/errors.ts'
 import type { Logger } from '../../lib/log.ts'
-import { pause } from '../../lib/time.ts'
+import { pollUntil } from '../../lib/time.ts'
 import { EventError } from './limits.ts'
 import {
   lastReportedStates,
@@ -90,11 +90,8 @@ export const createSupervisorEvents = (options: SupervisorEventsOptions) => {
     },
     /** Waits at most `ms` until all pending events are emitted. */
     settle: async (ms: number): Promise<void> => {
-      const deadline = performance.now() + ms
-      while ((pending.size > 0 || emitting !== undefined) && performance.now() < deadline) {
-        await pause(SETTLE_CHECK_MS, signal)
-        if (signal.aborted) return
-      }
+      const isIdle = (): boolean => pending.size === 0 && emitting === undefined
+      await pollUntil(isIdle, { timeoutMs: ms, intervalMs: SETTLE_CHECK_MS, signal })
     },
     /** Emits pending events until the signal aborts. */
     run: async (): Promise<void> => {

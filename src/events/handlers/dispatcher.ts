@@ -5,7 +5,7 @@
  */
 
 import type { Logger } from '../../lib/log.ts'
-import { pause, untilAborted } from '../../lib/time.ts'
+import { pollUntil, untilAborted } from '../../lib/time.ts'
 import type { HandlerResult, NodeEvent } from '../bus/types.ts'
 import { createExecutableRunner } from './executable-runner.ts'
 import { createHandler, type Handler } from './handler.ts'
@@ -78,9 +78,8 @@ export const createHandlerDispatcher = (options: DispatcherOptions) => {
 
   /** Waits briefly for a module that is still loading, without delaying other handlers. */
   const acceptsOnceLoaded = async (handler: Handler, event: NodeEvent): Promise<boolean> => {
-    const deadline = performance.now() + LOAD_WAIT_MS
-    while (handler.accepts(event) === undefined && performance.now() < deadline && !signal.aborted)
-      await pause(IDLE_CHECK_MS, signal)
+    const isLoaded = (): boolean => handler.accepts(event) !== undefined
+    await pollUntil(isLoaded, { timeoutMs: LOAD_WAIT_MS, intervalMs: IDLE_CHECK_MS, signal })
     return handler.accepts(event) === true
   }
 
@@ -107,12 +106,9 @@ export const createHandlerDispatcher = (options: DispatcherOptions) => {
     report: (): HandlerReport[] => handlers.map((handler) => handler.report()),
     /** Waits at most `ms` until the handlers of `stop` have finished all their events. */
     settle: async (ms: number): Promise<void> => {
-      const deadline = performance.now() + ms
       const stopHandlers = handlers.filter((handler) => handler.accepts({ type: 'stop' }))
-      const isBusy = (): boolean => !stopHandlers.every((handler) => handler.isIdle())
-      while (isBusy() && performance.now() < deadline && !signal.aborted) {
-        await pause(IDLE_CHECK_MS, signal)
-      }
+      const isIdle = (): boolean => stopHandlers.every((handler) => handler.isIdle())
+      await pollUntil(isIdle, { timeoutMs: ms, intervalMs: IDLE_CHECK_MS, signal })
     },
     /** Keeps the modules running until the signal aborts, then kills every handler process. */
     run: async (): Promise<void> => {

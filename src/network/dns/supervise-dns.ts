@@ -1,6 +1,6 @@
 import { createWaker, deferred } from '../../lib/async.ts'
 import type { Logger } from '../../lib/log.ts'
-import { alignedDelayMs, pause, TICK_MS } from '../../lib/time.ts'
+import { alignedDelayMs, pollUntil, TICK_MS } from '../../lib/time.ts'
 import type { ResolvConf } from './resolv-conf.ts'
 
 /** The node's dnsmasq processes, which s6 runs. */
@@ -91,12 +91,8 @@ export const createDnsSupervisor = (options: DnsSupervisorOptions) => {
     }
     await servers.start()
     isStarted = true
-    const deadline = performance.now() + START_TIMEOUT_MS
-    while (performance.now() < deadline && !signal.aborted) {
-      if (await servers.answer(probeName, 200)) return true
-      await pause(20, signal)
-    }
-    return false
+    const timing = { timeoutMs: START_TIMEOUT_MS, intervalMs: 20, signal }
+    return (await pollUntil(() => servers.answer(probeName, 200), timing)) ?? false
   }
 
   /** Skips the probe if the servers answered recently. */

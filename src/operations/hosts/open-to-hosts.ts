@@ -5,7 +5,7 @@ import { promisify } from 'node:util'
 import { OPEN_TO_HOSTS_FILE } from '../../cluster/secret/secret-file.ts'
 import { isHostNode } from '../../connect/nodes/find-host.ts'
 import { readFileIfExists } from '../../lib/files.ts'
-import { pause } from '../../lib/time.ts'
+import { pollUntil } from '../../lib/time.ts'
 import { parseStatus } from '../../views/node-status.ts'
 import type { OperationContext } from '../context.ts'
 
@@ -27,13 +27,10 @@ export const openToHosts = async ({
   err.line('opening the ports of the cluster, so that other hosts can join')
   await writeFile(OPEN_TO_HOSTS_FILE, '')
   await promisify(execFile)('s6-svc', ['-r', '/run/service/agent'], { timeout: OPEN_TIMEOUT_MS })
-  for (
-    const deadline = performance.now() + OPEN_TIMEOUT_MS;
-    performance.now() < deadline;
-    await pause(100, signal)
-  ) {
-    signal.throwIfAborted()
+  const isOpen = async (): Promise<boolean> => {
     const { reach, phase } = (await readStatus()) ?? {}
-    if (reach === 'hosts' && phase === 'up') return
+    return reach === 'hosts' && phase === 'up'
   }
+  await pollUntil(isOpen, { timeoutMs: OPEN_TIMEOUT_MS, intervalMs: 100, signal })
+  signal.throwIfAborted()
 }

@@ -2,7 +2,7 @@
 import type { ContainerInspect } from '../../drivers/docker/container-types.ts'
 import { createKeyedJobs } from '../../lib/keyed-jobs.ts'
 import { joinHostPort } from '../../lib/net.ts'
-import { pause } from '../../lib/time.ts'
+import { pollUntil } from '../../lib/time.ts'
 import { type ObservedContainer, runKey } from '../observed-container.ts'
 import { getHistory, type ReconcilerMemory } from '../reconciler/memory.ts'
 import type { ReconcilerHandle } from '../reconciler/reconciler.ts'
@@ -42,16 +42,13 @@ export const createPortProbes = (
   const probedAgain = new Set<string>()
 
   const jobs = createKeyedJobs<PortProbe>(async ({ container, addresses, timeoutMs }, stop) => {
-    const deadline = performance.now() + timeoutMs
-    while (!stop.aborted) {
-      const answers = await Promise.all(
-        addresses.map((address) => canConnect(address, CONNECT_TIMEOUT_MS, stop)),
-      )
-      if (stop.aborted) return
-      const hasGivenUp = addresses.length === 0 || performance.now() > deadline
-      if (answers.includes(true) || hasGivenUp) return onProbeSuccess(container)
-      await pause(PROBE_INTERVAL_MS, stop)
+    const isListening = async (): Promise<boolean> => {
+      const answers = addresses.map((address) => canConnect(address, CONNECT_TIMEOUT_MS, stop))
+      return (await Promise.all(answers)).includes(true) || addresses.length === 0
     }
+    // A container that never listens counts as ready when the time is up.
+    await pollUntil(isListening, { timeoutMs, intervalMs: PROBE_INTERVAL_MS, signal: stop })
+    if (!stop.aborted) onProbeSuccess(container)
   }, signal)
 
   return {

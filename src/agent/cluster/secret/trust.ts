@@ -128,6 +128,11 @@ export const createNodeTrust = (options: NodeTrustOptions) => {
     })
   }
 
+  const onceOpened = (run: () => Promise<void>) => async (): Promise<void> => {
+    await Promise.race([opened.promise, untilAborted(signal)])
+    if (!signal.aborted) await run()
+  }
+
   return {
     /** Provides the cluster secret, or undefined in insecure mode. Only the first call counts. */
     useSecret: async (acquired: AcquiredSecret | undefined): Promise<void> => {
@@ -157,16 +162,13 @@ export const createNodeTrust = (options: NodeTrustOptions) => {
     /** Each runs until the signal aborts, and may be restarted after a failure. */
     components: {
       keys: keys.run,
-      secret: async (): Promise<void> => {
-        const from = await Promise.race([opened.promise, untilAborted(signal)])
-        if (signal.aborted) return
-        const isNewcomer = from === 'token' || from === 'engine'
-        await Promise.all([
-          secretSwitch.run(),
-          watcher.run(),
-          isNewcomer && peers.learnRetired(requireStore()),
-        ])
-      },
+      secret: onceOpened(secretSwitch.run),
+      'replaced secret': onceOpened(watcher.run),
+      'retired secrets': onceOpened(async () => {
+        const from = await opened.promise
+        if (from === 'token' || from === 'engine') await peers.learnRetired(requireStore())
+        await untilAborted(signal)
+      }),
     },
   }
 }

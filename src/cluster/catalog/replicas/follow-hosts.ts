@@ -1,7 +1,7 @@
 // How a node that runs no services learns of them: it long-polls one host over the peer channel.
 // Gossip cannot carry them, since a member has 512 bytes of tags.
 import * as v from 'valibot'
-import { createWaker, runOnEachChange } from '../../../lib/async.ts'
+import { createWaker, runOnEachChange, runTogether } from '../../../lib/async.ts'
 import { describeError } from '../../../lib/errors.ts'
 import { quickHash } from '../../../lib/hash.ts'
 import { backoffMs, pause } from '../../../lib/time.ts'
@@ -37,7 +37,7 @@ const LONGEST_TIMER_MS = 2 ** 31 - 1
 
 /** Keeps `replicas` equal to the listing of some host, until the signal aborts. */
 export const followHosts = async (options: FollowHostsOptions): Promise<void> => {
-  const { self, replicas, onProblem, graceMs = GRACE_MS, signal } = options
+  const { self, replicas, onProblem, graceMs = GRACE_MS } = options
   const wake = createWaker()
   /** By member name: how often in a row it has not answered. */
   const failures = new Map<string, number>()
@@ -54,7 +54,7 @@ export const followHosts = async (options: FollowHostsOptions): Promise<void> =>
     wake.now()
   }
 
-  const followUntilFailure = async (host: Member): Promise<void> => {
+  const followUntilFailure = async (host: Member, signal: AbortSignal): Promise<void> => {
     current = { host, stop: new AbortController() }
     const until = AbortSignal.any([signal, current.stop.signal])
     let index: string | undefined
@@ -91,10 +91,10 @@ export const followHosts = async (options: FollowHostsOptions): Promise<void> =>
     return LONGEST_TIMER_MS
   }
 
-  const loop = async (): Promise<void> => {
+  const loop = async (signal: AbortSignal): Promise<void> => {
     while (!signal.aborted) {
       const host = chooseHost(self, options.hosts(), failures)
-      if (host) await followUntilFailure(host)
+      if (host) await followUntilFailure(host, signal)
       else onProblem(undefined)
       const next = chooseHost(self, options.hosts(), failures)
       const attempts = failures.get(next?.id ?? '') ?? 0
@@ -104,7 +104,10 @@ export const followHosts = async (options: FollowHostsOptions): Promise<void> =>
     }
   }
 
-  await Promise.all([runOnEachChange(options.changes(signal), onMembersChanged), loop()])
+  await runTogether(options.signal, [
+    (signal) => runOnEachChange(options.changes(signal), onMembersChanged),
+    loop,
+  ])
 }
 
 /** The host that has failed least. A hash spreads the nodes over equal ones. */

@@ -1,5 +1,4 @@
-// The passes of a move: rsync from the volumes on this host into incoming volumes on another.
-import { pause } from '../../../lib/time.ts'
+import { pollUntil } from '../../../lib/time.ts'
 import type { ServiceSpec } from '../../../spec/service/service-spec.ts'
 import { copyName } from '../../../spec/service/volume-copies.ts'
 import { findImage } from '../../images/find-image.ts'
@@ -132,11 +131,9 @@ const awaitImages = async (
 ): Promise<void> => {
   const deadline = performance.now() + IMAGE_TIMEOUT_MS
   for (const { identity } of specs.flatMap(requiredImages)) {
-    while (!(await findImage(docker, identity))) {
-      if (performance.now() > deadline)
-        throw new VolumeCopyError(`${name} could not get the image ${identity.image}`)
-      await pause(IMAGE_POLL_MS, signal)
-      signal.throwIfAborted()
-    }
+    const timing = { timeoutMs: deadline - performance.now(), intervalMs: IMAGE_POLL_MS, signal }
+    if (await pollUntil(() => findImage(docker, identity), timing)) continue
+    signal.throwIfAborted()
+    throw new VolumeCopyError(`${name} could not get the image ${identity.image}`)
   }
 }
