@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { startRelay } from '../../src/network/advertise/relay/relay.ts'
 import { ownerLabel } from '../../src/network/advertise/relay/relay-container.ts'
-import { PORT_HOLDER_NAME, removePortHolder } from '../../src/network/tunnel/port-holder.ts'
+import { PORT_HOLDER_NAME, removePortHolder } from '../../src/network/tunnel/port-forwarder.ts'
 import { LABEL } from '../../src/runtime/labels.ts'
 import { createStockedEngine } from '../runtime/stocked-engine.ts'
 

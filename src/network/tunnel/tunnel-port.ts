@@ -10,7 +10,7 @@ import {
   PORT_HOLDER_FILTER,
   type PortHolderSpec,
   removePortHolder,
-} from './port-holder.ts'
+} from './port-forwarder.ts'
 
 /** The outcome of the last attempt to open the port. */
 type TunnelPortStatus = { port: number; startedAt?: string; problem?: string }

@@ -4,7 +4,7 @@
 import type { ContainerSummary, Docker } from '../../drivers/docker/client.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import { isAttached } from '../../runtime/networks/plan-networks.ts'
-import { findHolders } from '../../runtime/ports/holder-container.ts'
+import { findHolders } from '../../runtime/ports/forwarder-container.ts'
 import { HOST_NETWORK_LABEL } from '../../runtime/replicas/host-network.ts'
 import { listNetworkHelpers, removeNetworkHelpers } from '../../runtime/replicas/stop-host.ts'
 import type { OperationContext } from '../context.ts'

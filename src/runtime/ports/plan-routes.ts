@@ -4,7 +4,7 @@ import { isLoopback } from '../../lib/net.ts'
 import type { PortRoute } from '../../network/ports/port-route.ts'
 import { isWildcard } from '../../spec/service/host-ports.ts'
 import type { DesiredPorts } from './desired-ports.ts'
-import type { ObservedHolder } from './holder-container.ts'
+import type { ObservedHolder } from './forwarder-container.ts'
 import { boundPorts } from './taken-ports.ts'
 
 /** Only what Docker has given to a holder is routed, so the table takes no port from anyone else. */

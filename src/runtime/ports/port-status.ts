@@ -2,8 +2,8 @@
 import { stableHash } from '../../lib/hash.ts'
 import { isWildcard } from '../../spec/service/host-ports.ts'
 import type { DesiredPorts } from './desired-ports.ts'
-import type { ObservedHolder } from './holder-container.ts'
-import type { HolderFailure } from './open-holder.ts'
+import type { ObservedHolder } from './forwarder-container.ts'
+import type { HolderFailure } from './open-forwarder.ts'
 import { type BoundPort, boundPorts } from './taken-ports.ts'
 
 /** A container port with its host port, as `8080` or `127.0.0.1:8080`. No `protocol` means TCP. */

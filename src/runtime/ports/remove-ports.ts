@@ -1,6 +1,6 @@
 import type { Docker } from '../../drivers/docker/client.ts'
 import { ignoreNotFound } from '../remove-container.ts'
-import { HOLDER_LABEL } from './holder-container.ts'
+import { HOLDER_LABEL } from './forwarder-container.ts'
 import {
   createTableHelper,
   findTableObstacle,

@@ -22,7 +22,7 @@ import { swarmTaskSlot } from '../swarm-task.ts'
 import { createOwnPauses, type OwnPauses } from '../volumes/copies/own-pauses.ts'
 import type { HostAssignments } from './assignments.ts'
 import { toOwnerContext } from './join-namespaces.ts'
-import { createNameKeeper, planNameHandovers } from './name-handover.ts'
+import { createNameKeeper, planNameHandovers } from './renames.ts'
 import {
   assignedImages,
   createEngineCache,

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { ROUTER_NAME } from '../../../src/network/router/router-container.ts'
-import { PORT_HOLDER_NAME } from '../../../src/network/tunnel/port-holder.ts'
+import { PORT_HOLDER_NAME } from '../../../src/network/tunnel/port-forwarder.ts'
 import { eventually, untilEqual, untilMatch } from '../../support/eventually.ts'
 import { IMAGE } from '../../support/images.ts'
 import type { LabHost } from '../../support/lab/host.ts'

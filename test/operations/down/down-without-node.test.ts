@@ -4,7 +4,7 @@ import type { CommandContext } from '../../../src/cli/command.ts'
 import type { Docker } from '../../../src/drivers/docker/client.ts'
 import { awaitNetworkRemoval } from '../../../src/operations/down/project-networks.ts'
 import { needsHostNetworking } from '../../../src/operations/hosts/host-networking.ts'
-import { holderContainer } from '../../../src/runtime/ports/holder-container.ts'
+import { holderContainer } from '../../../src/runtime/ports/forwarder-container.ts'
 
 /** An engine with one holder for each service, which records what is changed. */
 const engineWith = (...services: string[]) => {

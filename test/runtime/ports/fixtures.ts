@@ -5,7 +5,7 @@ import {
   type Holder,
   holderContainer,
   holderName,
-} from '../../../src/runtime/ports/holder-container.ts'
+} from '../../../src/runtime/ports/forwarder-container.ts'
 import { expandRun } from '../../../src/runtime/ports/port-runs.ts'
 import type { PublishedPort } from '../../../src/spec/service/networking.ts'
 import { listed } from '../networks/fixtures.ts'

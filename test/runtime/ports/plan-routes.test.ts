@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { findHolders, type Holder } from '../../../src/runtime/ports/holder-container.ts'
+import { findHolders, type Holder } from '../../../src/runtime/ports/forwarder-container.ts'
 import { findLocalBackends } from '../../../src/runtime/ports/local-backends.ts'
 import { planRoutes } from '../../../src/runtime/ports/plan-routes.ts'
 import { replicaPortBindings } from '../../../src/runtime/ports/port-bindings.ts'

@@ -11,7 +11,7 @@ import { readFirstLogLine } from '../../../drivers/docker/first-log-line.ts'
 import { inspectIfExists } from '../../../drivers/docker/inspect.ts'
 import { deadlineSignal } from '../../../lib/time.ts'
 import { NetworkError } from '../../errors.ts'
-import { isPortHolder } from '../../tunnel/port-holder.ts'
+import { isPortHolder } from '../../tunnel/port-forwarder.ts'
 import { boundPorts } from '../published-ports.ts'
 import {
   matchesRelaySpec,

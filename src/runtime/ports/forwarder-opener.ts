@@ -2,13 +2,13 @@
 import type { ContainerSummary } from '../../drivers/docker/container-types.ts'
 import type { Logger } from '../../lib/log.ts'
 import { backoffMs, monotonicNow } from '../../lib/time.ts'
-import { type Holder, holderName } from './holder-container.ts'
+import { type Holder, holderName } from './forwarder-container.ts'
 import {
   explainCollision,
   type HolderDocker,
   type HolderFailure,
   openHolder,
-} from './open-holder.ts'
+} from './open-forwarder.ts'
 
 type HolderOpenerOptions = { docker: HolderDocker; image: string; onDone(): void; log: Logger }
 

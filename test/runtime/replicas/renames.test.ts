@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { planNameHandovers } from '../../../src/runtime/replicas/name-handover.ts'
+import { planNameHandovers } from '../../../src/runtime/replicas/renames.ts'
 import type { Replica } from '../../../src/runtime/replicas/rollout.ts'
 import { container, spec } from './fixtures.ts'
 

@@ -10,7 +10,7 @@ import {
   type Holder,
   isRunning,
   type ObservedHolder,
-} from './holder-container.ts'
+} from './forwarder-container.ts'
 import { expandRun, portKey, toRuns } from './port-runs.ts'
 
 export type HolderPlan = { kept: ObservedHolder[]; obsolete: ObservedHolder[]; missing: Holder[] }

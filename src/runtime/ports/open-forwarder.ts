@@ -5,8 +5,8 @@ import { readFirstLogLine } from '../../drivers/docker/first-log-line.ts'
 import { describeError } from '../../lib/errors.ts'
 import { deadlineSignal } from '../../lib/time.ts'
 import { formatHostPort } from '../../spec/service/host-ports.ts'
-import { type Holder, holderContainer, holderName } from './holder-container.ts'
-import { heldPorts } from './plan-holders.ts'
+import { type Holder, holderContainer, holderName } from './forwarder-container.ts'
+import { heldPorts } from './plan-forwarders.ts'
 import { boundPorts, findCollision } from './taken-ports.ts'
 
 export type HolderFailure = {
