@@ -52,7 +52,7 @@ export const LABEL = {
   addresses: 'io.serfnode.addresses',
   /** On a Compose network that Serfnode has created: the hash of its configuration. */
   network: 'io.serfnode.network',
-  /** On a port holder: its service and ports, as JSON. */
+  /** On a port forwarder: its service and ports, as JSON. */
   ports: 'io.serfnode.ports',
   /** On a founding marker: how far the founding of the role has come. */
   founded: 'io.serfnode.founded',

@@ -70,10 +70,10 @@ const toAssignment = (
     sharedHookRoles: findSharedHookRoles(slots, view),
   }
   if (isJob(spec)) {
-    const standby = spec.schedule && {
-      isStandby: !checkConstraints(service, view.self, view.state),
+    const prefetch = spec.schedule && {
+      prefetchesImage: !checkConstraints(service, view.self, view.state),
     }
-    return { ...toJobAssignment(service, slots, context), ...hooks, ...standby }
+    return { ...toJobAssignment(service, slots, context), ...hooks, ...prefetch }
   }
   const waitingFor: Record<number, string[]> = {}
   for (const slot of slots) {
@@ -88,7 +88,7 @@ const toAssignment = (
     waitingFor,
     ...(updateUpTo !== undefined && { updateUpTo }),
     ...hooks,
-    isStandby: slots.length > 0 && mayFailOverHere(service, view),
+    prefetchesImage: slots.length > 0 && mayFailOverHere(service, view),
   }
 }
 

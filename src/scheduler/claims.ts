@@ -127,8 +127,8 @@ const suspendClaim = ({ report, ...claim }: Claim): Claim => ({
 /** Another host owns the slot. An evicted replica keeps serving until its replacement is ready. */
 const yieldToOwner = (slot: Slot, local: Claimant, owner: Claimant, context: ClaimContext) => {
   const isServing = local.claim.report?.serves !== undefined
-  const isHandover = local.evictionReason !== undefined && owner.evictionReason === undefined
-  if (isHandover) {
+  const isMigration = local.evictionReason !== undefined && owner.evictionReason === undefined
+  if (isMigration) {
     const keepsServing = isServing && mayOverlap(slot) && !owner.claim.report?.isReady
     return keepsServing ? local.claim : undefined
   }

@@ -185,7 +185,8 @@ const toReplicaView = (slot: Slot, context: DetailsContext): ReplicaView => {
   const report = target ? undefined : trustedReport(slot, liveness)
   const unfit = findUnfitHosts(slot, state)
   const stuck = slot.blocked ?? explainHeldByData(slot, state)
-  const isHandover = claimants.filter(({ host }) => isWorking({ state, liveness }, host)).length > 1
+  const isMigration =
+    claimants.filter(({ host }) => isWorking({ state, liveness }, host)).length > 1
   const isPlaced = owner?.claim.phase === 'active' && owner.evictionReason === undefined
   return {
     project,
@@ -195,7 +196,7 @@ const toReplicaView = (slot: Slot, context: DetailsContext): ReplicaView => {
     ...(globalHost && { only: globalHost }),
     ...describeLocation(slot),
     ready: report !== undefined && (report.isReady || report.serves === 'ready'),
-    moving: !run && (isHandover || (stuck === undefined && !isPlaced)),
+    moving: !run && (isMigration || (stuck === undefined && !isPlaced)),
     ...(stuck !== undefined && { stuck }),
     ...(report && { status: report.status }),
     ...(run && { run: toRunView(run) }),

@@ -2,18 +2,21 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { startRelay } from '../../src/network/advertise/relay/relay.ts'
 import { ownerLabel } from '../../src/network/advertise/relay/relay-container.ts'
-import { PORT_HOLDER_NAME, removePortHolder } from '../../src/network/tunnel/port-forwarder.ts'
+import {
+  PORT_FORWARDER_NAME,
+  removePortForwarder,
+} from '../../src/network/tunnel/port-forwarder.ts'
 import { LABEL } from '../../src/runtime/labels.ts'
 import { createStockedEngine } from '../runtime/stocked-engine.ts'
 
 describe("a container that has a helper's name", () => {
   test('is removed for the tunnel only if it is that helper', async () => {
     const { docker, run, removedBy } = createStockedEngine()
-    await run(PORT_HOLDER_NAME, { [LABEL.helper]: 'tunnel' })
-    assert.deepEqual(await removedBy(() => removePortHolder(docker)), [PORT_HOLDER_NAME])
-    await removePortHolder(docker)
-    await run(PORT_HOLDER_NAME)
-    assert.deepEqual(await removedBy(() => removePortHolder(docker)), [])
+    await run(PORT_FORWARDER_NAME, { [LABEL.helper]: 'tunnel' })
+    assert.deepEqual(await removedBy(() => removePortForwarder(docker)), [PORT_FORWARDER_NAME])
+    await removePortForwarder(docker)
+    await run(PORT_FORWARDER_NAME)
+    assert.deepEqual(await removedBy(() => removePortForwarder(docker)), [])
   })
 
   test('is removed for a relay only if it is a relay', async (t) => {

@@ -209,7 +209,7 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
     usedAddresses: readUsedAddresses,
     routing: network.routing,
     extraEndpoints: oneOffs.endpoints,
-    waitForHandover: network.ports.waitForHandover,
+    waitForPorts: network.ports.waitForPorts,
     logConfig: () => defaultLogConfig(inspect),
     fetching: images.fetching,
     renderFiles: extensions.renderFiles,

@@ -4,7 +4,7 @@
 // The table must cope with a dead replica by itself, because the node may be away. A connection's
 // first SYN is tracked for only a second, so the client's repeated SYN passes the NAT chains again.
 // It is recognized by its sequence number, and goes to the next replica. If there is none, or that
-// one is silent too, it goes to the holder.
+// one is silent too, it goes to the forwarder.
 import { type IpFamily, ipFamily, normalizeIp } from '../../lib/ip.ts'
 import type { PortRoute } from './port-route.ts'
 

@@ -3,7 +3,7 @@
 import type { Addresses } from '../topology/topology.ts'
 
 /**
- * Virtual addresses that only the host's node and the port holders use. They route this range to
+ * Virtual addresses that only the host's node and the port forwarders use. They route this range to
  * the router's uplink, and so reach any replica without being on its network. The range is
  * reserved, so no real network has it.
  */

@@ -4,9 +4,9 @@ import { type AddressesByKey, assignAddresses } from './assign-addresses.ts'
 import { serviceKeyOf } from './services.ts'
 import type { Topology } from './topology.ts'
 
-/** The addresses by which the node and the port holders reach containers through the router. */
+/** The addresses by which the node and the port forwarders reach containers through the router. */
 export type LinkAddresses = {
-  /** By service key. These must be saved, because the port holders outlive the node. */
+  /** By service key. These must be saved, because the port forwarders outlive the node. */
   services: AddressesByKey
   /** By the IPv4 address of a local container. */
   endpoints: AddressesByKey

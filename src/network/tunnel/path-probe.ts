@@ -1,6 +1,6 @@
 /*
  * Tests the UDP path to another host without the router: a probe goes to the port that WireGuard uses,
- * and the port holder there passes it to the node.
+ * and the port forwarder there passes it to the node.
  *
  *   probe:  "SNp?" | hash of the recipient's host id (8) | nonce (8) | packet size (2) | padding
  *   answer: "SNp!" | the same 18 bytes

@@ -1,6 +1,6 @@
 /*
  * Docker cannot publish a port of a running container, and the router must not be recreated when a second
- * host joins. The port holder publishes the tunnel's UDP port instead, and forwards it in the kernel.
+ * host joins. The port forwarder publishes the tunnel's UDP port instead, and forwards it in the kernel.
  */
 
 import type { Docker } from '../../drivers/docker/client.ts'
@@ -16,49 +16,52 @@ import { deadlineSignal } from '../../lib/time.ts'
 import { NetworkError } from '../errors.ts'
 import { WIREGUARD_PORT } from './wireguard-config.ts'
 
-export const PORT_HOLDER_NAME = 'serfnode-tunnel'
+export const PORT_FORWARDER_NAME = 'serfnode-tunnel'
 const HELPER_LABEL = 'io.serfnode.helper'
 const PURPOSE = 'tunnel'
-export const PORT_HOLDER_FILTER = `${HELPER_LABEL}=${PURPOSE}`
+export const PORT_FORWARDER_FILTER = `${HELPER_LABEL}=${PURPOSE}`
 const SPEC_LABEL = 'io.serfnode.spec'
 
-/** Raise it when the script `tunnel-port` changes. A new image alone does not replace the holder. */
+/** Raise it when the script `tunnel-port` changes. A new image alone does not replace the forwarder. */
 const VERSION = 1
 const READY_TIMEOUT_MS = 10_000
 
-type HolderDocker = HelperDocker & Pick<Docker, 'inspectContainer'>
+type ForwarderDocker = HelperDocker & Pick<Docker, 'inspectContainer'>
 
-export type PortHolderSpec = {
+export type PortForwarderSpec = {
   image: string
   /** The host's UDP port. */
   port: number
   /** The router's uplink. */
   network: string
-  /** On that network. The holder's is fixed, so that the host's NAT entries outlive the container. */
+  /**
+   * On that network. `holder` is the forwarder's own: it is fixed, so that the host's NAT entries
+   * outlive the container. These names are hashed into its label.
+   */
   addresses: { holder: string; router: string; node: string }
 }
 
 /**
- * Keeps a running holder that matches `spec`, or else replaces it. Returns the time of its start.
+ * Keeps a running forwarder that matches `spec`, or else replaces it. Returns the time of its start.
  * Throws NetworkError `tunnel`, or the engine's error.
  */
-export const ensurePortHolder = async (
-  docker: HolderDocker,
-  spec: PortHolderSpec,
+export const ensurePortForwarder = async (
+  docker: ForwarderDocker,
+  spec: PortForwarderSpec,
   signal: AbortSignal,
 ): Promise<string> => {
-  const existing = await inspectIfExists(docker, PORT_HOLDER_NAME)
+  const existing = await inspectIfExists(docker, PORT_FORWARDER_NAME)
   if (existing) {
     const { Id, Config, State } = existing
-    if (!isPortHolder(Config.Labels)) {
-      const reason = `another container has the name ${PORT_HOLDER_NAME}; rename or remove it`
+    if (!isPortForwarder(Config.Labels)) {
+      const reason = `another container has the name ${PORT_FORWARDER_NAME}; rename or remove it`
       throw new NetworkError('tunnel', reason)
     }
     if (State.Status === 'running' && Config.Labels[SPEC_LABEL] === specHash(spec))
       return State.StartedAt
     await removeContainer(docker, Id)
   }
-  const { Id } = await docker.createContainer(PORT_HOLDER_NAME, toContainerConfig(spec))
+  const { Id } = await docker.createContainer(PORT_FORWARDER_NAME, toContainerConfig(spec))
   try {
     await docker.startContainer(Id)
     const deadline = deadlineSignal(READY_TIMEOUT_MS, signal)
@@ -66,30 +69,31 @@ export const ensurePortHolder = async (
     if (line !== 'ready') throw new NetworkError('tunnel', line ?? 'its container printed nothing')
     return (await docker.inspectContainer(Id)).State.StartedAt
   } catch (error) {
-    // A node that stops leaves the holder to its successor.
+    // A node that stops leaves the forwarder to its successor.
     if (!signal.aborted) await removeContainer(docker, Id)
     throw error
   }
 }
 
-export const removePortHolder = async (docker: HolderDocker): Promise<void> => {
-  const existing = await inspectIfExists(docker, PORT_HOLDER_NAME)
-  if (existing && isPortHolder(existing.Config.Labels)) await removeContainer(docker, existing.Id)
+export const removePortForwarder = async (docker: ForwarderDocker): Promise<void> => {
+  const existing = await inspectIfExists(docker, PORT_FORWARDER_NAME)
+  if (existing && isPortForwarder(existing.Config.Labels))
+    await removeContainer(docker, existing.Id)
 }
 
-export const isPortHolder = (labels: Readonly<Record<string, string>>): boolean =>
+export const isPortForwarder = (labels: Readonly<Record<string, string>>): boolean =>
   labels[HELPER_LABEL] === PURPOSE
 
 /** For `status`. */
-export const describeHolderFailure = (port: number, error: unknown): string =>
+export const describeForwarderFailure = (port: number, error: unknown): string =>
   parsePortConflict(error)
     ? `port ${port}/udp is taken, so traffic from other hosts takes a slower way over TCP; stop the program that uses it`
     : `cannot open port ${port}/udp for traffic from other hosts: ${describeError(error)}`
 
-const specHash = ({ port, network, addresses }: PortHolderSpec): string =>
+const specHash = ({ port, network, addresses }: PortForwarderSpec): string =>
   stableHash([VERSION, port, network, addresses])
 
-const toContainerConfig = (spec: PortHolderSpec): ContainerCreate => {
+const toContainerConfig = (spec: PortForwarderSpec): ContainerCreate => {
   const { image, port, network, addresses } = spec
   const innerPort = `${WIREGUARD_PORT}/udp`
   return {
@@ -120,7 +124,7 @@ const toContainerConfig = (spec: PortHolderSpec): ContainerCreate => {
 }
 
 /** A conflict means that the engine is already removing the container. */
-const removeContainer = async (docker: HolderDocker, id: string): Promise<void> => {
+const removeContainer = async (docker: ForwarderDocker, id: string): Promise<void> => {
   try {
     await docker.removeContainer(id, { force: true, volumes: true })
   } catch (error) {

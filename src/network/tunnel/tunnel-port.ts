@@ -5,11 +5,11 @@ import { describeError } from '../../lib/errors.ts'
 import type { Logger } from '../../lib/log.ts'
 import { backoffMs } from '../../lib/time.ts'
 import {
-  describeHolderFailure,
-  ensurePortHolder,
-  PORT_HOLDER_FILTER,
-  type PortHolderSpec,
-  removePortHolder,
+  describeForwarderFailure,
+  ensurePortForwarder,
+  PORT_FORWARDER_FILTER,
+  type PortForwarderSpec,
+  removePortForwarder,
 } from './port-forwarder.ts'
 
 /** The outcome of the last attempt to open the port. */
@@ -19,25 +19,25 @@ type TunnelPortOptions = {
   docker: Docker
   /** Starts the node's listeners, which last until the signal aborts. */
   listen(signal: AbortSignal): Promise<void>
-  holder: Omit<PortHolderSpec, 'port'>
+  forwarder: Omit<PortForwarderSpec, 'port'>
   /** An earlier node may have left one. Otherwise a host without peers never calls the engine. */
-  mayHaveHolder: boolean
+  mayHaveForwarder: boolean
   onChange(): void
   log: Logger
 }
 
 const RETRY = { firstMs: 500, maxMs: 30_000 }
-/** In case the event of the holder's exit was missed. */
+/** In case the event of the forwarder's exit was missed. */
 const CHECK_INTERVAL_MS = 600_000
 
-/** Keeps the host's UDP port open while it is wanted: runs the port holder and the node's listeners. */
+/** Keeps the host's UDP port open while it is wanted: runs the port forwarder and the node's listeners. */
 export const createTunnelPort = (options: TunnelPortOptions) => {
-  const { docker, listen, holder, onChange, log } = options
+  const { docker, listen, forwarder, onChange, log } = options
   const wake = createWaker()
   /** Absent until the first call of `want`. */
   let wanted: { port: number | undefined } | undefined
   let status: TunnelPortStatus | undefined
-  let mayHaveHolder = options.mayHaveHolder
+  let mayHaveForwarder = options.mayHaveForwarder
   let listeners: AbortController | undefined
   let failures = 0
 
@@ -48,12 +48,12 @@ export const createTunnelPort = (options: TunnelPortOptions) => {
       stop.abort()
       throw error
     })
-    // A holder that fails to start exits too, which must not cut the backoff short.
+    // A forwarder that fails to start exits too, which must not cut the backoff short.
     const now = (): void => (failures === 0 ? wake.now() : undefined)
     void wakeOnDockerEvent({
       docker,
       event: 'die',
-      label: PORT_HOLDER_FILTER,
+      label: PORT_FORWARDER_FILTER,
       wake: { now },
       log,
       signal,
@@ -62,12 +62,15 @@ export const createTunnelPort = (options: TunnelPortOptions) => {
   }
 
   const open = async (port: number, signal: AbortSignal): Promise<void> => {
-    mayHaveHolder = true
+    mayHaveForwarder = true
     try {
       listeners ??= await startListeners()
-      status = { port, startedAt: await ensurePortHolder(docker, { ...holder, port }, signal) }
+      status = {
+        port,
+        startedAt: await ensurePortForwarder(docker, { ...forwarder, port }, signal),
+      }
     } catch (error) {
-      status = { port, problem: describeHolderFailure(port, error) }
+      status = { port, problem: describeForwarderFailure(port, error) }
       throw error
     } finally {
       if (!signal.aborted) onChange()
@@ -77,11 +80,11 @@ export const createTunnelPort = (options: TunnelPortOptions) => {
   const close = async (): Promise<void> => {
     listeners?.abort()
     listeners = undefined
-    if (!mayHaveHolder) return
+    if (!mayHaveForwarder) return
     status = undefined
     onChange()
-    await removePortHolder(docker)
-    mayHaveHolder = false
+    await removePortForwarder(docker)
+    mayHaveForwarder = false
   }
 
   return {
@@ -92,7 +95,7 @@ export const createTunnelPort = (options: TunnelPortOptions) => {
       wake.now()
     },
     status: (): TunnelPortStatus | undefined => status,
-    /** The holder keeps running after the signal has aborted. */
+    /** The forwarder keeps running after the signal has aborted. */
     run: async (signal: AbortSignal): Promise<void> => {
       while (!signal.aborted) {
         try {

@@ -2,7 +2,7 @@ import { isAddress, isCidr } from '../../lib/ip.ts'
 import { splitHostPort } from '../../lib/net.ts'
 import type { TunnelConfig, TunnelPeer } from '../router/router-config.ts'
 
-/** The UDP port inside the router, the port holder and the node. The scripts have it too. */
+/** The UDP port inside the router, the port forwarder and the node. The scripts have it too. */
 export const WIREGUARD_PORT = 7840
 
 /** The IPv4, UDP and WireGuard headers, and the authentication tag. */

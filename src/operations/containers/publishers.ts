@@ -40,7 +40,7 @@ export const listPublishers = (
     PublishedPort: PublicPort,
     Protocol: Type,
   }))
-  // A replica behind a holder also has a port on the loopback, which is not the user's.
+  // A replica behind a forwarder also has a port on the loopback, which is not the user's.
   const kept = own.filter(
     (port) =>
       !proxied.some((other) => isSameTarget(port, other)) ||

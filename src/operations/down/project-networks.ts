@@ -13,7 +13,7 @@ import { pause } from '../../lib/time.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import { COMPOSE_PROJECT_LABEL } from '../../runtime/networks/desired-networks.ts'
 import { isAttached } from '../../runtime/networks/plan-networks.ts'
-import { findHolders, HOLDER_LABEL } from '../../runtime/ports/forwarder-container.ts'
+import { FORWARDER_LABEL, findForwarders } from '../../runtime/ports/forwarder-container.ts'
 import { removePortTable } from '../../runtime/ports/remove-ports.ts'
 import { ignoreNotFound } from '../../runtime/remove-container.ts'
 import { listReplicas } from '../containers/replicas.ts'
@@ -58,9 +58,10 @@ export const awaitNetworkRemoval = async (
   const settle = async (engine: Docker): Promise<void> => {
     const deadline = performance.now() + (host ? NODE_TIMEOUT_MS : 0)
     const isRemoved = (key: string): boolean => key.startsWith(`${project}/`) && !remaining.has(key)
-    const holders = await awaitClosedPorts(engine, isRemoved, deadline, context.signal)
-    if (!host && holders[0]) await removePortTable(engine, holders[0].ImageID)
-    for (const { Id } of holders) await ignoreNotFound(engine.removeContainer(Id, { force: true }))
+    const forwarders = await awaitClosedPorts(engine, isRemoved, deadline, context.signal)
+    if (!host && forwarders[0]) await removePortTable(engine, forwarders[0].ImageID)
+    for (const { Id } of forwarders)
+      await ignoreNotFound(engine.removeContainer(Id, { force: true }))
     for (const network of await listProjectNetworks(engine, project)) {
       const { Name } = network
       const stays = needed.has(Name) || (await isInUse(engine, network))
@@ -93,23 +94,27 @@ const readCluster = async (host: HostClient) => {
 const listLocalServices = async (docker: Docker): Promise<Set<string>> =>
   new Set((await listReplicas(docker)).map(({ project, service }) => `${project}/${service}`))
 
-/** Returns the holders that are left at the deadline. */
+/** Returns the forwarders that are left at the deadline. */
 const awaitClosedPorts = async (
   docker: Docker,
   isRemoved: (serviceKey: string) => boolean,
   deadline: number,
   signal: AbortSignal,
 ): Promise<ContainerSummary[]> => {
-  const listHolders = async () =>
-    findHolders(await docker.listContainers({ all: true, labels: [HOLDER_LABEL] })).filter(
+  const listForwarders = async () =>
+    findForwarders(await docker.listContainers({ all: true, labels: [FORWARDER_LABEL] })).filter(
       ({ service }) => isRemoved(service),
     )
-  let holders = await listHolders()
-  for (; holders.length > 0 && performance.now() < deadline; holders = await listHolders()) {
+  let forwarders = await listForwarders()
+  for (
+    ;
+    forwarders.length > 0 && performance.now() < deadline;
+    forwarders = await listForwarders()
+  ) {
     await pause(POLL_MS, signal)
     signal.throwIfAborted()
   }
-  return holders.map(({ container }) => container)
+  return forwarders.map(({ container }) => container)
 }
 
 /** A replica that is stopped needs its network too. */

@@ -1,10 +1,10 @@
-// What carries a host's traffic, and therefore outlives its node: the router, the holders of ports,
+// What carries a host's traffic, and therefore outlives its node: the router, the port forwarders,
 // and the Docker networks. It is removed only with the host.
 
 import type { ContainerSummary, Docker } from '../../drivers/docker/client.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import { isAttached } from '../../runtime/networks/plan-networks.ts'
-import { findHolders } from '../../runtime/ports/forwarder-container.ts'
+import { findForwarders } from '../../runtime/ports/forwarder-container.ts'
 import { HOST_NETWORK_LABEL } from '../../runtime/replicas/host-network.ts'
 import { listNetworkHelpers, removeNetworkHelpers } from '../../runtime/replicas/stop-host.ts'
 import type { OperationContext } from '../context.ts'
@@ -32,7 +32,7 @@ export const needsHostNetworking = async (
     LABEL.replica in container.Labels || (LABEL.oneOff in container.Labels && isAttached(container))
   return (
     containers.some(isUser) ||
-    findHolders(containers).some(({ service }) => !service.startsWith(`${removedProject}/`))
+    findForwarders(containers).some(({ service }) => !service.startsWith(`${removedProject}/`))
   )
 }
 

@@ -25,12 +25,12 @@ export type DesiredPorts = {
   link: string | undefined
   /**
    * Which container binds the host's ports.
-   * - `holders`.
-   * - `replica`: replica 1, from when its container exists. Until then holders may stay.
-   * - `holders-first`: likewise, but until then an older replica serves, and needs holders.
-   * - `undecided`: replica 1 has no host yet. Holders may stay.
+   * - `forwarders`.
+   * - `replica`: replica 1, from when its container exists. Until then forwarders may stay.
+   * - `forwarders-first`: likewise, but until then an older replica serves, and needs forwarders.
+   * - `undecided`: replica 1 has no host yet. Forwarders may stay.
    */
-  owner: 'holders' | 'replica' | 'holders-first' | 'undecided'
+  owner: 'forwarders' | 'replica' | 'forwarders-first' | 'undecided'
   /** The ports that replica 1 has here. */
   ownPorts: readonly BoundPort[]
   /** For each local replica that gets new connections. */
@@ -70,7 +70,7 @@ const chooseOwner = (
   isFirstElsewhere: boolean,
   isServing: boolean,
 ): DesiredPorts['owner'] => {
-  if (!publishesItself(spec, 1)) return 'holders'
-  if (!numbers.includes(1)) return isFirstElsewhere ? 'holders' : 'undecided'
-  return isServing && waitingFor?.[1]?.length ? 'holders-first' : 'replica'
+  if (!publishesItself(spec, 1)) return 'forwarders'
+  if (!numbers.includes(1)) return isFirstElsewhere ? 'forwarders' : 'undecided'
+  return isServing && waitingFor?.[1]?.length ? 'forwarders-first' : 'replica'
 }

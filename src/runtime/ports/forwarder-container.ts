@@ -1,4 +1,4 @@
-// A holder is a container that has ports of the host and forwards them, in the kernel, to a service.
+// A port forwarder is a container that has ports of the host and forwards them, in the kernel, to a service.
 // Docker restarts it, so it needs no node. It has no labels of Compose, so no tool takes it for a
 // service.
 import * as v from 'valibot'
@@ -12,13 +12,13 @@ import { REPLICA_NETWORK } from '../replicas/replica-container.ts'
 import { containerPort, toPortBindings } from './port-bindings.ts'
 import { expandRun } from './port-runs.ts'
 
-/** Selects the holders of an engine. */
-export const HOLDER_LABEL = `${LABEL.helper}=ports`
+/** Selects the forwarders of an engine. */
+export const FORWARDER_LABEL = `${LABEL.helper}=ports`
 
-/** A new image replaces no holder. Raise this when they must be replaced, which cuts connections. */
-export const HOLDER_REVISION = 2
+/** A new image replaces no forwarder. Raise this when they must be replaced, which cuts connections. */
+export const FORWARDER_REVISION = 2
 
-const HolderSchema = v.object({
+const ForwarderSchema = v.object({
   /** `PROJECT/SERVICE`. */
   service: v.string(),
   run: v.object({
@@ -32,17 +32,17 @@ const HolderSchema = v.object({
   revision: IntegerSchema,
 })
 
-export type Holder = v.InferOutput<typeof HolderSchema>
+export type PortForwarder = v.InferOutput<typeof ForwarderSchema>
 
-export type ObservedHolder = Holder & { container: ContainerSummary }
+export type ObservedForwarder = PortForwarder & { container: ContainerSummary }
 
-export const holderName = (holder: Holder): string => {
-  const { published, target } = holder.run
-  return `serfnode-port-${fixedPort(published) ?? target}-${stableHash(holder).slice(0, 6)}`
+export const forwarderName = (forwarder: PortForwarder): string => {
+  const { published, target } = forwarder.run
+  return `serfnode-port-${fixedPort(published) ?? target}-${stableHash(forwarder).slice(0, 6)}`
 }
 
-export const holderContainer = (holder: Holder, image: string): ContainerCreate => {
-  const { run, link, router } = holder
+export const forwarderContainer = (forwarder: PortForwarder, image: string): ContainerCreate => {
+  const { run, link, router } = forwarder
   const ports = expandRun(run)
   const targets = run.count > 1 ? `${run.target}-${run.target + run.count - 1}` : `${run.target}`
   return {
@@ -50,7 +50,7 @@ export const holderContainer = (holder: Holder, image: string): ContainerCreate 
     User: '0:0',
     Entrypoint: ['/usr/lib/serfnode/hold-ports'],
     Cmd: [router, link, run.protocol, targets],
-    Labels: { [LABEL.helper]: 'ports', [LABEL.ports]: JSON.stringify(holder) },
+    Labels: { [LABEL.helper]: 'ports', [LABEL.ports]: JSON.stringify(forwarder) },
     ExposedPorts: Object.fromEntries(ports.map((port) => [containerPort(port), {}])),
     Healthcheck: { Test: ['NONE'] },
     StopSignal: 'SIGKILL',
@@ -68,13 +68,14 @@ export const holderContainer = (holder: Holder, image: string): ContainerCreate 
   }
 }
 
-const HolderLabelSchema = v.pipe(v.string(), v.parseJson(), HolderSchema)
+const ForwarderLabelSchema = v.pipe(v.string(), v.parseJson(), ForwarderSchema)
 
-export const findHolders = (containers: readonly ContainerSummary[]): ObservedHolder[] =>
+export const findForwarders = (containers: readonly ContainerSummary[]): ObservedForwarder[] =>
   containers.flatMap((container) => {
     if (container.Labels[LABEL.helper] !== 'ports') return []
-    const parsed = v.safeParse(HolderLabelSchema, container.Labels[LABEL.ports])
+    const parsed = v.safeParse(ForwarderLabelSchema, container.Labels[LABEL.ports])
     return parsed.success ? { ...parsed.output, container } : []
   })
 
-export const isRunning = ({ container }: ObservedHolder): boolean => container.State === 'running'
+export const isRunning = ({ container }: ObservedForwarder): boolean =>
+  container.State === 'running'

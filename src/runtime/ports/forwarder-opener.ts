@@ -1,71 +1,76 @@
-// Opens the holders that a host lacks, each independently of the others, and remembers failures.
+// Opens the forwarders that a host lacks, each independently of the others, and remembers failures.
 import type { ContainerSummary } from '../../drivers/docker/container-types.ts'
 import type { Logger } from '../../lib/log.ts'
 import { backoffMs, monotonicNow } from '../../lib/time.ts'
-import { type Holder, holderName } from './forwarder-container.ts'
+import { forwarderName, type PortForwarder } from './forwarder-container.ts'
 import {
   explainCollision,
-  type HolderDocker,
-  type HolderFailure,
-  openHolder,
+  type ForwarderDocker,
+  type ForwarderFailure,
+  openForwarder,
 } from './open-forwarder.ts'
 
-type HolderOpenerOptions = { docker: HolderDocker; image: string; onDone(): void; log: Logger }
+type ForwarderOpenerOptions = {
+  docker: ForwarderDocker
+  image: string
+  onDone(): void
+  log: Logger
+}
 
-type Attempts = { failure: HolderFailure; count: number; retryAt: number }
+type Attempts = { failure: ForwarderFailure; count: number; retryAt: number }
 
 const RETRY = { firstMs: 1_000, maxMs: 30_000 }
 /** Until then the port counts as being opened, so a busy engine does not fail `up`. */
 const MAX_TRANSIENT_FAILURES = 3
 
-export const createHolderOpener = ({ docker, image, onDone, log }: HolderOpenerOptions) => {
+export const createForwarderOpener = ({ docker, image, onDone, log }: ForwarderOpenerOptions) => {
   /** By container name. */
-  const opening = new Map<string, { holder: Holder; done: Promise<void> }>()
+  const opening = new Map<string, { forwarder: PortForwarder; done: Promise<void> }>()
   const failed = new Map<string, Attempts>()
   const refused = new Set<number>()
 
-  const record = (holder: Holder, failure: HolderFailure | undefined): void => {
-    const name = holderName(holder)
+  const record = (forwarder: PortForwarder, failure: ForwarderFailure | undefined): void => {
+    const name = forwarderName(forwarder)
     const count = failed.get(name)?.count ?? 0
     if (!failure) return void failed.delete(name)
     if (failure.port !== undefined) refused.add(failure.port)
     const retryAt = monotonicNow() + backoffMs(count, RETRY)
     failed.set(name, { failure, count: count + 1, retryAt })
     if (count === 0 && !failure.absentAddress)
-      log.warn({ service: holder.service, error: failure.reason }, 'could not publish a port')
+      log.warn({ service: forwarder.service, error: failure.reason }, 'could not publish a port')
   }
 
-  const attempt = async (holder: Holder, containers: readonly ContainerSummary[]) => {
-    const [collision] = containers.flatMap((other) => explainCollision(holder, other) ?? [])
-    record(holder, collision ?? (await openHolder(docker, holder, image)))
+  const attempt = async (forwarder: PortForwarder, containers: readonly ContainerSummary[]) => {
+    const [collision] = containers.flatMap((other) => explainCollision(forwarder, other) ?? [])
+    record(forwarder, collision ?? (await openForwarder(docker, forwarder, image)))
   }
 
   return {
-    /** Does nothing while the holder is being opened, or its retry is not due. */
-    open: (holder: Holder, containers: readonly ContainerSummary[]): void => {
-      const name = holderName(holder)
+    /** Does nothing while the forwarder is being opened, or its retry is not due. */
+    open: (forwarder: PortForwarder, containers: readonly ContainerSummary[]): void => {
+      const name = forwarderName(forwarder)
       if (opening.has(name) || monotonicNow() < (failed.get(name)?.retryAt ?? 0)) return
-      const done = attempt(holder, containers).finally(() => {
+      const done = attempt(forwarder, containers).finally(() => {
         opening.delete(name)
         onDone()
       })
-      opening.set(name, { holder, done })
+      opening.set(name, { forwarder, done })
     },
-    /** Forgets the failures of all other holders. */
-    keepOnly: (missing: readonly Holder[]): void => {
-      const names = new Set(missing.map(holderName))
+    /** Forgets the failures of all other forwarders. */
+    keepOnly: (missing: readonly PortForwarder[]): void => {
+      const names = new Set(missing.map(forwarderName))
       for (const name of failed.keys()) if (!names.has(name)) failed.delete(name)
       if (names.size === 0) refused.clear()
     },
-    opening: (): Holder[] => [...opening.values()].map(({ holder }) => holder),
-    failureOf: (holder: Holder): HolderFailure | undefined => {
-      const { failure, count = 0 } = failed.get(holderName(holder)) ?? {}
+    opening: (): PortForwarder[] => [...opening.values()].map(({ forwarder }) => forwarder),
+    failureOf: (forwarder: PortForwarder): ForwarderFailure | undefined => {
+      const { failure, count = 0 } = failed.get(forwarderName(forwarder)) ?? {}
       return failure?.isTransient && count < MAX_TRANSIENT_FAILURES ? undefined : failure
     },
     refused: refused as ReadonlySet<number>,
     retryAt: (): number =>
       Math.min(...[...failed].flatMap(([name, { retryAt }]) => (opening.has(name) ? [] : retryAt))),
-    /** Resolves when no holder is being opened. */
+    /** Resolves when no forwarder is being opened. */
     settle: async (): Promise<void> => {
       await Promise.all([...opening.values()].map(({ done }) => done))
     },

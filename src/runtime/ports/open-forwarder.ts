@@ -5,11 +5,11 @@ import { readFirstLogLine } from '../../drivers/docker/first-log-line.ts'
 import { describeError } from '../../lib/errors.ts'
 import { deadlineSignal } from '../../lib/time.ts'
 import { formatHostPort } from '../../spec/service/host-ports.ts'
-import { type Holder, holderContainer, holderName } from './forwarder-container.ts'
+import { forwarderContainer, forwarderName, type PortForwarder } from './forwarder-container.ts'
 import { heldPorts } from './plan-forwarders.ts'
 import { boundPorts, findCollision } from './taken-ports.ts'
 
-export type HolderFailure = {
+export type ForwarderFailure = {
   reason: string
   /** The host port that is taken. */
   port?: number
@@ -19,22 +19,22 @@ export type HolderFailure = {
   isTransient?: boolean
 }
 
-export type HolderDocker = Pick<
+export type ForwarderDocker = Pick<
   Docker,
   'createContainer' | 'startContainer' | 'removeContainer' | 'logs'
 >
 
 const READY_TIMEOUT_MS = 20_000
 
-/** Resolves when the holder forwards, or with the reason why it cannot. It then leaves no container. */
-export const openHolder = async (
-  docker: HolderDocker,
-  holder: Holder,
+/** Resolves when the forwarder forwards, or with the reason why it cannot. It then leaves no container. */
+export const openForwarder = async (
+  docker: ForwarderDocker,
+  forwarder: PortForwarder,
   image: string,
-): Promise<HolderFailure | undefined> => {
-  const name = holderName(holder)
-  const open = async (): Promise<HolderFailure | undefined> => {
-    await docker.createContainer(name, holderContainer(holder, image))
+): Promise<ForwarderFailure | undefined> => {
+  const name = forwarderName(forwarder)
+  const open = async (): Promise<ForwarderFailure | undefined> => {
+    await docker.createContainer(name, forwarderContainer(forwarder, image))
     await docker.startContainer(name)
     const line = await readFirstLogLine(docker, name, deadlineSignal(READY_TIMEOUT_MS))
     return line === 'ready'
@@ -42,7 +42,7 @@ export const openHolder = async (
       : { reason: `${name}: ${line ?? 'it did not start'}`, isTransient: line === undefined }
   }
   const failure = await open().catch((error) => ({
-    ...explainFailure(describeError(error), holder),
+    ...explainFailure(describeError(error), forwarder),
     isTransient: isDockerError(error, 'timeout') || isDockerError(error, 'unreachable'),
   }))
   if (failure) {
@@ -53,23 +53,23 @@ export const openHolder = async (
   return failure
 }
 
-export const explainFailure = (message: string, holder: Holder): HolderFailure => {
-  const { address } = holder.run
+export const explainFailure = (message: string, forwarder: PortForwarder): ForwarderFailure => {
+  const { address } = forwarder.run
   if (address && /cannot assign requested address/i.test(message))
     return { reason: `this host does not have the address ${address}`, absentAddress: address }
   if (!/port is already allocated|address already in use/i.test(message)) return { reason: message }
   const named = [...message.matchAll(/:(\d{1,5})\b/g)].map(([, port]) => Number(port))
-  const port = heldPorts(holder).find((held) => named.includes(held.port))
+  const port = heldPorts(forwarder).find((held) => named.includes(held.port))
   if (!port) return { reason: message }
   return { reason: `port ${formatHostPort(port)} is taken by another program`, port: port.port }
 }
 
-/** Undefined if the container has none of the holder's ports. */
+/** Undefined if the container has none of the forwarder's ports. */
 export const explainCollision = (
-  holder: Holder,
+  forwarder: PortForwarder,
   container: ContainerSummary,
-): HolderFailure | undefined => {
-  const port = findCollision(heldPorts(holder), boundPorts(container))
+): ForwarderFailure | undefined => {
+  const port = findCollision(heldPorts(forwarder), boundPorts(container))
   const name = container.Names[0]?.replace(/^\//, '')
   const reason = port && `port ${formatHostPort(port)} is taken by the container ${name}`
   return reason ? { reason, port: port.port } : undefined

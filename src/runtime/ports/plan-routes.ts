@@ -4,29 +4,29 @@ import { isLoopback } from '../../lib/net.ts'
 import type { PortRoute } from '../../network/ports/port-route.ts'
 import { isWildcard } from '../../spec/service/host-ports.ts'
 import type { DesiredPorts } from './desired-ports.ts'
-import type { ObservedHolder } from './forwarder-container.ts'
+import type { ObservedForwarder } from './forwarder-container.ts'
 import { boundPorts } from './taken-ports.ts'
 
-/** Only what Docker has given to a holder is routed, so the table takes no port from anyone else. */
+/** Only what Docker has given to a forwarder is routed, so the table takes no port from anyone else. */
 export const planRoutes = (
   desired: readonly DesiredPorts[],
-  holders: readonly ObservedHolder[],
+  forwarders: readonly ObservedForwarder[],
 ): PortRoute[] =>
   desired.flatMap((service) =>
     routeService(
       service,
-      holders.filter((holder) => holder.service === service.service),
+      forwarders.filter((forwarder) => forwarder.service === service.service),
     ),
   )
 
 const routeService = (
   { backends: replicas, hasAlternative }: DesiredPorts,
-  holders: readonly ObservedHolder[],
+  forwarders: readonly ObservedForwarder[],
 ): PortRoute[] => {
   const candidates = replicas
     .flat()
     .map(({ address, ports }) => ({ address, ports: new Set(ports) }))
-  const bound = holders
+  const bound = forwarders
     .flatMap(({ container, run: { protocol } }) =>
       boundPorts(container).map((port) => ({ ...port, protocol })),
     )

@@ -2,8 +2,8 @@
 import { stableHash } from '../../lib/hash.ts'
 import { isWildcard } from '../../spec/service/host-ports.ts'
 import type { DesiredPorts } from './desired-ports.ts'
-import type { ObservedHolder } from './forwarder-container.ts'
-import type { HolderFailure } from './open-forwarder.ts'
+import type { ObservedForwarder } from './forwarder-container.ts'
+import type { ForwarderFailure } from './open-forwarder.ts'
 import { type BoundPort, boundPorts } from './taken-ports.ts'
 
 /** A container port with its host port, as `8080` or `127.0.0.1:8080`. No `protocol` means TCP. */
@@ -24,16 +24,16 @@ export type ServicePorts = {
 }
 
 /** What the last pass has found for a service. */
-export type HolderState = {
+export type ForwarderState = {
   desired: DesiredPorts
-  holders: readonly ObservedHolder[]
-  /** One entry for each holder that is missing; undefined while it is being opened. */
-  missing: readonly (HolderFailure | undefined)[]
+  forwarders: readonly ObservedForwarder[]
+  /** One entry for each forwarder that is missing; undefined while it is being opened. */
+  missing: readonly (ForwarderFailure | undefined)[]
 }
 
 export const toServicePorts = (
   desired: DesiredPorts,
-  state: HolderState | undefined,
+  state: ForwarderState | undefined,
 ): ServicePorts => {
   const configHash = stableHash(desired.ports)
   const isCurrent =
@@ -43,12 +43,12 @@ export const toServicePorts = (
   const missing = isCurrent ? state.missing : [undefined]
   const failures = missing.flatMap((failure) => failure ?? [])
   const error = failures.find(({ absentAddress }) => !absentAddress)?.reason
-  const hasHolders =
+  const hasForwarders =
     desired.owner !== 'undecided' && desired.link !== undefined && !missing.includes(undefined)
-  const held = state?.holders.flatMap(({ container }) => boundPorts(container)) ?? []
+  const held = state?.forwarders.flatMap(({ container }) => boundPorts(container)) ?? []
   return {
     configHash,
-    isSettled: desired.owner === 'replica' || hasHolders,
+    isSettled: desired.owner === 'replica' || hasForwarders,
     isRerouting:
       held.length > 0 && stableHash(state?.desired.backends) !== stableHash(desired.backends),
     ...(error !== undefined && { error }),

@@ -1,6 +1,6 @@
 import type { Docker } from '../../drivers/docker/client.ts'
 import { ignoreNotFound } from '../remove-container.ts'
-import { HOLDER_LABEL } from './forwarder-container.ts'
+import { FORWARDER_LABEL } from './forwarder-container.ts'
 import {
   createTableHelper,
   findTableObstacle,
@@ -11,20 +11,20 @@ import {
 type RemovePortsDocker = TableHelperDocker & Pick<Docker, 'listContainers' | 'version' | 'info'>
 
 /**
- * Removes the port table and the holders of an engine whose node is gone. The network `serfnode`
+ * Removes the port table and the forwarders of an engine whose node is gone. The network `serfnode`
  * must still exist.
  */
 export const removePublishedPorts = async (docker: RemovePortsDocker): Promise<void> => {
-  const holders = await docker.listContainers({ all: true, labels: [HOLDER_LABEL] })
-  await removePortTable(docker, holders[0]?.ImageID)
+  const forwarders = await docker.listContainers({ all: true, labels: [FORWARDER_LABEL] })
+  await removePortTable(docker, forwarders[0]?.ImageID)
   await Promise.all(
-    holders.map(({ Id }) => ignoreNotFound(docker.removeContainer(Id, { force: true }))),
+    forwarders.map(({ Id }) => ignoreNotFound(docker.removeContainer(Id, { force: true }))),
   )
 }
 
 /**
- * Must precede the removal of a holder while no node runs, or the table would go on taking its ports.
- * The other holders serve without the table. `image` is that of a holder, if there is one.
+ * Must precede the removal of a forwarder while no node runs, or the table would go on taking its ports.
+ * The other forwarders serve without the table. `image` is that of a forwarder, if there is one.
  */
 export const removePortTable = async (
   docker: RemovePortsDocker,

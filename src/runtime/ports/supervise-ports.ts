@@ -1,6 +1,6 @@
-// Keeps the published ports of this host open: the holders, and the table that bypasses them. Both
-// stay when the signal aborts. The table names only ports that a holder has, so an engine without
-// holders has no table.
+// Keeps the published ports of this host open: the forwarders, and the table that bypasses them. Both
+// stay when the signal aborts. The table names only ports that a forwarder has, so an engine without
+// forwarders has no table.
 import { isDeepStrictEqual } from 'node:util'
 import type { Docker } from '../../drivers/docker/client.ts'
 import type { ContainerSummary } from '../../drivers/docker/container-types.ts'
@@ -14,11 +14,16 @@ import type { HostPort } from '../../spec/service/host-ports.ts'
 import { ignoreNotFound } from '../remove-container.ts'
 import type { HostAssignments } from '../replicas/assignments.ts'
 import { type DesiredPorts, type PortsInput, toDesiredPorts } from './desired-ports.ts'
-import { findHolders, HOLDER_LABEL, type Holder, holderName } from './forwarder-container.ts'
-import { createHolderOpener } from './forwarder-opener.ts'
-import { type HolderPlan, heldPorts, planHolders } from './plan-forwarders.ts'
+import {
+  FORWARDER_LABEL,
+  findForwarders,
+  forwarderName,
+  type PortForwarder,
+} from './forwarder-container.ts'
+import { createForwarderOpener } from './forwarder-opener.ts'
+import { type ForwarderPlan, heldPorts, planForwarders } from './plan-forwarders.ts'
 import { planRoutes } from './plan-routes.ts'
-import { type HolderState, type ServicePorts, toServicePorts } from './port-status.ts'
+import { type ForwarderState, type ServicePorts, toServicePorts } from './port-status.ts'
 import { createTableKeeper, type TableKeeperOptions } from './table-keeper.ts'
 import { boundPorts, findCollision, isOutgoingReplica } from './taken-ports.ts'
 
@@ -32,9 +37,9 @@ export type SupervisePortsOptions = Omit<TableKeeperOptions, 'docker'> & {
   signal: AbortSignal
 }
 
-const HANDOVER_POLL_MS = 100
+const FREE_PORT_POLL_MS = 100
 /** After this time a replica starts anyway, and the engine reports the conflict. */
-const MAX_HANDOVER_MS = 60_000
+const MAX_PORT_WAIT_MS = 60_000
 const RETRY = { firstMs: 200, maxMs: 10_000 }
 /** The longest timer that Node allows. */
 const FOREVER_MS = 2 ** 31 - 1
@@ -43,27 +48,27 @@ export const supervisePorts = (options: SupervisePortsOptions) => {
   const { docker, image, router, onChange, log, signal } = options
   const wake = createWaker()
   const table = createTableKeeper(options)
-  const opener = createHolderOpener({ docker, image, onDone: wake.now, log })
+  const opener = createForwarderOpener({ docker, image, onDone: wake.now, log })
   let assignments: HostAssignments = {}
   let desired: readonly DesiredPorts[] | undefined
-  let states = new Map<string, HolderState>()
+  let states = new Map<string, ForwarderState>()
   /** Undefined before the first pass. */
-  let hasHolders: boolean | undefined
+  let hasForwarders: boolean | undefined
   /** By service key: the version for which the table's helper has been started. */
   const expected = new Map<string, string>()
   let watcher: Promise<unknown> | undefined
 
-  const watchHolders = (): Promise<unknown> =>
+  const watchForwarders = (): Promise<unknown> =>
     Promise.all(
       (['die', 'start'] as const).map((event) =>
-        wakeOnDockerEvent({ docker, event, label: HOLDER_LABEL, wake, log, signal }),
+        wakeOnDockerEvent({ docker, event, label: FORWARDER_LABEL, wake, log, signal }),
       ),
     )
 
-  /** A holder that is being opened does not forward yet, whatever the engine says about it. */
+  /** A forwarder that is being opened does not forward yet, whatever the engine says about it. */
   const observe = async (): Promise<ContainerSummary[]> => {
     for (;;) {
-      const unfinished = opener.opening().map((holder) => `/${holderName(holder)}`)
+      const unfinished = opener.opening().map((forwarder) => `/${forwarderName(forwarder)}`)
       const containers = await docker.listContainers({ all: true })
       // One that has been opened meanwhile would seem to be missing.
       if (opener.opening().length === unfinished.length)
@@ -71,33 +76,35 @@ export const supervisePorts = (options: SupervisePortsOptions) => {
     }
   }
 
-  /** Opens what can be opened. Returns whether a holder waits for one of our containers to go. */
-  const openMissing = ({ missing, obsolete }: HolderPlan, containers: ContainerSummary[]) => {
+  /** Opens what can be opened. Returns whether a forwarder waits for one of our containers to go. */
+  const openMissing = ({ missing, obsolete }: ForwarderPlan, containers: ContainerSummary[]) => {
     const outgoing = [
       ...containers.filter((other) => isOutgoingReplica(other, assignments)).flatMap(boundPorts),
       ...obsolete.flatMap(({ container }) => boundPorts(container)),
     ]
-    const isBlocked = (holder: Holder): boolean =>
-      containers.some(({ Names }) => Names.includes(`/${holderName(holder)}`)) ||
-      findCollision(heldPorts(holder), [...outgoing, ...othersOpening(holder)]) !== undefined
+    const isBlocked = (forwarder: PortForwarder): boolean =>
+      containers.some(({ Names }) => Names.includes(`/${forwarderName(forwarder)}`)) ||
+      findCollision(heldPorts(forwarder), [...outgoing, ...othersOpening(forwarder)]) !== undefined
     const blocked = missing.filter(isBlocked)
-    for (const holder of missing) if (!blocked.includes(holder)) opener.open(holder, containers)
+    for (const forwarder of missing)
+      if (!blocked.includes(forwarder)) opener.open(forwarder, containers)
     return blocked.length > 0
   }
 
-  const othersOpening = (holder: Holder): HostPort[] =>
+  const othersOpening = (forwarder: PortForwarder): HostPort[] =>
     opener
       .opening()
-      .filter((other) => holderName(other) !== holderName(holder))
+      .filter((other) => forwarderName(other) !== forwarderName(forwarder))
       .flatMap(heldPorts)
 
   /** Returns the time of the next pass. */
   const pass = async (services: readonly DesiredPorts[]): Promise<number> => {
     const containers = await observe()
     const projects = Object.keys(assignments)
-    const plan = planHolders(services, { containers, projects, router, refused: opener.refused })
-    hasHolders = findHolders(containers).length + plan.missing.length + opener.opening().length > 0
-    if (hasHolders) watcher ??= watchHolders()
+    const plan = planForwarders(services, { containers, projects, router, refused: opener.refused })
+    hasForwarders =
+      findForwarders(containers).length + plan.missing.length + opener.opening().length > 0
+    if (hasForwarders) watcher ??= watchForwarders()
     opener.keepOnly(plan.missing)
     const isBlocked = openMissing(plan, containers)
 
@@ -108,17 +115,20 @@ export const supervisePorts = (options: SupervisePortsOptions) => {
         ignoreNotFound(docker.removeContainer(container.Id, { force: true })),
       ),
     )
-    states = new Map(services.map((ports) => [ports.service, toHolderState(ports, plan)]))
+    states = new Map(services.map((ports) => [ports.service, toForwarderState(ports, plan)]))
     onChange()
     if (plan.obsolete.length > 0) return monotonicNow()
     return isBlocked
-      ? monotonicNow() + HANDOVER_POLL_MS
+      ? monotonicNow() + FREE_PORT_POLL_MS
       : Math.min(opener.retryAt(), table.retryAt())
   }
 
-  const toHolderState = (ports: DesiredPorts, { kept, missing }: HolderPlan): HolderState => ({
+  const toForwarderState = (
+    ports: DesiredPorts,
+    { kept, missing }: ForwarderPlan,
+  ): ForwarderState => ({
     desired: ports,
-    holders: kept.filter(({ service }) => service === ports.service),
+    forwarders: kept.filter(({ service }) => service === ports.service),
     missing: missing.filter(({ service }) => service === ports.service).map(opener.failureOf),
   })
 
@@ -126,8 +136,8 @@ export const supervisePorts = (options: SupervisePortsOptions) => {
     for (let failures = 0; !signal.aborted; ) {
       let nextAt = Number.POSITIVE_INFINITY
       try {
-        const hasLeftovers = hasHolders !== false || Number.isFinite(table.retryAt())
-        if (desired && (hasLeftovers || desired.some(needsHolders))) nextAt = await pass(desired)
+        const hasLeftovers = hasForwarders !== false || Number.isFinite(table.retryAt())
+        if (desired && (hasLeftovers || desired.some(needsForwarders))) nextAt = await pass(desired)
         failures = 0
       } catch (error) {
         if (failures === 0 && !signal.aborted)
@@ -144,7 +154,7 @@ export const supervisePorts = (options: SupervisePortsOptions) => {
     const [project = '', name = ''] = next.service.split('/')
     const isHere = Boolean(assignments[project]?.services[name]?.numbers.length)
     const isExternal = next.ports.some(({ address }) => !isLoopback(address))
-    if (!isHere || !isExternal || next.owner !== 'holders') return false
+    if (!isHere || !isExternal || next.owner !== 'forwarders') return false
     const isNew = expected.get(next.service) !== next.version
     expected.set(next.service, next.version)
     return isNew
@@ -173,25 +183,25 @@ export const supervisePorts = (options: SupervisePortsOptions) => {
     /** Why replicas do not see the addresses of their clients. */
     tableProblem: table.problem,
     usedAddresses: table.usedAddresses,
-    /** Resolves when no holder and no outgoing replica has one of the ports. `id` is to get them. */
-    waitForHandover: async (id: string, ports: readonly HostPort[], stop: AbortSignal) => {
+    /** Resolves when no forwarder and no outgoing replica has one of the ports. `id` is to get them. */
+    waitForPorts: async (id: string, ports: readonly HostPort[], stop: AbortSignal) => {
       const isTaken = async (): Promise<boolean> => {
         const opening = opener.opening().flatMap(heldPorts)
         const containers = await docker.listContainers()
         const ours = [
-          ...findHolders(containers).map(({ container }) => container),
+          ...findForwarders(containers).map(({ container }) => container),
           ...containers.filter((other) => other.Id !== id && isOutgoingReplica(other, assignments)),
         ]
         return findCollision(ports, [...opening, ...ours.flatMap(boundPorts)]) !== undefined
       }
-      const deadline = monotonicNow() + MAX_HANDOVER_MS
+      const deadline = monotonicNow() + MAX_PORT_WAIT_MS
       while (!stop.aborted && monotonicNow() < deadline && (await isTaken())) {
         wake.now()
-        await pause(HANDOVER_POLL_MS, stop)
+        await pause(FREE_PORT_POLL_MS, stop)
       }
     },
   }
 }
 
-const needsHolders = ({ owner }: DesiredPorts): boolean =>
-  owner === 'holders' || owner === 'holders-first'
+const needsForwarders = ({ owner }: DesiredPorts): boolean =>
+  owner === 'forwarders' || owner === 'forwarders-first'

@@ -43,7 +43,7 @@ export type ServiceAssignment = {
   /** Its containers that are not in `numbers` get no time to drain. */
   stopsAtOnce?: boolean
   /** It may fail over to this host, so its image must be fetched in advance. */
-  isStandby?: boolean
+  prefetchesImage?: boolean
 }
 
 /** This host's assignments by project. Containers of other projects are left alone. */

@@ -33,7 +33,7 @@ export const inspectReplicas = async (
 export const assignedImages = (assignments: HostAssignments): RequiredImage[] =>
   Object.values(assignments)
     .flatMap(({ services }) => Object.values(services))
-    .filter(({ numbers, isStandby }) => numbers.length > 0 || isStandby)
+    .filter(({ numbers, prefetchesImage }) => numbers.length > 0 || prefetchesImage)
     .flatMap(({ spec, nextSpec }) => (nextSpec ? [spec, nextSpec] : [spec]))
     .flatMap((spec) => requiredImages(spec))
 

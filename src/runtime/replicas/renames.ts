@@ -8,43 +8,45 @@ import { ignoreNotFound } from '../remove-container.ts'
 import { replicaName } from './replica-container.ts'
 import { parseReplicaId, type Replica, replicaKey } from './rollout.ts'
 
-/** The container `containerId` gets `name`, after `holderId` has given it up. */
-export type NameHandover = {
+/** The container `containerId` gets `name`, after `predecessorId` has given it up. */
+export type Rename = {
   replicaId: string
   containerId: string
   name: string
-  holderId?: string
+  predecessorId?: string
 }
 
-export const planNameHandovers = (
+export const planRenames = (
   replicas: readonly Replica[],
   containers: readonly ObservedContainer[],
   isReady: (container: ObservedContainer) => boolean,
-): NameHandover[] =>
+): Rename[] =>
   replicas.flatMap((replica) => {
     const name = replicaName(replica)
     const container = containers.find(
       ({ taskId, specHash }) => taskId === replica.id && specHash === replica.spec.version,
     )
     if (replica.intent !== 'run' || !container || container.name === name) return []
-    const handover = { replicaId: replica.id, containerId: container.id, name }
-    const holder = containers.find((other) => other.name === name)
-    if (!holder) return handover
-    const isPredecessor = replicaKey(parseReplicaId(holder.taskId)) === replicaKey(replica)
+    const rename = { replicaId: replica.id, containerId: container.id, name }
+    const namesake = containers.find((other) => other.name === name)
+    if (!namesake) return rename
+    const isPredecessor = replicaKey(parseReplicaId(namesake.taskId)) === replicaKey(replica)
     // A predecessor that does not run has no use for the name, and its successor may never be ready.
-    const isDue = isReady(container) || holder.status !== 'running'
-    return isPredecessor && isDue ? { ...handover, holderId: holder.id } : []
+    const isDue = isReady(container) || namesake.status !== 'running'
+    return isPredecessor && isDue ? { ...rename, predecessorId: namesake.id } : []
   })
 
 /** Resolves to whether the container has its name now. */
-const handOverName = async (
+const applyRename = async (
   docker: Pick<RuntimeDocker, 'renameContainer'>,
-  { containerId, name, holderId }: NameHandover,
+  { containerId, name, predecessorId }: Rename,
   log: Logger,
 ): Promise<boolean> => {
   try {
-    if (holderId !== undefined)
-      await ignoreNotFound(docker.renameContainer(holderId, `${name}_${holderId.slice(0, 6)}`))
+    if (predecessorId !== undefined)
+      await ignoreNotFound(
+        docker.renameContainer(predecessorId, `${name}_${predecessorId.slice(0, 6)}`),
+      )
     await docker.renameContainer(containerId, name)
     return true
   } catch (error) {
@@ -53,20 +55,20 @@ const handOverName = async (
   }
 }
 
-/** Carries out handovers, and knows which ones a replica has to wait for before it counts as ready. */
+/** Carries out renames, and knows which ones a replica has to wait for before it counts as ready. */
 export const createNameKeeper = (docker: Pick<RuntimeDocker, 'renameContainer'>, log: Logger) => {
   /** The containers whose last rename failed. An update does not wait for those. */
   let failedIds: ReadonlySet<string> = new Set()
   return {
-    isAwaited: ({ containerId }: NameHandover): boolean => !failedIds.has(containerId),
+    isAwaited: ({ containerId }: Rename): boolean => !failedIds.has(containerId),
     /** Resolves to whether the next pass will see a difference. */
-    handOver: async (handovers: readonly NameHandover[]): Promise<boolean> => {
+    apply: async (renames: readonly Rename[]): Promise<boolean> => {
       const before = failedIds
       const failed = new Set<string>()
-      for (const handover of handovers)
-        if (!(await handOverName(docker, handover, log))) failed.add(handover.containerId)
+      for (const rename of renames)
+        if (!(await applyRename(docker, rename, log))) failed.add(rename.containerId)
       failedIds = failed
-      return handovers.some(({ containerId: id }) => !(before.has(id) && failed.has(id)))
+      return renames.some(({ containerId: id }) => !(before.has(id) && failed.has(id)))
     },
   }
 }

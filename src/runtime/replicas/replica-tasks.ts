@@ -28,7 +28,7 @@ export type ReplicaTaskContext = ReplicaEnvironment & {
   /** Renders the templates of a replica. */
   renderFiles?: ((replica: Replica) => Promise<readonly FileToWrite[]>) | undefined
   /** Resolves when the container `id` can have these host ports. */
-  waitForHandover?:
+  waitForPorts?:
     | ((id: string, ports: readonly HostPort[], signal: AbortSignal) => Promise<void>)
     | undefined
 }
@@ -75,11 +75,11 @@ const toDesiredContainer = (replica: Replica, context: ReplicaTaskContext): Desi
 
 const toPortWait = (
   desired: DesiredContainer | undefined,
-  { waitForHandover }: ReplicaTaskContext,
+  { waitForPorts }: ReplicaTaskContext,
 ): Task['waitForPorts'] => {
   const ports = boundHostPorts(desired?.body.HostConfig?.PortBindings)
   if (ports.length === 0) return undefined
-  return waitForHandover && ((id, signal) => waitForHandover(id, ports, signal))
+  return waitForPorts && ((id, signal) => waitForPorts(id, ports, signal))
 }
 
 /** An old version is restarted regardless of what its successor waits for. A job's never is. */

@@ -32,7 +32,7 @@ export type SuperviseReplicasOptions = Pick<
   drainMs: number
   /** The addresses to which the proxy has open or very recent connections. */
   usedAddresses(): Promise<ReadonlySet<string>>
-  waitForHandover?: ReplicaTaskContext['waitForHandover']
+  waitForPorts?: ReplicaTaskContext['waitForPorts']
   renderFiles?: ReplicaTaskContext['renderFiles']
   /** Where the replicas that have finished are saved for the next start of the node. */
   finalStatesFile: string

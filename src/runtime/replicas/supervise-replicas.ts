@@ -22,7 +22,6 @@ import { swarmTaskSlot } from '../swarm-task.ts'
 import { createOwnPauses, type OwnPauses } from '../volumes/copies/own-pauses.ts'
 import type { HostAssignments } from './assignments.ts'
 import { toOwnerContext } from './join-namespaces.ts'
-import { createNameKeeper, planNameHandovers } from './renames.ts'
 import {
   assignedImages,
   createEngineCache,
@@ -34,6 +33,7 @@ import { type ObservedReplica, toObservedReplica } from './observed-replicas.ts'
 import { createOutcomeKeeper, type OutcomeKeeper } from './outcomes/outcome-keeper.ts'
 import { createPortProbes } from './port-probes.ts'
 import { isReady, servingAddresses } from './readiness.ts'
+import { createNameKeeper, planRenames } from './renames.ts'
 import { HOST_VOLUME_SCOPE } from './replica-container.ts'
 import { toReplicaTask } from './replica-tasks.ts'
 import { findImageFetch } from './required-images.ts'
@@ -129,8 +129,8 @@ const createReplicaSource = (
 
   const isContainerReady = (container: ObservedContainer) =>
     isReady(container, memory, monotonicNow())
-  const planHandovers = ({ rollout, containers }: DesiredReplicas) =>
-    planNameHandovers(rollout.replicas, containers, isContainerReady)
+  const pendingRenames = ({ rollout, containers }: DesiredReplicas) =>
+    planRenames(rollout.replicas, containers, isContainerReady)
 
   const observe = async (): Promise<HostObservation> => {
     const inspects = await options.pauses.hideIn(() => inspectReplicas(docker))
@@ -202,7 +202,7 @@ const createReplicaSource = (
       owners: toOwnerContext(rollout.replicas, network.containers, memory, monotonicNow()),
       dns,
       logConfig: options.logConfig(),
-      waitForHandover: options.waitForHandover,
+      waitForPorts: options.waitForPorts,
       renderFiles: options.renderFiles,
     }
     const replicas = new Map(rollout.replicas.map((replica) => [replica.id, replica]))
@@ -226,7 +226,7 @@ const createReplicaSource = (
     readyIds: readonly string[],
   ): void => {
     const { rollout, replicas, inspects, fetching } = desired
-    const unnamed = planHandovers(desired).filter(names.isAwaited)
+    const unnamed = pendingRenames(desired).filter(names.isAwaited)
     const observed = new Map<string, ObservedReplica>()
     for (const result of statusTracker.update(tasks)) {
       const containerId = result.decision.container?.id ?? ''
@@ -236,7 +236,7 @@ const createReplicaSource = (
         container: inspects.get(containerId),
         isReady: readyIds.includes(containerId),
         wasReady: portProbes.isProbedAgain(containerId),
-        awaitsName: unnamed.some((handover) => handover.containerId === containerId),
+        awaitsName: unnamed.some((rename) => rename.containerId === containerId),
         image,
       }
       const current = toObservedReplica(result, details)
@@ -268,10 +268,10 @@ const createReplicaSource = (
     report,
     afterStepsStarted: async (desired) => {
       await outcomes.save()
-      const due = planHandovers(desired).filter(
+      const due = pendingRenames(desired).filter(
         ({ replicaId }) => !memory.activeSteps.has(replicaId),
       )
-      if (await names.handOver(due)) wake()
+      if (await names.apply(due)) wake()
     },
     onPassFailed: (error, earlierFailures) => {
       options.onPassFailed?.(error)

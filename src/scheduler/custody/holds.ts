@@ -177,7 +177,7 @@ export const withDataHolds = (
 ): ServiceAssignment => {
   const { self, state } = view
   let result = listExpected(state, self).includes(serviceKey)
-    ? { ...assignment, isStandby: true }
+    ? { ...assignment, prefetchesImage: true }
     : assignment
   for (const slot of slots) {
     const claim = state.hosts.get(self)?.claims[slot.key]

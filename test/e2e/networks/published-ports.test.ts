@@ -80,7 +80,7 @@ describe('published ports on two hosts', { skip: noLab() }, () => {
       ...[IMAGE, command],
     )
   const listTables = (host: LabHost): Promise<string> => nft(host, 'list tables')
-  const listHolders = async (host: LabHost): Promise<string[]> => {
+  const listForwarders = async (host: LabHost): Promise<string[]> => {
     const filter = '--filter=label=io.serfnode.helper=ports'
     const names = await host.docker('ps', '-a', filter, '--format={{.Names}}')
     return (names.match(/(?<=serfnode-port-)\d+/g) ?? []).sort()
@@ -114,13 +114,13 @@ describe('published ports on two hosts', { skip: noLab() }, () => {
     assert.match(await h1.exec(['node', '-e', ASK, '127.0.0.1:8090']), /^web /)
   })
 
-  test('a host without a replica forwards each port, and has one holder for a range', async () => {
+  test('a host without a replica forwards each port, and has one forwarder for a range', async () => {
     await untilMatch(() => ask(h2, 8080), /^web /)
     await untilMatch(() => ask(h2, '8053/udp'), /^web /)
     await untilMatch(() => ask(h2, 5000), /^db /)
     await untilMatch(() => ask(h2, '5053/udp'), /^db /)
     await untilMatch(() => ask(h2, '7103/udp'), /^chat /)
-    assert.deepEqual(await listHolders(h1), ['7000', '7100', '8053', '8080', '8090'])
+    assert.deepEqual(await listForwarders(h1), ['7000', '7100', '8053', '8080', '8090'])
     assert.doesNotMatch(await listTables(h2), /serfnode/)
   })
 
@@ -227,11 +227,11 @@ describe('published ports on two hosts', { skip: noLab() }, () => {
     await untilEqual(() => ask(h1, 5000), `next ${h2.address}`)
   })
 
-  test('down leaves no holder and no table', async () => {
+  test('down leaves no forwarder and no table', async () => {
     assert.match(await listTables(h1), /inet serfnode_/)
     await run(h1, 'down', '-f', SHOP_FILE)
-    assert.deepEqual(await listHolders(h1), [])
+    assert.deepEqual(await listForwarders(h1), [])
     assert.doesNotMatch(await listTables(h1), /serfnode/)
-    await untilEqual(() => listHolders(h2), [])
+    await untilEqual(() => listForwarders(h2), [])
   })
 })

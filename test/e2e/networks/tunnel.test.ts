@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { ROUTER_NAME } from '../../../src/network/router/router-container.ts'
-import { PORT_HOLDER_NAME } from '../../../src/network/tunnel/port-forwarder.ts'
+import { PORT_FORWARDER_NAME } from '../../../src/network/tunnel/port-forwarder.ts'
 import { eventually, untilEqual, untilMatch } from '../../support/eventually.ts'
 import { IMAGE } from '../../support/images.ts'
 import type { LabHost } from '../../support/lab/host.ts'
@@ -110,7 +110,7 @@ describe('the tunnel between two hosts', { skip: noLab() }, () => {
 
   test('a host without peers has no tunnel, and gains it without a new router', async () => {
     await up(h1, project('h1'))
-    assert.doesNotMatch(await h1.docker('ps', '-a'), new RegExp(PORT_HOLDER_NAME))
+    assert.doesNotMatch(await h1.docker('ps', '-a'), new RegExp(PORT_FORWARDER_NAME))
     assert.doesNotMatch(
       await inRouter(h1, 'ip link; cat /proc/[0-9]*/comm || true'),
       /wg0|wireguard/,
@@ -165,7 +165,7 @@ describe('the tunnel between two hosts', { skip: noLab() }, () => {
   })
 
   test('it works while both nodes are stopped, also after a crash of wireguard-go', async () => {
-    const holder = await startOf(h1, PORT_HOLDER_NAME)
+    const forwarder = await startOf(h1, PORT_FORWARDER_NAME)
     await h2.docker('stop', '-t', '60', 'serfnode-host')
     await h1.docker('restart', '-t', '60', 'serfnode-host')
     await untilMatch(() => status(h1), /peer channel at port 7947/)
@@ -179,12 +179,12 @@ describe('the tunnel between two hosts', { skip: noLab() }, () => {
     assert.deepEqual(await transfer(), over('udp'))
     await Promise.all([h1, h2].map((host) => host.docker('start', 'serfnode-host')))
     await untilMatch(() => h1.docker('port', 'serfnode-host_relay'), /7840\/tcp -> 0\.0\.0\.0:7840/)
-    assert.equal(await startOf(h1, PORT_HOLDER_NAME), holder)
+    assert.equal(await startOf(h1, PORT_FORWARDER_NAME), forwarder)
   })
 
   // The link is still small and filters ICMP, and the new key travels over the nodes' own TCP.
-  test('it heals after a router with a new key, a new port holder, and a changed address', async () => {
-    await h2.docker('rm', '-f', ROUTER_NAME, PORT_HOLDER_NAME)
+  test('it heals after a router with a new key, a new port forwarder, and a changed address', async () => {
+    await h2.docker('rm', '-f', ROUTER_NAME, PORT_FORWARDER_NAME)
     await untilConnected()
     const address = await lab.readdress('h2')
     await untilMatch(
@@ -199,7 +199,7 @@ describe('the tunnel between two hosts', { skip: noLab() }, () => {
     await lab.kill('h2')
     await eventually(() => run(h1, 'host', 'rm', 'h2', '--yes'))
     await eventually(async () => {
-      assert.doesNotMatch(await h1.docker('ps', '-a'), new RegExp(PORT_HOLDER_NAME))
+      assert.doesNotMatch(await h1.docker('ps', '-a'), new RegExp(PORT_FORWARDER_NAME))
       assert.doesNotMatch(
         await inRouter(h1, 'ip link; cat /proc/[0-9]*/comm || true'),
         /wg0|wireguard/,

@@ -3,7 +3,7 @@ import { describe, test } from 'node:test'
 import { DockerError } from '../../../src/drivers/docker/errors.ts'
 import { STARTED_BY_UP_LABEL } from '../../../src/operations/hosts/host-node.ts'
 import { LABEL } from '../../../src/runtime/labels.ts'
-import { holderContainer } from '../../../src/runtime/ports/forwarder-container.ts'
+import { forwarderContainer } from '../../../src/runtime/ports/forwarder-container.ts'
 import { createCopyVolume } from '../../../src/runtime/volumes/copies/copy-volumes.ts'
 import { SETTINGS_CAPABILITY } from '../../../src/spec/service/capabilities.ts'
 import { HOST_SETTING_NAMES } from '../../../src/spec/settings/host-settings.ts'
@@ -123,8 +123,8 @@ describe('down', () => {
     Object.assign(host.docker, { info: async () => ({}) })
     for (const service of ['shop/web', 'shop/db', 'shop2/remote']) {
       const run = { target: 80, protocol: 'tcp', count: 1 } as const
-      const holder = { service, run, link: '240.77.0.1', router: '240.78.0.2', revision: 1 }
-      await host.run(`ports of ${service}`, holderContainer(holder, 'node').Labels)
+      const forwarder = { service, run, link: '240.77.0.1', router: '240.78.0.2', revision: 1 }
+      await host.run(`ports of ${service}`, forwarderContainer(forwarder, 'node').Labels)
     }
     assert.deepEqual(await host.removes('down web'), ['ports of shop/web', 'shop-web-1'])
   })

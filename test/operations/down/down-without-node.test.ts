@@ -4,19 +4,19 @@ import type { CommandContext } from '../../../src/cli/command.ts'
 import type { Docker } from '../../../src/drivers/docker/client.ts'
 import { awaitNetworkRemoval } from '../../../src/operations/down/project-networks.ts'
 import { needsHostNetworking } from '../../../src/operations/hosts/host-networking.ts'
-import { holderContainer } from '../../../src/runtime/ports/forwarder-container.ts'
+import { forwarderContainer } from '../../../src/runtime/ports/forwarder-container.ts'
 
-/** An engine with one holder for each service, which records what is changed. */
+/** An engine with one forwarder for each service, which records what is changed. */
 const engineWith = (...services: string[]) => {
   const run = { target: 80, protocol: 'tcp', count: 1 } as const
-  const holders = services.map((service) => {
-    const holder = { service, run, link: '240.77.0.1', router: '240.78.0.2', revision: 1 }
-    return { Id: service, ImageID: 'node', Labels: holderContainer(holder, 'node').Labels }
+  const forwarders = services.map((service) => {
+    const forwarder = { service, run, link: '240.77.0.1', router: '240.78.0.2', revision: 1 }
+    return { Id: service, ImageID: 'node', Labels: forwarderContainer(forwarder, 'node').Labels }
   })
   const changes: string[] = []
   const docker = {
     listContainers: async ({ labels = [] }: { labels?: string[] }) =>
-      labels.every((label) => label.endsWith('=ports')) ? holders : [],
+      labels.every((label) => label.endsWith('=ports')) ? forwarders : [],
     listNetworks: async () => [],
     inspectNetwork: async () => ({ Id: 'network' }),
     version: async () => ({}),
@@ -35,7 +35,7 @@ const engineWith = (...services: string[]) => {
 }
 
 describe('down on a host without a node', () => {
-  test("removes the port table before the project's holders", async () => {
+  test("removes the port table before the project's forwarders", async () => {
     const { docker, changes } = engineWith('shop/web', 'blog/web')
     const context = { signal: new AbortController().signal, err: {} } as CommandContext
     await awaitNetworkRemoval('shop', [], { docker, host: undefined }, context)

@@ -1,10 +1,10 @@
 import type { ContainerSummary } from '../../../src/drivers/docker/container-types.ts'
 import type { DesiredPorts } from '../../../src/runtime/ports/desired-ports.ts'
 import {
-  HOLDER_REVISION,
-  type Holder,
-  holderContainer,
-  holderName,
+  FORWARDER_REVISION,
+  forwarderContainer,
+  forwarderName,
+  type PortForwarder,
 } from '../../../src/runtime/ports/forwarder-container.ts'
 import { expandRun } from '../../../src/runtime/ports/port-runs.ts'
 import type { PublishedPort } from '../../../src/spec/service/networking.ts'
@@ -26,24 +26,24 @@ export const desired = (changes: Partial<DesiredPorts> = {}): DesiredPorts => ({
   version: 'v1',
   ports: [port(8080, 80)],
   link: '240.77.0.1',
-  owner: 'holders',
+  owner: 'forwarders',
   ownPorts: [],
   backends: [],
   hasAlternative: false,
   ...changes,
 })
 
-export const holder = (first: PublishedPort, count = 1): Holder => ({
+export const forwarder = (first: PublishedPort, count = 1): PortForwarder => ({
   service: 'shop/web',
   run: { ...first, count },
   link: '240.77.0.1',
   router: ROUTER,
-  revision: HOLDER_REVISION,
+  revision: FORWARDER_REVISION,
 })
 
-/** The holder's container, as the engine lists it. */
-export const running = (of: Holder): ContainerSummary => ({
-  ...listed(holderName(of), holderContainer(of, 'image').Labels ?? {}),
+/** The forwarder's container, as the engine lists it. */
+export const running = (of: PortForwarder): ContainerSummary => ({
+  ...listed(forwarderName(of), forwarderContainer(of, 'image').Labels ?? {}),
   Ports: expandRun(of.run).flatMap(({ address, published, target, protocol }) =>
     (address ? [address] : ['0.0.0.0', '::']).map((IP) => ({
       IP,

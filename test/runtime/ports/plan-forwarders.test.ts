@@ -3,27 +3,27 @@ import { describe, test } from 'node:test'
 import type { ContainerSummary } from '../../../src/drivers/docker/container-types.ts'
 import { LABEL } from '../../../src/runtime/labels.ts'
 import type { DesiredPorts } from '../../../src/runtime/ports/desired-ports.ts'
-import type { Holder } from '../../../src/runtime/ports/forwarder-container.ts'
+import type { PortForwarder } from '../../../src/runtime/ports/forwarder-container.ts'
 import { explainFailure } from '../../../src/runtime/ports/open-forwarder.ts'
-import { planHolders } from '../../../src/runtime/ports/plan-forwarders.ts'
+import { planForwarders } from '../../../src/runtime/ports/plan-forwarders.ts'
 import { listed } from '../networks/fixtures.ts'
-import { desired, holder, port, ROUTER, range, running } from './fixtures.ts'
+import { desired, forwarder, port, ROUTER, range, running } from './fixtures.ts'
 
-/** Each holder as `FIRST+COUNT`. */
+/** Each forwarder as `FIRST+COUNT`. */
 const plan = (
   changes: Partial<DesiredPorts>,
   containers: ContainerSummary[] = [],
   refused: number[] = [],
 ) => {
   const context = { containers, projects: ['shop'], router: ROUTER, refused: new Set(refused) }
-  const { kept, obsolete, missing } = planHolders([desired(changes)], context)
-  const format = (holders: readonly Holder[]): string =>
-    holders.map(({ run }) => `${run.published ?? 'any'}+${run.count}`).join(' ')
+  const { kept, obsolete, missing } = planForwarders([desired(changes)], context)
+  const format = (forwarders: readonly PortForwarder[]): string =>
+    forwarders.map(({ run }) => `${run.published ?? 'any'}+${run.count}`).join(' ')
   return { kept: format(kept), obsolete: format(obsolete), missing: format(missing) }
 }
 
-describe('the holders of a service', () => {
-  const existing = [running(holder(port(8080, 80)))]
+describe('the forwarders of a service', () => {
+  const existing = [running(forwarder(port(8080, 80)))]
 
   test('are one for a range, and one each for a few neighbors', () => {
     const ports = [...range(80, 2), ...range(10_000, 1_000)]
@@ -36,7 +36,7 @@ describe('the holders of a service', () => {
   })
 
   test('stay when their range grows, and are replaced when it shrinks', () => {
-    const held = [running(holder(port(100), 10))]
+    const held = [running(forwarder(port(100), 10))]
     assert.deepEqual(plan({ ports: range(100, 11) }, held), {
       kept: '100+10',
       obsolete: '',
@@ -62,7 +62,7 @@ describe('the holders of a service', () => {
   })
 
   test('are replaced when the router has another address', () => {
-    const stale = running({ ...holder(port(8080, 80)), router: '172.30.127.255' })
+    const stale = running({ ...forwarder(port(8080, 80)), router: '172.30.127.255' })
     assert.deepEqual(plan({}, [stale]), { kept: '', obsolete: '8080+1', missing: '8080+1' })
   })
 
@@ -75,16 +75,16 @@ describe('the holders of a service', () => {
   })
 
   test('are left alone if the host does not know their project', () => {
-    const other = running({ ...holder(port(9090)), service: 'blog/web' })
+    const other = running({ ...forwarder(port(9090)), service: 'blog/web' })
     assert.equal(plan({}, [other]).obsolete, '')
   })
 })
 
-describe('a holder that does not start', () => {
+describe('a forwarder that does not start', () => {
   test('names the port of its range that is taken', () => {
     const message =
       'Error starting userland proxy: listen tcp4 0.0.0.0:105: bind: address already in use'
-    assert.deepEqual(explainFailure(message, holder(port(100), 10)), {
+    assert.deepEqual(explainFailure(message, forwarder(port(100), 10)), {
       reason: 'port 105 is taken by another program',
       port: 105,
     })
@@ -92,7 +92,7 @@ describe('a holder that does not start', () => {
 
   test('names the address that its host lacks', () => {
     const message = 'listen tcp4 192.0.2.1:80: bind: cannot assign requested address'
-    const failure = explainFailure(message, holder(port(80, 80, { address: '192.0.2.1' })))
+    const failure = explainFailure(message, forwarder(port(80, 80, { address: '192.0.2.1' })))
     assert.equal(failure.absentAddress, '192.0.2.1')
   })
 })

@@ -73,8 +73,8 @@ export const createHostTunnel = async (options: HostTunnelOptions) => {
   const port = createTunnelPort({
     docker: engine.docker,
     listen,
-    holder: { image: engine.inspect.Image, network: REPLICA_NETWORK, addresses },
-    mayHaveHolder: Object.keys(known).length > 0,
+    forwarder: { image: engine.inspect.Image, network: REPLICA_NETWORK, addresses },
+    mayHaveForwarder: Object.keys(known).length > 0,
     onChange,
     log,
   })

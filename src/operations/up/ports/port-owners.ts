@@ -3,7 +3,7 @@
 import { primaryContainerName } from '../../../connect/nodes/nodes.ts'
 import type { ContainerSummary } from '../../../drivers/docker/container-types.ts'
 import { LABEL } from '../../../runtime/labels.ts'
-import { findHolders } from '../../../runtime/ports/forwarder-container.ts'
+import { findForwarders } from '../../../runtime/ports/forwarder-container.ts'
 import { heldPorts } from '../../../runtime/ports/plan-forwarders.ts'
 import { boundPorts } from '../../../runtime/ports/taken-ports.ts'
 import { PORT_PUBLISHER, parseReplicaId } from '../../../runtime/replicas/rollout.ts'
@@ -21,10 +21,10 @@ export type PortOwner = {
 
 export const toPortOwners = (containers: readonly ContainerSummary[]): PortOwner[] =>
   containers.map((container) => {
-    // A holder that is still starting lists no ports yet.
-    const [holder] = findHolders([container])
-    const ports = [...boundPorts(container), ...(holder ? heldPorts(holder) : [])]
-    const id = holder?.service ?? container.Labels[LABEL.replica]
+    // A forwarder that is still starting lists no ports yet.
+    const [forwarder] = findForwarders([container])
+    const ports = [...boundPorts(container), ...(forwarder ? heldPorts(forwarder) : [])]
+    const id = forwarder?.service ?? container.Labels[LABEL.replica]
     if (id === undefined)
       return { description: `the container ${primaryContainerName(container)}`, ports }
     const { project, service } = parseReplicaId(id)
