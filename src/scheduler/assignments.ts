@@ -1,5 +1,6 @@
 // Turns this host's claims into the assignments that its reconciler runs.
 
+import { siblingServiceKey, splitServiceKey } from '../lib/replica-key.ts'
 import type { HostAssignments, ServiceAssignment } from '../runtime/replicas/assignments.ts'
 import { hasSharedInitHooks } from '../spec/service/hooks.ts'
 import { isJob } from '../spec/service/service-spec.ts'
@@ -22,7 +23,7 @@ import {
   isUpToDate,
   type Slot,
 } from './slots.ts'
-import { type ServiceRecord, siblingServiceKey, splitServiceKey } from './state.ts'
+import type { ServiceRecord } from './state.ts'
 import { type ClusterView, isWorking, servicesWithClaims } from './view.ts'
 import { withRequiredVolumes } from './volumes/lost-volumes.ts'
 

@@ -1,6 +1,7 @@
 // The state machine of this host's claims. A host changes only its own claims, and `nextClaim`
 // lists the transitions in the order in which they apply. docs/internals/scheduler.md has a diagram.
 
+import { projectOfKey, replicaService } from '../lib/replica-key.ts'
 import type { ReplicaReport } from '../runtime/replicas/replica-report.ts'
 import { isFinalState } from '../spec/task/status.ts'
 import { isBoundByQuorum, isHeldByData } from './groups/namespace-groups.ts'
@@ -8,14 +9,7 @@ import { findAbandonedReplicas } from './health/abandon-replicas.ts'
 import { mayOverlap, mayStillRun } from './health/stalled-replicas.ts'
 import { type LivenessMap, quorumMargin } from './liveness.ts'
 import { type Claimant, isAtRest, type Slot } from './slots.ts'
-import {
-  type Claim,
-  type Claims,
-  type ClusterState,
-  replicaService,
-  serviceRevision,
-  splitServiceKey,
-} from './state.ts'
+import { type Claim, type Claims, type ClusterState, serviceRevision } from './state.ts'
 import { type ClusterView, isSyncing } from './view.ts'
 import type { LocalVolumes } from './volumes/volume-records.ts'
 
@@ -197,7 +191,7 @@ export const syncWithContainers = (
 const adoptContainers = (claims: Claims, { containers }: LocalReplicas, state: ClusterState) => {
   const adopted = { ...claims }
   for (const [key, { createdAt, isRunning }] of containers) {
-    if (adopted[key] || !state.projects.has(splitServiceKey(key)[0])) continue
+    if (adopted[key] || !state.projects.has(projectOfKey(key))) continue
     adopted[key] = {
       phase: isRunning ? 'active' : 'suspended',
       claimedAt: createdAt,

@@ -7,27 +7,27 @@ import { isDeepStrictEqual } from 'node:util'
 import * as v from 'valibot'
 import type { TableEntry } from '../cluster/store/entry.ts'
 import type { Table } from '../cluster/store/table.ts'
+import { splitServiceKey } from '../lib/replica-key.ts'
 import { isServiceKey } from '../spec/service/schema.ts'
 import { withValidHostNetwork, withValidMemberships } from './addresses/stored-networks.ts'
 import { HandoverDoneSchema, HandoverSchema, HostCustodySchema } from './custody/records.ts'
 import { withScheduledRuns } from './jobs/scheduled-runs.ts'
 import { AutoscaleRecordSchema, ScheduleRecordSchema } from './policy-records.ts'
 import { createHistoryDecoder, isHistoryEntry } from './releases/history-codec.ts'
-import {
-  type Claim,
-  type ClaimPhase,
-  type ClusterNotice,
-  type ClusterState,
-  type HostRecord,
-  type HostSpec,
-  type MoveRequest,
-  type PublishedPortsStatus,
-  type RunLog,
-  type ServiceRecord,
-  type ServiceTombstone,
-  splitServiceKey,
-  type VersionVector,
-  type VolumeRecord,
+import type {
+  Claim,
+  ClaimPhase,
+  ClusterNotice,
+  ClusterState,
+  HostRecord,
+  HostSpec,
+  MoveRequest,
+  PublishedPortsStatus,
+  RunLog,
+  ServiceRecord,
+  ServiceTombstone,
+  VersionVector,
+  VolumeRecord,
 } from './state.ts'
 import {
   STORED_PHASES,

@@ -1,5 +1,7 @@
 // Evaluates `depends_on` across hosts, from the reports in their claims and the logs of jobs. A
 // dependency is met, is on its way, or has an obstacle that only a user can remove.
+
+import { siblingServiceKey } from '../lib/replica-key.ts'
 import { isJob, type ServiceDependency } from '../spec/service/service-spec.ts'
 import { isFinalState } from '../spec/task/status.ts'
 import { findObstacle, type Obstacle } from './dependency-obstacles.ts'
@@ -13,7 +15,7 @@ import {
   type Slot,
   trustedReport,
 } from './slots.ts'
-import { type Claim, type ServiceRecord, serviceRevision, siblingServiceKey } from './state.ts'
+import { type Claim, type ServiceRecord, serviceRevision } from './state.ts'
 import { type ClusterView, isWorking } from './view.ts'
 
 export type DependencyCheck = ServiceDependency & {

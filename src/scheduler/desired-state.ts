@@ -3,6 +3,7 @@
 
 import type { Table } from '../cluster/store/table.ts'
 import { SerfnodeError } from '../lib/errors.ts'
+import { projectOfKey, splitServiceKey, toServiceKey } from '../lib/replica-key.ts'
 import { leavesOwnersNetwork } from '../spec/service/namespaces.ts'
 import { clampReplicas } from '../spec/service/policies.ts'
 import {
@@ -36,7 +37,6 @@ import {
   hostName,
   type ServiceEdit,
   type ServiceRecord,
-  splitServiceKey,
 } from './state.ts'
 import type { ClusterView } from './view.ts'
 
@@ -79,7 +79,7 @@ export const planProject = (
   options: UpdateOptions,
 ): readonly ServiceEdit[] => {
   const edits = Object.entries(services).map(([name, spec]): ServiceEdit => {
-    const serviceKey = `${project}/${name}`
+    const serviceKey = toServiceKey(project, name)
     const resolved = resolveSpec(spec, view.state.services.get(serviceKey), options)
     const service = planUpdate(serviceKey, resolved, view.self, view)
     const mayRollBack = options.rollback !== false && !wouldBypassOwner(service)
@@ -113,7 +113,7 @@ export const scaleServices = (
   replicas: Readonly<Record<string, number>>,
 ): void => {
   const edits = Object.entries(replicas).map(([name, count]): ServiceEdit => {
-    const serviceKey = `${project}/${name}`
+    const serviceKey = toServiceKey(project, name)
     return [serviceKey, withReplicaCount(serviceKey, count, state)]
   })
   writeEdits(table, self, withNetworks(edits, state, { clock: table.now() }))
@@ -162,7 +162,7 @@ export const rollbackService = (
     ...(current.fileReplicas !== undefined && { fileReplicas: current.fileReplicas }),
   }
   const edits: ServiceEdit[] = [[serviceKey, service]]
-  assertNoPortConflict(edits, view.state, splitServiceKey(serviceKey)[0])
+  assertNoPortConflict(edits, view.state, projectOfKey(serviceKey))
   writeEdits(table, view.self, withNetworks(edits, view.state, { clock: table.now() }))
   recordReleases(table, view, edits, user)
 }

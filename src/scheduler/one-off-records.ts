@@ -3,6 +3,7 @@
 // users are not shown. One-offs with the same network settings share that record.
 import type { Table } from '../cluster/store/table.ts'
 import { stableHash } from '../lib/hash.ts'
+import { toServiceKey } from '../lib/replica-key.ts'
 import type { NetworkAttachment } from '../spec/service/networking.ts'
 import { DEFAULT_PLACEMENT, isOneOffSpec, type ServiceSpec } from '../spec/service/service-spec.ts'
 import { clusterNetworks } from './addresses/cluster-networks.ts'
@@ -36,7 +37,7 @@ export const storeOneOffRecord = (
   }
   const spec = toRecordSpec(settings)
   const name = `one-off.${stableHash([self, spec.version]).slice(0, 12)}`
-  const serviceKey = `${project}/${name}`
+  const serviceKey = toServiceKey(project, name)
   const current = state.services.get(serviceKey)
   if (current && !current.deleting) return name
   const edit: ServiceEdit = [serviceKey, { spec, home: self, converged: true }]

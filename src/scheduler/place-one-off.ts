@@ -1,6 +1,7 @@
 // Chooses the host of a one-off container (`compose run`). Nothing is claimed: the client
 // creates the container itself, and a volume that it creates appears in that host's record.
 
+import { siblingServiceKey } from '../lib/replica-key.ts'
 import { namespaceOwners } from '../spec/service/namespaces.ts'
 import { hostBoundResources, type ServiceSpec } from '../spec/service/service-spec.ts'
 import { findDataHold } from './custody/holds.ts'
@@ -9,7 +10,7 @@ import { describeAbsence } from './departed-hosts.ts'
 import { SchedulerError } from './desired-state.ts'
 import { checkConstraints } from './filters.ts'
 import { isDegraded } from './health/host-health.ts'
-import { type ClusterState, hostName, type ServiceVersion, siblingServiceKey } from './state.ts'
+import { type ClusterState, hostName, type ServiceVersion } from './state.ts'
 import type { ClusterView } from './view.ts'
 import { describeLoss, findVolumes } from './volumes/lost-volumes.ts'
 

@@ -1,15 +1,11 @@
+import { projectOfKey } from '../lib/replica-key.ts'
 import {
   formatHostPort,
   type HostPort,
   portsCollide,
   portsOnEveryHost,
 } from '../spec/service/host-ports.ts'
-import {
-  type ClusterState,
-  type DesiredService,
-  type ServiceEdit,
-  splitServiceKey,
-} from './state.ts'
+import type { ClusterState, DesiredService, ServiceEdit } from './state.ts'
 
 /** A published port is open on every host, so only one service in the cluster can have it. */
 export const findPortConflict = (
@@ -17,7 +13,7 @@ export const findPortConflict = (
   state: ClusterState,
   project: string,
 ): string | undefined => {
-  const isInProject = (serviceKey: string): boolean => splitServiceKey(serviceKey)[0] === project
+  const isInProject = (serviceKey: string): boolean => projectOfKey(serviceKey) === project
   const services = new Map<string, DesiredService>([...state.services, ...edits])
   const publishers = new Map<number, { serviceKey: string; port: HostPort }[]>()
   for (const [serviceKey, { spec, deleting }] of services) {

@@ -1,6 +1,7 @@
 // Finishes what a user's edit started: completes a rollout, rolls a failed one back, or reduces a
 // deleted service to a tombstone. No host drives a rollout; any host that sees the outcome writes it.
 
+import { siblingServiceKey } from '../lib/replica-key.ts'
 import type { ReplicaFailure } from '../runtime/replicas/replica-report.ts'
 import { isJob } from '../spec/service/service-spec.ts'
 import { findGroupProgress } from './groups/group-rollout.ts'
@@ -13,12 +14,7 @@ import {
   type Slot,
   type SlotsByService,
 } from './slots.ts'
-import {
-  type ClusterState,
-  type ServiceRecord,
-  type ServiceTombstone,
-  siblingServiceKey,
-} from './state.ts'
+import type { ClusterState, ServiceRecord, ServiceTombstone } from './state.ts'
 import { type ClusterView, isWorking, servicesWithClaims } from './view.ts'
 
 /** Of two concurrent amendments the one with the higher weight wins, so a failure beats a success. */

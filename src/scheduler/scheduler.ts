@@ -5,6 +5,7 @@
 // table.
 import { isDeepStrictEqual } from 'node:util'
 import type { Table } from '../cluster/store/table.ts'
+import { projectOfKey } from '../lib/replica-key.ts'
 import { repairAddresses } from './addresses/repair.ts'
 import { advanceSlices } from './addresses/slices.ts'
 import { placeReplicas } from './choose-host.ts'
@@ -39,7 +40,6 @@ import {
   type HostFacts,
   type HostRecord,
   hostName,
-  splitServiceKey,
 } from './state.ts'
 import { dropObsoleteRunLogs } from './storage/retention.ts'
 import { createStateReader } from './storage/state-reader.ts'
@@ -115,7 +115,7 @@ export const createScheduler = ({ self, table, hasPeer }: SchedulerOptions) => {
     const { liveness, wakeAt } = trackFencing(state, presence.liveness, now)
     record.isSyncing = presence.isSyncing && !isRemovedHost(state, self)
     const unknownProjects = [...local.containers.keys()]
-      .map((key) => splitServiceKey(key)[0])
+      .map((key) => projectOfKey(key))
       .filter((project) => !state.projects.has(project))
     const slots = placeReplicas(state, liveness)
     const view: ClusterView = { self, state, liveness, slots, unknownProjects }

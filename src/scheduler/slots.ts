@@ -1,5 +1,6 @@
 // Expands each service into one slot per desired replica, and decides which claim owns each slot.
 
+import { toReplicaKey } from '../lib/replica-key.ts'
 import { isJob } from '../spec/service/service-spec.ts'
 import { isFinalState } from '../spec/task/status.ts'
 import { type Claimant, compareClaimants, groupClaimsByReplica } from './claim-precedence.ts'
@@ -108,7 +109,7 @@ const buildSlot = (
   context: SlotContext,
 ): Slot => {
   const { serviceKey, service, number, globalHost } = replica
-  const key = `${serviceKey}/${number}`
+  const key = toReplicaKey(serviceKey, number)
   const group = groupOfReplica(context.groups.get(serviceKey), serviceKey, number)
   const claimants = findClaimants(key, replica, context)
     .map(({ host, claim }) => ({
@@ -159,7 +160,7 @@ const buildJobSlots = (
     .filter(({ number }) => number <= service.spec.replicas)
     .map((binding) => {
       const { number, host, reason } = binding
-      const key = `${serviceKey}/${number}`
+      const key = toReplicaKey(serviceKey, number)
       const replica = {
         service,
         ...(service.spec.placement.is_global && host && { globalHost: host }),

@@ -2,6 +2,7 @@
 // one kind of record in the table that hosts share; `codec.ts` has the stored names.
 
 import type { Machine } from '../lib/machine.ts'
+import { projectOfKey } from '../lib/replica-key.ts'
 import type { ReplicaFailure, ReplicaReport } from '../runtime/replicas/replica-report.ts'
 import type { ServiceSpec } from '../spec/service/service-spec.ts'
 import type { HostNetworkFacts, NetworkMembership, Slice } from './addresses/records.ts'
@@ -237,22 +238,6 @@ export const previousVersion = (service: ServiceRecord): ServiceVersion | undefi
 
 export const hostName = ({ hosts }: ClusterState, id: string): string => hosts.get(id)?.name ?? id
 
-/** `shop/web/2` gives `shop/web`. */
-export const replicaService = (replicaKey: string): string =>
-  replicaKey.slice(0, replicaKey.lastIndexOf('/'))
-
-/** `shop/web` gives `['shop', 'web']`. */
-export const splitServiceKey = (serviceKey: string): [project: string, name: string] => {
-  const [project = '', name = ''] = serviceKey.split('/')
-  return [project, name]
-}
-
-/** The key of the service `name` in the same project as `serviceKey`. */
-export const siblingServiceKey = (serviceKey: string, name: string): string =>
-  `${splitServiceKey(serviceKey)[0]}/${name}`
-
 export const listDeployedProjects = ({ services }: ClusterState): string[] => [
-  ...new Set(
-    [...services].flatMap(([key, { deleting }]) => (deleting ? [] : splitServiceKey(key)[0])),
-  ),
+  ...new Set([...services].flatMap(([key, { deleting }]) => (deleting ? [] : projectOfKey(key)))),
 ]

@@ -1,9 +1,10 @@
+import { replicaService } from '../lib/replica-key.ts'
 import type { ReplicaReport } from '../runtime/replicas/replica-report.ts'
 import type { TaskStatus } from '../spec/task/status.ts'
 import { isDegraded } from './health/host-health.ts'
 import type { LivenessMap } from './liveness.ts'
 import type { Slot } from './slots.ts'
-import { type ClaimPhase, type ClusterState, replicaService } from './state.ts'
+import type { ClaimPhase, ClusterState } from './state.ts'
 
 /** The cluster as the host `self` sees it after one pass of the scheduler. */
 export type ClusterView = {

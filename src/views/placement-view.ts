@@ -1,6 +1,7 @@
 // The response of `GET /v1/hosts`: which replica runs where, and why. Field names and the values of
 // `state` are part of the HTTP API.
 
+import { splitServiceKey } from '../lib/replica-key.ts'
 import { type ClusterNetwork, clusterNetworks } from '../scheduler/addresses/cluster-networks.ts'
 import { hasAnnouncedLeave } from '../scheduler/departed-hosts.ts'
 import { createDependencyChecker } from '../scheduler/dependencies.ts'
@@ -13,7 +14,7 @@ import { isRemovedHost, REMOVED_HOST_MESSAGE } from '../scheduler/host-removal.t
 import type { RunState, RunStatus } from '../scheduler/jobs/run-status.ts'
 import { isDown } from '../scheduler/liveness.ts'
 import { type Slot, trustedReport } from '../scheduler/slots.ts'
-import { type ClusterState, type HostRecord, splitServiceKey } from '../scheduler/state.ts'
+import type { ClusterState, HostRecord } from '../scheduler/state.ts'
 import { type ClusterView, isWorking } from '../scheduler/view.ts'
 import { toVolumeViews, type VolumeView } from '../scheduler/volumes/lost-volumes.ts'
 import { advertisedCapabilities } from '../spec/service/capabilities.ts'

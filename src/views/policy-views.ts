@@ -1,8 +1,9 @@
 // Scheduled jobs and autoscaled services, as the HTTP API shows them.
 
+import { splitServiceKey, toServiceKey } from '../lib/replica-key.ts'
 import { type LoggedRun, listLoggedRuns } from '../scheduler/jobs/scheduled-runs.ts'
 import { isDown } from '../scheduler/liveness.ts'
-import { hostName, type RunRecord, splitServiceKey } from '../scheduler/state.ts'
+import { hostName, type RunRecord } from '../scheduler/state.ts'
 import type { ClusterView } from '../scheduler/view.ts'
 import { formatSchedule, type LoadMetric } from '../spec/service/policies.ts'
 
@@ -82,7 +83,7 @@ export const toJobViews = ({ state }: ClusterView): JobView[] =>
 
 export const toJobHistories = (view: ClusterView): JobHistoryView[] =>
   toJobViews(view).map((job) => {
-    const serviceKey = `${job.project}/${job.service}`
+    const serviceKey = toServiceKey(job.project, job.service)
     const runs = listLoggedRuns(view.state, serviceKey).slice(0, MAX_LISTED_RUNS)
     return { ...job, runs: runs.map((run) => toRunView(run, serviceKey, view)) }
   })

@@ -1,5 +1,6 @@
 // The response of `GET /v1/releases`. Field names and the values of `outcome` are part of the HTTP API.
 
+import { splitServiceKey } from '../lib/replica-key.ts'
 import { findCurrent, findLineage, findSpec } from '../scheduler/releases/lineage.ts'
 import {
   hasOutcome,
@@ -7,7 +8,7 @@ import {
   type ServiceHistory,
   type StoredOutcome,
 } from '../scheduler/releases/release.ts'
-import { type ClusterState, type ServiceRecord, splitServiceKey } from '../scheduler/state.ts'
+import type { ClusterState, ServiceRecord } from '../scheduler/state.ts'
 import { diffSecrets } from '../spec/service/diff-specs.ts'
 import { isJob } from '../spec/service/service-spec.ts'
 import type { ServiceView } from './service-view.ts'

@@ -1,4 +1,6 @@
 // What runs for a replica, as opposed to what is to run: during an update or a move the two differ.
+
+import { toServiceKey } from '../lib/replica-key.ts'
 import type { OpenPort } from '../runtime/ports/port-status.ts'
 import type { ReplicaReport } from '../runtime/replicas/replica-report.ts'
 import { type DependencyChecker, formatDependency } from '../scheduler/dependencies.ts'
@@ -50,7 +52,7 @@ export const toReplicaDetails = (
   const isOutdated = version !== service.spec.version
   const image = spec?.image ?? container?.status.image ?? ''
   const { open_at: openPorts = [] } =
-    services.find(({ project, name }) => `${project}/${name}` === serviceKey) ?? {}
+    services.find(({ project, name }) => toServiceKey(project, name) === serviceKey) ?? {}
   return {
     ...toVersionView({ image, version }, serviceKey, view),
     ...(isOutdated && { pending: toPendingView(slot, context) }),

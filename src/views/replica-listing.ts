@@ -8,6 +8,7 @@ import type {
   ReplicaHealth,
   ReplicaListing,
 } from '../cluster/catalog/replicas/schema.ts'
+import { replicaKeyOfId, splitServiceKey } from '../lib/replica-key.ts'
 import type { ContainerEndpoint } from '../network/topology/topology.ts'
 import type { ReplicaReport } from '../runtime/replicas/replica-report.ts'
 import { toCatalogPorts } from '../scheduler/catalog-ports.ts'
@@ -15,7 +16,7 @@ import { hasAnnouncedLeave } from '../scheduler/departed-hosts.ts'
 import { isDown } from '../scheduler/liveness.ts'
 import { findLineage, historyOf } from '../scheduler/releases/lineage.ts'
 import { groupByService, type Slot, trustedReport } from '../scheduler/slots.ts'
-import { type ServiceRecord, splitServiceKey } from '../scheduler/state.ts'
+import type { ServiceRecord } from '../scheduler/state.ts'
 import type { ClusterView } from '../scheduler/view.ts'
 import { routedAttachments } from '../spec/service/networking.ts'
 import { isOneOffSpec, type ServiceSpec } from '../spec/service/service-spec.ts'
@@ -107,7 +108,7 @@ const groupEndpoints = ({ state }: ClusterView): ListingContext['endpoints'] => 
   const groups = new Map<string, ContainerEndpoint[]>()
   for (const [hostId, { network }] of state.hosts) {
     for (const endpoint of network?.endpoints ?? []) {
-      const key = `${hostId} ${endpoint.id.split('/', 3).join('/')}`
+      const key = `${hostId} ${replicaKeyOfId(endpoint.id)}`
       groups.set(key, [...(groups.get(key) ?? []), endpoint])
     }
   }

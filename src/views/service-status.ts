@@ -1,3 +1,4 @@
+import { splitServiceKey } from '../lib/replica-key.ts'
 import type { ServicePorts } from '../runtime/ports/port-status.ts'
 import type { ProjectPorts } from '../runtime/replicas/legacy/port-publisher.ts'
 import type { ReplicaFailure } from '../runtime/replicas/replica-report.ts'
@@ -19,7 +20,7 @@ import {
   type Slot,
   type SlotsByService,
 } from '../scheduler/slots.ts'
-import { type HostRecord, type ServiceRecord, splitServiceKey } from '../scheduler/state.ts'
+import type { HostRecord, ServiceRecord } from '../scheduler/state.ts'
 import type { ClusterView } from '../scheduler/view.ts'
 import { formatSchedule } from '../spec/service/policies.ts'
 import { isSuspended } from '../spec/service/service-spec.ts'

@@ -1,6 +1,7 @@
 // The response of `GET /v1/projects`: the state of each service across all hosts, which `serfnode
 // up` waits on. Field names and the values of `state` are part of the HTTP API.
 
+import { splitServiceKey } from '../lib/replica-key.ts'
 import type { OpenPort, ServicePorts } from '../runtime/ports/port-status.ts'
 import type { ProjectPorts } from '../runtime/replicas/legacy/port-publisher.ts'
 import type { ReplicaFailure } from '../runtime/replicas/replica-report.ts'
@@ -8,7 +9,7 @@ import { createDependencyChecker, formatDependency } from '../scheduler/dependen
 import { describeObstacle } from '../scheduler/dependency-obstacles.ts'
 import { listUnmetPlacements } from '../scheduler/held-by-data.ts'
 import { groupByService, type Slot, trustedReport } from '../scheduler/slots.ts'
-import { previousVersion, type ServiceRecord, splitServiceKey } from '../scheduler/state.ts'
+import { previousVersion, type ServiceRecord } from '../scheduler/state.ts'
 import { type ClusterView, isWorking, servicesWithClaims } from '../scheduler/view.ts'
 import { diffSpecs } from '../spec/service/diff-specs.ts'
 import { formatSchedule } from '../spec/service/policies.ts'

@@ -1,6 +1,6 @@
+import { replicaService } from '../../src/lib/replica-key.ts'
 import type { ContainerEndpoint } from '../../src/network/topology/topology.ts'
 import type { ServiceAssignment } from '../../src/runtime/replicas/assignments.ts'
-import { replicaService } from '../../src/scheduler/state.ts'
 import { routedAttachments } from '../../src/spec/service/networking.ts'
 
 /** IPv4 addresses by network name. */

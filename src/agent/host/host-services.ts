@@ -2,6 +2,7 @@ import type { ProjectsApi } from '../../api/server/projects-api.ts'
 import { observeCluster } from '../../history/observe-cluster.ts'
 import { createTimeline } from '../../history/timeline.ts'
 import { createFeed } from '../../lib/feed.ts'
+import { isInProject } from '../../lib/replica-key.ts'
 import { pause, untilAborted } from '../../lib/time.ts'
 import { HostStoreError } from '../../runtime/replicas/host-store.ts'
 import { SchedulerError } from '../../scheduler/desired-state.ts'
@@ -155,7 +156,7 @@ export const createHostServices = (options: HostServicesOptions) => {
     /** Whether the child with this name is a replica of the project on this host. */
     isReplicaOf: (project: string, child: string): boolean =>
       Object.entries(view?.state.hosts.get(view.self)?.claims ?? {}).some(
-        ([key, { report }]) => key.startsWith(`${project}/`) && report?.status.name === child,
+        ([key, { report }]) => isInProject(key, project) && report?.status.name === child,
       ),
     screen: (): PeerScreen => host?.screen ?? (!problem && !standby ? CLOSED_SCREEN : OPEN_SCREEN),
   }

@@ -2,6 +2,7 @@
 
 import type { ProjectsApi } from '../../api/server/projects-api.ts'
 import type { Table } from '../../cluster/store/table.ts'
+import { replicaKey, toServiceKey } from '../../lib/replica-key.ts'
 import { setAlertSettings } from '../../policies/alerts/alert-settings.ts'
 import { networksToLayOut } from '../../scheduler/addresses/plan-edits.ts'
 import {
@@ -123,7 +124,7 @@ export const createProjectActions = ({
       return previewProject(host.table, view, name, spec, { ...request, replicas: counts })
     },
     place: async (project, { service, spec, uses_local_path: usesLocalPath = false }) => {
-      const serviceKey = `${checkProjectName(project)}/${service}`
+      const serviceKey = toServiceKey(checkProjectName(project), service)
       const request = { serviceKey, spec: parseServiceSpec(service, spec), usesLocalPath }
       const { view } = await awaitHost(true)
       const id = placeOneOff(view, request)
@@ -149,15 +150,17 @@ export const createProjectActions = ({
       }),
     refreshFiles: (project, { service, files }) =>
       updateState((table, view) =>
-        refreshServiceFiles(table, view, `${project}/${service}`, files),
+        refreshServiceFiles(table, view, toServiceKey(project, service), files),
       ),
     rollback: (project, { service, ...request }) =>
-      updateState((table, view) => rollbackService(table, view, `${project}/${service}`, request)),
+      updateState((table, view) =>
+        rollbackService(table, view, toServiceKey(project, service), request),
+      ),
     releases: async (filter) =>
       toReleaseViews((await awaitHost(true)).view.state, serviceViews(), filter),
     controlReplicas: async (project, { replicas, after_dependencies, ...rest }) => {
       const request = { ...rest, awaitsDependencies: after_dependencies }
-      const keys = replicas.map(({ service, number }) => `${project}/${service}/${number}`)
+      const keys = replicas.map(({ service, number }) => replicaKey({ project, service, number }))
       const { host, view } = await awaitHost()
       const unknown = keys.find((key) => !view.slots.some((slot) => slot.key === key))
       if (unknown) throw new SchedulerError('not-found', `there is no replica ${unknown}`)

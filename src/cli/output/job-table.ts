@@ -1,3 +1,4 @@
+import { toServiceKey } from '../../lib/replica-key.ts'
 import type { Screen, Style } from '../../lib/terminal/screen.ts'
 import { formatAge } from '../../spec/units.ts'
 import { formatUtc } from '../../views/format.ts'
@@ -6,7 +7,7 @@ import { type Column, renderTable } from './table.ts'
 
 const NONE = '-'
 
-export const jobName = ({ project, service }: JobView): string => `${project}/${service}`
+export const jobName = ({ project, service }: JobView): string => toServiceKey(project, service)
 
 export const describeNextRun = ({ next_run }: JobView, nowMs: number): string => {
   if (next_run === undefined) return 'suspended'

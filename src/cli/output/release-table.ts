@@ -1,3 +1,4 @@
+import { toServiceKey } from '../../lib/replica-key.ts'
 import type { Screen, Style } from '../../lib/terminal/screen.ts'
 import { formatImage, releaseName } from '../../operations/releases/release-names.ts'
 import { formatAge } from '../../spec/units.ts'
@@ -25,7 +26,7 @@ export const renderReleases = (
   clock: number,
 ): string => {
   const columns: Column<ReleaseView>[] = [
-    { title: 'SERVICE', rank: 2, value: ({ project, service }) => `${project}/${service}` },
+    { title: 'SERVICE', rank: 2, value: ({ project, service }) => toServiceKey(project, service) },
     { title: 'RELEASE', rank: 0, overflow: 'never', value: (each) => releaseName(each, releases) },
     {
       title: 'WHEN',

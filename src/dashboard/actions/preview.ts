@@ -1,5 +1,6 @@
 // Describes what an action would do, for the confirmation dialog.
 
+import { toServiceKey } from '../../lib/replica-key.ts'
 import type { PlacementView, ReplicaView } from '../../views/placement-view.ts'
 import { hostToQuery } from '../cluster-data.ts'
 import type { ClusterMonitor } from '../collect/monitor.ts'
@@ -70,7 +71,7 @@ const describeRestart = (item: DashboardItem, cluster: ClusterMonitor): string[]
 
 const describeRollback = (item: DashboardItem, { data }: ClusterMonitor): string[] => {
   const { previous, trouble, version } =
-    data.services?.find(({ project, name }) => `${project}/${name}` === item.name) ?? {}
+    data.services?.find(({ project, name }) => toServiceKey(project, name) === item.name) ?? {}
   if (!previous)
     throw new DashboardError('no-answer', 'its earlier version is not known at the moment')
   return [

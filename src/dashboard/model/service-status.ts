@@ -1,3 +1,4 @@
+import { serviceKeyOf } from '../../lib/replica-key.ts'
 import type { ReplicaView } from '../../views/placement-view.ts'
 import type { JobView } from '../../views/policy-views.ts'
 import type { ServiceView } from '../../views/service-view.ts'
@@ -19,7 +20,7 @@ export const serviceStatus = (
 ): ItemStatus => {
   const { service, parts, job } = subject
   if (service.state === 'stopping') return { level: 'busy', state: 'is being removed' }
-  const name = `${service.project}/${service.name}`
+  const name = serviceKeyOf(service)
   const [fault] = faults.get(`service/${name}`) ?? []
   const status = service.schedule ? scheduleStatus(subject) : undiagnosedStatus(subject)
   // A failed update must not hide that the service is stopped.

@@ -1,5 +1,6 @@
 import { hostDisplayState, UNREACHABLE } from '../../cluster/catalog/display-state.ts'
 import { splitHostPort } from '../../lib/net.ts'
+import { replicaKey, serviceKeyOf, toServiceKey } from '../../lib/replica-key.ts'
 import { UNKNOWN } from '../../spec/task/task-state.ts'
 import {
   diagnoseReplica,
@@ -37,16 +38,18 @@ export const replicaName = ({ project, service, number }: ReplicaView): string =
 /** The items of Compose services and their replicas. */
 export const serviceItems = (context: ModelContext): DashboardItem[] => {
   const { data, problemStarts, machine } = context
-  const releases = groupBy(data.releases ?? [], ({ project, service }) => [`${project}/${service}`])
+  const releases = groupBy(data.releases ?? [], ({ project, service }) => [
+    toServiceKey(project, service),
+  ])
   const hosts = new Map(data.hosts?.hosts.map((host) => [host.id, host]))
   const queried = data.members.find(({ id }) => id === hosts.get(data.hosts?.self ?? '')?.member)
   const portHost = (queried && machineAddress(queried, data)) || machine
   const replicasByService = groupBy(data.hosts?.replicas ?? [], ({ project, service }) => [
-    `${project}/${service}`,
+    toServiceKey(project, service),
   ])
   return (data.services ?? []).flatMap((service) => {
     const ports = portLinks(service, portHost)
-    const replicas = replicasByService.get(`${service.project}/${service.name}`) ?? []
+    const replicas = replicasByService.get(serviceKeyOf(service)) ?? []
     const parts = replicas.map((replica) => ({
       ...adaptToJob(replicaItem(replica, hosts, problemStarts), service),
       ports,
@@ -80,7 +83,7 @@ const replicaItem = (
   const { host, status, successor } = diagnosis
   const source =
     host && status && isHostReporting(host)
-      ? { member: host.member, child: status.name, usage: `${project}/${service}/${number}` }
+      ? { member: host.member, child: status.name, usage: replicaKey({ project, service, number }) }
       : undefined
   const rejections = Object.entries(unfit)
     .slice(0, MAX_UNFIT_HOSTS)
@@ -151,7 +154,7 @@ const serviceItem = (
     entry.project === project && entry.service === service.name
   const job = hosts?.jobs?.find(isOwn)
   const restarts = parts.reduce((sum, part) => sum + (part.restarts ?? 0), 0)
-  const name = `${project}/${service.name}`
+  const name = toServiceKey(project, service.name)
   const backends = replicas.filter(({ ready, status }) => ready && status?.state !== 'done')
   const isGlobal = Boolean(replicas[0]?.only)
   return {

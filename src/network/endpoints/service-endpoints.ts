@@ -10,6 +10,7 @@ import {
   type ServiceEntry,
 } from '../../cluster/catalog/replicas/service-entries.ts'
 import { stableHash } from '../../lib/hash.ts'
+import { toReplicaKey } from '../../lib/replica-key.ts'
 import { type AddressesByKey, assignAddresses } from '../topology/assign-addresses.ts'
 import { proxyKey, replicaProxyId } from '../topology/proxy-routes.ts'
 import { serviceZoneNames } from '../topology/services.ts'
@@ -94,7 +95,7 @@ const toReplicaEndpoints = ({ service, replicas }: ServiceEntry): UnaddressedEnd
     names: [replicaDnsName(service, replica)],
     backends: toBackend(host),
     ports: new Map(),
-    service: { id: replicaProxyId(`${service.id}/${replica.number}`), isRemote: true },
+    service: { id: replicaProxyId(toReplicaKey(service.id, replica.number)), isRemote: true },
   }))
 
 const toBackend = (host: CatalogHost | undefined, weight = 1): Backend[] =>

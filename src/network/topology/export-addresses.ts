@@ -1,13 +1,10 @@
 // The one exception to isolation: roles and services on a default network have an address in the
 // `exportRange` of every other network, which the router translates.
+
+import { serviceKeyOf } from '../../lib/replica-key.ts'
 import { type AddressesByKey, assignAddresses } from './assign-addresses.ts'
 import type { ExportAddresses, ProxyTarget, RouterContext } from './router-context.ts'
-import {
-  findAttachment,
-  findExportedAttachment,
-  type NetworksByName,
-  serviceKeyOf,
-} from './services.ts'
+import { findAttachment, findExportedAttachment, type NetworksByName } from './services.ts'
 import type { Topology, TopologyNetwork } from './topology.ts'
 
 /** `problems` names each network that has too few addresses. */

@@ -1,7 +1,7 @@
 import { subnetAt } from '../../lib/ip.ts'
+import { serviceKeyOf } from '../../lib/replica-key.ts'
 import { LINK_RANGE } from '../router/router-config.ts'
 import { type AddressesByKey, assignAddresses } from './assign-addresses.ts'
-import { serviceKeyOf } from './services.ts'
 import type { Topology } from './topology.ts'
 
 /** The addresses by which the node and the port forwarders reach containers through the router. */

@@ -1,11 +1,12 @@
 // The services that the node's proxy serves: to nodes and their children, to legacy replicas, and to
 // the proxies of other hosts.
 import { stableHash } from '../../lib/hash.ts'
+import { replicaKeyOfId, serviceKeyOf } from '../../lib/replica-key.ts'
 import type { Backend, ProxyRoute } from '../endpoints/endpoint.ts'
 import type { LinkAddresses } from './link-addresses.ts'
 import type { RouterContext } from './router-context.ts'
 import { selectBackends } from './select-endpoints.ts'
-import { findExportedAttachment, serviceKeyOf, serviceZoneNames, zoneNamesOf } from './services.ts'
+import { findExportedAttachment, serviceZoneNames, zoneNamesOf } from './services.ts'
 import type { Topology, TopologyEndpoint, TopologyService } from './topology.ts'
 
 export type BackendCandidate = { backend: Backend; isReady: boolean }
@@ -79,7 +80,7 @@ export const planReplicaBackends = (
   const groups = new Map<string, TopologyEndpoint[]>()
   for (const endpoint of services.flatMap(({ routed }) => routed?.endpoints ?? [])) {
     if (endpoint.location !== 'local' || endpoint.oneOff) continue
-    const id = replicaProxyId(endpoint.id.split('/', 3).join('/'))
+    const id = replicaProxyId(replicaKeyOfId(endpoint.id))
     groups.set(id, [...(groups.get(id) ?? []), endpoint])
   }
   return new Map(

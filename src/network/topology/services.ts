@@ -9,9 +9,6 @@ import type {
 
 export type NetworksByName = ReadonlyMap<string, TopologyNetwork>
 
-export const serviceKeyOf = ({ project, name }: { project: string; name: string }): string =>
-  `${project}/${name}`
-
 export const listAddresses = (addresses: Addresses | undefined): string[] =>
   [addresses?.ipv4, addresses?.ipv6].filter((address) => address !== undefined)
 

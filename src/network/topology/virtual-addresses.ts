@@ -1,12 +1,8 @@
+import { serviceKeyOf } from '../../lib/replica-key.ts'
 import type { VirtualAddress } from '../router/router-config.ts'
 import type { RouterContext } from './router-context.ts'
 import { selectBackends } from './select-endpoints.ts'
-import {
-  answersForService,
-  findExportedAttachment,
-  type NetworksByName,
-  serviceKeyOf,
-} from './services.ts'
+import { answersForService, findExportedAttachment, type NetworksByName } from './services.ts'
 import type { Addresses, TopologyEndpoint, TopologyService } from './topology.ts'
 
 type Backend = Pick<TopologyEndpoint, 'state' | 'location'> & { addresses: Addresses }

@@ -6,6 +6,7 @@ import {
   toConsulName,
 } from '../../cluster/catalog/consul/names.ts'
 import { serviceDnsName } from '../../cluster/catalog/replicas/service-entries.ts'
+import { serviceKeyOf } from '../../lib/replica-key.ts'
 import { type NameEntry, type NameTable, overlayTables, toNameTable } from './name-table.ts'
 import { resolveService } from './network-names.ts'
 import type { RouterContext } from './router-context.ts'
@@ -13,7 +14,6 @@ import {
   findAttachment,
   findExportedAttachment,
   type NetworksByName,
-  serviceKeyOf,
   zoneNamesOf,
 } from './services.ts'
 import type { TopologyNetwork, TopologyService } from './topology.ts'

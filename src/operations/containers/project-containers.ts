@@ -8,8 +8,9 @@ import {
 import { primaryContainerName } from '../../connect/nodes/nodes.ts'
 import type { ContainerSummary } from '../../drivers/docker/client.ts'
 import { CommandError } from '../../lib/command-error.ts'
+import { parseReplicaId } from '../../lib/replica-key.ts'
 import { LABEL } from '../../runtime/labels.ts'
-import { PORT_PUBLISHER, parseReplicaId } from '../../runtime/replicas/rollout.ts'
+import { PORT_PUBLISHER } from '../../runtime/replicas/rollout.ts'
 import type { OperationContext } from '../context.ts'
 import type { ReplicaContainer } from './replicas.ts'
 

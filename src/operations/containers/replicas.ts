@@ -5,8 +5,9 @@ import { connectEnginesFromAnyMember } from '../../connect/nodes/gateway.ts'
 import { primaryContainerName } from '../../connect/nodes/nodes.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
 import { CommandError } from '../../lib/command-error.ts'
+import { parseReplicaId, toServiceKey } from '../../lib/replica-key.ts'
 import { LABEL } from '../../runtime/labels.ts'
-import { PORT_PUBLISHER, parseReplicaId } from '../../runtime/replicas/rollout.ts'
+import { PORT_PUBLISHER } from '../../runtime/replicas/rollout.ts'
 import type { ComposeProject } from '../../spec/compose/model.ts'
 import { replicaName, replicaReason } from '../../views/replica-labels.ts'
 import type { OperationContext } from '../context.ts'
@@ -50,7 +51,7 @@ export const matchReplicas = <Item extends ReplicaIdentity>(
   const matchers: ((item: Item) => boolean)[] = [
     (item) => item.service === target && item.project === project,
     (item) => item.service === target,
-    (item) => `${item.project}/${item.service}` === target,
+    (item) => toServiceKey(item.project, item.service) === target,
     (item) => item.container === target,
     (item) => item.project === target,
   ]
@@ -96,7 +97,7 @@ export const requireMatch = <Item extends ReplicaIdentity>(
 ): Item[] => {
   const matched = matchReplicas(items, target, currentProject)
   if (matched.length > 0) return matched
-  const known = [...new Set(items.map(({ project, service }) => `${project}/${service}`))]
+  const known = [...new Set(items.map(({ project, service }) => toServiceKey(project, service)))]
   throw new CommandError('not-found', `no service ${target} is running`, {
     hint: known.length > 0 ? `known services: ${known.join(', ')}` : 'start some with: serfnode up',
   })

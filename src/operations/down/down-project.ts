@@ -8,6 +8,7 @@ import {
 } from '../../connect/engine/host-engines.ts'
 import { findHostNode } from '../../connect/nodes/find-host.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
+import { splitServiceKey } from '../../lib/replica-key.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
 import { listAnchors } from '../../runtime/volumes/anchors/anchor-container.ts'
@@ -115,7 +116,7 @@ const listExistingServices = async (
     name: replica.service,
   }))
   const anchored = (await listAnchors(docker)).map(({ service = '' }) => {
-    const [owner, name = ''] = service.split('/')
+    const [owner, name] = splitServiceKey(service)
     return { project: owner, name }
   })
   const existing = [...stored, ...local, ...(host ? [] : anchored)].filter(

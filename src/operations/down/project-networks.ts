@@ -7,6 +7,7 @@ import { connectOtherEngines } from '../../connect/engine/host-engines.ts'
 import type { ContainerSummary, Docker, DockerNetwork } from '../../drivers/docker/client.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
 import { describeError } from '../../lib/errors.ts'
+import { isInProject, serviceKeyOf, toServiceKey } from '../../lib/replica-key.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import { pause } from '../../lib/time.ts'
@@ -57,7 +58,7 @@ export const awaitNetworkRemoval = async (
   const isGone = new Map(known.map(({ Name }) => [Name, true]))
   const settle = async (engine: Docker): Promise<void> => {
     const deadline = performance.now() + (host ? NODE_TIMEOUT_MS : 0)
-    const isRemoved = (key: string): boolean => key.startsWith(`${project}/`) && !remaining.has(key)
+    const isRemoved = (key: string): boolean => isInProject(key, project) && !remaining.has(key)
     const forwarders = await awaitClosedPorts(engine, isRemoved, deadline, context.signal)
     if (!host && forwarders[0]) await removePortTable(engine, forwarders[0].ImageID)
     for (const { Id } of forwarders)
@@ -87,12 +88,14 @@ export const awaitNetworkRemoval = async (
 const readCluster = async (host: HostClient) => {
   const [placement, services] = await Promise.all([host.hosts(), host.services()])
   const needed = new Set(services.flatMap(({ networks = [] }) => networks))
-  const remaining = new Set(services.map(({ project, name }) => `${project}/${name}`))
+  const remaining = new Set(services.map(serviceKeyOf))
   return { engines: toHostEngines(host, placement).map(({ docker }) => docker), needed, remaining }
 }
 
 const listLocalServices = async (docker: Docker): Promise<Set<string>> =>
-  new Set((await listReplicas(docker)).map(({ project, service }) => `${project}/${service}`))
+  new Set(
+    (await listReplicas(docker)).map(({ project, service }) => toServiceKey(project, service)),
+  )
 
 /** Returns the forwarders that are left at the deadline. */
 const awaitClosedPorts = async (

@@ -1,5 +1,6 @@
 import type { HostClient } from '../../connect/api/host-client.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
+import { splitServiceKey } from '../../lib/replica-key.ts'
 import { listAnchors, removeAnchor } from '../../runtime/volumes/anchors/anchor-container.ts'
 import { parseCopyName } from '../../spec/service/volume-copies.ts'
 
@@ -16,7 +17,7 @@ export const removeStrayAnchors = async (
   },
 ): Promise<void> => {
   const anchors = (await listAnchors(docker)).filter(({ service = '' }) => {
-    const [owner, name = ''] = service.split('/')
+    const [owner, name] = splitServiceKey(service)
     return owner === project && (names?.includes(name) ?? true)
   })
   if (anchors.length === 0) return

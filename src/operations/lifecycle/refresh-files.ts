@@ -3,6 +3,7 @@
 import type { ApiBody } from '../../api/schema/components.ts'
 import type { HostClient } from '../../connect/api/host-client.ts'
 import { describeError } from '../../lib/errors.ts'
+import { splitServiceKey, toServiceKey } from '../../lib/replica-key.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import { toFilesToWrite, updateContainerFiles } from '../../runtime/files/container-files.ts'
@@ -37,7 +38,7 @@ export const refreshServiceFiles = async (
       warn(err, `${service} keeps its configs and secrets; to read them again, add -f FILE to -p`)
       continue
     }
-    const stored = await storeFiles(host, `${project.name}/${service}`, onDisk, err)
+    const stored = await storeFiles(host, toServiceKey(project.name, service), onDisk, err)
     const containers = own.flatMap((target) =>
       target.service === service ? target.containers : [],
     )
@@ -54,7 +55,7 @@ const storeFiles = async (
   onDisk: readonly ReplicaFile[],
   err: OperationContext['err'],
 ): Promise<StoredFiles | undefined> => {
-  const [project, service] = serviceKey.split('/')
+  const [project, service] = splitServiceKey(serviceKey)
   const { self, hosts } = await host.hosts()
   if (!hosts.find(({ id }) => id === self)?.capabilities) {
     warn(

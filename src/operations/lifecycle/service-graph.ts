@@ -1,3 +1,5 @@
+import { toServiceKey } from '../../lib/replica-key.ts'
+
 // The order that `depends_on` gives to the replicas of a command. Pure.
 
 type ServiceName = { project: string; service: string }
@@ -5,7 +7,7 @@ type ServiceName = { project: string; service: string }
 /** `needs` names services of the same project. */
 export type ServiceLinks = { project: string; name: string; needs: readonly string[] }
 
-const keyOf = ({ project, service }: ServiceName): string => `${project}/${service}`
+const keyOf = ({ project, service }: ServiceName): string => toServiceKey(project, service)
 
 /** Everything that a service depends on, directly or not. Services of two files may form a cycle. */
 const findDependencies = (

@@ -1,5 +1,6 @@
 import type { ApiBody } from '../../api/schema/components.ts'
 import type { ContainerCreate } from '../../drivers/docker/container-types.ts'
+import { toServiceKey } from '../../lib/replica-key.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import {
   type ContainerNetworks,
@@ -70,7 +71,7 @@ export const oneOffContainer = (
       ...common.Labels,
       'com.docker.compose.oneoff': 'True',
       [SLUG_LABEL]: slug,
-      [LABEL.oneOff]: `${project}/${service}`,
+      [LABEL.oneOff]: toServiceKey(project, service),
       ...(reservation && { [LABEL.reservation]: reservation.id }),
     },
     HostConfig: { ...common.HostConfig, PortBindings, AutoRemove: oneOff.autoRemove },

@@ -1,4 +1,6 @@
 // What a finished `up` says about the releases that it made. Pure.
+
+import { toServiceKey } from '../../lib/replica-key.ts'
 import type { NewRelease } from '../../scheduler/releases/new-release.ts'
 import type { ServiceView } from '../../views/service-view.ts'
 import type { Specs } from '../up/adjust-specs.ts'
@@ -43,7 +45,7 @@ export const adviseAfterRollback = ({ released, services }: FinishedUp): string[
     run !== undefined ? `${name} (a job)` : previous ? name : `${name} (new)`,
   )
   const keys = standing.flatMap(({ project, name, previous }) =>
-    previous ? `${project}/${name}` : [],
+    previous ? toServiceKey(project, name) : [],
   )
   return [
     `not rolled back: ${names.join(', ')}`,

@@ -5,8 +5,8 @@ import {
   isHostReachable,
 } from '../../connect/engine/host-engines.ts'
 import { CommandError } from '../../lib/command-error.ts'
+import { parseReplicaId } from '../../lib/replica-key.ts'
 import { isAnonymousVolume, LABEL } from '../../runtime/labels.ts'
-import { parseReplicaId } from '../../runtime/replicas/rollout.ts'
 import { findLeftoverVolumes } from '../../runtime/volumes/leftover-volumes.ts'
 import { SHARED_DIR } from '../../runtime/volumes/owned-volumes.ts'
 import { removeVolumeIfFree } from '../../runtime/volumes/remove-volume.ts'

@@ -3,6 +3,7 @@
 import type { HostClient } from '../../connect/api/host-client.ts'
 import { isHostReachable } from '../../connect/engine/host-engines.ts'
 import { CommandError } from '../../lib/command-error.ts'
+import { toServiceKey } from '../../lib/replica-key.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
 import { pause } from '../../lib/time.ts'
@@ -81,7 +82,7 @@ const describeTakeover = (view: PlacementView, handover: HandoverView): string |
   if (!installed) return `${host} is taking over`
   const unready = view.replicas.find(
     (replica) =>
-      services.includes(`${replica.project}/${replica.service}`) &&
+      services.includes(toServiceKey(replica.project, replica.service)) &&
       (replica.host ?? to) === to &&
       !replica.run &&
       !replica.ready &&

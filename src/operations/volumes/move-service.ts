@@ -1,5 +1,6 @@
 import type { HostClient } from '../../connect/api/host-client.ts'
 import { CommandError } from '../../lib/command-error.ts'
+import { toServiceKey } from '../../lib/replica-key.ts'
 import type { ReplicaView } from '../../views/placement-view.ts'
 import type { StreamingContext } from '../context.ts'
 import { formatError } from '../format-error.ts'
@@ -22,7 +23,7 @@ export const moveService = async (
 }
 
 const keyOf = ({ project, service }: Pick<ReplicaView, 'project' | 'service'>): string =>
-  `${project}/${service}`
+  toServiceKey(project, service)
 
 /** Moves the services with data off a host, one after the other. Resolves to whether all could go. */
 export const moveAllData = async (

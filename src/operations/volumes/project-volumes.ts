@@ -2,6 +2,7 @@
 // does not mark as external, and the anonymous volumes of the file's services.
 
 import type { Docker, DockerVolume } from '../../drivers/docker/client.ts'
+import { splitServiceKey } from '../../lib/replica-key.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { originalLabels } from '../../runtime/volumes/copies/copy-volumes.ts'
 import { findLeftoverVolumes } from '../../runtime/volumes/leftover-volumes.ts'
@@ -71,7 +72,7 @@ export const selectVolumes = (
     return isOwn && (declared?.volumes.includes(name) ?? true) ? { name: volume.Name } : []
   })
   const anonymous = findLeftoverVolumes(volumes).flatMap(({ child = '', name, marker }) => {
-    const [owner, service = ''] = child.split('/')
+    const [owner, service] = splitServiceKey(child)
     const isInScope = owner === project && (declared?.services.includes(service) ?? true)
     return isInScope ? [{ name, marker }] : []
   })

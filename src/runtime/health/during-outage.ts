@@ -1,7 +1,8 @@
 // Corrects the last observation of a host's replicas for what is known while its engine is out.
+
+import { replicaKey } from '../../lib/replica-key.ts'
 import type { ContainerEndpoint } from '../../network/topology/topology.ts'
 import type { ObservedReplica, ObservedReplicas } from '../replicas/observed-replicas.ts'
-import { replicaKey } from '../replicas/rollout.ts'
 import type { ProbeVerdicts } from './replica-probes.ts'
 
 const UNCONFIRMED = 'may have ended: its engine does not answer, and it has no port to check'

@@ -2,6 +2,7 @@
 // After that its labels say the same, so it keeps its addresses when the node restarts. Pure.
 
 import type { ContainerSummary } from '../../drivers/docker/container-types.ts'
+import { splitServiceKey, toServiceKey } from '../../lib/replica-key.ts'
 import type { ContainerEndpoint } from '../../network/topology/topology.ts'
 import { LABEL } from '../labels.ts'
 import type { HostAssignments } from '../replicas/assignments.ts'
@@ -46,7 +47,7 @@ const toEndpoint = (
   held: ContainerAddresses,
   assignments: HostAssignments,
 ): ExtraEndpoint[] => {
-  const [project = '', service = ''] = id.split('/')
+  const [project, service] = splitServiceKey(id)
   const spec = assignments[project]?.services[service]?.spec
   if (spec?.one_off_of === undefined) return []
   const { Hostname } = spec.container
@@ -54,7 +55,7 @@ const toEndpoint = (
   return [
     {
       id,
-      service: `${project}/${service}`,
+      service: toServiceKey(project, service),
       names: [name, ...(Hostname ? [Hostname] : [])],
       oneOff: { usesAliases: usesAliases === true },
       state,
@@ -72,7 +73,7 @@ export const findUnusedRecords = (
   Object.entries(assignments)
     .flatMap(([project, { services }]) =>
       Object.entries(services).flatMap(([name, { spec }]) =>
-        spec.one_off_of === undefined ? [] : `${project}/${name}`,
+        spec.one_off_of === undefined ? [] : toServiceKey(project, name),
       ),
     )
     .filter((key) => !endpoints.some(({ service }) => service === key))

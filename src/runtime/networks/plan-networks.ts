@@ -3,8 +3,8 @@
 import type { DockerNetwork, IpamConfig } from '../../drivers/docker/api/networks.ts'
 import type { ContainerSummary } from '../../drivers/docker/container-types.ts'
 import { isCidr, overlaps } from '../../lib/ip.ts'
+import { parseReplicaId } from '../../lib/replica-key.ts'
 import { LABEL } from '../labels.ts'
-import { parseReplicaId } from '../replicas/rollout.ts'
 import { COMPOSE_PROJECT_LABEL, type DesiredNetwork } from './desired-networks.ts'
 
 export type EngineNetworks = {

@@ -3,6 +3,7 @@
 import type { DockerNetwork } from '../../drivers/docker/api/networks.ts'
 import type { ContainerInspect } from '../../drivers/docker/container-types.ts'
 import { normalizeIp } from '../../lib/ip.ts'
+import { parseReplicaId, toServiceKey } from '../../lib/replica-key.ts'
 import type { ContainerEndpoint } from '../../network/topology/topology.ts'
 import type { InterfaceAddresses } from '../../spec/service/network-layout.ts'
 import { routedAttachments } from '../../spec/service/networking.ts'
@@ -10,7 +11,7 @@ import { LABEL } from '../labels.ts'
 import type { AssignedNetwork, HostAssignments } from '../replicas/assignments.ts'
 import type { ObservedReplica } from '../replicas/observed-replicas.ts'
 import { replicaName } from '../replicas/replica-container.ts'
-import { parseReplicaId, type Replica } from '../replicas/rollout.ts'
+import type { Replica } from '../replicas/rollout.ts'
 import { ipv4Addresses, leasedAddresses } from './held-addresses.ts'
 import type { ContainerAddresses, LeaseRequest } from './leases.ts'
 
@@ -107,7 +108,7 @@ export const toReplicaEndpoint = (
   const { Hostname } = spec.container
   return {
     id,
-    service: `${project}/${service}`,
+    service: toServiceKey(project, service),
     names: [replicaName(replica), ...(Hostname ? [Hostname] : [])],
     state: isServing ? runningState : 'reserved',
     addresses,
@@ -130,6 +131,8 @@ export const findStoppingEndpoints = (
     const { project, service } = parseReplicaId(id)
     const addresses = addressesOf(container)
     if (!assignments[project]?.services[service] || Object.keys(addresses).length === 0) return []
-    return [{ id, service: `${project}/${service}`, names: [], state: 'reserved', addresses }]
+    return [
+      { id, service: toServiceKey(project, service), names: [], state: 'reserved', addresses },
+    ]
   })
 }

@@ -3,6 +3,7 @@
 // endpoints.
 
 import type { ContainerInspect, ContainerSummary } from '../../drivers/docker/container-types.ts'
+import { parseReplicaId } from '../../lib/replica-key.ts'
 import { monotonicNow } from '../../lib/time.ts'
 import type { ContainerEndpoint } from '../../network/topology/topology.ts'
 import type { ImageFetchProgress } from '../images/image-fetcher.ts'
@@ -13,7 +14,7 @@ import type { HostAssignments } from '../replicas/assignments.ts'
 import type { ObservedReplica, ObservedReplicas } from '../replicas/observed-replicas.ts'
 import { replicaName } from '../replicas/replica-container.ts'
 import { findImageFetch } from '../replicas/required-images.ts'
-import { parseReplicaId, type Replica } from '../replicas/rollout.ts'
+import type { Replica } from '../replicas/rollout.ts'
 import { type ContainerNetworks, planContainerNetworks } from './container-networks.ts'
 import { occupiedAddresses } from './held-addresses.ts'
 import { type ContainerAddresses, leaseAddresses, NO_LEASES } from './leases.ts'

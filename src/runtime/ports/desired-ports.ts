@@ -1,4 +1,6 @@
 // What this host has to do for the published ports of each service on cluster networks. Pure.
+
+import { toServiceKey } from '../../lib/replica-key.ts'
 import { clusterPorts } from '../../spec/service/host-ports.ts'
 import type { PublishedPort } from '../../spec/service/networking.ts'
 import type { HostAssignments, ServiceAssignment } from '../replicas/assignments.ts'
@@ -44,7 +46,7 @@ export const toDesiredPorts = (input: PortsInput): DesiredPorts[] =>
       const { spec, deletion } = assignment
       const ports = clusterPorts(spec)
       if (deletion || ports.length === 0) return []
-      const service = `${project}/${name}`
+      const service = toServiceKey(project, name)
       const replicas = input.observed.rollout.replicas
         .filter((replica) => replica.project === project && replica.service === name)
         .map((replica) => ({ ...replica, ...input.observed.replicas.get(replica.id) }))

@@ -1,5 +1,6 @@
 // Decides which forwarders a host keeps, removes and creates. Pure.
 import type { ContainerSummary } from '../../drivers/docker/container-types.ts'
+import { projectOfKey } from '../../lib/replica-key.ts'
 import { type HostPort, toHostPorts } from '../../spec/service/host-ports.ts'
 import type { PublishedPort } from '../../spec/service/networking.ts'
 import { LABEL } from '../labels.ts'
@@ -34,7 +35,7 @@ export const planForwarders = (
   context: PlanContext,
 ): ForwarderPlan => {
   const existing = findForwarders(context.containers).filter(({ service }) =>
-    context.projects.includes(service.split('/')[0] ?? ''),
+    context.projects.includes(projectOfKey(service)),
   )
   const plans = desired.map((ports) => planService(ports, existing, context))
   const kept = plans.flatMap((plan) => plan.kept)

@@ -9,6 +9,7 @@ import { createWaker } from '../../lib/async.ts'
 import { describeError } from '../../lib/errors.ts'
 import type { Logger } from '../../lib/log.ts'
 import { isLoopback } from '../../lib/net.ts'
+import { splitServiceKey } from '../../lib/replica-key.ts'
 import { backoffMs, monotonicNow, pause } from '../../lib/time.ts'
 import type { HostPort } from '../../spec/service/host-ports.ts'
 import { ignoreNotFound } from '../remove-container.ts'
@@ -151,7 +152,7 @@ export const supervisePorts = (options: SupervisePortsOptions) => {
 
   /** The table will change as soon as a replica of a new version runs. */
   const expectsReplica = (next: DesiredPorts): boolean => {
-    const [project = '', name = ''] = next.service.split('/')
+    const [project, name] = splitServiceKey(next.service)
     const isHere = Boolean(assignments[project]?.services[name]?.numbers.length)
     const isExternal = next.ports.some(({ address }) => !isLoopback(address))
     if (!isHere || !isExternal || next.owner !== 'forwarders') return false

@@ -1,9 +1,9 @@
 // Which containers of an engine have a port, and whether they are about to give it up. Pure.
 import type { ContainerSummary } from '../../drivers/docker/container-types.ts'
+import { parseReplicaId } from '../../lib/replica-key.ts'
 import { type HostPort, portsCollide } from '../../spec/service/host-ports.ts'
 import { LABEL } from '../labels.ts'
 import type { HostAssignments } from '../replicas/assignments.ts'
-import { parseReplicaId } from '../replicas/rollout.ts'
 
 /** A port of the host, and the port of the container to which Docker sends it. */
 export type BoundPort = HostPort & { target: number }

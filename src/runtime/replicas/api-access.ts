@@ -2,6 +2,7 @@
 // own. The node reads the tokens back from the engine, so it stores none, and each ends with its container.
 import { createHash, randomBytes } from 'node:crypto'
 import type { ContainerCreate } from '../../drivers/docker/container-types.ts'
+import { toServiceKey } from '../../lib/replica-key.ts'
 import { API_PORT, CONSUL_PORT, NODE_API_NAME } from '../../spec/settings/api-ports.ts'
 import type { ObservedReplicas } from './observed-replicas.ts'
 
@@ -34,6 +35,6 @@ export const listApiCallers = ({ rollout, replicas }: ObservedReplicas): Map<str
     rollout.replicas.flatMap(({ id, project, service, spec }) => {
       const variables = spec.uses_api ? replicas.get(id)?.container?.Config.Env : undefined
       const token = variables?.find((each) => each.startsWith(`${TOKEN_VARIABLE}=`))?.split('=')[1]
-      return token ? [[tokenDigest(token), `${project}/${service}`]] : []
+      return token ? [[tokenDigest(token), toServiceKey(project, service)]] : []
     }),
   )

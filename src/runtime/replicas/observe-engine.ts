@@ -2,6 +2,7 @@
 import type { DockerVolume } from '../../drivers/docker/api/volumes.ts'
 import type { ContainerInspect } from '../../drivers/docker/container-types.ts'
 import { inspectIfExists } from '../../drivers/docker/inspect.ts'
+import { replicaKeyOfId } from '../../lib/replica-key.ts'
 import type { RuntimeDocker } from '../docker.ts'
 import { isFileVolume, removeUnusedFileVolumes } from '../files/file-volume.ts'
 import { findImage, type ImageLookup, type LocalImageNames } from '../images/find-image.ts'
@@ -10,7 +11,6 @@ import { parseEngineTime } from '../observed-container.ts'
 import { findLeftoverVolumes } from '../volumes/leftover-volumes.ts'
 import type { HostAssignments } from './assignments.ts'
 import { type RequiredImage, requiredImages } from './required-images.ts'
-import { parseReplicaId, replicaKey } from './rollout.ts'
 
 export type EngineCache = ReturnType<typeof createEngineCache>
 
@@ -86,7 +86,7 @@ const findData = (volumes: readonly DockerVolume[]): string[] => {
     ({ Name, Labels }) => !isAnonymousVolume(Name) && !isFileVolume(Name) && !Labels[LABEL.left],
   )
   const replicaKeys = findLeftoverVolumes(volumes).flatMap(({ child }) =>
-    child?.includes('/') ? replicaKey(parseReplicaId(child)) : [],
+    child?.includes('/') ? replicaKeyOfId(child) : [],
   )
   return [...new Set([...named.map(({ Name }) => Name), ...replicaKeys])].sort()
 }

@@ -2,13 +2,14 @@
 import type { ContainerInspect } from '../../drivers/docker/container-types.ts'
 import { createKeyedJobs } from '../../lib/keyed-jobs.ts'
 import { joinHostPort } from '../../lib/net.ts'
+import { replicaKey } from '../../lib/replica-key.ts'
 import { pollUntil } from '../../lib/time.ts'
 import { type ObservedContainer, runKey } from '../observed-container.ts'
 import { getHistory, type ReconcilerMemory } from '../reconciler/memory.ts'
 import type { ReconcilerHandle } from '../reconciler/reconciler.ts'
 import { probeAddresses } from './readiness.ts'
 import type { ReplicaReport } from './replica-report.ts'
-import { type Replica, replicaKey } from './rollout.ts'
+import type { Replica } from './rollout.ts'
 import type { SuperviseReplicasOptions } from './supervise-options.ts'
 
 type PortProbe = {

@@ -2,11 +2,12 @@
 // swap: the replica's name then means the new container, while the old one is still draining.
 import { describeError } from '../../lib/errors.ts'
 import type { Logger } from '../../lib/log.ts'
+import { replicaKey, replicaKeyOfId } from '../../lib/replica-key.ts'
 import type { RuntimeDocker } from '../docker.ts'
 import type { ObservedContainer } from '../observed-container.ts'
 import { ignoreNotFound } from '../remove-container.ts'
 import { replicaName } from './replica-container.ts'
-import { parseReplicaId, type Replica, replicaKey } from './rollout.ts'
+import type { Replica } from './rollout.ts'
 
 /** The container `containerId` gets `name`, after `predecessorId` has given it up. */
 export type Rename = {
@@ -30,7 +31,7 @@ export const planRenames = (
     const rename = { replicaId: replica.id, containerId: container.id, name }
     const namesake = containers.find((other) => other.name === name)
     if (!namesake) return rename
-    const isPredecessor = replicaKey(parseReplicaId(namesake.taskId)) === replicaKey(replica)
+    const isPredecessor = replicaKeyOfId(namesake.taskId) === replicaKey(replica)
     // A predecessor that does not run has no use for the name, and its successor may never be ready.
     const isDue = isReady(container) || namesake.status !== 'running'
     return isPredecessor && isDue ? { ...rename, predecessorId: namesake.id } : []

@@ -1,4 +1,5 @@
 import type { ContainerCreate, HostConfig, PortMap } from '../../drivers/docker/container-types.ts'
+import type { ReplicaSlot } from '../../lib/replica-key.ts'
 import { updateOrder } from '../../spec/service/service-spec.ts'
 import { toFilesToWrite } from '../files/container-files.ts'
 import { toHookLabel } from '../hooks/hook-label.ts'
@@ -7,7 +8,7 @@ import { LABEL } from '../labels.ts'
 import { replicaPortBindings } from '../ports/port-bindings.ts'
 import type { DesiredContainer } from '../reconciler/task.ts'
 import { legacyAliases, legacyDnsSettings } from './legacy/legacy-container.ts'
-import { type Replica, type ReplicaSlot, replicaId } from './rollout.ts'
+import { type Replica, replicaId } from './rollout.ts'
 
 /** The network of a host's node and its legacy replicas, and the uplink of its router. */
 export const REPLICA_NETWORK = 'serfnode'

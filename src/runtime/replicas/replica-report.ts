@@ -1,7 +1,7 @@
+import { replicaKey } from '../../lib/replica-key.ts'
 import { isFinalState, type TaskStatus } from '../../spec/task/status.ts'
 import { LABEL } from '../labels.ts'
 import type { ObservedReplicas } from './observed-replicas.ts'
-import { replicaKey } from './rollout.ts'
 
 /** Why a version does not run. */
 export type ReplicaFailure = { version: string; reason: string; lines: readonly string[] }

@@ -1,6 +1,8 @@
 // Decides which containers of its replicas a host needs right now. During an update a replica may
 // have two: the new one starts beside the old one, which drains once the new one is ready. The
 // scheduler says whose turn it is, and the reconciler does the starting and removing. Pure.
+
+import { parseReplicaId, type ReplicaSlot } from '../../lib/replica-key.ts'
 import {
   isJob,
   needsQuorum,
@@ -9,9 +11,6 @@ import {
 } from '../../spec/service/service-spec.ts'
 import type { ObservedContainer } from '../observed-container.ts'
 import type { HostAssignments, ServiceAssignment } from './assignments.ts'
-
-/** Identifies one of the replicas of a service. */
-export type ReplicaSlot = { project: string; service: string; number: number }
 
 /** The service name of the container that publishes a legacy project's ports. No real service has it. */
 export const PORT_PUBLISHER = ''
@@ -79,15 +78,6 @@ export const replicaId = (
   [project, service, number, ...(updateOrder(spec) === 'stop-first' ? [] : [spec.version])].join(
     '/',
   )
-
-export const parseReplicaId = (id: string): ReplicaSlot => {
-  const [project = '', service = '', number] = id.split('/')
-  return { project, service, number: Number(number) }
-}
-
-/** The key by which all hosts know a replica: `shop/web/2`. */
-export const replicaKey = ({ project, service, number }: ReplicaSlot): string =>
-  `${project}/${service}/${number}`
 
 export const planRollout = (assignments: HostAssignments, input: RolloutInput): RolloutPlan => {
   const decisions = listSlots(assignments, input.containers).flatMap((state) =>

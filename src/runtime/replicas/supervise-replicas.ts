@@ -3,6 +3,7 @@
 // the proxy.
 
 import type { ContainerInspect } from '../../drivers/docker/container-types.ts'
+import { parseReplicaId } from '../../lib/replica-key.ts'
 import { monotonicNow, RESYNC_MS } from '../../lib/time.ts'
 import type { LocalImageNames } from '../images/find-image.ts'
 import { createImageFetcher, type ImageFetchProgress } from '../images/image-fetcher.ts'
@@ -39,7 +40,6 @@ import { toReplicaTask } from './replica-tasks.ts'
 import { findImageFetch } from './required-images.ts'
 import {
   findInPlaceUpdates,
-  parseReplicaId,
   planRollout,
   type Replica,
   type RolloutPlan,

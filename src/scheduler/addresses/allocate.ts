@@ -3,6 +3,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { quickHash } from '../../lib/hash.ts'
 import type { IpFamily } from '../../lib/ip.ts'
+import { parseReplicaId } from '../../lib/replica-key.ts'
 import type { NetworkLayout } from '../../spec/service/network-layout.ts'
 import type { NetworkDefinition } from '../../spec/service/networking.ts'
 import type { ClusterState } from '../state.ts'
@@ -146,7 +147,7 @@ const createAllocator = (network: ClusterNetwork, hosts: ClusterState['hosts']) 
     if (membership || !isDirect(service.spec)) return undefined
     return [...hosts.values()]
       .flatMap((host) => endpointsOf(host, serviceKey))
-      .filter(({ id }) => id.split('/')[2] === '1')
+      .filter(({ id }) => parseReplicaId(id).number === 1)
       .flatMap((endpoint) => byName(endpoint.addresses, name)?.ipv4 ?? [])
       .find((address) => space.dynamic.has(address) && !ofServices.has(address))
   }

@@ -1,8 +1,9 @@
 // The networks of each service as this host's reconciler needs them.
 
+import { replicaService } from '../../lib/replica-key.ts'
 import type { AssignedNetwork, ServiceAssignment } from '../../runtime/replicas/assignments.ts'
 import { isOneOffSpec } from '../../spec/service/service-spec.ts'
-import { type HostRecord, replicaService, type ServiceRecord } from '../state.ts'
+import type { HostRecord, ServiceRecord } from '../state.ts'
 import type { ClusterView } from '../view.ts'
 import { type ClusterNetwork, clusterNetworks } from './cluster-networks.ts'
 import { byName } from './definition.ts'

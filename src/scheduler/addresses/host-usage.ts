@@ -1,6 +1,8 @@
 // Indexes of a host's endpoints and claims. Each network asks about them in each pass.
+
+import { replicaService } from '../../lib/replica-key.ts'
 import type { ContainerEndpoint } from '../../network/topology/topology.ts'
-import { type Claims, type HostRecord, replicaService } from '../state.ts'
+import type { Claims, HostRecord } from '../state.ts'
 
 const NO_ENDPOINTS: readonly ContainerEndpoint[] = []
 const NO_ADDRESSES: ReadonlyMap<string, ContainerEndpoint> = new Map()

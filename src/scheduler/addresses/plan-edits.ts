@@ -1,14 +1,10 @@
 // The address side of a user's edit: lays out new and changed networks, and gives the edited
 // services their addresses. Other users of a changed network follow through `repair.ts`.
 import { isDeepStrictEqual } from 'node:util'
+import { projectOfKey, splitServiceKey } from '../../lib/replica-key.ts'
 import { type NetworkDefinition, routedAttachments } from '../../spec/service/networking.ts'
 import type { ServiceSpec } from '../../spec/service/service-spec.ts'
-import {
-  type ClusterState,
-  type DesiredService,
-  type ServiceEdit,
-  splitServiceKey,
-} from '../state.ts'
+import type { ClusterState, DesiredService, ServiceEdit } from '../state.ts'
 import { type AllocationContext, assignMemberships, isSameLayout, layOut } from './allocate.ts'
 import {
   type ClusterNetwork,
@@ -138,7 +134,7 @@ const chooseDefinition = (
   const others = current.users
     .filter(({ service }) => !service.deleting)
     .map(({ serviceKey }) => serviceKey)
-    .filter((serviceKey) => splitServiceKey(serviceKey)[0] !== project)
+    .filter((serviceKey) => projectOfKey(serviceKey) !== project)
   if (others.length === 0) return wanted
   const owner = owningProject(current.definition) ?? project
   if (owner !== project) {

@@ -1,6 +1,7 @@
 // Derives the topology from the replicated state. What hosts report about their containers counts
 // only as far as they own the addresses.
 
+import { replicaKeyOfId, splitServiceKey } from '../../lib/replica-key.ts'
 import type {
   Addresses,
   ContainerEndpoint,
@@ -16,7 +17,7 @@ import { PHASE_RANKS } from '../claim-precedence.ts'
 import { isLeftBehind } from '../custody/handovers.ts'
 import { isDown } from '../liveness.ts'
 import { isOwnerUp } from '../slots.ts'
-import { type Claim, type HostRecord, type ServiceRecord, splitServiceKey } from '../state.ts'
+import type { Claim, HostRecord, ServiceRecord } from '../state.ts'
 import type { ClusterView } from '../view.ts'
 import { attachmentsOf, type ClusterNetwork, clusterNetworks } from './cluster-networks.ts'
 import { isDirect } from './demand.ts'
@@ -159,8 +160,7 @@ const collectEndpoints = (context: TopologyContext): Map<string, TopologyEndpoin
       const group = groups.get(endpoint.service) ?? []
       // Its host is about to stop a replica that lost its claim, and may do so before we hear of it.
       const isSuperseded =
-        endpoint.state !== 'reserved' &&
-        (readyOwners.get(endpoint.id.split('/', 3).join('/')) ?? id) !== id
+        endpoint.state !== 'reserved' && (readyOwners.get(replicaKeyOfId(endpoint.id)) ?? id) !== id
       group.push({
         ...endpoint,
         ...(isSuperseded && { state: 'draining' }),

@@ -1,5 +1,7 @@
 // Which host has the current generation of a volume. The handover with the highest one decides, so
 // neither a clock nor the order in which records arrive matters.
+
+import { toReplicaKey } from '../../lib/replica-key.ts'
 import type { NamespaceGroup } from '../groups/namespace-groups.ts'
 import { type ClusterState, type ServiceRecord, volumeKey } from '../state.ts'
 import { type DataVolume, type Handover, volumeNames } from './records.ts'
@@ -17,7 +19,8 @@ export const usesVolume = (
   ]
   return members.some(({ key, service: { spec } }) =>
     volume.anonymous
-      ? spec.placement.has_data && key === `${volume.service}/${volume.anonymous.number}`
+      ? spec.placement.has_data &&
+        key === toReplicaKey(volume.service ?? '', volume.anonymous.number)
       : !spec.placement.is_global && spec.placement.volumes.includes(volume.name),
   )
 }

@@ -1,9 +1,11 @@
 // The members of a namespace group that one update replaces succeed or fail together: those with a
 // new version, and those that join them and so get new containers too.
+
+import { splitServiceKey } from '../../lib/replica-key.ts'
 import type { ReplicaFailure } from '../../runtime/replicas/replica-report.ts'
 import { createDependencyChecker } from '../dependencies.ts'
 import { currentReport, isAtRest, isUpToDate, type Slot, type SlotsByService } from '../slots.ts'
-import { type ServiceRecord, splitServiceKey } from '../state.ts'
+import type { ServiceRecord } from '../state.ts'
 import type { ClusterView } from '../view.ts'
 import type { GroupMember, NamespaceGroup } from './namespace-groups.ts'
 

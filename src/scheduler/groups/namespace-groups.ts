@@ -1,14 +1,11 @@
 // Services that share namespaces, directly or through others, form a group. It runs on one host, so
 // what holds for the placement of one member holds for all.
+
+import { siblingServiceKey, splitServiceKey } from '../../lib/replica-key.ts'
 import { namespaceOwners } from '../../spec/service/namespaces.ts'
 import { needsQuorum } from '../../spec/service/service-spec.ts'
 import { checkConstraints } from '../filters.ts'
-import {
-  type ClusterState,
-  type ServiceRecord,
-  siblingServiceKey,
-  splitServiceKey,
-} from '../state.ts'
+import type { ClusterState, ServiceRecord } from '../state.ts'
 
 export type GroupMember = {
   serviceKey: string

@@ -1,7 +1,8 @@
+import { siblingServiceKey } from '../../lib/replica-key.ts'
 import { namespaceOwners } from '../../spec/service/namespaces.ts'
 import { describeObstacle, findObstacle } from '../dependency-obstacles.ts'
 import { currentReport, type SlotsByService } from '../slots.ts'
-import { type ClusterState, type ServiceRecord, siblingServiceKey } from '../state.ts'
+import type { ClusterState, ServiceRecord } from '../state.ts'
 
 /**
  * Why an owner of the service's namespaces will not run without a user. Unlike any other

@@ -1,6 +1,7 @@
 // A replica that fails for a reason of its host is evicted, and the host remembers that as a
 // rejection of the service. No replica moves to a host with one, so each host is tried once.
 
+import { replicaService } from '../../lib/replica-key.ts'
 import type { ReplicaFailure } from '../../runtime/replicas/replica-report.ts'
 import { describeHostFault } from '../../spec/task/host-fault.ts'
 import type { Claimant } from '../claim-precedence.ts'
@@ -8,7 +9,6 @@ import {
   type Claim,
   type ClusterState,
   type HostRecord,
-  replicaService,
   type ServiceRecord,
   serviceRevision,
 } from '../state.ts'

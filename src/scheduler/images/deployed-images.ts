@@ -5,6 +5,7 @@ import * as v from 'valibot'
 import type { TableEntry } from '../../cluster/store/entry.ts'
 import type { Table } from '../../cluster/store/table.ts'
 import { FiniteNumberSchema } from '../../lib/json-schemas.ts'
+import { toServiceKey } from '../../lib/replica-key.ts'
 import {
   type ImageIdentity,
   ImageIdentitySchema,
@@ -98,7 +99,7 @@ export const recordDeployedImages = (
   const times = [...records.values()].flatMap(({ current }) => current.map(({ at }) => at + 1))
   const origin = { host: hostName(state, self), at: Math.max(Math.round(table.now()), ...times) }
   for (const [name, spec] of Object.entries(services)) {
-    const serviceKey = `${project}/${name}`
+    const serviceKey = toServiceKey(project, name)
     const stored = serviceCodec.decode(table.get(serviceCodec.key(serviceKey))?.value)
     // `--no-recreate` has kept the old image.
     if (stored?.spec.image_mark !== spec.image_mark) continue

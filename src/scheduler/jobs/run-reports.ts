@@ -1,7 +1,9 @@
 // The reconciler describes a job's container, and the run log its run. Users see the run.
+
+import { replicaService } from '../../lib/replica-key.ts'
 import type { ReplicaReport } from '../../runtime/replicas/replica-report.ts'
 import type { TaskStatus } from '../../spec/task/status.ts'
-import { type ClusterState, type RunRecord, replicaService, type ServiceRecord } from '../state.ts'
+import type { ClusterState, RunRecord, ServiceRecord } from '../state.ts'
 import { findRunRecord } from './run-status.ts'
 
 /** This host's reports as it publishes them: a job's is in the service's version, and names its run. */

@@ -1,6 +1,7 @@
 // Makes the record of a release: for a user's edit on this host, or for one that left none.
 import * as v from 'valibot'
 import type { Table } from '../../cluster/store/table.ts'
+import { splitServiceKey } from '../../lib/replica-key.ts'
 import { diffSpecs } from '../../spec/service/diff-specs.ts'
 import type { ServiceSpec } from '../../spec/service/service-spec.ts'
 import { readVersionVector } from '../codec.ts'
@@ -10,7 +11,6 @@ import {
   previousVersion,
   type ServiceEdit,
   type ServiceRecord,
-  splitServiceKey,
   type VersionVector,
 } from '../state.ts'
 import type { ClusterView } from '../view.ts'

@@ -2,16 +2,16 @@
 // It makes the edits of the real one, and writes none. Field names are part of the HTTP API.
 import { isDeepStrictEqual } from 'node:util'
 import type { Table } from '../../cluster/store/table.ts'
+import { splitServiceKey, toServiceKey } from '../../lib/replica-key.ts'
 import { constraintCapability } from '../../spec/service/capabilities.ts'
 import { diffSpecs } from '../../spec/service/diff-specs.ts'
-
 import type { ProjectSpec, ServiceSpec } from '../../spec/service/service-spec.ts'
 import { placeReplicas } from '../choose-host.ts'
 import { planProject } from '../desired-state.ts'
 import { listUnmetPlacements } from '../held-by-data.ts'
 import type { UpdateOptions } from '../recreate.ts'
 import { isWithoutHost } from '../slots.ts'
-import { type ServiceEdit, splitServiceKey, volumeKey } from '../state.ts'
+import { type ServiceEdit, volumeKey } from '../state.ts'
 import type { ClusterView } from '../view.ts'
 import { isLost } from '../volumes/lost-volumes.ts'
 import { findRestoredVolumes } from '../volumes/volume-edits.ts'
@@ -55,8 +55,8 @@ export const previewProject = (
   { without = [], replicas = {}, ...options }: PreviewRequest,
 ): ProjectPreview => {
   const removals = without.flatMap((name): ServiceEdit[] => {
-    const service = current.state.services.get(`${project}/${name}`)
-    return service ? [[`${project}/${name}`, { ...service, deleting: true }]] : []
+    const service = current.state.services.get(toServiceKey(project, name))
+    return service ? [[toServiceKey(project, name), { ...service, deleting: true }]] : []
   })
   const before = withEdits(withAcceptedVolumes(current, project), removals)
   const edits = planProject(table, before, project, spec, options).map((edit) =>

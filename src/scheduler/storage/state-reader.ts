@@ -1,8 +1,9 @@
 import type { TableEntry } from '../../cluster/store/entry.ts'
 import type { Table } from '../../cluster/store/table.ts'
+import { projectOfKey } from '../../lib/replica-key.ts'
 import { isServiceKey } from '../../spec/service/schema.ts'
 import { createStateDecoder, serviceCodec } from '../codec.ts'
-import { type ClusterState, splitServiceKey } from '../state.ts'
+import type { ClusterState } from '../state.ts'
 
 /** Returns a function that decodes the table. It looks at the tombstones only when they have changed. */
 export const createStateReader = (table: Pick<Table, 'records' | 'tombstones'>) => {
@@ -25,5 +26,5 @@ const listProjects = (entries: readonly TableEntry[]): Set<string> => {
   const serviceKeys = entries.flatMap(({ key }) =>
     key.startsWith(prefix) ? key.slice(prefix.length) : [],
   )
-  return new Set(serviceKeys.filter(isServiceKey).map((key) => splitServiceKey(key)[0]))
+  return new Set(serviceKeys.filter(isServiceKey).map((key) => projectOfKey(key)))
 }

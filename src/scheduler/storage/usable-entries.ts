@@ -1,6 +1,7 @@
 // Which records of a host's file may be used when some of them are damaged.
 import type { TableEntry } from '../../cluster/store/entry.ts'
 import type { EntryFilter } from '../../cluster/store/stored-table.ts'
+import { replicaService, splitServiceKey } from '../../lib/replica-key.ts'
 import {
   autoscaleCodec,
   custodyCodec,
@@ -16,7 +17,6 @@ import {
   volumeCodec,
 } from '../codec.ts'
 import { createHistoryDecoder } from '../releases/history-codec.ts'
-import { replicaService, splitServiceKey } from '../state.ts'
 import { SCHEDULER_RETENTION } from './retention.ts'
 
 const CODECS = [

@@ -1,9 +1,11 @@
 // Keeps a replica from starting while a volume that it has used is gone, and says what to do.
+
+import { splitServiceKey, toReplicaKey } from '../../lib/replica-key.ts'
 import type { ServiceAssignment } from '../../runtime/replicas/assignments.ts'
 import type { ServiceSpec } from '../../spec/service/service-spec.ts'
 import { isDown, type LivenessMap } from '../liveness.ts'
 import type { Slot } from '../slots.ts'
-import { type ClusterState, hostName, splitServiceKey, type VolumeRecord } from '../state.ts'
+import { type ClusterState, hostName, type VolumeRecord } from '../state.ts'
 import type { ClusterView } from '../view.ts'
 
 /** A volume in the response of `GET /v1/hosts`. `host` is an id. */
@@ -39,7 +41,7 @@ export const findVolumes = (
   placement.has_data
     ? [...volumes.values()].filter(({ name, service, anonymous }) =>
         anonymous
-          ? `${service}/${anonymous.number}` === replicaKey
+          ? toReplicaKey(service, anonymous.number) === replicaKey
           : placement.volumes.includes(name),
       )
     : []
@@ -86,7 +88,7 @@ export const withRequiredVolumes = (
   const waitingFor = { ...assignment.waitingFor }
   const volumes: Record<number, VolumeRecord[]> = {}
   for (const number of assignment.numbers) {
-    const required = findVolumes(state, `${serviceKey}/${number}`, assignment.spec).filter(
+    const required = findVolumes(state, toReplicaKey(serviceKey, number), assignment.spec).filter(
       (volume) => volume.host === self && volume.state !== 'unused',
     )
     if (required.length > 0) volumes[number] = required

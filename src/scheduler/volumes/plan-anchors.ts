@@ -1,11 +1,13 @@
 // Which of this host's volumes must survive a prune.
+
+import { replicaService } from '../../lib/replica-key.ts'
 import type { AnchorPlan } from '../../runtime/volumes/anchors/anchor-keeper.ts'
 import { parseCopyName } from '../../spec/service/volume-copies.ts'
 import { listUsers } from '../custody/data-unit.ts'
 import { findOpenHandover } from '../custody/handovers.ts'
 import { volumeNames } from '../custody/records.ts'
 import { isRemovedHost } from '../host-removal.ts'
-import { replicaService, volumeKey } from '../state.ts'
+import { volumeKey } from '../state.ts'
 import { type ClusterView, isSyncing } from '../view.ts'
 import { type LocalVolumes, mountsVolume } from './volume-records.ts'
 

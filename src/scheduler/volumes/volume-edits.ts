@@ -1,7 +1,8 @@
 // A user's edits of the records of volumes: the two ways out when one is gone.
 import type { Table } from '../../cluster/store/table.ts'
+import { projectOfKey } from '../../lib/replica-key.ts'
 import { putRecord, volumeCodec } from '../codec.ts'
-import { splitServiceKey, type VolumeRecord, volumeKey } from '../state.ts'
+import { type VolumeRecord, volumeKey } from '../state.ts'
 import type { ClusterView } from '../view.ts'
 
 /** The next container gets an empty volume if it is gone. One that is mounted is recorded again. */
@@ -17,7 +18,7 @@ export const forgetVolumes = (
 
 /** The volumes of a project that were gone and exist again. */
 export const findRestoredVolumes = ({ state }: ClusterView, project: string): VolumeRecord[] => {
-  const isOfProject = (serviceKey: string): boolean => splitServiceKey(serviceKey)[0] === project
+  const isOfProject = (serviceKey: string): boolean => projectOfKey(serviceKey) === project
   const named = [...state.services].flatMap(([serviceKey, { spec }]) =>
     isOfProject(serviceKey) ? spec.placement.volumes : [],
   )

@@ -2,9 +2,10 @@
 // volume without a word, so only such a record tells a volume that is gone from one that is new.
 // Other hosts have copies, which is how a host that was wiped learns what it had.
 
+import { replicaService, toReplicaKey } from '../../lib/replica-key.ts'
 import { isJob, type ServiceSpec } from '../../spec/service/service-spec.ts'
 import { findOpenHandover } from '../custody/handovers.ts'
-import { replicaService, type ServiceRecord, type VolumeRecord, volumeKey } from '../state.ts'
+import { type ServiceRecord, type VolumeRecord, volumeKey } from '../state.ts'
 import { type ClusterView, isSyncing } from '../view.ts'
 
 /** A volume in a container of a replica. */
@@ -97,7 +98,7 @@ const isSuperseded = (
   containers: ReadonlyMap<string, unknown>,
 ): boolean => {
   const { name, service, anonymous } = record
-  if (anonymous) return containers.has(`${service}/${anonymous.number}`)
+  if (anonymous) return containers.has(toReplicaKey(service, anonymous.number))
   return view.slots.some(
     ({ owner, globalHost, service: { spec } }) =>
       owner !== undefined &&

@@ -1,5 +1,6 @@
 // What people read about moves, standby copies and superseded volumes, and when a copy is too old.
 
+import { splitServiceKey } from '../../lib/replica-key.ts'
 import { formatAge } from '../../spec/units.ts'
 import type { HandoverView, MoveView, StandbyView } from '../custody-view.ts'
 import type { PlacementView } from '../placement-view.ts'
@@ -79,7 +80,7 @@ export const findStaleCopies = ({ placement, clock }: DiagnosisInput): LinkedFau
     ([serviceKey, standby]) => {
       const taken = findBestCopy(placement, serviceKey)?.copy?.taken
       if (clock - Date.parse(taken ?? standby.since) <= standby.max_age_ms) return []
-      const [project, service] = serviceKey.split('/')
+      const [project, service] = splitServiceKey(serviceKey)
       return {
         id: `standby/${serviceKey}`,
         kind: 'copy-stale' as const,

@@ -1,3 +1,4 @@
+import { toServiceKey } from '../../lib/replica-key.ts'
 import type { AutoscalerView, JobView } from '../policy-views.ts'
 import { type DiagnosisInput, hostFaultId, type LinkedFault } from './problem.ts'
 
@@ -9,7 +10,7 @@ export const findPolicyFaults = ({ placement }: DiagnosisInput): LinkedFault[] =
 /** A missed run is no symptom: a backup that fails hours after its cause is news. */
 const findJobFault = ({ project, service, failure }: JobView): LinkedFault | undefined => {
   if (!failure) return undefined
-  const key = `${project}/${service}`
+  const key = toServiceKey(project, service)
   const isMissed = failure.type === 'missed'
   return {
     id: `job/${key}`,

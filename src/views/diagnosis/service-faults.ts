@@ -1,3 +1,4 @@
+import { toServiceKey } from '../../lib/replica-key.ts'
 import type { TaskStatus } from '../../spec/task/status.ts'
 import { CRASH_LOOP, UNKNOWN } from '../../spec/task/task-state.ts'
 import type { HostView, ReplicaView } from '../placement-view.ts'
@@ -16,7 +17,7 @@ const START_LIMIT_MS = 600_000
 export const findServiceFaults = (input: DiagnosisInput): LinkedFault[] => {
   const replicas = new Map(input.services.map((service) => [keyOf(service), [] as ReplicaView[]]))
   for (const replica of input.placement.replicas)
-    replicas.get(`${replica.project}/${replica.service}`)?.push(replica)
+    replicas.get(toServiceKey(replica.project, replica.service))?.push(replica)
   const services = input.services.filter(({ state, schedule }) => state !== 'stopping' && !schedule)
   const faults = services.map((service) =>
     service.run
@@ -36,7 +37,7 @@ export const findServiceFaults = (input: DiagnosisInput): LinkedFault[] => {
   )
 }
 
-const keyOf = ({ project, name }: ServiceView): string => `${project}/${name}`
+const keyOf = ({ project, name }: ServiceView): string => toServiceKey(project, name)
 
 const dependencyIds = ({ project, needs }: ServiceView): string[] =>
   needs.map((name) => `service/${project}/${name}`)

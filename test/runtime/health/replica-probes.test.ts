@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
+import { parseReplicaId } from '../../../src/lib/replica-key.ts'
 import { duringOutage, findSilentKeys } from '../../../src/runtime/health/during-outage.ts'
 import {
   createReplicaProbes,
@@ -10,7 +11,6 @@ import type {
   ObservedReplicas,
 } from '../../../src/runtime/replicas/observed-replicas.ts'
 import { toReplicaReports } from '../../../src/runtime/replicas/replica-report.ts'
-import { parseReplicaId } from '../../../src/runtime/replicas/rollout.ts'
 import type { ServiceSpec } from '../../../src/spec/service/service-spec.ts'
 import type { TaskStatus } from '../../../src/spec/task/status.ts'
 import { inspected } from '../fixtures.ts'

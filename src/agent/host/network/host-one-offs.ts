@@ -8,6 +8,7 @@ import type { Docker } from '../../../drivers/docker/client.ts'
 import type { ContainerSummary } from '../../../drivers/docker/container-types.ts'
 import { wakeOnDockerEvent } from '../../../drivers/docker/wake-on-event.ts'
 import type { Logger } from '../../../lib/log.ts'
+import { splitServiceKey } from '../../../lib/replica-key.ts'
 import { pause } from '../../../lib/time.ts'
 import { LABEL } from '../../../runtime/labels.ts'
 import { planContainerNetworks } from '../../../runtime/networks/container-networks.ts'
@@ -85,7 +86,7 @@ export const createHostOneOffs = (options: HostOneOffsOptions) => {
     const { endpoints = [], networks, networkProblems = [] } = current().observed ?? {}
     const { addresses } = endpoints.find((endpoint) => endpoint.id === id) ?? {}
     if (!addresses) return { waitsFor: 'its networks' }
-    const assigned = assignedNetworks({ project, service: id.split('/')[1] ?? '' }, assignments)
+    const assigned = assignedNetworks({ project, service: splitServiceKey(id)[1] }, assignments)
     for (const { network } of spec.networking?.attachments ?? []) {
       const { name, scope, external } = network
       const isReady =
@@ -166,7 +167,7 @@ const toResponse = (
   addresses: ContainerAddresses,
   assignments: HostAssignments,
 ): Omit<ApiBody<'OneOffReservation'>, 'host_dns_options'> => {
-  const record = id.split('/')[1] ?? ''
+  const record = splitServiceKey(id)[1]
   const spec = assignments[project]?.services[record]?.spec
   if (!spec) throw new SchedulerError('conflict', `the project ${project} was taken down meanwhile`)
   const container = { project, service: record, spec, name, usesAliases }

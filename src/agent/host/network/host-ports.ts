@@ -1,8 +1,8 @@
 // Connects the published ports of this host to the scheduler.
 import { isDeepStrictEqual } from 'node:util'
 import type { Logger } from '../../../lib/log.ts'
+import { serviceKeyOf } from '../../../lib/replica-key.ts'
 import { renderPortTable } from '../../../network/ports/render-port-table.ts'
-import { serviceKeyOf } from '../../../network/topology/services.ts'
 import type { Topology } from '../../../network/topology/topology.ts'
 import type { PortsInput } from '../../../runtime/ports/desired-ports.ts'
 import type { ServicePorts } from '../../../runtime/ports/port-status.ts'

@@ -2,6 +2,7 @@
 import * as v from 'valibot'
 import { describeError } from '../../../lib/errors.ts'
 import { createKeyedJobs } from '../../../lib/keyed-jobs.ts'
+import { replicaKey } from '../../../lib/replica-key.ts'
 import { deadlineSignal, monotonicNow, pause } from '../../../lib/time.ts'
 import {
   createAutoscaler,
@@ -12,7 +13,6 @@ import {
 } from '../../../policies/autoscale/autoscaler.ts'
 import { SAMPLE_INTERVAL_MS } from '../../../policies/autoscale/plan-scaling.ts'
 import { createOpenConnectionCounter } from '../../../runtime/replicas/open-connections.ts'
-import { replicaKey } from '../../../runtime/replicas/rollout.ts'
 import type { ClusterView } from '../../../scheduler/view.ts'
 import type { LoadMetric } from '../../../spec/service/policies.ts'
 import type { PolicyContext } from './policy-context.ts'

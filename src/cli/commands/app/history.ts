@@ -1,5 +1,6 @@
 import { requireHost } from '../../../connect/nodes/find-host.ts'
 import { CommandError } from '../../../lib/command-error.ts'
+import { toServiceKey } from '../../../lib/replica-key.ts'
 import { currentProjectName, matchReplicas } from '../../../operations/containers/replicas.ts'
 import type { ProjectOptions } from '../../../operations/project/find-project.ts'
 import { readReleases, requireHistory } from '../../../operations/releases/read-releases.ts'
@@ -35,7 +36,7 @@ export const history = defineCommand<HistoryCommandOptions>({
             project,
           ).map(({ release }) => release)
     if (service !== undefined && releases.length === 0) {
-      const known = [...new Set(all.map((each) => `${each.project}/${each.service}`))]
+      const known = [...new Set(all.map((each) => toServiceKey(each.project, each.service)))]
       throw new CommandError('not-found', `no service ${service} has a release`, {
         hint: known.length > 0 ? `known services: ${known.join(', ')}` : 'make one: serfnode up',
       })

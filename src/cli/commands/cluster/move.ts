@@ -1,4 +1,5 @@
 import { CommandError } from '../../../lib/command-error.ts'
+import { toServiceKey } from '../../../lib/replica-key.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
 import { currentProjectName, requireMatch } from '../../../operations/containers/replicas.ts'
 import type { ProjectOptions } from '../../../operations/project/find-project.ts'
@@ -30,7 +31,7 @@ const locateService = async (name: string, options: ProjectOptions, context: Com
   )
   const matches = requireMatch(candidates, name, await currentProjectName(options, context))
   const [service = '', ...others] = new Set(
-    matches.map((each) => `${each.project}/${each.service}`),
+    matches.map((each) => toServiceKey(each.project, each.service)),
   )
   if (others.length > 0)
     throw new CommandError('usage', `name one service: ${[service, ...others].join(', ')}`)

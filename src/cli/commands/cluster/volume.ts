@@ -2,6 +2,7 @@
 
 import { requireHost } from '../../../connect/nodes/find-host.ts'
 import { CommandError } from '../../../lib/command-error.ts'
+import { toServiceKey } from '../../../lib/replica-key.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
 import { awaitCluster } from '../../../operations/hosts/await-cluster.ts'
 import { requireConsent } from '../../../operations/streams/confirm.ts'
@@ -183,6 +184,6 @@ const describeConsequence = (
   { hosts }: PlacementView,
 ): string => {
   const names = hosts.flatMap(({ id, name }) => (lost.some(({ host }) => host === id) ? name : []))
-  const services = new Set(lost.map(({ project, service }) => `${project}/${service}`))
+  const services = new Set(lost.map(({ project, service }) => toServiceKey(project, service)))
   return `${[...services].join(', ')} will start with an empty volume in place of ${name}, which was on ${names.join(', ')}`
 }

@@ -11,7 +11,7 @@ import { readFirstLogLine } from '../../../drivers/docker/first-log-line.ts'
 import { inspectIfExists } from '../../../drivers/docker/inspect.ts'
 import { deadlineSignal } from '../../../lib/time.ts'
 import { NetworkError } from '../../errors.ts'
-import { isPortHolder } from '../../tunnel/port-forwarder.ts'
+import { isPortForwarder } from '../../tunnel/port-forwarder.ts'
 import { boundPorts } from '../published-ports.ts'
 import {
   matchesRelaySpec,
@@ -147,7 +147,7 @@ const removeContainer = async (
  * of the proxy's TCP port, which a restarted node must get again.
  */
 const takenPorts = async (docker: Pick<RelayDocker, 'listContainers'>): Promise<Set<number>> => {
-  const running = (await docker.listContainers()).filter(({ Labels }) => !isPortHolder(Labels))
+  const running = (await docker.listContainers()).filter(({ Labels }) => !isPortForwarder(Labels))
   return new Set(
     running.flatMap(({ Ports }) => Ports.flatMap(({ PublicPort }) => PublicPort ?? [])),
   )

@@ -2,11 +2,12 @@
 
 import { primaryContainerName } from '../../../connect/nodes/nodes.ts'
 import type { ContainerSummary } from '../../../drivers/docker/container-types.ts'
+import { parseReplicaId } from '../../../lib/replica-key.ts'
 import { LABEL } from '../../../runtime/labels.ts'
 import { findForwarders } from '../../../runtime/ports/forwarder-container.ts'
 import { heldPorts } from '../../../runtime/ports/plan-forwarders.ts'
 import { boundPorts } from '../../../runtime/ports/taken-ports.ts'
-import { PORT_PUBLISHER, parseReplicaId } from '../../../runtime/replicas/rollout.ts'
+import { PORT_PUBLISHER } from '../../../runtime/replicas/rollout.ts'
 import { type HostPort, portsCollide } from '../../../spec/service/host-ports.ts'
 
 export type WantedPort = HostPort & { service: string }

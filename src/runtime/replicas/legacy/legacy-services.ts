@@ -1,3 +1,4 @@
+import { toServiceKey } from '../../../lib/replica-key.ts'
 import type { BackendCandidate, LegacyService } from '../../../network/topology/proxy-routes.ts'
 import type { HostAssignments } from '../assignments.ts'
 import type { ObservedReplicas } from '../observed-replicas.ts'
@@ -22,7 +23,7 @@ export const findLegacyServices = (
       const isLegacy = spec.networking === undefined
       const slot = { project, service: name, gateway: isLegacy ? gateway : undefined }
       const local = observed ? findLocalCandidates(observed, slot) : []
-      const remote = (remoteBackends.get(`${project}/${name}`) ?? []).map(toRemoteCandidate)
+      const remote = (remoteBackends.get(toServiceKey(project, name)) ?? []).map(toRemoteCandidate)
       if (!isLegacy && local.length + remote.length === 0) return []
       return { project, name, aliases: spec.aliases, local, remote }
     }),

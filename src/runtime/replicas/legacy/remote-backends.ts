@@ -1,3 +1,4 @@
+import { replicaService } from '../../../lib/replica-key.ts'
 import type { ContainerEndpoint } from '../../../network/topology/topology.ts'
 import type { ReplicaReport } from '../replica-report.ts'
 import { hasLegacyVersion, type ServiceVersions } from './load.ts'
@@ -63,7 +64,7 @@ const countReadyReplicas = (claims: Claims): Map<string, number> => {
   const counts = new Map<string, number>()
   for (const [key, { phase, report }] of Object.entries(claims)) {
     if (phase === 'releasing' || !report?.serves) continue
-    const serviceKey = key.slice(0, key.lastIndexOf('/'))
+    const serviceKey = replicaService(key)
     counts.set(serviceKey, (counts.get(serviceKey) ?? 0) + Number(report.serves === 'ready'))
   }
   return counts

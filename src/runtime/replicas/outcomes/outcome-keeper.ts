@@ -2,6 +2,7 @@
 // users' requests to them, and saves them. The methods are listed in the order of a pass.
 import { describeError } from '../../../lib/errors.ts'
 import type { Logger } from '../../../lib/log.ts'
+import { projectOfKey, replicaKey, replicaKeyOfId } from '../../../lib/replica-key.ts'
 import { isFinalState } from '../../../spec/task/status.ts'
 import type { RuntimeDocker } from '../../docker.ts'
 import { isUp, type ObservedContainer } from '../../observed-container.ts'
@@ -13,7 +14,7 @@ import { recordManualStart } from '../../reconciler/task-history.ts'
 import type { HostAssignments } from '../assignments.ts'
 import type { ObservedReplica } from '../observed-replicas.ts'
 import type { ReplicaReport } from '../replica-report.ts'
-import { PORT_PUBLISHER, parseReplicaId, type Replica, replicaKey } from '../rollout.ts'
+import { PORT_PUBLISHER, type Replica } from '../rollout.ts'
 import { desiredStateOf, nextOutcome, type Outcome, recordFinalState } from './outcome.ts'
 import { readOutcomes, saveOutcomes } from './outcome-file.ts'
 import { createRequestQueue, type ReplicaRequest, ReplicaRequestError } from './replica-requests.ts'
@@ -96,7 +97,7 @@ export const createOutcomeKeeper = (options: OutcomeKeeperOptions) => {
   const remove = (request: ReplicaRequest, all: readonly ObservedContainer[]) => {
     const { key } = request
     const outcome = outcomes.get(key)
-    const containers = all.filter(({ taskId }) => replicaKey(parseReplicaId(taskId)) === key)
+    const containers = all.filter(({ taskId }) => replicaKeyOfId(taskId) === key)
     if (!outcome || outcome.isResuming || containers.some(isUp)) {
       const error = new ReplicaRequestError('conflict', `remove ${key}: it is not stopped`)
       return (): Promise<void> => Promise.reject(error)
@@ -138,7 +139,7 @@ export const createOutcomeKeeper = (options: OutcomeKeeperOptions) => {
       const keys = new Set(current.map(replicaKey))
       for (const key of outcomes.keys()) {
         // A host that has lost its records gets the project back later.
-        const isKnown = Object.hasOwn(assignments, key.slice(0, key.indexOf('/')))
+        const isKnown = Object.hasOwn(assignments, projectOfKey(key))
         if (isKnown && !keys.has(key)) set(key, undefined)
       }
       for (const [key, at] of stopRequests) {

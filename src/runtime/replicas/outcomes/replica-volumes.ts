@@ -1,4 +1,6 @@
 // The anonymous volumes of a replica that has an outcome, when its container goes.
+
+import { replicaKeyOfId } from '../../../lib/replica-key.ts'
 import type { RuntimeDocker } from '../../docker.ts'
 import { LABEL } from '../../labels.ts'
 import type { ObservedContainer } from '../../observed-container.ts'
@@ -6,7 +8,6 @@ import { stopAndRemoveContainer } from '../../remove-container.ts'
 import { removeAnchors } from '../../volumes/anchors/anchor-container.ts'
 import { findLeftoverVolumes, markLeftoverVolumes } from '../../volumes/leftover-volumes.ts'
 import { removeVolumeIfFree } from '../../volumes/remove-volume.ts'
-import { parseReplicaId, replicaKey } from '../rollout.ts'
 import type { Outcome } from './outcome.ts'
 
 /** Somebody has removed the container. The markers let the replica's next one find its volumes. */
@@ -41,7 +42,7 @@ export const removeReplica = async (
   }
   if (!volumes) return
   for (const left of findLeftoverVolumes(await docker.listVolumes())) {
-    if (left.scope !== scope || replicaKey(parseReplicaId(left.child ?? '')) !== key) continue
+    if (left.scope !== scope || replicaKeyOfId(left.child ?? '') !== key) continue
     await removeAnchors(docker, ({ volume }) => volume === left.name)
     await removeVolumeIfFree(docker, left.name)
     await removeVolumeIfFree(docker, left.marker)

@@ -1,11 +1,12 @@
 // The three ways to keep the writers of volumes still while a copy is completed.
+
+import { parseReplicaId } from '../../../lib/replica-key.ts'
 import { deadlineSignal } from '../../../lib/time.ts'
 import type { Consistency } from '../../../spec/service/standby.ts'
 import { formatGoDuration } from '../../../spec/units.ts'
 import { startAttachedHelper } from '../../attached-helper.ts'
 import { readOutputTail } from '../../hooks/hook-error.ts'
 import { LABEL } from '../../labels.ts'
-import { parseReplicaId } from '../../replicas/rollout.ts'
 import { listVolumeUsers, listWriters, VolumeCopyError, type VolumeEngine } from './copy-volumes.ts'
 import { assertNoWriter } from './move-volumes.ts'
 import type { OwnPauses } from './own-pauses.ts'
