@@ -1,6 +1,7 @@
 import type { ProjectsApi } from '../../api/server/projects-api.ts'
 import { observeCluster } from '../../history/observe-cluster.ts'
 import { createTimeline } from '../../history/timeline.ts'
+import { createProjectActions } from '../../host/project-actions.ts'
 import { createFeed } from '../../lib/feed.ts'
 import { isInProject } from '../../lib/replica-key.ts'
 import { pause, untilAborted } from '../../lib/time.ts'
@@ -23,7 +24,6 @@ import {
 import { listHostWarnings } from './host-warnings.ts'
 import { openHostIdentity } from './identity/open-identity.ts'
 import { createStandby, type Standby } from './identity/standby.ts'
-import { createProjectActions } from './project-actions.ts'
 import { createServiceNetwork } from './service-network.ts'
 
 export type HostServicesOptions = Omit<

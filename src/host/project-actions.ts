@@ -1,10 +1,12 @@
 // The calls of the projects API that need a running host: they read its view, or edit the shared table.
 
-import type { ProjectsApi } from '../../api/server/projects-api.ts'
-import type { Table } from '../../cluster/store/table.ts'
-import { replicaKey, toServiceKey } from '../../lib/replica-key.ts'
-import { setAlertSettings } from '../../policies/alerts/alert-settings.ts'
-import { networksToLayOut } from '../../scheduler/addresses/plan-edits.ts'
+import type { HostScheduling } from '../agent/host/host-scheduling.ts'
+import type { Standby } from '../agent/host/identity/standby.ts'
+import type { ProjectsApi } from '../api/server/projects-api.ts'
+import type { Table } from '../cluster/store/table.ts'
+import { replicaKey, toServiceKey } from '../lib/replica-key.ts'
+import { setAlertSettings } from '../policies/alerts/alert-settings.ts'
+import { networksToLayOut } from '../scheduler/addresses/plan-edits.ts'
 import {
   applyProject,
   deleteServices,
@@ -12,27 +14,27 @@ import {
   rollbackService,
   SchedulerError,
   scaleServices,
-} from '../../scheduler/desired-state.ts'
-import { isRemovedHost, REMOVED_HOST_MESSAGE } from '../../scheduler/host-removal.ts'
+} from '../scheduler/desired-state.ts'
+import { isRemovedHost, REMOVED_HOST_MESSAGE } from '../scheduler/host-removal.ts'
 import {
   planHostSettings,
   readHostSettings,
   toSettingsStatuses,
   writeHostSettings,
-} from '../../scheduler/host-settings.ts'
-import { updateHostSpec } from '../../scheduler/host-spec.ts'
-import { recordDeployedImages } from '../../scheduler/images/deployed-images.ts'
-import { placeOneOff } from '../../scheduler/place-one-off.ts'
-import { setProjectHandlers } from '../../scheduler/project-handlers.ts'
-import { rebalance } from '../../scheduler/rebalance.ts'
-import { simulate } from '../../scheduler/simulate.ts'
-import { hostName } from '../../scheduler/state.ts'
-import type { ClusterView } from '../../scheduler/view.ts'
+} from '../scheduler/host-settings.ts'
+import { updateHostSpec } from '../scheduler/host-spec.ts'
+import { recordDeployedImages } from '../scheduler/images/deployed-images.ts'
+import { placeOneOff } from '../scheduler/place-one-off.ts'
+import { setProjectHandlers } from '../scheduler/project-handlers.ts'
+import { rebalance } from '../scheduler/rebalance.ts'
+import { simulate } from '../scheduler/simulate.ts'
+import { hostName } from '../scheduler/state.ts'
+import type { ClusterView } from '../scheduler/view.ts'
 import {
   acceptRestoredVolumes,
   findRestoredVolumes,
   forgetVolumes,
-} from '../../scheduler/volumes/volume-edits.ts'
+} from '../scheduler/volumes/volume-edits.ts'
 import {
   checkProjectName,
   parseAlertSettings,
@@ -40,13 +42,11 @@ import {
   parseProjectSpec,
   parseReplicaCounts,
   parseServiceSpec,
-} from '../../spec/service/schema.ts'
-import type { ServiceSpec } from '../../spec/service/service-spec.ts'
-import type { DiagnosedPlacement } from '../../views/diagnosis/problem.ts'
-import { toReleaseViews } from '../../views/release-view.ts'
-import type { ServiceView } from '../../views/service-view.ts'
-import type { HostScheduling } from './host-scheduling.ts'
-import type { Standby } from './identity/standby.ts'
+} from '../spec/service/schema.ts'
+import type { ServiceSpec } from '../spec/service/service-spec.ts'
+import type { DiagnosedPlacement } from '../views/diagnosis/problem.ts'
+import { toReleaseViews } from '../views/release-view.ts'
+import type { ServiceView } from '../views/service-view.ts'
 import { createPolicyActions } from './policy-actions.ts'
 
 type ProjectActionsOptions = {
@@ -119,7 +119,7 @@ export const createProjectActions = ({
     preview: async (project, { services, replicas = {}, ...request }) => {
       const [name, spec] = [checkProjectName(project), parseProjectSpec(services)]
       const counts = parseReplicaCounts(replicas)
-      const { previewProject } = await import('../../scheduler/releases/preview.ts')
+      const { previewProject } = await import('../scheduler/releases/preview.ts')
       const { host, view } = await awaitEditableHost()
       return previewProject(host.table, view, name, spec, { ...request, replicas: counts })
     },

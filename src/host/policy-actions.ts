@@ -1,10 +1,11 @@
 // The calls of the projects API that go to a policy.
-import type { PoliciesApi } from '../../api/server/policies-api.ts'
-import type { Table } from '../../cluster/store/table.ts'
-import type { Custodian } from '../../policies/custody/custodian.ts'
-import type { ClusterView } from '../../scheduler/view.ts'
-import { toJobHistories } from '../../views/policy-views.ts'
-import type { HostScheduling } from './host-scheduling.ts'
+
+import type { HostScheduling } from '../agent/host/host-scheduling.ts'
+import type { PoliciesApi } from '../api/server/policies-api.ts'
+import type { Table } from '../cluster/store/table.ts'
+import type { Custodian } from '../policies/custody/custodian.ts'
+import type { ClusterView } from '../scheduler/view.ts'
+import { toJobHistories } from '../views/policy-views.ts'
 
 type PolicyActionsOptions = {
   awaitHost(mustBeSynced?: boolean): Promise<{ host: HostScheduling; view: ClusterView }>
