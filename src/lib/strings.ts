@@ -21,3 +21,6 @@ export const toPayloadFields = (bytes: Uint8Array): PayloadFields => {
     ? { payload: buffer.toString() }
     : { payload_base64: buffer.toString('base64') }
 }
+
+export const withLastLine = (reason: string | undefined, lines: readonly string[] = []): string =>
+  [reason, lines.at(-1) && `“${lines.at(-1)}”`].filter(Boolean).join('; ')

@@ -15,18 +15,13 @@ import {
   type ServiceSpec,
 } from '../spec/service/service-spec.ts'
 import { canRollBack, withNetworks } from './addresses/plan-edits.ts'
-import {
-  autoscaleCodec,
-  putRecord,
-  readVersionVector,
-  scheduleCodec,
-  serviceCodec,
-  updateRecord,
-} from './codec.ts'
 import { checkDataLoss } from './data-locality.ts'
 import { isServingFirstVersion } from './held-update.ts'
 import { bindRuns } from './jobs/bind-runs.ts'
 import { findPortConflict } from './port-conflicts.ts'
+import { putRecord, updateRecord } from './records/define-record.ts'
+import { autoscaleCodec, scheduleCodec, serviceCodec } from './records/kinds.ts'
+import { readVersionVector } from './records/state-reader.ts'
 import { resolveSpec, type UpdateOptions } from './recreate.ts'
 import { type FileContent, type RefreshedFiles, refreshFiles } from './refresh-files.ts'
 import { type NewRelease, recordReleases } from './releases/new-release.ts'

@@ -2,11 +2,12 @@
 import * as v from 'valibot'
 import type { Table } from '../cluster/store/table.ts'
 import { dictionary, nonArrayObject } from '../lib/json-schemas.ts'
-import { hostCodec, hostSpecCodec, putRecord } from './codec.ts'
 import { describeAbsence, hasAnnouncedLeave } from './departed-hosts.ts'
 import { SchedulerError } from './desired-state.ts'
 import { canShutOut } from './host-removal.ts'
 import { isDown } from './liveness.ts'
+import { putRecord } from './records/define-record.ts'
+import { hostCodec, hostSpecCodec } from './records/kinds.ts'
 import type { ClusterView } from './view.ts'
 import { forgetVolumes } from './volumes/volume-edits.ts'
 

@@ -1,10 +1,11 @@
 // `serfnode rebalance`. The scheduler never moves a running replica just to even out the load, so a
 // user asks for that. Stateful replicas stay with their data, and those that share namespaces stay too.
 import type { Table } from '../cluster/store/table.ts'
-import { moveCodec, putRecord } from './codec.ts'
 import { checkCapacity, checkConstraints } from './filters.ts'
 import { isDegraded, isLowOnDisk } from './health/host-health.ts'
 import { checkRejection } from './health/rejections.ts'
+import { putRecord } from './records/define-record.ts'
+import { moveCodec } from './records/kinds.ts'
 import { bySpread, computeLoads, type HostLoads, type HostScore, scoreHost } from './scoring.ts'
 import { type Claimant, isAtRest, type Slot } from './slots.ts'
 import type { MoveRequest } from './state.ts'

@@ -15,14 +15,6 @@ import {
   suspendAfterRestart,
   syncWithContainers,
 } from './claims.ts'
-import {
-  hostCodec,
-  noticeCodec,
-  putRecord,
-  runLogCodec,
-  serviceCodec,
-  volumeCodec,
-} from './codec.ts'
 import { recordDataUse } from './data-locality.ts'
 import { createFencingTracker } from './fencing.ts'
 import { toPublishedRecord } from './health/host-health.ts'
@@ -32,6 +24,10 @@ import { advanceRunLogs } from './jobs/run-log.ts'
 import { withRunOutcomes } from './jobs/run-reports.ts'
 import { createLivenessTracker, type ObservedMember } from './liveness.ts'
 import { findLostEdits } from './lost-edits.ts'
+import { putRecord } from './records/define-record.ts'
+import { hostCodec, noticeCodec, runLogCodec, serviceCodec, volumeCodec } from './records/kinds.ts'
+import { dropObsoleteRunLogs } from './records/retention.ts'
+import { createStateReader } from './records/state-reader.ts'
 import { updateHistories } from './releases/update-histories.ts'
 import { advanceRollouts } from './rollout.ts'
 import {
@@ -41,8 +37,6 @@ import {
   type HostRecord,
   hostName,
 } from './state.ts'
-import { dropObsoleteRunLogs } from './storage/retention.ts'
-import { createStateReader } from './storage/state-reader.ts'
 import type { ClusterView } from './view.ts'
 import { createVolumeTracker } from './volumes/volume-records.ts'
 

@@ -1,18 +1,9 @@
 // Moves, standby copies and superseded volumes in the response of `GET /v1/hosts`. Hosts are given by id.
 
 import { findStandbyPolicy, listUsers } from '../scheduler/custody/data-unit.ts'
-import {
-  currentGeneration,
-  findHandover,
-  findOpenHandover,
-  isDoneOn,
-} from '../scheduler/custody/handovers.ts'
-import {
-  type DataMove,
-  type Handover,
-  type StandbySeries,
-  volumeNames,
-} from '../scheduler/custody/records.ts'
+import { findHandover, findOpenHandover, isDoneOn } from '../scheduler/custody/handovers.ts'
+import { type DataMove, type Handover, volumeNames } from '../scheduler/custody/records.ts'
+import { type HostedSeries, listCurrentSeries } from '../scheduler/custody/standby-series.ts'
 import type { ClusterState } from '../scheduler/state.ts'
 import { copyName } from '../spec/service/volume-copies.ts'
 
@@ -64,25 +55,6 @@ export type CustodyView = {
 }
 
 const toIso = (time: number): string => new Date(time).toISOString()
-
-export type HostedSeries = StandbySeries & { from: string }
-
-/** The series of the current generations. A copy whose volume has been removed does not count. */
-export const listCurrentSeries = (state: ClusterState): HostedSeries[] =>
-  [...state.custody.hosts].flatMap(([from, { standbys }]) =>
-    standbys
-      .filter(
-        ({ generation, volumes }) =>
-          state.hosts.has(from) && generation === currentGeneration(state, volumes),
-      )
-      .map((series) => {
-        const { data = [] } = state.hosts.get(series.to ?? '') ?? {}
-        const exists = series.volumes.every(({ name }) =>
-          data.includes(copyName(name, 'standby', series.id)),
-        )
-        return { ...series, from, copy: exists ? series.copy : undefined }
-      }),
-  )
 
 export const toCustodyView = (state: ClusterState): CustodyView => {
   const describe = (

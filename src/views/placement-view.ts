@@ -16,7 +16,6 @@ import { isDown } from '../scheduler/liveness.ts'
 import { type Slot, trustedReport } from '../scheduler/slots.ts'
 import type { ClusterState, HostRecord } from '../scheduler/state.ts'
 import { type ClusterView, isWorking } from '../scheduler/view.ts'
-import { toVolumeViews, type VolumeView } from '../scheduler/volumes/lost-volumes.ts'
 import { advertisedCapabilities } from '../spec/service/capabilities.ts'
 import { HOST_BINDING_OPTION } from '../spec/service/host-ports.ts'
 import type { TaskStatus } from '../spec/task/status.ts'
@@ -24,6 +23,7 @@ import { type CustodyView, toCustodyView } from './custody-view.ts'
 import { type AutoscalerView, type JobView, toAutoscalerViews, toJobViews } from './policy-views.ts'
 import { type DetailsContext, type ReplicaDetails, toReplicaDetails } from './replica-details.ts'
 import type { ServiceView } from './service-view.ts'
+import { toVolumeViews, type VolumeView } from './volume-view.ts'
 
 export type HostView = {
   id: string

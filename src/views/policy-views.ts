@@ -1,7 +1,11 @@
 // Scheduled jobs and autoscaled services, as the HTTP API shows them.
 
 import { splitServiceKey, toServiceKey } from '../lib/replica-key.ts'
-import { type LoggedRun, listLoggedRuns } from '../scheduler/jobs/scheduled-runs.ts'
+import {
+  type LoggedRun,
+  listLoggedRuns,
+  MAX_LISTED_RUNS,
+} from '../scheduler/jobs/scheduled-runs.ts'
 import { isDown } from '../scheduler/liveness.ts'
 import { hostName, type RunRecord } from '../scheduler/state.ts'
 import type { ClusterView } from '../scheduler/view.ts'
@@ -56,8 +60,6 @@ export type AutoscalerView = {
   /** The latest comes last. */
   steps: readonly { time: string; from: number; to: number; reason: string }[]
 }
-
-export const MAX_LISTED_RUNS = 10
 
 const toIso = (time: number): string => new Date(time).toISOString()
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { createStateDecoder } from '../../src/scheduler/codec.ts'
 import { findSharedHookRoles } from '../../src/scheduler/pre-start.ts'
+import { createStateDecoder } from '../../src/scheduler/records/state-reader.ts'
 import type { Slot } from '../../src/scheduler/slots.ts'
 import type { TaskStatus } from '../../src/spec/task/status.ts'
 import { spec } from '../runtime/replicas/fixtures.ts'

@@ -3,7 +3,7 @@ import { createPeerScreen } from '../../src/agent/host/peer-screen.ts'
 import type { Member } from '../../src/cluster/catalog/member.ts'
 import type { CatalogSnapshot } from '../../src/cluster/catalog/snapshot.ts'
 import { STATE_TABLE } from '../../src/cluster/catalog/tags.ts'
-import { hostSpecCodec } from '../../src/scheduler/codec.ts'
+import { hostSpecCodec } from '../../src/scheduler/records/kinds.ts'
 import type { SimulatedHost } from './simulated-host.ts'
 
 const screenOf = ({ id: self, table, members: observed }: SimulatedHost) => {

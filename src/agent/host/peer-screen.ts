@@ -4,8 +4,9 @@ import type { Catalog } from '../../cluster/catalog/catalog.ts'
 import type { Member } from '../../cluster/catalog/member.ts'
 import { STATE_TABLE } from '../../cluster/catalog/tags.ts'
 import type { Table } from '../../cluster/store/table.ts'
-import { createStateDecoder, hostSpecCodec } from '../../scheduler/codec.ts'
 import { isRemovedHost, isRemovedMember } from '../../scheduler/host-removal.ts'
+import { hostSpecCodec } from '../../scheduler/records/kinds.ts'
+import { createStateDecoder } from '../../scheduler/records/state-reader.ts'
 import type { PeerScreen } from '../cluster/screen-table.ts'
 
 type PeerScreenOptions = {

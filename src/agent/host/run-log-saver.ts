@@ -3,7 +3,7 @@ import type { PersistedTable } from '../../cluster/store/table-file.ts'
 import { describeError } from '../../lib/errors.ts'
 import type { Logger } from '../../lib/log.ts'
 import { pause } from '../../lib/time.ts'
-import { runLogCodec } from '../../scheduler/codec.ts'
+import { runLogCodec } from '../../scheduler/records/kinds.ts'
 
 type RunLogSaverOptions = {
   table: Pick<PersistedTable, 'get' | 'save'>

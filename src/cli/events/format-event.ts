@@ -1,7 +1,7 @@
 import type { EventRecord, EventSubject, HandlerResult } from '../../events/bus/types.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import type { Screen } from '../../lib/terminal/screen.ts'
-import { displayName, type Machines, NO_MACHINES } from '../../views/machines.ts'
+import { displayName, type Machines, NO_MACHINES } from '../../views/text/machines.ts'
 
 const MAX_PAYLOAD_CHARS = 200
 const MAX_NAMES = 8

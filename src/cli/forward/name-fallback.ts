@@ -3,7 +3,7 @@ import { CommandError } from '../../lib/command-error.ts'
 import { fetchMemberStatuses } from '../../operations/inspect/cluster-view.ts'
 import { fetchMachines } from '../../operations/inspect/fetch-machines.ts'
 import { inferNodeContainer } from '../../operations/inspect/remote-status.ts'
-import { toMemberName, useHostName } from '../../views/machines.ts'
+import { toMemberName, useHostName } from '../../views/text/machines.ts'
 import type { CommandContext } from '../command.ts'
 import { runInNode, stripNodeOption } from './run-in-node.ts'
 

@@ -1,8 +1,8 @@
 import { toServiceKey } from '../../lib/replica-key.ts'
 import type { Screen, Style } from '../../lib/terminal/screen.ts'
 import { formatAge } from '../../spec/units.ts'
-import { formatUtc } from '../../views/format.ts'
 import type { JobRunView, JobView } from '../../views/policy-views.ts'
+import { formatUtc } from '../../views/text/format.ts'
 import { type Column, renderTable } from './table.ts'
 
 const NONE = '-'

@@ -3,7 +3,7 @@ import type { Screen, Style } from '../../lib/terminal/screen.ts'
 import type { EngineNodeView } from '../../operations/inspect/node-views.ts'
 import { CRASH_LOOP, taskState } from '../../spec/task/task-state.ts'
 import type { ReportedChild } from '../../views/node-status.ts'
-import { formatChildReason } from '../../views/task-reason.ts'
+import { formatChildReason } from '../../views/text/task-reason.ts'
 import { type Column, renderTable } from './table.ts'
 
 type TableNode = Pick<EngineNodeView, 'state' | 'phase' | 'warnings' | 'children'>

@@ -1,10 +1,10 @@
 import { taskState, UNKNOWN } from '../../spec/task/task-state.ts'
 import { diagnoseReplica, type ReplicaDiagnosis } from '../../views/diagnosis/replica-diagnosis.ts'
-import { hostState, type Machines } from '../../views/machines.ts'
 import type { ReplicaView } from '../../views/placement-view.ts'
 import type { VersionView } from '../../views/replica-details.ts'
-import { replicaName } from '../../views/replica-labels.ts'
-import { formatChildReason } from '../../views/task-reason.ts'
+import { hostState, type Machines } from '../../views/text/machines.ts'
+import { replicaName } from '../../views/text/replica-labels.ts'
+import { formatChildReason } from '../../views/text/task-reason.ts'
 import { formatImage } from './node-table.ts'
 
 /** A replica as `ps` lists it, in the table and in JSON. What is not known is absent. */

@@ -9,9 +9,9 @@ import {
   listVolumes,
 } from '../../views/diagnosis/custody-notes.ts'
 import type { DiagnosedPlacement } from '../../views/diagnosis/problem.ts'
-import { formatUtc } from '../../views/format.ts'
-import { hostState, type Machines } from '../../views/machines.ts'
 import type { HostView, PlacementView } from '../../views/placement-view.ts'
+import { formatUtc } from '../../views/text/format.ts'
+import { hostState, type Machines } from '../../views/text/machines.ts'
 import { renderJobs } from './job-table.ts'
 import { formatImage, stateStyle } from './node-table.ts'
 import { formatProblemLine } from './problems.ts'

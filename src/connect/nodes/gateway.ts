@@ -1,8 +1,8 @@
 // Any running node of this engine is a way into its cluster, also on a machine that is no host.
 import type { Member, Members } from '../../api/client/api-types.ts'
+import { getHostId } from '../../cluster/catalog/host-id.ts'
 import type { ReplicaListing } from '../../cluster/catalog/replicas/schema.ts'
 import { deadlineSignal } from '../../lib/time.ts'
-import { getHostId } from '../../views/host-id.ts'
 import { createHostClient, type HostClient } from '../api/host-client.ts'
 import type { ConnectContext } from '../context.ts'
 import { connectClusterEngines, type HostEngine } from '../engine/cluster-engines.ts'

@@ -1,8 +1,8 @@
 import * as v from 'valibot'
 import type { EventRecord } from '../../api/client/api-types.ts'
 import { UNREACHABLE } from '../../cluster/catalog/display-state.ts'
+import { getHostId } from '../../cluster/catalog/host-id.ts'
 import type { StatusLevel, TimelineEntry } from '../../history/timeline.ts'
-import { getHostId } from '../../views/host-id.ts'
 import { type ClusterData, displayName } from '../cluster-data.ts'
 
 const ChildEventSchema = v.object({

@@ -1,7 +1,7 @@
 import type { Member, Service } from '../../api/client/api-types.ts'
 import { memberDisplayState } from '../../cluster/catalog/display-state.ts'
+import { getHostId } from '../../cluster/catalog/host-id.ts'
 import { matchServices } from '../../cluster/catalog/replicas/service-entries.ts'
-import { getHostId } from '../../views/host-id.ts'
 import { type ClusterData, isAlive, isInternalPort, startTimeMs } from '../cluster-data.ts'
 import type { DashboardItem, PortLink } from '../protocol.ts'
 import {

@@ -5,7 +5,7 @@ import { isHostReachable } from '../../connect/engine/host-engines.ts'
 import { isFinalState, type TaskStatus } from '../../spec/task/status.ts'
 import { taskState } from '../../spec/task/task-state.ts'
 import type { PlacementView, ReplicaView } from '../../views/placement-view.ts'
-import { replicaReason } from '../../views/replica-labels.ts'
+import { replicaReason } from '../../views/text/replica-labels.ts'
 import { type ContainerSelection, isSelected, type ProjectContainer } from './project-containers.ts'
 
 /** Docker's states, and `unknown` for a replica on a host that cannot be asked. */

@@ -9,7 +9,7 @@ import { parseReplicaId, toServiceKey } from '../../lib/replica-key.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import { PORT_PUBLISHER } from '../../runtime/replicas/rollout.ts'
 import type { ComposeProject } from '../../spec/compose/model.ts'
-import { replicaName, replicaReason } from '../../views/replica-labels.ts'
+import { replicaName, replicaReason } from '../../views/text/replica-labels.ts'
 import type { OperationContext } from '../context.ts'
 import { findProject, type ProjectOptions } from '../project/find-project.ts'
 

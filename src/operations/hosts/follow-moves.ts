@@ -3,7 +3,7 @@ import { CommandError } from '../../lib/command-error.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
 import type { PlacementView, ReplicaView } from '../../views/placement-view.ts'
-import { replicaHostName, replicaName, replicaReason } from '../../views/replica-labels.ts'
+import { replicaHostName, replicaName, replicaReason } from '../../views/text/replica-labels.ts'
 import type { StreamingContext } from '../context.ts'
 
 const MOVE_TIMEOUT_MS = 600_000

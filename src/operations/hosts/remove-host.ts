@@ -18,7 +18,7 @@ import { listAnchors, removeAnchors } from '../../runtime/volumes/anchors/anchor
 import { removeVolumeIfFree } from '../../runtime/volumes/remove-volume.ts'
 import { REMOVAL_CAPABILITY, SETTINGS_CAPABILITY } from '../../spec/service/capabilities.ts'
 import { HOST_SETTING_NAMES } from '../../spec/settings/host-settings.ts'
-import { replicaName } from '../../views/replica-labels.ts'
+import { replicaName } from '../../views/text/replica-labels.ts'
 import type { OperationContext, StreamingContext } from '../context.ts'
 import { awaitCluster } from './await-cluster.ts'
 import { hasCapability } from './check-capabilities.ts'

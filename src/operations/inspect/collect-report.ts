@@ -7,8 +7,8 @@ import { openSerf } from '../../connect/open-serf.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { describeError } from '../../lib/errors.ts'
 import { readFileIfExists } from '../../lib/files.ts'
-import { formatList } from '../../views/format.ts'
 import { parseStatus, type ReportedNodeStatus } from '../../views/node-status.ts'
+import { formatList } from '../../views/text/format.ts'
 import type { OperationContext } from '../context.ts'
 
 /** The agent touches status.json every 10 s. */

@@ -4,7 +4,7 @@ import { createTransport } from '../../api/client/transport.ts'
 import { isHostMember } from '../../cluster/catalog/display-state.ts'
 import type { AgentContext } from '../../connect/api/agent-api.ts'
 import type { DiagnosedPlacement } from '../../views/diagnosis/problem.ts'
-import { type Machines, NO_MACHINES } from '../../views/machines.ts'
+import { type Machines, NO_MACHINES } from '../../views/text/machines.ts'
 import type { NodeReport } from './collect-report.ts'
 
 const TIMEOUT_MS = 2_000

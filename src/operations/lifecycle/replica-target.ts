@@ -5,7 +5,7 @@ import { describeUnreachable } from '../../connect/engine/host-engines.ts'
 import { OUTCOMES_CAPABILITY } from '../../spec/service/capabilities.ts'
 import { isFinalState } from '../../spec/task/status.ts'
 import type { HostView, PlacementView, ReplicaView } from '../../views/placement-view.ts'
-import { replicaReason } from '../../views/replica-labels.ts'
+import { replicaReason } from '../../views/text/replica-labels.ts'
 import type { ProjectContainer } from '../containers/project-containers.ts'
 
 export type ReplicaTarget = {

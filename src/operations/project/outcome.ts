@@ -3,7 +3,7 @@ import { joinHostPort } from '../../lib/net.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { type Screen, warn } from '../../lib/terminal/screen.ts'
 import type { ServiceView } from '../../views/service-view.ts'
-import { formatChildReason } from '../../views/task-reason.ts'
+import { formatChildReason } from '../../views/text/task-reason.ts'
 
 /**
  * The reason of a service that failed only because of a dependency, in the words of any version.

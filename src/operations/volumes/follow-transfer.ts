@@ -16,7 +16,7 @@ import {
   nameOfHost,
 } from '../../views/diagnosis/custody-notes.ts'
 import type { PlacementView } from '../../views/placement-view.ts'
-import { replicaName, replicaReason } from '../../views/replica-labels.ts'
+import { replicaName, replicaReason } from '../../views/text/replica-labels.ts'
 import type { StreamingContext } from '../context.ts'
 
 /** For a start, and for a transfer of which this host has not heard. Copying takes as long as it takes. */

@@ -1,5 +1,5 @@
 import type { HostClient } from '../../connect/api/host-client.ts'
-import type { VolumeView } from '../../scheduler/volumes/lost-volumes.ts'
+import type { VolumeView } from '../../views/volume-view.ts'
 
 /** Tells the cluster that the user agrees to empty volumes in place of these. */
 export const forgetVolumes = async (

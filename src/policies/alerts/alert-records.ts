@@ -2,7 +2,8 @@
 import * as v from 'valibot'
 import type { Table } from '../../cluster/store/table.ts'
 import { IntegerSchema, partlyChecked, UnixTimeSchema } from '../../lib/json-schemas.ts'
-import { getRecord, plainCodec, updateRecord } from '../../scheduler/codec.ts'
+import { getRecord, updateRecord } from '../../scheduler/records/define-record.ts'
+import { plainCodec } from '../../scheduler/records/kinds.ts'
 import type { ClusterProblem } from '../../views/diagnosis/problem.ts'
 
 const AlertRecordSchema = v.object({

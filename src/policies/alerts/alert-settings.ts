@@ -1,6 +1,7 @@
 // `alerts/PROJECT`: where the alerts and heartbeats of a project go.
 import type { Table } from '../../cluster/store/table.ts'
-import { getRecord, plainCodec, updateRecord } from '../../scheduler/codec.ts'
+import { getRecord, updateRecord } from '../../scheduler/records/define-record.ts'
+import { plainCodec } from '../../scheduler/records/kinds.ts'
 import { type ClusterState, listDeployedProjects } from '../../scheduler/state.ts'
 import {
   type AlertSettings,

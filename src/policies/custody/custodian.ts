@@ -7,11 +7,11 @@ import {
   type StandbySeries,
   volumeNames,
 } from '../../scheduler/custody/records.ts'
+import { listCurrentSeries } from '../../scheduler/custody/standby-series.ts'
 import { quorumMargin } from '../../scheduler/liveness.ts'
 import { hostName } from '../../scheduler/state.ts'
 import { type ClusterView, isWorking } from '../../scheduler/view.ts'
 import { parseCopyName } from '../../spec/service/volume-copies.ts'
-import { listCurrentSeries } from '../../views/custody-view.ts'
 import { type CustodyOptions, createCustodyContext } from './custody-context.ts'
 import { createCustodyRequests } from './custody-requests.ts'
 import { listDuties, performDuty } from './handover-duties.ts'

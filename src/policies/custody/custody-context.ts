@@ -2,7 +2,6 @@
 import type { Table } from '../../cluster/store/table.ts'
 import { stableHash } from '../../lib/hash.ts'
 import type { LocalReplicas } from '../../scheduler/claims.ts'
-import { custodyCodec, getRecord, updateRecord } from '../../scheduler/codec.ts'
 import { usesVolume } from '../../scheduler/custody/handovers.ts'
 import {
   type DataVolume,
@@ -10,6 +9,8 @@ import {
   type HostCustody,
 } from '../../scheduler/custody/records.ts'
 import { SchedulerError } from '../../scheduler/desired-state.ts'
+import { getRecord, updateRecord } from '../../scheduler/records/define-record.ts'
+import { custodyCodec } from '../../scheduler/records/kinds.ts'
 import { isAtRest, type Slot } from '../../scheduler/slots.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
 import { toTransferId } from '../../spec/service/volume-copies.ts'

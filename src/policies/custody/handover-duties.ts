@@ -1,5 +1,5 @@
 // This host's part of each handover: the new host installs the data, and then the old one sets its own aside.
-import { handoverDoneCodec, updateRecord, volumeCodec } from '../../scheduler/codec.ts'
+
 import { findOutdatedHost, listUsers, listVolumesOn } from '../../scheduler/custody/data-unit.ts'
 import {
   currentGeneration,
@@ -9,6 +9,8 @@ import {
 } from '../../scheduler/custody/handovers.ts'
 import type { DataVolume, Handover } from '../../scheduler/custody/records.ts'
 import { SchedulerError } from '../../scheduler/desired-state.ts'
+import { updateRecord } from '../../scheduler/records/define-record.ts'
+import { handoverDoneCodec, volumeCodec } from '../../scheduler/records/kinds.ts'
 import { hostName, volumeKey } from '../../scheduler/state.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
 import { checkMovable, checkTarget } from './check-target.ts'

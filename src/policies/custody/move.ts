@@ -1,7 +1,6 @@
 // A move, which the host that has the data drives. Any failure before the phase `committing` starts
 // the services here again. From then on it can only be finished.
 import { describeError } from '../../lib/errors.ts'
-import { handoverCodec, updateRecord } from '../../scheduler/codec.ts'
 import {
   listLinkedServices,
   listSpecs,
@@ -13,6 +12,8 @@ import { hasHeardFrom } from '../../scheduler/custody/holds.ts'
 import { type DataMove, isUnfinished, volumeNames } from '../../scheduler/custody/records.ts'
 import { SchedulerError } from '../../scheduler/desired-state.ts'
 import { resolveHostId } from '../../scheduler/host-spec.ts'
+import { updateRecord } from '../../scheduler/records/define-record.ts'
+import { handoverCodec } from '../../scheduler/records/kinds.ts'
 import { hostName, volumeKey } from '../../scheduler/state.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
 import { describeLoss, isLost } from '../../scheduler/volumes/lost-volumes.ts'

@@ -12,12 +12,12 @@ import {
   type StandbySeries,
   volumeNames,
 } from '../../scheduler/custody/records.ts'
+import type { HostedSeries } from '../../scheduler/custody/standby-series.ts'
 import { DRAINED } from '../../scheduler/filters.ts'
 import { quorumMargin } from '../../scheduler/liveness.ts'
 import { volumeKey } from '../../scheduler/state.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
 import { isLost } from '../../scheduler/volumes/lost-volumes.ts'
-import type { HostedSeries } from '../../views/custody-view.ts'
 import { checkFit, checkMovable, chooseTarget } from './check-target.ts'
 
 type SeriesOrigin = { newId(): string; clock: number }

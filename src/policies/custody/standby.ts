@@ -1,5 +1,5 @@
 // Makes consistent copies of this host's volumes, and promotes those that it keeps for others.
-import { handoverCodec, updateRecord } from '../../scheduler/codec.ts'
+
 import { listUsers, listVolumesOn } from '../../scheduler/custody/data-unit.ts'
 import {
   type DataVolume,
@@ -8,13 +8,15 @@ import {
   type StandbySeries,
   volumeNames,
 } from '../../scheduler/custody/records.ts'
+import { type HostedSeries, listCurrentSeries } from '../../scheduler/custody/standby-series.ts'
 import { SchedulerError } from '../../scheduler/desired-state.ts'
 import { isDown, quorumMargin } from '../../scheduler/liveness.ts'
+import { updateRecord } from '../../scheduler/records/define-record.ts'
+import { handoverCodec } from '../../scheduler/records/kinds.ts'
 import { hostName, volumeKey } from '../../scheduler/state.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
 import { isLost } from '../../scheduler/volumes/lost-volumes.ts'
 import type { Consistency } from '../../spec/service/standby.ts'
-import { type HostedSeries, listCurrentSeries } from '../../views/custody-view.ts'
 import { checkMovable, checkTarget } from './check-target.ts'
 import { type CustodyContext, untilJobsEnd, untilStopped } from './custody-context.ts'
 import { overlap } from './plan-standby.ts'

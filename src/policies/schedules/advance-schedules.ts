@@ -6,20 +6,14 @@ import type { Table } from '../../cluster/store/table.ts'
 import { type CronTimes, parseCron } from '../../lib/cron.ts'
 import { UnixTimeSchema } from '../../lib/json-schemas.ts'
 import { memoizeByKey } from '../../lib/memoize.ts'
-import {
-  getRecord,
-  plainCodec,
-  putRecord,
-  scheduleCodec,
-  serviceCodec,
-  updateRecord,
-} from '../../scheduler/codec.ts'
 import { createDependencyChecker, formatDependency } from '../../scheduler/dependencies.ts'
 import { SchedulerError } from '../../scheduler/desired-state.ts'
 import { placeScheduledRun } from '../../scheduler/jobs/bind-runs.ts'
 import { isInProgress } from '../../scheduler/jobs/run-status.ts'
 import { listLoggedRuns } from '../../scheduler/jobs/scheduled-runs.ts'
 import type { ScheduleRecord } from '../../scheduler/policy-records.ts'
+import { getRecord, putRecord, updateRecord } from '../../scheduler/records/define-record.ts'
+import { plainCodec, scheduleCodec, serviceCodec } from '../../scheduler/records/kinds.ts'
 import type { Slot } from '../../scheduler/slots.ts'
 import { hostName } from '../../scheduler/state.ts'
 import { isServiceTombstone } from '../../scheduler/stored-records.ts'

@@ -3,11 +3,11 @@
 
 import type { CronTimes } from '../../lib/cron.ts'
 import { stableHash } from '../../lib/hash.ts'
+import { withLastLine } from '../../lib/strings.ts'
 import { hasFailed, isInProgress, type RunStatus } from '../../scheduler/jobs/run-status.ts'
 import type { LoggedRun } from '../../scheduler/jobs/scheduled-runs.ts'
 import type { RunTrigger, ScheduleRecord } from '../../scheduler/policy-records.ts'
 import { formatSchedule, type Schedule } from '../../spec/service/policies.ts'
-import { withLastLine } from '../../views/diagnosis/service-faults.ts'
 
 /** Where a new run would go. With an obstacle it cannot begin now. */
 export type RunPlacement = {

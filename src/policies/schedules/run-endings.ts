@@ -1,13 +1,14 @@
 // The end of a scheduled run on this host: its time limit, and the output that is kept of it.
 import type { Table } from '../../cluster/store/table.ts'
-import { getRecord, putRecord, runLogCodec } from '../../scheduler/codec.ts'
+import { MAX_LISTED_RUNS } from '../../scheduler/jobs/scheduled-runs.ts'
 import { quorumMargin } from '../../scheduler/liveness.ts'
+import { getRecord, putRecord } from '../../scheduler/records/define-record.ts'
+import { runLogCodec } from '../../scheduler/records/kinds.ts'
 import type { Slot } from '../../scheduler/slots.ts'
 import { type RunRecord, runLogKey } from '../../scheduler/state.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
 import { needsQuorum } from '../../spec/service/service-spec.ts'
 import { formatGoDuration } from '../../spec/units.ts'
-import { MAX_LISTED_RUNS } from '../../views/policy-views.ts'
 
 /** From the time `at`, the output of this run is to be read. With `stopReason` it is then stopped. */
 export type RunEnding = { replicaKey: string; id: string; at: number; stopReason?: string }

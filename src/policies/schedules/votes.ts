@@ -2,9 +2,10 @@
 // makes up later. So with `on_cut: majority` each host agrees to at most one host for a run.
 import * as v from 'valibot'
 import type { Table } from '../../cluster/store/table.ts'
-import { getRecord, plainCodec, putRecord } from '../../scheduler/codec.ts'
 import { listLoggedRuns } from '../../scheduler/jobs/scheduled-runs.ts'
 import { isFenced } from '../../scheduler/liveness.ts'
+import { getRecord, putRecord } from '../../scheduler/records/define-record.ts'
+import { plainCodec } from '../../scheduler/records/kinds.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
 
 /** `schedule-vote/PROJECT/SERVICE/HOST`: written only by that host. */

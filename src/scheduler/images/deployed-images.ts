@@ -13,7 +13,7 @@ import {
   specImages,
 } from '../../spec/service/image-identity.ts'
 import type { ProjectSpec } from '../../spec/service/service-spec.ts'
-import { serviceCodec } from '../codec.ts'
+import { serviceCodec } from '../records/kinds.ts'
 import { hostName, type ServiceRecord } from '../state.ts'
 import type { ClusterView } from '../view.ts'
 

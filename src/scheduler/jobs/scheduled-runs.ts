@@ -51,3 +51,5 @@ export const listLoggedRuns = ({ runLogs }: ClusterState, serviceKey: string): L
 
 export const hasBegunAnywhere = (state: ClusterState, serviceKey: string, id: string): boolean =>
   listLoggedRuns(state, serviceKey).some((run) => run.id === id)
+
+export const MAX_LISTED_RUNS = 10

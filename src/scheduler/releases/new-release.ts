@@ -4,7 +4,7 @@ import type { Table } from '../../cluster/store/table.ts'
 import { splitServiceKey } from '../../lib/replica-key.ts'
 import { diffSpecs } from '../../spec/service/diff-specs.ts'
 import type { ServiceSpec } from '../../spec/service/service-spec.ts'
-import { readVersionVector } from '../codec.ts'
+import { readVersionVector } from '../records/state-reader.ts'
 import {
   type ClusterState,
   hostName,

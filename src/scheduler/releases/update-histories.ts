@@ -2,7 +2,7 @@
 // so the history is also right after edits by hosts that keep none.
 import type { Table } from '../../cluster/store/table.ts'
 import { isOneOffSpec } from '../../spec/service/service-spec.ts'
-import { serviceCodec } from '../codec.ts'
+import { serviceCodec } from '../records/kinds.ts'
 import { groupByService, type Slot } from '../slots.ts'
 import type { ClusterState, ServiceRecord } from '../state.ts'
 import type { ClusterView } from '../view.ts'

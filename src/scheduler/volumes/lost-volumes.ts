@@ -1,6 +1,6 @@
 // Keeps a replica from starting while a volume that it has used is gone, and says what to do.
 
-import { splitServiceKey, toReplicaKey } from '../../lib/replica-key.ts'
+import { toReplicaKey } from '../../lib/replica-key.ts'
 import type { ServiceAssignment } from '../../runtime/replicas/assignments.ts'
 import type { ServiceSpec } from '../../spec/service/service-spec.ts'
 import { isDown, type LivenessMap } from '../liveness.ts'
@@ -8,25 +8,8 @@ import type { Slot } from '../slots.ts'
 import { type ClusterState, hostName, type VolumeRecord } from '../state.ts'
 import type { ClusterView } from '../view.ts'
 
-/** A volume in the response of `GET /v1/hosts`. `host` is an id. */
-export type VolumeView = Pick<VolumeRecord, 'name' | 'host' | 'state'> & {
-  project: string
-  /** The service that used it first. */
-  service: string
-  /** For an anonymous volume: the number of its replica. */
-  number?: number
-}
-
 /** As the engine abbreviates ids. */
 const SHORT_NAME_LENGTH = 12
-
-export const toVolumeViews = ({ volumes, hosts }: ClusterState): VolumeView[] =>
-  [...volumes.values()]
-    .filter(({ host }) => hosts.has(host))
-    .map(({ name, host, state, service: serviceKey, anonymous }) => {
-      const [project, service] = splitServiceKey(serviceKey)
-      return { name, host, state, project, service, ...(anonymous && { number: anonymous.number }) }
-    })
 
 /** A restored volume may still be filling, so it counts as lost until the next `up`. */
 export const isLost = ({ state }: Pick<VolumeRecord, 'state'>): boolean =>

@@ -1,7 +1,8 @@
 // A user's edits of the records of volumes: the two ways out when one is gone.
 import type { Table } from '../../cluster/store/table.ts'
 import { projectOfKey } from '../../lib/replica-key.ts'
-import { putRecord, volumeCodec } from '../codec.ts'
+import { putRecord } from '../records/define-record.ts'
+import { volumeCodec } from '../records/kinds.ts'
 import { type VolumeRecord, volumeKey } from '../state.ts'
 import type { ClusterView } from '../view.ts'
 

@@ -1,4 +1,5 @@
 import { toServiceKey } from '../../lib/replica-key.ts'
+import { withLastLine } from '../../lib/strings.ts'
 import type { TaskStatus } from '../../spec/task/status.ts'
 import { CRASH_LOOP, UNKNOWN } from '../../spec/task/task-state.ts'
 import type { HostView, ReplicaView } from '../placement-view.ts'
@@ -111,9 +112,6 @@ const describeStatus = ({ health, last_reason, last_lines }: TaskStatus): string
   health?.status === 'unhealthy'
     ? withLastLine('it is unhealthy', health.output?.trim().split('\n'))
     : withLastLine(last_reason, last_lines)
-
-export const withLastLine = (reason: string | undefined, lines: readonly string[] = []): string =>
-  [reason, lines.at(-1) && `“${lines.at(-1)}”`].filter(Boolean).join('; ')
 
 /** For a job that runs at `up`. */
 const findFailedJob = (service: ServiceView): LinkedFault | undefined => {

@@ -11,7 +11,7 @@ import type { Member } from '../../../src/cluster/catalog/member.ts'
 import { STATE_TABLE } from '../../../src/cluster/catalog/tags.ts'
 import { createTable } from '../../../src/cluster/store/table.ts'
 import { untilAborted } from '../../../src/lib/time.ts'
-import { hostSpecCodec } from '../../../src/scheduler/codec.ts'
+import { hostSpecCodec } from '../../../src/scheduler/records/kinds.ts'
 import { listedMember } from '../../cluster/catalog/random.ts'
 import { untilEqual } from '../../support/eventually.ts'
 

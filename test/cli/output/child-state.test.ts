@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { toTaskStatus } from '../../../src/runtime/reconciler/task-status.ts'
 import { taskState } from '../../../src/spec/task/task-state.ts'
-import { formatChildReason } from '../../../src/views/task-reason.ts'
+import { formatChildReason } from '../../../src/views/text/task-reason.ts'
 import { container } from '../../runtime/fixtures.ts'
 import { child, NOW, RUN } from '../../runtime/reconcile-input.ts'
 

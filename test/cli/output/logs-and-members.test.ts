@@ -12,7 +12,7 @@ import type { SerfMember } from '../../../src/drivers/serf/client.ts'
 import { renderAgentLine } from '../../../src/operations/logs/agent-line.ts'
 import { mergeOrdered } from '../../../src/operations/logs/merge.ts'
 import { createProgramLineFormatter } from '../../../src/operations/logs/program-line.ts'
-import { formatPorts } from '../../../src/views/format.ts'
+import { formatPorts } from '../../../src/views/text/format.ts'
 
 const plain = { paint: (_: unknown, text: string): string => text, colours: false }
 

@@ -8,7 +8,7 @@ import { after, before, describe, test } from 'node:test'
 import { toMemberRow } from '../../../src/cli/commands/inspect/members.ts'
 import { formatEvent } from '../../../src/cli/events/format-event.ts'
 import { fetchMachines } from '../../../src/operations/inspect/fetch-machines.ts'
-import { type Machines, NO_MACHINES, toMemberName } from '../../../src/views/machines.ts'
+import { type Machines, NO_MACHINES, toMemberName } from '../../../src/views/text/machines.ts'
 import { serfnode } from '../harness.ts'
 
 const member = (name: string, status: string, work?: string) => ({

@@ -5,7 +5,7 @@ import {
   listNodeViews,
   withHostNames,
 } from '../../../src/operations/inspect/node-views.ts'
-import { formatChildReason } from '../../../src/views/task-reason.ts'
+import { formatChildReason } from '../../../src/views/text/task-reason.ts'
 import { childContainer, container, fakeEngine, id } from '../../connect/fake-engine.ts'
 
 describe('the node views of an engine', () => {

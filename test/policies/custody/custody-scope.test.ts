@@ -7,10 +7,11 @@ import {
   untilStopped,
 } from '../../../src/policies/custody/custody-context.ts'
 import { listDuties } from '../../../src/policies/custody/handover-duties.ts'
-import { custodyCodec, handoverCodec, putRecord } from '../../../src/scheduler/codec.ts'
 import { findDataHold, withDataHolds } from '../../../src/scheduler/custody/holds.ts'
 import { EMPTY_CUSTODY, type HostCustody } from '../../../src/scheduler/custody/records.ts'
 import { withoutCluster } from '../../../src/scheduler/host-removal.ts'
+import { putRecord } from '../../../src/scheduler/records/define-record.ts'
+import { custodyCodec, handoverCodec } from '../../../src/scheduler/records/kinds.ts'
 import type { ClusterView } from '../../../src/scheduler/view.ts'
 import { FAILOVER, simulateCustody, withData, withStandby } from './simulated-custody.ts'
 

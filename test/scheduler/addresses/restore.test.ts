@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { serviceCodec } from '../../../src/scheduler/codec.ts'
+import { serviceCodec } from '../../../src/scheduler/records/kinds.ts'
 import type { ServiceSpec } from '../../../src/spec/service/service-spec.ts'
 import { createSimulation, type Simulation } from '../simulation.ts'
 import { NET, network, networkOf, on, setRoutes, sliceOf } from './fixtures.ts'

@@ -1,7 +1,8 @@
 import type { HostRoster } from '../../../cluster/secret/replace/messages.ts'
 import type { TableEntry } from '../../../cluster/store/entry.ts'
-import { createStateDecoder, hostCodec, hostSpecCodec } from '../../../scheduler/codec.ts'
 import { hasAnnouncedLeave } from '../../../scheduler/departed-hosts.ts'
+import { hostCodec, hostSpecCodec } from '../../../scheduler/records/kinds.ts'
+import { createStateDecoder } from '../../../scheduler/records/state-reader.ts'
 import { advertisedCapabilities, REMOVAL_CAPABILITY } from '../../../spec/service/capabilities.ts'
 
 /** Reads the scheduler's table instead of its view, which may not show a removal yet. */

@@ -2,8 +2,8 @@ import { salvageRecords } from '../../../cluster/store/stored-table.ts'
 import { readJson } from '../../../lib/state-file.ts'
 import type { SavedHost } from '../../../runtime/replicas/host-network.ts'
 import { clusterNetworks } from '../../../scheduler/addresses/cluster-networks.ts'
-import { createStateDecoder } from '../../../scheduler/codec.ts'
-import { keepUsableEntries } from '../../../scheduler/storage/usable-entries.ts'
+import { createStateDecoder } from '../../../scheduler/records/state-reader.ts'
+import { keepUsableEntries } from '../../../scheduler/records/usable-entries.ts'
 import { CLUSTER_STATE_FILE } from '../../node/paths.ts'
 
 /**

@@ -8,8 +8,8 @@ import { currentProjectName, matchReplicas } from '../../../operations/container
 import { requireOwnCapability } from '../../../operations/hosts/check-capabilities.ts'
 import type { ProjectOptions } from '../../../operations/project/find-project.ts'
 import { SCHEDULES_CAPABILITY } from '../../../spec/service/capabilities.ts'
-import { formatUtc } from '../../../views/format.ts'
 import type { JobHistoryView, JobRunView } from '../../../views/policy-views.ts'
+import { formatUtc } from '../../../views/text/format.ts'
 import { argument, type CommandContext, defineCommand, jsonOption, option } from '../../command.ts'
 import { projectOptions } from '../../options/project.ts'
 import {

@@ -9,7 +9,7 @@ import { followMoves, hostPath, setHostDrained } from '../../../operations/hosts
 import { requireConsent } from '../../../operations/streams/confirm.ts'
 import { REMOVAL_CAPABILITY } from '../../../spec/service/capabilities.ts'
 import { isHostReporting } from '../../../views/diagnosis/replica-diagnosis.ts'
-import { replicaName } from '../../../views/replica-labels.ts'
+import { replicaName } from '../../../views/text/replica-labels.ts'
 import { argument, defineCommand, jsonOption, option } from '../../command.ts'
 import { withDataOption } from '../../options/hosts.ts'
 import { renderHosts } from '../../output/replica-table.ts'

@@ -13,7 +13,7 @@ import { openSerf } from '../../../connect/open-serf.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
 import { fetchMachines } from '../../../operations/inspect/fetch-machines.ts'
-import { displayName } from '../../../views/machines.ts'
+import { displayName } from '../../../views/text/machines.ts'
 import {
   argument,
   type CommandContext,

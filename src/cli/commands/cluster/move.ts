@@ -18,7 +18,7 @@ import {
   listVolumes,
   nameOfHost,
 } from '../../../views/diagnosis/custody-notes.ts'
-import { formatUtc } from '../../../views/format.ts'
+import { formatUtc } from '../../../views/text/format.ts'
 import { argument, type CommandContext, defineCommand, option } from '../../command.ts'
 import { projectOptions } from '../../options/project.ts'
 

@@ -14,11 +14,11 @@ import {
   requireVolume,
 } from '../../../operations/volumes/volume-listing.ts'
 import { removeAnchors } from '../../../runtime/volumes/anchors/anchor-container.ts'
-import type { VolumeView } from '../../../scheduler/volumes/lost-volumes.ts'
 import { parseCopyName } from '../../../spec/service/volume-copies.ts'
 import { formatAge, formatSize } from '../../../spec/units.ts'
 import { isUnderWay, nameOfHost, shortVolumeName } from '../../../views/diagnosis/custody-notes.ts'
 import type { PlacementView } from '../../../views/placement-view.ts'
+import type { VolumeView } from '../../../views/volume-view.ts'
 import { argument, defineCommand, jsonOption, option } from '../../command.ts'
 import { type Column, renderTable } from '../../output/table.ts'
 

@@ -1,6 +1,6 @@
 import { requireHost } from '../../../connect/nodes/find-host.ts'
 import { findMoves, printMoves } from '../../../operations/hosts/follow-moves.ts'
-import { replicaHostName, replicaName } from '../../../views/replica-labels.ts'
+import { replicaHostName, replicaName } from '../../../views/text/replica-labels.ts'
 import { defineCommand, jsonOption, listOption } from '../../command.ts'
 
 type WhatIfCommandOptions = { kill: string[]; json?: boolean }

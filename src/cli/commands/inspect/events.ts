@@ -4,7 +4,7 @@ import type { JournalEntry } from '../../../events/bus/journal.ts'
 import type { EventRecord } from '../../../events/bus/types.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { fetchMachines } from '../../../operations/inspect/fetch-machines.ts'
-import { NO_MACHINES } from '../../../views/machines.ts'
+import { NO_MACHINES } from '../../../views/text/machines.ts'
 import {
   anyNodeOption,
   type CommandContext,

@@ -10,7 +10,7 @@ import {
   type LogSource,
   localLogEngines,
 } from '../../../operations/logs/sources.ts'
-import { displayName } from '../../../views/machines.ts'
+import { displayName } from '../../../views/text/machines.ts'
 import {
   anyNodeOption,
   argument,

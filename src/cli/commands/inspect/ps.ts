@@ -7,8 +7,8 @@ import {
   listNodeViews,
   withHostNames,
 } from '../../../operations/inspect/node-views.ts'
-import { withMachines } from '../../../views/machines.ts'
 import { parseStatus, type ReportedNodeStatus } from '../../../views/node-status.ts'
+import { withMachines } from '../../../views/text/machines.ts'
 import {
   anyNodeOption,
   type CommandContext,

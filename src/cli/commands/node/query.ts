@@ -9,7 +9,12 @@ import { type PayloadFields, toPayloadFields } from '../../../lib/strings.ts'
 import { printable, printableLines } from '../../../lib/terminal/printable.ts'
 import { fetchMachines } from '../../../operations/inspect/fetch-machines.ts'
 import { queryMembers } from '../../../operations/inspect/query-members.ts'
-import { displayName, type Machines, NO_MACHINES, toMemberName } from '../../../views/machines.ts'
+import {
+  displayName,
+  type Machines,
+  NO_MACHINES,
+  toMemberName,
+} from '../../../views/text/machines.ts'
 import {
   argument,
   type CommandContext,

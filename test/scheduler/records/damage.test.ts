@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import type { TableEntry } from '../../../src/cluster/store/entry.ts'
-import { keepUsableEntries } from '../../../src/scheduler/storage/usable-entries.ts'
+import { keepUsableEntries } from '../../../src/scheduler/records/usable-entries.ts'
 import { placed, spec } from '../../runtime/replicas/fixtures.ts'
 import { deployed, job, startsOf } from '../job-fixtures.ts'
 import { createSimulation } from '../simulation.ts'

@@ -1,5 +1,5 @@
-import { formatAge } from '../spec/units.ts'
-import type { ReportedChild } from './node-status.ts'
+import { formatAge } from '../../spec/units.ts'
+import type { ReportedChild } from '../node-status.ts'
 
 /** Why a child is in its state, and when it will be retried. */
 export const formatChildReason = (child: ReportedChild, nowMs: number): string => {

@@ -2,6 +2,7 @@
 import type { TableEntry } from '../../cluster/store/entry.ts'
 import type { EntryFilter } from '../../cluster/store/stored-table.ts'
 import { replicaService, splitServiceKey } from '../../lib/replica-key.ts'
+import { createHistoryDecoder } from '../releases/history-codec.ts'
 import {
   autoscaleCodec,
   custodyCodec,
@@ -15,8 +16,7 @@ import {
   scheduleCodec,
   serviceCodec,
   volumeCodec,
-} from '../codec.ts'
-import { createHistoryDecoder } from '../releases/history-codec.ts'
+} from './kinds.ts'
 import { SCHEDULER_RETENTION } from './retention.ts'
 
 const CODECS = [

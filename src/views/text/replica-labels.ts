@@ -1,4 +1,4 @@
-import type { PlacementView, ReplicaView } from './placement-view.ts'
+import type { PlacementView, ReplicaView } from '../placement-view.ts'
 import { formatChildReason } from './task-reason.ts'
 
 export const replicaName = ({ project, service, number }: ReplicaView): string =>

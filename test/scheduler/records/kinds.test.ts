@@ -1,16 +1,18 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { createTable } from '../../src/cluster/store/table.ts'
+import { createTable } from '../../../src/cluster/store/table.ts'
+import type { RecordCodec } from '../../../src/scheduler/records/define-record.ts'
 import {
-  createStateDecoder,
   hostCodec,
   hostSpecCodec,
   moveCodec,
   noticeCodec,
-  type RecordCodec,
-  readVersionVector,
   serviceCodec,
-} from '../../src/scheduler/codec.ts'
+} from '../../../src/scheduler/records/kinds.ts'
+import {
+  createStateDecoder,
+  readVersionVector,
+} from '../../../src/scheduler/records/state-reader.ts'
 
 // Records as release 1.0.0 stores and replicates them. Hosts of that release share the table with
 // current ones, so these fixtures must not change.

@@ -3,9 +3,9 @@ import type { TableEntry } from '../../cluster/store/entry.ts'
 import type { Retention } from '../../cluster/store/retention.ts'
 import type { Table } from '../../cluster/store/table.ts'
 import { splitServiceKey } from '../../lib/replica-key.ts'
-import { moveCodec, noticeCodec, runLogCodec, serviceCodec } from '../codec.ts'
 import type { ClusterState } from '../state.ts'
 import { isServiceTombstone } from '../stored-records.ts'
+import { moveCodec, noticeCodec, runLogCodec, serviceCodec } from './kinds.ts'
 
 const isDeletedService = ({ key, value }: TableEntry): boolean =>
   key.startsWith(serviceCodec.prefix) && isServiceTombstone(value)

@@ -1,4 +1,4 @@
-import type { Ports } from '../cluster/catalog/node-info.ts'
+import type { Ports } from '../../cluster/catalog/node-info.ts'
 
 /** Ports as `80`, `8080->80` or `53/udp`. `more` counts ports of which only the number is known. */
 export const formatPorts = (ports: Ports, more = 0): string => {

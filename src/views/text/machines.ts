@@ -6,9 +6,9 @@ import {
   hostDisplayState,
   machineName,
   type NamedMember,
-} from '../cluster/catalog/display-state.ts'
-import type { ClusterProblem } from './diagnosis/problem.ts'
-import type { HostView } from './placement-view.ts'
+} from '../../cluster/catalog/display-state.ts'
+import type { ClusterProblem } from '../diagnosis/problem.ts'
+import type { HostView } from '../placement-view.ts'
 
 /** The hosts of a cluster, and the members among which their nodes are. */
 export type Machines = {

@@ -2,17 +2,18 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { createTable } from '../../../src/cluster/store/table.ts'
 import { advanceSchedules } from '../../../src/policies/schedules/advance-schedules.ts'
-import { getRecord, putRecord, serviceCodec } from '../../../src/scheduler/codec.ts'
 import { deleteServices, writeEdits } from '../../../src/scheduler/desired-state.ts'
 import { recordDeployedImages } from '../../../src/scheduler/images/deployed-images.ts'
 import { dropOneOffRecords } from '../../../src/scheduler/one-off-records.ts'
+import { getRecord, putRecord } from '../../../src/scheduler/records/define-record.ts'
+import { serviceCodec } from '../../../src/scheduler/records/kinds.ts'
+import { SCHEDULER_RETENTION } from '../../../src/scheduler/records/retention.ts'
 import {
   findSpecChanges,
   findSurplusReleases,
   MAX_RELEASES,
 } from '../../../src/scheduler/releases/retention.ts'
 import type { ServiceRecord } from '../../../src/scheduler/state.ts'
-import { SCHEDULER_RETENTION } from '../../../src/scheduler/storage/retention.ts'
 import type { ClusterView } from '../../../src/scheduler/view.ts'
 import { spec } from '../../runtime/replicas/fixtures.ts'
 
