@@ -19,6 +19,8 @@ import {
 import { ConfigError } from '../spec/yaml/config-error.ts'
 import { SchedulerError } from './desired-state.ts'
 import { isDown } from './liveness.ts'
+import { getRecord, updateRecord } from './records/define-record.ts'
+import { settingCodec } from './records/kinds.ts'
 import type { ClusterState } from './state.ts'
 import type { ClusterView } from './view.ts'
 
@@ -32,21 +34,16 @@ export type HostSettingsStatus = {
 /** A host's node or its tunnel listens on these. */
 const RESERVED_PORTS = [53, 7840, 7841, 7947, CONSUL_DNS_PORT]
 
-const recordKey = (name: string): string => `setting/${name}`
-
 export const readHostSettings = (table: Pick<Table, 'get'>): HostSettings =>
   Object.fromEntries(
     STORED_SETTING_NAMES.flatMap((name) => {
-      const value = table.get(recordKey(name))?.value
-      return typeof value === 'string' ? [[name, value]] : []
+      const value = getRecord(table, settingCodec, name)
+      return value === undefined ? [] : [[name, value]]
     }),
   )
 
 export const writeHostSettings = (table: Table, settings: HostSettings): void => {
-  for (const name of STORED_SETTING_NAMES) {
-    if (table.get(recordKey(name))?.value !== settings[name])
-      table.put(recordKey(name), settings[name])
-  }
+  for (const name of STORED_SETTING_NAMES) updateRecord(table, settingCodec, name, settings[name])
 }
 
 /** An empty value restores the default, or for `api_token` makes a new one. Throws SchedulerError. */

@@ -1,4 +1,4 @@
-// The records of `policies/` that the scheduler and its views read. The stored names are the same.
+// The records of `policies/`. The stored names are the same.
 import * as v from 'valibot'
 import { IntegerSchema, readonlyArray, UnixTimeSchema } from '../lib/json-schemas.ts'
 import { ServiceSpecSchema } from '../spec/service/service-spec.ts'
@@ -61,3 +61,21 @@ export const AutoscaleRecordSchema = v.object({
 
 /** `autoscale/PROJECT/SERVICE`. */
 export type AutoscaleRecord = v.InferOutput<typeof AutoscaleRecordSchema>
+
+/** `alert/RECEIVER/PROBLEM`: the last message that the receiver has accepted. */
+export const AlertRecordSchema = v.object({
+  status: v.picklist(['firing', 'resolved']),
+  /** As it was sent last, without its symptoms. */
+  problem: v.object({
+    id: v.string(),
+    kind: v.string(),
+    severity: v.string(),
+    summary: v.string(),
+    title: v.string(),
+    symptoms: v.strictTuple([]),
+  }),
+  openedAt: UnixTimeSchema,
+  sentAt: UnixTimeSchema,
+  /** How often in a row it has come back soon after it was resolved. */
+  relapses: IntegerSchema,
+})

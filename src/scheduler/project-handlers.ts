@@ -1,24 +1,18 @@
-// `handlers/PROJECT`: the handlers of a project, and which host runs those that want only one.
-import * as v from 'valibot'
 import type { Table } from '../cluster/store/table.ts'
 import { advertisedCapabilities, HANDLERS_CAPABILITY } from '../spec/service/capabilities.ts'
-import { type ProjectHandler, ProjectHandlersSchema } from '../spec/service/project-handlers.ts'
+import type { ProjectHandler } from '../spec/service/project-handlers.ts'
 import { isDown } from './liveness.ts'
+import { getRecord, updateRecord } from './records/define-record.ts'
+import { handlersCodec } from './records/kinds.ts'
 import { listDeployedProjects } from './state.ts'
 import type { ClusterView } from './view.ts'
-
-const recordKey = (project: string): string => `handlers/${project}`
 
 /** Writes only a change. An empty list removes the record. */
 export const setProjectHandlers = (
   table: Table,
   project: string,
   handlers: readonly ProjectHandler[],
-): void => {
-  const value = handlers.length > 0 ? handlers : undefined
-  const stored = table.get(recordKey(project))?.value
-  if (JSON.stringify(stored) !== JSON.stringify(value)) table.put(recordKey(project), value)
-}
+): void => updateRecord(table, handlersCodec, project, handlers.length > 0 ? handlers : undefined)
 
 /**
  * By project. A list keeps its identity until it changes. The record of a project without services
@@ -30,8 +24,8 @@ export const readProjectHandlers = (
 ): Map<string, readonly ProjectHandler[]> =>
   new Map(
     listDeployedProjects(state).flatMap((project) => {
-      const handlers = table.get(recordKey(project))?.value
-      return handlers && v.is(ProjectHandlersSchema, handlers) ? [[project, handlers]] : []
+      const handlers = getRecord(table, handlersCodec, project)
+      return handlers ? [[project, handlers]] : []
     }),
   )
 

@@ -1,5 +1,5 @@
 // The replicated cluster state as the scheduler holds it in memory. Each type here is the value of
-// one kind of record in the table that hosts share; `codec.ts` has the stored names.
+// one kind of record in the table that hosts share; `records/kinds.ts` lists them all.
 
 import type { Machine } from '../lib/machine.ts'
 import { projectOfKey } from '../lib/replica-key.ts'

@@ -1,10 +1,8 @@
 // Applies `planSchedule` to each scheduled job. Its only side effect is writing to the table.
 
 import { isDeepStrictEqual } from 'node:util'
-import * as v from 'valibot'
 import type { Table } from '../../cluster/store/table.ts'
 import { type CronTimes, parseCron } from '../../lib/cron.ts'
-import { UnixTimeSchema } from '../../lib/json-schemas.ts'
 import { memoizeByKey } from '../../lib/memoize.ts'
 import { createDependencyChecker, formatDependency } from '../../scheduler/dependencies.ts'
 import { SchedulerError } from '../../scheduler/desired-state.ts'
@@ -13,7 +11,7 @@ import { isInProgress } from '../../scheduler/jobs/run-status.ts'
 import { listLoggedRuns } from '../../scheduler/jobs/scheduled-runs.ts'
 import type { ScheduleRecord } from '../../scheduler/policy-records.ts'
 import { getRecord, putRecord, updateRecord } from '../../scheduler/records/define-record.ts'
-import { plainCodec, scheduleCodec, serviceCodec } from '../../scheduler/records/kinds.ts'
+import { runRequestCodec, scheduleCodec, serviceCodec } from '../../scheduler/records/kinds.ts'
 import type { Slot } from '../../scheduler/slots.ts'
 import { hostName } from '../../scheduler/state.ts'
 import { isServiceTombstone } from '../../scheduler/stored-records.ts'
@@ -25,9 +23,6 @@ import { rankHosts } from '../rank-hosts.ts'
 import { planSchedule, type RunPlacement, VOTE_GRACE_MS } from './plan-schedule.ts'
 import { awaitsOutput } from './run-endings.ts'
 import { voteOnRun } from './votes.ts'
-
-/** `schedule-request/PROJECT/SERVICE`: a user asks for a run. */
-const requestCodec = plainCodec('schedule-request/', v.object({ at: UnixTimeSchema }))
 
 /** Returns the time, in Unix ms, at which to call it again. */
 export const advanceSchedules = (table: Table, view: ClusterView): number => {
@@ -77,7 +72,7 @@ const advanceSchedule = (
         record: stored,
         status: slot?.run && { ...slot.run, delay: explainDelay(slot, view) },
         logged: listLoggedRuns(view.state, serviceKey),
-        requestedAt: getRecord(table, requestCodec, serviceKey)?.at,
+        requestedAt: getRecord(table, runRequestCodec, serviceKey)?.at,
         place: () => placeRun(serviceKey, view),
         clock,
       })
@@ -154,9 +149,9 @@ export const requestRun = (table: Table, view: ClusterView, serviceKey: string):
   const record = view.state.schedules.get(serviceKey)
   if (record?.nextAt === undefined)
     throw new SchedulerError('conflict', `${serviceKey} is not scheduled yet; try again`)
-  const last = getRecord(table, requestCodec, serviceKey)?.at
+  const last = getRecord(table, runRequestCodec, serviceKey)?.at
   if (last !== undefined && last !== record.handledRequest) return last
   const at = table.now()
-  putRecord(table, requestCodec, serviceKey, { at })
+  putRecord(table, runRequestCodec, serviceKey, { at })
   return at
 }

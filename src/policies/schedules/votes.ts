@@ -1,15 +1,9 @@
-// A host notices a partition only after seconds, and meanwhile could begin a run that the majority
-// makes up later. So with `on_cut: majority` each host agrees to at most one host for a run.
-import * as v from 'valibot'
 import type { Table } from '../../cluster/store/table.ts'
 import { listLoggedRuns } from '../../scheduler/jobs/scheduled-runs.ts'
 import { isFenced } from '../../scheduler/liveness.ts'
 import { getRecord, putRecord } from '../../scheduler/records/define-record.ts'
-import { plainCodec } from '../../scheduler/records/kinds.ts'
+import { voteCodec } from '../../scheduler/records/kinds.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
-
-/** `schedule-vote/PROJECT/SERVICE/HOST`: written only by that host. */
-const voteCodec = plainCodec('schedule-vote/', v.object({ run: v.string(), host: v.string() }))
 
 /** Casts this host's vote if one is awaited, and returns whether the run has enough. */
 export const voteOnRun = (table: Table, view: ClusterView, serviceKey: string): boolean => {

@@ -1,44 +1,22 @@
 // What an image's name means in the cluster: the image that `up` last deployed under it. Each
 // service has a record `image/PROJECT/NAME` of the names that it has used. That record outlives
 // `down`, and a rollback leaves it alone, as it leaves the Compose file alone.
-import * as v from 'valibot'
+import type * as v from 'valibot'
 import type { TableEntry } from '../../cluster/store/entry.ts'
 import type { Table } from '../../cluster/store/table.ts'
-import { FiniteNumberSchema } from '../../lib/json-schemas.ts'
 import { toServiceKey } from '../../lib/replica-key.ts'
-import {
-  type ImageIdentity,
-  ImageIdentitySchema,
-  imageNameKey,
-  specImages,
-} from '../../spec/service/image-identity.ts'
+import { type ImageIdentity, imageNameKey, specImages } from '../../spec/service/image-identity.ts'
 import type { ProjectSpec } from '../../spec/service/service-spec.ts'
-import { serviceCodec } from '../records/kinds.ts'
+import { getRecord, putRecord, readRecords } from '../records/define-record.ts'
+import { imagesCodec, serviceCodec } from '../records/kinds.ts'
 import { hostName, type ServiceRecord } from '../state.ts'
 import type { ClusterView } from '../view.ts'
-
-const DeployedImageSchema = v.object({
-  ...ImageIdentitySchema.entries,
-  /** No registry is known to have it for other architectures. */
-  is_single_arch: v.boolean(),
-  /** The name of the host on which `up` gave the name this image. */
-  host: v.string(),
-  /** When it did, in Unix ms, raised above the time of the image before. */
-  at: FiniteNumberSchema,
-})
-
-export type DeployedImage = v.InferOutput<typeof DeployedImageSchema>
-
-const ServiceImagesSchema = v.object({
-  /** Of the last `up`. */
-  current: v.array(DeployedImageSchema),
-  /** Other names, the most recently used first. */
-  earlier: v.array(DeployedImageSchema),
-})
+import type { ServiceImagesSchema } from './records.ts'
 
 export type ServiceImages = v.InferOutput<typeof ServiceImagesSchema>
 
-const PREFIX = 'image/'
+export type DeployedImage = ServiceImages['current'][number]
+
 const MAX_EARLIER_NAMES = 10
 
 const keyOf = ({ image, image_platform }: ImageIdentity): string =>
@@ -46,13 +24,7 @@ const keyOf = ({ image, image_platform }: ImageIdentity): string =>
 
 /** By service key. An invalid record counts as absent. */
 export const readServiceImages = (entries: readonly TableEntry[]): Map<string, ServiceImages> =>
-  new Map(
-    entries.flatMap(({ key, value }) =>
-      key.startsWith(PREFIX) && v.is(ServiceImagesSchema, value)
-        ? [[key.slice(PREFIX.length), value] as const]
-        : [],
-    ),
-  )
+  readRecords(entries, imagesCodec)
 
 /** The names under which a host that keeps no such record has deployed another image since. */
 const findUnrecordedNames = ({ current }: ServiceImages, service: ServiceRecord): string[] => {
@@ -92,7 +64,7 @@ export const recordDeployedImages = (
   // The record of a removed service lasts as long as its history.
   for (const serviceKey of records.keys()) {
     if (state.services.has(serviceKey) || state.histories.has(serviceKey)) continue
-    table.put(`${PREFIX}${serviceKey}`, undefined)
+    putRecord(table, imagesCodec, serviceKey, undefined)
     records.delete(serviceKey)
   }
   const deployed = findDeployedImages(records, state.services)
@@ -100,7 +72,7 @@ export const recordDeployedImages = (
   const origin = { host: hostName(state, self), at: Math.max(Math.round(table.now()), ...times) }
   for (const [name, spec] of Object.entries(services)) {
     const serviceKey = toServiceKey(project, name)
-    const stored = serviceCodec.decode(table.get(serviceCodec.key(serviceKey))?.value)
+    const stored = getRecord(table, serviceCodec, serviceKey)
     // `--no-recreate` has kept the old image.
     if (stored?.spec.image_mark !== spec.image_mark) continue
     const current = specImages(spec).map((identity, index): DeployedImage => {
@@ -114,6 +86,6 @@ export const recordDeployedImages = (
       .filter((image) => !current.some((other) => keyOf(other) === keyOf(image)))
       .slice(0, MAX_EARLIER_NAMES)
     if (JSON.stringify(before) !== JSON.stringify({ current, earlier }))
-      table.put(`${PREFIX}${serviceKey}`, { current, earlier } satisfies ServiceImages)
+      putRecord(table, imagesCodec, serviceKey, { current, earlier })
   }
 }

@@ -1,27 +1,33 @@
-// Converts between the records that hosts store and replicate and the in-memory types of
-// `state.ts`. Hosts of different releases share one table, so the stored format is fixed, and
-// fields that this release does not know pass through unchanged. Only this file and
-// `stored-records.ts` know stored names.
-
+// Every kind of record in the table that hosts share. Hosts of different releases read them, so
+// prefixes and stored names are fixed. The exports of this file are the list that `find-kind.ts` uses.
 import * as v from 'valibot'
+import { partlyChecked, UnixTimeSchema } from '../../lib/json-schemas.ts'
+import { AlertSettingsSchema } from '../../spec/service/policies.ts'
+import { ProjectHandlersSchema } from '../../spec/service/project-handlers.ts'
 import { withValidHostNetwork, withValidMemberships } from '../addresses/stored-networks.ts'
 import { HandoverDoneSchema, HandoverSchema, HostCustodySchema } from '../custody/records.ts'
-import { AutoscaleRecordSchema, ScheduleRecordSchema } from '../policy-records.ts'
+import { ServiceImagesSchema } from '../images/records.ts'
+import {
+  AlertRecordSchema,
+  AutoscaleRecordSchema,
+  ScheduleRecordSchema,
+} from '../policy-records.ts'
+import {
+  isHistoryName,
+  KeptSpecSchema,
+  ReleaseSchema,
+  splitHistoryName,
+} from '../releases/release.ts'
 import type {
-  Claim,
-  ClaimPhase,
-  ClusterNotice,
   HostRecord,
   HostSpec,
   MoveRequest,
-  PublishedPortsStatus,
   RunLog,
   ServiceRecord,
   ServiceTombstone,
-  VolumeRecord,
 } from '../state.ts'
 import {
-  STORED_PHASES,
+  isServiceTombstone,
   StoredHostSchema,
   StoredHostSpecSchema,
   StoredMoveSchema,
@@ -30,120 +36,137 @@ import {
   StoredServiceSchema,
   StoredVolumeSchema,
 } from '../stored-records.ts'
-import type { RecordCodec } from './define-record.ts'
+import { defineRecord } from './define-record.ts'
+import { convertHost, convertHostSpec, convertMove, convertService } from './stored-names.ts'
 
-/** Maps in-memory names to stored names. */
-type StoredNames<Name extends string> = Partial<Record<Name, string>>
+// Services and hosts
 
-type Fields = Readonly<Record<string, unknown>>
-
-/**
- * Exchanges each in-memory name with its stored name, so one function both encodes and decodes. A
- * newer host's field that happens to have an in-memory name is not mistaken for ours, and survives.
- */
-const nameSwapper = <Name extends string>(names: StoredNames<Name>) => {
-  const pairs = Object.entries(names) as [string, string][]
-  const partners = new Map([...pairs, ...pairs.map(([a, b]) => [b, a] as const)])
-  return (name: string): string => partners.get(name) ?? name
-}
-
-const fieldSwapper = <Type>(names: StoredNames<keyof Type & string>) => {
-  const swap = nameSwapper(names)
-  return (fields: Fields): Fields =>
-    Object.fromEntries(Object.entries(fields).map(([name, value]) => [swap(name), value]))
-}
-
-const mapValues = (map: unknown, convert: (fields: Fields) => Fields): Fields =>
-  Object.fromEntries(
-    Object.entries(map as Record<string, Fields>).map(([key, value]) => [key, convert(value)]),
-  )
-
-const convertService = fieldSwapper<ServiceRecord>({
-  versionVector: 'wishes',
-  fileReplicas: 'inFile',
-  converged: 'isProven',
-  rollbackTarget: 'before',
-  rollbackHome: 'homeBefore',
-  lastStable: 'previous',
-  isRollback: 'isBack',
-  rolloutFailure: 'refused',
-  deleting: 'isGoing',
+export const serviceCodec = defineRecord<ServiceRecord, ServiceRecord | ServiceTombstone>({
+  prefix: 'service/',
+  schema: StoredServiceSchema,
+  convert: convertService,
+  dropInvalidParts: withValidMemberships,
+  isTombstone: isServiceTombstone,
+  needsWholeProject: true,
 })
 
-const swapPhase = nameSwapper<ClaimPhase>(STORED_PHASES)
-
-const swapClaimFields = fieldSwapper<Claim>({
-  claimedAt: 'born',
-  reason: 'why',
-  revision: 'wish',
-  report: 'copy',
+export const hostCodec = defineRecord<HostRecord>({
+  prefix: 'host/',
+  schema: StoredHostSchema,
+  convert: convertHost,
+  dropInvalidParts: withValidHostNetwork,
 })
 
-const convertClaim = (claim: Fields): Fields =>
-  swapClaimFields({ ...claim, phase: swapPhase(String(claim['phase'])) })
-
-const convertPorts = fieldSwapper<PublishedPortsStatus>({ configHash: 'of', error: 'trouble' })
-
-const swapHostFields = fieldSwapper<HostRecord>({
-  proxyPort: 'forwarder',
-  isSyncing: 'isWaking',
-  dataUsedAt: 'used',
+export const hostSpecCodec = defineRecord<HostSpec>({
+  prefix: 'order/',
+  schema: StoredHostSpecSchema,
+  convert: convertHostSpec,
 })
 
-const convertHost = (host: Fields): Fields =>
-  swapHostFields({
-    ...host,
-    ports: mapValues(host['ports'], convertPorts),
-    claims: mapValues(host['claims'], convertClaim),
-  })
-
-const convertHostSpec = fieldSwapper<HostSpec>({ forgottenUntil: 'forgotten' })
-
-const convertMove = fieldSwapper<MoveRequest>({ claimedAt: 'born' })
-
-const createCodec = <Decoded extends Fields, Encodable extends Fields = Decoded>(
-  prefix: string,
-  schema: v.GenericSchema,
-  convert: (fields: Fields) => Fields,
-  dropInvalidParts = (fields: Fields): Fields => fields,
-): RecordCodec<Decoded, Encodable> => ({
-  prefix,
-  key: (name) => `${prefix}${name}`,
-  decode: (stored) =>
-    v.is(schema, stored) ? (dropInvalidParts(convert(stored as Fields)) as Decoded) : undefined,
-  encode: convert,
+export const moveCodec = defineRecord<MoveRequest>({
+  prefix: 'move/',
+  schema: StoredMoveSchema,
+  convert: convertMove,
+  isTransient: true,
 })
 
-export const serviceCodec = createCodec<ServiceRecord, ServiceRecord | ServiceTombstone>(
-  'service/',
-  StoredServiceSchema,
-  convertService,
-  withValidMemberships,
-)
-export const hostCodec = createCodec<HostRecord>(
-  'host/',
-  StoredHostSchema,
-  convertHost,
-  withValidHostNetwork,
-)
-export const hostSpecCodec = createCodec<HostSpec>('order/', StoredHostSpecSchema, convertHostSpec)
-export const moveCodec = createCodec<MoveRequest>('move/', StoredMoveSchema, convertMove)
-export const noticeCodec = createCodec<ClusterNotice>(
-  'notice/',
-  StoredNoticeSchema,
-  (notice) => notice,
-)
-export const runLogCodec = createCodec<RunLog>('run/', StoredRunLogSchema, (log) => log)
-export const volumeCodec = createCodec<VolumeRecord>('volume/', StoredVolumeSchema, (each) => each)
+export const noticeCodec = defineRecord({
+  prefix: 'notice/',
+  schema: StoredNoticeSchema,
+  isTransient: true,
+})
 
-/** For a record that is stored as it is in memory. */
-export const plainCodec = <Value extends Fields>(
-  prefix: string,
-  schema: v.GenericSchema<unknown, Value>,
-): RecordCodec<Value> => createCodec<Value>(prefix, schema, (fields) => fields)
+export const runLogCodec = defineRecord({
+  prefix: 'run/',
+  schema: partlyChecked<RunLog>(StoredRunLogSchema),
+  needsWholeProject: true,
+})
 
-export const scheduleCodec = plainCodec('schedule/', ScheduleRecordSchema)
-export const autoscaleCodec = plainCodec('autoscale/', AutoscaleRecordSchema)
-export const handoverCodec = plainCodec('handover/', HandoverSchema)
-export const handoverDoneCodec = plainCodec('handover-done/', HandoverDoneSchema)
-export const custodyCodec = plainCodec('custody/', HostCustodySchema)
+export const settingCodec = defineRecord({
+  prefix: 'setting/',
+  schema: v.string(),
+  isKeptIfInvalid: true,
+})
+
+export const handlersCodec = defineRecord({
+  prefix: 'handlers/',
+  schema: v.pipe(ProjectHandlersSchema, v.readonly()),
+  isKeptIfInvalid: true,
+})
+
+// Volumes
+
+export const volumeCodec = defineRecord({ prefix: 'volume/', schema: StoredVolumeSchema })
+
+export const custodyCodec = defineRecord({ prefix: 'custody/', schema: HostCustodySchema })
+
+export const handoverCodec = defineRecord({ prefix: 'handover/', schema: HandoverSchema })
+
+export const handoverDoneCodec = defineRecord({
+  prefix: 'handover-done/',
+  schema: HandoverDoneSchema,
+})
+
+// History
+
+export const releaseCodec = defineRecord({
+  prefix: 'release/',
+  schema: ReleaseSchema,
+  acceptsName: isHistoryName,
+})
+
+export const keptSpecCodec = defineRecord({
+  prefix: 'release-spec/',
+  schema: KeptSpecSchema,
+  acceptsName: (name, { spec }) =>
+    isHistoryName(name) && splitHistoryName(name).id === spec.version,
+})
+
+export const imagesCodec = defineRecord({
+  prefix: 'image/',
+  schema: ServiceImagesSchema,
+  isKeptIfInvalid: true,
+})
+
+// Policies
+
+export const autoscaleCodec = defineRecord({ prefix: 'autoscale/', schema: AutoscaleRecordSchema })
+
+export const scheduleCodec = defineRecord({ prefix: 'schedule/', schema: ScheduleRecordSchema })
+
+/** `schedule-request/PROJECT/SERVICE`: a user asks for a run. */
+export const runRequestCodec = defineRecord({
+  prefix: 'schedule-request/',
+  schema: v.object({ at: UnixTimeSchema }),
+  isTransient: true,
+  isKeptIfInvalid: true,
+})
+
+/** `schedule-vote/PROJECT/SERVICE/HOST`: written only by that host. */
+export const voteCodec = defineRecord({
+  prefix: 'schedule-vote/',
+  schema: v.object({ run: v.string(), host: v.string() }),
+  isTransient: true,
+  isKeptIfInvalid: true,
+})
+
+export const alertSettingsCodec = defineRecord({
+  prefix: 'alerts/',
+  schema: AlertSettingsSchema,
+  isKeptIfInvalid: true,
+})
+
+export const alertCodec = defineRecord({
+  prefix: 'alert/',
+  schema: AlertRecordSchema,
+  isTransient: true,
+  isKeptIfInvalid: true,
+})
+
+/** `alert-error/RECEIVER`: why the last attempt of any host has failed. */
+export const alertErrorCodec = defineRecord({
+  prefix: 'alert-error/',
+  schema: v.object({ error: v.string() }),
+  isTransient: true,
+  isKeptIfInvalid: true,
+})

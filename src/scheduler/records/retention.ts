@@ -1,28 +1,13 @@
-// Which of the scheduler's records are dropped after the table's retention period.
-import type { TableEntry } from '../../cluster/store/entry.ts'
 import type { Retention } from '../../cluster/store/retention.ts'
 import type { Table } from '../../cluster/store/table.ts'
 import { splitServiceKey } from '../../lib/replica-key.ts'
 import type { ClusterState } from '../state.ts'
-import { isServiceTombstone } from '../stored-records.ts'
-import { moveCodec, noticeCodec, runLogCodec, serviceCodec } from './kinds.ts'
-
-const isDeletedService = ({ key, value }: TableEntry): boolean =>
-  key.startsWith(serviceCodec.prefix) && isServiceTombstone(value)
-
-/** The literal ones are those of `policies/`. */
-const TRANSIENT_PREFIXES = [
-  noticeCodec.prefix,
-  moveCodec.prefix,
-  'alert/',
-  'alert-error/',
-  'schedule-vote/',
-  'schedule-request/',
-]
+import { findKind } from './find-kind.ts'
+import { runLogCodec } from './kinds.ts'
 
 export const SCHEDULER_RETENTION: Retention = {
-  isTombstone: isDeletedService,
-  isTransient: ({ key }) => TRANSIENT_PREFIXES.some((prefix) => key.startsWith(prefix)),
+  isTombstone: ({ key, value }) => findKind(key)?.isTombstone?.(value) ?? false,
+  isTransient: ({ key }) => findKind(key)?.isTransient ?? false,
 }
 
 /**

@@ -1,11 +1,11 @@
 import type { TableEntry } from '../../cluster/store/entry.ts'
 import type { Table } from '../../cluster/store/table.ts'
-import { projectOfKey, splitServiceKey } from '../../lib/replica-key.ts'
+import { projectOfKey } from '../../lib/replica-key.ts'
 import { isServiceKey } from '../../spec/service/schema.ts'
 import { withScheduledRuns } from '../jobs/scheduled-runs.ts'
-import { createHistoryDecoder, isHistoryEntry } from '../releases/history-codec.ts'
+import { isHistoryEntry, toHistories } from '../releases/history-codec.ts'
 import type { ClusterState, VersionVector } from '../state.ts'
-import type { RecordCodec } from './define-record.ts'
+import { type RecordCodec, readRecords } from './define-record.ts'
 import {
   autoscaleCodec,
   custodyCodec,
@@ -13,8 +13,10 @@ import {
   handoverDoneCodec,
   hostCodec,
   hostSpecCodec,
+  keptSpecCodec,
   moveCodec,
   noticeCodec,
+  releaseCodec,
   runLogCodec,
   scheduleCodec,
   serviceCodec,
@@ -42,7 +44,7 @@ const listProjects = (entries: readonly TableEntry[]): Set<string> => {
   const serviceKeys = entries.flatMap(({ key }) =>
     key.startsWith(prefix) ? key.slice(prefix.length) : [],
   )
-  return new Set(serviceKeys.filter(isServiceKey).map((key) => projectOfKey(key)))
+  return new Set(serviceKeys.filter(isServiceKey).map(projectOfKey))
 }
 
 /**
@@ -51,21 +53,8 @@ const listProjects = (entries: readonly TableEntry[]): Set<string> => {
  */
 export const createStateDecoder = () => {
   const cache = new WeakMap<TableEntry, unknown>()
-  const decodeHistories = createHistoryDecoder()
-
-  const decodeAll = <Decoded>(
-    entries: readonly TableEntry[],
-    { prefix, decode }: RecordCodec<Decoded, never>,
-  ): Map<string, Decoded> => {
-    const records = new Map<string, Decoded>()
-    for (const entry of entries) {
-      if (!entry.key.startsWith(prefix)) continue
-      if (!cache.has(entry)) cache.set(entry, decode(entry.value))
-      const decoded = cache.get(entry) as Decoded | undefined
-      if (decoded) records.set(entry.key.slice(prefix.length), decoded)
-    }
-    return records
-  }
+  const decodeAll = <Decoded>(entries: readonly TableEntry[], codec: RecordCodec<Decoded, never>) =>
+    readRecords(entries, codec, cache)
 
   return (entries: readonly TableEntry[]): ClusterState => {
     // Sorted, so that every host iterates in the same order and reaches the same decisions.
@@ -82,7 +71,7 @@ export const createStateDecoder = () => {
     const schedules = decodeAll(sorted, scheduleCodec)
     return {
       services: withScheduledRuns(decodeAll(services, serviceCodec), schedules),
-      projects: new Set(services.map(({ key }) => splitServiceKey(key.slice(prefix.length))[0])),
+      projects: listProjects(services),
       hosts: new Map(hosts),
       hostSpecs,
       moves: decodeAll(sorted, moveCodec),
@@ -96,7 +85,7 @@ export const createStateDecoder = () => {
       },
       schedules,
       autoscalers: decodeAll(sorted, autoscaleCodec),
-      histories: decodeHistories(entries),
+      histories: toHistories(decodeAll(entries, releaseCodec), decodeAll(entries, keptSpecCodec)),
     }
   }
 }

@@ -1,30 +1,24 @@
-// Reads and writes the records of `release.ts`. An invalid record counts as absent.
-import * as v from 'valibot'
+// Converts between the history of a service and its records.
 import type { TableEntry } from '../../cluster/store/entry.ts'
 import type { Table } from '../../cluster/store/table.ts'
-import { isServiceKey } from '../../spec/service/schema.ts'
+import { memoizeByKey } from '../../lib/memoize.ts'
+import { putRecord } from '../records/define-record.ts'
+import { keptSpecCodec, releaseCodec } from '../records/kinds.ts'
 import {
   type KeptSpec,
-  KeptSpecSchema,
   type Release,
-  ReleaseSchema,
+  type ReleaseRecord,
   type ServiceHistory,
+  splitHistoryName,
 } from './release.ts'
-
-const HISTORY_KEY = /^(release|release-spec)\/([^/]+\/[^/]+)\/([\w.-]{1,128})$/
 
 type MutableHistory = { releases: Release[]; specs: Map<string, KeptSpec> }
 
-type HistoryItem = { serviceKey: string } & (
-  | { type: 'release'; release: Release }
-  | { type: 'spec'; version: string; kept: KeptSpec }
-)
-
 export const putRelease = (table: Table, serviceKey: string, { id, ...record }: Release): void =>
-  table.put(`release/${serviceKey}/${id}`, record)
+  putRecord(table, releaseCodec, `${serviceKey}/${id}`, record)
 
 export const deleteRelease = (table: Table, serviceKey: string, { id }: Release): void =>
-  table.put(`release/${serviceKey}/${id}`, undefined)
+  putRecord(table, releaseCodec, `${serviceKey}/${id}`, undefined)
 
 /** Undefined deletes it. */
 export const putKeptSpec = (
@@ -32,45 +26,35 @@ export const putKeptSpec = (
   serviceKey: string,
   version: string,
   kept: KeptSpec | undefined,
-): void => table.put(`release-spec/${serviceKey}/${version}`, kept)
+): void => putRecord(table, keptSpecCodec, `${serviceKey}/${version}`, kept)
 
-export const isHistoryEntry = ({ key }: TableEntry): boolean => key.startsWith('release')
+export const isHistoryEntry = ({ key }: TableEntry): boolean =>
+  key.startsWith(releaseCodec.prefix) || key.startsWith(keptSpecCodec.prefix)
 
-/** Returns a function that gives the histories in a table by service key. It decodes an entry once. */
-export const createHistoryDecoder = () => {
-  const cache = new WeakMap<TableEntry, HistoryItem | undefined>()
-  return (entries: readonly TableEntry[]): Map<string, ServiceHistory> => {
-    const histories = new Map<string, MutableHistory>()
-    for (const entry of entries) {
-      if (entry.value === undefined || !isHistoryEntry(entry)) continue
-      if (!cache.has(entry)) cache.set(entry, decodeEntry(entry))
-      const item = cache.get(entry)
-      if (!item) continue
-      const history: MutableHistory = histories.get(item.serviceKey) ?? {
-        releases: [],
-        specs: new Map(),
-      }
-      histories.set(item.serviceKey, history)
-      if (item.type === 'release') history.releases.push(item.release)
-      else history.specs.set(item.version, item.kept)
-    }
-    for (const { releases } of histories.values()) releases.sort(oldestFirst)
-    return histories
+/** Takes records by name, and gives histories by service key. */
+export const toHistories = (
+  releases: ReadonlyMap<string, ReleaseRecord>,
+  specs: ReadonlyMap<string, KeptSpec>,
+): Map<string, ServiceHistory> => {
+  const histories = new Map<string, MutableHistory>()
+  const historyOf = (serviceKey: string): MutableHistory => {
+    const history = histories.get(serviceKey) ?? { releases: [], specs: new Map() }
+    histories.set(serviceKey, history)
+    return history
   }
+  for (const [name, record] of releases) {
+    const { serviceKey, id } = splitHistoryName(name)
+    historyOf(serviceKey).releases.push(toRelease(record, id))
+  }
+  for (const [name, kept] of specs) {
+    const { serviceKey, id } = splitHistoryName(name)
+    historyOf(serviceKey).specs.set(id, kept)
+  }
+  for (const history of histories.values()) history.releases.sort(oldestFirst)
+  return histories
 }
 
-const decodeEntry = ({ key, value }: TableEntry): HistoryItem | undefined => {
-  const [, kind, serviceKey = '', id = ''] = HISTORY_KEY.exec(key) ?? []
-  if (!isServiceKey(serviceKey)) return undefined
-  if (kind === 'release') {
-    return v.is(ReleaseSchema, value)
-      ? { serviceKey, type: 'release', release: { ...value, id } }
-      : undefined
-  }
-  return v.is(KeptSpecSchema, value) && value.spec.version === id
-    ? { serviceKey, type: 'spec', version: id, kept: value }
-    : undefined
-}
+const toRelease = memoizeByKey((record: ReleaseRecord, id: string): Release => ({ ...record, id }))
 
 const oldestFirst = (a: Release, b: Release): number =>
   a.number - b.number || (a.at ?? 0) - (b.at ?? 0) || (a.id < b.id ? -1 : 1)

@@ -6,6 +6,7 @@ import {
   IntegerSchema,
   StringListSchema,
 } from '../../lib/json-schemas.ts'
+import { isServiceKey } from '../../spec/service/schema.ts'
 import { type ServiceSpec, ServiceSpecSchema } from '../../spec/service/service-spec.ts'
 
 /** From 1970 to the year 5000, so that it has an ISO form. */
@@ -64,3 +65,14 @@ export const EMPTY_HISTORY: ServiceHistory = { releases: [], specs: new Map() }
 
 export const hasOutcome = ({ outcome }: Release, expected: StoredOutcome): boolean =>
   outcome === expected
+
+/** For a kept spec, `id` is its version. */
+export const splitHistoryName = (name: string): { serviceKey: string; id: string } => {
+  const slash = name.lastIndexOf('/')
+  return { serviceKey: name.slice(0, slash), id: name.slice(slash + 1) }
+}
+
+export const isHistoryName = (name: string): boolean => {
+  const { serviceKey, id } = splitHistoryName(name)
+  return isServiceKey(serviceKey) && /^[\w.-]{1,128}$/.test(id)
+}

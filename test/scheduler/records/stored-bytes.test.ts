@@ -5,6 +5,9 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, test } from 'node:test'
 import type { TableEntry } from '../../../src/cluster/store/entry.ts'
+import { isJsonObject } from '../../../src/lib/json-schemas.ts'
+import { findKind } from '../../../src/scheduler/records/find-kind.ts'
+import * as kinds from '../../../src/scheduler/records/kinds.ts'
 import { SCHEDULER_RETENTION } from '../../../src/scheduler/records/retention.ts'
 import { keepUsableEntries } from '../../../src/scheduler/records/usable-entries.ts'
 import { writeEveryKind } from './every-kind.ts'
@@ -15,6 +18,22 @@ const kindsOf = (entries: readonly TableEntry[]): string =>
 describe('the records of every kind', () => {
   const entries = writeEveryKind().all()
   const withUnknown = [...entries, { key: 'future/1', epoch: 1, by: 'h9', value: { wishes: {} } }]
+
+  test('are all in this test, each kind with a prefix of its own', () => {
+    assert.deepEqual(
+      new Set(entries.map(({ key }) => findKind(key))),
+      new Set(Object.values(kinds)),
+    )
+  })
+
+  test("keep a newer host's fields when they are read and written again", () => {
+    for (const { key, value } of entries) {
+      const kind = findKind(key)!
+      if (!isJsonObject(value) || kind.isTombstone?.(value)) continue
+      const stored = { ...value, future: [1] }
+      assert.deepEqual(kind.encode(kind.decode(stored) as never), stored, key)
+    }
+  })
 
   test('are stored byte for byte as release 1.2.0 stores them', () => {
     assert.deepEqual(
