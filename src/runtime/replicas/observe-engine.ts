@@ -20,13 +20,35 @@ export type EngineVolumes = { names: readonly string[]; data: readonly string[] 
 /** While containers are starting there are many passes a second. */
 const CACHE_TTL_MS = 1_000
 
-/** All replica containers on this engine. */
+type InspectDocker = Pick<RuntimeDocker, 'listContainers' | 'inspectContainer'>
+
+/** All replica containers on this engine. Those in `known` are not inspected again. */
 export const inspectReplicas = async (
-  docker: Pick<RuntimeDocker, 'listContainers' | 'inspectContainer'>,
+  docker: InspectDocker,
+  known: readonly ContainerInspect[] = [],
 ): Promise<ContainerInspect[]> => {
   const listed = await docker.listContainers({ all: true, labels: [LABEL.replica] })
-  const inspects = await Promise.all(listed.map(({ Id }) => inspectIfExists(docker, Id)))
+  const byId = new Map(known.map((inspect) => [inspect.Id, inspect]))
+  const inspects = await Promise.all(
+    listed.map(({ Id }) => byId.get(Id) ?? inspectIfExists(docker, Id)),
+  )
   return inspects.filter((inspect) => inspect !== undefined)
+}
+
+/**
+ * `inspectReplicas` for each pass. A container keeps its last state while we remove it: the engine
+ * would answer only once it has stopped, and each of many removals causes several passes.
+ */
+export const createReplicaInspector = (
+  docker: InspectDocker,
+  isBeingRemoved: (containerId: string) => boolean,
+) => {
+  let inspects: ContainerInspect[] = []
+  return async (): Promise<ContainerInspect[]> => {
+    const known = inspects.filter(({ Id }) => isBeingRemoved(Id))
+    inspects = await inspectReplicas(docker, known)
+    return inspects
+  }
 }
 
 /** The images of the services that run here, or may fail over to this host. */

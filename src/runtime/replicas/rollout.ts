@@ -192,6 +192,14 @@ const drain = (
   }
 }
 
+/** Whether the plan that follows this one, at `now`, depends on `hasConnections`. */
+export const dependsOnConnections = (
+  { replicas, draining }: RolloutPlan,
+  { drainMs, now }: Pick<RolloutInput, 'drainMs' | 'now'>,
+): boolean =>
+  replicas.some(({ intent }) => intent === 'drain') &&
+  [...draining.values()].some((since) => now - since >= drainMs)
+
 /** The replicas that begin to run a new version under their old task id. */
 export const findInPlaceUpdates = (before: RolloutPlan, after: RolloutPlan): Replica[] =>
   after.replicas.filter(({ id, intent, spec }) => {

@@ -26,9 +26,9 @@ import { toOwnerContext } from './join-namespaces.ts'
 import {
   assignedImages,
   createEngineCache,
+  createReplicaInspector,
   type EngineCache,
   engineDownUntil,
-  inspectReplicas,
 } from './observe-engine.ts'
 import { type ObservedReplica, toObservedReplica } from './observed-replicas.ts'
 import { createOutcomeKeeper, type OutcomeKeeper } from './outcomes/outcome-keeper.ts'
@@ -39,6 +39,7 @@ import { HOST_VOLUME_SCOPE } from './replica-container.ts'
 import { toReplicaTask } from './replica-tasks.ts'
 import { findImageFetch } from './required-images.ts'
 import {
+  dependsOnConnections,
   findInPlaceUpdates,
   planRollout,
   type Replica,
@@ -55,8 +56,9 @@ type HostObservation = {
   assignments: HostAssignments
   images: LocalImageNames
   engine: NetworkObservation
-  /** Queried only while a container is draining. */
+  /** Queried only if the rollout depends on them at `now`, because that takes two execs. */
   usedAddresses: ReadonlySet<string> | undefined
+  now: number
 }
 
 type DesiredReplicas = DesiredTasks &
@@ -123,6 +125,7 @@ const createReplicaSource = (
   const statusTracker = createStatusTracker(log, monotonicNow)
   const names = createNameKeeper(docker, log)
   const networks = createReplicaNetworks({ ...options, wake })
+  const inspectReplicas = createReplicaInspector(docker, (id) => memory.activeSteps.has(id))
   const owner = { containerId: node.Id, volumeScope: volumeScopeOf(node) }
   let previous: RolloutPlan = { replicas: [], draining: new Map(), wakeAt: 0 }
   let previousReadyIds = ''
@@ -133,7 +136,7 @@ const createReplicaSource = (
     planRenames(rollout.replicas, containers, isContainerReady)
 
   const observe = async (): Promise<HostObservation> => {
-    const inspects = await options.pauses.hideIn(() => inspectReplicas(docker))
+    const inspects = await options.pauses.hideIn(inspectReplicas)
     const containers = inspects.map(toObservedContainer)
     await outcomes.observe(containers)
     const assignments = options.assignments(
@@ -141,11 +144,12 @@ const createReplicaSource = (
       await cache.data(containers.map(({ id }) => id)),
     )
     await options.anchorsSettled?.()
-    const [images, engine, usedAddresses] = await Promise.all([
+    const [images, engine] = await Promise.all([
       cache.images(assignments),
       networks.observe(assignments),
-      previous.draining.size > 0 ? readUsedAddresses(options) : undefined,
     ])
+    const now = monotonicNow()
+    const isQueried = dependsOnConnections(previous, { drainMs, now })
     return {
       inspects: new Map(inspects.map((inspect) => [inspect.Id, inspect])),
       containers: containers
@@ -154,7 +158,8 @@ const createReplicaSource = (
       assignments,
       images,
       engine,
-      usedAddresses,
+      usedAddresses: isQueried ? await readUsedAddresses(options) : undefined,
+      now: isQueried ? monotonicNow() : now,
     }
   }
 
@@ -170,12 +175,13 @@ const createReplicaSource = (
     containers,
     inspects,
     usedAddresses,
+    now,
   }: HostObservation): RolloutPlan => {
     const rollout = planRollout(assignments, {
       containers,
       draining: previous.draining,
       drainMs,
-      now: monotonicNow(),
+      now,
       isReady: isContainerReady,
       hasConnections: ({ id }) =>
         servingAddresses(inspects.get(id), gateway).some((ip) => usedAddresses?.has(ip)),

@@ -2,7 +2,11 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import type { ObservedContainer } from '../../../src/runtime/observed-container.ts'
 import type { ServiceAssignment } from '../../../src/runtime/replicas/assignments.ts'
-import { planRollout, type RolloutInput } from '../../../src/runtime/replicas/rollout.ts'
+import {
+  dependsOnConnections,
+  planRollout,
+  type RolloutInput,
+} from '../../../src/runtime/replicas/rollout.ts'
 import { container, spec } from './fixtures.ts'
 
 const DRAIN_MS = 1_000
@@ -95,6 +99,14 @@ describe('the replicas of a service', () => {
     const count = (now: number) =>
       decide({ spec: spec() }, [one, two], { ...input, now }).summary.length
     assert.deepEqual([count(9_999), count(10_000)], [2, 1])
+  })
+
+  test('have their connections queried only after the drain time, and not once deleted', () => {
+    const isQueried = (service: Parameters<typeof decide>[0], now: number) =>
+      dependsOnConnections(decide(service, [one, two]), { drainMs: DRAIN_MS, now })
+    assert.equal(isQueried({ spec: spec() }, DRAIN_MS - 1), false)
+    assert.equal(isQueried({ spec: spec() }, DRAIN_MS), true)
+    assert.equal(isQueried({ spec: spec(), deletion: 'now' }, DRAIN_MS), false)
   })
 
   test('do not return to service once they drain, even if the next version fails', () => {
