@@ -98,17 +98,21 @@ const runOnHost = async (
   const { slug, autoRemove } = oneOff
   const progress = createProgress(context.err)
   const isRemote = !target.isLocal || (await resolveEngineAddress(context)).type !== 'unix'
-  const [environment, lease] = await Promise.all([
-    prepareTargetHost(target, oneOff.spec, { host, progress, context }).finally(progress.done),
-    autoRemove && !detach
-      ? holdLease({ docker, hostName: target.name, slug, needsHeartbeats: isRemote })
-      : undefined,
-  ])
+  const prepareContainer = async () => {
+    const deps = { host, progress, context }
+    const environment = await prepareTargetHost(target, oneOff.spec, deps).finally(progress.done)
+    return oneOffContainer(oneOff, environment, await connectOneOff(target, oneOff, context.signal))
+  }
   const ended = new AbortController()
   try {
+    const [container, lease] = await Promise.all([
+      prepareContainer(),
+      autoRemove && !detach
+        ? holdLease({ docker, hostName: target.name, slug, needsHeartbeats: isRemote })
+        : undefined,
+    ])
     context.signal.throwIfAborted()
-    const connections = await connectOneOff(target, oneOff, context.signal)
-    const id = await createOneOff(docker, oneOff, oneOffContainer(oneOff, environment, connections))
+    const id = await createOneOff(docker, oneOff, container)
     if (detach) {
       await runInBackground(docker, id, oneOff, context.signal)
       context.out.line(id)
