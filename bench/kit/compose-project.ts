@@ -3,18 +3,20 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { get } from 'node:http'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { DIST } from '../../scripts/setup/paths.ts'
-import { IMAGE } from '../../test/support/images.ts'
+import { BASE } from '../../test/support/images.ts'
 import { realCompose } from '../../test/support/real-compose.ts'
+import { installCommand } from './installed-command.ts'
 import { until } from './until.ts'
 
 const run = promisify(execFile)
-const NODE = '/usr/local/bin/node'
 const WITHIN_MS = 120_000
 
 export type ComposeProject = {
   name: string
   port: number
+  file: string
+  /** Changes a variable of the web service in the file. */
+  changeWeb(): void
   /** Runs `serfnode` in the project's folder. */
   serfnode(...argv: string[]): Promise<string>
   /** Runs Docker Compose in the project's folder. */
@@ -46,14 +48,23 @@ export const requestSucceeds = (port: number): Promise<boolean> =>
     }).on('error', () => resolve(false))
   })
 
-const app = (script: string) => ({
-  image: IMAGE,
-  entrypoint: [NODE, '-e', script],
-  stop_signal: 'SIGKILL',
-})
+/** Exits as soon as it is stopped. */
+export const idleService = { image: BASE, command: ['sleep', '1d'], stop_signal: 'SIGKILL' }
 
-/** A service that serves HTTP on port 80. */
-export const httpService = app("require('http').createServer((_, to) => to.end('ok')).listen(80)")
+const HTTP_SERVER = String.raw`
+  $SIG{PIPE} = 'IGNORE';
+  $server = IO::Socket::INET->new(LocalPort => 80, Listen => 128, ReuseAddr => 1);
+  while ($client = $server->accept) {
+    1 while <$client> =~ /\S/;
+    print $client "HTTP/1.0 200 OK\r\n\r\nok";
+    close $client;
+  }`
+
+/** Serves HTTP on port 80. It starts at once, so that its own time does not flatter a ratio. */
+export const httpService = {
+  ...idleService,
+  command: ['perl', '-MIO::Socket::INET', '-e', HTTP_SERVER.replaceAll('$', () => '$$')],
+}
 
 /** Writes a project of three services plus those in `more`. `web` is published at `port`. */
 export const composeProject = (
@@ -62,22 +73,27 @@ export const composeProject = (
   signal: AbortSignal,
 ): ComposeProject => {
   const cwd = join(folder, name)
-  const services = {
-    db: app('setInterval(() => {}, 1e6)'),
-    cache: app('setInterval(() => {}, 1e6)'),
-    web: { ...httpService, ports: [`${port}:80`], depends_on: ['db', 'cache'] },
-    ...more,
+  const file = join(cwd, 'compose.yaml')
+  const command = installCommand(folder)
+  let revision = 0
+  const changeWeb = (): void => {
+    const environment = [`REVISION=${revision++}`]
+    const web = { ...httpService, environment, ports: [`${port}:80`], depends_on: ['db', 'cache'] }
+    const services = { db: idleService, cache: idleService, web, ...more }
+    writeFileSync(file, JSON.stringify({ name, services }))
   }
   mkdirSync(cwd)
-  writeFileSync(join(cwd, 'compose.yaml'), JSON.stringify({ name, services }))
+  changeWeb()
   // Node.js reads these certificates at each start, and few users have the variable.
   const { NODE_EXTRA_CA_CERTS: _, ...env } = process.env
-  const inFolder = async (command: string, argv: readonly string[]): Promise<string> =>
-    (await run(command, [...argv], { cwd, env, timeout: WITHIN_MS })).stdout
+  const inFolder = async (program: string, argv: readonly string[]): Promise<string> =>
+    (await run(program, [...argv], { cwd, env, timeout: WITHIN_MS })).stdout
   return {
     name,
     port,
-    serfnode: (...argv) => inFolder(process.execPath, [join(DIST, 'cli.cjs'), ...argv]),
+    file,
+    changeWeb,
+    serfnode: (...argv) => inFolder(process.execPath, [command, ...argv]),
     compose: async (...argv) => inFolder(await realCompose(), argv),
     untilResponds: () =>
       until('the web service responds', () => probe(port), {

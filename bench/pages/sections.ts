@@ -54,9 +54,9 @@ export const SECTIONS: readonly FigureSection[] = [
   },
   {
     title: 'Compose services on one host',
-    scenarios: ['services', 'commands'],
+    scenarios: ['services', 'commands', 'down', 'ssh', 'node-list'],
     about:
-      '[`serfnode up`](../docs/guides/compose-apps.md) and Docker Compose start the same file on one host.',
+      '[`serfnode up`](../docs/guides/compose-apps.md) and Docker Compose start the same file on one host. The command runs from the files of its package.',
   },
   {
     title: 'Compose networks',

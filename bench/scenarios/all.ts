@@ -23,9 +23,11 @@ import { imageUpdate } from './image-update.ts'
 import { join } from './join.ts'
 import { keys } from './keys.ts'
 import { largeCluster } from './large-cluster.ts'
+import { largeDown } from './large-down.ts'
 import { longPartition } from './long-partition.ts'
 import { loss } from './loss.ts'
 import { networks } from './networks.ts'
+import { nodeList } from './node-list.ts'
 import { partitions } from './partitions.ts'
 import { alerts, autoscaling } from './policies.ts'
 import { query } from './query.ts'
@@ -34,6 +36,7 @@ import { relay } from './relay.ts'
 import { roleFailover } from './role-failover.ts'
 import { serf } from './serf.ts'
 import { services } from './services.ts'
+import { ssh } from './ssh.ts'
 import { start } from './start.ts'
 import { stop } from './stop.ts'
 import { takeover, takeoverTwoHosts } from './takeover.ts'
@@ -68,6 +71,9 @@ export const SCENARIOS: readonly Scenario[] = [
   address,
   services,
   commands,
+  largeDown,
+  ssh,
+  nodeList,
   networks,
   takeover,
   takeoverTwoHosts,

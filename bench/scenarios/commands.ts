@@ -1,78 +1,61 @@
+import { docker } from '../../test/support/docker.ts'
+import { compareCommands, type Tool } from '../kit/compare-commands.ts'
 import { composeProject } from '../kit/compose-project.ts'
-import { CHILD, startNodes } from '../kit/nodes.ts'
-import type { Scenario, ScenarioContext } from '../kit/scenario.ts'
-import { type Figure, withRatio } from '../report/figure.ts'
+import type { Scenario } from '../kit/scenario.ts'
+import { until } from '../kit/until.ts'
+import type { Figure } from '../report/figure.ts'
 
-type Command = () => Promise<unknown>
-
-const timeMs = async (command: Command): Promise<number> => {
-  const start = performance.now()
-  await command()
-  return performance.now() - start
-}
-
-const compare = async (
-  { runs }: ScenarioContext,
-  text: Pick<Figure, 'name' | 'measured'>,
-  ours: Command,
-  theirs: Command,
-): Promise<Figure[]> => {
-  const [samples, plain]: [number[], number[]] = [[], []]
-  for (let run = 0; run < runs(15); run++) {
-    samples.push(await timeMs(ours))
-    plain.push(await timeMs(theirs))
-  }
-  return withRatio({ ...text, unit: 'ms', samples, plain: { what: 'Compose', samples: plain } }, 1)
-}
+const REPEATED = [
+  { name: '`compose ps`', line: 'ps', atMost: 5 },
+  { name: '`up` with nothing to do', line: 'up -d', atMost: 5 },
+  { name: '`compose exec`', line: 'exec -T --interactive=false db true', atMost: 2 },
+  { name: '`compose run --rm`', line: 'run --rm -T --interactive=false db true', atMost: 1.5 },
+]
 
 /** Times the commands that users and scripts repeat, in turn with Docker Compose. */
 export const commands: Scenario = {
   name: 'commands',
-  title: '`ps`, and `up` with nothing to do',
+  title: 'everyday commands on three services',
   run: async (context) => {
     const { cluster, signal } = context
-    // Not the Serfnode image: `ps` would take Compose's containers for nodes.
-    const project = (name: string, port: number) => {
-      const web = { ...CHILD, ports: [`${port}:80`], depends_on: ['db', 'cache'] }
-      const more = { db: CHILD, cache: CHILD, web }
-      return composeProject(cluster.folder, { name, port, more }, signal)
-    }
-    const [ours, theirs] = [project('sntest-ours', 18_081), project('sntest-theirs', 18_082)]
-    context.atEnd(async () => {
-      await theirs.compose('down', '-v', '-t', '0')
-      await ours.serfnode('down', '-v').catch(() => {
-        // It is down already, unless the scenario has failed.
-      })
-    })
-    const comparePs = (where: string, compared: string): Promise<Figure[]> =>
-      compare(
-        context,
-        {
-          name: `\`serfnode ps\` ${where}`,
-          measured: `the whole command, as root on the engine's machine; any other user needs one more exec for each node. Compared: \`ps\` of ${compared}`,
-        },
-        () => ours.serfnode('ps'),
-        () => theirs.compose('ps'),
+    const ours = composeProject(cluster.folder, { name: 'sntest-ours', port: 18_081 }, signal)
+    const theirs = composeProject(cluster.folder, { name: 'sntest-theirs', port: 18_082 }, signal)
+    const toRun = (line: string) => (tool: Tool) =>
+      tool === 'serfnode'
+        ? ours.serfnode('compose', ...line.split(' '))
+        : theirs.compose(...line.split(' '))
+    const runBoth = (line: string) => Promise.all([toRun(line)('serfnode'), toRun(line)('compose')])
+    context.atEnd(async () => void (await runBoth('down -v')))
+    await runBoth('up -d')
+
+    const figures: Figure[] = []
+    for (const { line, ...row } of REPEATED) {
+      const measured = `the whole command \`compose ${line}\`, repeated without a pause`
+      figures.push(
+        ...(await compareCommands(context, { ...row, measured, runs: 9, run: toRun(line) })),
       )
-    const [up, composeUp] = [() => ours.serfnode('up'), () => theirs.compose('up', '-d')]
-    await Promise.all([up(), composeUp()])
-    const measured = 'the whole command, when three services already match the file'
-    const figures = [
-      ...(await compare(
-        context,
-        { name: '`serfnode up` with nothing to do', measured },
-        up,
-        composeUp,
-      )),
-      ...(await comparePs('on a host', 'the same three services')),
-    ]
-    await ours.serfnode('down', '-v')
-    await startNodes(context, ['first'])
-    figures.push(...(await comparePs('with 1 node', '3 containers')))
-    const count = context.amount(20, 3)
-    // One by one: nodes that start together read each other's files, which overloads two cores.
-    for (let index = 1; index < count; index++) await startNodes(context, [`role${index}`])
-    await theirs.compose('up', '-d', '--scale', `cache=${count - 2}`)
-    return [...figures, ...(await comparePs(`with ${count} nodes`, `${count} containers`))]
+    }
+    const hasSettled = async () => {
+      const leftovers = ['-f', `name=${ours.name}-web-1_`, '-f', 'name=serfnode-port-table']
+      return (await docker('ps', '-aq', ...leftovers)) === '' || undefined
+    }
+    const update = await compareCommands(context, {
+      name: 'update of one service',
+      measured:
+        'the whole command `compose up -d` on a host at rest, after a variable of the service with the published port has changed. Serfnode waits until the new container is ready and has the traffic; Compose stops the old one first, and does not wait',
+      runs: 5,
+      atMost: 1.5,
+      prepare: async (tool) => {
+        await until('the last update is over', hasSettled, {
+          signal,
+          withinMs: 60_000,
+          everyMs: 250,
+        })
+        const project = tool === 'serfnode' ? ours : theirs
+        project.changeWeb()
+      },
+      run: toRun('up -d'),
+    })
+    return [...figures, ...update]
   },
 }

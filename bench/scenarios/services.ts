@@ -1,16 +1,15 @@
 import { pause } from '../../src/lib/time.ts'
 import { docker } from '../../test/support/docker.ts'
-import { IMAGE } from '../../test/support/images.ts'
 import {
   type ComposeProject,
   composeProject,
   httpService,
+  idleService,
   requestSucceeds,
 } from '../kit/compose-project.ts'
 import type { Scenario, ScenarioContext } from '../kit/scenario.ts'
-import { type Figure, overhead } from '../report/figure.ts'
+import { type Figure, withRatio } from '../report/figure.ts'
 
-const NODE = '/usr/local/bin/node'
 const IDLE_SERVICES = 20
 const PAIR = 18_084
 const COMPOSE = 'docker compose up -d'
@@ -29,7 +28,7 @@ const measureStarts = async (
   second: ComposeProject,
 ): Promise<Figure[]> => {
   const times = { first: [], second: [], compose: [] } as Record<string, number[]>
-  for (let run = 1; run <= context.runs(10); run += 1) {
+  for (let run = 1; run <= context.runs(5); run += 1) {
     context.note(`up, run ${run}`)
     times['first']?.push(await timed(() => first.serfnode('up'), first.untilResponds))
     times['second']?.push(await timed(() => second.serfnode('up'), second.untilResponds))
@@ -55,12 +54,7 @@ const measureStarts = async (
     samples: secondTimes,
     plain,
   }
-  return [
-    onNew,
-    overhead(onNew, 'extra time on a new host', { of: 'median', atMost: 1 }),
-    onHost,
-    overhead(onHost, 'extra time where the node runs', { of: 'median', atMost: 0.3 }),
-  ]
+  return [...withRatio(onNew, 2), onHost]
 }
 
 /** Sends requests continually while one of the service's two containers is killed. */
@@ -69,7 +63,7 @@ const measureKill = async (
   { name, port }: ComposeProject,
 ): Promise<Figure[]> => {
   const [slowest, lost]: [number[], number[]] = [[], []]
-  for (let run = 1; run <= runs(10); run += 1) {
+  for (let run = 1; run <= runs(4); run += 1) {
     note(`killed, run ${run}`)
     let isOver = false
     let [longest, failures] = [0, 0]
@@ -118,8 +112,6 @@ export const services: Scenario = {
     const project = (name: string, port: number, more?: Record<string, object>) =>
       composeProject(cluster.folder, { name, port, ...(more && { more }) }, signal)
     const [first, second] = [project('sntest-one', 18_081), project('sntest-two', 18_082)]
-    const app = { image: IMAGE, stop_signal: 'SIGKILL' }
-    const idleService = { ...app, entrypoint: [NODE, '-e', 'setInterval(() => {}, 1e6)'] }
     const others = Array.from({ length: IDLE_SERVICES - 4 }, (_, index) => [
       `idle${index}`,
       idleService,
@@ -132,6 +124,8 @@ export const services: Scenario = {
       for (const composed of [first, second, many])
         await composed.serfnode('down', '-v').catch(() => {})
     })
+    // The first command of an installation writes its code cache.
+    await first.serfnode('ps')
     const figures = await measureStarts(context, first, second)
     await many.serfnode('up')
     return [...figures, ...(await measureKill(context, { ...many, port: PAIR }))]

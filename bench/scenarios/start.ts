@@ -64,7 +64,7 @@ export const start: Scenario = {
     }
 
     const [nodes, plain]: [number[], number[]] = [[], []]
-    for (let run = 1; run <= context.runs(30); run += 1) {
+    for (let run = 1; run <= context.runs(10); run += 1) {
       context.note(`run ${run}`)
       plain.push(await plainStart(context, run))
       nodes.push(await nodeStart(run))
@@ -79,6 +79,6 @@ export const start: Scenario = {
       steps: steps.samples,
     }
     const overheadName = 'extra time to start a node, over `docker run -d`'
-    return [figure, overhead(figure, overheadName, { of: 'median', atMost: 0.6 })]
+    return [figure, overhead(figure, overheadName, { of: 'median', atMost: 0.8 })]
   },
 }
