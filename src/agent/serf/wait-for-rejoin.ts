@@ -1,5 +1,5 @@
 import type { SerfConnection, SerfMember } from '../../drivers/serf/client.ts'
-import { pause } from '../../lib/time.ts'
+import { pollUntil } from '../../lib/time.ts'
 
 /** How long a restarted Serf may take to rejoin before its short member list is believed. */
 const REJOIN_TIMEOUT_MS = 5_000
@@ -13,12 +13,11 @@ export const waitForRejoin = async (
   serf: Pick<SerfConnection, 'members'>,
   options: { othersAlive(): number; joinNow(): void; signal: AbortSignal },
 ): Promise<void> => {
-  const knownBefore = options.othersAlive()
-  if (knownBefore === 0) return
-  const deadline = performance.now() + REJOIN_TIMEOUT_MS
-  while (performance.now() < deadline && !options.signal.aborted) {
-    options.joinNow()
-    if (hasOtherMembers(await serf.members())) return
-    await pause(RETRY_MS, options.signal)
+  const { othersAlive, joinNow, signal } = options
+  if (othersAlive() === 0) return
+  const hasRejoined = async (): Promise<boolean> => {
+    joinNow()
+    return hasOtherMembers(await serf.members())
   }
+  await pollUntil(hasRejoined, { timeoutMs: REJOIN_TIMEOUT_MS, intervalMs: RETRY_MS, signal })
 }

@@ -10,7 +10,7 @@ import { describeError } from '../../lib/errors.ts'
 import { isInProject, serviceKeyOf, toServiceKey } from '../../lib/replica-key.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { warn } from '../../lib/terminal/screen.ts'
-import { pause } from '../../lib/time.ts'
+import { pollUntil } from '../../lib/time.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import { COMPOSE_PROJECT_LABEL } from '../../runtime/networks/desired-networks.ts'
 import { isAttached } from '../../runtime/networks/plan-networks.ts'
@@ -108,16 +108,20 @@ const awaitClosedPorts = async (
     findForwarders(await docker.listContainers({ all: true, labels: [FORWARDER_LABEL] })).filter(
       ({ service }) => isRemoved(service),
     )
-  let forwarders = await listForwarders()
-  for (
-    ;
-    forwarders.length > 0 && performance.now() < deadline;
-    forwarders = await listForwarders()
-  ) {
-    await pause(POLL_MS, signal)
-    signal.throwIfAborted()
-  }
-  return forwarders.map(({ container }) => container)
+  if (await pollBefore(deadline, async () => (await listForwarders()).length === 0, signal))
+    return []
+  return (await listForwarders()).map(({ container }) => container)
+}
+
+const pollBefore = async (
+  deadline: number,
+  check: () => Promise<boolean>,
+  signal: AbortSignal,
+): Promise<boolean> => {
+  const timeoutMs = deadline - performance.now()
+  const isMet = await pollUntil(check, { timeoutMs, intervalMs: POLL_MS, signal })
+  signal.throwIfAborted()
+  return isMet === true
 }
 
 /** A replica that is stopped needs its network too. */
@@ -140,11 +144,9 @@ const awaitRemoval = async (
   deadline: number,
   { err, signal }: OperationContext,
 ): Promise<boolean> => {
-  for (; performance.now() < deadline; await pause(POLL_MS, signal)) {
-    signal.throwIfAborted()
-    const listed = await docker.listNetworks({ names: [network.Name] })
-    if (!listed.some(({ Id }) => Id === network.Id)) return true
-  }
+  const isGone = async (): Promise<boolean> =>
+    (await docker.listNetworks({ names: [network.Name] })).every(({ Id }) => Id !== network.Id)
+  if (await pollBefore(deadline, isGone, signal)) return true
   for (const { Id } of (await listMembers(docker, network.Name)).filter(isRouter)) {
     await docker.disconnectNetwork(network.Id, Id).catch((error: unknown) => {
       // The removal says what is in the way.

@@ -10,7 +10,7 @@ import { describeError } from '../../lib/errors.ts'
 import type { Logger } from '../../lib/log.ts'
 import { isLoopback } from '../../lib/net.ts'
 import { splitServiceKey } from '../../lib/replica-key.ts'
-import { backoffMs, monotonicNow, pause } from '../../lib/time.ts'
+import { backoffMs, monotonicNow, pollUntil } from '../../lib/time.ts'
 import type { HostPort } from '../../spec/service/host-ports.ts'
 import { ignoreNotFound } from '../remove-container.ts'
 import type { HostAssignments } from '../replicas/assignments.ts'
@@ -186,20 +186,22 @@ export const supervisePorts = (options: SupervisePortsOptions) => {
     usedAddresses: table.usedAddresses,
     /** Resolves when no forwarder and no outgoing replica has one of the ports. `id` is to get them. */
     waitForPorts: async (id: string, ports: readonly HostPort[], stop: AbortSignal) => {
-      const isTaken = async (): Promise<boolean> => {
+      const areFree = async (): Promise<boolean> => {
         const opening = opener.opening().flatMap(heldPorts)
         const containers = await docker.listContainers()
         const ours = [
           ...findForwarders(containers).map(({ container }) => container),
           ...containers.filter((other) => other.Id !== id && isOutgoingReplica(other, assignments)),
         ]
-        return findCollision(ports, [...opening, ...ours.flatMap(boundPorts)]) !== undefined
+        const taken = findCollision(ports, [...opening, ...ours.flatMap(boundPorts)])
+        if (taken) wake.now()
+        return !taken
       }
-      const deadline = monotonicNow() + MAX_PORT_WAIT_MS
-      while (!stop.aborted && monotonicNow() < deadline && (await isTaken())) {
-        wake.now()
-        await pause(FREE_PORT_POLL_MS, stop)
-      }
+      await pollUntil(areFree, {
+        timeoutMs: MAX_PORT_WAIT_MS,
+        intervalMs: FREE_PORT_POLL_MS,
+        signal: stop,
+      })
     },
   }
 }
