@@ -10,8 +10,8 @@ import type { HostConfig } from '../drivers/docker/container-types.ts'
 import { SerfnodeError } from '../lib/errors.ts'
 import { LABEL } from './labels.ts'
 
-/** The message is the first line that the helper has written to its standard error. */
-export class HelperError extends SerfnodeError<'helper'> {}
+/** The message is the first line that the helper has written to its standard error, unless it was `silent`. */
+export class HelperError extends SerfnodeError<'helper' | 'silent'> {}
 
 export type AttachedHelperSpec = {
   purpose: string
@@ -104,7 +104,7 @@ export async function* readStdout(
       else stderr = `${stderr}${data}`.slice(0, MAX_ERROR_LENGTH)
     }
     const code = await exitCode()
-    if (code !== 0) throw new HelperError('helper', `${name} exited with code ${code}`)
+    if (code !== 0) throw new HelperError('silent', `${name} exited with code ${code}`)
   } catch (error) {
     // A process that fails before it has read its input also breaks the connection.
     const [reason] = stderr.trim().split('\n')

@@ -111,9 +111,5 @@ export const exitReason = ({
   return signal ? `killed by ${signal} (code ${exitCode})` : `exited with code ${exitCode}`
 }
 
-/** Whether a task's last reason is one of `exitReason`, and not an error of the engine. */
-export const isExitReason = (reason: string): boolean =>
-  /^(exited with code \d+|(ran out of memory|killed by \w+) \(code \d+\))$/.test(reason)
-
 const signalName = (number: number): string | undefined =>
   Object.entries(constants.signals).find(([, value]) => value === number)?.[0]

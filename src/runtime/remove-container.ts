@@ -1,3 +1,4 @@
+import { hasCause } from '../drivers/docker/causes.ts'
 import type { ContainerSummary } from '../drivers/docker/container-types.ts'
 import { isDockerError } from '../drivers/docker/errors.ts'
 import { inspectIfExists } from '../drivers/docker/inspect.ts'
@@ -121,4 +122,4 @@ export const ignoreNotFound = async (call: Promise<void>): Promise<void> => {
 
 /** Several nodes may clean up after the same Swarm task at once. */
 const isRemovalInProgress = (error: unknown): boolean =>
-  isDockerError(error, 'conflict') && /removal .* already in progress/.test(error.message)
+  isDockerError(error, 'conflict') && hasCause(error, 'being-removed')

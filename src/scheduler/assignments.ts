@@ -11,7 +11,7 @@ import {
   type DependencyChecker,
   formatDependency,
 } from './dependencies.ts'
-import { checkConstraints, DRAINED } from './filters.ts'
+import { checkConstraints } from './filters.ts'
 import { canRunStable, findStableService } from './held-update.ts'
 import { type LocalRuns, toJobAssignment } from './jobs/job-assignment.ts'
 import { findSharedHookRoles } from './pre-start.ts'
@@ -142,8 +142,8 @@ const findStartBlockers = (
 }
 
 /** A replica on a drained host stays there while no other host can take it. */
-const isMovingAway = ({ blocked }: Slot, { evictionReason }: Claimant): boolean =>
-  evictionReason !== undefined && !(evictionReason === DRAINED && blocked)
+const isMovingAway = ({ blocked }: Slot, { eviction }: Claimant): boolean =>
+  eviction !== undefined && !(eviction.code === 'drained' && blocked)
 
 /**
  * The highest replica number that this host may update: that of the first outdated replica whose

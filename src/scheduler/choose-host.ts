@@ -142,7 +142,7 @@ const awaitHosts = (hostIds: readonly string[], context: PlacementContext): Host
 }
 
 const needsHost = ({ owner, run }: Slot, liveness: LivenessMap): boolean =>
-  !run && (!owner || (owner.evictionReason !== undefined && liveness.get(owner.host) === 'up'))
+  !run && (!owner || (owner.eviction !== undefined && liveness.get(owner.host) === 'up'))
 
 /** Replicas with fewer options go first, because others may have to follow them to a volume. */
 const mostConstrainedFirst = (a: readonly Slot[], b: readonly Slot[]): number =>
@@ -170,7 +170,7 @@ const checkHost = (unit: PlacementUnit, hostId: string, context: PlacementContex
   const { owner, group } = unit.slot
   const host = state.hosts.get(hostId)
   if (!host || isDown(liveness.get(hostId))) return describeAbsence(state, hostId)
-  if (hostId === owner?.host && !group) return owner.evictionReason
+  if (hostId === owner?.host && !group) return owner.eviction?.reason
   return (
     checkGroupConstraints(unit.slot, hostId, state) ?? checkUnitCapacity(unit, hostId, host, loads)
   )
@@ -251,6 +251,6 @@ const explainMove = ({ owner, claimants }: Slot, state: ClusterState): string =>
     return degraded ? `the Docker engine of ${hostName(state, degraded.host)} did not answer; ` : ''
   }
   const absence = hasAnnouncedLeave(state, former.host) ? 'had left' : 'was unreachable'
-  const cause = owner?.evictionReason?.replace(/^is /, 'was ') ?? absence
+  const cause = owner?.eviction?.reason.replace(/^is /, 'was ') ?? absence
   return `${hostName(state, former.host)} ${cause}; `
 }

@@ -2,8 +2,11 @@
 import type { LivenessMap } from './liveness.ts'
 import type { Claim, ClaimPhase, ClusterState } from './state.ts'
 
-/** A host with its claim. `evictionReason`: why the replica must move to another host. */
-export type Claimant = { host: string; claim: Claim; evictionReason?: string | undefined }
+/** Why a replica must move to another host. `reason` is worded to follow its host's name. */
+export type Eviction = { code: 'drained' | 'unfit' | 'rejected' | 'rebalanced'; reason: string }
+
+/** A host with its claim. */
+export type Claimant = { host: string; claim: Claim; eviction?: Eviction | undefined }
 
 /** Negative if `a` has the stronger claim, zero if the rule does not tell them apart. */
 type PrecedenceRule = (
@@ -22,7 +25,7 @@ const liveHostWins: PrecedenceRule = (a, b, { liveness }) =>
   Number(liveness.get(b.host) === 'up') - Number(liveness.get(a.host) === 'up')
 
 const evictedHostLoses: PrecedenceRule = (a, b) =>
-  Number(a.evictionReason !== undefined) - Number(b.evictionReason !== undefined)
+  Number(a.eviction !== undefined) - Number(b.eviction !== undefined)
 
 /** The strongest phase has the lowest rank. */
 export const PHASE_RANKS: Record<ClaimPhase, number> = {

@@ -121,7 +121,7 @@ const suspendClaim = ({ report, ...claim }: Claim): Claim => ({
 /** Another host owns the slot. An evicted replica keeps serving until its replacement is ready. */
 const yieldToOwner = (slot: Slot, local: Claimant, owner: Claimant, context: ClaimContext) => {
   const isServing = local.claim.report?.serves !== undefined
-  const isMigration = local.evictionReason !== undefined && owner.evictionReason === undefined
+  const isMigration = local.eviction !== undefined && owner.eviction === undefined
   if (isMigration) {
     const keepsServing = isServing && mayOverlap(slot) && !owner.claim.report?.isReady
     return keepsServing ? local.claim : undefined

@@ -24,7 +24,8 @@ export type HostLoad = {
   byService: Map<string, number>
 }
 
-export const DRAINED = 'is drained'
+export const isDrained = (state: ClusterState, hostId: string): boolean =>
+  state.hostSpecs.get(hostId)?.isDrained === true
 
 type Filter<Input> = (input: Input) => string | undefined
 
@@ -65,7 +66,7 @@ export const checkCapacity = (input: CapacityInput): string | undefined =>
   firstRejection(CAPACITY_FILTERS, input)
 
 const drainFilter: Filter<ConstraintInput> = ({ hostId, state }) =>
-  state.hostSpecs.get(hostId)?.isDrained ? DRAINED : undefined
+  isDrained(state, hostId) ? 'is drained' : undefined
 
 const placementConstraintFilter: Filter<ConstraintInput> = (input) => {
   const { constraints } = input.service.spec.placement

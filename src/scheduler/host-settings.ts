@@ -1,5 +1,6 @@
 // `setting/NAME`: what users have set for the nodes of all hosts. Each setting is a record of its
 // own, so that two users who change different ones both succeed.
+
 import { randomBytes } from 'node:crypto'
 import type { Table } from '../cluster/store/table.ts'
 import { stableHash } from '../lib/hash.ts'
@@ -7,6 +8,7 @@ import { loadSettings } from '../spec/node-file/load-settings.ts'
 import { advertisedCapabilities, SETTINGS_CAPABILITY } from '../spec/service/capabilities.ts'
 import { portsOnEveryHost } from '../spec/service/host-ports.ts'
 import { CONSUL_DNS_PORT } from '../spec/settings/api-ports.ts'
+import { isApiToken } from '../spec/settings/api-settings.ts'
 import {
   HOST_SETTING_NAMES,
   type HostSettings,
@@ -70,6 +72,8 @@ export const planHostSettings = async (
 }
 
 const findInvalidValue = async (settings: HostSettings): Promise<string | undefined> => {
+  if (needsToken(settings) && !isApiToken(settings.api_token?.trim() ?? ''))
+    return 'api_token: expected one word of 16 characters or more'
   try {
     const env = toEnvironment(settings, { keepsAddresses: true })
     await loadSettings({ env, readFile: async () => settings.api_token ?? '' })
@@ -78,8 +82,6 @@ const findInvalidValue = async (settings: HostSettings): Promise<string | undefi
     if (!(error instanceof ConfigError)) throw error
     // An invalid value counts as unset, so later problems may only follow from the first.
     const [message = ''] = error.message.replaceAll('environment: ', '').split('\n')
-    if (message.includes('SERFNODE_API_TOKEN_FILE'))
-      return 'api_token: expected one word of 16 characters or more'
     return HOST_SETTING_NAMES.reduce(
       (text, name) => text.replace(new RegExp(`\\b${settingVariable(name)}\\b`, 'g'), name),
       message,

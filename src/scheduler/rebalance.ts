@@ -48,12 +48,12 @@ export const planRebalance = (view: ClusterView): Map<string, MoveRequest> => {
 
 const isMovable = (
   { globalHost, service, run, group }: Slot,
-  { claim, evictionReason }: Claimant,
+  { claim, eviction }: Claimant,
 ): boolean =>
   !globalHost &&
   !run &&
   !group &&
-  evictionReason === undefined &&
+  eviction === undefined &&
   !service.spec.placement.has_data &&
   !isAtRest(claim, service)
 

@@ -95,7 +95,14 @@ const findFailedJob = (
       condition === 'service_completed_successfully' &&
       isFailed(siblingServiceKey(serviceKey, service)),
   )
-  return job && { version: spec.version, reason: `dependency ${job.service} failed`, lines: [] }
+  return (
+    job && {
+      version: spec.version,
+      reason: `dependency ${job.service} failed`,
+      code: 'dependency',
+      lines: [],
+    }
+  )
 }
 
 export const findFailedReplica = (service: ServiceRecord, slots: readonly Slot[]) =>

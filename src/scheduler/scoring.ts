@@ -21,7 +21,7 @@ export const computeLoads = (slots: readonly Slot[]) => {
     load.byService.set(serviceKey, (load.byService.get(serviceKey) ?? 0) + count)
   }
   for (const slot of slots) {
-    if (slot.owner && slot.owner.evictionReason === undefined) change(slot.owner.host, slot, 1)
+    if (slot.owner && slot.owner.eviction === undefined) change(slot.owner.host, slot, 1)
   }
   return {
     get,

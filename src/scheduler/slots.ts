@@ -3,10 +3,15 @@
 import { toReplicaKey } from '../lib/replica-key.ts'
 import { isJob } from '../spec/service/service-spec.ts'
 import { isFinalState } from '../spec/task/status.ts'
-import { type Claimant, compareClaimants, groupClaimsByReplica } from './claim-precedence.ts'
+import {
+  type Claimant,
+  compareClaimants,
+  type Eviction,
+  groupClaimsByReplica,
+} from './claim-precedence.ts'
 import { isLeftBehind } from './custody/handovers.ts'
 import { findUnfencedClaimant, toUnsupervised } from './fencing.ts'
-import { DRAINED } from './filters.ts'
+import { isDrained } from './filters.ts'
 import {
   checkGroupConstraints,
   findGroups,
@@ -119,7 +124,7 @@ const buildSlot = (
         isLeftBehind(context.state, { key, service, group }, host) && !isAtRest(claim, service)
           ? { ...claim, phase: 'releasing' as const }
           : claim,
-      evictionReason: findEvictionReason({ key, service, group }, { host, claim }, context.state),
+      eviction: findEviction({ key, service, group }, { host, claim }, context.state),
     }))
     .sort((a, b) => compareClaimants(a, b, context))
   return {
@@ -187,19 +192,19 @@ const buildJobSlots = (
     })
 
 /** A stateful replica and one that has come to rest are never evicted. */
-const findEvictionReason = (
+const findEviction = (
   replica: Pick<Slot, 'key' | 'service' | 'group'>,
   { host, claim }: Claimant,
   state: ClusterState,
-): string | undefined => {
+): Eviction | undefined => {
   const { key, service, group } = replica
   if (isHeldByData(replica) || isAtRest(claim, service)) return undefined
+  const unfit = checkGroupConstraints(replica, host, state)
+  if (unfit) return { code: isDrained(state, host) ? 'drained' : 'unfit', reason: unfit }
+  const failure = checkHostFailure(claim, service, state)
+  if (failure) return { code: 'rejected', reason: failure }
   const isRebalanced = !group && state.moves.get(key)?.claimedAt === claim.claimedAt
-  return (
-    checkGroupConstraints(replica, host, state) ??
-    checkHostFailure(claim, service, state) ??
-    (isRebalanced ? 'had more than its share' : undefined)
-  )
+  return isRebalanced ? { code: 'rebalanced', reason: 'had more than its share' } : undefined
 }
 
 /**
@@ -267,7 +272,7 @@ export const isStopped = (slot: Slot): boolean => currentReport(slot)?.status.st
 
 /** A replica that cannot leave a drained host keeps running there. */
 export const isWithoutHost = ({ blocked, owner }: Slot): boolean =>
-  blocked !== undefined && owner?.evictionReason !== DRAINED
+  blocked !== undefined && owner?.eviction?.code !== 'drained'
 
 export const isOwnerUp = ({ owner }: Slot, liveness: LivenessMap): boolean =>
   owner !== undefined && liveness.get(owner.host) === 'up'

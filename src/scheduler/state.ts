@@ -75,6 +75,8 @@ export type RunRecord = {
   exitCode?: number
   /** How it ended. */
   reason?: string
+  /** The `ReasonCode` of `reason`. Absent if an older node wrote it. */
+  code?: string | undefined
   /** What it logged before it failed. */
   lines?: readonly string[]
   scheduled?: ScheduledRunDetails

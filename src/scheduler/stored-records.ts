@@ -25,6 +25,7 @@ export const STORED_PHASES = {
 const StoredFailureSchema = v.object({
   version: v.string(),
   reason: v.string(),
+  code: v.optional(v.string()),
   lines: StringListSchema,
 })
 
@@ -131,6 +132,7 @@ export const StoredRunLogSchema = v.object({
       endedAt: v.optional(UnixTimeSchema),
       exitCode: v.optional(IntegerSchema),
       reason: v.optional(v.string()),
+      code: v.optional(v.string()),
       lines: v.optional(StringListSchema),
       scheduled: v.optional(
         v.object({

@@ -188,7 +188,7 @@ const toReplicaView = (slot: Slot, context: DetailsContext): ReplicaView => {
   const stuck = slot.blocked ?? explainHeldByData(slot, state)
   const isMigration =
     claimants.filter(({ host }) => isWorking({ state, liveness }, host)).length > 1
-  const isPlaced = owner?.claim.phase === 'active' && owner.evictionReason === undefined
+  const isPlaced = owner?.claim.phase === 'active' && owner.eviction === undefined
   return {
     project,
     service,

@@ -4,7 +4,7 @@ import type { ProjectPorts } from '../runtime/replicas/legacy/port-publisher.ts'
 import type { ReplicaFailure } from '../runtime/replicas/replica-report.ts'
 import type { DependencyChecker } from '../scheduler/dependencies.ts'
 import { describeObstacle } from '../scheduler/dependency-obstacles.ts'
-import { checkConstraints, DRAINED } from '../scheduler/filters.ts'
+import { checkConstraints, isDrained } from '../scheduler/filters.ts'
 import { explainMissingOwner } from '../scheduler/groups/owner-obstacle.ts'
 import { recallReport } from '../scheduler/jobs/run-reports.ts'
 import { hasFailed } from '../scheduler/jobs/run-status.ts'
@@ -24,6 +24,7 @@ import type { HostRecord, ServiceRecord } from '../scheduler/state.ts'
 import type { ClusterView } from '../scheduler/view.ts'
 import { formatSchedule } from '../spec/service/policies.ts'
 import { isSuspended } from '../spec/service/service-spec.ts'
+import type { ReasonCode } from '../spec/task/reason-code.ts'
 
 export type ServiceState = 'ready' | 'starting' | 'updating' | 'stopping' | 'stopped' | 'failed'
 
@@ -71,13 +72,17 @@ const isUnfinished = (slot: Slot, liveness: LivenessMap): boolean =>
   slot.target !== undefined ||
   (!isOwnerUp(slot, liveness) && Boolean(slot.owner?.claim.report?.serves))
 
-export const failed = ({ version }: { version: string }, reason: string): ServiceStatus => ({
+export const failed = (
+  { version }: { version: string },
+  reason: string,
+  code: ReasonCode = 'other',
+): ServiceStatus => ({
   state: 'failed',
-  trouble: { version, reason, lines: [] },
+  trouble: { version, reason, code, lines: [] },
 })
 
-const blocked = (spec: { version: string }, reason: string): ServiceStatus => ({
-  ...failed(spec, reason),
+const blocked = (spec: { version: string }, reason: string, code?: ReasonCode): ServiceStatus => ({
+  ...failed(spec, reason, code),
   is_blocked: true,
 })
 
@@ -89,7 +94,7 @@ const scheduled: StatusRule = ({ serviceKey, service }, { view: { state } }) => 
   if (!service.spec.schedule) return undefined
   const rejections = [...state.hosts].flatMap(([id, { name }]) => {
     const reason = checkConstraints(service, id, state)
-    return reason === undefined || reason === DRAINED ? [] : `${name} ${reason}`
+    return reason === undefined || isDrained(state, id) ? [] : `${name} ${reason}`
   })
   if (rejections.length === state.hosts.size)
     return blocked(service.spec, `no host fits: ${rejections.join(', ')}`)
@@ -134,13 +139,15 @@ const failedDependency: StatusRule = ({ service, unfinished }, { dependencies })
     .find(({ obstacle }) => obstacle)
   if (!blocker?.obstacle) return undefined
   const cause = describeObstacle(blocker.service, blocker.obstacle)
-  return blocked(service.spec, `cannot start: dependency ${cause}`)
+  return blocked(service.spec, `cannot start: dependency ${cause}`, 'dependency')
 }
 
 const missingNamespaceOwner: StatusRule = ({ serviceKey, service, unfinished }, context) => {
   if (unfinished.every(isStopped)) return undefined
   const cause = explainMissingOwner(serviceKey, service, context.view.state, context.slotsByService)
-  return cause ? blocked(service.spec, `cannot start: dependency ${cause}`) : undefined
+  return cause
+    ? blocked(service.spec, `cannot start: dependency ${cause}`, 'dependency')
+    : undefined
 }
 
 const pausedReplica: StatusRule = ({ service, unfinished }) => {

@@ -81,7 +81,7 @@ describe('a host', () => {
   const report = { version: spec().version, serves: 'ready', status: { state: 'running' } }
   const claim = { phase: 'active', claimedAt: 1, report }
   const ONCE = { service: { spec: placed({ is_once: true }) } }
-  const EVICTED = { evictionReason: 'drained' }
+  const EVICTED = { eviction: 'drained' }
   const ownedBy = (rival: object, more = {}) => ({
     owner: { host: 'h2', claim: { ...claim, report: rival }, ...more },
   })

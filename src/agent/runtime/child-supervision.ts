@@ -79,6 +79,7 @@ export const startChildSupervision = async (
         since,
         restarts: 0,
         last_reason: NO_SOCKET,
+        reason_code: 'other',
         warnings: [],
       })),
     })

@@ -25,7 +25,14 @@ export const ProjectServiceSchema = v.strictObject({
   ready: described(CountSchema, 'The number of replicas that receive connections.'),
   trouble: v.optional(
     described(
-      v.strictObject({ version: v.string(), reason: v.string(), lines: v.array(v.string()) }),
+      v.strictObject({
+        version: v.string(),
+        reason: v.string(),
+        code: v.optional(
+          describedString('The kind of `reason`, such as `dependency`. More may be added.'),
+        ),
+        lines: v.array(v.string()),
+      }),
       'Why the service failed, or why its last update was rolled back.',
     ),
   ),

@@ -22,7 +22,6 @@ export const describeMissing = (name: string, facts: DependencyFacts): string | 
   const isRole = facts.members.some(({ role, status }) => role === name && status === 'alive')
   const matches = isRole ? [] : findServices(facts.listing, name)
   const [entry, other] = matches
-  // The dashboard recognizes the prefixes `role ` and `service `.
   if (!entry) return `role ${name}`
   if (other) {
     const names = matches.map(({ service }) => qualifiedName(service)).join(' or ')
@@ -31,6 +30,13 @@ export const describeMissing = (name: string, facts: DependencyFacts): string | 
   const isAvailable = isServing(entry) && facts.areNamesSettled
   return isAvailable ? undefined : `service ${qualifiedName(entry.service)}`
 }
+
+/**
+ * What an entry of `waiting_for` names, if it is a result of `describeMissing`. Nodes of all releases
+ * write `KIND NAME`, so that form is fixed.
+ */
+export const missingKind = (entry: string): string | undefined =>
+  /^(role|service) \S+($| \()/.exec(entry)?.[1]
 
 const isServing = ({ replicas }: ServiceEntry): boolean =>
   replicas.some(isReady) ||

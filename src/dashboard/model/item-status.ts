@@ -2,6 +2,7 @@
 
 import type { Child, Member } from '../../api/client/api-types.ts'
 import { UNREACHABLE } from '../../cluster/catalog/display-state.ts'
+import { missingKind } from '../../cluster/catalog/missing-dependency.ts'
 import { isProblem, type StatusLevel } from '../../history/timeline.ts'
 import { joinHostPort } from '../../lib/net.ts'
 import { CRASH_LOOP, taskState, UNKNOWN } from '../../spec/task/task-state.ts'
@@ -58,9 +59,9 @@ const CONTAINER_STATES = new Map<string, [StatusLevel, string, string?]>([
 ])
 
 /** For a child that waits for something in its `needs`, which may never come by itself. */
-const NEEDS_ADVICE: readonly [RegExp, string][] = [
-  [/^role /, 'Start a node with that role, or check the one that has it.'],
-  [/^service \S+($| \()/, 'Check that service with serfnode ps.'],
+const NEEDS_ADVICE: readonly [kind: string, advice: string][] = [
+  ['role', 'Start a node with that role, or check the one that has it.'],
+  ['service', 'Check that service with serfnode ps.'],
 ]
 
 /** The status of a child or a replica. `state` is its diagnosis. */
@@ -81,8 +82,8 @@ export const containerItemStatus = (
     }
   }
   if (waiting_for.length > 0) {
-    const advice = NEEDS_ADVICE.find(([pattern]) =>
-      waiting_for.some((dependency) => pattern.test(dependency)),
+    const advice = NEEDS_ADVICE.find(([kind]) =>
+      waiting_for.some((dependency) => missingKind(dependency) === kind),
     )?.[1]
     return {
       level: advice ? 'warn' : 'busy',

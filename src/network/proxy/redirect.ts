@@ -1,5 +1,5 @@
+import { hasCause } from '../../drivers/docker/causes.ts'
 import { type HelperContext, runHelper } from '../../drivers/docker/helper-container.ts'
-import { describeError } from '../../lib/errors.ts'
 import { NetworkError } from '../errors.ts'
 
 /** Sends the node's traffic for `net` through the container at `via`. */
@@ -35,7 +35,7 @@ export const claimServiceSubnet = (
   const claim = (sysctls?: Record<string, string>): Promise<void> =>
     runNetworkScript(helper, 'take-services', args, sysctls)
   return claim(MTU_PROBING).catch((error) => {
-    if (!/sysctl|tcp_mtu_probing/i.test(describeError(error))) throw error
+    if (!hasCause(error, 'sysctl-refused')) throw error
     return claim()
   })
 }

@@ -1,3 +1,4 @@
+import { hasCause } from '../../drivers/docker/causes.ts'
 import type { ContainerInspect, Docker } from '../../drivers/docker/client.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
 import { describeError } from '../../lib/errors.ts'
@@ -63,4 +64,4 @@ export const connectRouter = async (
 
 /** After a failed connect, Docker lists the network although the container is not on it. */
 const isDisconnected = (error: unknown): boolean =>
-  isDockerError(error, 'not-found') || /is not connected/.test(describeError(error))
+  isDockerError(error, 'not-found') || hasCause(error, 'not-connected')

@@ -1,6 +1,6 @@
+import { hasCause } from '../../drivers/docker/causes.ts'
 import type { ContainerInspect, Docker } from '../../drivers/docker/client.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
-import { describeError } from '../../lib/errors.ts'
 import { NetworkError } from '../errors.ts'
 import {
   type HostFeatures,
@@ -8,7 +8,6 @@ import {
   ROUTER_VERSION_LABEL,
   type RouterSpec,
   routerContainerConfig,
-  TUN_DEVICE,
 } from './router-container.ts'
 
 export type EnsureRouterDocker = Pick<
@@ -73,16 +72,16 @@ const create = async (
     await docker.startContainer(id)
     return id
   } catch (error) {
-    const missing = findMissingFeature(describeError(error))
+    const missing = findMissingFeature(error)
     if (missing === undefined || !features[missing]) throw error
     if (id !== undefined) await remove(docker, id)
     return create(docker, name, spec, { ...features, [missing]: false })
   }
 }
 
-const findMissingFeature = (message: string): keyof HostFeatures | undefined => {
-  if (message.includes(TUN_DEVICE)) return 'tun'
-  return /net.ipv6.conf/.test(message) ? 'ipv6' : undefined
+const findMissingFeature = (error: unknown): keyof HostFeatures | undefined => {
+  if (hasCause(error, 'no-tun-device')) return 'tun'
+  return hasCause(error, 'no-ipv6') ? 'ipv6' : undefined
 }
 
 const remove = (docker: EnsureRouterDocker, id: string): Promise<void> =>

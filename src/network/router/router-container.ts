@@ -60,7 +60,7 @@ const IPV6_SYSCTLS = onAllInterfaces('ipv6', {
   accept_dad: '0',
 })
 
-export const TUN_DEVICE = '/dev/net/tun'
+const TUN_DEVICE = '/dev/net/tun'
 
 export const routerContainerConfig = (
   { image, uplink, labels }: RouterSpec,

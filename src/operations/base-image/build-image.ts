@@ -1,3 +1,4 @@
+import { hasCause } from '../../drivers/docker/causes.ts'
 import type { BuildProgress, Docker, ImageBuildOptions } from '../../drivers/docker/client.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
 
@@ -8,7 +9,7 @@ type BuildCallbacks = { onProgress: (line: BuildProgress) => void; signal: Abort
  * builder answers 501.
  */
 const requiresBuildkit = (error: unknown): boolean =>
-  isDockerError(error) && (/BuildKit/i.test(error.message) || error.facts['status'] === 501)
+  isDockerError(error) && (hasCause(error, 'needs-buildkit') || error.facts['status'] === 501)
 
 /**
  * Builds an image. If the classic builder reports that the build needs BuildKit, retries with

@@ -1,4 +1,5 @@
 import { stripVTControlCharacters } from 'node:util'
+import { hasCause } from '../../drivers/docker/causes.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { truncate } from '../../lib/terminal/text-width.ts'
@@ -13,7 +14,7 @@ const DOWNLOAD_FAILURE = /^[EW]: Failed to fetch .*/m
  * own message only repeats the step's script. Other errors are returned unchanged.
  */
 export const explainFailedStep = (error: unknown, output: string): unknown => {
-  if (!isDockerError(error) || !/non-zero code|exit (code|status)/.test(error.message)) return error
+  if (!isDockerError(error) || !hasCause(error, 'build-step-failed')) return error
   const text = stripVTControlCharacters(output)
   const lastLines = text
     .split(/[\r\n]+/)

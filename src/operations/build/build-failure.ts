@@ -1,4 +1,4 @@
-import { requiresLogin } from '../../drivers/docker/diagnose.ts'
+import { parseBuildError } from '../../drivers/docker/causes.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { redactUrls } from './build-output.ts'
@@ -16,11 +16,13 @@ const SYNTAX_DIRECTIVE = '# syntax=docker/dockerfile:1'
 
 /** A hint for a line that this engine's builder does not understand but a newer one would. */
 const unsupportedFeatureHint = (message: string, dockerfile: string): string | undefined => {
-  const [, unknownFlag, buildkitFlag] =
-    /unknown flag: (?:--)?([\w-]+)|--([\w-]+) option requires BuildKit/i.exec(message) ?? []
+  const {
+    unknownFlag,
+    buildkitFlag,
+    hasUnknownInstruction: mayBeHeredoc,
+    line,
+  } = parseBuildError(message)
   const flag = unknownFlag ?? buildkitFlag
-  const mayBeHeredoc = /unknown instruction/i.test(message)
-  const line = Number(/line (\d+)/.exec(message)?.[1] ?? Number.POSITIVE_INFINITY)
   const feature = findBuildkitFeatures(dockerfile).findLast(
     ({ snippet, line: featureLine }) =>
       featureLine <= line &&
@@ -38,20 +40,22 @@ const findHint = (
   message: string,
   { dockerfile, step, mayChooseBase = true }: FailedBuild,
 ): string | undefined => {
-  const [, entitlement] = /granting entitlement (\S+) is not allowed/.exec(message) ?? []
+  const {
+    deniedEntitlement: entitlement,
+    namesFrontend,
+    needsLogin,
+    mayLackImage,
+  } = parseBuildError(message)
   if (entitlement)
     return `allow it in the engine's daemon.json: {"builder": {"entitlements": {"${entitlement.replace('.', '-')}": true}}}`
   const syntax = findSyntaxDirective(dockerfile)
-  if (syntax && step === undefined && message.includes('docker/dockerfile')) {
+  if (syntax && step === undefined && namesFrontend) {
     return `Dockerfile:${syntax.line}: the engine cannot pull ${syntax.value}. Without this line, the engine uses its built-in Dockerfile frontend`
   }
-  if (requiresLogin(message) && !message.includes('does not exist')) {
+  if (needsLogin) {
     return 'its base image needs a login: docker login REGISTRY, then build again'
   }
-  const isImageMissing = /no such host|connection refused|not found|denied|does not exist/i.test(
-    message,
-  )
-  if (isImageMissing && dockerfile !== '' && (step === undefined || / : FROM /i.test(step))) {
+  if (mayLackImage && dockerfile !== '' && (step === undefined || / : FROM /i.test(step))) {
     const choice = mayChooseBase ? ', or choose another with --from' : ''
     return `its base image is not on this engine: build or load it${choice}`
   }

@@ -1,3 +1,4 @@
+import { hasCause } from '../../drivers/docker/causes.ts'
 import type { Docker, DockerNetwork } from '../../drivers/docker/client.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
 import { printable } from '../../lib/terminal/printable.ts'
@@ -27,7 +28,7 @@ export const removeNetwork = async (
 const explainRefusal = (refusal: string, users: string[] | undefined, command: string): string => {
   if (users?.length) return `it is used by ${users.join(', ')}; to remove it later: ${command}`
   // Docker 20.10 can miscount the containers of a network, and recounts them only when it starts.
-  if (users && refusal.includes('active endpoints')) {
+  if (users && hasCause(refusal, 'network-in-use')) {
     return `it is empty, but the engine still counts a container in it; after the next restart of Docker, run: ${command}`
   }
   return `${refusal}; to try again: ${command}`

@@ -1,5 +1,6 @@
 // The part of lifecycle hooks that falls to a command. It runs `pre_stop` itself, because it also
 // stops the container itself. The host runs the other hooks, and the command waits for them.
+
 import { inspectIfExists } from '../../drivers/docker/inspect.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { printable } from '../../lib/terminal/printable.ts'
@@ -8,6 +9,7 @@ import { HookError } from '../../runtime/hooks/hook-error.ts'
 import { readHookLabel } from '../../runtime/hooks/hook-label.ts'
 import { toObservedContainer } from '../../runtime/observed-container.ts'
 import { RUNS_POST_START, RUNS_PRE_START } from '../../spec/service/hooks.ts'
+import { hasCode, lastReason } from '../../spec/task/reason-code.ts'
 import type { TaskStatus } from '../../spec/task/status.ts'
 import type { ProjectContainer } from '../containers/project-containers.ts'
 import type { Verdict } from './await-replicas.ts'
@@ -41,9 +43,11 @@ export const beforeStop = async (
 /** Undefined unless a hook that belongs to a start is running or has failed. */
 export const judgeHooks = (status: TaskStatus | undefined): Verdict | undefined => {
   const { waiting_for = [], last_reason = '', last_lines = [] } = status ?? {}
-  const kind = [RUNS_PRE_START, RUNS_POST_START].find((each) => waiting_for.includes(each))
-  if (kind === undefined) return undefined
-  return last_reason.startsWith(kind) && withOutput(`has not started: ${last_reason}`, last_lines)
+  if (![RUNS_PRE_START, RUNS_POST_START].some((each) => waiting_for.includes(each)))
+    return undefined
+  return (
+    hasCode(lastReason(status), 'hook') && withOutput(`has not started: ${last_reason}`, last_lines)
+  )
 }
 
 /**

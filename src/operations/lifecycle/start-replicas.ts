@@ -1,6 +1,6 @@
 // Starts replicas that are not running. A newer host does it itself, so that it can create a missing
 // container, write the files and run the hooks. On an older one the CLI starts the container.
-import { isExitReason } from '../../runtime/observed-container.ts'
+import { hasCode, lastReason } from '../../spec/task/reason-code.ts'
 import type { ReplicaView } from '../../views/placement-view.ts'
 import { awaitReplicas, findStartObstacle, hasChanged, type Verdict } from './await-replicas.ts'
 import { awaitsHooksOf, judgeHooks, splitAtPreStart } from './hooks.ts'
@@ -100,7 +100,8 @@ const findStartProblem = (target: ReplicaTarget): ReplicaProblem | [] => {
 /** As in Compose, a container that exits right away has started all the same. */
 const judgeStart = ({ status }: ReplicaView): Verdict => {
   const { state = '', last_reason: reason = '' } = status ?? {}
-  if (state === 'backoff') return isExitReason(reason) || `could not start: ${reason}`
+  if (state === 'backoff')
+    return hasCode(lastReason(status), 'exit') || `could not start: ${reason}`
   return ['running', 'paused', 'done', 'failed', 'stopped'].includes(state)
 }
 

@@ -1,3 +1,4 @@
+import { hasCause } from '../../drivers/docker/causes.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
 import { type ContainerLogLine, logLines } from '../../drivers/docker/log-lines.ts'
@@ -17,7 +18,7 @@ export type LogSink<Source> = {
 }
 
 const isUnreadable = (error: unknown): boolean =>
-  isDockerError(error) && /does not support reading|cannot read logs/.test(error.message)
+  isDockerError(error) && hasCause(error, 'logs-unreadable')
 
 /** Reads a container's log to its end or, with `follow`, until the container stops. */
 export async function* readLog<Source extends LoggingContainer>(

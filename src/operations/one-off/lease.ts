@@ -2,6 +2,7 @@
 // once the command has exited. The client therefore holds a lease: the stdin of a guard process in
 // the node of the container's host. If that stdin closes or falls silent, the guard removes the
 // container.
+
 import { PassThrough } from 'node:stream'
 import { findHostNode } from '../../connect/nodes/find-host.ts'
 import { CLI_PATH } from '../../connect/nodes/nodes.ts'
@@ -9,6 +10,7 @@ import type { Docker } from '../../drivers/docker/client.ts'
 import { deferred } from '../../lib/async.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { pause } from '../../lib/time.ts'
+import { isUnknownOption } from '../../spec/task/legacy-reasons.ts'
 import type { StreamingContext } from '../context.ts'
 import { listOneOffs, removeOneOffs } from './one-offs.ts'
 
@@ -76,7 +78,7 @@ const startGuard = async ({ docker, hostName, slug, needsHeartbeats }: LeaseRequ
 }
 
 const explainGuardFailure = (hostName: string, stderr: string): CommandError =>
-  stderr.includes('unknown option')
+  isUnknownOption(stderr)
     ? new CommandError('conflict', `the Serfnode on ${hostName} is too old for run --rm`, {
         hint: `update it with: serfnode host add ${hostName}`,
       })

@@ -2,13 +2,9 @@ import { CommandError } from '../../lib/command-error.ts'
 import { joinHostPort } from '../../lib/net.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { type Screen, warn } from '../../lib/terminal/screen.ts'
+import { hasCode } from '../../spec/task/reason-code.ts'
 import type { ServiceView } from '../../views/service-view.ts'
 import { formatChildReason } from '../../views/text/task-reason.ts'
-
-/**
- * The reason of a service that failed only because of a dependency, in the words of any version.
- */
-const DEPENDENCY_FAILURE = /^(waits for|(cannot start: )?dependency)/
 
 /**
  * An error for the services that did not reach their requested version, if any. A service that was
@@ -26,8 +22,7 @@ export const findServiceFailure = (
       (state === 'failed' || trouble?.version === requestedVersions.get(name)) &&
       !isOptional(name, requested),
   )
-  const rootCause =
-    failed.find(({ trouble }) => !DEPENDENCY_FAILURE.test(trouble?.reason ?? '')) ?? failed[0]
+  const rootCause = failed.find(({ trouble }) => !hasCode(trouble, 'dependency')) ?? failed[0]
   if (!rootCause) return undefined
   const lines = failed.map((service) => {
     const { name, trouble } = service

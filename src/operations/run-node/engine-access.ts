@@ -1,8 +1,8 @@
 import { hostname } from 'node:os'
 import type { EngineInfo } from '../../drivers/docker/api/system.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
+import { isMountRefused } from '../../drivers/docker/diagnose.ts'
 import type { EngineAddress } from '../../drivers/docker/endpoint/address.ts'
-import { isDockerError, isEngineOff } from '../../drivers/docker/errors.ts'
 import { readFirstLogLine } from '../../drivers/docker/first-log-line.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { deadlineSignal } from '../../lib/time.ts'
@@ -87,8 +87,7 @@ const reachesEngine = async (
     await docker.startContainer(id)
     return (await readFirstLogLine(docker, id, deadlineSignal(PROBE_TIMEOUT_MS, signal))) === '200'
   } catch (error) {
-    // The engine names the path if it cannot mount it.
-    if (isDockerError(error) && !isEngineOff(error) && error.message.includes(socket)) return false
+    if (isMountRefused(error, socket)) return false
     throw error
   } finally {
     if (id !== undefined) await docker.removeContainer(id, { force: true, volumes: true })

@@ -1,5 +1,6 @@
 // When an attached `up` ends, and with which exit code. Pure.
 
+import { hasCode } from '../../spec/task/reason-code.ts'
 import type { TaskStatus } from '../../spec/task/status.ts'
 import type { ServiceView } from '../../views/service-view.ts'
 
@@ -36,5 +37,4 @@ const hasFailedWhileRunning = ({ exit_code, state, health }: TaskStatus): boolea
 
 /** A container that ran and then failed is an event in the logs. Anything else fails the command. */
 export const couldNotStart = ({ state, trouble, replicas }: ServiceView): boolean =>
-  state === 'failed' &&
-  (Boolean(trouble?.reason.startsWith('cannot start')) || !replicas.some(hasFailedWhileRunning))
+  state === 'failed' && (hasCode(trouble, 'dependency') || !replicas.some(hasFailedWhileRunning))

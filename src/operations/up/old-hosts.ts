@@ -5,6 +5,7 @@ import { CommandError } from '../../lib/command-error.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import { findLegacyObstacles, toLegacySpec } from '../../spec/compose/networks/legacy-spec.ts'
 import { NETWORKS_CAPABILITY } from '../../spec/service/capabilities.ts'
+import { namesCapability } from '../../spec/task/legacy-reasons.ts'
 import type { HostView, PlacementView } from '../../views/placement-view.ts'
 import { describeUpdates } from '../hosts/check-capabilities.ts'
 import { throwIfAny } from './checks.ts'
@@ -50,5 +51,6 @@ export const chooseForOldHosts = async (
  */
 const isRuledOutHere = (project: string, { self, replicas }: PlacementView): boolean =>
   replicas.some(
-    (replica) => replica.project === project && replica.unfit[self]?.includes(NETWORKS_CAPABILITY),
+    (replica) =>
+      replica.project === project && namesCapability(replica.unfit[self], NETWORKS_CAPABILITY),
   )

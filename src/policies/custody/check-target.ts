@@ -1,7 +1,8 @@
 // Whether services could run with their data on another host. Pure.
+
 import { findOutdatedHost, listSpecs } from '../../scheduler/custody/data-unit.ts'
 import { describeAbsence } from '../../scheduler/departed-hosts.ts'
-import { checkConstraints } from '../../scheduler/filters.ts'
+import { checkConstraints, isDrained } from '../../scheduler/filters.ts'
 import { checkUnitCapacity } from '../../scheduler/groups/place-group.ts'
 import { isDegraded, isLowOnDisk } from '../../scheduler/health/host-health.ts'
 import { computeLoads } from '../../scheduler/scoring.ts'
@@ -25,16 +26,31 @@ export const checkMovable = (
   return undefined
 }
 
+const checkArch = (state: ClusterState, from: string, to: string): string | undefined => {
+  const [before, after] = [from, to].map((id) => state.hosts.get(id)?.arch)
+  return before && after && before !== after
+    ? `is an ${after} machine, and may misread database files from ${before}; restore a dump there instead`
+    : undefined
+}
+
+/** A drained host keeps the copy that it has, because a drain is usually brief. */
+export const mayKeepCopy = (
+  state: ClusterState,
+  services: readonly string[],
+  from: string,
+  to: string,
+): boolean =>
+  !(isDrained(state, to) ? checkArch(state, from, to) : checkFit(state, services, from, to))
+
 /** Follows the name of `to`. */
-export const checkFit = (
+const checkFit = (
   state: ClusterState,
   services: readonly string[],
   from: string,
   to: string,
 ): string | undefined => {
-  const [before, after] = [from, to].map((id) => state.hosts.get(id)?.arch)
-  if (before && after && before !== after)
-    return `is an ${after} machine, and may misread database files from ${before}; restore a dump there instead`
+  const mismatch = checkArch(state, from, to)
+  if (mismatch) return mismatch
   for (const serviceKey of services) {
     const service = state.services.get(serviceKey)
     const reason = service && checkConstraints(service, to, state)

@@ -13,12 +13,11 @@ import {
   volumeNames,
 } from '../../scheduler/custody/records.ts'
 import type { HostedSeries } from '../../scheduler/custody/standby-series.ts'
-import { DRAINED } from '../../scheduler/filters.ts'
 import { quorumMargin } from '../../scheduler/liveness.ts'
 import { volumeKey } from '../../scheduler/state.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
 import { isLost } from '../../scheduler/volumes/lost-volumes.ts'
-import { checkFit, checkMovable, chooseTarget } from './check-target.ts'
+import { checkMovable, chooseTarget, mayKeepCopy } from './check-target.ts'
 
 type SeriesOrigin = { newId(): string; clock: number }
 
@@ -105,7 +104,7 @@ const chooseStandbyHost = (
   const isKept =
     current !== undefined &&
     candidates.includes(current) &&
-    (checkFit(state, services, self, current) ?? DRAINED).startsWith(DRAINED)
+    mayKeepCopy(state, services, self, current)
   if (isKept) return { to: current }
   const error =
     candidates.length === 0 ? `there is no host ${wanted}` : checkMovable(state, services)

@@ -61,6 +61,7 @@ const toSilent = ({ container, ...replica }: ObservedReplica): ObservedReplica =
       state: 'waiting',
       unconfirmed: true,
       last_reason: 'it does not answer on its ports',
+      reason_code: 'other',
     },
     ...(container && {
       container: { ...container, State: { ...container.State, Running: false } },

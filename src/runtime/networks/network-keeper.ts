@@ -1,11 +1,14 @@
 // Keeps this host's Docker networks as `planNetworks` decides. Each step runs in the background, so
 // that it overlaps the work on containers.
+
 import type { Docker } from '../../drivers/docker/client.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
 import { wakeOnDockerEvent } from '../../drivers/docker/wake-on-event.ts'
 import { describeError } from '../../lib/errors.ts'
 import type { Logger } from '../../lib/log.ts'
 import { backoffMs, monotonicNow } from '../../lib/time.ts'
+import type { HostFault } from '../../spec/task/host-fault.ts'
+import { findHostFault } from '../health/find-host-fault.ts'
 import { ignoreNotFound } from '../remove-container.ts'
 import type { HostAssignments } from '../replicas/assignments.ts'
 import { type DesiredNetwork, desiredNetworks } from './desired-networks.ts'
@@ -36,11 +39,19 @@ export type NetworkObservation = EngineNetworks & {
 }
 
 export type NetworkState = Omit<NetworkPlan, 'steps'> & {
+  /** For those of `pending` that the engine has refused. */
+  hostFaults?: ReadonlyMap<string, HostFault | undefined>
+
   /** When a failed step is due again. */
   wakeAt: number
 }
 
-type StepFailure = { reason: string; count: number; retryAt: number }
+type StepFailure = {
+  reason: string
+  hostFault: HostFault | undefined
+  count: number
+  retryAt: number
+}
 
 const RETRY = { firstMs: 500, maxMs: 10_000 }
 const NOTHING: NetworkObservation = { networks: [], containers: [], busy: new Set() }
@@ -77,7 +88,12 @@ export const createNetworkKeeper = ({ docker, wake, log, signal }: NetworkKeeper
       const reason =
         step.type === 'create' ? explainCreate(error, step.desired, engine) : describeError(error)
       const retryAt = monotonicNow() + backoffMs(count, RETRY)
-      failures.set(stepKey(step), { reason, count: count + 1, retryAt })
+      failures.set(stepKey(step), {
+        reason,
+        hostFault: findHostFault(error),
+        count: count + 1,
+        retryAt,
+      })
       if (count === 0 && !signal.aborted) log.warn({ error: reason }, 'a network failed; retrying')
     } finally {
       running.delete(step.name)
@@ -114,18 +130,22 @@ export const createNetworkKeeper = ({ docker, wake, log, signal }: NetworkKeeper
       )
       const keys = new Set(steps.map(stepKey))
       for (const key of failures.keys()) if (!keys.has(key)) failures.delete(key)
+      const hostFaults = new Map<string, HostFault | undefined>()
       let wakeAt = Number.POSITIVE_INFINITY
       for (const step of steps) {
         const failure = failures.get(stepKey(step))
         // A removal may fail once because a container is just leaving.
         const isReported = failure && (step.type === 'create' || failure.count > 2)
         const waiting = step.type === 'create' ? step.name : step.successor
-        if (isReported && waiting) plan.pending.set(waiting, failure.reason)
+        if (isReported && waiting) {
+          plan.pending.set(waiting, failure.reason)
+          hostFaults.set(waiting, failure.hostFault)
+        }
         if (running.has(step.name) || observation.busy.has(step.name)) continue
         if (failure && failure.retryAt > monotonicNow()) wakeAt = Math.min(wakeAt, failure.retryAt)
         else void execute(step, observation)
       }
-      return { ...plan, wakeAt }
+      return { ...plan, hostFaults, wakeAt }
     },
   }
 }

@@ -150,7 +150,9 @@ export const createReplicaNetworks = (options: ReplicaNetworksOptions) => {
           .flatMap((replica) => toReplicaEndpoint(replica, observed.get(replica.id)) ?? [])
           .concat(extraEndpoints),
         networks: state.kept,
-        networkProblems: [...state.pending.values()].filter((problem) => problem !== undefined),
+        networkProblems: new Map(
+          [...state.pending].flatMap(([name, problem]) => (problem ? [[name, problem]] : [])),
+        ),
       }),
     }
   }

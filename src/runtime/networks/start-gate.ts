@@ -1,10 +1,14 @@
 // What a replica's networks must offer before its container is created, and before it starts.
+
 import type { ContainerInspect, ContainerSummary } from '../../drivers/docker/container-types.ts'
+import type { HostFault } from '../../spec/task/host-fault.ts'
+import { findHostFault } from '../health/find-host-fault.ts'
 import { LABEL } from '../labels.ts'
 import type { TaskDependency } from '../reconciler/task.ts'
 import { ipv4Addresses, occupiedAddresses } from './held-addresses.ts'
 import type { ContainerAddresses } from './leases.ts'
-import { isAttached, type NetworkPlan } from './plan-networks.ts'
+import type { NetworkState } from './network-keeper.ts'
+import { isAttached } from './plan-networks.ts'
 import { addressesOf, type NetworkedReplica, reportedAddresses } from './replica-addresses.ts'
 
 export type RouterReadiness = {
@@ -16,7 +20,10 @@ export type RouterReadiness = {
   problem(): string | undefined
 }
 
-export type GateInput = Pick<NetworkPlan, 'pending' | 'awaitsRouter' | 'evicted'> & {
+export type GateInput = Pick<
+  NetworkState,
+  'pending' | 'hostFaults' | 'awaitsRouter' | 'evicted'
+> & {
   /** All containers of the engine. */
   containers: readonly ContainerSummary[]
   /** The ids of the containers that must be replaced because of their networks. */
@@ -55,7 +62,9 @@ export const createStartGate = (router: RouterReadiness) => {
       waits.set(id, since)
       const isOverdue = now >= deadlineOf(since)
       const failure = `the router of its host is not ready: ${problem ?? 'see serfnode status'}`
-      return waitFor(THE_ROUTER, blocks, isOverdue ? failure : undefined)
+      return isOverdue
+        ? waitFor(THE_ROUTER, blocks, failure, findHostFault(problem) ?? 'network')
+        : waitFor(THE_ROUTER, blocks)
     }
 
     const awaitRouter = (replica: NetworkedReplica): TaskDependency[] => {
@@ -85,18 +94,26 @@ const waitFor = (
   description: string,
   blocks: TaskDependency['blocks'],
   failure?: string,
-): TaskDependency => ({ type: 'external', description, blocks, ...(failure && { failure }) })
+  hostFault?: HostFault,
+): TaskDependency => ({
+  type: 'external',
+  description,
+  blocks,
+  ...(failure && { failure }),
+  ...(hostFault && { hostFault }),
+})
 
 /** Each of its networks must exist as desired, and have an address for it. */
 const awaitNetworks = (
   { spec, lease, containers }: NetworkedReplica,
-  { pending, evicted }: GateInput,
+  { pending, hostFaults, evicted }: GateInput,
 ): TaskDependency[] => {
   const attachments = (lease && spec.networking?.attachments) ?? []
   const missing = attachments.flatMap(({ network: { name, scope } }) => {
     const { isUnusable, problem } = lease?.networks[name] ?? {}
     if (isUnusable) return waitFor(`network ${name}`, 'every-start', problem)
-    if (pending.has(name)) return waitFor(`network ${name}`, 'every-start', pending.get(name))
+    if (pending.has(name))
+      return waitFor(`network ${name}`, 'every-start', pending.get(name), hostFaults?.get(name))
     if (scope === 'host' || lease?.addresses[name]) return []
     return waitFor(`an address on network ${name}`, 'every-start', problem)
   })

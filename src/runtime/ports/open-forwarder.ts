@@ -1,3 +1,4 @@
+import { hasCause } from '../../drivers/docker/causes.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
 import type { ContainerSummary } from '../../drivers/docker/container-types.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
@@ -55,9 +56,9 @@ export const openForwarder = async (
 
 export const explainFailure = (message: string, forwarder: PortForwarder): ForwarderFailure => {
   const { address } = forwarder.run
-  if (address && /cannot assign requested address/i.test(message))
+  if (address && hasCause(message, 'no-such-address'))
     return { reason: `this host does not have the address ${address}`, absentAddress: address }
-  if (!/port is already allocated|address already in use/i.test(message)) return { reason: message }
+  if (!hasCause(message, 'port-in-use')) return { reason: message }
   const named = [...message.matchAll(/:(\d{1,5})\b/g)].map(([, port]) => Number(port))
   const port = heldPorts(forwarder).find((held) => named.includes(held.port))
   if (!port) return { reason: message }

@@ -1,5 +1,6 @@
 // Runs the planner's steps in the background, at most one per task, and records their outcomes in
 // the reconciler's memory.
+import { hasCause } from '../../drivers/docker/causes.ts'
 import { findEngineHint } from '../../drivers/docker/diagnose.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
 import { describeError } from '../../lib/errors.ts'
@@ -7,6 +8,7 @@ import type { Logger } from '../../lib/log.ts'
 import { pause } from '../../lib/time.ts'
 import type { RuntimeDocker } from '../docker.ts'
 import { TaskError } from '../errors.ts'
+import { findHostFault } from '../health/find-host-fault.ts'
 import type { ObservedContainer } from '../observed-container.ts'
 import { getHistory, type ReconcilerMemory, updateHistory } from './memory.ts'
 import type { ReconcileStep } from './plan-types.ts'
@@ -202,14 +204,19 @@ const recordStepFailure = (
   }
   // The image may have been removed since it was last checked.
   const mayHaveLostImage = step.type === 'create' && isDockerError(error, 'not-found')
-  return recordFailure(mayHaveLostImage ? recordImageReady(history, false) : history, reason, clock)
+  const code = findHostFault(error) ?? (hasCause(error, 'port-in-use') ? 'port-in-use' : 'other')
+  return recordFailure(
+    mayHaveLostImage ? recordImageReady(history, false) : history,
+    { code, reason },
+    clock,
+  )
 }
 
 /**
  * Records why we restarted a task that did not fail. An ongoing failure is the more useful reason.
  */
 const withReason = (history: TaskHistory, reason: string): TaskHistory =>
-  history.failures > 0 ? history : { ...history, reason }
+  history.failures > 0 ? history : { ...history, code: 'other', reason }
 
 /** Undefined if the new container replaces none. */
 const describeReplacement = ({

@@ -1,6 +1,8 @@
 // What an agent remembers about one task: its runs, its failures and the backoff that follows them.
 // The `record` functions are pure and return the next history.
+
 import { backoffMs } from '../../lib/time.ts'
+import type { CodedReason, ReasonCode } from '../../spec/task/reason-code.ts'
 import { exitReason, type ObservedContainer, runKey } from '../observed-container.ts'
 import { type CrashStreak, recordCrash, recoveryMs } from './crash-loop.ts'
 import { type HealthHistory, updateHealthHistory } from './health-policy.ts'
@@ -34,6 +36,7 @@ export type TaskHistory = {
   notBefore: number
   /** Why it last exited, could not start, or was restarted. */
   reason?: string
+  code?: ReasonCode
   /** Identifies the last exit that was recorded, so that none is counted twice. */
   lastExit?: string
   /** The current run. It counts as up from `upAt`. */
@@ -137,7 +140,7 @@ export const recordExit = (
   const crashes = recordCrash(history.crashes, container)
   const counted = { ...recordStart(exited), lastExit, crashes, ...(wasStable && { failures: 0 }) }
   const minDelayMs = waitForStopEventMs(history, manualAction)
-  return recordFailure(counted, exitReason(container), { now, random, minDelayMs })
+  return recordFailure(counted, toExit(container), { now, random, minDelayMs })
 }
 
 /** How long a restart waits in case the exit turns out to be a manual stop. */
@@ -155,7 +158,7 @@ export const recordCompletion = (
   failures: 0,
   crashes: undefined,
   lastExit: exitKey(container),
-  reason: exitReason(container),
+  ...toExit(container),
 })
 
 /** A start by a user ends the backoff, restores all retries, and does not count as a restart. */
@@ -175,7 +178,7 @@ export const recordJoins = (history: TaskHistory, ids: readonly string[]): TaskH
 /** Records a crash, or a step that the engine refused, and backs off. */
 export const recordFailure = (
   history: TaskHistory,
-  reason: string,
+  failure: CodedReason,
   { now, random, minDelayMs = 0 }: BackoffClock & { minDelayMs?: number },
 ): TaskHistory => {
   const delayMs = Math.max(minDelayMs, backoffMs(history.failures, RESTART_BACKOFF, random))
@@ -184,7 +187,7 @@ export const recordFailure = (
     failures: history.failures + 1,
     delayMs,
     notBefore: now + delayMs,
-    reason,
+    ...failure,
     isStartRequested: false,
   }
 }
@@ -220,6 +223,11 @@ const recordStart = ({ isNewVersion, ...history }: TaskHistory): TaskHistory => 
   const restarts = history.restarts + (isRestart ? 1 : 0)
   return { ...history, hasStarted: true, isStartRequested: false, restarts }
 }
+
+export const toExit = (container: ObservedContainer): CodedReason => ({
+  code: 'exit',
+  reason: exitReason(container),
+})
 
 const exitKey = ({ id, finishedAt }: ObservedContainer): string => `${id} ${finishedAt}`
 

@@ -1,12 +1,15 @@
 // Turns the result of a pass into the TaskStatus that users and other nodes see.
+
 import type { Logger } from '../../lib/log.ts'
+import type { CodedReason } from '../../spec/task/reason-code.ts'
 import { isFinalState, type TaskStatus } from '../../spec/task/status.ts'
 import { findHookFailure } from '../hooks/hook-state.ts'
-import { exitReason, type ObservedContainer } from '../observed-container.ts'
+import type { ObservedContainer } from '../observed-container.ts'
 import { isCrashLoop } from './crash-loop.ts'
 import { isHealthy } from './health-policy.ts'
 import type { PlannedTask, TaskDecision } from './plan-types.ts'
 import { type LoggedStatus, logStatusChange } from './status-log.ts'
+import { toExit } from './task-history.ts'
 
 /** What one pass has found out about a task. */
 export type TaskResult = PlannedTask & {
@@ -46,7 +49,7 @@ export const toTaskStatus = (
 ): TaskStatus => {
   const { task, history, decision, warnings } = result
   const hookFailure = findHookFailure(result)
-  const reason = hookFailure?.reason ?? findLastReason(result)
+  const last = hookFailure ? { code: 'hook', reason: hookFailure.reason } : findLastReason(result)
   const lastLines = hookFailure?.lines ?? result.lastLines
   const health = toHealthStatus(result)
   const exited = findFinalExit(decision)
@@ -59,7 +62,7 @@ export const toTaskStatus = (
     since: exited ? toIso(exited.finishedAt) : stateSince(decision, now, previous),
     restarts: history.restarts,
     ...(crashLoop && { crash_loop: crashLoop }),
-    ...(reason !== undefined && { last_reason: reason }),
+    ...(last && { last_reason: last.reason, reason_code: last.code }),
     ...(exited && { exit_code: exited.exitCode }),
     ...(lastLines?.length && { last_lines: [...lastLines] }),
     ...(health && { health }),
@@ -83,13 +86,15 @@ const findFinalExit = ({ state, container }: TaskDecision): ObservedContainer | 
   isFinalState(state) && container?.status === 'exited' ? container : undefined
 
 const findLastReason = ({
-  history,
+  history: { image, reason, code = 'other' },
   decision: { state, container },
-}: PlannedTask): string | undefined => {
-  if (state === 'stopped') return 'stopped manually'
+}: PlannedTask): CodedReason | undefined => {
+  if (state === 'stopped') return { code: 'other', reason: 'stopped manually' }
+  if (image.reason !== undefined) return { code: 'image', reason: image.reason }
+  if (reason !== undefined) return { code, reason }
   // Only the engine knows about an exit from before this agent started.
   const finished = state === 'done' || state === 'failed' ? container : undefined
-  return history.image.reason ?? history.reason ?? (finished && exitReason(finished))
+  return finished && toExit(finished)
 }
 
 const toHealthStatus = ({

@@ -1,9 +1,11 @@
 // A Task is one container that the reconciler keeps running: a child of a node or a replica of a
 // service. It holds everything that the reconciler needs, so the reconciler never asks which it is.
+
 import type { FileToWrite } from '../../drivers/docker/api/archive.ts'
 import type { ContainerCreate, ContainerInspect } from '../../drivers/docker/container-types.ts'
 import type { EndpointOptions } from '../../drivers/docker/endpoint-settings.ts'
 import type { InitHook } from '../../spec/service/hooks.ts'
+import type { HostFault } from '../../spec/task/host-fault.ts'
 import type { FinalState } from '../../spec/task/status.ts'
 import type {
   ChildDependency,
@@ -99,7 +101,7 @@ type DependencyTarget =
    * Something that only the task's source can judge. It is listed for as long as it is unmet.
    * `failure`: why it will not be met without help.
    */
-  | { type: 'external'; description: string; failure?: string }
+  | { type: 'external'; description: string; failure?: string; hostFault?: HostFault }
 
 /** The node on whose behalf tasks run. */
 export type TaskOwner = {

@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto'
+import { hasCause } from '../../drivers/docker/causes.ts'
 import type { Docker, DockerNetwork } from '../../drivers/docker/client.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
 import { SerfnodeError } from '../../lib/errors.ts'
@@ -69,7 +70,7 @@ export const joinHostNetwork = async (
     )
   } catch (error) {
     // A restarted container is already connected. Docker and Podman word that differently.
-    if (!/already exists in network|is already connected/.test(String(error))) throw error
+    if (!hasCause(error, 'already-connected')) throw error
   }
 }
 

@@ -1,6 +1,6 @@
 import type { ContainerInspect } from '../../drivers/docker/container-types.ts'
 import type { ContainerEndpoint } from '../../network/topology/topology.ts'
-import { findHostFault, type HostFault } from '../../spec/task/host-fault.ts'
+import { HOST_FAULTS, type HostFault } from '../../spec/task/host-fault.ts'
 import type { TaskStatus } from '../../spec/task/status.ts'
 import { awaitsPostStart, findHookFailure } from '../hooks/hook-state.ts'
 import type { ImageFetchProgress } from '../images/image-fetcher.ts'
@@ -40,15 +40,14 @@ export type ObservedReplicas = {
   endpoints: readonly ContainerEndpoint[]
   /** By name: the Docker ids of the cluster networks that exist here and are still needed. */
   networks: ReadonlyMap<string, string>
-  /** Why a network cannot be created on this host. */
-  networkProblems: readonly string[]
+  /** By name: why a network cannot be created on this host. */
+  networkProblems: ReadonlyMap<string, string>
 }
 
 type Failure = Pick<ObservedReplica, 'failure' | 'hostFault'>
 
 /** After this many consecutive failures a replica is not expected to recover by itself. */
 const MAX_FAILURES = 3
-const PORT_CONFLICT = /port is already allocated|address already in use/i
 
 export const toObservedReplica = (
   result: PlannedTask & { status: TaskStatus },
@@ -111,20 +110,19 @@ const findMissingImage = (
 /** Undefined if the replica is running, or may be soon. */
 const findStartFailure = (planned: PlannedTask): Failure | undefined => {
   const failure = findDependencyFailure(planned) ?? findRepeatedFailure(planned)
-  if (failure === undefined) return undefined
-  const hostFault = findHostFault(failure)
-  if (!hostFault) return { failure }
+  if (!failure?.hostFault) return failure
   // Unlike a crash, a fault of the host is over as soon as the container runs.
   return isCurrent(planned) && planned.decision.container?.status === 'running'
     ? undefined
-    : { failure, hostFault }
+    : failure
 }
 
-const findRepeatedFailure = ({ history, decision }: PlannedTask): string | undefined => {
-  const { reason, failures } = history
-  if (decision.state === 'failed' || failures >= MAX_FAILURES) return reason
+const findRepeatedFailure = ({ history, decision }: PlannedTask): Failure | undefined => {
+  const { reason, code, failures } = history
   // Retrying does not free a port.
-  return failures > 0 && PORT_CONFLICT.test(reason ?? '') ? reason : undefined
+  const limit = code === 'port-in-use' ? 1 : MAX_FAILURES
+  if (reason === undefined || (decision.state !== 'failed' && failures < limit)) return undefined
+  return { failure: reason, hostFault: HOST_FAULTS.find((fault) => fault === code) }
 }
 
 /** The health of a container that is about to be replaced says nothing about its successor. */
@@ -142,9 +140,13 @@ const isCurrent = ({ task, decision }: PlannedTask): boolean =>
   decision.container?.specHash === task.desired?.specHash
 
 /** While the old container of an update runs on, the status does not show that its task waits. */
-const findDependencyFailure = ({ task, decision }: PlannedTask): string | undefined => {
+const findDependencyFailure = ({ task, decision }: PlannedTask): Failure | undefined => {
   const isOutdated = decision.container?.specHash !== task.desired?.specHash
   if (decision.state !== 'waiting' && !(decision.state === 'running' && isOutdated))
     return undefined
-  return task.dependencies.flatMap((each) => (each.type === 'external' && each.failure) || [])[0]
+  return task.dependencies.flatMap((each) =>
+    each.type === 'external' && each.failure
+      ? { failure: each.failure, hostFault: each.hostFault }
+      : [],
+  )[0]
 }

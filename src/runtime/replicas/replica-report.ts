@@ -4,7 +4,13 @@ import { LABEL } from '../labels.ts'
 import type { ObservedReplicas } from './observed-replicas.ts'
 
 /** Why a version does not run. */
-export type ReplicaFailure = { version: string; reason: string; lines: readonly string[] }
+export type ReplicaFailure = {
+  version: string
+  reason: string
+  /** A `ReasonCode`. Absent if an older node reports it. */
+  code?: string | undefined
+  lines: readonly string[]
+}
 
 /**
  * The state of a replica on one host, where it may have two containers during an update. It is
@@ -59,7 +65,12 @@ export const toReplicaReports = ({
       ...(observed.awaitsDependencies && { awaitsDependencies: true }),
       ...(replica.intent === 'run' &&
         failure !== undefined && {
-          trouble: { version: replica.spec.version, reason: failure, lines },
+          trouble: {
+            version: replica.spec.version,
+            reason: failure,
+            code: hostFault ?? 'other',
+            lines,
+          },
           ...(hostFault && { hostFault }),
         }),
     }

@@ -45,7 +45,7 @@ export const findGroupProgress = (
     const failure = updatedOwners.every(hasNewContainer) ? findFailure(member, slots) : undefined
     if (failure) {
       const reason = `${splitServiceKey(member.serviceKey)[1]}, which shares namespaces with it, failed: ${failure.reason}`
-      return { failure: { ...failure, version: spec.version, reason } }
+      return { failure: { ...failure, version: spec.version, reason, code: 'other' } }
     }
     isPending ||= slots.some((slot) => !isUpToDate(slot) && !isResting(slot) && canProgress(slot))
   }

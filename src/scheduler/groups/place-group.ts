@@ -1,5 +1,6 @@
 // Brings the replicas of a namespace group to one host. They are apart when one is new, when a
 // running service has joined the group, or when the claims of two hosts have each won in part.
+import type { Eviction } from '../claim-precedence.ts'
 import { checkCapacity } from '../filters.ts'
 import { isInProgress } from '../jobs/run-status.ts'
 import type { LivenessMap } from '../liveness.ts'
@@ -8,7 +9,10 @@ import { type Claimant, isAtRest, isOwnerUp, type Slot } from '../slots.ts'
 import type { HostRecord } from '../state.ts'
 import { forMember } from './namespace-groups.ts'
 
-const APART = 'is not the host of the services that it shares namespaces with'
+const APART: Eviction = {
+  code: 'unfit',
+  reason: 'is not the host of the services that it shares namespaces with',
+}
 
 /** Empty if the eligible hosts are all suspect or still syncing. */
 export type HostChoice = Pick<Slot, 'target' | 'blocked'>
@@ -66,7 +70,7 @@ const isMovable = ({ run, owner, service }: Slot): boolean =>
   !run && !(owner && isAtRest(owner.claim, service))
 
 const settledHost = ({ owner }: Slot): string | undefined =>
-  owner?.evictionReason === undefined ? owner?.host : undefined
+  owner?.eviction === undefined ? owner?.host : undefined
 
 const isOn = (slot: Slot, hostId: string | undefined): boolean =>
   hostId !== undefined && settledHost(slot) === hostId
@@ -81,9 +85,7 @@ const applyChoice = (slot: Slot, { target, blocked }: HostChoice): void => {
   if (blocked !== undefined) slot.blocked = blocked
   if (!target || isOn(slot, target.host)) return
   const evict = (claimant: Claimant): Claimant =>
-    claimant.host === target.host
-      ? claimant
-      : { ...claimant, evictionReason: claimant.evictionReason ?? APART }
+    claimant.host === target.host ? claimant : { ...claimant, eviction: claimant.eviction ?? APART }
   slot.claimants = slot.claimants.map(evict)
   const arrived = slot.claimants.find(
     ({ host, claim }) => host === target.host && claim.phase !== 'releasing',

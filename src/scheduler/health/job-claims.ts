@@ -1,5 +1,7 @@
 // A job runs again where it ran last. These are the cases in which that host should not get it.
-import { findHostFault } from '../../spec/task/host-fault.ts'
+
+import { HOST_FAULTS } from '../../spec/task/host-fault.ts'
+import { hasCode } from '../../spec/task/reason-code.ts'
 import type { Slot } from '../slots.ts'
 import { type ClusterState, serviceRevision } from '../state.ts'
 import { isDegraded, isLowOnDisk } from './host-health.ts'
@@ -30,7 +32,7 @@ export const withoutUnfitJobClaims = (
 /** A host records the failed start of a job in its run log, and not as a rejection. */
 const toRejection = ({ run, serviceKey }: Slot, state: ClusterState): Rejection | undefined => {
   const { startedAt, reason = '', endedAt: at = 0 } = run?.record ?? {}
-  const fault = startedAt === 0 && findHostFault(reason)
+  const fault = startedAt === 0 && HOST_FAULTS.find((each) => hasCode(run?.record, each))
   const service = state.services.get(serviceKey)
   if (!fault || !service) return undefined
   const { version } = service.spec

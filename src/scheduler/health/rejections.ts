@@ -40,7 +40,7 @@ export const checkHostFailure = (
 
 /** The claim is evicted because of its host's failure, which is then not one of the service. */
 export const isRejected = (claimant: Claimant | undefined): boolean =>
-  claimant?.evictionReason?.startsWith(REJECTED) === true
+  claimant?.eviction?.code === 'rejected'
 
 /** Why a host has rejected a service, worded to follow the host's name. */
 export const checkRejection = (

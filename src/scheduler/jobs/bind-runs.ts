@@ -4,7 +4,6 @@
 import { stableHash } from '../../lib/hash.ts'
 import { isJob, type ServiceSpec } from '../../spec/service/service-spec.ts'
 import { NO_QUORUM, placeReplicas } from '../choose-host.ts'
-import { DRAINED } from '../filters.ts'
 import { isBoundByQuorum } from '../groups/namespace-groups.ts'
 import { withoutUnfitJobClaims } from '../health/job-claims.ts'
 import { isDown, type LivenessMap, quorumMargin } from '../liveness.ts'
@@ -98,7 +97,7 @@ const toBinding = (slot: Slot, state: ClusterState, liveness: LivenessMap): RunB
     return { number, reason: blocked ?? `waits for ${hostName(state, owner.host)} to be fenced` }
   }
   // Like any replica, it stays on a drained host while no other host can take it.
-  return blocked !== undefined && owner.evictionReason !== DRAINED
+  return blocked !== undefined && owner.eviction?.code !== 'drained'
     ? { number, reason: blocked }
     : { number, host: owner.host, reason: owner.claim.reason }
 }

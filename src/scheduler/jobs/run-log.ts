@@ -11,7 +11,7 @@ import { findRunBlockers } from './job-assignment.ts'
 /** A concurrent edit, such as `scale` during a partition, can bring back an earlier run. */
 const MAX_LOGGED_RUNS = 32
 
-type RunOutcome = Pick<RunRecord, 'state' | 'reason' | 'lines' | 'exitCode'>
+type RunOutcome = Pick<RunRecord, 'state' | 'reason' | 'code' | 'lines' | 'exitCode'>
 
 /** What this host knows about the current run of one replica. */
 type RunFacts = {
@@ -75,7 +75,12 @@ const observeRun = (
     member: view.state.hosts.get(view.self)?.member ?? '',
     container,
     status,
-    startFailure: failure && { state: 'failed', reason: failure.reason, lines: failure.lines },
+    startFailure: failure && {
+      state: 'failed',
+      reason: failure.reason,
+      code: failure.code,
+      lines: failure.lines,
+    },
     mayBegin:
       container !== undefined &&
       status?.state === 'waiting' &&
@@ -105,7 +110,7 @@ const followRun = (record: RunRecord, facts: RunFacts): RunRecord => {
   // A new node takes over the retries of a container that is still running.
   if (container?.isRunning) return record.member === member ? record : { ...record, member }
   const outcome = findStop(record) ?? findExit(facts) ?? findInterruption(record, facts)
-  return outcome ? { ...record, ...outcome, endedAt: facts.clock } : record
+  return outcome ? { ...record, code: 'other', ...outcome, endedAt: facts.clock } : record
 }
 
 /** Its exit code does not count: many programs exit with 0 when they are stopped. */
@@ -119,9 +124,10 @@ const findExit = ({ container, status, startFailure }: RunFacts): RunOutcome | u
   if (!status || !hasExited(status)) return undefined
   if (container && container.exitCode !== status.exit_code) return undefined
   const { state, exit_code: exitCode = 0, last_reason: reason = '', last_lines = [] } = status
-  if (state === 'done') return { state: 'succeeded', reason, exitCode }
+  const code = status.reason_code ?? 'other'
+  if (state === 'done') return { state: 'succeeded', reason, code, exitCode }
   const outcome = state === 'stopped' ? 'interrupted' : 'failed'
-  return { state: outcome, reason, exitCode, lines: last_lines }
+  return { state: outcome, reason, code, exitCode, lines: last_lines }
 }
 
 const findInterruption = (record: RunRecord, facts: RunFacts): RunOutcome | undefined => {

@@ -52,7 +52,7 @@ const toOutcomeReport = (
   record: RunRecord,
   { waiting_for: _, next_try: __, ...status }: TaskStatus,
 ): ReplicaReport => {
-  const { version, exitCode, lines = [], endedAt = 0 } = record
+  const { version, code = 'other', exitCode, lines = [], endedAt = 0 } = record
   const isReady = record.state === 'succeeded'
   const isInterrupted = record.state === 'interrupted'
   const reason = `${isInterrupted ? 'interrupted: ' : ''}${record.reason}`
@@ -66,9 +66,10 @@ const toOutcomeReport = (
       state: isReady ? 'done' : failedState,
       since: new Date(endedAt).toISOString(),
       last_reason: reason,
+      reason_code: code,
       ...(exitCode !== undefined && { exit_code: exitCode }),
       ...(lines.length > 0 && { last_lines: [...lines] }),
     },
-    ...(!isReady && { trouble: { version, reason, lines } }),
+    ...(!isReady && { trouble: { version, reason, code, lines } }),
   }
 }

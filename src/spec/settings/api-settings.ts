@@ -223,9 +223,11 @@ const readToken = async (
   if (path === undefined) return undefined
   const { text, problem: reason } = await tryReadText(path, readFile)
   const token = text?.trim()
-  if (token !== undefined && /^[!-~]{16,1024}$/.test(token)) return token
+  if (token !== undefined && isApiToken(token)) return token
   const prefix =
     reason === undefined ? `${path} contains no` : `cannot read ${path}: ${reason}; expected a`
   problem(`SERFNODE_API_TOKEN_FILE: ${prefix} token of one word, 16 characters or more`)
   return undefined
 }
+
+export const isApiToken = (text: string): boolean => /^[!-~]{16,1024}$/.test(text)

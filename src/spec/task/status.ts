@@ -67,6 +67,12 @@ const statusEntries = {
       v.description('Why the child last exited, could not start, or was restarted.'),
     ),
   ),
+  reason_code: v.optional(
+    v.pipe(
+      v.string(),
+      v.description('The kind of `last_reason`, such as `exit` or `hook`. More may be added.'),
+    ),
+  ),
   exit_code: v.optional(
     v.pipe(
       v.number(),

@@ -3,6 +3,7 @@ import { describe, test } from 'node:test'
 import type { Screen } from '../../../src/lib/terminal/screen.ts'
 import { describeServiceState } from '../../../src/operations/project/follow-project.ts'
 import { findServiceFailure, warnOfCrashLoops } from '../../../src/operations/project/outcome.ts'
+import { couldNotStart } from '../../../src/operations/up/exit-policy.ts'
 import { guardRuns } from '../../../src/operations/up/guard-runs.ts'
 import { findStaleDependents } from '../../../src/operations/up/restart-dependents.ts'
 import type { ServiceView } from '../../../src/views/service-view.ts'
@@ -41,6 +42,20 @@ describe('a service that has failed', () => {
     assert.equal(failure([cache, tolerant], 'cache'), 'cache does not run: oops')
     const services = [cache, tolerant, view('api', { needs: ['cache'] })]
     assert.equal(failure(services, 'cache', 'web', 'api'), 'cache does not run: oops')
+  })
+
+  test('only because of a dependency is known by its code, whatever its reason says', () => {
+    const web = view('web', {
+      state: 'failed',
+      trouble: { version: 'a', reason: 'oops', code: 'dependency', lines: [] },
+      replicas: cache.replicas.map((replica) => ({ ...replica, exit_code: 1 })),
+    })
+    const error = findServiceFailure(
+      [web, cache],
+      new Map(Object.entries({ web: 'a', cache: 'a' })),
+    )
+    assert.equal(error?.facts['hint'], 'to see more: serfnode logs cache')
+    assert.deepEqual([web, { ...cache, replicas: web.replicas }].map(couldNotStart), [true, false])
   })
 
   test('is not said to be down if it is only blocked, and its log is no help then', () => {

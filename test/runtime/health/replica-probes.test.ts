@@ -52,7 +52,7 @@ const observed = (
     })),
     fetching: [],
     networks: new Map(),
-    networkProblems: [],
+    networkProblems: new Map(),
   }
 }
 

@@ -44,7 +44,10 @@ const countAttempts = (ms: number, spec: (current: string) => string): number =>
     if (steps.length === 0) continue
     attempts++
     const history = memory.histories.get('db') ?? newHistory()
-    memory.histories.set('db', recordFailure(history, 'refused', { now, random: () => 0.5 }))
+    memory.histories.set(
+      'db',
+      recordFailure(history, { code: 'other', reason: 'refused' }, { now, random: () => 0.5 }),
+    )
   }
   return attempts
 }

@@ -100,10 +100,11 @@ describe('a running child', () => {
 })
 
 test('a start that the engine refuses backs off like an exit', () => {
-  const once = recordFailure(requestStart(newHistory()), 'no such file', { now: 0, random })
+  const failure = { code: 'other', reason: 'no such file' } as const
+  const once = recordFailure(requestStart(newHistory()), failure, { now: 0, random })
   assert.equal(once.delayMs, 100)
   assert.equal(once.isStartRequested, false)
-  assert.equal(recordFailure(once, 'no such file', { now: 0, random }).delayMs, 200)
+  assert.equal(recordFailure(once, failure, { now: 0, random }).delayMs, 200)
 })
 
 test('a missing image is retried after 10 s, doubling up to 5 min', () => {

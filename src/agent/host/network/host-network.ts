@@ -146,7 +146,11 @@ export const openHostNetwork = async (options: HostNetworkOptions) => {
       ...(unattendedPeers.length > 0 && { unattendedPeers }),
       problems: [
         ...new Set(
-          [router.status().problem ?? [], observed?.networkProblems ?? [], problems].flat(),
+          [
+            router.status().problem ?? [],
+            [...(observed?.networkProblems.values() ?? [])],
+            problems,
+          ].flat(),
         ),
       ],
     }

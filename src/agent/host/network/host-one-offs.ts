@@ -83,7 +83,7 @@ export const createHostOneOffs = (options: HostOneOffsOptions) => {
     id: string,
     { project, spec }: OneOffRequest,
   ): Promise<Readiness> => {
-    const { endpoints = [], networks, networkProblems = [] } = current().observed ?? {}
+    const { endpoints = [], networks, networkProblems } = current().observed ?? {}
     const { addresses } = endpoints.find((endpoint) => endpoint.id === id) ?? {}
     if (!addresses) return { waitsFor: 'its networks' }
     const assigned = assignedNetworks({ project, service: splitServiceKey(id)[1] }, assignments)
@@ -94,7 +94,7 @@ export const createHostOneOffs = (options: HostOneOffsOptions) => {
           ? networks?.has(name) && addresses[name]
           : external || (await docker.listNetworks({ names: [name] })).length > 0
       if (isReady) continue
-      const problem = assigned[name]?.problem ?? networkProblems.find((text) => text.includes(name))
+      const problem = assigned[name]?.problem ?? networkProblems?.get(name)
       return { waitsFor: `the network ${name}`, problem }
     }
     const ipv4 = ipv4Addresses(addresses)

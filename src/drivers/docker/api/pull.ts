@@ -1,5 +1,5 @@
+import { hasCause } from '../causes.ts'
 import { type CredentialStore, encodeAuthHeader, type RegistryCredentials } from '../credentials.ts'
-import { requiresLogin } from '../diagnose.ts'
 import { DockerError, isDockerError } from '../errors.ts'
 import { splitTag } from '../image-ref.ts'
 import { type EngineConnection, withIdleTimeout } from '../transport/connection.ts'
@@ -99,6 +99,6 @@ const toRegistryError = (error: unknown, credentialError: unknown): unknown => {
   if (!isDockerError(error) || error.facts['message'] === undefined) return error
   const { code, message, facts } = error
   const isMissing = code === 'not-found'
-  if (!isMissing && !requiresLogin(message)) return error
+  if (!isMissing && !hasCause(message, 'login-required')) return error
   return new DockerError(isMissing ? code : 'denied', message, { cause: credentialError, facts })
 }

@@ -1,6 +1,12 @@
 import { DockerError, type DockerErrorCode } from '../errors.ts'
 
-type KnownFailure = [pattern: RegExp, code: DockerErrorCode, summary: string, hint: string]
+type KnownFailure = [
+  pattern: RegExp,
+  code: DockerErrorCode,
+  summary: string,
+  hint: string,
+  hostKey?: 'changed' | 'unknown',
+]
 
 /** Known errors of ssh, the remote shell and the remote Docker CLI. In a hint, `TO` is the ssh destination. */
 const KNOWN_FAILURES: KnownFailure[] = [
@@ -15,12 +21,14 @@ const KNOWN_FAILURES: KnownFailure[] = [
     'denied',
     'its host key has changed',
     'this may be a man-in-the-middle attack. If the host was reinstalled: ssh-keygen -R HOST',
+    'changed',
   ],
   [
     /host key verification failed|no \S+ host key is known/i,
     'denied',
     'its host key is not known here',
     'compare the fingerprint with that of the host, then log in once manually: ssh TO',
+    'unknown',
   ],
   [
     /bad permissions|permissions .* are too open/i,
@@ -84,8 +92,7 @@ export const toSshError = (
     const reason = lastMessage || `ssh exited with code ${code}`
     return new DockerError('unreachable', `reach ${at}: ${reason}`, { facts })
   }
-  const [, errorCode, summary, hintTemplate] = failure
-  const hostKey = /host key/.test(summary) && (/not known/.test(summary) ? 'unknown' : 'changed')
+  const [, errorCode, summary, hintTemplate, hostKey] = failure
   const hint = hintTemplate
     .replace('TO', destination)
     .replace('HOST', host)

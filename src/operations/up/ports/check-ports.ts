@@ -20,7 +20,8 @@ import type { Specs } from '../adjust-specs.ts'
 import { findProgram, readListeners } from './listeners.ts'
 import { findNewPorts, indexByPort, toPortOwners, type WantedPort } from './port-owners.ts'
 
-type Conflict = { port: WantedPort; takenBy: string; host: string }
+/** `takenBy` is undefined for a program that this user may not see. */
+type Conflict = { port: WantedPort; takenBy: string | undefined; host: string }
 
 const TIMEOUT_MS = 10_000
 
@@ -86,7 +87,7 @@ const findConflict = async (
   const listener = port && findListener(port)
   if (!listener || (await isStarting(docker, project, port))) return undefined
   const program = await findProgram(listener)
-  return { port, takenBy: program ? `the program ${program}` : 'a program', host: where }
+  return { port, takenBy: program && `the program ${program}`, host: where }
 }
 
 /** The listener may be Docker's, for a container that a concurrent `up` of the project is starting. */
@@ -102,9 +103,9 @@ const isStarting = async (docker: HostEngine['docker'], project: string, port: W
 const toError = ({ source }: LoadedProject, { port, takenBy, host }: Conflict): CommandError => {
   const finding = {
     path: ['services', port.service, 'ports'],
-    message: `port ${formatHostPort(port)} is taken on ${host} by ${takenBy}`,
+    message: `port ${formatHostPort(port)} is taken on ${host} by ${takenBy ?? 'a program'}`,
   }
-  const search = takenBy === 'a program' ? '; to find the program: sudo ss -ltnup' : ''
+  const search = takenBy === undefined ? '; to find the program: sudo ss -ltnup' : ''
   return new CommandError(
     'conflict',
     printable(formatProblem(locateFinding(finding, source.locate))),

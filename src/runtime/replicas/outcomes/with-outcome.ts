@@ -28,6 +28,7 @@ export const withOutcome = (
       ...status,
       since: new Date(since).toISOString(),
       last_reason: reason,
+      reason_code: state === 'stopped' ? 'other' : 'exit',
       ...(exitCode !== undefined && { exit_code: exitCode }),
       ...(!observed.container && { no_container: true }),
       ...(outcome.isRemoved && { removed: true }),

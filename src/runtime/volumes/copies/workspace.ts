@@ -1,11 +1,12 @@
 // A helper container that has some volumes and no network, and runs the steps of the script `copy`.
+
 import { PassThrough } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import { pipeline } from 'node:stream/promises'
 import type { HostConfig } from '../../../drivers/docker/container-types.ts'
 import { describeError } from '../../../lib/errors.ts'
 import { formatSize } from '../../../spec/units.ts'
-import { readStdout, startAttachedHelper } from '../../attached-helper.ts'
+import { HelperError, readStdout, startAttachedHelper } from '../../attached-helper.ts'
 import { VolumeCopyError, type VolumeEngine } from './copy-volumes.ts'
 
 export const COPY_SCRIPT = '/usr/lib/serfnode/volume/copy'
@@ -127,11 +128,10 @@ export const transfer = async (
     relay(source.stream(['send', ...args], back), back, forth),
     relay(target.stream(['receive'], forth), forth, back),
   ])
-  // The end that fails second only says that the first is gone.
-  if (errors.length > 0)
-    throw (
-      errors.find(
-        (error) => !/unexpectedly closed|Broken pipe|EPIPE|exited with/.test(`${error}`),
-      ) ?? errors[0]
-    )
+  if (errors.length > 0) throw errors.find((error) => !isSecondary(error)) ?? errors[0]
 }
+
+/** The end that fails second says nothing, or in the words of rsync that the first is gone. */
+const isSecondary = (error: unknown): boolean =>
+  (error instanceof HelperError && error.code === 'silent') ||
+  /unexpectedly closed|Broken pipe|EPIPE/.test(`${error}`)

@@ -1,0 +1,27 @@
+// Releases up to 1.2.0 send and store reasons without a code. Only this file reads their sentences,
+// and it does not follow when one of ours is reworded.
+
+/** The first match decides. */
+const SENTENCES = [
+  [/^(exited with code \d+|(ran out of memory|(killed|ended) by \w+) \(code \d+\))$/, 'exit'],
+  [/^(pre|post)_start\b/, 'hook'],
+  [/^(cannot start: )?dependency |^waits for .*, which has (failed|stopped)$/, 'dependency'],
+  [/no space left on device|disk quota exceeded|input\/output error/i, 'disk'],
+  [/^(?!.*mount(ing|point)).*read-only file system/is, 'disk'],
+  [/cannot allocate memory|out of memory/i, 'memory'],
+  [/too many open files|resource temporarily unavailable|pthread_create failed/i, 'resources'],
+  [/could not select device driver|unknown (or invalid )?runtime|range of CPUs is/i, 'resources'],
+  [/^could not get image /, 'image'],
+  [/^the router of its host is not ready/, 'network'],
+  [/no answer within \d+ ms|closed the connection|nothing listens there|no such socket/, 'engine'],
+] as const
+
+export const parseLegacyReason = (reason: string) =>
+  SENTENCES.find(([pattern]) => pattern.test(reason))?.[1] ?? 'other'
+
+/** Whether a host is unfit for lack of a capability that its node knows only as a constraint. */
+export const namesCapability = (unfit: string | undefined, capability: string): boolean =>
+  unfit?.includes(capability) ?? false
+
+/** Whether the command in an older node has refused a flag. */
+export const isUnknownOption = (stderr: string): boolean => stderr.includes('unknown option')

@@ -1,0 +1,25 @@
+// A reason is a sentence for people. Decisions read the code beside it.
+import type { HostFault } from './host-fault.ts'
+import { parseLegacyReason } from './legacy-reasons.ts'
+
+/**
+ * The names are stored and sent to other nodes.
+ * - `exit`: the container ran and exited
+ * - `hook`: a lifecycle hook failed
+ * - `port-in-use`: a port of the host is taken
+ * - `dependency`: the service fails only because another does
+ * - `other`: nothing decides on it
+ */
+export type ReasonCode = HostFault | 'exit' | 'hook' | 'port-in-use' | 'dependency' | 'other'
+
+export type CodedReason = { code: ReasonCode; reason: string }
+
+/** From any node: an older one sends no code, and a newer one may send one that is unknown here. */
+export type ReportedReason = { code?: string | undefined; reason?: string | undefined }
+
+export const hasCode = (reported: ReportedReason | undefined, code: ReasonCode): boolean =>
+  (reported?.code ?? parseLegacyReason(reported?.reason ?? '')) === code
+
+export const lastReason = (
+  status: { last_reason?: string | undefined; reason_code?: string | undefined } | undefined,
+): ReportedReason => ({ code: status?.reason_code, reason: status?.last_reason })
