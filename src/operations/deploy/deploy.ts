@@ -10,7 +10,6 @@ import { buildIdentityOf } from '../base-image/build-identity.ts'
 import { projectName } from '../build/project-name.ts'
 import type { OperationContext } from '../context.ts'
 import { assertNoDowngrade } from '../replace-node/assert-no-downgrade.ts'
-import { createUndoLog } from '../replace-node/undo-log.ts'
 import { checkNode } from '../run-node/check-node.ts'
 import { desiredNode, type NodeRunOptions } from '../run-node/desired-node.ts'
 import { DEFAULT_DOCKER_SOCKET } from '../run-node/host-path.ts'
@@ -21,6 +20,7 @@ import { ensureNode } from './ensure-node.ts'
 import { findImageToDeploy, type LocalImage } from './local-image.ts'
 import { findMissingImages, imageFingerprints } from './missing-images.ts'
 import { transferImages } from './transfer-images.ts'
+import { createUndoLog } from './undo-log.ts'
 
 export type DeployNodeOptions = Omit<NodeRunOptions, 'image' | 'peer' | 'yaml'> & {
   image?: string

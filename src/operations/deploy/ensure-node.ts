@@ -9,7 +9,7 @@ import type { Settings } from '../../spec/types.ts'
 import type { OperationContext } from '../context.ts'
 import { recoverBackup } from '../replace-node/backup-node.ts'
 import { TOKEN_FILE } from '../replace-node/inherit.ts'
-import { type DeploySession, replaceNode } from '../replace-node/replace-node.ts'
+import { type DeploySession, replaceNode } from '../replace-node/run-successor.ts'
 import type { NodeRunSpec } from '../run-node/docker-run-line.ts'
 import type { ClusterToJoin } from './cluster-token.ts'
 

@@ -11,7 +11,6 @@ import {
 import { buildIdentityOf } from '../base-image/build-identity.ts'
 import type { OperationContext } from '../context.ts'
 import { assertNoDowngrade } from '../replace-node/assert-no-downgrade.ts'
-import { createUndoLog } from '../replace-node/undo-log.ts'
 import {
   chooseHostImage,
   type HostImageFacts,
@@ -22,6 +21,7 @@ import {
 import { findImageToDeploy } from './local-image.ts'
 import { findMissingImages } from './missing-images.ts'
 import { transferImages } from './transfer-images.ts'
+import { createUndoLog } from './undo-log.ts'
 
 type HostMachine = { docker: Docker; host: SshHost }
 

@@ -5,8 +5,8 @@ import { loadMissingLayers } from '../../drivers/docker/transfer/load-missing-la
 import { type LayerOmission, omitLayers } from '../../drivers/docker/transfer/omit-layers.ts'
 import type { Progress } from '../../lib/terminal/progress.ts'
 import type { OperationContext } from '../context.ts'
-import type { UndoLog } from '../replace-node/undo-log.ts'
 import type { LocalImage } from './local-image.ts'
+import type { UndoLog } from './undo-log.ts'
 
 /** Level 1 shrinks layers to about 40%; a higher level would only slow down a fast network. */
 const GZIP_LEVEL = 1

@@ -17,9 +17,9 @@ import { HOST_VOLUME_SCOPE } from '../../runtime/replicas/replica-container.ts'
 import { ensureSerfnodeImage, SERFNODE_IMAGE } from '../base-image/base-image.ts'
 import { buildIdentityOf, isNewerVersion } from '../base-image/build-identity.ts'
 import type { OperationContext } from '../context.ts'
+import { replaceHostNode } from '../replace-node/take-over.ts'
 import { findEngineAccess } from '../run-node/engine-access.ts'
 import { assertRunsNodes } from '../run-node/security-modes.ts'
-import { replaceHostNode } from './replace-host-node.ts'
 
 /** The name of the container that `up` starts, and of the volume with its state. */
 export const HOST_NODE = HOST_VOLUME_SCOPE

@@ -7,8 +7,8 @@ import { stopNodeContainer } from '../../runtime/children/stop-node-container.ts
 import { LABEL } from '../../runtime/labels.ts'
 import { toObservedContainer } from '../../runtime/observed-container.ts'
 import { markLeftoverVolumes } from '../../runtime/volumes/leftover-volumes.ts'
+import type { UndoLog } from '../deploy/undo-log.ts'
 import { nodeStopTimeoutS } from '../run-node/stop-timeout.ts'
-import type { UndoLog } from './undo-log.ts'
 
 const BACKUP_SUFFIX = '_before'
 /** Ten seconds in total; after that the successor takes other ports. */
