@@ -31,6 +31,8 @@ export const LABEL = {
   madeOf: 'io.serfnode.made-of',
   /** On a node created by `serfnode deploy`: the hash of its configuration. */
   deployed: 'io.serfnode.deployed',
+  /** Marks a node that `up` started, so that `up` may upgrade it and `down` may remove it. */
+  byUp: 'io.serfnode.by-up',
   /**
    * Anonymous volumes borrowed from the node or from siblings. Removing the container tries them
    * too.

@@ -8,11 +8,13 @@ import { printable } from '../../lib/terminal/printable.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
 import { isHostReporting } from '../../views/diagnosis/replica-diagnosis.ts'
 import { SERFNODE_IMAGE } from '../base-image/base-image.ts'
-import type { StreamingContext } from '../context.ts'
+import type { OperationContext, StreamingContext } from '../context.ts'
 import { awaitCluster } from '../hosts/await-cluster.ts'
 import { hostPath } from '../hosts/follow-moves.ts'
 import { HOST_ENV, HOST_NODE, HOST_VOLUME } from '../hosts/host-node.ts'
 import { drainAndRemoveHost, removeDeadHost, removeHost } from '../hosts/remove-host.ts'
+import { recoverNode } from '../replace-node/recover-node.ts'
+import { createNodeSession } from '../replace-node/session.ts'
 import { assertRunsRemoteNodes } from '../run-node/security-modes.ts'
 import { requestToken } from './cluster-token.ts'
 import { type DeployNodeOptions, deploy } from './deploy.ts'
@@ -27,7 +29,7 @@ const JOIN_TIMEOUT_MS = 60_000
 export const deployHost = async (
   target: Parameters<typeof deploy>[0],
   options: DeployNodeOptions,
-  context: StreamingContext,
+  context: OperationContext,
 ): Promise<string> => {
   const local = await context.docker()
   const hasExplicitCluster = options.peer !== undefined || options.tokenFile !== undefined
@@ -35,6 +37,7 @@ export const deployHost = async (
   if (localHost) assertRunsRemoteNodes(await local.info())
   assertRunsRemoteNodes(await target.docker.info())
   const provideImage = await planHostImage(target, context)
+  await recoverNode(HOST_NODE, createNodeSession(target.docker, options.timeout, context))
   await clearExcludedHost(target.docker, context)
   const existing = await findHostNode(target.docker)
   if (existing && existing.Name !== `/${HOST_NODE}`) {
@@ -64,12 +67,12 @@ export const deployHost = async (
     env: [...HOST_ENV, ...(options.env ?? [])],
     volume: [HOST_VOLUME, ...(options.volume ?? [])],
   }
-  const added = createHostClient(target.docker, HOST_NODE, context.signal)
   let address = await deploy(target, local, nodeOptions, context)
   // The new node may have found the state of a removed host in its volume.
   if (await clearExcludedHost(target.docker, context)) {
     address = await deploy(target, local, nodeOptions, context)
   }
+  const added = createHostClient(target.docker, HOST_NODE, context.signal)
   if (localHost) await waitUntilReady(localHost, (await added.hosts()).self, context)
   return address
 }
@@ -77,7 +80,7 @@ export const deployHost = async (
 /** Removes a running node that is shut out of its cluster, with its state. Service data stays. */
 export const clearExcludedHost = async (
   docker: Docker,
-  context: StreamingContext,
+  context: OperationContext,
 ): Promise<boolean> => {
   const node = await findHostNode(docker)
   if (!node?.State.Running) return false
@@ -98,7 +101,7 @@ export const clearExcludedHost = async (
 const waitUntilReady = async (
   localHost: HostClient,
   id: string,
-  { err }: StreamingContext,
+  { err }: OperationContext,
 ): Promise<void> => {
   const progress = createProgress(err)
   let [deadline, lastFetching] = [performance.now() + JOIN_TIMEOUT_MS, '']

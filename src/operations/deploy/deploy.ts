@@ -10,6 +10,7 @@ import { buildIdentityOf } from '../base-image/build-identity.ts'
 import { projectName } from '../build/project-name.ts'
 import type { OperationContext } from '../context.ts'
 import { assertNoDowngrade } from '../replace-node/assert-no-downgrade.ts'
+import { createNodeSession } from '../replace-node/session.ts'
 import { checkNode } from '../run-node/check-node.ts'
 import { desiredNode, type NodeRunOptions } from '../run-node/desired-node.ts'
 import { DEFAULT_DOCKER_SOCKET } from '../run-node/host-path.ts'
@@ -20,7 +21,7 @@ import { ensureNode } from './ensure-node.ts'
 import { findImageToDeploy, type LocalImage } from './local-image.ts'
 import { findMissingImages, imageFingerprints } from './missing-images.ts'
 import { transferImages } from './transfer-images.ts'
-import { createUndoLog } from './undo-log.ts'
+import { withUndoLog } from './undo-log.ts'
 
 export type DeployNodeOptions = Omit<NodeRunOptions, 'image' | 'peer' | 'yaml'> & {
   image?: string
@@ -98,8 +99,7 @@ export const deploy = async (
   await assertSameArchitecture(nodeImage, remote, host.at)
   const engine = await remote.info()
   assertRunsRemoteNodes(engine)
-  const undo = createUndoLog(context)
-  try {
+  return withUndoLog(host.at, { err, progress }, async (undo) => {
     const engines = { local, remote, progress, signal }
     const missing = await findMissingImages(nodeImage, settings.children, engines)
     const transfer = { local, remote, hostName: host.at, progress, undo }
@@ -111,12 +111,7 @@ export const deploy = async (
       settings,
       images,
       cluster,
-      timeoutMs: timeout,
     }
-    return await ensureNode(remote, deployment, { undo, progress }, context)
-  } catch (error) {
-    progress.done()
-    await undo.run(host.at)
-    throw error
-  }
+    return ensureNode(deployment, createNodeSession(remote, timeout, context, progress))
+  })
 }

@@ -6,10 +6,10 @@ import { inspectIfExists } from '../../drivers/docker/inspect.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import type { Settings } from '../../spec/types.ts'
-import type { OperationContext } from '../context.ts'
-import { recoverBackup } from '../replace-node/backup-node.ts'
 import { TOKEN_FILE } from '../replace-node/inherit.ts'
-import { type DeploySession, replaceNode } from '../replace-node/run-successor.ts'
+import { withRecoveredNode } from '../replace-node/recover-node.ts'
+import { runSuccessor } from '../replace-node/run-successor.ts'
+import type { NodeSession } from '../replace-node/session.ts'
 import type { NodeRunSpec } from '../run-node/docker-run-line.ts'
 import type { ClusterToJoin } from './cluster-token.ts'
 
@@ -19,12 +19,11 @@ type NodeDeployment = {
   /** The fingerprints of the node's image and its children's images. */
   images: readonly string[]
   cluster: ClusterToJoin
-  timeoutMs: number
 }
 
 /**
- * Finds the node that `deploy` created under this name, restoring it if an interrupted run left it
- * backed up. Throws CommandError `exists` if the name belongs to another container.
+ * Finds the node that `deploy` created under this name. Throws CommandError `exists` if the name
+ * belongs to another container.
  */
 export const findDeployedNode = async (
   docker: Docker,
@@ -40,7 +39,7 @@ export const findDeployedNode = async (
       },
     )
   }
-  return recoverBackup(docker, name, container)
+  return container
 }
 
 /**
@@ -71,9 +70,9 @@ export const isDeployedAs = async (
 
 /** Starts an existing node if it is stopped, and resolves to its address. */
 const startExisting = async (
-  docker: Docker,
-  { node: { name }, timeoutMs }: NodeDeployment,
   id: string,
+  name: string,
+  { docker, timeoutMs }: NodeSession,
 ): Promise<string> => {
   await docker.startContainer(id)
   const { exitCode, stdout, stderr } = await docker.exec(id, { cmd: ['/me'], timeoutMs })
@@ -91,20 +90,14 @@ const startExisting = async (
  * Makes the deployment run, replacing an older node of that name, and resolves to its `ip:port`. A
  * node that already matches is left alone.
  */
-export const ensureNode = async (
-  docker: Docker,
-  deployment: NodeDeployment,
-  session: DeploySession,
-  context: Pick<OperationContext, 'err' | 'signal'>,
-): Promise<string> => {
-  const { node, settings, cluster, timeoutMs } = deployment
-  const existing = await findDeployedNode(docker, node.name)
-  if (existing && (await isDeployedAs(docker, existing, deployment))) {
-    return startExisting(docker, deployment, existing.Id)
-  }
-  const token = { name: TOKEN_FILE, content: `${cluster.token}\n`, mode: 0o400 }
-  const labels = [...node.labels, `${LABEL.deployed}=${hashDeployment(deployment)}`]
-  const labelled = { ...node, labels, files: cluster.token ? [token] : [] }
-  const replacement = { node: labelled, settings, timeoutMs, oldNodeId: existing?.Id }
-  return (await replaceNode(docker, replacement, session, context)).address
-}
+export const ensureNode = (deployment: NodeDeployment, session: NodeSession): Promise<string> =>
+  withRecoveredNode(deployment.node, session, async () => {
+    const { node, settings, cluster } = deployment
+    const old = await findDeployedNode(session.docker, node.name)
+    if (old && (await isDeployedAs(session.docker, old, deployment)))
+      return startExisting(old.Id, node.name, session)
+    const token = { name: TOKEN_FILE, content: `${cluster.token}\n`, mode: 0o400 }
+    const labels = [...node.labels, `${LABEL.deployed}=${hashDeployment(deployment)}`]
+    const labelled = { ...node, labels, files: cluster.token ? [token] : [] }
+    return (await runSuccessor({ node: labelled, settings, old }, session)).address
+  })

@@ -21,7 +21,7 @@ import {
 import { findImageToDeploy } from './local-image.ts'
 import { findMissingImages } from './missing-images.ts'
 import { transferImages } from './transfer-images.ts'
-import { createUndoLog } from './undo-log.ts'
+import { withUndoLog } from './undo-log.ts'
 
 type HostMachine = { docker: Docker; host: SshHost }
 
@@ -90,13 +90,8 @@ const copyVariant = async (
   const local = await context.docker()
   const engines = { local, remote, progress: createProgress(context.err), signal: context.signal }
   const missing = await findMissingImages(await findImageToDeploy(local, name), [], engines)
-  const undo = createUndoLog(context)
-  try {
+  await withUndoLog(host.at, { err: context.err, progress: engines.progress }, async (undo) => {
     await transferImages(missing, { ...engines, hostName: host.at, undo }, context)
     await remote.tagImage(name, SERFNODE_IMAGE)
-  } catch (error) {
-    engines.progress.done()
-    await undo.run(host.at)
-    throw error
-  }
+  })
 }

@@ -11,12 +11,13 @@ import type { Docker } from '../../drivers/docker/client.ts'
 import { splitServiceKey } from '../../lib/replica-key.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
+import { LABEL } from '../../runtime/labels.ts'
 import { listAnchors } from '../../runtime/volumes/anchors/anchor-container.ts'
 import type { ComposeProject } from '../../spec/compose/model.ts'
 import { listReplicas } from '../containers/replicas.ts'
 import type { OperationContext } from '../context.ts'
 import { needsHostNetworking, removeHostNetworking } from '../hosts/host-networking.ts'
-import { HOST_NODE, STARTED_BY_UP_LABEL } from '../hosts/host-node.ts'
+import { HOST_NODE } from '../hosts/host-node.ts'
 import { listIdleHostData, removeHost, removeReplicas } from '../hosts/remove-host.ts'
 import { listOneOffs, removeOneOffs } from '../one-off/one-offs.ts'
 import { forgetVolumes } from '../volumes/forget-volumes.ts'
@@ -79,8 +80,7 @@ export const downProject = async (
     for (const engine of [docker, ...(await connectOtherEngines(host))])
       await cleanEngine(engine, target, flags, context)
   }
-  const data =
-    host && node.Config.Labels[STARTED_BY_UP_LABEL] ? await listIdleHostData(host) : undefined
+  const data = host && node.Config.Labels[LABEL.byUp] ? await listIdleHostData(host) : undefined
   const isIdle = node && data?.length === 0
   if (isIdle) await removeHost(docker, node, context)
   // The next node sets up again whatever it needs.

@@ -2,32 +2,39 @@ import { STATE_DIR } from '../../cluster/secret/secret-file.ts'
 import { createHostClient, type HostClient } from '../../connect/api/host-client.ts'
 import { resolveEngineAddress } from '../../connect/engine/connect.ts'
 import { findHostNode, runsServices } from '../../connect/nodes/find-host.ts'
+import { listNodes } from '../../connect/nodes/nodes.ts'
 import type { ContainerInspect, Docker, ImageInspect } from '../../drivers/docker/client.ts'
+import type { ContainerCreate } from '../../drivers/docker/container-types.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
 import { inspectIfExists } from '../../drivers/docker/inspect.ts'
-import { CommandError } from '../../lib/command-error.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { createProgress, type Progress } from '../../lib/terminal/progress.ts'
 import { warn } from '../../lib/terminal/screen.ts'
-import { pause } from '../../lib/time.ts'
+import { pollUntil } from '../../lib/time.ts'
 import { VERSION } from '../../lib/version.ts'
-import { ignoreNotFound } from '../../runtime/remove-container.ts'
+import { LABEL } from '../../runtime/labels.ts'
 import { ensureHostNetwork } from '../../runtime/replicas/host-network.ts'
 import { HOST_VOLUME_SCOPE } from '../../runtime/replicas/replica-container.ts'
 import { ensureSerfnodeImage, SERFNODE_IMAGE } from '../base-image/base-image.ts'
 import { buildIdentityOf, isNewerVersion } from '../base-image/build-identity.ts'
 import type { OperationContext } from '../context.ts'
-import { replaceHostNode } from '../replace-node/take-over.ts'
+import { findLeftover } from '../replace-node/leftovers.ts'
+import { nameTakenError } from '../replace-node/node-lock.ts'
+import { recoverNode, withRecoveredNode } from '../replace-node/recover-node.ts'
+import { replaceNode } from '../replace-node/replace-node.ts'
+import { createNodeSession, type NodeSession } from '../replace-node/session.ts'
 import { findEngineAccess } from '../run-node/engine-access.ts'
 import { assertRunsNodes } from '../run-node/security-modes.ts'
+import { fetchNodeStatus } from '../run-node/watch-children.ts'
 
 /** The name of the container that `up` starts, and of the volume with its state. */
 export const HOST_NODE = HOST_VOLUME_SCOPE
 export const HOST_VOLUME = `${HOST_NODE}:${STATE_DIR}`
 export const HOST_ENV = ['SERFNODE_HOST=1', 'ROLE=host', 'NODE_NAME={host}']
 
-/** Marks a node that `up` started, so that `down` may remove it. */
-export const STARTED_BY_UP_LABEL = 'io.serfnode.by-up'
+const UPGRADE_TIMEOUT_MS = 120_000
+/** The engine reserves the name of a container a moment before it shows the container. */
+const CREATION = { timeoutMs: 30_000, intervalMs: 100 }
 
 /** Returns this engine's host node, after starting, creating or upgrading it as needed. */
 export const ensureHostNode = async (
@@ -35,62 +42,56 @@ export const ensureHostNode = async (
   context: OperationContext,
   progress: Progress,
 ): Promise<ContainerInspect> => {
-  const existing = await findHostNode(docker)
-  if (existing && (await isOutdated(docker, existing, context))) {
-    progress.update('upgrading the node of this host')
-    return upgradeHostNode(docker, existing, context)
-  }
-  if (existing?.State.Running) return existing
-  const { id, isOwn } = existing
-    ? { id: existing.Id, isOwn: false }
-    : await createHostNode(docker, HOST_NODE, [...HOST_ENV, ...clusterEnv(context.env)], context)
+  const session = createNodeSession(docker, UPGRADE_TIMEOUT_MS, context, progress)
+  let node = await findRecoveredHostNode(session)
+  if (node && (await isOutdated(docker, node, context)))
+    node = await upgradeHostNode(session, context)
+  if (node?.State.Running) return node
+  const { id, isOwn } = node ? { id: node.Id, isOwn: false } : await createHostNode(docker, context)
   progress.update('starting the node of this host')
   // The node would create the network itself, but a second later.
   await Promise.all([docker.startContainer(id), isOwn && ensureHostNetwork(docker)])
   return docker.inspectContainer(id)
 }
 
-const upgradeHostNode = async (
-  docker: Docker,
-  before: ContainerInspect,
-  context: OperationContext,
-): Promise<ContainerInspect> => {
-  const name = `${HOST_NODE}_new`
-  for (;;) {
-    const { id, isOwn } = await createHostNode(docker, name, before.Config.Env, context)
-    if (isOwn) {
-      await replaceHostNode(docker, { before, next: id, name: HOST_NODE }, context.signal)
-      return docker.inspectContainer(id)
-    }
-    const upgraded = await awaitUpgrade(docker, id, context.signal)
-    if (upgraded) return upgraded
-    // An interrupted upgrade has left it behind.
-    if (id === before.Id) await docker.renameContainer(id, `${HOST_NODE}_old`)
-    else await ignoreNotFound(docker.removeContainer(id, { force: true, volumes: true }))
-  }
-}
-
-/** An upgrade that takes longer was interrupted. */
-const MAX_UPGRADE_MS = 45_000
-/** The engine reserves the name of a container a moment before it shows the container. */
-const MAX_CREATE_MS = 30_000
-const POLL_MS = 100
-
-/** Waits until a concurrent command has made the container `id` the host's node. */
-const awaitUpgrade = async (
-  docker: Docker,
-  id: string,
-  signal: AbortSignal,
+/** Takes one round trip if the node runs under its usual name, or if the engine has no node. */
+const findRecoveredHostNode = async (
+  session: NodeSession,
 ): Promise<ContainerInspect | undefined> => {
-  const deadline = performance.now() + MAX_UPGRADE_MS
-  for (; performance.now() < deadline; await pause(POLL_MS, signal)) {
-    signal.throwIfAborted()
-    const node = await inspectIfExists(docker, id)
-    if (!node || node.Name === `/${HOST_NODE}`) return node
-    if (Date.now() - Date.parse(node.Created) > MAX_UPGRADE_MS) break
-  }
-  return undefined
+  const { docker } = session
+  const [nodes, named] = await Promise.all([listNodes(docker), inspectIfExists(docker, HOST_NODE)])
+  if (nodes.length === 0) return undefined
+  if (findLeftover(nodes, HOST_NODE)) await recoverNode(HOST_NODE, session)
+  else if (named?.State.Running && runsServices(named)) return named
+  return findHostNode(docker)
 }
+
+const upgradeHostNode = (session: NodeSession, context: OperationContext) =>
+  withRecoveredNode({ name: HOST_NODE, image: SERFNODE_IMAGE }, session, async () => {
+    const { docker, progress } = session
+    // A concurrent command may have upgraded it meanwhile.
+    const old = await findHostNode(docker)
+    if (!old || !(await isOutdated(docker, old, context))) return old
+    progress.update('upgrading the node of this host')
+    const [config, status, named] = await Promise.all([
+      hostNodeConfig(docker, old.Config.Env, context),
+      fetchNodeStatus(docker, old.Id),
+      inspectIfExists(docker, HOST_NODE),
+    ])
+    if (named && named.Id !== old.Id) throw hostNameTaken()
+    const start = async (): Promise<string> => {
+      const { Id } = await docker.createContainer(HOST_NODE, config)
+      await docker.startContainer(Id)
+      return Id
+    }
+    // The new node needs any ports that the old one has published for other hosts.
+    const order = status?.reach === 'engine' ? 'start-first' : 'stop-first'
+    const { id } = await replaceNode(
+      { name: HOST_NODE, oldId: old.Id, order, start, requiresChildren: false },
+      session,
+    )
+    return docker.inspectContainer(id)
+  })
 
 /**
  * Whether `up` started the node, and since then Serfnode was upgraded or its image rebuilt. Neither
@@ -101,7 +102,7 @@ const isOutdated = async (
   node: ContainerInspect,
   context: OperationContext,
 ): Promise<boolean> => {
-  if (node.Config.Labels[STARTED_BY_UP_LABEL] === undefined) return false
+  if (node.Config.Labels[LABEL.byUp] === undefined) return false
   const { version } = buildIdentityOf(node)
   if (isNewerVersion(version, VERSION)) {
     warn(
@@ -128,48 +129,53 @@ const clusterEnv = (env: NodeJS.ProcessEnv): string[] =>
     env[name] ? `${name}=${env[name]}` : [],
   )
 
-/** The name is the lock between concurrent commands. `isOwn` is false for those that came later. */
-const createHostNode = async (
+const hostNodeConfig = async (
   docker: Docker,
-  name: string,
   env: readonly string[],
   context: OperationContext,
-): Promise<{ id: string; isOwn: boolean }> => {
+): Promise<ContainerCreate> => {
   const engine = await docker.info()
   assertRunsNodes(engine)
   await ensureSerfnodeImage(docker, context, 'current-build')
   const address = await resolveEngineAddress(context)
   const target = { address, engine, image: SERFNODE_IMAGE }
   const { socketMount, securityOpt } = await findEngineAccess(docker, target, context.signal)
-  const body = {
+  return {
     Image: SERFNODE_IMAGE,
     Env: [...env],
-    Labels: { [STARTED_BY_UP_LABEL]: '1' },
+    Labels: { [LABEL.byUp]: '1' },
     HostConfig: {
       Binds: [socketMount, HOST_VOLUME],
       ...(securityOpt && { SecurityOpt: securityOpt }),
       RestartPolicy: { Name: 'unless-stopped' },
     },
   }
-  const deadline = performance.now() + MAX_CREATE_MS
-  for (; ; await pause(POLL_MS, context.signal)) {
-    context.signal.throwIfAborted()
-    try {
-      return { id: (await docker.createContainer(name, body)).Id, isOwn: true }
-    } catch (cause) {
-      if (!isDockerError(cause, 'conflict')) throw cause
-      const other = await inspectIfExists(docker, name)
-      if (other && runsServices(other)) return { id: other.Id, isOwn: false }
-      if (other || performance.now() > deadline) throw nameTaken(name, cause)
-    }
-  }
 }
 
-const nameTaken = (name: string, cause: unknown): CommandError =>
-  new CommandError('exists', `start the node of this host: another container is named ${name}`, {
-    cause,
-    hint: `rename or remove it: docker rename ${name} OTHER`,
-  })
+/** The name is the lock between concurrent commands. `isOwn` is false for those that came later. */
+const createHostNode = async (
+  docker: Docker,
+  context: OperationContext,
+): Promise<{ id: string; isOwn: boolean }> => {
+  const { env, signal } = context
+  const config = await hostNodeConfig(docker, [...HOST_ENV, ...clusterEnv(env)], context)
+  const attempt = async () => {
+    signal.throwIfAborted()
+    try {
+      return { id: (await docker.createContainer(HOST_NODE, config)).Id, isOwn: true }
+    } catch (error) {
+      if (!isDockerError(error, 'conflict')) throw error
+      const other = await inspectIfExists(docker, HOST_NODE)
+      if (other && !runsServices(other)) throw hostNameTaken()
+      return other && { id: other.Id, isOwn: false }
+    }
+  }
+  const node = await pollUntil(attempt, CREATION)
+  if (!node) throw hostNameTaken()
+  return node
+}
+
+const hostNameTaken = () => nameTakenError('start the node of this host', HOST_NODE)
 
 /** For what may come before the first `up`. */
 export const startHost = async (context: OperationContext): Promise<HostClient> => {

@@ -1,77 +1,66 @@
-import type { ContainerInspect, Docker } from '../../drivers/docker/client.ts'
-import { inspectIfExists } from '../../drivers/docker/inspect.ts'
-import { pause } from '../../lib/time.ts'
+import { listNodes } from '../../connect/nodes/nodes.ts'
+import type { Docker } from '../../drivers/docker/client.ts'
+import { isDockerError } from '../../drivers/docker/errors.ts'
+import { pollUntil } from '../../lib/time.ts'
 import { inspectChildren } from '../../runtime/children/observe-children.ts'
 import { removeHelpers, removeNode } from '../../runtime/children/remove-node.ts'
 import { stopNodeContainer } from '../../runtime/children/stop-node-container.ts'
-import { LABEL } from '../../runtime/labels.ts'
 import { toObservedContainer } from '../../runtime/observed-container.ts'
+import { REPLICA_NETWORK } from '../../runtime/replicas/replica-container.ts'
 import { markLeftoverVolumes } from '../../runtime/volumes/leftover-volumes.ts'
-import type { UndoLog } from '../deploy/undo-log.ts'
 import { nodeStopTimeoutS } from '../run-node/stop-timeout.ts'
+import { backupSuffix, findNamed } from './leftovers.ts'
 
-const BACKUP_SUFFIX = '_before'
-/** Ten seconds in total; after that the successor takes other ports. */
-const RELAY_POLL_COUNT = 100
-const RELAY_POLL_MS = 100
+/** After that the successor takes other ports. */
+const RELAY_REMOVAL = { timeoutMs: 10_000, intervalMs: 100 }
+/** Also for a host's node, which has no children to add to its time. */
+const MIN_STOP_TIMEOUT_S = 10
 
-/**
- * Stops a node that is about to be replaced, and renames it and its children to free their names.
- * Resolves to a function that removes the backup; until then, `undo` can restore it.
- */
-export const backUpNode = async (
-  docker: Docker,
-  { id, name }: { id: string; name: string },
-  undo: UndoLog,
-): Promise<() => Promise<void>> => {
+/** Stops a node, and frees its ports: its relays exit with it, but hold them until they are removed. */
+export const stopNode = async (docker: Docker, id: string): Promise<void> => {
   const timeoutS = await nodeStopTimeoutS(docker, { containerId: id })
-  undo.add(`node ${name}`, () => docker.startContainer(id))
-  await stopNodeContainer(docker, id, timeoutS)
-  await removeRelay(docker, id)
+  await stopNodeContainer(docker, id, Math.max(timeoutS, MIN_STOP_TIMEOUT_S))
+  await pollUntil(async () => (await removeHelpers(docker, id)) === 0, RELAY_REMOVAL)
+}
+
+/** Renames the node `id` and its children, to free their names for a new node `name`. */
+export const backUpNode = async (docker: Docker, id: string, name: string): Promise<void> => {
   const children = await inspectChildren(docker, id)
   // Mark the children's anonymous volumes so that the new node's children inherit them.
   for (const child of children) await markLeftoverVolumes(docker, toObservedContainer(child))
-  const containerIds = [id, ...children.map(({ Id }) => Id)]
-  for (const containerId of containerIds) {
-    const originalName = (await docker.inspectContainer(containerId)).Name.slice(1)
-    undo.add(`container ${originalName}`, () => docker.renameContainer(containerId, originalName))
-    await docker.renameContainer(containerId, `${originalName}${BACKUP_SUFFIX}`)
-  }
-  return () => removeNode(docker, id, { volumes: false })
+  const suffix = backupSuffix(id)
+  await docker.renameContainer(id, `${name}${suffix}`)
+  for (const { Id, Name } of children) await docker.renameContainer(Id, `${Name.slice(1)}${suffix}`)
 }
 
-/**
- * The relay exits with its node, but holds the ports that the successor needs until Docker removes
- * it.
- */
-const removeRelay = async (docker: Docker, node: string): Promise<void> => {
-  for (let attempt = 0; attempt < RELAY_POLL_COUNT; attempt++) {
-    if ((await removeHelpers(docker, node)) === 0) return
-    await pause(RELAY_POLL_MS)
+/** Undoes a replacement of the node `id`, however far that or an earlier undo has come. */
+export const restoreNode = async (docker: Docker, id: string, name: string): Promise<void> => {
+  // This comes first: if the old node is gone, its successor must stay.
+  const { Name, NetworkSettings } = await docker.inspectContainer(id)
+  if (Name.startsWith(`/${name}_before`)) {
+    const successor = findNamed(await listNodes(docker), name)
+    if (successor) await discardNode(docker, successor.Id)
+    // A node that has given up the address of the services takes it again only when it starts.
+    if (!(REPLICA_NETWORK in NetworkSettings.Networks)) await stopNode(docker, id)
+    await restoreChildNames(docker, id, Name.slice(`/${name}`.length))
+    // The node is last, because the next command finds the children through it.
+    await docker.renameContainer(id, name)
   }
+  await docker.startContainer(id)
 }
 
-/**
- * Cleans up after an interrupted run: restores the names of a backed-up node, or removes it if it
- * has a successor. Resolves to the container that now has the name.
- */
-export const recoverBackup = async (
-  docker: Docker,
-  name: string,
-  successor: ContainerInspect | undefined,
-): Promise<ContainerInspect | undefined> => {
-  const backup = await inspectIfExists(docker, `${name}${BACKUP_SUFFIX}`)
-  // A running container is not a backup; its name just happens to have the suffix.
-  if (!backup || backup.State.Running || backup.Config.Labels[LABEL.deployed] === undefined)
-    return successor
-  if (successor) {
-    await removeNode(docker, backup.Id, { volumes: false })
-    return successor
+/** The volumes stay, because the old and the new node share them, and so do their children. */
+export const discardNode = async (docker: Docker, id: string): Promise<void> => {
+  await stopNode(docker, id)
+  await removeNode(docker, id, { volumes: false, timeoutS: 0 })
+}
+
+const restoreChildNames = async (docker: Docker, id: string, suffix: string): Promise<void> => {
+  for (const { Id, Name } of await inspectChildren(docker, id)) {
+    if (!Name.endsWith(suffix)) continue
+    await docker.renameContainer(Id, Name.slice(1, -suffix.length)).catch((error: unknown) => {
+      // An orphan of the successor has the name. The node finds its children by their labels.
+      if (!isDockerError(error, 'conflict')) throw error
+    })
   }
-  // Rename the node last: if this is interrupted too, the next run finds the children through it.
-  for (const { Id, Name } of [...(await inspectChildren(docker, backup.Id)), backup]) {
-    if (Name.endsWith(BACKUP_SUFFIX))
-      await docker.renameContainer(Id, Name.slice(1, -BACKUP_SUFFIX.length))
-  }
-  return docker.inspectContainer(backup.Id)
 }

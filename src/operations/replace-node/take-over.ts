@@ -1,42 +1,112 @@
-import { createHostClient } from '../../connect/api/host-client.ts'
-import { readNodeFile } from '../../connect/nodes/nodes.ts'
-import type { ContainerInspect, Docker } from '../../drivers/docker/client.ts'
+import { createHostClient, type HostClient } from '../../connect/api/host-client.ts'
+import { runsServices } from '../../connect/nodes/find-host.ts'
+import type { Docker } from '../../drivers/docker/client.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
-import { removeHelpers } from '../../runtime/children/remove-node.ts'
-import { stopNodeContainer } from '../../runtime/children/stop-node-container.ts'
+import { inspectIfExists } from '../../drivers/docker/inspect.ts'
+import { CommandError } from '../../lib/command-error.ts'
+import { describeError } from '../../lib/errors.ts'
+import { printable } from '../../lib/terminal/printable.ts'
+import { warn } from '../../lib/terminal/screen.ts'
+import { deadlineSignal, pollUntil } from '../../lib/time.ts'
+import { removeNode } from '../../runtime/children/remove-node.ts'
 import { REPLICA_NETWORK } from '../../runtime/replicas/replica-container.ts'
-import { parseStatus } from '../../views/node-status.ts'
+import { awaitCluster } from '../hosts/await-cluster.ts'
+import { checkChildren } from '../run-node/check-children.ts'
+import { explainStartFailure } from '../run-node/explain-failure.ts'
+import { waitUntilUp } from '../run-node/wait-until-up.ts'
+import { stopNode } from './backup-node.ts'
+import type { NodeSession } from './session.ts'
 
-const GRACE_S = 10
+export const REMOVED_HINT = 'the new node was removed'
 /** Stops the proxy, and waits up to 2 s for it to exit. */
 const STOP_PROXY = ['s6-svc', '-wD', '-T', '2000', '-d', '/run/service/forward']
+const RETRY_MS = 200
+
+export type Successor = {
+  id: string
+  name: string
+  /** Whether it has failed unless all its children come up. */
+  requiresChildren: boolean
+  /** What to advise if it is not up in time. */
+  timeoutHint?: string | undefined
+}
 
 /**
- * Replaces the node `before` with `next`. The old node keeps running until the new one is up, and
- * then hands over the address of the services, so new connections only wait for a moment.
+ * Waits until a started node does the work of the one that it replaces, and resolves to its
+ * `ip:port`. Throws CommandError if it does not. `backupIds` are stopped by then, but still exist.
  */
-export const replaceHostNode = async (
-  docker: Docker,
-  { before, next, name }: { before: ContainerInspect; next: string; name: string },
-  signal: AbortSignal,
-): Promise<void> => {
-  const oldStatus = parseStatus(await readNodeFile(docker, before.Id, 'status.json'))
-  // The new node needs the ports that the old one has published for other hosts.
-  if (oldStatus?.reach === 'hosts') {
-    await stopNodeContainer(docker, before.Id, GRACE_S)
-    await removeHelpers(docker, before.Id)
+export const takeOver = async (
+  successor: Successor,
+  backupIds: readonly string[],
+  session: NodeSession,
+): Promise<string> => {
+  const { id, requiresChildren: requireAll, timeoutHint = REMOVED_HINT } = successor
+  const { docker, progress } = session
+  const deadline = performance.now() + session.timeoutMs
+  const address = await requireUp(successor, session)
+  const timeoutMs = deadline - performance.now()
+  const hint = (hasGivenUp: boolean): string => (hasGivenUp ? REMOVED_HINT : timeoutHint)
+  if (backupIds.length > 0 && runsServices(await docker.inspectContainer(id))) {
+    await requireAnswer(successor, (host) => host.services(), session)
+    for (const backupId of backupIds) await releaseAddress(docker, backupId)
+    // The successor joins the network only now, and may have to migrate it first.
+    await requireAnswer(successor, awaitCluster, session)
   }
-  await docker.startContainer(next)
-  await createHostClient(docker, next, signal).services()
+  await checkChildren(docker, successor, { timeoutMs, requireAll, progress, hint }, session)
+  return address
+}
+
+/** A failure is only reported: the node that works stays, and the next command tries again. */
+export const removeBackups = async (ids: readonly string[], { docker, err }: NodeSession) => {
+  for (const id of ids) {
+    await removeNode(docker, id, { volumes: false }).catch((error: unknown) =>
+      warn(err, `the old node could not be removed: ${printable(describeError(error))}`),
+    )
+  }
+}
+
+const requireUp = async (successor: Successor, session: NodeSession): Promise<string> => {
+  const { docker, progress, signal } = session
+  const result = await waitUntilUp(docker, successor.id, session)
+  progress.done()
+  if (result.type === 'up') return result.address
+  if (result.type === 'interrupted') throw signal.reason
+  const failure = await explainStartFailure(docker, successor, result, session)
+  if (result.type === 'exited') throw failure
+  throw new CommandError('failed', failure.message, { hint: successor.timeoutHint ?? REMOVED_HINT })
+}
+
+/** Asks again after a failure, because the agent restarts when it learns of changed settings. */
+const requireAnswer = async (
+  successor: Successor,
+  ask: (host: HostClient) => Promise<object>,
+  session: NodeSession,
+): Promise<void> => {
+  const { docker, timeoutMs } = session
+  const signal = deadlineSignal(timeoutMs, session.signal)
+  let cause: unknown
+  const attempt = () =>
+    ask(createHostClient(docker, successor.id, signal)).catch(async (error: unknown) => {
+      if (!signal.aborted) cause = error
+      await requireUp(successor, session)
+      return undefined
+    })
+  if (await pollUntil(attempt, { timeoutMs, intervalMs: RETRY_MS, signal })) return
+  session.signal.throwIfAborted()
+  const problem = `start node ${successor.name}: it does not take over the services of its host`
+  throw new CommandError('failed', problem, { cause, hint: successor.timeoutHint ?? REMOVED_HINT })
+}
+
+/** The address of the services is free before the stop, so new connections wait only for a moment. */
+const releaseAddress = async (docker: Docker, id: string): Promise<void> => {
+  if (!(await inspectIfExists(docker, id))?.State.Running) return
   // Close the connections through the old proxy, so that clients notice at once.
-  await docker.exec(before.Id, { cmd: STOP_PROXY }).catch(() => {
-    // The old node is not running.
+  await docker.exec(id, { cmd: STOP_PROXY }).catch(() => {
+    // The stop closes them too.
   })
-  await docker.disconnectNetwork(REPLICA_NETWORK, before.Id).catch((error: unknown) => {
+  await docker.disconnectNetwork(REPLICA_NETWORK, id).catch((error: unknown) => {
     // The old node was not connected.
     if (!isDockerError(error)) throw error
   })
-  await stopNodeContainer(docker, before.Id, GRACE_S)
-  await docker.removeContainer(before.Id, { force: true, volumes: true })
-  await docker.renameContainer(next, name)
+  await stopNode(docker, id)
 }

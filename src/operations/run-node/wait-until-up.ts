@@ -2,7 +2,7 @@ import type { Docker } from '../../drivers/docker/client.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
 import { inspectIfExists } from '../../drivers/docker/inspect.ts'
 import type { Progress } from '../../lib/terminal/progress.ts'
-import { pause } from '../../lib/time.ts'
+import { pollUntil } from '../../lib/time.ts'
 import { parseStatus } from '../../views/node-status.ts'
 
 const POLL_MS = 200
@@ -20,10 +20,10 @@ export const waitUntilUp = async (
   id: string,
   { timeoutMs, progress, signal }: { timeoutMs: number; progress: Progress; signal: AbortSignal },
 ): Promise<NodeStartResult> => {
-  const start = performance.now()
   let warnings: string[] = []
-  for (;;) {
-    let readError: unknown
+  let readError: unknown
+  const check = async (): Promise<NodeStartResult | undefined> => {
+    readError = undefined
     try {
       const container = await inspectIfExists(docker, id)
       if (!container) return { type: 'exited', exitCode: 1 }
@@ -45,11 +45,11 @@ export const waitUntilUp = async (
       if (!isTransient && ['unreachable', 'denied'].includes(error.code)) throw error
       if (!isTransient) readError = error
     }
-    if (signal.aborted) return { type: 'interrupted' }
-    if (performance.now() - start > timeoutMs) {
-      if (readError !== undefined) throw readError
-      return { type: 'timeout', warnings }
-    }
-    await pause(POLL_MS, signal)
+    return undefined
   }
+  const result = await pollUntil(check, { timeoutMs, intervalMs: POLL_MS, signal })
+  if (result) return result
+  if (signal.aborted) return { type: 'interrupted' }
+  if (readError !== undefined) throw readError
+  return { type: 'timeout', warnings }
 }

@@ -1,7 +1,7 @@
 import { readNodeFile } from '../../connect/nodes/nodes.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
 import type { Progress } from '../../lib/terminal/progress.ts'
-import { pause } from '../../lib/time.ts'
+import { pollUntil } from '../../lib/time.ts'
 import {
   parseStatus,
   type ReportedChild,
@@ -48,10 +48,9 @@ export const watchChildren = async (
   options: { timeoutMs: number; stopOnFailure: boolean; progress: Progress; signal: AbortSignal },
 ): Promise<{ isUp: boolean; down: ReportedChild[] }> => {
   const { timeoutMs, stopOnFailure, progress, signal } = options
-  const start = performance.now()
   let upSince: number | undefined
   let down: ReportedChild[] = []
-  for (;;) {
+  const check = async () => {
     const status = await fetchNodeStatus(docker, id)
     const now = performance.now()
     upSince = areChildrenUp(status) ? (upSince ?? now) : undefined
@@ -64,13 +63,12 @@ export const watchChildren = async (
     if (stopOnFailure && down.some(hasFailed)) return { isUp: false, down: down.filter(hasFailed) }
     // Such a child is not restarted, so there is no point in waiting.
     if (down.some(hasGivenUp)) return { isUp: false, down: down.filter(hasGivenUp) }
-    if (signal.aborted || now - start > timeoutMs) {
-      return upSince === undefined ? { isUp: false, down } : { isUp: true, down: [] }
-    }
     // Without a terminal, showing states would log a line for each restart of a crash-looping
     // child.
     const pending = down.map(({ name, state }) => (progress.rewrites ? `${name} (${state})` : name))
     if (progress.rewrites || !stopOnFailure) progress.update(`waiting for ${pending.join(', ')}`)
-    await pause(POLL_MS, signal)
+    return undefined
   }
+  const result = await pollUntil(check, { timeoutMs, intervalMs: POLL_MS, signal })
+  return result ?? (upSince === undefined ? { isUp: false, down } : { isUp: true, down: [] })
 }

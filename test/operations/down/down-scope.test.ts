@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { DockerError } from '../../../src/drivers/docker/errors.ts'
-import { STARTED_BY_UP_LABEL } from '../../../src/operations/hosts/host-node.ts'
 import { LABEL } from '../../../src/runtime/labels.ts'
 import { forwarderContainer } from '../../../src/runtime/ports/forwarder-container.ts'
 import { createCopyVolume } from '../../../src/runtime/volumes/copies/copy-volumes.ts'
@@ -231,7 +230,7 @@ describe('down on a host with a node', () => {
   for (const [use, add] of Object.entries(uses)) {
     test(`keeps the node that up has started while it has ${use}`, async (t) => {
       const host = createStockedHost(t)
-      await host.startNode({ [STARTED_BY_UP_LABEL]: '1' })
+      await host.startNode({ [LABEL.byUp]: '1' })
       await add(host)
       assert.doesNotMatch(await host.succeed('down -p shop'), /removed/)
       assert.equal((await host.observe('serfnode-host')).status, 'running')
@@ -240,7 +239,7 @@ describe('down on a host with a node', () => {
 
   test('removes that node once it has nothing, and leaves the data of services', async (t) => {
     const host = createStockedHost(t)
-    await host.startNode({ [STARTED_BY_UP_LABEL]: '1' })
+    await host.startNode({ [LABEL.byUp]: '1' })
     await host.leftover('of-db', 'shop/db/1')
     assert.match(await host.succeed('down -p shop'), /removed serfnode-host/)
     assert.deepEqual(

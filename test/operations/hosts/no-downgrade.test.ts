@@ -5,12 +5,7 @@ import { createProgress } from '../../../src/lib/terminal/progress.ts'
 import { createScreen } from '../../../src/lib/terminal/screen.ts'
 import { VERSION } from '../../../src/lib/version.ts'
 import { deploy } from '../../../src/operations/deploy/deploy.ts'
-import {
-  ensureHostNode,
-  HOST_ENV,
-  isUpgradeFor,
-  STARTED_BY_UP_LABEL,
-} from '../../../src/operations/hosts/host-node.ts'
+import { ensureHostNode, HOST_ENV, isUpgradeFor } from '../../../src/operations/hosts/host-node.ts'
 import { assertNoDowngrade } from '../../../src/operations/replace-node/assert-no-downgrade.ts'
 import { LABEL } from '../../../src/runtime/labels.ts'
 import { container } from '../../connect/fake-engine.ts'
@@ -25,7 +20,7 @@ const nodeOf = (version: string) =>
   ({
     Image: version,
     State: { Running: true },
-    Config: { Env: HOST_ENV, Labels: { [LABEL.image]: version, [STARTED_BY_UP_LABEL]: '1' } },
+    Config: { Env: HOST_ENV, Labels: { [LABEL.image]: version, [LABEL.byUp]: '1' } },
   }) as unknown as ContainerInspect
 
 /** An engine with a host's node and an image `serfnode` of these versions. Any change to it throws. */

@@ -1,12 +1,7 @@
-import { type SshLoginOptions, withSshEngine } from '../../../connect/engine/ssh-engine.ts'
-import { requireHost } from '../../../connect/nodes/find-host.ts'
+import type { SshLoginOptions } from '../../../connect/engine/ssh-engine.ts'
 import { CommandError } from '../../../lib/command-error.ts'
-import { createProgress } from '../../../lib/terminal/progress.ts'
 import type { DeployNodeOptions } from '../../../operations/deploy/deploy.ts'
-import { deployHost } from '../../../operations/deploy/deploy-host.ts'
-import { checkBareMachine } from '../../../operations/deploy/host-image.ts'
-import { installDocker } from '../../../operations/deploy/install-docker.ts'
-import { assertRunsRemoteNodes } from '../../../operations/run-node/security-modes.ts'
+import { addHost } from '../../../operations/deploy/over-ssh.ts'
 import { argument, defineCommand, listOption, option } from '../../command.ts'
 import { parseDurationOption } from '../../input/duration.ts'
 import { sshLoginOptions } from '../../options/hosts.ts'
@@ -48,25 +43,9 @@ export const hostAdd = defineCommand<HostAddCommandOptions>({
     ['serfnode host add ops@10.0.0.5 --docker', 'log in as ops, and install Docker first'],
   ],
   runsIn: 'anywhere',
-  run: async ({ address, docker: installsDocker, ...options }, context) => {
+  run: async ({ address, docker: installsDocker = false, ...options }, context) => {
     const login = { ...options, ...parseSshAddress(address, options.user) }
-    // Fail before anything is installed if there is no cluster to join.
-    if ((options.peer ?? options.tokenFile) === undefined) {
-      const { docker } = await requireHost(context)
-      assertRunsRemoteNodes(await docker.info())
-    }
-    if (installsDocker) {
-      const progress = createProgress(context.err)
-      await withSshEngine(login, context, async ({ host }) => {
-        await checkBareMachine(host, context)
-        await installDocker(host, progress, context)
-      })
-    }
-    // A new login: the first one does not have the rights of the new group `docker` yet.
-    const node = { ...options, restart: 'unless-stopped' }
-    context.out.line(
-      await withSshEngine(login, context, (target) => deployHost(target, node, context)),
-    )
+    context.out.line(await addHost(login, { ...options, installsDocker }, context))
     return 0
   },
 })

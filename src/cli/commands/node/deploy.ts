@@ -1,17 +1,13 @@
-import { type SshLoginOptions, withSshEngine } from '../../../connect/engine/ssh-engine.ts'
-import { findHostNode } from '../../../connect/nodes/find-host.ts'
+import type { SshLoginOptions } from '../../../connect/engine/ssh-engine.ts'
 import { CommandError } from '../../../lib/command-error.ts'
-import { createProgress } from '../../../lib/terminal/progress.ts'
-import { isSerfnodeImage } from '../../../operations/base-image/base-image.ts'
-import { projectName } from '../../../operations/build/project-name.ts'
-import { type DeployNodeOptions, deploy as deployNode } from '../../../operations/deploy/deploy.ts'
-import { deployHost, removeDeployedHost } from '../../../operations/deploy/deploy-host.ts'
-import { findDeployedNode } from '../../../operations/deploy/ensure-node.ts'
-import { installDocker } from '../../../operations/deploy/install-docker.ts'
-import { currentImageName, findImageToDeploy } from '../../../operations/deploy/local-image.ts'
-import { nodeStopTimeoutS } from '../../../operations/run-node/stop-timeout.ts'
-import { removeNode } from '../../../runtime/children/remove-node.ts'
-import { argument, type CommandContext, defineCommand, listOption, option } from '../../command.ts'
+import type { DeployNodeOptions } from '../../../operations/deploy/deploy.ts'
+import {
+  deployToMachine,
+  type MachineRemoval,
+  provideDocker,
+  removeFromMachine,
+} from '../../../operations/deploy/over-ssh.ts'
+import { argument, defineCommand, listOption, option } from '../../command.ts'
 import { parseDurationOption } from '../../input/duration.ts'
 import { sshLoginOptions } from '../../options/hosts.ts'
 
@@ -22,44 +18,11 @@ type DeployCommandOptions = DeployNodeOptions &
     docker?: boolean
   }
 
-/**
- * Without a node image of the user's, the machine becomes a host that shares this one's services.
- */
-const targetsHost = async (
-  { image, name, role, peer, tokenFile }: DeployCommandOptions,
-  context: CommandContext,
-): Promise<boolean> => {
-  if ((image ?? name ?? role) !== undefined) return false
-  const local = await context.docker()
-  const currentImage = await currentImageName(local)
-  if (currentImage === undefined && (peer ?? tokenFile) !== undefined) return true
-  return (
-    (currentImage === undefined || isSerfnodeImage(currentImage)) &&
-    (await findHostNode(local)) !== undefined
-  )
-}
-
-const stopNode = async (options: DeployCommandOptions, context: CommandContext): Promise<void> => {
-  if (await targetsHost(options, context)) {
-    const wasHost = await withSshEngine(options, context, ({ docker }) =>
-      removeDeployedHost(docker, context),
-    )
-    return context.err.line(
-      `${options.ip} ${wasHost ? 'is no longer a host of the cluster' : 'runs no services'}`,
-    )
-  }
-  const image = async () => (await findImageToDeploy(await context.docker(), undefined)).name
-  const name = options.name ?? projectName(options.image ?? (await image()))
-  await withSshEngine(options, context, async ({ docker, host }) => {
-    const node = await findDeployedNode(docker, name)
-    const progress = createProgress(context.err)
-    if (!node) return context.err.line(`no node ${name} on ${host.at}`)
-    progress.update(`stopping ${name} on ${host.at}`)
-    const timeoutS = await nodeStopTimeoutS(docker, { containerId: node.Id })
-    await removeNode(docker, node.Id, { volumes: false, timeoutS })
-    progress.done()
-    context.err.line(`removed ${name} from ${host.at}`)
-  })
+const describeRemoval = (removal: MachineRemoval, ip: string): string => {
+  if (removal.type === 'host')
+    return `${ip} ${removal.wasRemoved ? 'is no longer a host of the cluster' : 'runs no services'}`
+  const { name, machine, wasRemoved } = removal
+  return wasRemoved ? `removed ${name} from ${machine}` : `no node ${name} on ${machine}`
 }
 
 export const deploy = defineCommand<DeployCommandOptions>({
@@ -106,19 +69,12 @@ export const deploy = defineCommand<DeployCommandOptions>({
     if (options.stop && (options.deploy || options.docker)) {
       throw new CommandError('usage', '--stop cannot be used with --deploy or --docker')
     }
-    if (options.stop) return stopNode(options, context).then(() => 0)
-    if (options.docker) {
-      const progress = createProgress(context.err)
-      await withSshEngine(options, context, ({ host }) => installDocker(host, progress, context))
-      if (!options.deploy) return 0
+    if (options.stop) {
+      context.err.line(describeRemoval(await removeFromMachine(options, context), options.ip))
+      return 0
     }
-    const local = await context.docker()
-    const isHost = await targetsHost(options, context)
-    // A new login: the first one does not have the rights of the new group `docker` yet.
-    const address = await withSshEngine(options, context, (target) =>
-      isHost ? deployHost(target, options, context) : deployNode(target, local, options, context),
-    )
-    context.out.line(address)
+    if (options.docker) await provideDocker(options, context)
+    if (options.deploy || !options.docker) context.out.line(await deployToMachine(options, context))
     return 0
   },
 })

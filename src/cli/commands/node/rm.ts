@@ -1,24 +1,11 @@
-import { runsServices } from '../../../connect/nodes/find-host.ts'
-import { findNodes, type NodeOnEngine, resolveNode } from '../../../connect/nodes/nodes.ts'
-import { inspectIfExists } from '../../../drivers/docker/inspect.ts'
-import { getSelfContainerId } from '../../../drivers/docker/self-container.ts'
-import { CommandError } from '../../../lib/command-error.ts'
-import { createProgress } from '../../../lib/terminal/progress.ts'
 import { HOST_NODE } from '../../../operations/hosts/host-node.ts'
-import { nodeStopTimeoutS } from '../../../operations/run-node/stop-timeout.ts'
-import { removeNode } from '../../../runtime/children/remove-node.ts'
+import { removeNodes } from '../../../operations/run-node/remove-nodes.ts'
 import { argument, defineCommand, option } from '../../command.ts'
 
 type RmCommandOptions = { nodes: string[]; volumes?: boolean; force?: boolean }
 
 const HOST_STATE_NOTICE = `the services of this host keep running; to remove those of a project: serfnode down; to remove all, with their networks: serfnode leave
 the volume ${HOST_NODE} remembers them and the other hosts for the next serfnode up; to forget them: docker volume rm ${HOST_NODE}`
-
-/** The command would die with the node before anything is removed. */
-const selfRemovalError = ({ container }: NodeOnEngine): CommandError =>
-  new CommandError('usage', `remove ${container}: a node cannot remove itself`, {
-    hint: `on its host: serfnode rm ${container}`,
-  })
 
 export const rm = defineCommand<RmCommandOptions>({
   summary: 'remove nodes with their children',
@@ -38,43 +25,8 @@ export const rm = defineCommand<RmCommandOptions>({
   ],
   runsIn: 'anywhere',
   run: async ({ nodes: names, volumes = false, force = false }, context) => {
-    const docker = await context.docker()
-    const nodes = await findNodes(docker, names)
-    const selected = new Set<NodeOnEngine>()
-    for (const name of names) {
-      try {
-        selected.add(resolveNode(nodes, name, { byHostName: false }))
-      } catch (error) {
-        const isMissing = error instanceof CommandError && error.code === 'no-node'
-        if (!force || !isMissing) throw error
-        context.err.line(`no node ${name} on this engine`)
-      }
-    }
-    const selfId = context.inNode ? await getSelfContainerId(docker) : undefined
-    for (const node of selected) if (node.containerId === selfId) throw selfRemovalError(node)
-    const containers = await Promise.all(
-      [...selected].map(({ containerId }) => inspectIfExists(docker, containerId)),
-    )
-    const keepsHostState = containers.some(
-      (container) =>
-        container &&
-        runsServices(container) &&
-        container.Mounts.some(({ Name }) => Name === HOST_NODE),
-    )
-    const progress = createProgress(context.err)
-    // One at a time, since nodes may share volumes.
-    for (const node of selected) {
-      progress.update(`removing ${node.container}`)
-      await removeNode(docker, node.containerId, {
-        volumes,
-        timeoutS: force ? 0 : await nodeStopTimeoutS(docker, node),
-        onRemoved: (container) => {
-          progress.done()
-          context.out.line(container)
-        },
-      })
-    }
-    progress.done()
+    const onRemoved = (container: string) => context.out.line(container)
+    const { keepsHostState } = await removeNodes(names, { volumes, force, onRemoved }, context)
     if (keepsHostState) context.err.line(HOST_STATE_NOTICE)
     return 0
   },

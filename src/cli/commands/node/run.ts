@@ -1,67 +1,9 @@
-import { resolveEngineAddress } from '../../../connect/engine/connect.ts'
-import { listNodes, primaryContainerName } from '../../../connect/nodes/nodes.ts'
-import type { Docker } from '../../../drivers/docker/client.ts'
-import { isDockerError } from '../../../drivers/docker/errors.ts'
-import { inspectIfExists } from '../../../drivers/docker/inspect.ts'
-import { CommandError } from '../../../lib/command-error.ts'
-import { printable } from '../../../lib/terminal/printable.ts'
-import { createProgress, type Progress } from '../../../lib/terminal/progress.ts'
-import { warn } from '../../../lib/terminal/screen.ts'
-import { ensureSerfnodeImage, isSerfnodeImage } from '../../../operations/base-image/base-image.ts'
-import { createUndoLog } from '../../../operations/deploy/undo-log.ts'
-import { recoverBackup } from '../../../operations/replace-node/backup-node.ts'
-import { replaceNode } from '../../../operations/replace-node/run-successor.ts'
-import { checkChildren } from '../../../operations/run-node/check-children.ts'
-import { assertNodeImage, checkNode } from '../../../operations/run-node/check-node.ts'
-import { desiredNode, type NodeRunOptions } from '../../../operations/run-node/desired-node.ts'
-import { formatDockerRun } from '../../../operations/run-node/docker-run-line.ts'
-import { findEngineAccess } from '../../../operations/run-node/engine-access.ts'
-import { explainStartFailure, nextStepHint } from '../../../operations/run-node/explain-failure.ts'
-import { withoutLocalPaths } from '../../../operations/run-node/local-paths.ts'
-import { assertRunsNodes } from '../../../operations/run-node/security-modes.ts'
-import { startNode } from '../../../operations/run-node/start-node.ts'
-import { waitUntilUp } from '../../../operations/run-node/wait-until-up.ts'
+import { type LaunchOptions, launchNode } from '../../../operations/run-node/launch-node.ts'
 import { argument, defineCommand, jsonOption, listOption, option } from '../../command.ts'
 import { parseDurationOption } from '../../input/duration.ts'
 import { refuseServiceAsImage } from '../../options/refuse-service.ts'
 
-type RunCommandOptions = NodeRunOptions & {
-  timeout: number
-  replace?: boolean
-  wait?: boolean
-  json?: boolean
-}
-
-const requireImage = async (
-  docker: Docker,
-  image: string,
-  progress: Progress,
-  signal: AbortSignal,
-) => {
-  if ((await docker.inspectImage(image)) === undefined) {
-    progress.update(`pulling ${image}`)
-    const onProgress = ({ id, status }: { id?: string; status?: string }): void => {
-      if (id === undefined || progress.rewrites) {
-        progress.update([id, status].filter(Boolean).join(': '))
-      }
-    }
-    await docker.pullImage(image, { onProgress, signal }).catch((cause: unknown) => {
-      throw new CommandError('failed', `start a node from ${image}`, {
-        cause,
-        // `denied` means that the registry needs a login, so this hint would mislead.
-        ...(!isDockerError(cause, 'denied') && {
-          hint: 'check the name with: docker images; or build the image with: serfnode build',
-        }),
-      })
-    })
-    progress.done()
-  }
-  const inspected = await docker.inspectImage(image)
-  if (!inspected)
-    throw new CommandError('failed', `start a node from ${image}: the image was removed meanwhile`)
-  assertNodeImage(image, inspected)
-  return inspected
-}
+type RunCommandOptions = LaunchOptions & { json?: boolean }
 
 export const run = defineCommand<RunCommandOptions>({
   summary: 'start a node and print its address',
@@ -105,77 +47,9 @@ export const run = defineCommand<RunCommandOptions>({
   runsIn: 'anywhere',
   checkLine: refuseServiceAsImage,
   run: async (options, context) => {
-    const { out, err, signal, env, cwd } = context
-    const docker = await context.docker()
-    const address = await resolveEngineAddress(context)
-    const requested = desiredNode(options, { cwd, env })
-    const engine = await docker.info()
-    assertRunsNodes(engine)
-    const progress = createProgress(err)
-    if (isSerfnodeImage(requested.image)) await ensureSerfnodeImage(docker, context)
-    const image = await requireImage(docker, requested.image, progress, signal)
-    const { settings, warnings } = await checkNode(docker, requested, image.Config.Env)
-    for (const warning of warnings) {
-      warn(err, printable(warning))
-    }
-    const portable = await withoutLocalPaths(requested, options.volume ?? [], address)
-    const { socketMount, ...security } = await findEngineAccess(
-      docker,
-      { address, engine, image: requested.image },
-      signal,
+    const isUp = await launchNode(options, context, (node) =>
+      context.out.line(options.json ? JSON.stringify(node) : node.address),
     )
-    const spec = { ...portable, ...security, volumes: [socketMount, ...portable.volumes] }
-    const printResult = (up: { id: string; container: string; address: string }): void =>
-      out.line(options.json ? JSON.stringify(up) : up.address)
-    const { name: requestedName } = spec
-    const isReplacing = options.replace && requestedName !== undefined
-    // An interrupted replacement may have left a backup of the old node.
-    if (isReplacing)
-      await recoverBackup(docker, requestedName, await inspectIfExists(docker, requestedName))
-    const oldNode =
-      isReplacing &&
-      (await listNodes(docker)).find(
-        (container) => primaryContainerName(container) === requestedName,
-      )
-    if (oldNode) {
-      const { timeout: timeoutMs, wait } = options
-      const replacement = { settings, timeoutMs, wait, oldNodeId: oldNode.Id }
-      const node = { ...spec, name: requestedName }
-      const undo = createUndoLog(context)
-      try {
-        const up = await replaceNode(docker, { ...replacement, node }, { undo, progress }, context)
-        printResult({ id: up.id, container: node.name, address: up.address })
-        return 0
-      } catch (error) {
-        progress.done()
-        await undo.run('this engine')
-        const old = await inspectIfExists(docker, oldNode.Id)
-        if (old?.State.Running) err.line(`the old node is running again: ${old.Name.slice(1)}`)
-        throw error
-      }
-    }
-    const { id, node } = await startNode(docker, spec, settings)
-    const name = (await docker.inspectContainer(id)).Name.slice(1)
-    err.line(formatDockerRun({ ...node, name }))
-    for (const file of node.files ?? []) err.line(`with ${options.yaml} copied to /${file.name}`)
-
-    const started = performance.now()
-    const result = await waitUntilUp(docker, id, { timeoutMs: options.timeout, progress, signal })
-    progress.done()
-    if (result.type === 'up') {
-      const requireAll = options.wait ?? false
-      const up = { id, container: name, address: result.address }
-      if (!requireAll) printResult(up)
-      const timeoutMs = options.timeout - (performance.now() - started)
-      const hint = (isOver: boolean) => nextStepHint(name, isOver)
-      await checkChildren(docker, { id, name }, { timeoutMs, requireAll, progress, hint }, context)
-      if (requireAll) printResult(up)
-      return 0
-    }
-    if (result.type === 'interrupted') {
-      err.line(`node ${name} is still starting; to remove it: serfnode rm ${name}`)
-      return 130
-    }
-    throw await explainStartFailure(docker, { id, name }, result, context)
+    return isUp ? 0 : 130
   },
 })

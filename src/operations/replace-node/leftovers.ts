@@ -1,0 +1,48 @@
+// The names of the containers say how far a replacement has come. Pure.
+import { primaryContainerName } from '../../connect/nodes/nodes.ts'
+import type { ContainerSummary } from '../../drivers/docker/client.ts'
+import { LABEL } from '../../runtime/labels.ts'
+
+/** With the node's own id in it, no name that a user has chosen is taken for that of a backup. */
+export const backupSuffix = (nodeId: string): string => `_before_${nodeId.slice(0, 12)}`
+
+export const findNamed = (nodes: readonly ContainerSummary[], name: string) =>
+  nodes.find((node) => primaryContainerName(node) === name)
+
+/** The nodes that were set aside for a new node `name`, the newest first. */
+export const findBackups = (nodes: readonly ContainerSummary[], name: string) =>
+  nodes
+    .filter((node) => isBackup(node, name) || isLegacyBackup(node, name))
+    .sort((a, b) => b.Created - a.Created)
+
+const isBackup = (node: ContainerSummary, name: string): boolean =>
+  primaryContainerName(node) === `${name}${backupSuffix(node.Id)}`
+
+/** From a `deploy` before 1.3.0. A running node just happens to have such a name. */
+const isLegacyBackup = (node: ContainerSummary, name: string): boolean =>
+  primaryContainerName(node) === `${name}_before` &&
+  node.State !== 'running' &&
+  LABEL.deployed in node.Labels
+
+/** An `up` before 1.3.0 starts the successor as NAME_new, and may rename its predecessor NAME_old. */
+export const findLegacyUpgrade = (nodes: readonly ContainerSummary[], name: string) => {
+  const startedByUp = nodes.filter(({ Labels }) => LABEL.byUp in Labels)
+  const [named, old, successor] = ['', '_old', '_new'].map((suffix) =>
+    findNamed(startedByUp, `${name}${suffix}`),
+  )
+  const predecessors = old || successor ? [named, old].filter((node) => node !== undefined) : []
+  return { predecessors, successor }
+}
+
+/** `deploy` copies the token into a node before its start. Without it, the node founds a cluster. */
+export const findUnfinished = (nodes: readonly ContainerSummary[], name: string) =>
+  findNamed(
+    nodes.filter(({ State, Labels }) => State === 'created' && LABEL.deployed in Labels),
+    name,
+  )
+
+/** Any container which shows that a change to the node `name` is under way, or was interrupted. */
+export const findLeftover = (nodes: readonly ContainerSummary[], name: string) => {
+  const { successor, predecessors } = findLegacyUpgrade(nodes, name)
+  return findBackups(nodes, name)[0] ?? successor ?? predecessors[0] ?? findUnfinished(nodes, name)
+}

@@ -1,0 +1,110 @@
+// One command at a time may replace a node. The lock is a container, since the engine gives a name
+// to only one. It runs for as long as the command holds its stdin, so a killed command releases it.
+import type { ContainerCreate, Docker } from '../../drivers/docker/client.ts'
+import { isDockerError } from '../../drivers/docker/errors.ts'
+import { inspectIfExists } from '../../drivers/docker/inspect.ts'
+import { CommandError } from '../../lib/command-error.ts'
+import { pollUntil } from '../../lib/time.ts'
+import { LABEL } from '../../runtime/labels.ts'
+import { ignoreNotFound } from '../../runtime/remove-container.ts'
+import type { NodeSession } from './session.ts'
+
+const HEARTBEAT_MS = 5_000
+/** A network connection can break without being closed. */
+const MAX_SILENCE_S = 30
+/** A lock that does not run for this long belongs to a command that was killed before its start. */
+const MAX_IDLE_MS = 3_000
+const WAIT = { timeoutMs: 600_000, intervalMs: 100 }
+
+/** `name` is the node's, and `image` any node image on the engine. */
+type NodeLock = { name: string; image: string }
+
+export const withNodeLock = async <T>(
+  lock: NodeLock,
+  session: NodeSession,
+  action: () => Promise<T>,
+): Promise<T> => {
+  const release = await acquire(lock, session)
+  try {
+    return await action()
+  } finally {
+    await release()
+  }
+}
+
+const acquire = async ({ name, image }: NodeLock, { docker, progress, signal }: NodeSession) => {
+  const lockName = `serfnode-lock-${name}`
+  let idle: { id: string; since: number } | undefined
+  const attempt = async () => {
+    const other = await inspectIfExists(docker, lockName)
+    if (!other) return tryLock(docker, lockName, image)
+    if (other.Config.Labels[LABEL.helper] !== 'lock')
+      throw nameTakenError(`lock the node ${name}`, lockName)
+    if (other.State.Running) {
+      progress.update(`waiting for another command that is changing the node ${name}`)
+      return undefined
+    }
+    if (idle?.id !== other.Id) idle = { id: other.Id, since: performance.now() }
+    // Without force, so that a lock that has just started stays.
+    if (performance.now() - idle.since > MAX_IDLE_MS)
+      await ignoreNotFound(docker.removeContainer(other.Id, { volumes: true })).catch(
+        ignoreConflict,
+      )
+    return undefined
+  }
+  const release = await pollUntil(attempt, { ...WAIT, signal })
+  if (release) return release
+  signal.throwIfAborted()
+  throw new CommandError('conflict', `another command is still changing the node ${name}`, {
+    hint: 'run this again when that command has ended',
+  })
+}
+
+/** Resolves to the function that releases the lock, or to undefined if another command has won. */
+const tryLock = async (docker: Docker, name: string, image: string) => {
+  const created = await docker.createContainer(name, lockConfig(image)).catch(ignoreConflict)
+  if (!created) return undefined
+  // Not the command's signal: after Ctrl-C, the undo still needs the lock.
+  const held = new AbortController()
+  let heartbeat: NodeJS.Timeout | undefined
+  const release = async (): Promise<void> => {
+    clearInterval(heartbeat)
+    await docker.removeContainer(created.Id, { force: true, volumes: true }).catch(() => {
+      // It also ends with its stdin.
+    })
+    held.abort()
+  }
+  try {
+    const options = { stdin: true, tty: false, signal: held.signal }
+    const { input } = await docker.attachContainer(created.Id, options)
+    input.on('error', () => clearInterval(heartbeat))
+    heartbeat = setInterval(() => input.write('\n'), HEARTBEAT_MS).unref()
+    await docker.startContainer(created.Id)
+    return release
+  } catch (error) {
+    await release()
+    // Another command took it for abandoned.
+    return isDockerError(error, 'not-found') ? undefined : ignoreConflict(error)
+  }
+}
+
+const ignoreConflict = (error: unknown): undefined => {
+  if (!isDockerError(error, 'conflict')) throw error
+}
+
+const lockConfig = (image: string): ContainerCreate => ({
+  Image: image,
+  Entrypoint: ['bash', '-c', `while read -t ${MAX_SILENCE_S}; do :; done`],
+  Labels: { [LABEL.helper]: 'lock' },
+  OpenStdin: true,
+  StdinOnce: true,
+  // Podman stops a container before it removes it, and PID 1 would ignore SIGTERM.
+  StopSignal: 'SIGKILL',
+  Healthcheck: { Test: ['NONE'] },
+  HostConfig: { AutoRemove: true, NetworkMode: 'none', CapDrop: ['ALL'] },
+})
+
+export const nameTakenError = (operation: string, name: string): CommandError =>
+  new CommandError('exists', `${operation}: another container is named ${name}`, {
+    hint: `rename or remove it: docker rename ${name} OTHER`,
+  })

@@ -1,0 +1,111 @@
+// Finishes or undoes the replacement of a node whose command was killed.
+import { runsServices } from '../../connect/nodes/find-host.ts'
+import { listNodes } from '../../connect/nodes/nodes.ts'
+import type { ContainerSummary } from '../../drivers/docker/client.ts'
+import { inspectIfExists } from '../../drivers/docker/inspect.ts'
+import { CommandError } from '../../lib/command-error.ts'
+import { describeError } from '../../lib/errors.ts'
+import { printable } from '../../lib/terminal/printable.ts'
+import { warn } from '../../lib/terminal/screen.ts'
+import { pollUntil } from '../../lib/time.ts'
+import { waitUntilUp } from '../run-node/wait-until-up.ts'
+import { watchChildren } from '../run-node/watch-children.ts'
+import { backUpNode, discardNode, restoreNode } from './backup-node.ts'
+import {
+  findBackups,
+  findLeftover,
+  findLegacyUpgrade,
+  findNamed,
+  findUnfinished,
+} from './leftovers.ts'
+import { withNodeLock } from './node-lock.ts'
+import type { NodeSession } from './session.ts'
+import { removeBackups, takeOver } from './take-over.ts'
+
+/** An `up` before 1.3.0 does not hold the lock. Its upgrade counts as interrupted after this time. */
+const LEGACY_UPGRADE_MS = 45_000
+
+/** Runs `action` while no other command changes the node `name`, and no change is half done. */
+export const withRecoveredNode = <T>(
+  { name, image }: { name: string; image: string },
+  session: NodeSession,
+  action: () => Promise<T>,
+): Promise<T> =>
+  withNodeLock({ name, image }, session, async () => {
+    await recover(name, session)
+    return action()
+  })
+
+/** For a command that may not change the node at all. It locks only if there is something to do. */
+export const recoverNode = async (name: string, session: NodeSession): Promise<void> => {
+  const { docker } = session
+  const leftover = findLeftover(await listNodes(docker), name)
+  const node = leftover && (await inspectIfExists(docker, leftover.Id))
+  if (!node) return
+  // Containerd's image store may drop an image whose name another one has taken.
+  const image = (await docker.inspectImage(node.Config.Image))?.Id ?? node.Image
+  await withNodeLock({ name, image }, session, () => recover(name, session))
+}
+
+const recover = async (name: string, session: NodeSession): Promise<void> => {
+  const { docker, progress } = session
+  if (!findLeftover(await listNodes(docker), name)) return
+  progress.update(`recovering the node ${name} after an interrupted command`)
+  await adoptLegacyUpgrade(name, session)
+  const nodes = await listNodes(docker)
+  const backupIds = findBackups(nodes, name).map(({ Id }) => Id)
+  const [newestId, ...olderIds] = backupIds
+  if (newestId === undefined) {
+    const unfinished = findUnfinished(nodes, name)
+    if (unfinished) await discardNode(docker, unfinished.Id)
+  } else if (await resume(findNamed(nodes, name), name, backupIds, session)) {
+    await removeBackups(backupIds, session)
+  } else {
+    await removeBackups(olderIds, session)
+    await restoreNode(docker, newestId, name)
+    await settle(newestId, session)
+  }
+  progress.done()
+}
+
+/** Whether the successor works. It may have served for long, so it is preferred to the backup. */
+const resume = async (
+  successor: ContainerSummary | undefined,
+  name: string,
+  backupIds: readonly string[],
+  session: NodeSession,
+): Promise<boolean> => {
+  if (successor?.State !== 'running') return false
+  const requiresChildren = !runsServices(await session.docker.inspectContainer(successor.Id))
+  try {
+    await takeOver({ id: successor.Id, name, requiresChildren }, backupIds, session)
+    return true
+  } catch (error) {
+    // A failure of the engine, or Ctrl-C, says nothing about the successor.
+    if (!(error instanceof CommandError)) throw error
+    warn(session.err, `restoring the old node: ${printable(describeError(error))}`)
+    return false
+  }
+}
+
+/** The replacement that follows asks the node for its token, and whether its children are up. */
+const settle = async (id: string, session: NodeSession): Promise<void> => {
+  const { docker, timeoutMs, progress, signal } = session
+  if ((await waitUntilUp(docker, id, session)).type === 'up')
+    await watchChildren(docker, id, { timeoutMs, stopOnFailure: true, progress, signal })
+  signal.throwIfAborted()
+}
+
+/** Gives its containers the names that they would have today. */
+const adoptLegacyUpgrade = async (name: string, { docker, signal }: NodeSession): Promise<void> => {
+  const find = async () => findLegacyUpgrade(await listNodes(docker), name)
+  const hasEnded = async (): Promise<boolean> => {
+    const { successor } = await find()
+    return !successor || Date.now() - successor.Created * 1000 > LEGACY_UPGRADE_MS
+  }
+  await pollUntil(hasEnded, { timeoutMs: LEGACY_UPGRADE_MS, intervalMs: 500, signal })
+  signal.throwIfAborted()
+  const { predecessors, successor } = await find()
+  for (const { Id } of predecessors) await backUpNode(docker, Id, name)
+  if (successor) await docker.renameContainer(successor.Id, name)
+}

@@ -1,0 +1,62 @@
+// The one way to replace a node: set the old one aside as a backup, start the new one under its
+// name, and remove the backup once that works. The engine shows each step, so the undo needs no
+// memory, and `recover-node.ts` continues after a command that was killed.
+import { describeError } from '../../lib/errors.ts'
+import { printable } from '../../lib/terminal/printable.ts'
+import { ignoreNotFound } from '../../runtime/remove-container.ts'
+import { backUpNode, discardNode, restoreNode, stopNode } from './backup-node.ts'
+import type { NodeSession } from './session.ts'
+import { removeBackups, type Successor, takeOver } from './take-over.ts'
+
+type NodeReplacement = Omit<Successor, 'id'> & {
+  /** Undefined for the first node of this name. */
+  oldId: string | undefined
+  /** `start-first` is for a host's node that has no ports and no children to give up. */
+  order: 'stop-first' | 'start-first'
+  /** Creates and starts the new node, and resolves to its id. */
+  start(): Promise<string>
+}
+
+/** Must run inside `withRecoveredNode`. If it rejects, the old node runs again. */
+export const replaceNode = async (
+  { oldId, order, start, ...successor }: NodeReplacement,
+  session: NodeSession,
+): Promise<{ id: string; address: string }> => {
+  const { docker } = session
+  const backupIds = oldId === undefined ? [] : [oldId]
+  let id: string | undefined
+  try {
+    if (oldId !== undefined) {
+      if (order === 'stop-first') await stopNode(docker, oldId)
+      await backUpNode(docker, oldId, successor.name)
+    }
+    id = await start()
+    const address = await takeOver({ ...successor, id }, backupIds, session)
+    await removeBackups(backupIds, session)
+    return { id, address }
+  } catch (error) {
+    await undo(successor.name, { oldId, id }, session)
+    throw error
+  }
+}
+
+/** Never rejects, so that the command fails with the cause. */
+const undo = async (
+  name: string,
+  { oldId, id }: Record<'oldId' | 'id', string | undefined>,
+  { docker, err, progress }: NodeSession,
+): Promise<void> => {
+  progress.done()
+  try {
+    if (oldId !== undefined) {
+      err.line(`undoing the changes to node ${name}`)
+      await restoreNode(docker, oldId, name)
+      err.line(`the old node is running again: ${name}`)
+    } else if (id !== undefined) {
+      await ignoreNotFound(discardNode(docker, id))
+    }
+  } catch (error) {
+    const cause = printable(describeError(error))
+    err.line(`could not undo the changes to node ${name}: ${cause}; run this command again`)
+  }
+}

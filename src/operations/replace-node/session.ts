@@ -1,0 +1,19 @@
+import type { Docker } from '../../drivers/docker/client.ts'
+import { createProgress, type Progress } from '../../lib/terminal/progress.ts'
+import type { OperationContext } from '../context.ts'
+
+/** What every step of a replacement needs. */
+export type NodeSession = Pick<OperationContext, 'err' | 'signal'> & {
+  /** The node's engine. */
+  docker: Docker
+  progress: Progress
+  /** How long a node may take to come up. */
+  timeoutMs: number
+}
+
+export const createNodeSession = (
+  docker: Docker,
+  timeoutMs: number,
+  { err, signal }: Pick<OperationContext, 'err' | 'signal'>,
+  progress = createProgress(err),
+): NodeSession => ({ docker, timeoutMs, err, signal, progress })
