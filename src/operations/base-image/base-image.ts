@@ -1,7 +1,7 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
-import type { Docker } from '../../drivers/docker/client.ts'
+import type { Docker, ImageInspect } from '../../drivers/docker/client.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { createProgress, type Progress } from '../../lib/terminal/progress.ts'
 import { VERSION } from '../../lib/version.ts'
@@ -11,6 +11,7 @@ import { buildBaseImage } from './build-base-image.ts'
 import {
   type BuildIdentity,
   buildIdentityOf,
+  isNewerVersion,
   readBuildIdentity,
   supersedesBuild,
 } from './build-identity.ts'
@@ -43,17 +44,26 @@ type BuildEnvironment = Pick<OperationContext, 'env' | 'err' | 'signal'>
  */
 export const ensureSerfnodeImage = async (
   docker: Docker,
-  { env, err, signal }: BuildEnvironment,
+  context: BuildEnvironment,
   required: 'any-version' | 'current-build' = 'any-version',
 ): Promise<void> => {
-  const root = findImageSources()
-  if (root === undefined) return
   const existing = await docker.inspectImage(SERFNODE_IMAGE)
-  if (existing && required === 'any-version') return
+  if (!existing || required === 'current-build') await renewSerfnodeImage(docker, existing, context)
+}
+
+/** Like `current-build`, for a caller that has inspected the image. Resolves to the image afterwards. */
+export const renewSerfnodeImage = async (
+  docker: Docker,
+  existing: ImageInspect | undefined,
+  { env, err, signal }: BuildEnvironment,
+): Promise<ImageInspect | undefined> => {
+  const root = findImageSources()
   const build = existing && buildIdentityOf(existing)
-  if (build && !supersedesBuild(await readBuildIdentity(root), build)) return
+  if (root === undefined || (build && isNewerVersion(build.version, VERSION))) return existing
+  if (build && !supersedesBuild(await readBuildIdentity(root), build)) return existing
   err.line(`${describeOutdated(build)} Building it takes a minute or two and happens only once.`)
   await buildSerfnodeImage(docker, root, { env, err, signal })
+  return docker.inspectImage(SERFNODE_IMAGE)
 }
 
 const describeOutdated = (existing: BuildIdentity | undefined): string => {

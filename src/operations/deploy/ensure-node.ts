@@ -90,8 +90,13 @@ const startExisting = async (
  * Makes the deployment run, replacing an older node of that name, and resolves to its `ip:port`. A
  * node that already matches is left alone.
  */
-export const ensureNode = (deployment: NodeDeployment, session: NodeSession): Promise<string> =>
-  withRecoveredNode(deployment.node, session, async () => {
+export const ensureNode = async (
+  deployment: NodeDeployment,
+  session: NodeSession,
+): Promise<string> => {
+  // Refuse before the recovery, which would take a user's node for a successor.
+  await findDeployedNode(session.docker, deployment.node.name)
+  return withRecoveredNode(deployment.node, session, async () => {
     const { node, settings, cluster } = deployment
     const old = await findDeployedNode(session.docker, node.name)
     if (old && (await isDeployedAs(session.docker, old, deployment)))
@@ -101,3 +106,4 @@ export const ensureNode = (deployment: NodeDeployment, session: NodeSession): Pr
     const labelled = { ...node, labels, files: cluster.token ? [token] : [] }
     return (await runSuccessor({ node: labelled, settings, old }, session)).address
   })
+}

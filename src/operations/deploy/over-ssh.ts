@@ -82,6 +82,7 @@ export const removeFromMachine = async (
   const name = options.name ?? projectName(options.image ?? (await ownImage()))
   return withSshEngine(options, context, async ({ docker, host }) => {
     const session = createNodeSession(docker, options.timeout, context)
+    await findDeployedNode(docker, name)
     await recoverNode(name, session)
     const node = await findDeployedNode(docker, name)
     if (node) {

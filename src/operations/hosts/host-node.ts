@@ -15,7 +15,7 @@ import { VERSION } from '../../lib/version.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import { ensureHostNetwork } from '../../runtime/replicas/host-network.ts'
 import { HOST_VOLUME_SCOPE } from '../../runtime/replicas/replica-container.ts'
-import { ensureSerfnodeImage, SERFNODE_IMAGE } from '../base-image/base-image.ts'
+import { renewSerfnodeImage, SERFNODE_IMAGE } from '../base-image/base-image.ts'
 import { buildIdentityOf, isNewerVersion } from '../base-image/build-identity.ts'
 import type { OperationContext } from '../context.ts'
 import { findLeftover } from '../replace-node/leftovers.ts'
@@ -43,11 +43,16 @@ export const ensureHostNode = async (
   progress: Progress,
 ): Promise<ContainerInspect> => {
   const session = createNodeSession(docker, UPGRADE_TIMEOUT_MS, context, progress)
-  let node = await findRecoveredHostNode(session)
-  if (node && (await isOutdated(docker, node, context)))
-    node = await upgradeHostNode(session, context)
+  const [found, image] = await Promise.all([
+    findRecoveredHostNode(session),
+    docker.inspectImage(SERFNODE_IMAGE),
+  ])
+  const upgrade = found && (await findUpgrade(docker, found, image, context))
+  const node = upgrade ? await upgradeHostNode(upgrade, session, context) : found
   if (node?.State.Running) return node
-  const { id, isOwn } = node ? { id: node.Id, isOwn: false } : await createHostNode(docker, context)
+  const { id, isOwn } = node
+    ? { id: node.Id, isOwn: false }
+    : await createHostNode(docker, image, context)
   progress.update('starting the node of this host')
   // The node would create the network itself, but a second later.
   await Promise.all([docker.startContainer(id), isOwn && ensureHostNetwork(docker)])
@@ -66,15 +71,15 @@ const findRecoveredHostNode = async (
   return findHostNode(docker)
 }
 
-const upgradeHostNode = (session: NodeSession, context: OperationContext) =>
+const upgradeHostNode = (image: ImageInspect, session: NodeSession, context: OperationContext) =>
   withRecoveredNode({ name: HOST_NODE, image: SERFNODE_IMAGE }, session, async () => {
     const { docker, progress } = session
     // A concurrent command may have upgraded it meanwhile.
     const old = await findHostNode(docker)
-    if (!old || !(await isOutdated(docker, old, context))) return old
+    if (!old || !isUpgradeFor(old, image)) return old
     progress.update('upgrading the node of this host')
     const [config, status, named] = await Promise.all([
-      hostNodeConfig(docker, old.Config.Env, context),
+      hostNodeConfig(docker, image, old.Config.Env, context),
       fetchNodeStatus(docker, old.Id),
       inspectIfExists(docker, HOST_NODE),
     ])
@@ -85,7 +90,7 @@ const upgradeHostNode = (session: NodeSession, context: OperationContext) =>
       return Id
     }
     // The new node needs any ports that the old one has published for other hosts.
-    const order = status?.reach === 'engine' ? 'start-first' : 'stop-first'
+    const order = status && status.reach !== 'hosts' ? 'start-first' : 'stop-first'
     const { id } = await replaceNode(
       { name: HOST_NODE, oldId: old.Id, order, start, requiresChildren: false },
       session,
@@ -94,15 +99,16 @@ const upgradeHostNode = (session: NodeSession, context: OperationContext) =>
   })
 
 /**
- * Whether `up` started the node, and since then Serfnode was upgraded or its image rebuilt. Neither
- * an older command nor an older image replaces it.
+ * The new image for a node that `up` started, if Serfnode was upgraded or its image rebuilt since.
+ * Neither an older command nor an older image replaces it.
  */
-const isOutdated = async (
+const findUpgrade = async (
   docker: Docker,
   node: ContainerInspect,
+  existing: ImageInspect | undefined,
   context: OperationContext,
-): Promise<boolean> => {
-  if (node.Config.Labels[LABEL.byUp] === undefined) return false
+): Promise<ImageInspect | undefined> => {
+  if (node.Config.Labels[LABEL.byUp] === undefined) return undefined
   const { version } = buildIdentityOf(node)
   if (isNewerVersion(version, VERSION)) {
     warn(
@@ -111,11 +117,10 @@ const isOutdated = async (
         `this command is Serfnode ${VERSION}, and the host stays at ${version}; upgrade the command`,
       ),
     )
-    return false
+    return undefined
   }
-  await ensureSerfnodeImage(docker, context, 'current-build')
-  const image = await docker.inspectImage(SERFNODE_IMAGE)
-  return image !== undefined && isUpgradeFor(node, image)
+  const image = await renewSerfnodeImage(docker, existing, context)
+  return image && isUpgradeFor(node, image) ? image : undefined
 }
 
 /** The image may still be older than the node: the command inside an image cannot rebuild it. */
@@ -131,12 +136,13 @@ const clusterEnv = (env: NodeJS.ProcessEnv): string[] =>
 
 const hostNodeConfig = async (
   docker: Docker,
+  image: ImageInspect | undefined,
   env: readonly string[],
   context: OperationContext,
 ): Promise<ContainerCreate> => {
   const engine = await docker.info()
   assertRunsNodes(engine)
-  await ensureSerfnodeImage(docker, context, 'current-build')
+  await renewSerfnodeImage(docker, image, context)
   const address = await resolveEngineAddress(context)
   const target = { address, engine, image: SERFNODE_IMAGE }
   const { socketMount, securityOpt } = await findEngineAccess(docker, target, context.signal)
@@ -155,10 +161,11 @@ const hostNodeConfig = async (
 /** The name is the lock between concurrent commands. `isOwn` is false for those that came later. */
 const createHostNode = async (
   docker: Docker,
+  image: ImageInspect | undefined,
   context: OperationContext,
 ): Promise<{ id: string; isOwn: boolean }> => {
   const { env, signal } = context
-  const config = await hostNodeConfig(docker, [...HOST_ENV, ...clusterEnv(env)], context)
+  const config = await hostNodeConfig(docker, image, [...HOST_ENV, ...clusterEnv(env)], context)
   const attempt = async () => {
     signal.throwIfAborted()
     try {

@@ -75,7 +75,11 @@ const resume = async (
   backupIds: readonly string[],
   session: NodeSession,
 ): Promise<boolean> => {
-  if (successor?.State !== 'running') return false
+  // One that has never started may lack its token.
+  if (!successor || successor.State === 'created') return false
+  await session.docker.startContainer(successor.Id).catch(() => {
+    // It then counts as exited.
+  })
   const requiresChildren = !runsServices(await session.docker.inspectContainer(successor.Id))
   try {
     await takeOver({ id: successor.Id, name, requiresChildren }, backupIds, session)

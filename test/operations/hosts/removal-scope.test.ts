@@ -76,34 +76,10 @@ describe('the removal of a replica', () => {
 })
 
 describe('deploy', () => {
-  const DEPLOYED = { [LABEL.deployed]: 'hash' }
-
   test('does not take a container that it has not created for its node', async () => {
     const { docker, run } = createStockedEngine()
     await run('web')
     await assert.rejects(findDeployedNode(docker, 'web'), /not created by deploy/)
     assert.equal(await findDeployedNode(docker, 'db'), undefined)
-  })
-
-  const backups = [
-    ['keeps a running node whose name ends like a backup', DEPLOYED, false, []],
-    ["keeps a user's container whose name ends like a backup", {}, true, []],
-    ['removes a backup that has a successor, but not its data', DEPLOYED, true, ['web_before']],
-  ] as const
-  for (const [title, labels, isStopped, removed] of backups) {
-    test(title, async () => {
-      const { docker, run, removedBy } = createStockedEngine()
-      await run('web', DEPLOYED)
-      await run('web_before', labels, { isStopped, Volumes: { '/data': {} } })
-      assert.deepEqual(await removedBy(() => findDeployedNode(docker, 'web')), removed)
-    })
-  }
-
-  test('restores a backup that has no successor', async () => {
-    const { docker, run, containers } = createStockedEngine()
-    const owner = await run('web_before', DEPLOYED, { isStopped: true })
-    await run('db_app_web', { [LABEL.owner]: owner, [LABEL.child]: 'db' })
-    await findDeployedNode(docker, 'web')
-    assert.deepEqual(containers(), ['db_app_web', 'web'])
   })
 })

@@ -1,0 +1,69 @@
+import assert from 'node:assert/strict'
+import { describe, test } from 'node:test'
+import { recoverNode } from '../../../src/operations/replace-node/recover-node.ts'
+import { createNodeSession } from '../../../src/operations/replace-node/session.ts'
+import { LABEL } from '../../../src/runtime/labels.ts'
+import { createNodeEngine, type NodeEngine } from './node-engine.ts'
+
+const NODE = { [LABEL.image]: '1.2.0' }
+const DEPLOYED = { ...NODE, [LABEL.deployed]: 'hash' }
+
+const recover = async ({ execute }: NodeEngine): Promise<void> => {
+  const { error } = await execute((docker, context) =>
+    recoverNode('web', createNodeSession(docker, 60_000, context)),
+  )
+  assert.ifError(error)
+}
+
+describe('the recovery of a node', () => {
+  const neighbours = [
+    ['keeps a running node whose name ends like a backup', 'web_before', DEPLOYED, false, []],
+    ["keeps a user's node whose name ends like a backup", 'web_before', NODE, true, []],
+    ['keeps a node with another id in its name', 'web_before_0123456789ab', DEPLOYED, true, []],
+    ['keeps a node NAME_new that up has not started', 'web_new', DEPLOYED, true, []],
+    ['keeps a node NAME_old that up has not started', 'web_old', DEPLOYED, true, []],
+    ['keeps the backup of another node', 'web2_before', DEPLOYED, true, []],
+    [
+      'removes a backup of 1.2.0 whose successor works, but not its data',
+      'web_before',
+      DEPLOYED,
+      true,
+      ['web_before'],
+    ],
+  ] as const
+  for (const [title, name, labels, isStopped, removed] of neighbours) {
+    test(title, async () => {
+      const engine = createNodeEngine('hosts')
+      await engine.run('web', DEPLOYED)
+      await engine.run(name, labels, { isStopped, Volumes: { '/data': {} } })
+      assert.deepEqual(await engine.removedBy(() => recover(engine)), removed)
+    })
+  }
+
+  test('keeps a node that the user has created and not started', async () => {
+    const engine = createNodeEngine('hosts')
+    await engine.docker.createContainer('web', { Image: 'web' })
+    assert.deepEqual(await engine.removedBy(() => recover(engine)), [])
+  })
+
+  test('keeps the data of a successor that no longer starts', async () => {
+    const engine = createNodeEngine('hosts')
+    await engine.run('web_before', DEPLOYED, { isStopped: true })
+    engine.state.build = 'exits'
+    const { Id } = await engine.docker.createContainer('web', {
+      Image: 'web',
+      Volumes: { '/data': {} },
+    })
+    await engine.docker.startContainer(Id)
+    assert.deepEqual(await engine.removedBy(() => recover(engine)), ['web_before'])
+  })
+
+  test('restores a backup of 1.2.0 that has no successor, with its children', async () => {
+    const engine = createNodeEngine('hosts')
+    const owner = await engine.run('web_before', DEPLOYED, { isStopped: true })
+    for (const name of ['db_app_web_before', 'mq_app_web'])
+      await engine.run(name, { [LABEL.owner]: owner, [LABEL.child]: name })
+    await recover(engine)
+    assert.deepEqual(engine.containers(), ['db_app_web', 'mq_app_web', 'web'])
+  })
+})

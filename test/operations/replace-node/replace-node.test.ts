@@ -1,0 +1,220 @@
+import assert from 'node:assert/strict'
+import { describe, test } from 'node:test'
+import { newSecret } from '../../../src/cluster/secret/secret.ts'
+import { encodeToken } from '../../../src/cluster/secret/token.ts'
+import { createProgress } from '../../../src/lib/terminal/progress.ts'
+import { deployHost } from '../../../src/operations/deploy/deploy-host.ts'
+import { ensureHostNode, HOST_ENV, HOST_NODE } from '../../../src/operations/hosts/host-node.ts'
+import { launchNode } from '../../../src/operations/run-node/launch-node.ts'
+import { LABEL } from '../../../src/runtime/labels.ts'
+import {
+  type Build,
+  type Command,
+  createNodeEngine,
+  type Fault,
+  type NodeEngine,
+} from './node-engine.ts'
+
+const peer = encodeToken({ ...newSecret(), seeds: [{ address: '192.0.2.2:7946' }] })
+const OPTIONS = { restart: 'no', timeout: 60_000 }
+
+const up: Command = (docker, context) =>
+  ensureHostNode(docker, context, createProgress(context.err))
+const hostAdd: Command = (docker, context) =>
+  deployHost({ docker, host: { at: 'ssh://h2' } as never }, { ...OPTIONS, peer }, context)
+const runReplace: Command = (_, context) =>
+  launchNode(
+    { ...OPTIONS, image: 'web', name: 'web', volume: ['/data'], replace: true },
+    context,
+    () => {},
+  )
+
+const UP = { command: up, name: HOST_NODE, reach: 'engine' } as const
+const SCENARIOS = {
+  'up on a single host': UP,
+  'up in a cluster': { ...UP, reach: 'hosts' },
+  'host add': { command: hostAdd, name: HOST_NODE, reach: 'hosts' },
+  'run --replace': { command: runReplace, name: 'web', reach: 'hosts' },
+} as const
+type Scenario = (typeof SCENARIOS)[keyof typeof SCENARIOS]
+
+const succeed = async (engine: NodeEngine, command: Command) => {
+  const result = await engine.execute(command)
+  assert.ifError(result.error)
+  return result
+}
+
+/** An engine with a replica and the node `old`, whose image is now `build`. */
+const outdated = async ({ command, reach, name }: Scenario, build: Build) => {
+  const engine = createNodeEngine(reach)
+  await succeed(engine, command)
+  await engine.replica('shop/db/1')
+  const { Id, Mounts } = await engine.docker.inspectContainer(name)
+  if (name === 'web') await engine.run('db_app_web', { [LABEL.owner]: Id, [LABEL.child]: 'db' })
+  const { Name = '', Destination } = Mounts[0]!
+  const state = await engine.docker.inspectVolume(Name)
+  engine.state.build = build
+  const assertRuns = async (expected: Build): Promise<void> => {
+    assert.deepEqual(await engine.describeNodes(), [`${name} ${expected} running`])
+    assert.equal(await engine.docker.inspectVolume(engine.volumeAt(name, Destination)!), state)
+    assert.equal((await engine.observe('shop-db-1')).status, 'running')
+    assert.deepEqual(
+      engine.containers().filter((each) => each.includes('_before')),
+      [],
+    )
+    assert.deepEqual(
+      engine.killed.filter((each) => !each.startsWith('serfnode-lock')),
+      [],
+    )
+  }
+  return { ...engine, assertRuns }
+}
+
+/** Runs `check` on a fresh engine for each call that the command makes, with a fault at that call. */
+const atEachCall = async <Engine extends NodeEngine>(
+  type: Fault['type'],
+  command: Command,
+  prepare: () => Promise<Engine>,
+  check: (engine: Engine, error: Error | undefined) => Promise<void>,
+): Promise<void> => {
+  const { calls } = await (await prepare()).execute(command)
+  const runs = calls.map(async (call, at) => {
+    const engine = await prepare()
+    const { error } = await engine.execute(command, { type, at })
+    await check(engine, error).catch((cause) => {
+      throw new Error(`${type} at call ${at}, ${call}: ${cause.message}`, { cause })
+    })
+  })
+  await Promise.all(runs)
+}
+
+describe('replacing a node', { concurrency: true }, () => {
+  for (const [title, scenario] of Object.entries(SCENARIOS)) {
+    const { command, name, reach } = scenario
+
+    test(`${title} restores the old node if the new one exits, and fails with the cause`, async () => {
+      const engine = await outdated(scenario, 'exits')
+      const { error, stderr } = await engine.execute(command)
+      await engine.assertRuns('old')
+      assert.match(String(error), /it exited with code/)
+      assert.match(stderr, /the cause.*the old node is running again/s)
+    })
+
+    test(`${title} starts the first node when repeated after a kill at any call`, () =>
+      atEachCall(
+        'kill',
+        command,
+        async () => createNodeEngine(reach),
+        async (engine) => {
+          await succeed(engine, command)
+          assert.deepEqual(await engine.describeNodes(), [`${name} old running`])
+        },
+      ))
+
+    test(`${title} finishes when repeated after a kill at any call`, () =>
+      atEachCall(
+        'kill',
+        command,
+        () => outdated(scenario, 'new'),
+        async (engine) => {
+          await succeed(engine, command)
+          await engine.assertRuns('new')
+        },
+      ))
+
+    test(`${title} restores the old node when a failing run is killed at any call, and repeated`, () =>
+      atEachCall(
+        'kill',
+        command,
+        () => outdated(scenario, 'exits'),
+        async (engine) => {
+          assert.match(String((await engine.execute(command)).error), /it exited with code/)
+          await engine.assertRuns('old')
+        },
+      ))
+
+    for (const type of ['refuse', 'drop'] as const) {
+      test(`${title} leaves one working node if the engine ${type}s any call`, () =>
+        atEachCall(
+          type,
+          command,
+          () => outdated(scenario, 'new'),
+          async (engine, error) => {
+            // A backup that could not be removed stays until the next run.
+            const nodes = (await engine.describeNodes()).filter(
+              (node) => !/_before.* old exited/.test(node),
+            )
+            assert.match(nodes.join(), RegExp(`^${name} (new${error ? '|old' : ''}) running$`))
+            await succeed(engine, command)
+            await engine.assertRuns('new')
+          },
+        ))
+    }
+
+    test(`${title} takes turns with concurrent commands`, async () => {
+      const engine = await outdated(scenario, 'new')
+      await Promise.all([1, 2, 3].map(() => succeed(engine, command)))
+      await engine.assertRuns('new')
+    })
+  }
+})
+
+describe('up', () => {
+  test('asks the engine three times if the node is current', async () => {
+    const { calls } = await succeed(await outdated(UP, 'old'), up)
+    assert.deepEqual(calls.sort(), ['inspectContainer', 'inspectImage', 'listContainers'])
+  })
+
+  test('does not interrupt the old node of a single host if the new one exits', async () => {
+    const engine = await outdated(UP, 'exits')
+    const before = await engine.docker.inspectContainer(HOST_NODE)
+    await engine.execute(up)
+    assert.deepEqual(await engine.docker.inspectContainer(HOST_NODE), before)
+  })
+
+  test('gives the address back to the old node if the new one does not take it', async (t) => {
+    const engine = await outdated(UP, 'mute')
+    let now = 0
+    t.mock.method(performance, 'now', () => (now += 20_000))
+    assert.match(String((await engine.execute(up)).error), /does not take over the services/)
+    await engine.assertRuns('old')
+  })
+
+  test("does not remove a user's container that has the name of the lock", async () => {
+    const engine = await outdated(UP, 'new')
+    await engine.run(`serfnode-lock-${HOST_NODE}`, {}, { isStopped: true })
+    assert.match(String((await engine.execute(up)).error), /another container is named/)
+    await engine.assertRuns('old')
+  })
+})
+
+describe('what an interrupted up of 1.2.0 has left', { concurrency: true }, () => {
+  const leftovers: Record<string, string>[] = [
+    { '': 'running', _new: 'created' },
+    { '': 'running', _new: 'running' },
+    { '': 'exited', _new: 'running' },
+    { '': 'exited', _new: 'broken' },
+    { _new: 'running' },
+    { _old: 'running' },
+    { '': 'exited', _old: 'running', _new: 'created' },
+  ]
+  for (const states of leftovers) {
+    const prepare = async () => {
+      const engine = createNodeEngine('engine')
+      for (const [suffix, state] of Object.entries(states)) {
+        engine.state.build = state === 'broken' ? 'exits' : 'old'
+        const config = { Image: 'serfnode', Env: HOST_ENV, Labels: { [LABEL.byUp]: '1' } }
+        const { Id } = await engine.docker.createContainer(`${HOST_NODE}${suffix}`, config)
+        if (state !== 'created') await engine.docker.startContainer(Id)
+        if (state === 'exited') await engine.docker.stopContainer(Id, { timeoutS: 1 })
+      }
+      engine.state.build = 'new'
+      return engine
+    }
+    test(`is recovered, also after another kill: ${JSON.stringify(states)}`, () =>
+      atEachCall('kill', up, prepare, async (engine) => {
+        await succeed(engine, up)
+        assert.deepEqual(await engine.describeNodes(), [`${HOST_NODE} new running`])
+      }))
+  }
+})
