@@ -1,6 +1,5 @@
 import { listNodes } from '../../connect/nodes/nodes.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
-import { isDockerError } from '../../drivers/docker/errors.ts'
 import { pollUntil } from '../../lib/time.ts'
 import { inspectChildren } from '../../runtime/children/observe-children.ts'
 import { removeHelpers, removeNode } from '../../runtime/children/remove-node.ts'
@@ -57,10 +56,6 @@ export const discardNode = async (docker: Docker, id: string): Promise<void> => 
 
 const restoreChildNames = async (docker: Docker, id: string, suffix: string): Promise<void> => {
   for (const { Id, Name } of await inspectChildren(docker, id)) {
-    if (!Name.endsWith(suffix)) continue
-    await docker.renameContainer(Id, Name.slice(1, -suffix.length)).catch((error: unknown) => {
-      // An orphan of the successor has the name. The node finds its children by their labels.
-      if (!isDockerError(error, 'conflict')) throw error
-    })
+    if (Name.endsWith(suffix)) await docker.renameContainer(Id, Name.slice(1, -suffix.length))
   }
 }

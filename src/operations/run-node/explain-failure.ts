@@ -22,8 +22,8 @@ export const nextStepHint = (name: string, isPermanent: boolean): string =>
   isPermanent ? gaveUpHint(name) : retryingHint(name)
 
 /**
- * Prints the log of a node that did not come up and returns the error to throw. Removes a node that
- * has exited.
+ * Prints the log of a node that did not come up and returns the error to throw. The caller removes
+ * a node that has exited.
  */
 export const explainStartFailure = async (
   docker: Docker,
@@ -45,8 +45,6 @@ export const explainStartFailure = async (
       hint: retryingHint(name),
     })
   }
-  // It never joined, so there is nothing to keep, and its restart policy would restart it forever.
-  await docker.removeContainer(id, { force: true, volumes: true })
   const { exitCode } = result
   const code = exitCode === 2 ? 'configuration' : 'failed'
   return new CommandError(

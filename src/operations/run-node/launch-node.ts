@@ -111,7 +111,12 @@ const startNew = async (
     err.line(`node ${name} is still starting; to remove it: serfnode rm ${name}`)
     return false
   }
-  if (result.type !== 'up') throw await explainStartFailure(docker, { id, name }, result, session)
+  if (result.type !== 'up') {
+    const failure = await explainStartFailure(docker, { id, name }, result, session)
+    // It never joined, so there is nothing to keep, and its restart policy would restart it forever.
+    if (result.type === 'exited') await docker.removeContainer(id, { force: true, volumes: true })
+    throw failure
+  }
   const up = { id, container: name, address: result.address }
   if (!requireAll) onUp(up)
   const timeoutMs = deadline - performance.now()

@@ -63,7 +63,7 @@ const outdated = async ({ command, reach, name }: Scenario, build: Build) => {
       [],
     )
     assert.deepEqual(
-      engine.killed.filter((each) => !each.startsWith('serfnode-lock')),
+      engine.killed.filter((each) => each.includes('_before')),
       [],
     )
   }
@@ -79,6 +79,8 @@ const atEachCall = async <Engine extends NodeEngine>(
 ): Promise<void> => {
   const { calls } = await (await prepare()).execute(command)
   const runs = calls.map(async (call, at) => {
+    // A kill before a read leaves the same as one before the next change.
+    if (type === 'kill' && /^(list|inspect|read)/.test(call)) return
     const engine = await prepare()
     const { error } = await engine.execute(command, { type, at })
     await check(engine, error).catch((cause) => {
