@@ -1,14 +1,5 @@
 import * as v from 'valibot'
-
-/** Adds the description that the OpenAPI document shows. */
-export const described = <Schema extends v.GenericSchema>(schema: Schema, description: string) =>
-  v.pipe(schema, v.description(description))
-
-export const describedString = (description: string) => described(v.string(), description)
-
-export const CountSchema = v.pipe(v.number(), v.integer(), v.minValue(0))
-
-export const TimestampSchema = v.pipe(v.string(), v.isoTimestamp())
+import { CountSchema, described, describedString } from '../../lib/described-schemas.ts'
 
 export const IndexSchema = describedString('Send it as `watch` to wait for the next change.')
 

@@ -2,12 +2,15 @@
 // The server imports only types from here, so the response schemas are not even constructed until
 // a client requests /v1/openapi.json.
 
-import type * as v from 'valibot'
 import { SecretRequestSchema } from '../../cluster/secret/replace/messages.ts'
+import type { InferReadonly } from '../../lib/described-schemas.ts'
 import { TaskStatusSchema } from '../../spec/task/status.ts'
+import { HostSchema, ReplicaSchema } from '../../views/schema/placement.ts'
+import { ClusterProblemSchema } from '../../views/schema/problem.ts'
+import { ReleaseSchema } from '../../views/schema/release.ts'
+import { ProjectServiceSchema } from '../../views/schema/service.ts'
 import * as catalog from './catalog.ts'
 import { ProblemSchema } from './common.ts'
-import { TransferResultSchema } from './custody.ts'
 import * as events from './events.ts'
 import * as history from './history.ts'
 import * as images from './images.ts'
@@ -51,12 +54,12 @@ export const components = {
   AskRecord: events.QueryRecordSchema,
   Handler: events.HandlerSchema,
   Handlers: events.HandlersSchema,
-  ProjectService: projects.ProjectServiceSchema,
+  ProjectService: ProjectServiceSchema,
   Projects: projects.ProjectsSchema,
   ProjectState: projects.ProjectStateSchema,
   ProjectUp: requests.ProjectUpBodySchema,
-  Host: projects.HostSchema,
-  Replica: projects.ReplicaSchema,
+  Host: HostSchema,
+  Replica: ReplicaSchema,
   Hosts: projects.HostsSchema,
   HostOrder: requests.HostUpdateBodySchema,
   HostSettings: node.HostSettingsSchema,
@@ -67,7 +70,7 @@ export const components = {
   VolumeName: requests.VolumeBodySchema,
   Promotion: requests.PromotionBodySchema,
   TransferId: requests.TransferBodySchema,
-  TransferResult: TransferResultSchema,
+  TransferResult: projects.TransferResultSchema,
   Kv: projects.KvSchema,
   KvPut: requests.KvPutBodySchema,
   Moments: history.TimelineSchema,
@@ -87,22 +90,16 @@ export const components = {
   RegistryLogin: images.RegistryLoginSchema,
   ProjectPreview: requests.ProjectPreviewBodySchema,
   UpPreview: releases.UpPreviewSchema,
-  ClusterProblem: policies.ClusterProblemSchema,
+  ClusterProblem: ClusterProblemSchema,
   Alerts: policies.AlertsSchema,
   AlertTest: policies.AlertTestSchema,
   Jobs: policies.JobsSchema,
   JobRequest: policies.JobRequestSchema,
-  Release: releases.ReleaseSchema,
+  Release: ReleaseSchema,
   Releases: releases.ReleasesSchema,
 }
 
 export type ComponentName = keyof typeof components
 
 /** The type of a request or response body, such as `ApiBody<'Members'>`. */
-export type ApiBody<Name extends ComponentName> = DeepReadonly<
-  v.InferOutput<(typeof components)[Name]>
->
-
-export type DeepReadonly<T> = T extends object
-  ? { readonly [Key in keyof T]: DeepReadonly<T[Key]> }
-  : T
+export type ApiBody<Name extends ComponentName> = InferReadonly<(typeof components)[Name]>

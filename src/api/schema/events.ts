@@ -1,14 +1,13 @@
 import * as v from 'valibot'
-import { SERVICE_EVENTS } from '../../spec/event-names.ts'
-import { MemberIdSchema, MemberStatusSchema } from './catalog.ts'
 import {
   CountSchema,
   described,
   describedString,
-  IndexSchema,
-  ProblemSchema,
   TimestampSchema,
-} from './common.ts'
+} from '../../lib/described-schemas.ts'
+import { SERVICE_EVENTS } from '../../spec/event-names.ts'
+import { MemberIdSchema, MemberStatusSchema } from './catalog.ts'
+import { IndexSchema, ProblemSchema } from './common.ts'
 
 const payloadEntries = {
   payload: v.optional(v.string()),

@@ -1,5 +1,6 @@
 import * as v from 'valibot'
-import { CountSchema, described, IndexSchema, TimestampSchema } from './common.ts'
+import { CountSchema, described, TimestampSchema } from '../../lib/described-schemas.ts'
+import { IndexSchema } from './common.ts'
 
 export const TimelineSchema = v.strictObject({
   index: IndexSchema,

@@ -1,5 +1,5 @@
 import * as v from 'valibot'
-import { described, describedString } from './common.ts'
+import { described, describedString } from '../../lib/described-schemas.ts'
 
 const NameSchema = v.pipe(v.string(), v.regex(/^[\w][\w.:@/[\]-]{0,511}$/))
 

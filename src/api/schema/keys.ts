@@ -1,6 +1,6 @@
 // The bodies of the routes that replace the cluster's secret.
 import * as v from 'valibot'
-import { CountSchema, described, describedString } from './common.ts'
+import { CountSchema, described, describedString } from '../../lib/described-schemas.ts'
 import { ShortStringSchema } from './requests.ts'
 
 export const ReplaceSecretBodySchema = v.strictObject({

@@ -1,14 +1,13 @@
 import * as v from 'valibot'
-import { TaskStatusSchema } from '../../spec/task/status.ts'
-import { MemberIdSchema, PortsSchema, StartTimeSchema } from './catalog.ts'
 import {
   CountSchema,
   described,
   describedString,
-  IndexSchema,
-  ProblemSchema,
   TimestampSchema,
-} from './common.ts'
+} from '../../lib/described-schemas.ts'
+import { TaskStatusSchema } from '../../spec/task/status.ts'
+import { MemberIdSchema, PortsSchema, StartTimeSchema } from './catalog.ts'
+import { IndexSchema, ProblemSchema } from './common.ts'
 
 export const ChildrenSchema = v.strictObject({
   index: IndexSchema,

@@ -1,27 +1,8 @@
 import * as v from 'valibot'
-import { LOAD_METRICS } from '../../spec/service/policies.ts'
-import { CountSchema, described, describedString, IndexSchema, TimestampSchema } from './common.ts'
-
-const faultEntries = {
-  id: describedString('Stays the same for as long as the problem lasts.'),
-  kind: describedString('Such as `host-lost` or `crash-loop`. Later releases may add kinds.'),
-  severity: described(
-    v.picklist(['critical', 'warning']),
-    '`critical`: a service has no working replica.',
-  ),
-  summary: v.string(),
-  detail: v.optional(describedString('May quote a log.')),
-  advice: v.optional(v.string()),
-  host: v.optional(describedString('The id of the host that it is about.')),
-  project: v.optional(v.string()),
-  service: v.optional(v.string()),
-}
-
-export const ClusterProblemSchema = v.strictObject({
-  ...faultEntries,
-  title: describedString('The cause with its symptoms: `h1 is lost, so shop/db is down`.'),
-  symptoms: v.array(v.strictObject(faultEntries)),
-})
+import { described, describedString, TimestampSchema } from '../../lib/described-schemas.ts'
+import { JobRunSchema, JobSchema } from '../../views/schema/policies.ts'
+import { ClusterProblemSchema } from '../../views/schema/problem.ts'
+import { IndexSchema } from './common.ts'
 
 export const AlertsSchema = v.strictObject({
   index: IndexSchema,
@@ -46,41 +27,6 @@ export const AlertsSchema = v.strictObject({
 
 export const AlertTestSchema = v.strictObject({ receivers: AlertsSchema.entries.receivers })
 
-export const JobSchema = v.strictObject({
-  project: v.string(),
-  service: v.string(),
-  schedule: describedString('Its cron expression and time zone.'),
-  next_run: v.optional(described(TimestampSchema, 'Absent while the job is suspended.')),
-  obstacle: v.optional(describedString('Why a run that is due does not begin.')),
-  failure: v.optional(
-    described(
-      v.strictObject({
-        type: v.picklist(['failed', 'missed']),
-        planned: TimestampSchema,
-        reason: v.string(),
-        host: v.optional(describedString('The id of the host that was lost during the run.')),
-      }),
-      'The last run that failed or was missed, until a later one succeeds.',
-    ),
-  ),
-})
-
-const JobRunSchema = v.strictObject({
-  id: v.string(),
-  host: describedString('The name of its host.'),
-  state: v.picklist(['running', 'succeeded', 'failed', 'interrupted', 'unknown']),
-  planned: TimestampSchema,
-  manual: v.boolean(),
-  skipped_since: v.optional(
-    described(TimestampSchema, 'The first of the earlier times that it stands in for.'),
-  ),
-  started: TimestampSchema,
-  duration_ms: v.optional(CountSchema),
-  exit_code: v.optional(v.number()),
-  reason: v.optional(v.string()),
-  output: v.optional(described(v.array(v.string()), 'Its last lines, once it has ended.')),
-})
-
 export const JobsSchema = v.strictObject({
   index: IndexSchema,
   jobs: v.array(v.strictObject({ ...JobSchema.entries, runs: v.array(JobRunSchema) })),
@@ -88,24 +34,4 @@ export const JobsSchema = v.strictObject({
 
 export const JobRequestSchema = v.strictObject({
   planned: described(TimestampSchema, 'The `planned` of the manual run that follows.'),
-})
-
-export const AutoscalerSchema = v.strictObject({
-  project: v.string(),
-  service: v.string(),
-  min: CountSchema,
-  max: CountSchema,
-  metric: v.picklist(LOAD_METRICS),
-  target: described(v.number(), 'For each replica: percent of a core, or open connections.'),
-  replicas: CountSchema,
-  at_max: described(v.boolean(), 'The load has taken the service to its maximum.'),
-  hold: v.optional(describedString('Why the number of replicas stands still.')),
-  steps: v.array(
-    v.strictObject({
-      time: TimestampSchema,
-      from: CountSchema,
-      to: CountSchema,
-      reason: v.string(),
-    }),
-  ),
 })

@@ -1,7 +1,8 @@
 import * as v from 'valibot'
 import { REPLICA_HEALTHS } from '../../cluster/catalog/replicas/schema.ts'
+import { CountSchema, described, describedString } from '../../lib/described-schemas.ts'
 import { PortsSchema } from './catalog.ts'
-import { CountSchema, described, describedString, IndexSchema } from './common.ts'
+import { IndexSchema } from './common.ts'
 
 const DnsNameSchema = v.optional(
   describedString('The name by which children reach it. Absent if nodes must not connect to it.'),

@@ -2,8 +2,8 @@
 // `v.check` actions are enforced but have no JSON Schema equivalent, so the document omits them.
 
 import * as v from 'valibot'
+import { CountSchema, described, describedString } from '../../lib/described-schemas.ts'
 import { TRANSFER_ID_PATTERN, VOLUME_NAME_PATTERN } from '../../spec/service/volume-copies.ts'
-import { CountSchema, described, describedString } from './common.ts'
 
 const MAX_STRING_LENGTH = 512
 const BASE64 = /^[A-Za-z0-9+/]*={0,2}$/

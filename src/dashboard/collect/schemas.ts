@@ -3,16 +3,18 @@
 
 import * as v from 'valibot'
 import { MemberSchema, ServiceSchema } from '../../api/schema/catalog.ts'
-import { CustodySchema } from '../../api/schema/custody.ts'
 import { EventSchema } from '../../api/schema/events.ts'
 import { TimelineSchema, UsageSchema } from '../../api/schema/history.ts'
 import { NodeSchema, PartitionSchema } from '../../api/schema/node.ts'
-import { AlertsSchema, AutoscalerSchema, JobSchema, JobsSchema } from '../../api/schema/policies.ts'
-import { HostSchema, ProjectServiceSchema, ReplicaSchema } from '../../api/schema/projects.ts'
-import { ReleaseSchema } from '../../api/schema/releases.ts'
+import { AlertsSchema, JobsSchema } from '../../api/schema/policies.ts'
 import { STATUS_LEVELS } from '../../history/timeline.ts'
 import { dictionary, FiniteNumberSchema, StringListSchema } from '../../lib/json-schemas.ts'
 import { TaskStatusSchema } from '../../spec/task/status.ts'
+import { CustodySchema } from '../../views/schema/custody.ts'
+import { HostSchema, ReplicaSchema } from '../../views/schema/placement.ts'
+import { AutoscalerSchema, JobSchema } from '../../views/schema/policies.ts'
+import { ReleaseSchema } from '../../views/schema/release.ts'
+import { ProjectServiceSchema } from '../../views/schema/service.ts'
 
 /** The properties in which valibot's composite schemas keep their parts. */
 type SchemaParts = Record<'wrapped' | 'item' | 'value', v.GenericSchema> & {

@@ -1,5 +1,10 @@
 import * as v from 'valibot'
-import { CountSchema, described, describedString, TimestampSchema } from './common.ts'
+import {
+  CountSchema,
+  described,
+  describedString,
+  TimestampSchema,
+} from '../../lib/described-schemas.ts'
 
 const transferEntries = {
   id: v.string(),
@@ -52,5 +57,3 @@ export const CustodySchema = v.strictObject({
     }),
   ),
 })
-
-export const TransferResultSchema = v.strictObject({ id: v.optional(v.string()) })

@@ -1,0 +1,24 @@
+// A problem, as the HTTP API and webhooks show it.
+import * as v from 'valibot'
+import { described, describedString } from '../../lib/described-schemas.ts'
+
+const faultEntries = {
+  id: describedString('Stays the same for as long as the problem lasts.'),
+  kind: describedString('Such as `host-lost` or `crash-loop`. Later releases may add kinds.'),
+  severity: described(
+    v.picklist(['critical', 'warning']),
+    '`critical`: a service has no working replica.',
+  ),
+  summary: v.string(),
+  detail: v.optional(describedString('May quote a log.')),
+  advice: v.optional(v.string()),
+  host: v.optional(describedString('The id of the host that it is about.')),
+  project: v.optional(v.string()),
+  service: v.optional(v.string()),
+}
+
+export const ClusterProblemSchema = v.strictObject({
+  ...faultEntries,
+  title: describedString('The cause with its symptoms: `h1 is lost, so shop/db is down`.'),
+  symptoms: v.array(v.strictObject(faultEntries)),
+})

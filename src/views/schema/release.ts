@@ -1,0 +1,54 @@
+// An item of `GET /v1/releases`.
+import * as v from 'valibot'
+import {
+  CountSchema,
+  described,
+  describedString,
+  TimestampSchema,
+} from '../../lib/described-schemas.ts'
+
+export const ReleaseSchema = v.strictObject({
+  project: v.string(),
+  service: v.string(),
+  number: described(CountSchema, 'Both sides of a partition may give a release the same number.'),
+  id: describedString('Unique within the service. A rollback takes it as `release`.'),
+  version: describedString('The `version` that it gave the service.'),
+  time: v.optional(TimestampSchema),
+  host: v.optional(describedString('The name of the host that took the command.')),
+  user: v.optional(describedString('The login name that the client gave. It is not verified.')),
+  image: v.strictObject({
+    name: v.string(),
+    id: describedString('On the engine that took the command.'),
+    mark: describedString('A fingerprint that is the same on every engine.'),
+    digest: v.optional(describedString('Present if a registry has the image.')),
+  }),
+  changes: v.optional(
+    described(
+      v.array(v.string()),
+      'The names of the settings that differ from the version it replaced, never their values.',
+    ),
+  ),
+  rollback_to: v.optional(described(CountSchema, 'For a rollback: the release it returned to.')),
+  outcome: v.picklist([
+    'in-progress',
+    'waiting',
+    'deployed',
+    'failed',
+    'rolled-back',
+    'superseded',
+    'overruled',
+    'removed',
+  ]),
+  reason: v.optional(v.string()),
+  is_current: described(v.boolean(), 'The service has this version now.'),
+  restore: v.optional(
+    described(
+      v.strictObject({
+        old_secrets: v.array(
+          describedString('A variable, secret or config that would get its old value.'),
+        ),
+      }),
+      'Present if its settings are kept, so that a rollback can return to it.',
+    ),
+  ),
+})

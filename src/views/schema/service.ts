@@ -1,0 +1,80 @@
+// An item of `GET /v1/projects`.
+import * as v from 'valibot'
+import { CountSchema, described, describedString } from '../../lib/described-schemas.ts'
+import { TaskStatusSchema } from '../../spec/task/status.ts'
+
+export const ProjectServiceSchema = v.strictObject({
+  project: v.string(),
+  name: v.string(),
+  image: v.string(),
+  version: describedString('Changes when the containers have to be recreated.'),
+  previous: v.optional(
+    described(
+      v.strictObject({
+        image: v.string(),
+        version: v.string(),
+        in_place: v.boolean(),
+        differs: v.array(v.string()),
+      }),
+      'The version that a rollback returns to.',
+    ),
+  ),
+  state: v.picklist(['ready', 'starting', 'updating', 'stopping', 'stopped', 'failed']),
+  wanted: described(CountSchema, 'The desired number of replicas.'),
+  ready: described(CountSchema, 'The number of replicas that receive connections.'),
+  trouble: v.optional(
+    described(
+      v.strictObject({
+        version: v.string(),
+        reason: v.string(),
+        code: v.optional(
+          describedString('The kind of `reason`, such as `dependency`. More may be added.'),
+        ),
+        lines: v.array(v.string()),
+      }),
+      'Why the service failed, or why its last update was rolled back.',
+    ),
+  ),
+  rolled_back_from: v.optional(described(v.string(), 'The version whose update failed.')),
+  is_blocked: v.optional(
+    described(
+      v.boolean(),
+      'It has failed only for lack of a host, a volume or a dependency, and goes on once that is there.',
+    ),
+  ),
+  open_at: v.array(
+    v.strictObject({
+      port: CountSchema,
+      at: describedString('Where the host publishes the port: `8080`, `127.0.0.1:8080`.'),
+      protocol: v.optional(describedString('`udp` or `sctp`. Absent for TCP.')),
+    }),
+  ),
+  networks: v.optional(
+    described(
+      v.array(v.string()),
+      'Its Compose networks. Absent on the network that the services of older releases share.',
+    ),
+  ),
+  needs: v.array(describedString('A service that this one depends on.')),
+  restarts_with: v.optional(v.array(describedString('A dependency with `restart: true`.'))),
+  skips: v.optional(
+    described(
+      v.array(v.strictObject({ service: v.string(), reason: v.string() })),
+      'The dependencies that it starts without: absent ones, and optional ones that have failed.',
+    ),
+  ),
+  unchecked: v.optional(
+    v.array(describedString('A dependency that meets `service_healthy` without a health check.')),
+  ),
+  misplaced: v.optional(
+    v.array(describedString('Why replicas run on a host that the Compose file rules out.')),
+  ),
+  run: v.optional(describedString('For a job: the id of its current run.')),
+  schedule: v.optional(describedString('For a scheduled job: its cron expression and time zone.')),
+  replicas: v.array(
+    v.strictObject({
+      ...TaskStatusSchema.entries,
+      version: v.optional(describedString("The version of the replica's newest container.")),
+    }),
+  ),
+})
