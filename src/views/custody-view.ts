@@ -1,58 +1,23 @@
 // Moves, standby copies and superseded volumes in the response of `GET /v1/hosts`. Hosts are given by id.
 
+import type { InferReadonly } from '../lib/described-schemas.ts'
 import { findStandbyPolicy, listUsers } from '../scheduler/custody/data-unit.ts'
 import { findHandover, findOpenHandover, isDoneOn } from '../scheduler/custody/handovers.ts'
 import { type DataMove, type Handover, volumeNames } from '../scheduler/custody/records.ts'
 import { type HostedSeries, listCurrentSeries } from '../scheduler/custody/standby-series.ts'
 import type { ClusterState } from '../scheduler/state.ts'
 import { copyName } from '../spec/service/volume-copies.ts'
+import type { CustodySchema } from './schema/custody.ts'
 
-type TransferView = {
-  id: string
-  volumes: readonly string[]
-  services: readonly string[]
-  from: string
-}
+type TransferView = Pick<MoveView, 'id' | 'volumes' | 'services' | 'from'>
 
-export type MoveView = TransferView & {
-  to: string
-  phase: DataMove['phase']
-  pass?: number | undefined
-  total_bytes?: number | undefined
-  sent_bytes?: number | undefined
-  error?: string | undefined
-}
+export type MoveView = CustodyView['moves'][number]
 
-export type StandbyView = TransferView & {
-  /** Absent while no host fits. */
-  to?: string | undefined
-  /** When copying began. */
-  since: string
-  max_age_ms: number
-  failover: boolean
-  copy?: { taken: string; sent_bytes: number; pause_ms: number } | undefined
-  /** Why the last attempt has failed. */
-  error?: string | undefined
-}
+export type StandbyView = CustodyView['standbys'][number]
 
-export type HandoverView = TransferView & {
-  to: string
-  via: Handover['via']
-  /** For a promotion: when its copy was taken. */
-  taken?: string | undefined
-  /** The new data is in place. */
-  installed: boolean
-  /** The volumes that still have the data which it has replaced. */
-  kept: readonly { host: string; name: string }[]
-  error?: string | undefined
-}
+export type HandoverView = CustodyView['handovers'][number]
 
-export type CustodyView = {
-  moves: readonly MoveView[]
-  standbys: readonly StandbyView[]
-  /** The latest of each volume, and those of which old data is kept. */
-  handovers: readonly HandoverView[]
-}
+export type CustodyView = InferReadonly<typeof CustodySchema>
 
 const toIso = (time: number): string => new Date(time).toISOString()
 

@@ -1,6 +1,7 @@
 // The response of `GET /v1/hosts`: which replica runs where, and why. Field names and the values of
 // `state` are part of the HTTP API.
 
+import type { InferReadonly } from '../lib/described-schemas.ts'
 import { splitServiceKey } from '../lib/replica-key.ts'
 import { type ClusterNetwork, clusterNetworks } from '../scheduler/addresses/cluster-networks.ts'
 import { hasAnnouncedLeave } from '../scheduler/departed-hosts.ts'
@@ -11,97 +12,28 @@ import { isDegraded, listHealthWarnings } from '../scheduler/health/host-health.
 import { checkRejection } from '../scheduler/health/rejections.ts'
 import { explainHeldByData } from '../scheduler/held-by-data.ts'
 import { isRemovedHost, REMOVED_HOST_MESSAGE } from '../scheduler/host-removal.ts'
-import type { RunState, RunStatus } from '../scheduler/jobs/run-status.ts'
+import type { RunStatus } from '../scheduler/jobs/run-status.ts'
 import { isDown } from '../scheduler/liveness.ts'
 import { type Slot, trustedReport } from '../scheduler/slots.ts'
 import type { ClusterState, HostRecord } from '../scheduler/state.ts'
 import { type ClusterView, isWorking } from '../scheduler/view.ts'
 import { advertisedCapabilities } from '../spec/service/capabilities.ts'
 import { HOST_BINDING_OPTION } from '../spec/service/host-ports.ts'
-import type { TaskStatus } from '../spec/task/status.ts'
-import { type CustodyView, toCustodyView } from './custody-view.ts'
-import { type AutoscalerView, type JobView, toAutoscalerViews, toJobViews } from './policy-views.ts'
-import { type DetailsContext, type ReplicaDetails, toReplicaDetails } from './replica-details.ts'
+import { toCustodyView } from './custody-view.ts'
+import { toAutoscalerViews, toJobViews } from './policy-views.ts'
+import { type DetailsContext, toReplicaDetails } from './replica-details.ts'
+import type { HostSchema, PlacementSchema, ReplicaSchema } from './schema/placement.ts'
 import type { ServiceView } from './service-view.ts'
-import { toVolumeViews, type VolumeView } from './volume-view.ts'
+import { toVolumeViews } from './volume-view.ts'
 
-export type HostView = {
-  id: string
-  name: string
-  /** The member name of the host's node. */
-  member: string
-  /**
-   * `degraded`: its node works, but its engine does not answer. `missing`: unreachable, but not yet
-   * for long enough that other hosts take over.
-   */
-  state: 'up' | 'starting' | 'degraded' | 'drained' | 'missing' | 'gone'
-  /** It is missing or gone because it has run `serfnode leave`. */
-  left?: true
-  /** It is drained, although `state` says something more urgent. */
-  drained?: true
-  /** Those of its `warnings` that are about a disk. */
-  disk_warnings?: readonly string[]
-  /** The ids of the hosts that it cannot reach, although others can. */
-  unreached?: readonly string[]
-  labels: Readonly<Record<string, string>>
-  /** Absent in the response of an older node. */
-  capabilities?: readonly string[]
-  /** Includes replicas that are being removed. */
-  replicas: number
-  fetching: readonly string[]
-  warnings: readonly string[]
-}
+export type HostView = InferReadonly<typeof HostSchema>
 
-export type ReplicaView = ReplicaDetails & {
-  project: string
-  service: string
-  number: number
-  /** The id of the replica's host, or of the host that it is moving to. */
-  host?: string
-  /** For a global service: the id of the host that the replica belongs to. */
-  only?: string
-  ready: boolean
-  /** The replica is being placed or handed over. */
-  moving: boolean
-  /** The rule that chose the host. */
-  why?: string
-  since?: string
-  /** Why the replica runs nowhere, or cannot leave its host. */
-  stuck?: string
-  /** By host id: why that host cannot run the replica. */
-  unfit: Readonly<Record<string, string>>
-  /** Of its newest container. */
-  status?: TaskStatus
-  /** For a job: the run that the last `serfnode up` asked for. */
-  run?: { id: string; state: RunState; exit_code?: number }
-}
+export type ReplicaView = InferReadonly<typeof ReplicaSchema>
 
 /** A Compose network that spans the hosts. */
-export type NetworkView = {
-  name: string
-  subnet: string
-  internal: boolean
-  host_binding_ipv4?: string
-}
+export type NetworkView = NonNullable<PlacementView['networks']>[number]
 
-export type PlacementView = {
-  self: string
-  /** Why this node does not act as a host of its cluster. */
-  excluded?: string
-  /** The reason is that its machine has a copy of another host's identity. */
-  clone?: boolean
-  hosts: readonly HostView[]
-  replicas: readonly ReplicaView[]
-  /** Absent in the response of an older node. */
-  networks?: readonly NetworkView[]
-  /** Absent in the response of an older node. */
-  volumes?: readonly VolumeView[]
-  /** The scheduled jobs. Absent in the response of an older node, like the next two. */
-  jobs?: readonly JobView[]
-  autoscalers?: readonly AutoscalerView[]
-  custody?: CustodyView
-  notices: readonly { text: string; time: string }[]
-}
+export type PlacementView = Omit<InferReadonly<typeof PlacementSchema>, 'problems'>
 
 const NOTICE_TTL_MS = 24 * 3_600_000
 

@@ -1,5 +1,6 @@
 // Scheduled jobs and autoscaled services, as the HTTP API shows them.
 
+import type { InferReadonly } from '../lib/described-schemas.ts'
 import { splitServiceKey, toServiceKey } from '../lib/replica-key.ts'
 import {
   type LoggedRun,
@@ -7,59 +8,19 @@ import {
   MAX_LISTED_RUNS,
 } from '../scheduler/jobs/scheduled-runs.ts'
 import { isDown } from '../scheduler/liveness.ts'
-import { hostName, type RunRecord } from '../scheduler/state.ts'
+import { hostName } from '../scheduler/state.ts'
 import type { ClusterView } from '../scheduler/view.ts'
-import { formatSchedule, type LoadMetric } from '../spec/service/policies.ts'
+import { formatSchedule } from '../spec/service/policies.ts'
+import type { AutoscalerSchema, JobRunSchema, JobSchema } from './schema/policies.ts'
 
-export type JobView = {
-  project: string
-  service: string
-  schedule: string
-  /** In the past while a run is due and cannot begin. Absent while the job is suspended. */
-  next_run?: string | undefined
-  /** Why a run that is due does not begin. */
-  obstacle?: string | undefined
-  /** The last run that failed or was missed, until a later one succeeds. `host` is an id. */
-  failure?:
-    | { type: 'failed' | 'missed'; planned: string; reason: string; host?: string | undefined }
-    | undefined
-}
+export type JobView = InferReadonly<typeof JobSchema>
 
-export type JobRunView = {
-  id: string
-  /** The name of its host. */
-  host: string
-  state: RunRecord['state'] | 'unknown'
-  planned: string
-  manual: boolean
-  /** The first of the earlier times that this run stands in for. */
-  skipped_since?: string | undefined
-  started: string
-  duration_ms?: number | undefined
-  exit_code?: number | undefined
-  reason?: string | undefined
-  /** Its last lines, from a moment after its end. */
-  output?: readonly string[] | undefined
-}
+export type JobRunView = InferReadonly<typeof JobRunSchema>
 
 /** The latest run comes first. */
 export type JobHistoryView = JobView & { runs: readonly JobRunView[] }
 
-export type AutoscalerView = {
-  project: string
-  service: string
-  min: number
-  max: number
-  metric: LoadMetric
-  target: number
-  replicas: number
-  /** The load has taken the service to its maximum. */
-  at_max: boolean
-  /** Why the number stands still. */
-  hold?: string | undefined
-  /** The latest comes last. */
-  steps: readonly { time: string; from: number; to: number; reason: string }[]
-}
+export type AutoscalerView = InferReadonly<typeof AutoscalerSchema>
 
 const toIso = (time: number): string => new Date(time).toISOString()
 

@@ -1,5 +1,6 @@
 // The response of `GET /v1/releases`. Field names and the values of `outcome` are part of the HTTP API.
 
+import type { InferReadonly } from '../lib/described-schemas.ts'
 import { splitServiceKey } from '../lib/replica-key.ts'
 import { findCurrent, findLineage, findSpec } from '../scheduler/releases/lineage.ts'
 import {
@@ -11,30 +12,12 @@ import {
 import type { ClusterState, ServiceRecord } from '../scheduler/state.ts'
 import { diffSecrets } from '../spec/service/diff-specs.ts'
 import { isJob } from '../spec/service/service-spec.ts'
+import type { ReleaseSchema } from './schema/release.ts'
 import type { ServiceView } from './service-view.ts'
 
-export type ReleaseOutcome = StoredOutcome | 'in-progress' | 'waiting' | 'superseded' | 'removed'
+export type ReleaseOutcome = ReleaseView['outcome']
 
-export type ReleaseView = {
-  project: string
-  service: string
-  number: number
-  /** Unique within the service, which the number is not after a partition. */
-  id: string
-  version: string
-  time?: string
-  host?: string
-  user?: string
-  image: Release['image']
-  changes?: readonly string[]
-  rollback_to?: number
-  outcome: ReleaseOutcome
-  reason?: string
-  /** The service has this version now. */
-  is_current: boolean
-  /** Present if a rollback can return to it. `old_secrets`: the names that would get an old value. */
-  restore?: { old_secrets: readonly string[] }
-}
+export type ReleaseView = InferReadonly<typeof ReleaseSchema>
 
 export type ReleaseFilter = { project?: string | undefined; service?: string | undefined }
 

@@ -1,5 +1,6 @@
 // What runs for a replica, as opposed to what is to run: during an update or a move the two differ.
 
+import type { InferReadonly } from '../lib/described-schemas.ts'
 import { toServiceKey } from '../lib/replica-key.ts'
 import type { OpenPort } from '../runtime/ports/port-status.ts'
 import type { ReplicaReport } from '../runtime/replicas/replica-report.ts'
@@ -11,21 +12,17 @@ import type { ServiceRecord } from '../scheduler/state.ts'
 import type { ClusterView } from '../scheduler/view.ts'
 import { boundHostPorts, canPublish, formatHostPort } from '../spec/service/host-ports.ts'
 import type { ServiceSpec } from '../spec/service/service-spec.ts'
-import type { TaskStatus } from '../spec/task/status.ts'
+import type { ReplicaSchema } from './schema/placement.ts'
 import type { ServiceView } from './service-view.ts'
 
 /** A version of a service, as people know it. */
-export type VersionView = { image: string; version: string; release?: number }
+export type VersionView = Omit<NonNullable<ReplicaDetails['pending']>, 'waiting_for'>
 
 /** Every field is absent in the response of an older node. */
-export type ReplicaDetails = Partial<VersionView> & {
-  /** The version that it is to be updated to. */
-  pending?: VersionView & { waiting_for?: readonly string[] }
-  /** The container that does its work until the one in `status` is ready. `host` is an id. */
-  predecessor?: { host: string; status: TaskStatus }
-  /** As the answering host publishes them: `8080->80`. */
-  ports?: readonly string[]
-}
+export type ReplicaDetails = Pick<
+  InferReadonly<typeof ReplicaSchema>,
+  'image' | 'version' | 'release' | 'pending' | 'predecessor' | 'ports'
+>
 
 type ReportedContainer = Pick<ReplicaReport, 'version' | 'status'>
 

@@ -1,7 +1,7 @@
+import type { InferReadonly } from '../lib/described-schemas.ts'
 import { splitServiceKey } from '../lib/replica-key.ts'
 import type { ServicePorts } from '../runtime/ports/port-status.ts'
 import type { ProjectPorts } from '../runtime/replicas/legacy/port-publisher.ts'
-import type { ReplicaFailure } from '../runtime/replicas/replica-report.ts'
 import type { DependencyChecker } from '../scheduler/dependencies.ts'
 import { describeObstacle } from '../scheduler/dependency-obstacles.ts'
 import { checkConstraints, isDrained } from '../scheduler/filters.ts'
@@ -25,10 +25,12 @@ import type { ClusterView } from '../scheduler/view.ts'
 import { formatSchedule } from '../spec/service/policies.ts'
 import { isSuspended } from '../spec/service/service-spec.ts'
 import type { ReasonCode } from '../spec/task/reason-code.ts'
+import type { ProjectServiceSchema } from './schema/service.ts'
 
-export type ServiceState = 'ready' | 'starting' | 'updating' | 'stopping' | 'stopped' | 'failed'
-
-type ServiceStatus = { state: ServiceState; trouble?: ReplicaFailure; is_blocked?: boolean }
+type ServiceStatus = Pick<
+  InferReadonly<typeof ProjectServiceSchema>,
+  'state' | 'trouble' | 'is_blocked'
+>
 
 export type StatusContext = {
   view: ClusterView

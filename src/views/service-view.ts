@@ -1,10 +1,10 @@
 // The response of `GET /v1/projects`: the state of each service across all hosts, which `serfnode
 // up` waits on. Field names and the values of `state` are part of the HTTP API.
 
+import type { InferReadonly } from '../lib/described-schemas.ts'
 import { splitServiceKey } from '../lib/replica-key.ts'
-import type { OpenPort, ServicePorts } from '../runtime/ports/port-status.ts'
+import type { ServicePorts } from '../runtime/ports/port-status.ts'
 import type { ProjectPorts } from '../runtime/replicas/legacy/port-publisher.ts'
-import type { ReplicaFailure } from '../runtime/replicas/replica-report.ts'
 import { createDependencyChecker, formatDependency } from '../scheduler/dependencies.ts'
 import { describeObstacle } from '../scheduler/dependency-obstacles.ts'
 import { listUnmetPlacements } from '../scheduler/held-by-data.ts'
@@ -14,52 +14,10 @@ import { type ClusterView, isWorking, servicesWithClaims } from '../scheduler/vi
 import { diffSpecs } from '../spec/service/diff-specs.ts'
 import { formatSchedule } from '../spec/service/policies.ts'
 import { isOneOffSpec, isSuspended } from '../spec/service/service-spec.ts'
-import type { TaskStatus } from '../spec/task/status.ts'
-import { determineStatus, failed, type ServiceState, type StatusContext } from './service-status.ts'
+import type { ProjectServiceSchema } from './schema/service.ts'
+import { determineStatus, failed, type StatusContext } from './service-status.ts'
 
-export type ServiceView = {
-  project: string
-  name: string
-  image: string
-  version: string
-  /** The version that a rollback returns to. */
-  previous?: { image: string; version: string; in_place: boolean; differs: readonly string[] }
-  /**
-   * `updating`: some replicas are not in the desired version yet. `stopped`: manually. `failed`: it
-   * makes no progress without help.
-   */
-  state: ServiceState
-  /** The desired number of replicas. */
-  wanted: number
-  /** The number of replicas that receive connections. */
-  ready: number
-  /** Why the service failed, or why its last update was rolled back. */
-  trouble?: ReplicaFailure
-  /** The version whose update failed. `trouble` is about another if the rollback has failed too. */
-  rolled_back_from?: string
-  /** It has failed only for lack of a host, a volume or a dependency, and goes on once that is there. */
-  is_blocked?: boolean
-  /** The ports that this host publishes, each with its address here: `8080`, `127.0.0.1:8080`. */
-  open_at: readonly OpenPort[]
-  /** The names of its Compose networks. Absent on the legacy network. */
-  networks?: readonly string[]
-  /** The services of the same project that it depends on. */
-  needs: readonly string[]
-  /** Those of them with `restart: true`. */
-  restarts_with?: readonly string[]
-  /** Those of them that it starts without, because they are absent, or optional and have failed. */
-  skips?: readonly { service: string; reason: string }[]
-  /** Those of them that meet `service_healthy` without a health check. */
-  unchecked?: readonly string[]
-  /** Why replicas run on a host that the Compose file rules out. */
-  misplaced?: readonly string[]
-  /** For a job: the id of the run that the last `serfnode up` asked for. */
-  run?: string
-  /** For a scheduled job: its expression and zone. `wanted` is 0 while it is suspended. */
-  schedule?: string
-  /** `version` is that of the replica's newest container. An older node does not send it. */
-  replicas: readonly (TaskStatus & { version?: string })[]
-}
+export type ServiceView = InferReadonly<typeof ProjectServiceSchema>
 
 /** The ports that this host publishes are in `legacyPorts` by project, and `localPorts` by service. */
 export const toServiceViews = (

@@ -1,14 +1,10 @@
+import type { InferReadonly } from '../lib/described-schemas.ts'
 import { splitServiceKey } from '../lib/replica-key.ts'
-import type { ClusterState, VolumeRecord } from '../scheduler/state.ts'
+import type { ClusterState } from '../scheduler/state.ts'
+import type { PlacementSchema } from './schema/placement.ts'
 
 /** A volume in the response of `GET /v1/hosts`. `host` is an id. */
-export type VolumeView = Pick<VolumeRecord, 'name' | 'host' | 'state'> & {
-  project: string
-  /** The service that used it first. */
-  service: string
-  /** For an anonymous volume: the number of its replica. */
-  number?: number
-}
+export type VolumeView = NonNullable<InferReadonly<typeof PlacementSchema>['volumes']>[number]
 
 export const toVolumeViews = ({ volumes, hosts }: ClusterState): VolumeView[] =>
   [...volumes.values()]

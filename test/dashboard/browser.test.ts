@@ -139,7 +139,9 @@ describe('the dashboard of a fake cluster, in a browser', () => {
   })
 
   test("shows a job's schedule and runs, and no actions", async () => {
-    shop.job.failure = { type: 'failed', planned: SINCE, reason: 'exited with code 3' }
+    Object.assign(shop.job, {
+      failure: { type: 'failed', planned: SINCE, reason: 'exited with code 3' },
+    })
     cluster.changed()
     await visit('Jobs', 'shop/backup')
     await untilRegion('Summary', /^job shop\/backup has failed/)

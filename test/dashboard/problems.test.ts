@@ -69,7 +69,7 @@ describe('the problems of the dashboard', () => {
 
   test('have a stopped service as a warning', () => {
     const { titles, state } = build(({ db, dbReplica }) => {
-      db.state = 'stopped'
+      Object.assign(db, { state: 'stopped' })
       Object.assign(dbReplica, { ready: false, status: child('db', { state: 'stopped' }) })
     })
     assert.deepEqual(titles, ['warn: shop/db is stopped'])
@@ -84,7 +84,9 @@ describe('the problems of the dashboard', () => {
       'off: is suspended',
     )
     const { titles, items } = build(({ job, hosts }) => {
-      job.failure = { type: 'failed', planned: SINCE, reason: 'exited with code 1' }
+      Object.assign(job, {
+        failure: { type: 'failed', planned: SINCE, reason: 'exited with code 1' },
+      })
       hosts.replicas.push({
         ...replica('backup', 1, 'h1'),
         ready: false,

@@ -91,7 +91,7 @@ export const createShop = () => {
       autoscalers: [autoscaler],
     },
     loseH3: (): void => {
-      h3.state = 'gone'
+      Object.assign(h3, { state: 'gone' })
       Object.assign(members[2]!, { status: 'failed' })
       Object.assign(dbReplica, {
         ready: false,

@@ -1,6 +1,7 @@
 // The status of one task (a child or a replica), as status.json, the HTTP API and `serfnode ps`
 // show it and as hosts send it to each other. The field names are part of those formats.
 import * as v from 'valibot'
+import type { InferReadonly } from '../../lib/described-schemas.ts'
 
 const TASK_STATES = [
   'waiting',
@@ -107,7 +108,7 @@ const statusEntries = {
 /** Exactly what this release writes. */
 export const TaskStatusSchema = v.strictObject(statusEntries)
 
-export type TaskStatus = v.InferOutput<typeof TaskStatusSchema>
+export type TaskStatus = InferReadonly<typeof TaskStatusSchema>
 
 export type HealthStatus = NonNullable<TaskStatus['health']>['status']
 

@@ -1,5 +1,8 @@
 // The field names and values here are part of the HTTP API and of the JSON that webhooks get.
+
+import type { InferReadonly } from '../../lib/described-schemas.ts'
 import type { PlacementView } from '../placement-view.ts'
+import type { ClusterProblemSchema } from '../schema/problem.ts'
 import type { ServiceView } from '../service-view.ts'
 
 export type ProblemKind =
@@ -18,23 +21,11 @@ export type ProblemKind =
   | 'copy-stale'
 
 /** `critical`: a service has no working replica. */
-export type Severity = 'critical' | 'warning'
+export type Severity = Fault['severity']
 
 /** One thing that is wrong. */
-export type Fault = {
-  /** Such as `host/ID` or `service/shop/web`. It stays the same while the kind changes. */
-  id: string
+export type Fault = InferReadonly<typeof ClusterProblemSchema>['symptoms'][number] & {
   kind: ProblemKind
-  severity: Severity
-  /** A clause with names only: `h1 is lost`. */
-  summary: string
-  /** May quote a log. */
-  detail?: string | undefined
-  advice?: string | undefined
-  /** The id of the host that it is about. */
-  host?: string | undefined
-  project?: string | undefined
-  service?: string | undefined
 }
 
 /** `causes` has the ids of the faults that would explain it. The first that exists does. */

@@ -29,6 +29,7 @@ export const CustodySchema = v.strictObject({
     v.strictObject({
       ...transferEntries,
       to: v.optional(describedString('The id of a host. Absent while none fits.')),
+      /** When copying began. */
       since: TimestampSchema,
       max_age_ms: v.number(),
       failover: v.boolean(),
@@ -44,11 +45,13 @@ export const CustodySchema = v.strictObject({
       ),
     }),
   ),
+  /** The latest of each volume, and those of which old data is kept. */
   handovers: v.array(
     v.strictObject({
       ...transferEntries,
       via: v.picklist(['move', 'promotion', 'import']),
       taken: v.optional(described(TimestampSchema, 'For a promotion: when its copy was taken.')),
+      /** The new data is in place. */
       installed: v.boolean(),
       kept: described(
         v.array(v.strictObject({ host: v.string(), name: v.string() })),

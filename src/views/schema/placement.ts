@@ -15,6 +15,10 @@ export const HostSchema = v.strictObject({
   id: v.string(),
   name: v.string(),
   member: describedString("The id of the host's node."),
+  /**
+   * `degraded`: its node works, but its engine does not answer. `missing`: unreachable, but not yet
+   * for long enough that other hosts take over.
+   */
   state: v.picklist(['up', 'starting', 'degraded', 'drained', 'missing', 'gone']),
   left: v.optional(
     described(v.boolean(), 'It is missing or gone because it has run `serfnode leave`.'),
@@ -26,6 +30,7 @@ export const HostSchema = v.strictObject({
   capabilities: v.optional(
     v.array(describedString('A feature of Compose files that older hosts lack.')),
   ),
+  /** Includes replicas that are being removed. */
   replicas: CountSchema,
   warnings: v.array(v.string()),
   fetching: v.array(describedString('An image that the host is fetching.')),
@@ -43,6 +48,7 @@ export const ReplicaSchema = v.strictObject({
   service: v.string(),
   number: CountSchema,
   ready: v.boolean(),
+  /** It is being placed, or migrates to `host`. */
   moving: v.boolean(),
   host: v.optional(describedString('The id of its host.')),
   only: v.optional(describedString('For a global service: the id of the host that it belongs to.')),
@@ -50,6 +56,7 @@ export const ReplicaSchema = v.strictObject({
   since: v.optional(TimestampSchema),
   stuck: v.optional(describedString('Why it cannot be scheduled, or cannot leave its host.')),
   unfit: v.record(v.string(), describedString('Why the host with this id cannot run it.')),
+  /** Of its newest container. */
   status: v.optional(TaskStatusSchema),
   image: v.optional(describedString('The image that it runs, or will run first.')),
   version: v.optional(describedString('The version that it runs, or will run first.')),

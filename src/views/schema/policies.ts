@@ -12,6 +12,7 @@ export const JobSchema = v.strictObject({
   project: v.string(),
   service: v.string(),
   schedule: describedString('Its cron expression and time zone.'),
+  /** In the past while a run is due and cannot begin. */
   next_run: v.optional(described(TimestampSchema, 'Absent while the job is suspended.')),
   obstacle: v.optional(describedString('Why a run that is due does not begin.')),
   failure: v.optional(
@@ -53,6 +54,7 @@ export const AutoscalerSchema = v.strictObject({
   replicas: CountSchema,
   at_max: described(v.boolean(), 'The load has taken the service to its maximum.'),
   hold: v.optional(describedString('Why the number of replicas stands still.')),
+  /** The latest comes last. */
   steps: v.array(
     v.strictObject({
       time: TimestampSchema,

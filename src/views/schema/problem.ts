@@ -9,6 +9,7 @@ const faultEntries = {
     v.picklist(['critical', 'warning']),
     '`critical`: a service has no working replica.',
   ),
+  /** A clause with names only: `h1 is lost`. */
   summary: v.string(),
   detail: v.optional(describedString('May quote a log.')),
   advice: v.optional(v.string()),

@@ -19,6 +19,10 @@ export const ProjectServiceSchema = v.strictObject({
       'The version that a rollback returns to.',
     ),
   ),
+  /**
+   * `updating`: some replicas are not in the desired version yet. `stopped`: manually. `failed`: it
+   * makes no progress without help.
+   */
   state: v.picklist(['ready', 'starting', 'updating', 'stopping', 'stopped', 'failed']),
   wanted: described(CountSchema, 'The desired number of replicas.'),
   ready: described(CountSchema, 'The number of replicas that receive connections.'),
@@ -35,6 +39,7 @@ export const ProjectServiceSchema = v.strictObject({
       'Why the service failed, or why its last update was rolled back.',
     ),
   ),
+  /** `trouble` is about another version if the rollback has failed too. */
   rolled_back_from: v.optional(described(v.string(), 'The version whose update failed.')),
   is_blocked: v.optional(
     described(
@@ -70,6 +75,7 @@ export const ProjectServiceSchema = v.strictObject({
     v.array(describedString('Why replicas run on a host that the Compose file rules out.')),
   ),
   run: v.optional(describedString('For a job: the id of its current run.')),
+  /** `wanted` is 0 while it is suspended. */
   schedule: v.optional(describedString('For a scheduled job: its cron expression and time zone.')),
   replicas: v.array(
     v.strictObject({

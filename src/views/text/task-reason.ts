@@ -1,8 +1,11 @@
+import type { DeepReadonly } from '../../lib/described-schemas.ts'
 import { formatAge } from '../../spec/units.ts'
 import type { ReportedChild } from '../node-status.ts'
 
+type Task = DeepReadonly<ReportedChild>
+
 /** Why a child is in its state, and when it will be retried. */
-export const formatChildReason = (child: ReportedChild, nowMs: number): string => {
+export const formatChildReason = (child: Task, nowMs: number): string => {
   const { next_try, waiting_for, warnings, health } = child
   const retryInMs = next_try === undefined ? Number.NaN : Date.parse(next_try) - nowMs
   const parts = [
@@ -16,7 +19,7 @@ export const formatChildReason = (child: ReportedChild, nowMs: number): string =
   return parts.filter(Boolean).join('; ')
 }
 
-const formatLastExit = (child: ReportedChild, nowMs: number): string => {
+const formatLastExit = (child: Task, nowMs: number): string => {
   const { state, restarts, crash_loop } = child
   const reason = withLastLine(child)
   if (crash_loop) {
@@ -28,16 +31,13 @@ const formatLastExit = (child: ReportedChild, nowMs: number): string => {
   return restarts > 0 && reason ? `before: ${reason}` : ''
 }
 
-const withLastLine = ({ state, last_reason = '', last_lines = [] }: ReportedChild): string => {
+const withLastLine = ({ state, last_reason = '', last_lines = [] }: Task): string => {
   // A child's last output does not explain a manual stop.
   const last = state === 'stopped' ? undefined : last_lines.at(-1)
   return last_reason === '' || last === undefined ? last_reason : `${last_reason}: "${last}"`
 }
 
-const formatUnhealthy = (
-  { since, output }: NonNullable<ReportedChild['health']>,
-  nowMs: number,
-): string => {
+const formatUnhealthy = ({ since, output }: NonNullable<Task['health']>, nowMs: number): string => {
   const last = output?.split('\n').at(-1)
   const detail = last === undefined ? '' : `: "${last}"`
   return `unhealthy for ${formatAge(nowMs - Date.parse(since))}${detail}`

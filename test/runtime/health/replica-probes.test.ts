@@ -24,7 +24,7 @@ const observed = (
   const entries = Object.entries(specs)
   const { State, ...container } = inspected()
   const running = { ...State, Running: true, StartedAt: new Date(1_000).toISOString() }
-  const status = { state: 'running', warnings: [] as string[] } as TaskStatus
+  const status = { state: 'running', warnings: [] as readonly string[] } as TaskStatus
   return {
     rollout: {
       replicas: entries.map(([id, spec]) => ({ ...parseReplicaId(id), id, spec, intent: 'run' })),
