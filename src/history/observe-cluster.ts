@@ -8,6 +8,7 @@ import { isDown } from '../scheduler/liveness.ts'
 import { groupByService, isOwnerUp, type Slot } from '../scheduler/slots.ts'
 import { hostName, type ServiceRecord } from '../scheduler/state.ts'
 import type { ClusterView } from '../scheduler/view.ts'
+import { deriveReplicaState } from '../views/replica-state.ts'
 import type { Observation, Observations, StatusLevel } from './timeline.ts'
 
 /** `text` follows the subject's name. Undefined for a transient state. */
@@ -93,8 +94,8 @@ const describePlacement = (slot: Slot, { state, liveness }: ClusterView): Descri
 
 const describeReplica = (slot: Slot, view: ClusterView): Description => {
   const { owner, blocked } = slot
-  const report = isOwnerUp(slot, view.liveness) ? owner?.claim.report : undefined
-  if (!owner || !report) {
+  const { report, isLive } = deriveReplicaState(slot, view.liveness)
+  if (!owner || !report || !isLive) {
     return blocked === undefined ? undefined : ['down', `is not running: ${blocked}`]
   }
   const { state, health, crash_loop, last_reason = '' } = report.status

@@ -14,7 +14,7 @@ import { explainHeldByData } from '../scheduler/held-by-data.ts'
 import { isRemovedHost, REMOVED_HOST_MESSAGE } from '../scheduler/host-removal.ts'
 import type { RunStatus } from '../scheduler/jobs/run-status.ts'
 import { isDown } from '../scheduler/liveness.ts'
-import { type Slot, trustedReport } from '../scheduler/slots.ts'
+import type { Slot } from '../scheduler/slots.ts'
 import type { ClusterState, HostRecord } from '../scheduler/state.ts'
 import { type ClusterView, isWorking } from '../scheduler/view.ts'
 import { advertisedCapabilities } from '../spec/service/capabilities.ts'
@@ -22,6 +22,7 @@ import { HOST_BINDING_OPTION } from '../spec/service/host-ports.ts'
 import { toCustodyView } from './custody-view.ts'
 import { toAutoscalerViews, toJobViews } from './policy-views.ts'
 import { type DetailsContext, toReplicaDetails } from './replica-details.ts'
+import { deriveReplicaState } from './replica-state.ts'
 import type { HostSchema, PlacementSchema, ReplicaSchema } from './schema/placement.ts'
 import type { ServiceView } from './service-view.ts'
 import { toVolumeViews } from './volume-view.ts'
@@ -115,7 +116,7 @@ const toReplicaView = (slot: Slot, context: DetailsContext): ReplicaView => {
   const { state, liveness } = context.view
   const { serviceKey, number, globalHost, owner, target, claimants, run } = slot
   const [project, service] = splitServiceKey(serviceKey)
-  const report = target ? undefined : trustedReport(slot, liveness)
+  const { report, isReady = false } = target ? {} : deriveReplicaState(slot, liveness)
   const unfit = findUnfitHosts(slot, state)
   const stuck = slot.blocked ?? explainHeldByData(slot, state)
   const isMigration =
@@ -128,7 +129,7 @@ const toReplicaView = (slot: Slot, context: DetailsContext): ReplicaView => {
     unfit,
     ...(globalHost && { only: globalHost }),
     ...describeLocation(slot),
-    ready: report !== undefined && (report.isReady || report.serves === 'ready'),
+    ready: isReady,
     moving: !run && (isMigration || (stuck === undefined && !isPlaced)),
     ...(stuck !== undefined && { stuck }),
     ...(report && { status: report.status }),

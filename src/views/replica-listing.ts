@@ -15,12 +15,13 @@ import { toCatalogPorts } from '../scheduler/catalog-ports.ts'
 import { hasAnnouncedLeave } from '../scheduler/departed-hosts.ts'
 import { isDown } from '../scheduler/liveness.ts'
 import { findLineage, historyOf } from '../scheduler/releases/lineage.ts'
-import { groupByService, type Slot, trustedReport } from '../scheduler/slots.ts'
+import { groupByService, type Slot } from '../scheduler/slots.ts'
 import type { ServiceRecord } from '../scheduler/state.ts'
 import type { ClusterView } from '../scheduler/view.ts'
 import { routedAttachments } from '../spec/service/networking.ts'
 import { isOneOffSpec, type ServiceSpec } from '../spec/service/service-spec.ts'
 import { CRASH_LOOP, taskState, UNKNOWN } from '../spec/task/task-state.ts'
+import { deriveReplicaState, trustSuspectHost } from './replica-state.ts'
 
 /** By member name. */
 type MemberAddresses = ReadonlyMap<string, string>
@@ -134,12 +135,11 @@ const toReplica = (slot: Slot, context: ListingContext): CatalogReplica => {
 
 type Condition = Pick<CatalogReplica, 'health' | 'reason' | 'run' | 'since'>
 
-/** The report of a host that is only suspect still counts: its node may just be restarting. */
 const toCondition = (slot: Slot, host: CatalogHost | undefined, view: ClusterView): Condition => {
-  const trusted = trustedReport(slot, view.liveness)
-  if (host && host.state !== 'up' && trusted?.status.state !== 'done')
+  const replica = deriveReplicaState(slot, view.liveness)
+  if (host && host.state !== 'up' && replica.report?.status.state !== 'done')
     return { health: 'unknown', reason: `its host ${host.name} does not answer` }
-  const report = trusted ?? slot.owner?.claim.report
+  const report = trustSuspectHost(replica)
   if (!report) return { health: 'waiting', ...withReason(slot.blocked) }
   // The container of the old version does the work until the new one is ready.
   const { version, status } = report.predecessor ?? report

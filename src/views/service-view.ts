@@ -8,12 +8,13 @@ import type { ProjectPorts } from '../runtime/replicas/legacy/port-publisher.ts'
 import { createDependencyChecker, formatDependency } from '../scheduler/dependencies.ts'
 import { describeObstacle } from '../scheduler/dependency-obstacles.ts'
 import { listUnmetPlacements } from '../scheduler/held-by-data.ts'
-import { groupByService, type Slot, trustedReport } from '../scheduler/slots.ts'
+import { groupByService, type Slot } from '../scheduler/slots.ts'
 import { previousVersion, type ServiceRecord } from '../scheduler/state.ts'
 import { type ClusterView, isWorking, servicesWithClaims } from '../scheduler/view.ts'
 import { diffSpecs } from '../spec/service/diff-specs.ts'
 import { formatSchedule } from '../spec/service/policies.ts'
 import { isOneOffSpec, isSuspended } from '../spec/service/service-spec.ts'
+import { deriveReplicaState } from './replica-state.ts'
 import type { ProjectServiceSchema } from './schema/service.ts'
 import { determineStatus, failed, type StatusContext } from './service-status.ts'
 
@@ -48,7 +49,6 @@ const toServiceView = (
   const previous = previousVersion(service)?.spec
   const [project, name] = splitServiceKey(serviceKey)
   const slots = context.slotsByService.get(serviceKey) ?? []
-  const reports = slots.flatMap((slot) => trustedReport(slot, context.view.liveness) ?? [])
   const misplaced = listUnmetPlacements(slots, context.view.state)
   return {
     project,
@@ -66,7 +66,7 @@ const toServiceView = (
     }),
     ...(rolloutFailure && { trouble: rolloutFailure, rolled_back_from: rolloutFailure.version }),
     ...determineStatus(serviceKey, service, context),
-    ready: reports.filter(({ isReady, serves }) => isReady || serves === 'ready').length,
+    ready: slots.filter((slot) => deriveReplicaState(slot, context.view.liveness).isReady).length,
     open_at:
       context.localPorts.get(serviceKey)?.open ??
       context.legacyPorts.get(project)?.at.get(name) ??
@@ -89,7 +89,7 @@ const describeReplica = (
   slot: Slot,
   { view, dependencies }: StatusContext,
 ): ServiceView['replicas'][number] | undefined => {
-  const report = trustedReport(slot, view.liveness)
+  const { report } = deriveReplicaState(slot, view.liveness)
   if (!report) return undefined
   const { status, version } = report
   // Its host runs the stable version while the update is held, and reports no wait.
