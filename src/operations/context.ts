@@ -8,5 +8,5 @@ export type OperationContext = ConnectContext & {
   stdin: Stdin
 }
 
-/** For an operation whose result is a stream, such as the output of a container. */
+/** For an operation whose results arrive over time, such as a container's output or the moves of a drain. */
 export type StreamingContext = OperationContext & { out: Screen }

@@ -106,3 +106,37 @@ export const describeLeftover = ({ volume, node, child, target }: CollectableVol
     return `volume ${volume} (files that ${owner} shared with its children)`
   return `volume ${volume} (data of ${owner}, at ${target})`
 }
+
+/** A volume in the output of `gc --volumes --json`. */
+type CollectedVolume = Pick<CollectableVolume, 'volume' | 'node' | 'child' | 'target'> & {
+  removed: boolean
+  error?: string
+}
+
+export const removeVolumes = (
+  docker: Docker,
+  removable: readonly CollectableVolume[],
+): Promise<CollectedVolume[]> =>
+  Promise.all(
+    removable.map(async (leftover) => {
+      const error = await removeLeftover(docker, leftover)
+      return {
+        ...toCollectedVolume(leftover),
+        removed: error === undefined,
+        ...(error !== undefined && { error }),
+      }
+    }),
+  )
+
+export const toCollectedVolume = ({
+  volume,
+  node,
+  child,
+  target,
+}: CollectableVolume): CollectedVolume => ({
+  volume,
+  node,
+  ...(child !== undefined && { child }),
+  target,
+  removed: false,
+})

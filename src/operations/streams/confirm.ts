@@ -24,6 +24,16 @@ export const requireConsent = async (
   throw new CommandError('usage', consequence, { hint: `to confirm: ${command} --yes` })
 }
 
+/** Rejects unless the user accepts the consequence of an operation. */
+export type Consent = (consequence: string) => Promise<void>
+
+/** The consent of a command that has `--yes`. */
+export const askUnless =
+  (yes: boolean | undefined, command: string, context: PromptContext): Consent =>
+  async (consequence) => {
+    if (!yes) await requireConsent(consequence, command, context)
+  }
+
 /** Like `confirm`, but also takes the answer from a pipe. Undefined if the input just ends. */
 export const readAnswer = async (
   question: string,

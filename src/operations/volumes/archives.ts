@@ -3,9 +3,12 @@ import { pipeline, Readable } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import { finished } from 'node:stream/promises'
 import { createGunzip } from 'node:zlib'
+import { createProgress } from '../../lib/terminal/progress.ts'
 import { startAttachedHelper } from '../../runtime/attached-helper.ts'
 import type { VolumeEngine } from '../../runtime/volumes/copies/copy-volumes.ts'
 import { toVolumeAccess, volumePath } from '../../runtime/volumes/copies/workspace.ts'
+import { formatSize } from '../../spec/units.ts'
+import type { OperationContext } from '../context.ts'
 
 const TAR = 'tar --numeric-owner --acls --xattrs --xattrs-include=\'*\' -C "$1"'
 /** tar accepts an archive that was cut off between two files. With -R it says whether it saw the end mark. */
@@ -71,4 +74,25 @@ async function* decompress(archive: AsyncIterable<Uint8Array>): AsyncGenerator<U
   }
   // An error of the pipeline also ends the iteration.
   yield* first[0] === 0x1f && first[1] === 0x8b ? pipeline(all(), createGunzip(), () => {}) : all()
+}
+
+export async function* withProgress(
+  chunks: AsyncIterable<Uint8Array>,
+  verb: string,
+  { err }: OperationContext,
+) {
+  const progress = createProgress(err)
+  const intervalMs = progress.rewrites ? 200 : 10_000
+  let [bytes, shownAt] = [0, performance.now()]
+  try {
+    for await (const chunk of chunks) {
+      bytes += chunk.length
+      yield chunk
+      if (performance.now() - shownAt < intervalMs) continue
+      shownAt = performance.now()
+      progress.update(`${verb} ${formatSize(bytes)}`)
+    }
+  } finally {
+    progress.done()
+  }
 }

@@ -1,29 +1,19 @@
 // `serfnode volume ...`: the volumes of Compose services, on all hosts.
 
-import { requireHost } from '../../../connect/nodes/find-host.ts'
-import { CommandError } from '../../../lib/command-error.ts'
-import { toServiceKey } from '../../../lib/replica-key.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
-import { awaitCluster } from '../../../operations/hosts/await-cluster.ts'
-import { requireConsent } from '../../../operations/streams/confirm.ts'
-import { forgetVolumes } from '../../../operations/volumes/forget-volumes.ts'
-import { openHostAccess, openVolumeCluster } from '../../../operations/volumes/host-access.ts'
+import { askUnless } from '../../../operations/streams/confirm.ts'
+import { acceptVolume } from '../../../operations/volumes/accept-volume.ts'
+import { forgetLostVolume } from '../../../operations/volumes/forget-lost-volume.ts'
+import { openVolumeCluster } from '../../../operations/volumes/host-access.ts'
+import { removeCopy } from '../../../operations/volumes/remove-copy.ts'
 import {
   type ListedVolume,
   listClusterVolumes,
-  requireVolume,
 } from '../../../operations/volumes/volume-listing.ts'
-import { removeAnchors } from '../../../runtime/volumes/anchors/anchor-container.ts'
-import { parseCopyName } from '../../../spec/service/volume-copies.ts'
 import { formatAge, formatSize } from '../../../spec/units.ts'
-import { isUnderWay, nameOfHost, shortVolumeName } from '../../../views/diagnosis/custody-notes.ts'
-import type { PlacementView } from '../../../views/placement-view.ts'
-import type { VolumeView } from '../../../views/volume-view.ts'
+import { shortVolumeName } from '../../../views/diagnosis/custody-notes.ts'
 import { argument, defineCommand, jsonOption, option } from '../../command.ts'
 import { type Column, renderTable } from '../../output/table.ts'
-
-/** The length to which `ps` abbreviates the name of an anonymous volume. */
-const MIN_PREFIX_LENGTH = 12
 
 const COLUMNS: readonly Column<ListedVolume>[] = [
   { title: 'VOLUME', value: ({ name }) => shortVolumeName(name), rank: 0, overflow: 'never' },
@@ -76,38 +66,9 @@ export const volumeRm = defineCommand<{ name: string; on?: string; yes?: boolean
   examples: [['serfnode volume rm shop_data.superseded-20270115-020011-ab12', 'after a move']],
   runsIn: 'anywhere',
   run: async ({ name, on, yes }, context) => {
-    const cluster = await openVolumeCluster(context)
-    const volume = await requireVolume(cluster, name, on)
-    const { moves = [], standbys = [], handovers = [] } = cluster.placement.custody ?? {}
-    const copy = parseCopyName(volume.name)
-    const isAwaited = handovers.some(
-      ({ installed, volumes }) => !installed && volumes.includes(copy?.volume ?? ''),
-    )
-    if (!copy) {
-      throw volume.service
-        ? new CommandError('conflict', `${name} is the volume of a service, and no copy`, {
-            hint: 'to delete all data of its project: serfnode down -v',
-          })
-        : new CommandError('conflict', `${name} is no copy`, {
-            hint: `to delete it, on ${volume.host}: docker volume rm ${name}`,
-          })
-    }
-    if (isAwaited || [...moves.filter(isUnderWay), ...standbys].some(({ id }) => id === copy.id))
-      throw new CommandError('conflict', `${name} is still needed for a move or a standby copy`, {
-        hint: 'see: serfnode ps',
-      })
-    const access = await openHostAccess(cluster, volume.host_id)
-    const promotion = handovers.find(({ id, taken }) => id === copy.id && taken)
-    const loss = promotion ? `, with all that was written after ${promotion.taken}` : ''
-    if (!yes)
-      await requireConsent(
-        `${name} will be deleted from ${volume.host}${loss}`,
-        `serfnode ${context.argv.join(' ')}`,
-        context,
-      )
-    await removeAnchors(access.docker, (anchor) => anchor.volume === volume.name)
-    await access.docker.removeVolume(volume.name)
-    context.err.line(printable(`deleted volume ${name} from ${volume.host}`))
+    const consent = askUnless(yes, `serfnode ${context.argv.join(' ')}`, context)
+    const host = await removeCopy({ name, on }, consent, context)
+    context.err.line(printable(`deleted volume ${name} from ${host}`))
     return 0
   },
 })
@@ -123,21 +84,9 @@ export const volumeAccept = defineCommand<{ name: string; yes?: boolean }>({
   ],
   runsIn: 'anywhere',
   run: async ({ name, yes }, context) => {
-    const cluster = await openVolumeCluster(context)
-    const { moves = [], standbys = [] } = cluster.placement.custody ?? {}
-    const transfer = [...moves.filter(isUnderWay), ...standbys].find(
-      ({ to, volumes }) => to && volumes.includes(name),
-    )
-    if (!transfer)
-      throw new CommandError('conflict', `no volume ${name} has a standby copy or is being moved`, {
-        hint: 'see what the replicas wait for with: serfnode ps',
-      })
-    const [from, to] = [transfer.from, transfer.to].map((id) => nameOfHost(cluster.placement, id))
-    const access = await openHostAccess(cluster, transfer.from)
-    const consequence = `${transfer.services.join(', ')} will start on ${from}; if ${to} has taken over, both serve until they meet, and then what was written on ${from} is set aside`
-    if (!yes) await requireConsent(consequence, `serfnode volume accept ${name}`, context)
-    await access.request('accept', { volume: name })
-    context.err.line(printable(`accepted ${name} on ${from}`))
+    const consent = askUnless(yes, `serfnode volume accept ${name}`, context)
+    const host = await acceptVolume(name, consent, context)
+    context.err.line(printable(`accepted ${name} on ${host}`))
     return 0
   },
 })
@@ -151,39 +100,8 @@ export const volumeForget = defineCommand<{ name: string; yes?: boolean }>({
   examples: [['serfnode volume forget shop_data', 'there is no backup to restore']],
   runsIn: 'anywhere',
   run: async ({ name, yes }, context) => {
-    const host = await requireHost(context)
-    const placement = await awaitCluster(host)
-    const isSelected = (volume: VolumeView): boolean =>
-      volume.state === 'lost' && hasName(volume, name)
-    const { volumes = [] } = placement
-    const lost = volumes.filter(isSelected)
-    if (lost.length === 0) {
-      const names = volumes.flatMap((volume) => (volume.state === 'lost' ? volume.name : []))
-      throw new CommandError('conflict', `no volume called ${name} is missing`, {
-        hint:
-          names.length > 0
-            ? `missing volumes: ${[...new Set(names)].join(', ')}`
-            : 'see what the replicas wait for with: serfnode ps',
-      })
-    }
-    const consequence = describeConsequence(name, lost, placement)
-    if (!yes) await requireConsent(consequence, `serfnode volume forget ${name}`, context)
-    await forgetVolumes(host, isSelected)
+    await forgetLostVolume(name, askUnless(yes, `serfnode volume forget ${name}`, context), context)
     context.err.line(printable(`forgot volume ${name}`))
     return 0
   },
 })
-
-const hasName = ({ name, number }: VolumeView, text: string): boolean =>
-  name === text ||
-  (number !== undefined && text.length >= MIN_PREFIX_LENGTH && name.startsWith(text))
-
-const describeConsequence = (
-  name: string,
-  lost: readonly VolumeView[],
-  { hosts }: PlacementView,
-): string => {
-  const names = hosts.flatMap(({ id, name }) => (lost.some(({ host }) => host === id) ? name : []))
-  const services = new Set(lost.map(({ project, service }) => toServiceKey(project, service)))
-  return `${[...services].join(', ')} will start with an empty volume in place of ${name}, which was on ${names.join(', ')}`
-}

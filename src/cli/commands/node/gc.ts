@@ -1,21 +1,19 @@
-import type { Docker } from '../../../drivers/docker/client.ts'
-import { describeError } from '../../../lib/errors.ts'
 import { SILENT_LOG } from '../../../lib/log.ts'
+import {
+  type CollectedContainer,
+  collectContainers,
+} from '../../../operations/gc/collect-containers.ts'
 import {
   type CollectableVolume,
   describeLeftover,
   findLeftovers,
-  removeLeftover,
+  removeVolumes,
+  toCollectedVolume,
 } from '../../../operations/gc/leftover-volumes.ts'
-import {
-  findOrphanedHelpers,
-  removeOrphanedHelper,
-} from '../../../operations/gc/orphaned-helpers.ts'
 import { findLeftoverSharedVolumes } from '../../../operations/gc/shared-volumes.ts'
 import { guardOneOff } from '../../../operations/one-off/lease.ts'
 import { confirm } from '../../../operations/streams/confirm.ts'
 import { removeChildrenAfterNode } from '../../../runtime/children/auto-remove.ts'
-import { findOrphans, type Orphan, removeOrphans } from '../../../runtime/children/orphans.ts'
 import { removeUnusedFileVolumes } from '../../../runtime/files/file-volume.ts'
 import { type CommandContext, defineCommand, jsonOption, option } from '../../command.ts'
 
@@ -26,57 +24,6 @@ type GcCommandOptions = {
   json?: boolean
   after?: string
   oneOff?: string
-}
-
-/** A container in the output of `gc --json`. */
-type CollectedContainer = {
-  container: string
-  /** The node and child that it belonged to; a helper container has neither. */
-  node?: string
-  child?: string
-  state: string
-  removed: boolean
-  error?: string
-}
-
-/** A volume in the output of `gc --volumes --json`. */
-type CollectedVolume = Pick<CollectableVolume, 'volume' | 'node' | 'child' | 'target'> & {
-  removed: boolean
-  error?: string
-}
-
-const toCollectedContainer = ({
-  name,
-  node,
-  child,
-  state,
-}: Orphan): Omit<CollectedContainer, 'removed'> => ({
-  container: name,
-  node,
-  child,
-  state,
-})
-
-const collectContainers = async (
-  docker: Docker,
-  isSelected: (item: { cluster: string }) => boolean,
-  dryRun: boolean,
-): Promise<CollectedContainer[]> => {
-  // Skip orphans that another process is about to remove.
-  const orphans = (await findOrphans(docker)).filter(
-    (orphan) => isSelected(orphan) && !orphan.isBeingRemoved,
-  )
-  const helpers = (await findOrphanedHelpers(docker, Date.now() / 1000)).filter(isSelected)
-  const failures = dryRun ? [] : await removeOrphans(docker, orphans, SILENT_LOG)
-  const errors = new Map(failures.map(({ orphan, error }) => [orphan.id, describeError(error)]))
-  return [
-    ...orphans.map((orphan) => {
-      const error = errors.get(orphan.id)
-      const removed = !dryRun && error === undefined
-      return { ...toCollectedContainer(orphan), removed, ...(error !== undefined && { error }) }
-    }),
-    ...(await Promise.all(helpers.map((helper) => removeOrphanedHelper(docker, helper, dryRun)))),
-  ]
 }
 
 const printContainer = (
@@ -114,21 +61,6 @@ const confirmRemoval = async (
   if (answer === undefined) context.err.line('to remove them with all data: serfnode gc --volumes')
   return answer ?? false
 }
-
-const removeVolumes = (
-  docker: Docker,
-  removable: readonly CollectableVolume[],
-): Promise<CollectedVolume[]> =>
-  Promise.all(
-    removable.map(async (leftover) => {
-      const error = await removeLeftover(docker, leftover)
-      return {
-        ...toCollectedVolume(leftover),
-        removed: error === undefined,
-        ...(error !== undefined && { error }),
-      }
-    }),
-  )
 
 export const gc = defineCommand<GcCommandOptions>({
   summary: 'remove containers and volumes left behind by removed nodes',
@@ -190,17 +122,4 @@ export const gc = defineCommand<GcCommandOptions>({
     }
     return [...containers, ...removed].some(({ error }) => error !== undefined) ? 1 : 0
   },
-})
-
-const toCollectedVolume = ({
-  volume,
-  node,
-  child,
-  target,
-}: CollectableVolume): CollectedVolume => ({
-  volume,
-  node,
-  ...(child !== undefined && { child }),
-  target,
-  removed: false,
 })

@@ -1,0 +1,52 @@
+import { requireHost } from '../../connect/nodes/find-host.ts'
+import { CommandError } from '../../lib/command-error.ts'
+import { toServiceKey } from '../../lib/replica-key.ts'
+import type { PlacementView } from '../../views/placement-view.ts'
+import type { VolumeView } from '../../views/volume-view.ts'
+import type { OperationContext } from '../context.ts'
+import { awaitCluster } from '../hosts/await-cluster.ts'
+import type { Consent } from '../streams/confirm.ts'
+import { forgetVolumes } from './forget-volumes.ts'
+
+/** The length to which `ps` abbreviates the name of an anonymous volume. */
+const MIN_PREFIX_LENGTH = 12
+
+/** Lets the replicas that wait for a lost volume start with an empty one. */
+export const forgetLostVolume = async (
+  name: string,
+  consent: Consent,
+  context: OperationContext,
+): Promise<void> => {
+  const host = await requireHost(context)
+  const placement = await awaitCluster(host)
+  const isSelected = (volume: VolumeView): boolean =>
+    volume.state === 'lost' && hasName(volume, name)
+  const { volumes = [] } = placement
+  const lost = volumes.filter(isSelected)
+  if (lost.length === 0) {
+    const names = volumes.flatMap((volume) => (volume.state === 'lost' ? volume.name : []))
+    throw new CommandError('conflict', `no volume called ${name} is missing`, {
+      hint:
+        names.length > 0
+          ? `missing volumes: ${[...new Set(names)].join(', ')}`
+          : 'see what the replicas wait for with: serfnode ps',
+    })
+  }
+  const consequence = describeConsequence(name, lost, placement)
+  await consent(consequence)
+  await forgetVolumes(host, isSelected)
+}
+
+const hasName = ({ name, number }: VolumeView, text: string): boolean =>
+  name === text ||
+  (number !== undefined && text.length >= MIN_PREFIX_LENGTH && name.startsWith(text))
+
+const describeConsequence = (
+  name: string,
+  lost: readonly VolumeView[],
+  { hosts }: PlacementView,
+): string => {
+  const names = hosts.flatMap(({ id, name }) => (lost.some(({ host }) => host === id) ? name : []))
+  const services = new Set(lost.map(({ project, service }) => toServiceKey(project, service)))
+  return `${[...services].join(', ')} will start with an empty volume in place of ${name}, which was on ${names.join(', ')}`
+}

@@ -1,0 +1,43 @@
+import { CommandError } from '../../lib/command-error.ts'
+import { removeAnchors } from '../../runtime/volumes/anchors/anchor-container.ts'
+import { parseCopyName } from '../../spec/service/volume-copies.ts'
+import { isUnderWay } from '../../views/diagnosis/custody-notes.ts'
+import type { OperationContext } from '../context.ts'
+import type { Consent } from '../streams/confirm.ts'
+import { openHostAccess, openVolumeCluster } from './host-access.ts'
+import { requireVolume } from './volume-listing.ts'
+
+/** Deletes a superseded volume or an unneeded copy, and resolves to the name of its host. */
+export const removeCopy = async (
+  { name, on }: { name: string; on?: string | undefined },
+  consent: Consent,
+  context: OperationContext,
+): Promise<string> => {
+  const cluster = await openVolumeCluster(context)
+  const volume = await requireVolume(cluster, name, on)
+  const { moves = [], standbys = [], handovers = [] } = cluster.placement.custody ?? {}
+  const copy = parseCopyName(volume.name)
+  const isAwaited = handovers.some(
+    ({ installed, volumes }) => !installed && volumes.includes(copy?.volume ?? ''),
+  )
+  if (!copy) {
+    throw volume.service
+      ? new CommandError('conflict', `${name} is the volume of a service, and no copy`, {
+          hint: 'to delete all data of its project: serfnode down -v',
+        })
+      : new CommandError('conflict', `${name} is no copy`, {
+          hint: `to delete it, on ${volume.host}: docker volume rm ${name}`,
+        })
+  }
+  if (isAwaited || [...moves.filter(isUnderWay), ...standbys].some(({ id }) => id === copy.id))
+    throw new CommandError('conflict', `${name} is still needed for a move or a standby copy`, {
+      hint: 'see: serfnode ps',
+    })
+  const access = await openHostAccess(cluster, volume.host_id)
+  const promotion = handovers.find(({ id, taken }) => id === copy.id && taken)
+  const loss = promotion ? `, with all that was written after ${promotion.taken}` : ''
+  await consent(`${name} will be deleted from ${volume.host}${loss}`)
+  await removeAnchors(access.docker, (anchor) => anchor.volume === volume.name)
+  await access.docker.removeVolume(volume.name)
+  return volume.host
+}
