@@ -13,7 +13,7 @@ export const forgetVolumes = (
   isSelected: (volume: VolumeRecord) => boolean,
 ): void => {
   for (const [key, volume] of state.volumes) {
-    if (isSelected(volume)) table.put(volumeCodec.key(key), undefined)
+    if (isSelected(volume)) putRecord(table, volumeCodec, key, undefined)
   }
 }
 

@@ -1,4 +1,4 @@
-import { toServiceKey } from '../../lib/replica-key.ts'
+import { serviceKeyOf, toServiceKey } from '../../lib/replica-key.ts'
 import { withLastLine } from '../../lib/strings.ts'
 import type { TaskStatus } from '../../spec/task/status.ts'
 import { CRASH_LOOP, UNKNOWN } from '../../spec/task/task-state.ts'
@@ -16,14 +16,16 @@ const STARTING_STATES = ['waiting', 'pulling', 'starting']
 const START_LIMIT_MS = 600_000
 
 export const findServiceFaults = (input: DiagnosisInput): LinkedFault[] => {
-  const replicas = new Map(input.services.map((service) => [keyOf(service), [] as ReplicaView[]]))
+  const replicas = new Map(
+    input.services.map((service) => [serviceKeyOf(service), [] as ReplicaView[]]),
+  )
   for (const replica of input.placement.replicas)
     replicas.get(toServiceKey(replica.project, replica.service))?.push(replica)
   const services = input.services.filter(({ state, schedule }) => state !== 'stopping' && !schedule)
   const faults = services.map((service) =>
     service.run
       ? findFailedJob(service)
-      : findOutage(service, replicas.get(keyOf(service)) ?? [], input),
+      : findOutage(service, replicas.get(serviceKeyOf(service)) ?? [], input),
   )
   const isOut = (id: string): boolean =>
     faults.some(
@@ -38,13 +40,11 @@ export const findServiceFaults = (input: DiagnosisInput): LinkedFault[] => {
   )
 }
 
-const keyOf = ({ project, name }: ServiceView): string => toServiceKey(project, name)
-
 const dependencyIds = ({ project, needs }: ServiceView): string[] =>
   needs.map((name) => `service/${project}/${name}`)
 
 const about = (service: ServiceView) => ({
-  id: `service/${keyOf(service)}`,
+  id: `service/${serviceKeyOf(service)}`,
   project: service.project,
   service: service.name,
 })
@@ -54,7 +54,7 @@ const findOutage = (
   replicas: readonly ReplicaView[],
   input: DiagnosisInput,
 ): LinkedFault | undefined => {
-  const key = keyOf(service)
+  const key = serviceKeyOf(service)
   const verdicts = replicas.map((replica) => findFailing(replica, input))
   const failing = verdicts.flatMap((verdict) => verdict ?? [])
   const isNowhere = replicas.length === 0 && service.state === 'failed'
@@ -121,7 +121,7 @@ const findFailedJob = (service: ServiceView): LinkedFault | undefined => {
     ...about(service),
     kind: 'job-failed',
     severity: 'warning',
-    summary: `the job ${keyOf(service)} has failed`,
+    summary: `the job ${serviceKeyOf(service)} has failed`,
     detail: withLastLine(trouble?.reason, trouble?.lines),
     advice: 'correct the cause, then run it again: serfnode up',
   }
@@ -132,10 +132,10 @@ const findRollback = (service: ServiceView): LinkedFault | undefined => {
   if (!trouble || trouble.version === version) return undefined
   return {
     ...about(service),
-    id: `release/${keyOf(service)}`,
+    id: `release/${serviceKeyOf(service)}`,
     kind: 'rolled-back',
     severity: 'warning',
-    summary: `the update of ${keyOf(service)} was rolled back`,
+    summary: `the update of ${serviceKeyOf(service)} was rolled back`,
     detail: withLastLine(trouble.reason, trouble.lines),
     advice: 'correct the Compose file or the image, then: serfnode up',
   }
