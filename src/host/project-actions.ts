@@ -1,7 +1,6 @@
 // The calls of the projects API that need a running host: they read its view, or edit the shared table.
 
 import type { HostScheduling } from '../agent/host/host-scheduling.ts'
-import type { Standby } from '../agent/host/identity/standby.ts'
 import type { ProjectsApi } from '../api/server/projects-api.ts'
 import type { Table } from '../cluster/store/table.ts'
 import { replicaKey, toServiceKey } from '../lib/replica-key.ts'
@@ -47,6 +46,7 @@ import type { ServiceSpec } from '../spec/service/service-spec.ts'
 import type { DiagnosedPlacement } from '../views/diagnosis/problem.ts'
 import { toReleaseViews } from '../views/release-view.ts'
 import type { ServiceView } from '../views/service-view.ts'
+import type { Standby } from './identity/quarantine.ts'
 import { createPolicyActions } from './policy-actions.ts'
 
 type ProjectActionsOptions = {

@@ -4,7 +4,7 @@ import { createServer, type RequestListener } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { describe, type TestContext, test } from 'node:test'
-import { sendAlert } from '../../src/agent/host/policies/send-alert.ts'
+import { sendAlert } from '../../src/agent/host/send-alert.ts'
 import {
   formatAlert,
   toAlertPayload,

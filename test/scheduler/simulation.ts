@@ -3,8 +3,8 @@ import type { Table } from '../../src/cluster/store/table.ts'
 import { applyProject } from '../../src/scheduler/desired-state.ts'
 import type { ClusterView } from '../../src/scheduler/view.ts'
 import type { ServiceSpec } from '../../src/spec/service/service-spec.ts'
+import { pollThroughScreens } from './simulated-filter.ts'
 import { createSimulatedHost, isUp, type SimulatedHost } from './simulated-host.ts'
-import { pollThroughScreens } from './simulated-screen.ts'
 
 export const TICK_MS = 100
 

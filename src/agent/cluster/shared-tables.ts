@@ -1,6 +1,7 @@
 import type { Catalog } from '../../cluster/catalog/catalog.ts'
 import type { Member } from '../../cluster/catalog/member.ts'
 import type { TableEntry } from '../../cluster/store/entry.ts'
+import { type PeerScreen, screenTable } from '../../cluster/store/filter-table.ts'
 import { createKv } from '../../cluster/store/kv.ts'
 import { followPeers, parseChanges, peersToFollow } from '../../cluster/store/replication.ts'
 import { openTable, type PersistedTable, readTableFile } from '../../cluster/store/table-file.ts'
@@ -11,7 +12,6 @@ import { deadlineSignal, pause } from '../../lib/time.ts'
 import type { PeerChannel } from '../cluster/peer-channel.ts'
 import type { BootRecord } from '../node/boot.ts'
 import { KV_FILE } from '../node/paths.ts'
-import { type PeerScreen, screenTable } from './screen-table.ts'
 
 type SharedTablesOptions = {
   boot: BootRecord

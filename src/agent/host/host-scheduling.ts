@@ -6,6 +6,26 @@ import type { Catalog } from '../../cluster/catalog/catalog.ts'
 import { STATE_TABLE } from '../../cluster/catalog/tags.ts'
 import type { ProbeResults } from '../../cluster/rpc/prober.ts'
 import { wakeOnDockerEvent } from '../../drivers/docker/wake-on-event.ts'
+import { createHostAnchors } from '../../host/host-anchors.ts'
+import {
+  observeMembers,
+  readStaticFacts,
+  toLocalContainers,
+  toLocalVolumes,
+  toPortStatuses,
+  toReachFacts,
+  toSavedReports,
+} from '../../host/host-facts.ts'
+import { createIdentityGuard } from '../../host/identity/identity-guard.ts'
+import { type HostIdentity, hasConfiguredPeer } from '../../host/identity/open-identity.ts'
+import { openHostLegacy } from '../../host/network/host-legacy.ts'
+import { openHostNetwork } from '../../host/network/host-network.ts'
+import { createHostOneOffs } from '../../host/network/host-one-offs.ts'
+import { createPeerScreen } from '../../host/peer-filter.ts'
+import { createHostPolicies } from '../../host/policies/host-policies.ts'
+import type { PolicyContext } from '../../host/policies/policy-context.ts'
+import { createRemovalWatcher, type RemovalActions } from '../../host/removal-watcher.ts'
+import { createRunLogSaver } from '../../host/run-log-saver.ts'
 import { createWaker } from '../../lib/async.ts'
 import type { Logger } from '../../lib/log.ts'
 import { canConnectTcp } from '../../lib/net.ts'
@@ -34,30 +54,10 @@ import { readUsedAddresses } from '../network/proxy-service.ts'
 import { type BootRecord, findProxyPort } from '../node/boot.ts'
 import type { LocalEngine } from '../node/local-node.ts'
 import { REPLICA_FILES } from '../node/paths.ts'
-import { createHostAnchors } from './host-anchors.ts'
 import { createHostEngines } from './host-engines.ts'
-import {
-  observeMembers,
-  readStaticFacts,
-  toLocalContainers,
-  toLocalVolumes,
-  toPortStatuses,
-  toReachFacts,
-  toSavedReports,
-} from './host-facts.ts'
 import { openHostHealth } from './host-health.ts'
-import { createIdentityGuard } from './identity/identity-guard.ts'
-import { type HostIdentity, hasConfiguredPeer } from './identity/open-identity.ts'
 import { openHostImages } from './images/host-images.ts'
-import { openHostLegacy } from './network/host-legacy.ts'
-import { openHostNetwork } from './network/host-network.ts'
-import { createHostOneOffs } from './network/host-one-offs.ts'
-import { createPeerScreen } from './peer-screen.ts'
-import { createHostPolicies } from './policies/host-policies.ts'
-import type { PolicyContext } from './policies/policy-context.ts'
 import { createHostExtensions, type HostExtensionsOptions } from './projects/host-extensions.ts'
-import { createRemovalWatcher, type RemovalActions } from './removal-watcher.ts'
-import { createRunLogSaver } from './run-log-saver.ts'
 
 export type HostSchedulingOptions = RemovalActions &
   Pick<PolicyContext, 'problems'> &

@@ -1,11 +1,11 @@
+import { OPEN_SCREEN } from '../../cluster/store/filter-table.ts'
+import type { HostServices, HostServicesOptions } from '../../host/host-services.ts'
 import { untilAborted } from '../../lib/time.ts'
-import { OPEN_SCREEN } from '../cluster/screen-table.ts'
-import type { HostServices, HostServicesOptions } from '../host/host-services.ts'
 
 /** The Compose services of this node. Only a host has any, and loads the scheduler for them. */
 export const openNodeServices = async (options: HostServicesOptions): Promise<HostServices> =>
   options.settings.host
-    ? (await import('../host/host-services.ts')).createHostServices(options)
+    ? (await import('../../host/host-services.ts')).createHostServices(options)
     : {
         run: () => untilAborted(options.signal),
         api: undefined,

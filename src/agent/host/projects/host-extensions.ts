@@ -1,11 +1,11 @@
 // What a host does for projects besides running their replicas: it lists them in the catalog, runs
 // their handlers and templates, and admits them to the API.
 import type { ReplicaCatalog } from '../../../cluster/catalog/replicas/replica-catalog.ts'
+import { createHostSettings, type HostSettingsOptions } from '../../../host/host-settings.ts'
 import type { ObservedReplicas } from '../../../runtime/replicas/observed-replicas.ts'
 import { rankHandlerHosts, readProjectHandlers } from '../../../scheduler/project-handlers.ts'
 import { type ClusterView, isSyncing } from '../../../scheduler/view.ts'
 import { toReplicaListing } from '../../../views/replica-listing.ts'
-import { createHostSettings, type HostSettingsOptions } from '../settings/host-settings.ts'
 import type { ApiCallers } from './api-callers.ts'
 import type { HandlerAssignment } from './project-handlers.ts'
 import { createReplicaTemplates, type ReplicaTemplatesOptions } from './replica-templates.ts'

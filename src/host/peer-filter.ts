@@ -1,0 +1,57 @@
+// Keeps a host's tables from the hosts that were removed, and their changes out of its tables.
+
+import type { Catalog } from '../cluster/catalog/catalog.ts'
+import type { Member } from '../cluster/catalog/member.ts'
+import { STATE_TABLE } from '../cluster/catalog/tags.ts'
+import type { PeerScreen } from '../cluster/store/filter-table.ts'
+import type { Table } from '../cluster/store/table.ts'
+import { isRemovedHost, isRemovedMember } from '../scheduler/host-removal.ts'
+import { hostSpecCodec } from '../scheduler/records/kinds.ts'
+import { createStateDecoder } from '../scheduler/records/state-reader.ts'
+
+type PeerScreenOptions = {
+  self: string
+  table: Pick<Table, 'records' | 'get'>
+  catalog: Pick<Catalog, 'snapshot'>
+  /** The member has the id of a host that is another machine. */
+  isOutranked?(member: Member): boolean
+  /** Whether this host still waits for the first records from a peer. */
+  isSyncing(): boolean
+}
+
+export const createPeerScreen = ({
+  self,
+  table,
+  catalog,
+  isSyncing,
+  isOutranked,
+}: PeerScreenOptions): PeerScreen => {
+  const decodeState = createStateDecoder()
+  // Not the scheduler's view: a removal and the secrets set after it may arrive in one response.
+  const readHostSpecs = () =>
+    decodeState(table.records().filter(({ key }) => key.startsWith(hostSpecCodec.prefix)))
+
+  return {
+    sources: (tableName, members) => {
+      const state = readHostSpecs()
+      // Plain nodes would serve the other tables to a removed host, so it asks the hosts first.
+      if (isRemovedHost(state, self) || (tableName !== STATE_TABLE && isSyncing())) return []
+      return members.filter(
+        (member) =>
+          !isRemovedMember(state, { id: member.id, host: member.tags[STATE_TABLE] }) &&
+          !isOutranked?.(member),
+      )
+    },
+    standing: (tableName, id) => {
+      const state = readHostSpecs()
+      const host = catalog.snapshot().members.find((member) => member.id === id)?.tags[STATE_TABLE]
+      const isForHosts = tableName === STATE_TABLE
+      if (host !== undefined && isRemovedHost(state, host)) {
+        const entry = isForHosts ? table.get(hostSpecCodec.key(host)) : undefined
+        return { kind: 'removed', notice: entry ? [entry] : [] }
+      }
+      const hasRemovals = [...state.hostSpecs.values()].some(({ removed }) => removed)
+      return { kind: isForHosts && hasRemovals && host === undefined ? 'unidentified' : 'member' }
+    },
+  }
+}

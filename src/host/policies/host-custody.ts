@@ -1,0 +1,76 @@
+// Connects the custodian to the engines of this host and the others.
+import type { Docker } from '../../drivers/docker/client.ts'
+import { monotonicNow } from '../../lib/time.ts'
+import { type Custodian, createCustodian } from '../../policies/custody/custodian.ts'
+import type { VolumeDriver } from '../../policies/custody/volume-driver.ts'
+import { LABEL } from '../../runtime/labels.ts'
+import { isHostNode } from '../../runtime/replicas/find-host-node.ts'
+import {
+  installVolume,
+  removeWithHelpers,
+  setAsideVolume,
+  VolumeCopyError,
+  type VolumeEngine,
+} from '../../runtime/volumes/copies/copy-volumes.ts'
+import { openVolumeMove } from '../../runtime/volumes/copies/move-volumes.ts'
+import type { LocalVolumeEngine } from '../../runtime/volumes/copies/quiesce.ts'
+import {
+  claimStandbyCopy,
+  sendStandbyCopy,
+  snapshotVolumes,
+} from '../../runtime/volumes/copies/standby-copies.ts'
+import { findHostPath } from '../../runtime/volumes/shareable-mounts.ts'
+import { hostName } from '../../scheduler/state.ts'
+import { copyName } from '../../spec/service/volume-copies.ts'
+import type { PolicyContext } from './policy-context.ts'
+
+export const createHostCustody = (context: PolicyContext): Custodian => {
+  const {
+    self,
+    engine: { docker, inspect, socketPath },
+  } = context
+
+  const local = (): LocalVolumeEngine => {
+    const view = context.view()
+    return {
+      docker,
+      name: view ? hostName(view.state, self) : self,
+      image: inspect.Image,
+      socket: findHostPath(socketPath, inspect.Mounts) ?? socketPath,
+      pauses: context.pauses,
+    }
+  }
+
+  const remote = async (hostId: string): Promise<VolumeEngine> => {
+    const view = context.view()
+    const engine = view && context.remoteEngines(view).find(({ id }) => id === hostId)
+    const image = engine && (await findNodeImage(engine.docker))
+    if (engine && image) return { ...engine, image }
+    throw new VolumeCopyError('the other host does not answer')
+  }
+
+  const driver: VolumeDriver = {
+    openMove: async (move, signal) => openVolumeMove(local(), await remote(move.to), move, signal),
+    sendCopy: async (request, signal) =>
+      sendStandbyCopy(local(), await remote(request.to), request, signal),
+    snapshot: (request, signal) => snapshotVolumes(local(), request, signal),
+    claimCopy: (series, volumes) =>
+      claimStandbyCopy(
+        local(),
+        volumes.map((name) => copyName(name, 'standby', series)),
+      ),
+    install: ({ id, copy, volumes }, name) =>
+      installVolume(local(), name, {
+        handoverId: id,
+        source: copy ? copyName(name, 'standby', copy.series) : copyName(name, 'incoming', id),
+        service: volumes.find((volume) => volume.name === name)?.service,
+        folder: copy && `${copy.takenAt}`,
+      }),
+    setAside: ({ id }, name) => setAsideVolume(local(), name, id),
+    remove: (name) => removeWithHelpers(docker, name),
+  }
+  return createCustodian({ ...context, driver, now: monotonicNow })
+}
+
+const findNodeImage = async (docker: Docker): Promise<string | undefined> =>
+  (await docker.listContainers({ labels: [LABEL.image] })).find(isHostNode)?.ImageID

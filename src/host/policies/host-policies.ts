@@ -1,0 +1,57 @@
+// Runs the policies after each pass of the scheduler, while its view matches the table. Each is
+// loaded when a project first uses it.
+import { describeError } from '../../lib/errors.ts'
+import { RESYNC_MS } from '../../lib/time.ts'
+import { readAlertSettings } from '../../policies/alerts/alert-settings.ts'
+import { type ClusterView, isSyncing } from '../../scheduler/view.ts'
+import type { HostPolicy, PolicyContext } from './policy-context.ts'
+
+export const createHostPolicies = (context: PolicyContext) => {
+  const { table, log } = context
+  const active = new Set<HostPolicy>()
+
+  const onDemand = <Policy extends HostPolicy>(
+    load: () => Promise<(context: PolicyContext) => Policy>,
+  ) => {
+    let loading: Promise<Policy> | undefined
+    return (): Promise<Policy> => {
+      loading ??= load().then((create) => {
+        const policy = create(context)
+        active.add(policy)
+        context.wake()
+        return policy
+      })
+      return loading
+    }
+  }
+  const schedules = onDemand(async () => (await import('./host-schedules.ts')).createHostSchedules)
+  const autoscaling = onDemand(
+    async () => (await import('./host-autoscaling.ts')).createHostAutoscaling,
+  )
+  const alerts = onDemand(async () => (await import('./host-alerts.ts')).createHostAlerts)
+  const custody = onDemand(async () => (await import('./host-custody.ts')).createHostCustody)
+
+  /** A fault in one policy must not stop the scheduler, or the others. */
+  const updateOne = (policy: HostPolicy, view: ClusterView): number => {
+    try {
+      return policy.update(view)
+    } catch (error) {
+      log.error({ error: describeError(error) }, 'could not apply a policy')
+      return RESYNC_MS
+    }
+  }
+
+  const update: HostPolicy['update'] = (view) => {
+    if (isSyncing(view)) return Number.POSITIVE_INFINITY
+    for (const { spec } of view.state.services.values()) {
+      if (spec.schedule) void schedules()
+      if (spec.autoscale) void autoscaling()
+      if (spec.standby) void custody()
+    }
+    if (view.state.custody.hosts.size > 0) void custody()
+    if (readAlertSettings(table, view.state).length > 0) void alerts()
+    return Math.min(...[...active].map((policy) => updateOne(policy, view)))
+  }
+
+  return { update, schedules, autoscaling, alerts, custody }
+}

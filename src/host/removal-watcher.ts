@@ -1,0 +1,48 @@
+// What a node does when it learns that its host was removed from the cluster.
+import { describeError } from '../lib/errors.ts'
+import type { Logger } from '../lib/log.ts'
+import type { HostStore } from '../runtime/replicas/host-store.ts'
+import { isRemovedHost, REMOVED_HOST_MESSAGE, successorId } from '../scheduler/host-removal.ts'
+import type { ClusterView } from '../scheduler/view.ts'
+
+export type RemovalActions = {
+  /** Leaves the cluster. */
+  leave(): Promise<void>
+  /** Starts the host's part of the node again, which then reads its id anew. */
+  reopen(): void
+  onProblem(topic: string, problem: string | undefined): void
+}
+
+type RemovalWatcherOptions = RemovalActions & {
+  /** The node has started without saved state, so a user has just added it. */
+  isNew: boolean
+  store: Pick<HostStore, 'change'>
+  log: Logger
+}
+
+/** Returns the function to call with each view. It says whether to act on that view. */
+export const createRemovalWatcher = (options: RemovalWatcherOptions) => {
+  const { isNew, store, log } = options
+  let action: Promise<void> | undefined
+
+  /** The id came from a Docker network that the removed host left behind. */
+  const rejoin = async (removedId: string): Promise<void> => {
+    await store.change({ id: successorId(removedId) })
+    options.reopen()
+  }
+
+  const stayOut = async (): Promise<void> => {
+    log.warn({}, REMOVED_HOST_MESSAGE)
+    options.onProblem('removed', REMOVED_HOST_MESSAGE)
+    await options.leave()
+  }
+
+  return ({ self, state }: ClusterView): boolean => {
+    if (!isRemovedHost(state, self)) return true
+    action ??= (isNew ? rejoin(self) : stayOut()).catch((error: unknown) => {
+      log.error({ error: describeError(error) }, 'could not act on the removal of this host')
+      action = undefined
+    })
+    return !isNew
+  }
+}
