@@ -6,7 +6,7 @@ import {
 import { createServiceNetwork } from '../agent/host/service-network.ts'
 import type { LocalEngine } from '../agent/node/local-node.ts'
 import type { ProjectsApi } from '../api/server/projects-api.ts'
-import { CLOSED_SCREEN, OPEN_SCREEN, type PeerScreen } from '../cluster/store/filter-table.ts'
+import { CLOSED_FILTER, OPEN_FILTER, type PeerFilter } from '../cluster/store/filter-table.ts'
 import { observeCluster } from '../history/observe-cluster.ts'
 import { createTimeline } from '../history/timeline.ts'
 import { createFeed } from '../lib/feed.ts'
@@ -23,7 +23,7 @@ import type { ServiceView } from '../views/service-view.ts'
 import { createDepartures, type DepartureActions } from './departures.ts'
 import { listHostWarnings } from './host-warnings.ts'
 import { openHostIdentity } from './identity/open-identity.ts'
-import { createStandby, type Standby } from './identity/quarantine.ts'
+import { createQuarantine, type Quarantine } from './identity/quarantine.ts'
 import { createProjectActions } from './project-actions.ts'
 
 export type HostServicesOptions = Omit<
@@ -51,7 +51,7 @@ export const createHostServices = (options: HostServicesOptions) => {
   let view: ClusterView | undefined
   let serviceViews: readonly ServiceView[] = []
   let problem: string | undefined
-  let standby: Standby | undefined
+  let quarantine: Quarantine | undefined
 
   const describe = (current: ClusterView) => {
     const [clock, { members }] = [Date.now(), options.catalog.snapshot()]
@@ -71,24 +71,24 @@ export const createHostServices = (options: HostServicesOptions) => {
     // timeline.
     if (!isSyncing(next)) timeline.record(observeCluster(next), Date.now())
     followDepartures(next.state)
-    options.records.onScreenChange()
+    options.records.onFilterChange()
     feed.publish(['changed'])
   }
 
   const onProblem = (reason: string | undefined): void => {
     problem = reason
-    options.records.onScreenChange()
+    options.records.onFilterChange()
     options.onProblem('services', reason && `no services run here: ${reason}`)
   }
 
-  const standBy = async (next: Standby): Promise<void> => {
-    ;[standby, host, view, serviceViews] = [next, undefined, undefined, []]
+  const runQuarantine = async (next: Quarantine): Promise<void> => {
+    ;[quarantine, host, view, serviceViews] = [next, undefined, undefined, []]
     options.onChildren([])
     for (const topic of ['notices', 'networks']) options.onProblem(topic, undefined)
-    options.records.onScreenChange()
+    options.records.onFilterChange()
     feed.publish(['changed'])
     await next.run()
-    standby = undefined
+    quarantine = undefined
   }
 
   /** Resolves to true if the host has asked to be opened again. */
@@ -109,7 +109,7 @@ export const createHostServices = (options: HostServicesOptions) => {
       const common = { ...options, engine: localEngine, reopen: () => cleanup.abort(), signal }
       const identity = await openHostIdentity(common)
       if (identity.store.current().standing === 'clone') {
-        await standBy(createStandby({ ...common, identity }))
+        await runQuarantine(createQuarantine({ ...common, identity }))
       } else {
         host = await openHostScheduling({ ...common, identity, net: opened.net, onView, problems })
         await Promise.all([opened.routesSet, host.run()])
@@ -125,7 +125,7 @@ export const createHostServices = (options: HostServicesOptions) => {
   ): Promise<{ host: HostScheduling; view: ClusterView }> => {
     const until = performance.now() + READY_TIMEOUT_MS
     for (; performance.now() < until && !options.signal.aborted; await pause(20)) {
-      if (standby?.isActive()) throw new SchedulerError('conflict', standby.reason())
+      if (quarantine?.isActive()) throw new SchedulerError('conflict', quarantine.reason())
       if (host && view && !(mustBeSynced && isSyncing(view))) return { host, view }
     }
     const reason = `this host cannot run services yet: ${problem ?? 'its node is starting'}`
@@ -137,7 +137,7 @@ export const createHostServices = (options: HostServicesOptions) => {
       awaitHost,
       describe,
       serviceViews: () => serviceViews,
-      activeStandby: () => (standby?.isActive() ? standby : undefined),
+      activeQuarantine: () => (quarantine?.isActive() ? quarantine : undefined),
     }),
     problems,
     list: () => serviceViews,
@@ -158,7 +158,8 @@ export const createHostServices = (options: HostServicesOptions) => {
       Object.entries(view?.state.hosts.get(view.self)?.claims ?? {}).some(
         ([key, { report }]) => isInProject(key, project) && report?.status.name === child,
       ),
-    screen: (): PeerScreen => host?.screen ?? (!problem && !standby ? CLOSED_SCREEN : OPEN_SCREEN),
+    screen: (): PeerFilter =>
+      host?.screen ?? (!problem && !quarantine ? CLOSED_FILTER : OPEN_FILTER),
   }
 }
 

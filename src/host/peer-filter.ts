@@ -3,13 +3,13 @@
 import type { Catalog } from '../cluster/catalog/catalog.ts'
 import type { Member } from '../cluster/catalog/member.ts'
 import { STATE_TABLE } from '../cluster/catalog/tags.ts'
-import type { PeerScreen } from '../cluster/store/filter-table.ts'
+import type { PeerFilter } from '../cluster/store/filter-table.ts'
 import type { Table } from '../cluster/store/table.ts'
 import { isRemovedHost, isRemovedMember } from '../scheduler/host-removal.ts'
 import { hostSpecCodec } from '../scheduler/records/kinds.ts'
 import { createStateDecoder } from '../scheduler/records/state-reader.ts'
 
-type PeerScreenOptions = {
+type PeerFilterOptions = {
   self: string
   table: Pick<Table, 'records' | 'get'>
   catalog: Pick<Catalog, 'snapshot'>
@@ -19,13 +19,13 @@ type PeerScreenOptions = {
   isSyncing(): boolean
 }
 
-export const createPeerScreen = ({
+export const createPeerFilter = ({
   self,
   table,
   catalog,
   isSyncing,
   isOutranked,
-}: PeerScreenOptions): PeerScreen => {
+}: PeerFilterOptions): PeerFilter => {
   const decodeState = createStateDecoder()
   // Not the scheduler's view: a removal and the secrets set after it may arrive in one response.
   const readHostSpecs = () =>

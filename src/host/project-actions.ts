@@ -46,7 +46,7 @@ import type { ServiceSpec } from '../spec/service/service-spec.ts'
 import type { DiagnosedPlacement } from '../views/diagnosis/problem.ts'
 import { toReleaseViews } from '../views/release-view.ts'
 import type { ServiceView } from '../views/service-view.ts'
-import type { Standby } from './identity/quarantine.ts'
+import type { Quarantine } from './identity/quarantine.ts'
 import { createPolicyActions } from './policy-actions.ts'
 
 type ProjectActionsOptions = {
@@ -55,14 +55,14 @@ type ProjectActionsOptions = {
   describe(view: ClusterView): DiagnosedPlacement
   serviceViews(): readonly ServiceView[]
   /** Present while this machine has a copy of another host's identity. */
-  activeStandby(): Standby | undefined
+  activeQuarantine(): Quarantine | undefined
 }
 
 export const createProjectActions = ({
   awaitHost,
   describe,
   serviceViews,
-  activeStandby,
+  activeQuarantine,
 }: ProjectActionsOptions): Omit<
   ProjectsApi,
   'list' | 'changes' | 'health' | 'timeline' | 'problems'
@@ -180,13 +180,13 @@ export const createProjectActions = ({
       try {
         return describe(simulate((await awaitHost()).view, hypothesis))
       } catch (error) {
-        const standby = activeStandby()
-        if (standby) return standby.placement()
+        const quarantine = activeQuarantine()
+        if (quarantine) return quarantine.placement()
         throw error
       }
     },
     updateHost: (name, changes) =>
-      activeStandby()?.decide(name, changes) ??
+      activeQuarantine()?.decide(name, changes) ??
       updateState((table, view) => updateHostSpec(table, view, name, changes)),
     settings: async () => {
       const { host, view } = await awaitHost()

@@ -7,9 +7,9 @@ import { createSharedTables } from '../../src/agent/cluster/shared-tables.ts'
 import { createCatalog } from '../../src/cluster/catalog/catalog.ts'
 import type { Member } from '../../src/cluster/catalog/member.ts'
 import { STATE_TABLE } from '../../src/cluster/catalog/tags.ts'
-import { screenTable } from '../../src/cluster/store/filter-table.ts'
+import { filterTable } from '../../src/cluster/store/filter-table.ts'
 import { createTable } from '../../src/cluster/store/table.ts'
-import { createPeerScreen } from '../../src/host/peer-filter.ts'
+import { createPeerFilter } from '../../src/host/peer-filter.ts'
 import { untilAborted } from '../../src/lib/time.ts'
 import { hostSpecCodec } from '../../src/scheduler/records/kinds.ts'
 import { listedMember } from '../cluster/catalog/random.ts'
@@ -19,21 +19,21 @@ import { untilEqual } from '../support/eventually.ts'
 const [SECOND, THIRD, PLAIN] = ['web-2.000002', 'web-3.000003', 'web-4.000004']
 
 /** The screen of h1. */
-const setUp = (options: Partial<Parameters<typeof createPeerScreen>[0]> = {}) => {
+const setUp = (options: Partial<Parameters<typeof createPeerFilter>[0]> = {}) => {
   const table = createTable({ by: 'h1', incarnation: 'a', now: Date.now })
   table.put('password', 'secret')
   table.put(hostSpecCodec.key('h2'), { isDrained: true })
   const catalog = createCatalog({ self: 'web-1.000001' })
   const hosts = [2, 3].map((n) => listedMember(n, { tags: { [STATE_TABLE]: `h${n}`, kv: '1' } }))
   catalog.apply([...hosts, listedMember(4)])
-  const screen = createPeerScreen({
+  const screen = createPeerFilter({
     self: 'h1',
     table,
     catalog,
     isSyncing: () => false,
     ...options,
   })
-  const open = (name: string, peer: string) => screenTable(table, () => screen.standing(name, peer))
+  const open = (name: string, peer: string) => filterTable(table, () => screen.standing(name, peer))
   return {
     catalog,
     screen,

@@ -3,7 +3,7 @@ import type { Table } from '../../src/cluster/store/table.ts'
 import { applyProject } from '../../src/scheduler/desired-state.ts'
 import type { ClusterView } from '../../src/scheduler/view.ts'
 import type { ServiceSpec } from '../../src/spec/service/service-spec.ts'
-import { pollThroughScreens } from './simulated-filter.ts'
+import { pollThroughFilters } from './simulated-filter.ts'
 import { createSimulatedHost, isUp, type SimulatedHost } from './simulated-host.ts'
 
 export const TICK_MS = 100
@@ -78,7 +78,7 @@ export const createSimulation = (count: number, seed = 1) => {
       const key = `${to.agent} ${from.agent}`
       if (inFlight.has(key) || indexes.get(key) === from.table.index() || !canReceive(to, from))
         continue
-      const response = pollThroughScreens(to, from, indexes.get(key))
+      const response = pollThroughFilters(to, from, indexes.get(key))
       if (!response) continue
       const { index, records } = response
       const { table } = to

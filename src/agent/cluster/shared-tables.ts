@@ -1,7 +1,7 @@
 import type { Catalog } from '../../cluster/catalog/catalog.ts'
 import type { Member } from '../../cluster/catalog/member.ts'
 import type { TableEntry } from '../../cluster/store/entry.ts'
-import { type PeerScreen, screenTable } from '../../cluster/store/filter-table.ts'
+import { filterTable, type PeerFilter } from '../../cluster/store/filter-table.ts'
 import { createKv } from '../../cluster/store/kv.ts'
 import { followPeers, parseChanges, peersToFollow } from '../../cluster/store/replication.ts'
 import { openTable, type PersistedTable, readTableFile } from '../../cluster/store/table-file.ts'
@@ -17,7 +17,7 @@ type SharedTablesOptions = {
   boot: BootRecord
   catalog: Catalog
   channel: Pick<PeerChannel, 'fetch'>
-  screen(): PeerScreen
+  screen(): PeerFilter
   /** Publishes the member tags that tell peers which tables this node has. */
   onTables(tags: Readonly<Record<string, string>>): void
   onProblem(topic: string, problem: string | undefined): void
@@ -36,7 +36,7 @@ export const createSharedTables = async (options: SharedTablesOptions) => {
   const { boot, catalog, channel, onProblem, kvFile = KV_FILE } = options
   const tables = new Map<string, PersistedTable>()
   const syncProblems = new Map<string, string>()
-  const screenChanges = createNotifier()
+  const filterChanges = createNotifier()
   let tags: Record<string, string> = {}
 
   /** Undefined removes a tag. */
@@ -136,7 +136,7 @@ export const createSharedTables = async (options: SharedTablesOptions) => {
       purgeRegularly(),
       runOnEachChange(table.changes(signal), advertiseAndSave),
       runOnEachChange(catalog.changes(signal), updatePeers),
-      runOnEachChange(screenChanges.changes(signal), updatePeers),
+      runOnEachChange(filterChanges.changes(signal), updatePeers),
     ])
     if (tables.get(name) === table) tables.delete(name)
   }
@@ -147,7 +147,7 @@ export const createSharedTables = async (options: SharedTablesOptions) => {
     table: (name: string, peer?: string) => {
       const table = tables.get(name)
       if (!table || peer === undefined) return table
-      return screenTable(table, () => options.screen().standing(name, peer))
+      return filterTable(table, () => options.screen().standing(name, peer))
     },
     /** The entries of a table that is shared now, without its tombstones. */
     entries: (name: string): TableEntry[] | undefined => tables.get(name)?.records(),
@@ -155,7 +155,7 @@ export const createSharedTables = async (options: SharedTablesOptions) => {
     setTags,
     fetchRecords,
     /** Chooses again which peers to follow. */
-    onScreenChange: screenChanges.notify,
+    onFilterChange: filterChanges.notify,
     /** Why the table does not receive the changes of some live member. */
     syncProblem: (name: string): string | undefined =>
       [...syncProblems].find(([key]) => key.startsWith(`${name} `))?.[1],

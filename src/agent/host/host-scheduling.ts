@@ -21,7 +21,7 @@ import { type HostIdentity, hasConfiguredPeer } from '../../host/identity/open-i
 import { openHostLegacy } from '../../host/network/host-legacy.ts'
 import { openHostNetwork } from '../../host/network/host-network.ts'
 import { createHostOneOffs } from '../../host/network/host-one-offs.ts'
-import { createPeerScreen } from '../../host/peer-filter.ts'
+import { createPeerFilter } from '../../host/peer-filter.ts'
 import { createHostPolicies } from '../../host/policies/host-policies.ts'
 import type { PolicyContext } from '../../host/policies/policy-context.ts'
 import { createRemovalWatcher, type RemovalActions } from '../../host/removal-watcher.ts'
@@ -275,7 +275,7 @@ export const openHostScheduling = async (options: HostSchedulingOptions) => {
   }
   return {
     table,
-    screen: createPeerScreen({
+    screen: createPeerFilter({
       self,
       table,
       catalog,

@@ -1,4 +1,4 @@
-import { OPEN_SCREEN } from '../../cluster/store/filter-table.ts'
+import { OPEN_FILTER } from '../../cluster/store/filter-table.ts'
 import type { HostServices, HostServicesOptions } from '../../host/host-services.ts'
 import { untilAborted } from '../../lib/time.ts'
 
@@ -10,5 +10,5 @@ export const openNodeServices = async (options: HostServicesOptions): Promise<Ho
         run: () => untilAborted(options.signal),
         api: undefined,
         isReplicaOf: () => false,
-        screen: () => OPEN_SCREEN,
+        screen: () => OPEN_FILTER,
       }

@@ -1,7 +1,7 @@
 import type { LocalNodeState } from '../../cluster/catalog/local-node-state.ts'
 import type { NodeAdvertisement } from '../../cluster/catalog/tags.ts'
 import { readPeers, savePeers } from '../../cluster/partition/peers-file.ts'
-import type { PeerScreen } from '../../cluster/store/filter-table.ts'
+import type { PeerFilter } from '../../cluster/store/filter-table.ts'
 import { answerBuiltinQuery } from '../../events/bus/queries/builtin-queries.ts'
 import { deferred } from '../../lib/async.ts'
 import { createNodeClock } from '../cluster/clock.ts'
@@ -30,7 +30,7 @@ type ClusterPartsOptions = {
   proxy: Pick<NodeProxy, 'useSecret'>
   events: AgentEvents
   isDrained(): boolean
-  screen(): PeerScreen
+  screen(): PeerFilter
   /** The ports that the relay publishes have changed. */
   onPublished(): void
   restart(): void

@@ -13,7 +13,7 @@ export type PeerStanding =
   | { kind: 'member' | 'unidentified' }
   | { kind: 'removed'; notice: readonly TableEntry[] }
 
-export type PeerScreen = {
+export type PeerFilter = {
   /** The members from which this host may take changes of the table. */
   sources(tableName: string, members: readonly Member[]): readonly Member[]
   standing(tableName: string, memberId: string): PeerStanding
@@ -22,13 +22,13 @@ export type PeerScreen = {
 type ReadableTable = Pick<Table, 'index' | 'since' | 'changes'>
 
 /** For a node that runs no services, and so cannot know who was removed. */
-export const OPEN_SCREEN: PeerScreen = {
+export const OPEN_FILTER: PeerFilter = {
   sources: (_, members) => members,
   standing: () => ({ kind: 'member' }),
 }
 
 /** For a host that has not read its records yet. */
-export const CLOSED_SCREEN: PeerScreen = { ...OPEN_SCREEN, sources: () => [] }
+export const CLOSED_FILTER: PeerFilter = { ...OPEN_FILTER, sources: () => [] }
 
 class UnidentifiedPeerError extends SerfnodeError<'not-known'> {}
 
@@ -36,7 +36,7 @@ class UnidentifiedPeerError extends SerfnodeError<'not-known'> {}
 const WITHHELD_INDEX = 'withheld'
 
 /** The table as a peer may read it. `standing` is asked at each use, because a long poll outlasts it. */
-export const screenTable = (table: ReadableTable, standing: () => PeerStanding): ReadableTable => ({
+export const filterTable = (table: ReadableTable, standing: () => PeerStanding): ReadableTable => ({
   changes: table.changes,
   index: () => (standing().kind === 'removed' ? WITHHELD_INDEX : table.index()),
   since: (index) => {

@@ -20,7 +20,7 @@ import { followMembership, readMembership } from './membership.ts'
 import type { HostIdentity, IdentityOptions } from './open-identity.ts'
 import { CLONE_TAG, describeClone, findTwins, RANK_TAG } from './twins.ts'
 
-type StandbyOptions = Omit<IdentityOptions, 'settings'> & {
+type QuarantineOptions = Omit<IdentityOptions, 'settings'> & {
   identity: HostIdentity
   /** Starts the host's part of the node again. */
   reopen(): void
@@ -37,7 +37,7 @@ const INHERITED_FILES = [
 const DecisionSchema = v.object({ identity: v.picklist(['reset', 'takeover']) })
 const RETRY_MS = 10_000
 
-export const createStandby = (options: StandbyOptions) => {
+export const createQuarantine = (options: QuarantineOptions) => {
   const { boot, engine, records, log, signal } = options
   const { self: hostId, store, machine } = options.identity
   const self = { id: boot.id, addr: boot.serf_ip }
@@ -121,4 +121,4 @@ export const createStandby = (options: StandbyOptions) => {
   }
 }
 
-export type Standby = ReturnType<typeof createStandby>
+export type Quarantine = ReturnType<typeof createQuarantine>
