@@ -4,7 +4,7 @@
 
 import { createCatalog } from '../cluster/catalog/catalog.ts'
 import type { PeerTimeListener } from '../cluster/rpc/probe.ts'
-import { waitForHelpers } from '../drivers/docker/helper-container.ts'
+import { waitForHelpers } from '../drivers/docker/helpers/node-helper.ts'
 import type { Logger } from '../lib/log.ts'
 import { untilAborted } from '../lib/time.ts'
 import { createChildControl } from '../runtime/children/child-control.ts'

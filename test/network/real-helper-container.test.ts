@@ -5,7 +5,7 @@ import { randomBytes } from 'node:crypto'
 import { join } from 'node:path'
 import { after, afterEach, before, describe, test } from 'node:test'
 import { connectDocker } from '../../src/drivers/docker/client.ts'
-import { runHelper } from '../../src/drivers/docker/helper-container.ts'
+import { runNodeHelper } from '../../src/drivers/docker/helpers/node-helper.ts'
 import { testCluster } from '../support/cluster.ts'
 import { docker, TEST_LABEL } from '../support/docker.ts'
 import { type DockerProxy, startDockerProxy } from '../support/docker-proxy.ts'
@@ -27,7 +27,7 @@ describe('a helper container', () => {
   })
 
   const greet = () =>
-    runHelper(
+    runNodeHelper(
       {
         docker: connectDocker({ socketPath: proxy.socketPath, timeoutMs: 60_000 }),
         node: { id: randomBytes(6).toString('hex'), image: BASE },

@@ -13,7 +13,7 @@ import {
 } from '../../lib/ip.ts'
 import type { DockerNetwork } from './client.ts'
 import { DockerError } from './errors.ts'
-import { type HelperContext, runHelper } from './helper-container.ts'
+import { type HelperContext, runNodeHelper } from './helpers/node-helper.ts'
 
 /** Prints the options of a resolv.conf as one word, such as `options=ndots:5,edns0,`. */
 export const OPTIONS_AWK = `
@@ -56,7 +56,7 @@ export const readHostRoutes = async (
   context: HelperContext,
   purpose = 'host-routes',
 ): Promise<HostRoutes> => {
-  const line = await runHelper(context, purpose, {
+  const line = await runNodeHelper(context, purpose, {
     Entrypoint: ['/bin/bash', '-c', SCRIPT],
     Cmd: [],
     HostConfig: { NetworkMode: 'host' },

@@ -1,5 +1,5 @@
 import { isIPv4 } from 'node:net'
-import { type HelperContext, runHelper } from '../../drivers/docker/helper-container.ts'
+import { type HelperContext, runNodeHelper } from '../../drivers/docker/helpers/node-helper.ts'
 import { NetworkError } from '../errors.ts'
 
 type HostAddressOptions = HelperContext & {
@@ -12,7 +12,7 @@ type HostAddressOptions = HelperContext & {
  * Throws NetworkError `host-address`, or the engine's error.
  */
 export const probeHostAddress = async (options: HostAddressOptions): Promise<string> => {
-  const line = await runHelper(options, 'host-address', {
+  const line = await runNodeHelper(options, 'host-address', {
     Entrypoint: ['/usr/local/bin/node', '/usr/lib/serfnode/host-address.cjs'],
     Cmd: options.towards.slice(0, 16),
     HostConfig: { NetworkMode: 'host' },

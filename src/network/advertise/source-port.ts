@@ -1,4 +1,4 @@
-import { type HelperContext, runHelper } from '../../drivers/docker/helper-container.ts'
+import { type HelperContext, runNodeHelper } from '../../drivers/docker/helpers/node-helper.ts'
 import { NetworkError } from '../errors.ts'
 
 /** A range that neither Docker's random ports nor the nodes' published ports use. */
@@ -19,7 +19,7 @@ echo "$problem" | tr '\\n' ' '`
  * before a restart, or to another node on the host. The rule lives in the node's network namespace.
  */
 export const changeSourcePort = async (helper: HelperContext, port: number): Promise<void> => {
-  const line = await runHelper(helper, 'source-port', {
+  const line = await runNodeHelper(helper, 'source-port', {
     Entrypoint: ['/bin/sh', '-c', SCRIPT, 'sh'],
     Cmd: [String(port)],
     HostConfig: { NetworkMode: `container:${helper.node.id}`, CapAdd: ['NET_ADMIN', 'NET_RAW'] },

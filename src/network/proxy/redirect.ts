@@ -1,5 +1,5 @@
 import { hasCause } from '../../drivers/docker/causes.ts'
-import { type HelperContext, runHelper } from '../../drivers/docker/helper-container.ts'
+import { type HelperContext, runNodeHelper } from '../../drivers/docker/helpers/node-helper.ts'
 import { NetworkError } from '../errors.ts'
 
 /** Sends the node's traffic for `net` through the container at `via`. */
@@ -49,7 +49,7 @@ const runNetworkScript = async (
   args: string[],
   sysctls?: Record<string, string>,
 ): Promise<void> => {
-  const line = await runHelper(helper, script, {
+  const line = await runNodeHelper(helper, script, {
     Entrypoint: [`/usr/lib/serfnode/${script}`],
     Cmd: args,
     HostConfig: {

@@ -3,7 +3,7 @@
 // are read only at the start and when a network is about to get a subnet.
 import { isDeepStrictEqual } from 'node:util'
 import type { Docker } from '../../../drivers/docker/client.ts'
-import type { HelperContext } from '../../../drivers/docker/helper-container.ts'
+import type { HelperContext } from '../../../drivers/docker/helpers/node-helper.ts'
 import { readHostRoutes, withoutBridges } from '../../../drivers/docker/host-routes.ts'
 import { wakeOnDockerEvent } from '../../../drivers/docker/wake-on-event.ts'
 import { describeError } from '../../../lib/errors.ts'

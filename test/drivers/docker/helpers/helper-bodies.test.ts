@@ -5,7 +5,7 @@ import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import type { Docker } from '../../../../src/drivers/docker/client.ts'
 import { DockerError } from '../../../../src/drivers/docker/errors.ts'
-import { runHelper } from '../../../../src/drivers/docker/helper-container.ts'
+import { runNodeHelper } from '../../../../src/drivers/docker/helpers/node-helper.ts'
 import { startRelay } from '../../../../src/network/advertise/relay/relay.ts'
 import { ensureRouter } from '../../../../src/network/router/ensure-router.ts'
 import { ensurePortForwarder } from '../../../../src/network/tunnel/port-forwarder.ts'
@@ -72,7 +72,7 @@ const HELPERS: Record<string, (docker: Docker) => Promise<unknown>> = {
     ),
   'port table': (docker) => createTableHelper(docker, image).start(),
   script: (docker) =>
-    runHelper({ docker, node, labels, signal }, 'script', {
+    runNodeHelper({ docker, node, labels, signal }, 'script', {
       HostConfig: { CapAdd: ['NET_ADMIN'] },
     }),
   attached: (docker) =>

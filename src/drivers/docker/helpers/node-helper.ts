@@ -3,10 +3,10 @@
  * runs a short-lived helper container from its own image.
  */
 
-import { backoffMs, deadlineSignal, pause } from '../../lib/time.ts'
-import type { Docker } from './client.ts'
-import type { ContainerCreate } from './container-types.ts'
-import { isDockerError } from './errors.ts'
+import { backoffMs, deadlineSignal, pause } from '../../../lib/time.ts'
+import type { Docker } from '../client.ts'
+import type { ContainerCreate } from '../container-types.ts'
+import { isDockerError } from '../errors.ts'
 import { readFirstLogLine } from './first-log-line.ts'
 
 export type HelperDocker = Pick<
@@ -38,7 +38,7 @@ export const waitForHelpers = async (): Promise<void> => {
  * Runs a helper as root, with only the capabilities that its `HostConfig` adds, and returns the
  * first line that it prints. `purpose` becomes part of the container's name.
  */
-export const runHelper: typeof runOnce = (...args) => {
+export const runNodeHelper: typeof runOnce = (...args) => {
   const running = runOnce(...args).finally(() => activeHelpers.delete(running))
   activeHelpers.add(running)
   return running

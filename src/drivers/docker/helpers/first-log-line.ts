@@ -1,4 +1,4 @@
-import type { Docker } from './client.ts'
+import type { Docker } from '../client.ts'
 
 const MAX_LINE_LENGTH = 4_096
 
