@@ -7,6 +7,8 @@ import { text } from 'node:stream/consumers'
 import type { ExecStream } from '../drivers/docker/api/exec.ts'
 import type { Docker } from '../drivers/docker/client.ts'
 import type { HostConfig } from '../drivers/docker/container-types.ts'
+import { helperConfig } from '../drivers/docker/helpers/helper-config.ts'
+import { createHelper, removeHelper } from '../drivers/docker/helpers/lifecycle.ts'
 import { SerfnodeError } from '../lib/errors.ts'
 import { LABEL } from './labels.ts'
 
@@ -39,43 +41,41 @@ export const startAttachedHelper = async (
   signal: AbortSignal,
 ): Promise<AttachedHelper> => {
   const name = `serfnode-${purpose}-${randomBytes(4).toString('hex')}`
-  const { Id } = await docker.createContainer(name, {
+  const config = helperConfig({
     Image: image,
     User: '0:0',
     Entrypoint: [...command],
     Labels: { [LABEL.helper]: purpose },
-    Healthcheck: { Test: ['NONE'] },
     OpenStdin: true,
     StdinOnce: true,
     HostConfig: {
       NetworkMode: 'none',
       AutoRemove: true,
-      CapDrop: ['ALL'],
-      SecurityOpt: ['no-new-privileges', 'label=disable'],
-      Tmpfs: { '/serfnode': 'size=4k' },
+      SecurityOpt: ['label=disable'],
       LogConfig: { Type: 'none' },
       ...host,
     },
   })
+  const id = await createHelper(docker, { name, config })
   const closed = new AbortController()
   const options = { signal: AbortSignal.any([signal, closed.signal]) }
   const close = async (): Promise<void> => {
     closed.abort()
-    await docker.removeContainer(Id, { force: true }).catch(() => {
-      // It is gone already, or exits at the end of its input.
+    await removeHelper(docker, id).catch(() => {
+      // It exits at the end of its input.
     })
   }
   try {
-    const { input, output } = await docker.attachContainer(Id, {
+    const { input, output } = await docker.attachContainer(id, {
       ...options,
       stdin: true,
       tty: false,
     })
     // A write to a helper that has exited fails, and `output` then says why.
     input.on('error', () => {})
-    const exit = await docker.watchExit(Id, { ...options, condition: 'removed' })
-    await docker.startContainer(Id)
-    return { id: Id, input, output: readStdout({ output, ...exit }, purpose), close }
+    const exit = await docker.watchExit(id, { ...options, condition: 'removed' })
+    await docker.startContainer(id)
+    return { id, input, output: readStdout({ output, ...exit }, purpose), close }
   } catch (error) {
     await close()
     throw error

@@ -1,6 +1,7 @@
 import { hasCause } from '../../drivers/docker/causes.ts'
 import type { ContainerInspect, Docker } from '../../drivers/docker/client.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
+import { ensureHelper, startHelper } from '../../drivers/docker/helpers/lifecycle.ts'
 import { NetworkError } from '../errors.ts'
 import {
   type HostFeatures,
@@ -15,28 +16,23 @@ export type EnsureRouterDocker = Pick<
   'inspectContainer' | 'createContainer' | 'startContainer' | 'removeContainer'
 >
 
-/** Undefined if there is no such container. */
-export const findRouter = (
-  docker: EnsureRouterDocker,
-  name: string,
-): Promise<ContainerInspect | undefined> => docker.inspectContainer(name).catch(ignoreNotFound)
-
 /** Returns the running router. It keeps `existing` unless that is outdated or cannot start. */
-export const ensureRouter = async (
+export const ensureRouter = (
   docker: EnsureRouterDocker,
   name: string,
   spec: RouterSpec,
   existing: ContainerInspect | undefined,
-): Promise<ContainerInspect> => {
-  if (existing && !(ROUTER_VERSION_LABEL in existing.Config.Labels))
-    throw new NetworkError('router', `another container has the name ${name}; rename or remove it`)
-  if (existing && isCurrent(existing, spec)) {
-    if (existing.State.Running) return existing
-    if (await tryStart(docker, existing.Id)) return docker.inspectContainer(existing.Id)
-  }
-  if (existing) await remove(docker, existing.Id)
-  return docker.inspectContainer(await create(docker, name, spec, { tun: true, ipv6: true }))
-}
+): Promise<ContainerInspect> =>
+  ensureHelper(docker, {
+    existing,
+    isOwn: (labels) => ROUTER_VERSION_LABEL in labels,
+    nameTakenError: () =>
+      new NetworkError('router', `another container has the name ${name}; rename or remove it`),
+    tryKeep: (router) =>
+      isCurrent(router, spec) && (router.State.Running || tryStart(docker, router.Id)),
+    removesVolumes: true,
+    start: () => create(docker, name, spec, { tun: true, ipv6: true }),
+  })
 
 const isCurrent = ({ Config, NetworkSettings }: ContainerInspect, { uplink }: RouterSpec) => {
   const endpoint = NetworkSettings.Networks[uplink.network]
@@ -66,15 +62,17 @@ const create = async (
   spec: RouterSpec,
   features: HostFeatures,
 ): Promise<string> => {
-  let id: string | undefined
   try {
-    id = (await docker.createContainer(name, routerContainerConfig(spec, features))).Id
-    await docker.startContainer(id)
-    return id
+    return await startHelper(docker, {
+      name,
+      config: routerContainerConfig(spec, features),
+      removesVolumes: true,
+      // The next attempt starts it again.
+      staysAfter: (error) => findMissingFeature(error) === undefined,
+    })
   } catch (error) {
     const missing = findMissingFeature(error)
     if (missing === undefined || !features[missing]) throw error
-    if (id !== undefined) await remove(docker, id)
     return create(docker, name, spec, { ...features, [missing]: false })
   }
 }
@@ -82,11 +80,4 @@ const create = async (
 const findMissingFeature = (error: unknown): keyof HostFeatures | undefined => {
   if (hasCause(error, 'no-tun-device')) return 'tun'
   return hasCause(error, 'no-ipv6') ? 'ipv6' : undefined
-}
-
-const remove = (docker: EnsureRouterDocker, id: string): Promise<void> =>
-  docker.removeContainer(id, { force: true, volumes: true }).catch(ignoreNotFound)
-
-const ignoreNotFound = (error: unknown): undefined => {
-  if (!isDockerError(error, 'not-found')) throw error
 }

@@ -1,4 +1,5 @@
 import type { ContainerCreate } from '../../drivers/docker/container-types.ts'
+import { helperConfig } from '../../drivers/docker/helpers/helper-config.ts'
 import type { RouterUplink } from './router-layout.ts'
 
 export const ROUTER_NAME = 'serfnode-router'
@@ -65,32 +66,29 @@ const TUN_DEVICE = '/dev/net/tun'
 export const routerContainerConfig = (
   { image, uplink, labels }: RouterSpec,
   { tun, ipv6 }: HostFeatures,
-): ContainerCreate => ({
-  Image: image,
-  User: '0:0',
-  Entrypoint: [`${ROUTER_SCRIPTS}/start`],
-  Cmd: [],
-  Env: [`UPLINK_GATEWAY=${uplink.gateway}`],
-  Labels: { ...labels, [ROUTER_VERSION_LABEL]: ROUTER_VERSION },
-  Healthcheck: { Test: ['NONE'] },
-  // It has nothing to finish.
-  StopSignal: 'SIGKILL',
-  HostConfig: {
-    NetworkMode: uplink.network,
-    RestartPolicy: { Name: 'always' },
-    CapDrop: ['ALL'],
-    // NET_RAW announces addresses. The last two start Unbound as its own user.
-    CapAdd: ['NET_ADMIN', 'NET_RAW', 'SETUID', 'SETGID'],
-    SecurityOpt: ['no-new-privileges'],
-    Sysctls: { ...SYSCTLS, ...(ipv6 && IPV6_SYSCTLS) },
-    Devices: tun
-      ? [{ PathOnHost: TUN_DEVICE, PathInContainer: TUN_DEVICE, CgroupPermissions: 'rw' }]
-      : [],
-    // Without a mount there, the image's /serfnode would leave an anonymous volume behind.
-    Tmpfs: { '/run': 'exec,mode=755', '/serfnode': 'size=4k' },
-    LogConfig: { Type: 'json-file', Config: { 'max-size': '256k', 'max-file': '1' } },
-  },
-  NetworkingConfig: {
-    EndpointsConfig: { [uplink.network]: { IPAMConfig: { IPv4Address: uplink.address } } },
-  },
-})
+): ContainerCreate =>
+  helperConfig({
+    Image: image,
+    User: '0:0',
+    Entrypoint: [`${ROUTER_SCRIPTS}/start`],
+    Cmd: [],
+    Env: [`UPLINK_GATEWAY=${uplink.gateway}`],
+    Labels: { ...labels, [ROUTER_VERSION_LABEL]: ROUTER_VERSION },
+    // It has nothing to finish.
+    StopSignal: 'SIGKILL',
+    HostConfig: {
+      NetworkMode: uplink.network,
+      RestartPolicy: { Name: 'always' },
+      // NET_RAW announces addresses. The last two start Unbound as its own user.
+      CapAdd: ['NET_ADMIN', 'NET_RAW', 'SETUID', 'SETGID'],
+      Sysctls: { ...SYSCTLS, ...(ipv6 && IPV6_SYSCTLS) },
+      Devices: tun
+        ? [{ PathOnHost: TUN_DEVICE, PathInContainer: TUN_DEVICE, CgroupPermissions: 'rw' }]
+        : [],
+      Tmpfs: { '/run': 'exec,mode=755' },
+      LogConfig: { Type: 'json-file', Config: { 'max-size': '256k', 'max-file': '1' } },
+    },
+    NetworkingConfig: {
+      EndpointsConfig: { [uplink.network]: { IPAMConfig: { IPv4Address: uplink.address } } },
+    },
+  })

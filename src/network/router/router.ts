@@ -1,6 +1,8 @@
 // Keeps the host's router container running, and its configuration equal to the latest one.
+
 import { isDeepStrictEqual } from 'node:util'
 import type { ContainerInspect, Docker } from '../../drivers/docker/client.ts'
+import { inspectIfExists } from '../../drivers/docker/inspect.ts'
 import { wakeOnDockerEvent } from '../../drivers/docker/wake-on-event.ts'
 import { createWaker } from '../../lib/async.ts'
 import { describeError } from '../../lib/errors.ts'
@@ -8,7 +10,7 @@ import type { Logger } from '../../lib/log.ts'
 import { backoffMs } from '../../lib/time.ts'
 import { createApplySession } from './apply-session.ts'
 import { type ConnectRouterDocker, connectRouter } from './connect-router.ts'
-import { type EnsureRouterDocker, ensureRouter, findRouter } from './ensure-router.ts'
+import { type EnsureRouterDocker, ensureRouter } from './ensure-router.ts'
 import type { RouterConfig, RouterStatus } from './router-config.ts'
 import {
   ROUTER_NAME,
@@ -87,7 +89,7 @@ export const openRouter = (options: RouterOptions): Router => {
   }
 
   const reconcile = async (): Promise<void> => {
-    const existing = await findRouter(docker, name)
+    const existing = await inspectIfExists(docker, name)
     if (sent && !(existing?.State.Status === 'running' && startOf(existing) === sent.start)) {
       sent = undefined
       session.close()

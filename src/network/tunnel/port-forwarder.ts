@@ -6,9 +6,10 @@
 import type { Docker } from '../../drivers/docker/client.ts'
 import type { ContainerCreate } from '../../drivers/docker/container-types.ts'
 import { parsePortConflict } from '../../drivers/docker/diagnose.ts'
-import { isDockerError } from '../../drivers/docker/errors.ts'
 import { readFirstLogLine } from '../../drivers/docker/helpers/first-log-line.ts'
-import type { HelperDocker } from '../../drivers/docker/helpers/node-helper.ts'
+import { forwardingHelperConfig } from '../../drivers/docker/helpers/helper-config.ts'
+import type { HelperDocker } from '../../drivers/docker/helpers/lifecycle.ts'
+import { ensureHelper, removeHelper, startHelper } from '../../drivers/docker/helpers/lifecycle.ts'
 import { inspectIfExists } from '../../drivers/docker/inspect.ts'
 import { describeError } from '../../lib/errors.ts'
 import { stableHash } from '../../lib/hash.ts'
@@ -50,35 +51,38 @@ export const ensurePortForwarder = async (
   spec: PortForwarderSpec,
   signal: AbortSignal,
 ): Promise<string> => {
-  const existing = await inspectIfExists(docker, PORT_FORWARDER_NAME)
-  if (existing) {
-    const { Id, Config, State } = existing
-    if (!isPortForwarder(Config.Labels)) {
-      const reason = `another container has the name ${PORT_FORWARDER_NAME}; rename or remove it`
-      throw new NetworkError('tunnel', reason)
-    }
-    if (State.Status === 'running' && Config.Labels[SPEC_LABEL] === specHash(spec))
-      return State.StartedAt
-    await removeContainer(docker, Id)
-  }
-  const { Id } = await docker.createContainer(PORT_FORWARDER_NAME, toContainerConfig(spec))
-  try {
-    await docker.startContainer(Id)
-    const deadline = deadlineSignal(READY_TIMEOUT_MS, signal)
-    const line = await readFirstLogLine(docker, Id, deadline)
-    if (line !== 'ready') throw new NetworkError('tunnel', line ?? 'its container printed nothing')
-    return (await docker.inspectContainer(Id)).State.StartedAt
-  } catch (error) {
-    // A node that stops leaves the forwarder to its successor.
-    if (!signal.aborted) await removeContainer(docker, Id)
-    throw error
-  }
+  const name = PORT_FORWARDER_NAME
+  const { State } = await ensureHelper(docker, {
+    existing: await inspectIfExists(docker, name),
+    isOwn: isPortForwarder,
+    nameTakenError: () =>
+      new NetworkError('tunnel', `another container has the name ${name}; rename or remove it`),
+    tryKeep: ({ State, Config }) =>
+      State.Status === 'running' && Config.Labels[SPEC_LABEL] === specHash(spec),
+    removesVolumes: true,
+    start: () => startForwarder(docker, spec, signal),
+  })
+  return State.StartedAt
 }
+
+const startForwarder = (docker: HelperDocker, spec: PortForwarderSpec, signal: AbortSignal) =>
+  startHelper(docker, {
+    name: PORT_FORWARDER_NAME,
+    config: toContainerConfig(spec),
+    removesVolumes: true,
+    untilReady: async (id) => {
+      const line = await readFirstLogLine(docker, id, deadlineSignal(READY_TIMEOUT_MS, signal))
+      if (line !== 'ready')
+        throw new NetworkError('tunnel', line ?? 'its container printed nothing')
+    },
+    // A node that stops leaves the forwarder to its successor.
+    staysAfter: () => signal.aborted,
+  })
 
 export const removePortForwarder = async (docker: ForwarderDocker): Promise<void> => {
   const existing = await inspectIfExists(docker, PORT_FORWARDER_NAME)
   if (existing && isPortForwarder(existing.Config.Labels))
-    await removeContainer(docker, existing.Id)
+    await removeHelper(docker, existing.Id, { removesVolumes: true })
 }
 
 export const isPortForwarder = (labels: Readonly<Record<string, string>>): boolean =>
@@ -96,38 +100,20 @@ const specHash = ({ port, network, addresses }: PortForwarderSpec): string =>
 const toContainerConfig = (spec: PortForwarderSpec): ContainerCreate => {
   const { image, port, network, addresses } = spec
   const innerPort = `${WIREGUARD_PORT}/udp`
-  return {
+  return forwardingHelperConfig({
     Image: image,
-    User: '0:0',
     Entrypoint: ['/usr/lib/serfnode/tunnel-port'],
     Cmd: [addresses.router, addresses.node],
     Labels: { [HELPER_LABEL]: PURPOSE, [SPEC_LABEL]: specHash(spec) },
     ExposedPorts: { [innerPort]: {} },
-    Healthcheck: { Test: ['NONE'] },
     StopSignal: 'SIGKILL',
     HostConfig: {
       NetworkMode: network,
       PortBindings: { [innerPort]: [{ HostIp: '0.0.0.0', HostPort: String(port) }] },
       RestartPolicy: { Name: 'always' },
-      CapDrop: ['ALL'],
-      CapAdd: ['NET_ADMIN'],
-      SecurityOpt: ['no-new-privileges'],
-      Sysctls: { 'net.ipv4.ip_forward': '1' },
-      // Without a mount there, the image's /serfnode would leave an anonymous volume behind.
-      Tmpfs: { '/serfnode': 'size=4k' },
-      LogConfig: { Type: 'json-file', Config: { 'max-size': '64k', 'max-file': '1' } },
     },
     NetworkingConfig: {
       EndpointsConfig: { [network]: { IPAMConfig: { IPv4Address: addresses.holder } } },
     },
-  }
-}
-
-/** A conflict means that the engine is already removing the container. */
-const removeContainer = async (docker: ForwarderDocker, id: string): Promise<void> => {
-  try {
-    await docker.removeContainer(id, { force: true, volumes: true })
-  } catch (error) {
-    if (!isDockerError(error, 'not-found') && !isDockerError(error, 'conflict')) throw error
-  }
+  })
 }

@@ -1,4 +1,6 @@
 import type { Docker } from '../../drivers/docker/client.ts'
+import type { ContainerCreate } from '../../drivers/docker/container-types.ts'
+import { runHelper } from '../../drivers/docker/helpers/lifecycle.ts'
 import { type ContainerLogLine, logLines } from '../../drivers/docker/log-lines.ts'
 import { deadlineSignal } from '../../lib/time.ts'
 import { isAnonymousVolume, LABEL } from '../../runtime/labels.ts'
@@ -46,7 +48,7 @@ const readParentFiles = async (
   image: string,
   volumes: readonly string[],
 ): Promise<ContainerLogLine[]> => {
-  const { Id } = await docker.createContainer('', {
+  const config: ContainerCreate = {
     Image: image,
     Entrypoint: ['sh', '-c', SCRIPT],
     Labels: { [LABEL.helper]: 'reading' },
@@ -58,17 +60,13 @@ const readParentFiles = async (
       // Cover the image's own volume, or this container would leave one behind too.
       Tmpfs: { [SHARED_DIR]: 'size=4k' },
     },
-  })
-  try {
-    await docker.startContainer(Id)
+  }
+  return runHelper(docker, { config }, async (id) => {
     const lines: ContainerLogLine[] = []
     const signal = deadlineSignal(TIMEOUT_MS)
-    for await (const line of logLines(docker.logs(Id, { follow: true, signal }))) lines.push(line)
+    for await (const line of logLines(docker.logs(id, { follow: true, signal }))) lines.push(line)
     return lines
-  } finally {
-    // Without `volumes: true`, which in Podman would remove the inspected volumes.
-    await docker.removeContainer(Id, { force: true })
-  }
+  })
 }
 
 /** parent.json does not name the cluster. */

@@ -1,9 +1,11 @@
 import { hostname } from 'node:os'
 import type { EngineInfo } from '../../drivers/docker/api/system.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
+import type { ContainerCreate } from '../../drivers/docker/container-types.ts'
 import { isMountRefused } from '../../drivers/docker/diagnose.ts'
 import type { EngineAddress } from '../../drivers/docker/endpoint/address.ts'
 import { readFirstLogLine } from '../../drivers/docker/helpers/first-log-line.ts'
+import { runHelper } from '../../drivers/docker/helpers/lifecycle.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { deadlineSignal } from '../../lib/time.ts'
 import { LABEL } from '../../runtime/labels.ts'
@@ -68,28 +70,25 @@ const reachesEngine = async (
   { socket, image, securityOpt }: { socket: string; image: string; securityOpt?: string[] },
   signal: AbortSignal,
 ): Promise<boolean> => {
-  let id: string | undefined
+  const config: ContainerCreate = {
+    Image: image,
+    User: '0:0',
+    Entrypoint: ['/usr/local/bin/node', '-e', PROBE],
+    Labels: { [LABEL.helper]: 'reading' },
+    HostConfig: {
+      NetworkMode: 'none',
+      // Unlike `Binds`, this creates no folder at a path that does not exist.
+      Mounts: [{ Type: 'bind', Source: socket, Target: '/engine.sock' }],
+      LogConfig: { Type: 'json-file' },
+      ...(securityOpt && { SecurityOpt: securityOpt }),
+    },
+  }
+  const readStatus = (id: string) =>
+    readFirstLogLine(docker, id, deadlineSignal(PROBE_TIMEOUT_MS, signal))
   try {
-    const created = await docker.createContainer('', {
-      Image: image,
-      User: '0:0',
-      Entrypoint: ['/usr/local/bin/node', '-e', PROBE],
-      Labels: { [LABEL.helper]: 'reading' },
-      HostConfig: {
-        NetworkMode: 'none',
-        // Unlike `Binds`, this creates no folder at a path that does not exist.
-        Mounts: [{ Type: 'bind', Source: socket, Target: '/engine.sock' }],
-        LogConfig: { Type: 'json-file' },
-        ...(securityOpt && { SecurityOpt: securityOpt }),
-      },
-    })
-    id = created.Id
-    await docker.startContainer(id)
-    return (await readFirstLogLine(docker, id, deadlineSignal(PROBE_TIMEOUT_MS, signal))) === '200'
+    return (await runHelper(docker, { config, removesVolumes: true }, readStatus)) === '200'
   } catch (error) {
     if (isMountRefused(error, socket)) return false
     throw error
-  } finally {
-    if (id !== undefined) await docker.removeContainer(id, { force: true, volumes: true })
   }
 }

@@ -1,5 +1,6 @@
 import { posix } from 'node:path'
 import type { Docker } from '../../drivers/docker/client.ts'
+import { withHelper } from '../../drivers/docker/helpers/lifecycle.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import { type LoadedSettings, loadSettings } from '../../spec/node-file/load-settings.ts'
 
@@ -24,29 +25,27 @@ export const loadImageSettings = async (
   { image, env, yaml, mounted }: ImageSettingsInput,
 ): Promise<LoadedSettings> => {
   // Docker can read files only from a container, so create one. It is never started.
-  const { Id } = await docker.createContainer('', {
+  const config = {
     Image: image,
     Labels: { [LABEL.helper]: 'reading' },
     HostConfig: { NetworkMode: 'none' },
-  })
-  try {
-    const text = yaml?.text ?? (await docker.readFile(Id, PROJECT_FILE))
+  }
+  return withHelper(docker, { config, removesVolumes: true }, async (id) => {
+    const text = yaml?.text ?? (await docker.readFile(id, PROJECT_FILE))
     const path = yaml?.path ?? PROJECT_FILE
     const readFile = async (file: string): Promise<string> => {
       const inNode = posix.join('/', posix.relative(posix.dirname(path), file))
       if (mounted.some((target) => inNode === target || inNode.startsWith(`${target}/`))) return ''
-      const content = await docker.readFile(Id, inNode)
+      const content = await docker.readFile(id, inNode)
       if (content !== undefined) return content
       const hint = yaml ? '; only serfnode.yml itself is mounted: build an image with both' : ''
       const reason = `no ${inNode} in image ${image}${hint}`
       throw Object.assign(new Error(reason), { code: 'ENOENT', reason })
     }
-    return await loadSettings({
+    return loadSettings({
       env,
       ...(text !== undefined && { file: { path, text } }),
       readFile,
     })
-  } finally {
-    await docker.removeContainer(Id, { force: true, volumes: true })
-  }
+  })
 }

@@ -1,5 +1,6 @@
 import type { ContainerCreate, ContainerInspect } from '../../drivers/docker/container-types.ts'
 import { isEngineOff } from '../../drivers/docker/errors.ts'
+import { startHelper } from '../../drivers/docker/helpers/lifecycle.ts'
 import { inspectIfExists } from '../../drivers/docker/inspect.ts'
 import { describeError } from '../../lib/errors.ts'
 import type { Logger } from '../../lib/log.ts'
@@ -38,12 +39,8 @@ export const startAutoRemoveHelper = async (
     if (!inspect.HostConfig.AutoRemove || isSwarmTask(inspect.Config.Labels)) return
     const socket = node.socketPaths.flatMap((path) => findHostPath(path, inspect.Mounts) ?? [])[0]
     if (socket === undefined) throw new Error('no mount of this node contains the Docker socket')
-    const { Id } = await docker.createContainer('', helperBody(inspect, socket, node.cluster))
-    await docker.startContainer(Id).catch(async (error: unknown) => {
-      // AutoRemove applies only to a container that has run.
-      await docker.removeContainer(Id, { force: true, volumes: true })
-      throw error
-    })
+    const config = helperBody(inspect, socket, node.cluster)
+    await startHelper(docker, { config, removesVolumes: true })
   } catch (error) {
     // The engine removes the node when it comes back, and the children stay for the next node.
     if (isEngineOff(error)) return

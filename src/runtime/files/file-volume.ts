@@ -2,11 +2,17 @@
 // has each file as a bind mount from the volume's directory on the host. It also mounts the volume
 // itself, so that the engine counts the volume as in use. That mount is always read-only: a
 // container that could replace a file with a link would get any path of the host at its next start.
+
 import { randomBytes } from 'node:crypto'
 import { posix } from 'node:path'
 import type { FileToWrite } from '../../drivers/docker/api/archive.ts'
 import type { DockerVolume } from '../../drivers/docker/api/volumes.ts'
-import type { MountPoint, MountSpec } from '../../drivers/docker/container-types.ts'
+import type {
+  ContainerCreate,
+  MountPoint,
+  MountSpec,
+} from '../../drivers/docker/container-types.ts'
+import { withHelper } from '../../drivers/docker/helpers/lifecycle.ts'
 import { stableHash } from '../../lib/hash.ts'
 import { normalizeMountPath } from '../../spec/container/mount-path.ts'
 import type { RuntimeDocker } from '../docker.ts'
@@ -47,24 +53,23 @@ export const writeFileVolume = async <Result>(
   { name, image, files }: { name: string; image: string; files: readonly FileToWrite[] },
   use: (volume: FileVolume) => Promise<Result>,
 ): Promise<Result> => {
-  const { Id } = await docker.createContainer('', {
+  const config: ContainerCreate = {
     Image: image,
     Entrypoint: ['never-started'],
     Labels: { [LABEL.helper]: FILE_WRITER },
     HostConfig: { NetworkMode: 'none', Mounts: [volumeMount(name, WRITER_DIR)] },
-  })
-  try {
+  }
+  const onRemoveError = (): void => {
+    // `removeUnusedFileVolumes` removes it later.
+  }
+  return withHelper(docker, { config, removesVolumes: true, onRemoveError }, async (id) => {
     const stored = files.map((file) => ({ ...file, name: storedName(file) }))
-    await docker.writeFiles(Id, WRITER_DIR, stored)
-    const { Mounts } = await docker.inspectContainer(Id)
+    await docker.writeFiles(id, WRITER_DIR, stored)
+    const { Mounts } = await docker.inspectContainer(id)
     const directory = Mounts.find(({ Name }) => Name === name)?.Source
     if (!directory) throw new Error(`the engine reports no directory for volume ${name}`)
-    return await use({ name, directory })
-  } finally {
-    await docker.removeContainer(Id, { force: true, volumes: true }).catch(() => {
-      // `removeUnusedFileVolumes` removes it later.
-    })
-  }
+    return use({ name, directory })
+  })
 }
 
 /** The mounts that give a container these files of the volume. */

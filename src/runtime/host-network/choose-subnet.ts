@@ -2,7 +2,7 @@
 // firewall rules recognize a container.
 import { randomBytes } from 'node:crypto'
 import type { Docker } from '../../drivers/docker/client.ts'
-import type { HelperDocker } from '../../drivers/docker/helpers/node-helper.ts'
+import type { HelperDocker } from '../../drivers/docker/helpers/lifecycle.ts'
 import { readHostRoutes } from '../../drivers/docker/host-routes.ts'
 import { isCidr, overlaps } from '../../lib/ip.ts'
 import { deadlineSignal } from '../../lib/time.ts'

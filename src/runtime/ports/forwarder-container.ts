@@ -1,8 +1,10 @@
 // A port forwarder is a container that has ports of the host and forwards them, in the kernel, to a service.
 // Docker restarts it, so it needs no node. It has no labels of Compose, so no tool takes it for a
 // service.
+
 import * as v from 'valibot'
 import type { ContainerCreate, ContainerSummary } from '../../drivers/docker/container-types.ts'
+import { forwardingHelperConfig } from '../../drivers/docker/helpers/helper-config.ts'
 import { stableHash } from '../../lib/hash.ts'
 import { IntegerSchema } from '../../lib/json-schemas.ts'
 import { fixedPort } from '../../spec/service/host-ports.ts'
@@ -45,27 +47,19 @@ export const forwarderContainer = (forwarder: PortForwarder, image: string): Con
   const { run, link, router } = forwarder
   const ports = expandRun(run)
   const targets = run.count > 1 ? `${run.target}-${run.target + run.count - 1}` : `${run.target}`
-  return {
+  return forwardingHelperConfig({
     Image: image,
-    User: '0:0',
     Entrypoint: ['/usr/lib/serfnode/hold-ports'],
     Cmd: [router, link, run.protocol, targets],
     Labels: { [LABEL.helper]: 'ports', [LABEL.ports]: JSON.stringify(forwarder) },
     ExposedPorts: Object.fromEntries(ports.map((port) => [containerPort(port), {}])),
-    Healthcheck: { Test: ['NONE'] },
     StopSignal: 'SIGKILL',
     HostConfig: {
       NetworkMode: REPLICA_NETWORK,
       PortBindings: toPortBindings(ports),
       RestartPolicy: { Name: 'always' },
-      CapDrop: ['ALL'],
-      CapAdd: ['NET_ADMIN'],
-      SecurityOpt: ['no-new-privileges'],
-      Sysctls: { 'net.ipv4.ip_forward': '1' },
-      Tmpfs: { '/serfnode': 'size=4k' },
-      LogConfig: { Type: 'json-file', Config: { 'max-size': '64k', 'max-file': '1' } },
     },
-  }
+  })
 }
 
 const ForwarderLabelSchema = v.pipe(v.string(), v.parseJson(), ForwarderSchema)

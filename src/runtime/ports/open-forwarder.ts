@@ -3,6 +3,7 @@ import type { Docker } from '../../drivers/docker/client.ts'
 import type { ContainerSummary } from '../../drivers/docker/container-types.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
 import { readFirstLogLine } from '../../drivers/docker/helpers/first-log-line.ts'
+import { createHelper, removeHelper } from '../../drivers/docker/helpers/lifecycle.ts'
 import { describeError } from '../../lib/errors.ts'
 import { deadlineSignal } from '../../lib/time.ts'
 import { formatHostPort } from '../../spec/service/host-ports.ts'
@@ -35,7 +36,7 @@ export const openForwarder = async (
 ): Promise<ForwarderFailure | undefined> => {
   const name = forwarderName(forwarder)
   const open = async (): Promise<ForwarderFailure | undefined> => {
-    await docker.createContainer(name, forwarderContainer(forwarder, image))
+    await createHelper(docker, { name, config: forwarderContainer(forwarder, image) })
     await docker.startContainer(name)
     const line = await readFirstLogLine(docker, name, deadlineSignal(READY_TIMEOUT_MS))
     return line === 'ready'
@@ -47,8 +48,9 @@ export const openForwarder = async (
     isTransient: isDockerError(error, 'timeout') || isDockerError(error, 'unreachable'),
   }))
   if (failure) {
-    await docker.removeContainer(name, { force: true }).catch(() => {
-      // It is gone, or the next pass finds it.
+    // By name, because a create that has timed out may still have taken effect.
+    await removeHelper(docker, name).catch(() => {
+      // The next pass finds it.
     })
   }
   return failure

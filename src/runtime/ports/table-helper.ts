@@ -1,13 +1,14 @@
 // The node cannot see its host's network namespace, so a helper container there runs the script
 // `port-table`. An update changes the table several times, so the helper stays for a few seconds.
+
 import type { Docker } from '../../drivers/docker/client.ts'
 import type { ContainerCreate } from '../../drivers/docker/container-types.ts'
-import { isDockerError } from '../../drivers/docker/errors.ts'
+import { helperConfig } from '../../drivers/docker/helpers/helper-config.ts'
+import { removeHelper, startHelper } from '../../drivers/docker/helpers/lifecycle.ts'
 import { createSerialQueue } from '../../lib/async.ts'
 import { SerfnodeError } from '../../lib/errors.ts'
 import { isAddress } from '../../lib/ip.ts'
 import { LABEL } from '../labels.ts'
-import { ignoreNotFound } from '../remove-container.ts'
 import { REPLICA_NETWORK } from '../replicas/replica-container.ts'
 
 class PortTableError extends SerfnodeError<'script'> {}
@@ -31,15 +32,12 @@ export const createTableHelper = (docker: TableHelperDocker, image: string) => {
   let running: { id: string; startedAt: number } | undefined
   let idleTimer: NodeJS.Timeout | undefined
 
-  const remove = (id: string): Promise<void> =>
-    ignoreNotFound(docker.removeContainer(id, { force: true }))
-
   const stop = async (): Promise<void> => {
     clearTimeout(idleTimer)
     const id = running?.id
     running = undefined
     if (id === undefined) return
-    await remove(id).catch(() => {
+    await removeHelper(docker, id).catch(() => {
       // It removes itself when its lifetime ends.
     })
   }
@@ -47,15 +45,11 @@ export const createTableHelper = (docker: TableHelperDocker, image: string) => {
   const start = async (): Promise<string> => {
     if (running && performance.now() - running.startedAt < MAX_AGE_MS) return running.id
     await stop()
-    const create = () => docker.createContainer(TABLE_HELPER_NAME, helperContainer(image))
-    const { Id } = await create().catch(async (error) => {
-      if (!isDockerError(error, 'conflict')) throw error
-      await remove(TABLE_HELPER_NAME)
-      return create()
-    })
-    running = { id: Id, startedAt: performance.now() }
-    await docker.startContainer(Id)
-    return Id
+    const startedAt = performance.now()
+    const config = helperContainer(image)
+    const id = await startHelper(docker, { name: TABLE_HELPER_NAME, config, onConflict: 'replace' })
+    running = { id, startedAt }
+    return id
   }
 
   const use = <T>(action: (id: string) => Promise<T>): Promise<T> =>
@@ -97,25 +91,22 @@ export const createTableHelper = (docker: TableHelperDocker, image: string) => {
   }
 }
 
-const helperContainer = (image: string): ContainerCreate => ({
-  Image: image,
-  User: '0:0',
-  Entrypoint: ['sleep'],
-  Cmd: [String(LIFETIME_S)],
-  Labels: { [LABEL.helper]: 'port-table' },
-  Healthcheck: { Test: ['NONE'] },
-  StopSignal: 'SIGKILL',
-  HostConfig: {
-    NetworkMode: 'host',
-    UsernsMode: 'host',
-    AutoRemove: true,
-    CapDrop: ['ALL'],
-    CapAdd: ['NET_ADMIN'],
-    SecurityOpt: ['no-new-privileges'],
-    Tmpfs: { '/serfnode': 'size=4k' },
-    LogConfig: { Type: 'none' },
-  },
-})
+const helperContainer = (image: string): ContainerCreate =>
+  helperConfig({
+    Image: image,
+    User: '0:0',
+    Entrypoint: ['sleep'],
+    Cmd: [String(LIFETIME_S)],
+    Labels: { [LABEL.helper]: 'port-table' },
+    StopSignal: 'SIGKILL',
+    HostConfig: {
+      NetworkMode: 'host',
+      UsernsMode: 'host',
+      AutoRemove: true,
+      CapAdd: ['NET_ADMIN'],
+      LogConfig: { Type: 'none' },
+    },
+  })
 
 /** Why an engine's containers cannot be reached by a table in the host's namespace. */
 export const findTableObstacle = async (

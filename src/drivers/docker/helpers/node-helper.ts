@@ -4,15 +4,11 @@
  */
 
 import { backoffMs, deadlineSignal, pause } from '../../../lib/time.ts'
-import type { Docker } from '../client.ts'
 import type { ContainerCreate } from '../container-types.ts'
 import { isDockerError } from '../errors.ts'
 import { readFirstLogLine } from './first-log-line.ts'
-
-export type HelperDocker = Pick<
-  Docker,
-  'createContainer' | 'startContainer' | 'removeContainer' | 'logs'
->
+import { helperConfig } from './helper-config.ts'
+import { type HelperDocker, removeHelper, runHelper } from './lifecycle.ts'
 
 export type HelperContext = {
   docker: HelperDocker
@@ -47,40 +43,22 @@ export const runNodeHelper: typeof runOnce = (...args) => {
 const runOnce = async (
   { docker, node, labels, signal }: HelperContext,
   purpose: string,
-  { HostConfig, ...body }: Pick<ContainerCreate, 'Entrypoint' | 'Cmd' | 'HostConfig'>,
+  body: Pick<ContainerCreate, 'Entrypoint' | 'Cmd' | 'HostConfig'>,
 ): Promise<string | undefined> => {
-  const name = `serfnode-${purpose}-${node.id.slice(0, 12)}`
-  const config = {
-    Image: node.image,
-    User: '0:0',
-    ...body,
-    Labels: labels,
-    Healthcheck: { Test: ['NONE'] },
-    HostConfig: {
-      CapDrop: ['ALL'],
-      SecurityOpt: ['no-new-privileges'],
-      Tmpfs: { '/serfnode': 'size=4k' },
-      ...HostConfig,
-    },
-  }
-  const remove = (id: string) => docker.removeContainer(id, { force: true, volumes: true })
-  const create = async (): Promise<string> => (await docker.createContainer(name, config)).Id
-  const id = await create().catch(async (error) => {
-    if (!isDockerError(error, 'conflict')) throw error
-    // Left behind by an agent that was killed.
-    await remove(name)
-    return create()
-  })
-  try {
-    await docker.startContainer(id)
-    return await readFirstLogLine(docker, id, deadlineSignal(TIMEOUT_MS, signal))
-  } finally {
-    await remove(id).catch((error) => {
+  const helper = {
+    name: `serfnode-${purpose}-${node.id.slice(0, 12)}`,
+    config: helperConfig({ Image: node.image, User: '0:0', ...body, Labels: labels }),
+    removesVolumes: true,
+    onConflict: 'replace' as const,
+    onRemoveError: (error: unknown, id: string): void => {
       if (!isDockerError(error)) throw error
       // Do not make the caller wait for the engine. Remove by id: the next helper reuses the name.
-      if (error.retryable) void removeLater(() => remove(id), signal)
-    })
+      if (error.retryable) void removeLater(() => removeHelper(docker, id, helper), signal)
+    },
   }
+  return runHelper(docker, helper, (id) =>
+    readFirstLogLine(docker, id, deadlineSignal(TIMEOUT_MS, signal)),
+  )
 }
 
 /** Retries while the error is retryable. Never rejects. */

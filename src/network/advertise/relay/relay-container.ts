@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto'
 import type { ContainerCreate, PortMap } from '../../../drivers/docker/container-types.ts'
+import { forwardingHelperConfig } from '../../../drivers/docker/helpers/helper-config.ts'
 import type { RelayPort } from './relay-ports.ts'
 
 /** The label of a relay that holds its node's container id. */
@@ -55,26 +56,19 @@ export const relayContainerConfig = (spec: RelaySpec): ContainerCreate => {
     ]
   }
   const names = Object.keys(bindings)
-  return {
+  return forwardingHelperConfig({
     Image: node.image,
-    User: '0:0',
     Entrypoint: ['/usr/lib/serfnode/relay'],
     Cmd: [target, ...names],
     Labels: { ...labels, [ownerLabel(spec.purpose)]: node.id, [SPEC_LABEL]: specHash(spec) },
     ExposedPorts: Object.fromEntries(names.map((name) => [name, {}])),
-    Healthcheck: { Test: ['NONE'] },
     HostConfig: {
       NetworkMode: network,
       PidMode: `container:${node.id}`,
       PortBindings: bindings,
       AutoRemove: true,
-      CapDrop: ['ALL'],
-      CapAdd: ['NET_ADMIN', 'NET_RAW'],
-      SecurityOpt: ['no-new-privileges'],
-      Sysctls: { 'net.ipv4.ip_forward': '1' },
-      // Without a mount there, the image's /serfnode would leave an anonymous volume behind.
-      Tmpfs: { '/run': 'size=64k', '/serfnode': 'size=4k' },
-      LogConfig: { Type: 'json-file', Config: { 'max-size': '64k', 'max-file': '1' } },
+      CapAdd: ['NET_RAW'],
+      Tmpfs: { '/run': 'size=64k' },
     },
-  }
+  })
 }

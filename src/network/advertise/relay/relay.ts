@@ -6,8 +6,12 @@
 import type { Docker } from '../../../drivers/docker/client.ts'
 import type { PortMap } from '../../../drivers/docker/container-types.ts'
 import { parsePortConflict } from '../../../drivers/docker/diagnose.ts'
-import { isDockerError } from '../../../drivers/docker/errors.ts'
 import { readFirstLogLine } from '../../../drivers/docker/helpers/first-log-line.ts'
+import {
+  type HelperDocker,
+  removeHelper,
+  startHelper,
+} from '../../../drivers/docker/helpers/lifecycle.ts'
 import { inspectIfExists } from '../../../drivers/docker/inspect.ts'
 import { deadlineSignal } from '../../../lib/time.ts'
 import { NetworkError } from '../../errors.ts'
@@ -23,15 +27,7 @@ import {
 } from './relay-container.ts'
 import { assignHostPorts } from './relay-ports.ts'
 
-export type RelayDocker = Pick<
-  Docker,
-  | 'createContainer'
-  | 'startContainer'
-  | 'inspectContainer'
-  | 'removeContainer'
-  | 'listContainers'
-  | 'logs'
->
+export type RelayDocker = HelperDocker & Pick<Docker, 'inspectContainer' | 'listContainers'>
 
 type Relay = { id: string; published: PortMap }
 
@@ -53,14 +49,17 @@ export const startRelay = async (
   for (let attempt = 0; ; attempt++) {
     signal.throwIfAborted()
     const ports = assignHostPorts(spec.ports, taken)
-    const id = await createRelay(docker, { ...spec, ports })
     try {
-      await docker.startContainer(id)
-      await untilReady(docker, id, signal)
+      const id = await startHelper(docker, {
+        name: relayName(spec),
+        config: relayContainerConfig({ ...spec, ports }),
+        removesVolumes: true,
+        onConflict: (cause) => freeName(docker, spec, cause),
+        untilReady: (id) => untilReady(docker, id, signal),
+      })
       const { NetworkSettings } = await docker.inspectContainer(id)
       return { id, published: boundPorts(NetworkSettings.Ports) }
     } catch (error) {
-      await removeContainer(docker, id)
       const conflict = parsePortConflict(error)
       // If the engine does not name the conflicting port, avoid every port that can be changed.
       const changeable = ports.flatMap(({ fixed, host }) =>
@@ -100,7 +99,8 @@ export const removeRelays = async (
   nodeId: string,
   purpose?: RelayPurpose,
 ): Promise<void> => {
-  for (const { Id } of await listRelays(docker, nodeId, purpose)) await removeContainer(docker, Id)
+  for (const { Id } of await listRelays(docker, nodeId, purpose))
+    await removeHelper(docker, Id, { removesVolumes: true })
 }
 
 const listRelays = (
@@ -109,37 +109,18 @@ const listRelays = (
   purpose: RelayPurpose,
 ) => docker.listContainers({ all: true, labels: [`${ownerLabel(purpose)}=${nodeId}`] })
 
-const createRelay = async (docker: RelayDocker, spec: RelaySpec): Promise<string> => {
+/** Always throws. The error is retryable unless the name belongs to a user's container. */
+const freeName = async (docker: RelayDocker, spec: RelaySpec, cause: unknown): Promise<never> => {
   const name = relayName(spec)
-  try {
-    return (await docker.createContainer(name, relayContainerConfig(spec))).Id
-  } catch (error) {
-    if (!isDockerError(error, 'conflict')) throw error
-    const holder = await inspectIfExists(docker, name)
-    // The name is held by the relay of a removed node, or by our last one, which is being removed.
-    const isRelay = holder?.Config.Labels[ownerLabel(spec.purpose)] !== undefined
-    if (holder && isRelay) await removeContainer(docker, holder.Id)
-    if (holder && !isRelay) {
-      const reason = `another container has the name ${name}; rename or remove it`
-      throw new NetworkError('relay', `start the relay: ${reason}`, { cause: error })
-    }
-    throw new NetworkError('relay', `start the relay: the name ${name} was still in use`, {
-      cause: error,
-      retryable: true,
-    })
+  const other = await inspectIfExists(docker, name)
+  if (other && other.Config.Labels[ownerLabel(spec.purpose)] === undefined) {
+    const reason = `another container has the name ${name}; rename or remove it`
+    throw new NetworkError('relay', `start the relay: ${reason}`, { cause })
   }
-}
-
-/** A conflict means that the engine is already removing the container. */
-const removeContainer = async (
-  docker: Pick<RelayDocker, 'removeContainer'>,
-  id: string,
-): Promise<void> => {
-  try {
-    await docker.removeContainer(id, { force: true, volumes: true })
-  } catch (error) {
-    if (!isDockerError(error, 'not-found') && !isDockerError(error, 'conflict')) throw error
-  }
+  // It is the relay of a removed node, or our last one, which is being removed.
+  if (other) await removeHelper(docker, other.Id, { removesVolumes: true })
+  const message = `start the relay: the name ${name} was still in use`
+  throw new NetworkError('relay', message, { cause, retryable: true })
 }
 
 /**

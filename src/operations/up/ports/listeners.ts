@@ -1,8 +1,11 @@
 // The sockets on which programs of a host listen, from the kernel's tables in /proc/net.
+
 import { randomBytes } from 'node:crypto'
 import { readdir, readFile, readlink } from 'node:fs/promises'
 import type { Docker } from '../../../drivers/docker/client.ts'
 import type { ContainerSummary } from '../../../drivers/docker/container-types.ts'
+import { helperConfig } from '../../../drivers/docker/helpers/helper-config.ts'
+import { runHelper } from '../../../drivers/docker/helpers/lifecycle.ts'
 import { normalizeIp } from '../../../lib/ip.ts'
 import { isNodeContainer, LABEL } from '../../../runtime/labels.ts'
 import { REPLICA_NETWORK } from '../../../runtime/replicas/replica-container.ts'
@@ -65,29 +68,23 @@ const readThroughHelper = async (
   image: string,
   signal: AbortSignal,
 ): Promise<Listener[]> => {
-  const { Id } = await docker.createContainer(`serfnode-ports-${randomBytes(4).toString('hex')}`, {
+  const name = `serfnode-ports-${randomBytes(4).toString('hex')}`
+  const config = helperConfig({
     Image: image,
     Entrypoint: ['grep'],
     Cmd: ['-sE', ` (${STATE.tcp}|${STATE.udp}) `, ...TABLES],
     Labels: { [LABEL.helper]: 'reading' },
-    Healthcheck: { Test: ['NONE'] },
     HostConfig: {
       NetworkMode: 'host',
       UsernsMode: 'host',
-      CapDrop: ['ALL'],
-      SecurityOpt: ['no-new-privileges'],
-      Tmpfs: { '/serfnode': 'size=4k' },
       LogConfig: { Type: 'json-file' },
     },
   })
-  try {
-    await docker.startContainer(Id)
+  return runHelper(docker, { name, config }, async (id) => {
     let text = ''
-    for await (const { data } of docker.logs(Id, { follow: true, signal })) text += data.toString()
+    for await (const { data } of docker.logs(id, { follow: true, signal })) text += data.toString()
     return parseListeners(text.split('\n')).map(({ inode: _, ...listener }) => listener)
-  } finally {
-    await docker.removeContainer(Id, { force: true })
-  }
+  })
 }
 
 /** `nginx (process 812)`. Undefined if this user may not see the process that has the socket. */

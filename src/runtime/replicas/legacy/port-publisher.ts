@@ -1,4 +1,5 @@
 import type { PortMap } from '../../../drivers/docker/container-types.ts'
+import { forwardingHelperConfig } from '../../../drivers/docker/helpers/helper-config.ts'
 
 import { stableHash } from '../../../lib/hash.ts'
 import { DEFAULT_PLACEMENT, type ServiceSpec } from '../../../spec/service/service-spec.ts'
@@ -95,32 +96,26 @@ const toPublisherSpec = (
 ): ServiceSpec | undefined => {
   const ports = listPorts(services)
   if (ports.length === 0) return undefined
-  const container = {
+  const { HostConfig: host, ...container } = forwardingHelperConfig({
     Image: image,
-    User: '0:0',
     Entrypoint: ['/usr/lib/serfnode/open-ports'],
     Cmd: ports.map(
       ({ service, target }, index) => `${index + 1}=${addressOf(project, service)}:${target}`,
     ),
     ExposedPorts: Object.fromEntries(ports.map((_, index) => [innerPort(index), {}])),
-    Healthcheck: { Test: ['NONE'] },
     StopSignal: 'SIGKILL',
-  }
-  const host = {
-    NetworkMode: REPLICA_NETWORK,
-    PortBindings: Object.fromEntries(
-      ports.map(({ published = '', address }, index) => [
-        innerPort(index),
-        [{ HostPort: published, ...(address !== undefined && { HostIp: address }) }],
-      ]),
-    ),
-    CapDrop: ['ALL'],
-    CapAdd: ['NET_ADMIN', 'NET_RAW'],
-    SecurityOpt: ['no-new-privileges'],
-    Sysctls: { 'net.ipv4.ip_forward': '1' },
-    Tmpfs: { '/run': 'size=64k', '/serfnode': 'size=4k' },
-    LogConfig: { Type: 'json-file', Config: { 'max-size': '64k', 'max-file': '1' } },
-  }
+    HostConfig: {
+      NetworkMode: REPLICA_NETWORK,
+      PortBindings: Object.fromEntries(
+        ports.map(({ published = '', address }, index) => [
+          innerPort(index),
+          [{ HostPort: published, ...(address !== undefined && { HostIp: address }) }],
+        ]),
+      ),
+      CapAdd: ['NET_RAW'],
+      Tmpfs: { '/run': 'size=64k' },
+    },
+  })
   return {
     image,
     image_id: '',

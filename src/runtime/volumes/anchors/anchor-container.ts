@@ -1,9 +1,11 @@
 // An anchor is a container that only mounts a volume, so that no prune deletes it. It has to run,
 // because `docker system prune` first removes the containers that do not.
+
 import { type DockerVolume, isPrunable } from '../../../drivers/docker/api/volumes.ts'
 import type { ContainerCreate } from '../../../drivers/docker/container-types.ts'
 import { isPodman } from '../../../drivers/docker/engine-features.ts'
-import { isDockerError } from '../../../drivers/docker/errors.ts'
+import { helperConfig } from '../../../drivers/docker/helpers/helper-config.ts'
+import { startHelper } from '../../../drivers/docker/helpers/lifecycle.ts'
 import type { RuntimeDocker } from '../../docker.ts'
 import { LABEL } from '../../labels.ts'
 import { ignoreNotFound } from '../../remove-container.ts'
@@ -38,12 +40,17 @@ export const anchorVolume = async (
   const name = `serfnode-anchor-${volume.Name.replace(/^([0-9a-f]{12})[0-9a-f]{52}/, '$1')}`
   const isDocker = !isPodman(await docker.version())
   const config = toAnchorConfig({ volume: volume.Name, service }, image, isDocker)
-  await docker.createContainer(name, config).catch(async (error: unknown) => {
-    if (!isDockerError(error, 'conflict')) throw error
-    const { Config } = await docker.inspectContainer(name)
-    if (Config.Labels[LABEL.anchorOf] !== volume.Name) throw error
+  await startHelper(docker, {
+    name,
+    config,
+    onConflict: async (error) => {
+      const { Id, Config } = await docker.inspectContainer(name)
+      if (Config.Labels[LABEL.anchorOf] !== volume.Name) throw error
+      return Id
+    },
+    // Even an anchor that does not run protects against `docker volume prune`.
+    staysAfter: () => true,
   })
-  await docker.startContainer(name)
 }
 
 export const removeAnchors = async (
@@ -64,33 +71,31 @@ const toAnchorConfig = (
   { volume, service }: AnchoredVolume,
   image: string,
   isDocker: boolean,
-): ContainerCreate => ({
-  Image: image,
-  User: '65534:65534',
-  Entrypoint: ['sleep', 'infinity'],
-  Labels: {
-    [LABEL.helper]: 'anchor',
-    [LABEL.anchorOf]: volume,
-    ...(service && { [LABEL.anchorFor]: service }),
-  },
-  Healthcheck: { Test: ['NONE'] },
-  // As process 1, `sleep` would ignore SIGTERM and delay the engine's shutdown.
-  StopSignal: 'SIGKILL',
-  HostConfig: {
-    NetworkMode: 'none',
-    RestartPolicy: { Name: 'always' },
-    CapDrop: ['ALL'],
-    SecurityOpt: ['no-new-privileges', 'label=disable'],
-    Tmpfs: { '/serfnode': 'size=4k' },
-    LogConfig: { Type: 'none' },
-    Mounts: [
-      {
-        Type: 'volume',
-        Source: volume,
-        Target: '/volume',
-        ReadOnly: true,
-        VolumeOptions: { NoCopy: true, ...(isDocker && { DriverConfig: MUST_EXIST }) },
-      },
-    ],
-  },
-})
+): ContainerCreate =>
+  helperConfig({
+    Image: image,
+    User: '65534:65534',
+    Entrypoint: ['sleep', 'infinity'],
+    Labels: {
+      [LABEL.helper]: 'anchor',
+      [LABEL.anchorOf]: volume,
+      ...(service && { [LABEL.anchorFor]: service }),
+    },
+    // As process 1, `sleep` would ignore SIGTERM and delay the engine's shutdown.
+    StopSignal: 'SIGKILL',
+    HostConfig: {
+      NetworkMode: 'none',
+      RestartPolicy: { Name: 'always' },
+      SecurityOpt: ['label=disable'],
+      LogConfig: { Type: 'none' },
+      Mounts: [
+        {
+          Type: 'volume',
+          Source: volume,
+          Target: '/volume',
+          ReadOnly: true,
+          VolumeOptions: { NoCopy: true, ...(isDocker && { DriverConfig: MUST_EXIST }) },
+        },
+      ],
+    },
+  })

@@ -43,7 +43,7 @@ const HELPERS: Record<string, (docker: Docker) => Promise<unknown>> = {
     ensureRouter(
       docker,
       'router',
-      { image, labels, uplink: { network, address: router, gateway: address } },
+      { image, labels, uplink: { network, address: router, gateway: address } as never },
       undefined,
     ),
   tunnel: (docker) =>
