@@ -1,3 +1,4 @@
+// Tells the failures that another host may not have from those of the service itself.
 import { type EngineCause, hasCause } from '../../drivers/docker/causes.ts'
 import { isUnanswered } from '../../drivers/docker/diagnose.ts'
 import type { HostFault } from '../../spec/task/host-fault.ts'
