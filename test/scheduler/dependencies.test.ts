@@ -28,6 +28,8 @@ describe('a dependency that will not meet its condition', () => {
       const sim = deployed({ ...services, web: needing('db', condition), optional }, 2)
       const { state, trouble } = serviceOn(sim, 'h2', 'web')
       assert.deepEqual([state, sim.where('web')], ['failed', []])
+      assert.equal(trouble?.code, 'dependency')
+      // Older commands read the start of this sentence.
       assert.match(`${trouble?.reason}`, new RegExp(`^cannot start: dependency ${cause}`))
       const view = serviceOn(sim, 'h2', 'optional')
       assert.equal(view.state, 'ready')

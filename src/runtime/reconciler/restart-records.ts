@@ -1,9 +1,11 @@
 // The part of a task's history that belongs to its container, and so outlasts the agent. It is saved
 // as `{ [containerId]: RestartRecord }`.
+
 import { isDeepStrictEqual } from 'node:util'
 import * as v from 'valibot'
 import { FiniteNumberSchema, readonlyArray } from '../../lib/json-schemas.ts'
 import { readStateFile, salvageEntries, writeStateFile } from '../../lib/state-file.ts'
+import { codeOf } from '../../spec/task/reason-code.ts'
 import type { ObservedContainer } from '../observed-container.ts'
 import { newHistory, type TaskHistory } from './task-history.ts'
 import { primaryContainer, type TrackedTask } from './tracked-task.ts'
@@ -13,6 +15,7 @@ const CountSchema = v.pipe(v.number(), v.integer(), v.minValue(0))
 const RestartRecordSchema = v.object({
   restarts: CountSchema,
   reason: v.optional(v.string()),
+  code: v.optional(v.string()),
   crashes: v.optional(
     v.object({
       count: CountSchema,
@@ -36,18 +39,23 @@ export const nextRestartRecords = (
   const containerIds = new Set(containers.map(({ id }) => id))
   const next = new Map([...previous].filter(([id]) => containerIds.has(id)))
   for (const tracked of tasks) {
-    const { restarts, reason, crashes } = tracked.history
+    const { restarts, reason, code, crashes } = tracked.history
     const id = primaryContainer(tracked)?.id
     if (id === undefined || restarts === 0) continue
-    next.set(id, { restarts, ...(reason && { reason }), ...(crashes && { crashes }) })
+    next.set(id, { restarts, ...(reason && { reason, code }), ...(crashes && { crashes }) })
   }
   return isDeepStrictEqual(next, previous) ? previous : next
 }
 
 /** The history of a task that is tracked for the first time. */
 export const restoreHistory = (records: RestartRecords, containerId = ''): TaskHistory => {
-  const { restarts = 0, reason, crashes } = records.get(containerId) ?? {}
-  return { ...newHistory(), restarts, ...(reason && { reason }), ...(crashes && { crashes }) }
+  const { restarts = 0, reason, code, crashes } = records.get(containerId) ?? {}
+  return {
+    ...newHistory(),
+    restarts,
+    ...(reason && { reason, code: codeOf({ code, reason }) }),
+    ...(crashes && { crashes }),
+  }
 }
 
 export const readRestartRecords = async (path: string): Promise<RestartRecords> => {

@@ -1,5 +1,5 @@
 // A reason is a sentence for people. Decisions read the code beside it.
-import type { HostFault } from './host-fault.ts'
+import { HOST_FAULTS } from './host-fault.ts'
 import { parseLegacyReason } from './legacy-reasons.ts'
 
 /**
@@ -10,15 +10,22 @@ import { parseLegacyReason } from './legacy-reasons.ts'
  * - `dependency`: the service fails only because another does
  * - `other`: nothing decides on it
  */
-export type ReasonCode = HostFault | 'exit' | 'hook' | 'port-in-use' | 'dependency' | 'other'
+const REASON_CODES = [...HOST_FAULTS, 'exit', 'hook', 'port-in-use', 'dependency', 'other'] as const
+
+export type ReasonCode = (typeof REASON_CODES)[number]
 
 export type CodedReason = { code: ReasonCode; reason: string }
 
 /** From any node: an older one sends no code, and a newer one may send one that is unknown here. */
 export type ReportedReason = { code?: string | undefined; reason?: string | undefined }
 
+export const codeOf = ({ code, reason = '' }: ReportedReason = {}): ReasonCode =>
+  code === undefined
+    ? parseLegacyReason(reason)
+    : (REASON_CODES.find((known) => known === code) ?? 'other')
+
 export const hasCode = (reported: ReportedReason | undefined, code: ReasonCode): boolean =>
-  (reported?.code ?? parseLegacyReason(reported?.reason ?? '')) === code
+  codeOf(reported) === code
 
 export const lastReason = (
   status: { last_reason?: string | undefined; reason_code?: string | undefined } | undefined,

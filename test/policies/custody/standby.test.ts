@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
+import { mayKeepCopy } from '../../../src/policies/custody/check-target.ts'
 import { forgetVolumes } from '../../../src/scheduler/volumes/volume-edits.ts'
 import { findStaleCopies } from '../../../src/views/diagnosis/custody-notes.ts'
 import { toPlacementView } from '../../../src/views/placement-view.ts'
@@ -21,6 +22,18 @@ const loseVolume = async (sim: CustodySimulation): Promise<void> => {
 }
 
 describe('a standby copy', () => {
+  test('stays on a drained host, unless that has another processor', () => {
+    const staysOn = (arch: string): boolean => {
+      const state = {
+        hosts: new Map(Object.entries({ h1: { arch: 'amd64' }, h2: { arch } })),
+        hostSpecs: new Map([['h2', { isDrained: true }]]),
+        services: new Map([['shop/db', { spec: withStandby() }]]),
+      }
+      return mayKeepCopy(state as never, ['shop/db'], 'h1', 'h2')
+    }
+    assert.deepEqual([staysOn('amd64'), staysOn('arm64')], [true, false])
+  })
+
   for (const fault of ['power cut', 'partition'] as const)
     test(`is promoted with two hosts after a ${fault}, and the old host keeps its rows`, async () => {
       const sim = await twoHosts()

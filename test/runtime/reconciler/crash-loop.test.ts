@@ -113,8 +113,11 @@ describe('a crash loop', () => {
     app.crashAfter(12_000, 12_000, 12_000)
     const path = join(folder, 'restarts.json')
     await saveRestartRecords(path, app.records())
-    const { shown, restarts, last_reason } = app.restartAgent(await readRestartRecords(path))
+    const { shown, restarts, last_reason, reason_code } = app.restartAgent(
+      await readRestartRecords(path),
+    )
     assert.deepEqual([shown, restarts, last_reason], ['crash-loop', 3, 'exited with code 3'])
+    assert.equal(reason_code, 'exit')
     assert.equal(app.crashAfter(12_000).restarts, 4)
   })
 
