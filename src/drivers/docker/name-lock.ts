@@ -1,5 +1,6 @@
 import type { Docker } from './client.ts'
 import { isDockerError } from './errors.ts'
+import { createHelper } from './helpers/lifecycle.ts'
 
 type NameLockOptions = {
   /** The name of the lock container. */
@@ -46,7 +47,7 @@ const takeLock = async (
 ): Promise<string | undefined> => {
   try {
     const Labels = { ...labels, [holder.label]: holder.id }
-    return (await docker.createContainer(name, { Image: image, Labels })).Id
+    return await createHelper(docker, { name, config: { Image: image, Labels } })
   } catch (error) {
     if (!isDockerError(error, 'conflict')) throw error
   }

@@ -6,10 +6,14 @@
 import type { Docker } from '../../drivers/docker/client.ts'
 import type { ContainerCreate } from '../../drivers/docker/container-types.ts'
 import { parsePortConflict } from '../../drivers/docker/diagnose.ts'
-import { readFirstLogLine } from '../../drivers/docker/helpers/first-log-line.ts'
 import { forwardingHelperConfig } from '../../drivers/docker/helpers/helper-config.ts'
 import type { HelperDocker } from '../../drivers/docker/helpers/lifecycle.ts'
-import { ensureHelper, removeHelper, startHelper } from '../../drivers/docker/helpers/lifecycle.ts'
+import {
+  ensureHelper,
+  readFirstLogLine,
+  removeHelper,
+  startHelper,
+} from '../../drivers/docker/helpers/lifecycle.ts'
 import { inspectIfExists } from '../../drivers/docker/inspect.ts'
 import { describeError } from '../../lib/errors.ts'
 import { stableHash } from '../../lib/hash.ts'

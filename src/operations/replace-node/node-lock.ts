@@ -1,7 +1,10 @@
 // One command at a time may replace a node. The lock is a container, since the engine gives a name
 // to only one. It runs for as long as the command holds its stdin, so a killed command releases it.
+
 import type { ContainerCreate, Docker } from '../../drivers/docker/client.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
+import { helperConfig } from '../../drivers/docker/helpers/helper-config.ts'
+import { createHelper, removeHelper } from '../../drivers/docker/helpers/lifecycle.ts'
 import { inspectIfExists } from '../../drivers/docker/inspect.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { pollUntil } from '../../lib/time.ts'
@@ -62,24 +65,24 @@ const acquire = async ({ name, image }: NodeLock, { docker, progress, signal }: 
 
 /** Resolves to the function that releases the lock, or to undefined if another command has won. */
 const tryLock = async (docker: Docker, name: string, image: string) => {
-  const created = await docker.createContainer(name, lockConfig(image)).catch(ignoreConflict)
-  if (!created) return undefined
+  const id = await createHelper(docker, { name, config: lockConfig(image) }).catch(ignoreConflict)
+  if (!id) return undefined
   // Not the command's signal: after Ctrl-C, the undo still needs the lock.
   const held = new AbortController()
   let heartbeat: NodeJS.Timeout | undefined
   const release = async (): Promise<void> => {
     clearInterval(heartbeat)
-    await docker.removeContainer(created.Id, { force: true, volumes: true }).catch(() => {
+    await removeHelper(docker, id, { removesVolumes: true }).catch(() => {
       // It also ends with its stdin.
     })
     held.abort()
   }
   try {
     const options = { stdin: true, tty: false, signal: held.signal }
-    const { input } = await docker.attachContainer(created.Id, options)
+    const { input } = await docker.attachContainer(id, options)
     input.on('error', () => clearInterval(heartbeat))
     heartbeat = setInterval(() => input.write('\n'), HEARTBEAT_MS).unref()
-    await docker.startContainer(created.Id)
+    await docker.startContainer(id)
     return release
   } catch (error) {
     await release()
@@ -92,17 +95,17 @@ const ignoreConflict = (error: unknown): undefined => {
   if (!isDockerError(error, 'conflict')) throw error
 }
 
-const lockConfig = (image: string): ContainerCreate => ({
-  Image: image,
-  Entrypoint: ['bash', '-c', `while read -t ${MAX_SILENCE_S}; do :; done`],
-  Labels: { [LABEL.helper]: 'lock' },
-  OpenStdin: true,
-  StdinOnce: true,
-  // Podman stops a container before it removes it, and PID 1 would ignore SIGTERM.
-  StopSignal: 'SIGKILL',
-  Healthcheck: { Test: ['NONE'] },
-  HostConfig: { AutoRemove: true, NetworkMode: 'none', CapDrop: ['ALL'] },
-})
+const lockConfig = (image: string): ContainerCreate =>
+  helperConfig({
+    Image: image,
+    Entrypoint: ['bash', '-c', `while read -t ${MAX_SILENCE_S}; do :; done`],
+    Labels: { [LABEL.helper]: 'lock' },
+    OpenStdin: true,
+    StdinOnce: true,
+    // Podman stops a container before it removes it, and PID 1 would ignore SIGTERM.
+    StopSignal: 'SIGKILL',
+    HostConfig: { AutoRemove: true, NetworkMode: 'none' },
+  })
 
 export const nameTakenError = (operation: string, name: string): CommandError =>
   new CommandError('exists', `${operation}: another container is named ${name}`, {

@@ -2,8 +2,11 @@ import { hasCause } from '../../drivers/docker/causes.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
 import type { ContainerSummary } from '../../drivers/docker/container-types.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
-import { readFirstLogLine } from '../../drivers/docker/helpers/first-log-line.ts'
-import { createHelper, removeHelper } from '../../drivers/docker/helpers/lifecycle.ts'
+import {
+  createHelper,
+  readFirstLogLine,
+  removeHelper,
+} from '../../drivers/docker/helpers/lifecycle.ts'
 import { describeError } from '../../lib/errors.ts'
 import { deadlineSignal } from '../../lib/time.ts'
 import { formatHostPort } from '../../spec/service/host-ports.ts'

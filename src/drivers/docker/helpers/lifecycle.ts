@@ -1,4 +1,4 @@
-// Creates, starts and removes helpers: the containers that Serfnode runs for its own purposes.
+// Creates, starts, reads and removes helpers: the containers that Serfnode runs for its own purposes.
 import type { Docker } from '../client.ts'
 import type { ContainerCreate, ContainerInspect } from '../container-types.ts'
 import { isDockerError } from '../errors.ts'
@@ -130,4 +130,28 @@ export const ensureHelper = async (
     await removeHelper(docker, existing.Id, helper)
   }
   return docker.inspectContainer(await helper.start())
+}
+
+const MAX_LINE_LENGTH = 4_096
+
+/**
+ * The first line that a container prints on either stream. Undefined if it exits without one, or
+ * if the signal aborts.
+ */
+export const readFirstLogLine = async (
+  docker: Pick<Docker, 'logs'>,
+  id: string,
+  signal: AbortSignal,
+): Promise<string | undefined> => {
+  const stop = new AbortController()
+  let text = ''
+  const following = AbortSignal.any([signal, stop.signal])
+  for await (const { data } of docker.logs(id, { follow: true, signal: following })) {
+    text += data.toString()
+    if (!text.includes('\n') && text.length < MAX_LINE_LENGTH) continue
+    stop.abort()
+    break
+  }
+  const [line = ''] = text.split('\n')
+  return line.trim() === '' ? undefined : line.slice(0, MAX_LINE_LENGTH).trim()
 }

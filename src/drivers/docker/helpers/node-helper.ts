@@ -6,9 +6,8 @@
 import { backoffMs, deadlineSignal, pause } from '../../../lib/time.ts'
 import type { ContainerCreate } from '../container-types.ts'
 import { isDockerError } from '../errors.ts'
-import { readFirstLogLine } from './first-log-line.ts'
 import { helperConfig } from './helper-config.ts'
-import { type HelperDocker, removeHelper, runHelper } from './lifecycle.ts'
+import { type HelperDocker, readFirstLogLine, removeHelper, runHelper } from './lifecycle.ts'
 
 export type HelperContext = {
   docker: HelperDocker

@@ -6,9 +6,9 @@
 import type { Docker } from '../../../drivers/docker/client.ts'
 import type { PortMap } from '../../../drivers/docker/container-types.ts'
 import { parsePortConflict } from '../../../drivers/docker/diagnose.ts'
-import { readFirstLogLine } from '../../../drivers/docker/helpers/first-log-line.ts'
 import {
   type HelperDocker,
+  readFirstLogLine,
   removeHelper,
   startHelper,
 } from '../../../drivers/docker/helpers/lifecycle.ts'
