@@ -23,6 +23,8 @@ import { removeNetwork } from '../hosts/remove-network.ts'
 
 /** After this time the command tries by itself, which also shows why the node cannot. */
 const NODE_TIMEOUT_MS = 30_000
+/** The node needs no longer for an empty network, unless the engine miscounts and refuses for good. */
+const EMPTY_TIMEOUT_MS = 1_000
 const POLL_MS = 50
 
 type LocalEngine = { docker: Docker; host: HostClient | undefined }
@@ -146,7 +148,10 @@ const awaitRemoval = async (
 ): Promise<boolean> => {
   const isGone = async (): Promise<boolean> =>
     (await docker.listNetworks({ names: [network.Name] })).every(({ Id }) => Id !== network.Id)
-  if (await pollBefore(deadline, isGone, signal)) return true
+  const hasRouterLeft = async () => !(await listMembers(docker, network.Name)).some(isRouter)
+  await pollBefore(deadline, hasRouterLeft, signal)
+  const emptyDeadline = Math.min(deadline, performance.now() + EMPTY_TIMEOUT_MS)
+  if (await pollBefore(emptyDeadline, isGone, signal)) return true
   for (const { Id } of (await listMembers(docker, network.Name)).filter(isRouter)) {
     await docker.disconnectNetwork(network.Id, Id).catch((error: unknown) => {
       // The removal says what is in the way.

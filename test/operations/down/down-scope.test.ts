@@ -207,6 +207,18 @@ describe('down on a host with a node', () => {
     assert.deepEqual(await forgottenBy('down -p shop -v'), ['shop_data', 'shop_old', 'of-db'])
   })
 
+  test('does not wait for the node to remove an empty network that the engine miscounts', async (t) => {
+    const host = createStockedHost(t)
+    await host.startNode()
+    let polls = 0
+    Object.assign(host.docker, {
+      listNetworks: async () => (++polls > 50 ? assert.fail('still waits') : [{ Name: 'front' }]),
+      inspectNetwork: async () => ({ Containers: {} }),
+      removeNetwork: () => Promise.reject(new DockerError('conflict', 'it has active endpoints')),
+    })
+    assert.match(await host.succeed('down -p shop'), /network front stays: it is empty/)
+  })
+
   test('keeps a node that the user has started', async (t) => {
     const host = createStockedHost(t)
     await host.startNode()
