@@ -110,12 +110,12 @@ export const supervisePorts = (options: SupervisePortsOptions) => {
     const isBlocked = openMissing(plan, containers)
 
     await table.sync(planRoutes(services, plan.kept), plan.kept.length + plan.obsolete.length > 0)
-    if (plan.kept.length + plan.missing.length === 0) await table.close()
-    await Promise.all(
-      plan.obsolete.map(({ container }) =>
+    await Promise.all([
+      plan.kept.length + plan.missing.length === 0 && table.close(),
+      ...plan.obsolete.map(({ container }) =>
         ignoreNotFound(docker.removeContainer(container.Id, { force: true })),
       ),
-    )
+    ])
     states = new Map(services.map((ports) => [ports.service, toForwarderState(ports, plan)]))
     onChange()
     if (plan.obsolete.length > 0) return monotonicNow()

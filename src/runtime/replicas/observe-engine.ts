@@ -3,6 +3,7 @@ import type { DockerVolume } from '../../drivers/docker/api/volumes.ts'
 import type { ContainerInspect } from '../../drivers/docker/container-types.ts'
 import { inspectIfExists } from '../../drivers/docker/inspect.ts'
 import { replicaKeyOfId } from '../../lib/replica-key.ts'
+import { pause } from '../../lib/time.ts'
 import type { RuntimeDocker } from '../docker.ts'
 import { isFileVolume, removeUnusedFileVolumes } from '../files/file-volume.ts'
 import { findImage, type ImageLookup, type LocalImageNames } from '../images/find-image.ts'
@@ -35,19 +36,32 @@ export const inspectReplicas = async (
   return inspects.filter((inspect) => inspect !== undefined)
 }
 
+const INTERVAL_PER_REMOVAL_MS = 20
+const MAX_INTERVAL_MS = 500
+
 /**
  * `inspectReplicas` for each pass. A container keeps its last state while we remove it: the engine
- * would answer only once it has stopped, and each of many removals causes several passes.
+ * would answer only once it has stopped.
  */
 export const createReplicaInspector = (
   docker: InspectDocker,
   isBeingRemoved: (containerId: string) => boolean,
 ) => {
   let inspects: ContainerInspect[] = []
-  return async (): Promise<ContainerInspect[]> => {
-    const known = inspects.filter(({ Id }) => isBeingRemoved(Id))
-    inspects = await inspectReplicas(docker, known)
-    return inspects
+  let inspectedAt = 0
+  const listRemovals = () => inspects.filter(({ Id }) => isBeingRemoved(Id))
+  return {
+    /** Each removal causes several passes. With many, they would take the processor from the engine. */
+    throttle: async (): Promise<void> => {
+      const intervalMs = Math.min(MAX_INTERVAL_MS, INTERVAL_PER_REMOVAL_MS * listRemovals().length)
+      const remainingMs = inspectedAt + intervalMs - performance.now()
+      if (remainingMs > 0) await pause(remainingMs)
+    },
+    inspect: async (): Promise<ContainerInspect[]> => {
+      inspects = await inspectReplicas(docker, listRemovals())
+      inspectedAt = performance.now()
+      return inspects
+    },
   }
 }
 

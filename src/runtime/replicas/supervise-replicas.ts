@@ -125,7 +125,7 @@ const createReplicaSource = (
   const statusTracker = createStatusTracker(log, monotonicNow)
   const names = createNameKeeper(docker, log)
   const networks = createReplicaNetworks({ ...options, wake })
-  const inspectReplicas = createReplicaInspector(docker, (id) => memory.activeSteps.has(id))
+  const inspector = createReplicaInspector(docker, (id) => memory.activeSteps.has(id))
   const owner = { containerId: node.Id, volumeScope: volumeScopeOf(node) }
   let previous: RolloutPlan = { replicas: [], draining: new Map(), wakeAt: 0 }
   let previousReadyIds = ''
@@ -136,7 +136,7 @@ const createReplicaSource = (
     planRenames(rollout.replicas, containers, isContainerReady)
 
   const observe = async (): Promise<HostObservation> => {
-    const inspects = await options.pauses.hideIn(inspectReplicas)
+    const inspects = await options.pauses.hideIn(inspector.inspect)
     const containers = inspects.map(toObservedContainer)
     await outcomes.observe(containers)
     const assignments = options.assignments(
@@ -269,6 +269,7 @@ const createReplicaSource = (
   }
 
   return {
+    prepare: inspector.throttle,
     observe,
     desiredTasks,
     report,

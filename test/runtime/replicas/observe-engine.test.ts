@@ -7,7 +7,7 @@ test('a replica keeps its last state until its removal has succeeded or failed',
   const { docker, replica } = createStockedEngine()
   const [web, db] = [await replica('shop/web/1'), await replica('shop/db/1')]
   const removing = new Set([web, db])
-  const inspect = createReplicaInspector(docker, (id) => removing.has(id))
+  const { inspect } = createReplicaInspector(docker, (id) => removing.has(id))
   const states = async () => (await inspect()).map(({ State }) => State.Status)
   await inspect()
   for (const id of removing) await docker.stopContainer(id, { timeoutS: 1 })
