@@ -11,29 +11,25 @@ const toIdentity = ({ name, id, mark }: ReleaseImage): ImageIdentity => ({
   image_mark: mark,
 })
 
-/** The images that a failover, a rollback or the next `up` may need. */
+/**
+ * `releases`: the images of all releases that a deployed service runs or can return to. `retained`
+ * also has those that the next `up` may need.
+ */
 export const findRetainedImages = (
   state: ClusterState,
   records: ReadonlyMap<string, ServiceImages>,
-): RetainedImages => {
+): { retained: RetainedImages; releases: ImageIdentity[] } => {
   const histories = [...state.services.keys()].flatMap((key) => state.histories.get(key) ?? [])
-  return {
-    everywhere: [
-      ...[...state.services.values()]
-        .flatMap(versionsInRecord)
-        .flatMap(({ spec }) => specImages(spec)),
-      ...restorableImages(state).map(toIdentity),
-      ...[...records.values()].flatMap(({ current }) => current),
-    ],
-    somewhere: histories.flatMap(({ releases, specs }) => [
-      ...releases.map(({ image }) => toIdentity(image)),
-      ...[...specs.values()].flatMap(({ spec }) => specImages(spec)),
-    ]),
-  }
-}
-
-/** The images of all releases that a deployed service runs or can return to. */
-export const findReleaseImages = (state: ClusterState): ImageIdentity[] => {
-  const { everywhere, somewhere } = findRetainedImages(state, new Map())
-  return [...everywhere, ...somewhere]
+  const recent = [
+    ...[...state.services.values()]
+      .flatMap(versionsInRecord)
+      .flatMap(({ spec }) => specImages(spec)),
+    ...restorableImages(state).map(toIdentity),
+  ]
+  const everywhere = [...recent, ...[...records.values()].flatMap(({ current }) => current)]
+  const somewhere = histories.flatMap(({ releases, specs }) => [
+    ...releases.map(({ image }) => toIdentity(image)),
+    ...[...specs.values()].flatMap(({ spec }) => specImages(spec)),
+  ])
+  return { retained: { everywhere, somewhere }, releases: [...recent, ...somewhere] }
 }

@@ -106,7 +106,7 @@ test('hosts retain the images of recent releases, and one copy of those of the l
   const sim = createSimulation(1)
   const retained = () => {
     const lists = findRetainedImages(sim.host('h1').view!.state, recordsOn(sim, 'h1'))
-    return Object.values(lists).map((images) =>
+    return Object.values(lists.retained).map((images) =>
       [...new Set(images.map(({ image_mark }) => Number(image_mark)))].sort((a, b) => a - b),
     )
   }

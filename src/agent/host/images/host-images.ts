@@ -23,7 +23,7 @@ import {
   findDeployedImages,
   readServiceImages,
 } from '../../../scheduler/images/deployed-images.ts'
-import { findReleaseImages, findRetainedImages } from '../../../scheduler/images/retained-images.ts'
+import { findRetainedImages } from '../../../scheduler/images/retained-images.ts'
 import { type ClusterView, isSyncing } from '../../../scheduler/view.ts'
 import {
   type ImageIdentity,
@@ -73,9 +73,12 @@ export const openHostImages = async (options: HostImagesOptions) => {
     // Without any project, the records may have been lost.
     if (!view || !planned || view.state.projects.size === 0) return
     isRemovalPending = true
-    await removeReleaseTags(planned.plan.releases, tagging)
+    // One list serves both, because each inspects an image again before it changes it.
+    const images = await docker.listImages()
+    const listed = { ...docker, listImages: async () => images }
+    await removeReleaseTags(planned.plan.releases, { ...tagging, docker: listed })
     isRemovalPending = await removeFetchedImages(planned.plan.retained, {
-      docker,
+      docker: listed,
       self: view.self,
       others: otherHosts(),
       isOwnName: names.isOwn,
@@ -158,8 +161,7 @@ export const openHostImages = async (options: HostImagesOptions) => {
       const records = readServiceImages(table.records())
       const plan = {
         deployed: [...findDeployedImages(records, next.state.services).values()],
-        retained: findRetainedImages(next.state, records),
-        releases: findReleaseImages(next.state),
+        ...findRetainedImages(next.state, records),
       }
       const previous = planned?.plan
       planned = { index: table.index(), plan }
