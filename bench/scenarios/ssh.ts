@@ -2,19 +2,17 @@ import { join } from 'node:path'
 import { BASE, IMAGE } from '../../test/support/images.ts'
 import type { Lab } from '../../test/support/lab/lab.ts'
 import { installSshKey, openSsh } from '../../test/support/lab/ssh.ts'
-import { realCompose } from '../../test/support/real-compose.ts'
-import { compareCommands, type Tool } from '../kit/compare-commands.ts'
-import { composeProject } from '../kit/compose-project.ts'
+import { compareCommands } from '../kit/compare-commands.ts'
 import { bundleProgram } from '../kit/fake-serf.ts'
-import { installCommand } from '../kit/installed-command.ts'
 import type { Scenario, ScenarioContext } from '../kit/scenario.ts'
+import { composeOn } from '../lab/compose-on.ts'
 import { withLab } from '../lab/with-lab.ts'
 
 const ROUND_TRIP_MS = 80
 const SLOW_PORT = 2222
 const HOME = '/srv/home/root'
 
-/** The host logs in to itself as `distant`. It shares this machine's temporary folder. */
+/** The host logs in to itself as `distant`. */
 const measure = async (context: ScenarioContext, lab: Lab) => {
   const { folder } = context.cluster
   const host = lab.host('h1')
@@ -30,22 +28,14 @@ const measure = async (context: ScenarioContext, lab: Lab) => {
     `setsid -f node ${link} ${SLOW_PORT} 22 ${ROUND_TRIP_MS} >/dev/null 2>&1`,
   ])
 
-  const fileOf = (name: string, port: number) =>
-    composeProject(folder, { name, port }, context.signal).file
-  const lines = {
-    serfnode: ['node', installCommand(folder), 'compose', '-f', fileOf('ours', 18_081)],
-    compose: [await realCompose(), '-f', fileOf('theirs', 18_082)],
-  }
-  const env = ['env', '-u', 'NODE_EXTRA_CA_CERTS', `HOME=${HOME}`]
-  const up = (tool: Tool, ...variables: string[]) =>
-    host.exec([...env, ...variables, ...lines[tool], 'up', '-d'])
-  await Promise.all([up('serfnode'), up('compose')])
+  const compose = await composeOn(context, host)
+  await Promise.all([compose('serfnode', ['up', '-d']), compose('compose', ['up', '-d'])])
   return compareCommands(context, {
     name: '`up` with nothing to do, over ssh',
     measured: `the whole command with its logins, for three services, through a proxy that adds ${ROUND_TRIP_MS} ms to each round trip`,
     runs: 3,
     atMost: 1,
-    run: (tool) => up(tool, 'DOCKER_HOST=ssh://distant'),
+    run: (tool) => compose(tool, ['up', '-d'], [`HOME=${HOME}`, 'DOCKER_HOST=ssh://distant']),
   })
 }
 
