@@ -7,6 +7,7 @@ import { VERSION } from '../lib/version.ts'
 import { makeReachableAtStartup } from '../network/advertise/make-reachable.ts'
 import { relayName } from '../network/advertise/relay/relay-container.ts'
 import { listDependencies } from '../runtime/children/dependencies.ts'
+import { unmarkHostRemoval } from '../runtime/volumes/removal-marker.ts'
 import type { Settings } from '../spec/types.ts'
 import { toAdvertiseOptions, toHelperEngine } from './network/advertise-context.ts'
 import { connectLocalEngine, describeMachine, loadBoot, NO_SOCKET } from './node/local-node.ts'
@@ -44,6 +45,14 @@ export const openNode = async ({ settings, warnings, log, signal }: OpenNodeOpti
     reach: (name) =>
       makeReachableAtStartup(toAdvertiseOptions({ settings, engine, name, log, signal })),
   })
+  if (engine && settings.host) {
+    unmarkHostRemoval(engine.docker).catch((error: unknown) => {
+      log.warn(
+        { error: describeError(error) },
+        'could not cancel any unfinished removal of this host',
+      )
+    })
+  }
   const machine = await describeMachine(boot)
   const savedRole = resumeRole(await readSavedRole(), machine)
   const localNode = createLocalNodeState(settings, { ...boot, ...savedRole })

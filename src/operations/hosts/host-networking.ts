@@ -36,7 +36,8 @@ export const needsHostNetworking = async (
   )
 }
 
+/** Those of projects come last: they tell a repeated `down` that it has not finished. */
 const listNetworks = async (docker: Docker) => [
-  ...(await docker.listNetworks({ labels: [LABEL.network] })),
   ...(await docker.listNetworks({ labels: [HOST_NETWORK_LABEL] })),
+  ...(await docker.listNetworks({ labels: [LABEL.network] })),
 ]

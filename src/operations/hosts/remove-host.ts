@@ -2,19 +2,30 @@ import type { ApiBody } from '../../api/schema/components.ts'
 import { createHostClient, type HostClient } from '../../connect/api/host-client.ts'
 import { findHostNode } from '../../connect/nodes/find-host.ts'
 import type { ContainerInspect, Docker } from '../../drivers/docker/client.ts'
+import { isDockerError } from '../../drivers/docker/errors.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { parseReplicaId } from '../../lib/replica-key.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import { removeNode } from '../../runtime/children/remove-node.ts'
+import { stopNodeContainer } from '../../runtime/children/stop-node-container.ts'
 import { removeUnusedFileVolumes } from '../../runtime/files/file-volume.ts'
 import { runPreStop } from '../../runtime/hooks/exec-hooks.ts'
 import { removeReleaseTags } from '../../runtime/images/keep-release-images.ts'
 import { joinedContainers, LABEL } from '../../runtime/labels.ts'
 import { type ObservedContainer, toObservedContainer } from '../../runtime/observed-container.ts'
-import { stopAndRemoveContainer } from '../../runtime/remove-container.ts'
+import {
+  DEFAULT_GRACE_S,
+  findSharedVolume,
+  stopAndRemoveContainer,
+} from '../../runtime/remove-container.ts'
 import { inspectReplicas } from '../../runtime/replicas/observe-engine.ts'
 import { HOST_VOLUME_SCOPE } from '../../runtime/replicas/replica-container.ts'
 import { listAnchors, removeAnchors } from '../../runtime/volumes/anchors/anchor-container.ts'
+import {
+  findHostRemoval,
+  markHostRemoval,
+  unmarkHostRemoval,
+} from '../../runtime/volumes/removal-marker.ts'
 import { removeVolumeIfFree } from '../../runtime/volumes/remove-volume.ts'
 import { REMOVAL_CAPABILITY, SETTINGS_CAPABILITY } from '../../spec/service/capabilities.ts'
 import { HOST_SETTING_NAMES } from '../../spec/settings/host-settings.ts'
@@ -91,14 +102,38 @@ export const removeHost = async (
   node: ContainerInspect | undefined,
   { err }: Pick<OperationContext, 'err'>,
 ): Promise<void> => {
-  if (node) await removeNode(docker, node.Id, { volumes: false })
+  if (node) await removeHostNode(docker, node)
   await removeReplicas(docker)
   await removeAnchors(docker)
-  await removeUnusedFileVolumes(docker, await docker.listVolumes())
-  await removeVolumeIfFree(docker, HOST_NODE)
-  await removeHostNetworking(docker, err)
-  await removeReleaseTags([], { docker })
+  await Promise.all([
+    removeOwnVolumes(docker),
+    removeHostNetworking(docker, err),
+    removeReleaseTags([], { docker }),
+  ])
+  await unmarkHostRemoval(docker)
 }
+
+const removeHostNode = async (docker: Docker, node: ContainerInspect): Promise<void> => {
+  await stopNodeContainer(docker, node.Id, DEFAULT_GRACE_S)
+  await markHostRemoval(docker, findSharedVolume({ mounts: node.Mounts })).catch((error) => {
+    // A host with a full disk must be removable too.
+    if (!isDockerError(error)) throw error
+  })
+  await removeNode(docker, node.Id, { volumes: false, timeoutS: 0 })
+}
+
+const removeOwnVolumes = async (docker: Docker): Promise<void> => {
+  const volumes = await docker.listVolumes()
+  await removeUnusedFileVolumes(docker, volumes)
+  const { sharedVolume } = findHostRemoval(volumes) ?? {}
+  if (sharedVolume) await removeVolumeIfFree(docker, sharedVolume)
+  await removeVolumeIfFree(docker, HOST_NODE)
+}
+
+const hasLeftovers = async (docker: Docker): Promise<boolean> =>
+  (await hasHostNetworking(docker)) ||
+  (await listAnchors(docker)).length > 0 ||
+  findHostRemoval(await docker.listVolumes()) !== undefined
 
 /**
  * Removes what a node has left that is gone or does not stay up. Its replicas cannot be moved first.
@@ -109,8 +144,7 @@ export const removeDeadHost = async (
   node: ContainerInspect | undefined,
   context: Pick<OperationContext, 'err'>,
 ): Promise<boolean> => {
-  if (!node && !(await hasHostNetworking(docker)) && (await listAnchors(docker)).length === 0)
-    return false
+  if (!node && !(await hasLeftovers(docker))) return false
   warn(
     context.err,
     `the node of this host ${node ? 'does not start' : 'is gone'}, so its replicas are removed without a handover; other hosts take over those without data`,

@@ -5,7 +5,7 @@ import type { Docker, DockerVolume } from '../../drivers/docker/client.ts'
 import { splitServiceKey } from '../../lib/replica-key.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { originalLabels } from '../../runtime/volumes/copies/copy-volumes.ts'
-import { findLeftoverVolumes } from '../../runtime/volumes/leftover-volumes.ts'
+import { findLeftoverVolumes, removeStaleMarkers } from '../../runtime/volumes/leftover-volumes.ts'
 import { removeVolumeIfFree } from '../../runtime/volumes/remove-volume.ts'
 import type { ComposeProject } from '../../spec/compose/model.ts'
 import { parseCopyName } from '../../spec/service/volume-copies.ts'
@@ -96,6 +96,8 @@ export const removeProjectVolumes = async (
   { err }: Pick<OperationContext, 'err'>,
 ): Promise<void> => {
   const volumes = await docker.listVolumes()
+  // An earlier command may have been killed between a volume and its marker.
+  await removeStaleMarkers(docker, volumes, new Set())
   for (const volume of volumes) {
     const isOwn = originalLabels(volume)['com.docker.compose.project'] === scope.project
     if (isOwn && parseCopyName(volume.Name)?.role === 'superseded')
