@@ -1,4 +1,5 @@
-// What `down` and `compose down` share.
+// What `down` and `compose down` share. Each step finds its work in the cluster or on the engine, so
+// a command that is repeated finishes what a killed one has left.
 
 import { createHostClient, type HostClient } from '../../connect/api/host-client.ts'
 import {
@@ -7,12 +8,14 @@ import {
   isHostReachable,
 } from '../../connect/engine/host-engines.ts'
 import { findHostNode } from '../../connect/nodes/find-host.ts'
-import type { Docker } from '../../drivers/docker/client.ts'
+import type { Docker, DockerNetwork } from '../../drivers/docker/client.ts'
 import { splitServiceKey } from '../../lib/replica-key.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
+import { removeUnusedFileVolumes } from '../../runtime/files/file-volume.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import { listAnchors } from '../../runtime/volumes/anchors/anchor-container.ts'
+import { findHostRemoval } from '../../runtime/volumes/removal-marker.ts'
 import type { ComposeProject } from '../../spec/compose/model.ts'
 import { listReplicas } from '../containers/replicas.ts'
 import type { OperationContext } from '../context.ts'
@@ -81,18 +84,32 @@ export const downProject = async (
       await cleanEngine(engine, target, flags, context)
   }
   const data = host && node.Config.Labels[LABEL.byUp] ? await listIdleHostData(host) : undefined
-  const isIdle = node && data?.length === 0
+  const isIdle = node
+    ? data?.length === 0
+    : await cleanUpWithoutNode(docker, name, networks, context)
   if (isIdle) await removeHost(docker, node, context)
-  // The next node sets up again whatever it needs.
-  if (!node && networks.length > 0 && !(await needsHostNetworking(docker, name))) {
-    await removeHostNetworking(docker, context.err)
-  }
   await awaitNetworkRemoval(name, networks, { docker, host: isIdle ? undefined : host }, context)
   if (isIdle) {
     context.err.line(`removed ${HOST_NODE} and its own volumes, since nothing else uses this host`)
   } else if (data) {
     context.err.line(`${HOST_NODE} stays until you delete its ${data.join(' and ')}`)
   }
+}
+
+/** Resolves to whether an earlier command began to remove the host, which is still unused. */
+const cleanUpWithoutNode = async (
+  docker: Docker,
+  project: string,
+  networks: readonly DockerNetwork[],
+  { err }: OperationContext,
+): Promise<boolean> => {
+  const volumes = await docker.listVolumes()
+  await removeUnusedFileVolumes(docker, volumes)
+  if (await needsHostNetworking(docker, project)) return false
+  if (findHostRemoval(volumes)) return true
+  // The next node sets up again whatever it needs.
+  if (networks.length > 0) await removeHostNetworking(docker, err)
+  return false
 }
 
 /** Undefined for the whole project, which also has the networks of its one-off containers. */
@@ -115,11 +132,11 @@ const listExistingServices = async (
     ...replica,
     name: replica.service,
   }))
-  const anchored = (await listAnchors(docker)).map(({ service = '' }) => {
+  const anchored = (host ? [] : await listAnchors(docker)).map(({ service = '' }) => {
     const [owner, name] = splitServiceKey(service)
     return { project: owner, name }
   })
-  const existing = [...stored, ...local, ...(host ? [] : anchored)].filter(
+  const existing = [...stored, ...local, ...anchored].filter(
     (service) => service.project === project,
   )
   return [...new Set(existing.map(({ name }) => name))]
