@@ -1,24 +1,32 @@
 // Connects the scheduler's plan of anchors to this host's engine.
 
-import type { LocalEngine } from '../agent/node/local-node.ts'
-import { monotonicNow } from '../lib/time.ts'
+import type { RuntimeDocker } from '../runtime/docker.ts'
 import { createAnchorKeeper } from '../runtime/volumes/anchors/anchor-keeper.ts'
 import type { HostFacts } from '../scheduler/state.ts'
 import type { ClusterView } from '../scheduler/view.ts'
 import { planAnchors } from '../scheduler/volumes/plan-anchors.ts'
 import type { LocalVolumes } from '../scheduler/volumes/volume-records.ts'
+import type { ProblemReporter } from './environment.ts'
 
 type HostAnchorsOptions = {
-  engine: LocalEngine
+  docker: RuntimeDocker
+  image: string
+  now(): number
   onChange(): void
-  onProblem(topic: string, problem: string | undefined): void
+  onProblem: ProblemReporter
 }
 
-export const createHostAnchors = ({ engine, onChange, onProblem }: HostAnchorsOptions) => {
+export const createHostAnchors = ({
+  docker,
+  image,
+  now,
+  onChange,
+  onProblem,
+}: HostAnchorsOptions) => {
   const keeper = createAnchorKeeper({
-    docker: engine.docker,
-    image: engine.inspect.Image,
-    now: monotonicNow,
+    docker,
+    image,
+    now,
     onApplied: onChange,
     onProblem: (problem) => onProblem('anchors', problem),
   })
@@ -33,3 +41,5 @@ export const createHostAnchors = ({ engine, onChange, onProblem }: HostAnchorsOp
     },
   }
 }
+
+export type HostAnchors = ReturnType<typeof createHostAnchors>

@@ -2,7 +2,7 @@
 
 import type { Member } from '../cluster/catalog/member.ts'
 import { STATE_TABLE } from '../cluster/catalog/tags.ts'
-import type { ProbeResults } from '../cluster/rpc/prober.ts'
+import type { ProbeResults, ProbeState } from '../cluster/rpc/prober.ts'
 import type { Docker } from '../drivers/docker/client.ts'
 import { parseReplicaId, replicaKey } from '../lib/replica-key.ts'
 import type { ObservedContainer } from '../runtime/observed-container.ts'
@@ -14,6 +14,12 @@ import type { ObservedMember } from '../scheduler/liveness.ts'
 import type { HostFacts, HostRecord } from '../scheduler/state.ts'
 import type { LocalVolumes } from '../scheduler/volumes/volume-records.ts'
 import { capabilityLabels } from '../spec/service/capabilities.ts'
+
+export type GossipedMember = Pick<Member, 'id' | 'addr' | 'tags' | 'refused'> &
+  Pick<ObservedMember, 'status'>
+export type ReachResults = Pick<ProbeResults, 'isolatedSince'> & {
+  of(id: string): Pick<ProbeState, 'reach'>
+}
 
 /** The facts about a host that do not change while its agent runs. */
 export const readStaticFacts = async (
@@ -94,8 +100,8 @@ export const toLocalVolumes = (
 
 /** Serf is slow to detect that this node itself is partitioned away. The probes know sooner. */
 export const observeMembers = (
-  members: readonly Member[],
-  probes: ProbeResults,
+  members: readonly GossipedMember[],
+  probes: ReachResults,
 ): ObservedMember[] => {
   const isIsolated = probes.isolatedSince() !== undefined
   return members.map(({ id, status, tags }) => {
@@ -105,8 +111,8 @@ export const observeMembers = (
 }
 
 export const toReachFacts = (
-  members: readonly Member[],
-  probes: ProbeResults,
+  members: readonly GossipedMember[],
+  probes: ReachResults,
 ): Pick<HostFacts, 'unreachedHosts'> => {
   const unreachedHosts = members.flatMap(
     ({ id, status, tags }) =>

@@ -1,41 +1,56 @@
-import {
-  type HostScheduling,
-  type HostSchedulingOptions,
-  openHostScheduling,
-} from '../agent/host/host-scheduling.ts'
-import { createServiceNetwork } from '../agent/host/service-network.ts'
-import type { LocalEngine } from '../agent/node/local-node.ts'
 import type { ProjectsApi } from '../api/server/projects-api.ts'
+import type { Catalog } from '../cluster/catalog/catalog.ts'
 import { CLOSED_FILTER, OPEN_FILTER, type PeerFilter } from '../cluster/store/filter-table.ts'
 import { observeCluster } from '../history/observe-cluster.ts'
 import { createTimeline } from '../history/timeline.ts'
+import { runTogether } from '../lib/async.ts'
 import { createFeed } from '../lib/feed.ts'
 import { isInProject } from '../lib/replica-key.ts'
 import { pause, untilAborted } from '../lib/time.ts'
 import { HostStoreError } from '../runtime/replicas/host-store.ts'
 import { SchedulerError } from '../scheduler/desired-state.ts'
+import type { ClusterState } from '../scheduler/state.ts'
 import { type ClusterView, isSyncing, localTaskStatuses } from '../scheduler/view.ts'
 import type { TaskStatus } from '../spec/task/status.ts'
-import type { Settings } from '../spec/types.ts'
 import { diagnoseCluster } from '../views/diagnosis/cluster-diagnosis.ts'
+import type { ClusterProblem } from '../views/diagnosis/problem.ts'
 import { toPlacementView } from '../views/placement-view.ts'
 import type { ServiceView } from '../views/service-view.ts'
-import { createDepartures, type DepartureActions } from './departures.ts'
+import type { HostClock, ProblemReporter } from './environment.ts'
 import { listHostWarnings } from './host-warnings.ts'
-import { openHostIdentity } from './identity/open-identity.ts'
-import { createQuarantine, type Quarantine } from './identity/quarantine.ts'
+import type { Quarantine } from './identity/quarantine.ts'
 import { createProjectActions } from './project-actions.ts'
+import type { RunningHost } from './running-host.ts'
 
-export type HostServicesOptions = Omit<
-  HostSchedulingOptions,
-  'engine' | 'net' | 'onView' | 'reopen' | 'identity' | 'problems'
-> & {
-  settings: Settings
-  engine: LocalEngine | undefined
-  departures: DepartureActions
+/** A host is opened anew after a failure, and when its identity has changed. */
+export type ServicesSession = {
+  /** Ends every loop of the session. */
+  signal: AbortSignal
+  /** Ends the session, and begins the next. */
+  reopen(): void
+  onView(view: ClusterView, services: readonly ServiceView[]): void
+  /** Reports why no service can run here, and undefined once that is resolved. */
+  onUnavailable(reason: string | undefined): void
+  problems(): readonly ClusterProblem[]
+}
+
+export type OpenedHost =
+  | { host: RunningHost; loops: readonly (() => Promise<unknown>)[] }
+  | { quarantine: Quarantine }
+
+type HostServicesOptions = {
+  /** Absent without an engine. Resolves to undefined if the session has ended meanwhile. */
+  open: ((session: ServicesSession) => Promise<OpenedHost | undefined>) | undefined
+  catalog: Pick<Catalog, 'snapshot'>
+  clock: HostClock
+  followDepartures(state: ClusterState): void
   onChildren(children: readonly TaskStatus[]): void
+  /** The filter of peers may answer differently. */
+  onFilterChange(): void
+  onProblem: ProblemReporter
   /** Aborts when the node stops. Its replicas keep running, and another node may adopt them. */
   stop: AbortSignal
+  signal: AbortSignal
 }
 
 /** How long an API call waits for the host to be ready. */
@@ -43,20 +58,19 @@ const READY_TIMEOUT_MS = 60_000
 
 /** Runs this node as a host, and provides the projects API. */
 export const createHostServices = (options: HostServicesOptions) => {
-  const { engine } = options
+  const { open, clock, followDepartures } = options
   const feed = createFeed<'changed'>({ limit: 1, overflowItem: 'changed' })
   const timeline = createTimeline()
-  const followDepartures = createDepartures({ ...options, ...options.departures })
-  let host: HostScheduling | undefined
+  let host: RunningHost | undefined
   let view: ClusterView | undefined
   let serviceViews: readonly ServiceView[] = []
   let problem: string | undefined
   let quarantine: Quarantine | undefined
 
   const describe = (current: ClusterView) => {
-    const [clock, { members }] = [Date.now(), options.catalog.snapshot()]
-    const placement = toPlacementView(current, clock, serviceViews)
-    const input = { placement, services: serviceViews, members, clock }
+    const [now, { members }] = [clock.wall(), options.catalog.snapshot()]
+    const placement = toPlacementView(current, now, serviceViews)
+    const input = { placement, services: serviceViews, members, clock: now }
     // A host that has just started has not heard from the others yet.
     return { ...placement, problems: isSyncing(current) ? [] : diagnoseCluster(input) }
   }
@@ -66,18 +80,18 @@ export const createHostServices = (options: HostServicesOptions) => {
     view = next
     serviceViews = services
     options.onChildren(localTaskStatuses(next))
-    for (const [topic, text] of listHostWarnings(next, Date.now())) options.onProblem(topic, text)
+    for (const [topic, text] of listHostWarnings(next, clock.wall())) options.onProblem(topic, text)
     // Changes that arrive during the initial sync happened long ago, so they stay out of the
     // timeline.
-    if (!isSyncing(next)) timeline.record(observeCluster(next), Date.now())
+    if (!isSyncing(next)) timeline.record(observeCluster(next), clock.wall())
     followDepartures(next.state)
-    options.records.onFilterChange()
+    options.onFilterChange()
     feed.publish(['changed'])
   }
 
-  const onProblem = (reason: string | undefined): void => {
+  const onUnavailable = (reason: string | undefined): void => {
     problem = reason
-    options.records.onFilterChange()
+    options.onFilterChange()
     options.onProblem('services', reason && `no services run here: ${reason}`)
   }
 
@@ -85,46 +99,33 @@ export const createHostServices = (options: HostServicesOptions) => {
     ;[quarantine, host, view, serviceViews] = [next, undefined, undefined, []]
     options.onChildren([])
     for (const topic of ['notices', 'networks']) options.onProblem(topic, undefined)
-    options.records.onFilterChange()
+    options.onFilterChange()
     feed.publish(['changed'])
     await next.run()
     quarantine = undefined
   }
 
-  /** Resolves to true if the host has asked to be opened again. */
-  const run = async (localEngine: LocalEngine): Promise<boolean> => {
-    // After a failure the caller starts everything again, so nothing may be left running.
-    const cleanup = new AbortController()
-    const signal = AbortSignal.any([options.signal, options.stop, cleanup.signal])
+  const runSession = async (stop: AbortSignal): Promise<void> => {
+    const session = new AbortController()
+    const end = (): void => session.abort()
+    const signal = AbortSignal.any([stop, session.signal])
     try {
-      const opened = await createServiceNetwork({
-        ...options,
-        engine: localEngine,
-        signal,
-        onProblem,
-      }).open()
-      if (!opened) return false
-      // Only now: until the network is ours, a node that is being replaced still writes the same
-      // files.
-      const common = { ...options, engine: localEngine, reopen: () => cleanup.abort(), signal }
-      const identity = await openHostIdentity(common)
-      if (identity.store.current().standing === 'clone') {
-        await runQuarantine(createQuarantine({ ...common, identity }))
-      } else {
-        host = await openHostScheduling({ ...common, identity, net: opened.net, onView, problems })
-        await Promise.all([opened.routesSet, host.run()])
-      }
-      return cleanup.signal.aborted
+      const opened = await open?.({ signal, reopen: end, onView, onUnavailable, problems })
+      if (!opened) return
+      if ('quarantine' in opened) return await runQuarantine(opened.quarantine)
+      host = opened.host
+      // The parts were made with the session's signal, so the failure of one has to end the session.
+      await runTogether(signal, [(shared) => untilAborted(shared).then(end), ...opened.loops])
     } finally {
-      cleanup.abort()
+      end()
     }
   }
 
   const awaitHost = async (
     mustBeSynced = false,
-  ): Promise<{ host: HostScheduling; view: ClusterView }> => {
-    const until = performance.now() + READY_TIMEOUT_MS
-    for (; performance.now() < until && !options.signal.aborted; await pause(20)) {
+  ): Promise<{ host: RunningHost; view: ClusterView }> => {
+    const until = clock.now() + READY_TIMEOUT_MS
+    for (; clock.now() < until && !options.signal.aborted; await pause(20)) {
       if (quarantine?.isActive()) throw new SchedulerError('conflict', quarantine.reason())
       if (host && view && !(mustBeSynced && isSyncing(view))) return { host, view }
     }
@@ -147,19 +148,21 @@ export const createHostServices = (options: HostServicesOptions) => {
   }
 
   return {
+    /** After a failure it rejects only once all loops have ended, so it may be called again. */
     run: async (): Promise<void> => {
-      if (engine) while (await run(engine));
-      else onProblem('its node has no Docker socket')
+      const stop = AbortSignal.any([options.signal, options.stop])
+      if (open) while (!stop.aborted) await runSession(stop)
+      else onUnavailable('its node has no Docker socket')
       await untilAborted(options.signal)
     },
-    api: engine && api,
+    api: open && api,
     /** Whether the child with this name is a replica of the project on this host. */
     isReplicaOf: (project: string, child: string): boolean =>
       Object.entries(view?.state.hosts.get(view.self)?.claims ?? {}).some(
         ([key, { report }]) => isInProject(key, project) && report?.status.name === child,
       ),
     screen: (): PeerFilter =>
-      host?.screen ?? (!problem && !quarantine ? CLOSED_FILTER : OPEN_FILTER),
+      host?.peerFilter ?? (!problem && !quarantine ? CLOSED_FILTER : OPEN_FILTER),
   }
 }
 

@@ -1,14 +1,14 @@
 // The calls of the projects API that go to a policy.
 
-import type { HostScheduling } from '../agent/host/host-scheduling.ts'
 import type { PoliciesApi } from '../api/server/policies-api.ts'
 import type { Table } from '../cluster/store/table.ts'
 import type { Custodian } from '../policies/custody/custodian.ts'
 import type { ClusterView } from '../scheduler/view.ts'
 import { toJobHistories } from '../views/policy-views.ts'
+import type { RunningHost } from './running-host.ts'
 
 type PolicyActionsOptions = {
-  awaitHost(mustBeSynced?: boolean): Promise<{ host: HostScheduling; view: ClusterView }>
+  awaitHost(mustBeSynced?: boolean): Promise<{ host: RunningHost; view: ClusterView }>
   updateState<Result>(write: (table: Table, view: ClusterView) => Result): Promise<Result>
 }
 

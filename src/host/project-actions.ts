@@ -1,6 +1,5 @@
 // The calls of the projects API that need a running host: they read its view, or edit the shared table.
 
-import type { HostScheduling } from '../agent/host/host-scheduling.ts'
 import type { ProjectsApi } from '../api/server/projects-api.ts'
 import type { Table } from '../cluster/store/table.ts'
 import { replicaKey, toServiceKey } from '../lib/replica-key.ts'
@@ -48,10 +47,11 @@ import { toReleaseViews } from '../views/release-view.ts'
 import type { ServiceView } from '../views/service-view.ts'
 import type { Quarantine } from './identity/quarantine.ts'
 import { createPolicyActions } from './policy-actions.ts'
+import type { RunningHost } from './running-host.ts'
 
 type ProjectActionsOptions = {
   /** With `mustBeSynced`, also waits until this host has the records of the other hosts. */
-  awaitHost(mustBeSynced?: boolean): Promise<{ host: HostScheduling; view: ClusterView }>
+  awaitHost(mustBeSynced?: boolean): Promise<{ host: RunningHost; view: ClusterView }>
   describe(view: ClusterView): DiagnosedPlacement
   serviceViews(): readonly ServiceView[]
   /** Present while this machine has a copy of another host's identity. */

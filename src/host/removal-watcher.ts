@@ -4,16 +4,14 @@ import type { Logger } from '../lib/log.ts'
 import type { HostStore } from '../runtime/replicas/host-store.ts'
 import { isRemovedHost, REMOVED_HOST_MESSAGE, successorId } from '../scheduler/host-removal.ts'
 import type { ClusterView } from '../scheduler/view.ts'
+import type { ProblemReporter } from './environment.ts'
 
-export type RemovalActions = {
+type RemovalWatcherOptions = {
   /** Leaves the cluster. */
   leave(): Promise<void>
   /** Starts the host's part of the node again, which then reads its id anew. */
   reopen(): void
-  onProblem(topic: string, problem: string | undefined): void
-}
-
-type RemovalWatcherOptions = RemovalActions & {
+  onProblem: ProblemReporter
   /** The node has started without saved state, so a user has just added it. */
   isNew: boolean
   store: Pick<HostStore, 'change'>
@@ -23,7 +21,7 @@ type RemovalWatcherOptions = RemovalActions & {
 /** Returns the function to call with each view. It says whether to act on that view. */
 export const createRemovalWatcher = (options: RemovalWatcherOptions) => {
   const { isNew, store, log } = options
-  let action: Promise<void> | undefined
+  let hasActed = false
 
   /** The id came from a Docker network that the removed host left behind. */
   const rejoin = async (removedId: string): Promise<void> => {
@@ -37,12 +35,19 @@ export const createRemovalWatcher = (options: RemovalWatcherOptions) => {
     await options.leave()
   }
 
+  const act = async (removedId: string): Promise<void> => {
+    hasActed = true
+    try {
+      await (isNew ? rejoin(removedId) : stayOut())
+    } catch (error) {
+      log.error({ error: describeError(error) }, 'could not act on the removal of this host')
+      hasActed = false
+    }
+  }
+
   return ({ self, state }: ClusterView): boolean => {
     if (!isRemovedHost(state, self)) return true
-    action ??= (isNew ? rejoin(self) : stayOut()).catch((error: unknown) => {
-      log.error({ error: describeError(error) }, 'could not act on the removal of this host')
-      action = undefined
-    })
+    if (!hasActed) void act(self)
     return !isNew
   }
 }

@@ -5,7 +5,7 @@ import { filterTable, type PeerFilter } from '../../cluster/store/filter-table.t
 import { createKv } from '../../cluster/store/kv.ts'
 import { followPeers, parseChanges, peersToFollow } from '../../cluster/store/replication.ts'
 import { openTable, type PersistedTable, readTableFile } from '../../cluster/store/table-file.ts'
-import { runOnEachChange } from '../../lib/async.ts'
+import { runOnEachChange, runTogether } from '../../lib/async.ts'
 import { describeError } from '../../lib/errors.ts'
 import { createNotifier } from '../../lib/feed.ts'
 import { deadlineSignal, pause } from '../../lib/time.ts'
@@ -89,56 +89,64 @@ export const createSharedTables = async (options: SharedTablesOptions) => {
     name: string,
     table: PersistedTable,
     tag: string,
-    signal: AbortSignal,
+    stop: AbortSignal,
   ): Promise<void> => {
     tables.set(name, table)
     const peers = () => listPeers(name)
-    const follow = followPeers({
-      poll: async (peer, index, peerSignal) => {
-        const member = peers().find(({ id }) => id === peer)
-        if (!member) throw new Error('it is no longer a live member')
-        return fetchChanges(name, member, index, peerSignal)
-      },
-      onProblem: (peer, problem) => {
-        const message =
-          problem && `cannot sync records from ${peer}: ${problem}; open that TCP port`
-        if (message) syncProblems.set(`${name} ${peer}`, message)
-        else syncProblems.delete(`${name} ${peer}`)
-        onProblem(`${name} ${peer}`, message)
-      },
-      table,
-      signal,
-    })
+    const createFollower = (signal: AbortSignal) =>
+      followPeers({
+        poll: async (peer, index, peerSignal) => {
+          const member = peers().find(({ id }) => id === peer)
+          if (!member) throw new Error('it is no longer a live member')
+          return fetchChanges(name, member, index, peerSignal)
+        },
+        onProblem: (peer, problem) => {
+          const message =
+            problem && `cannot sync records from ${peer}: ${problem}; open that TCP port`
+          if (message) syncProblems.set(`${name} ${peer}`, message)
+          else syncProblems.delete(`${name} ${peer}`)
+          onProblem(`${name} ${peer}`, message)
+        },
+        table,
+        signal,
+      })
     const reportSaving = async (saving: Promise<void>): Promise<void> => {
       const problem = await saving.then(() => undefined, describeError)
       onProblem(name, problem && `cannot save records: ${problem}`)
     }
-    const purgeRegularly = async (): Promise<void> => {
+    const purgeRegularly = async (signal: AbortSignal): Promise<void> => {
       for (;;) {
         await pause(PURGE_INTERVAL_MS, signal)
         if (signal.aborted) return
         await reportSaving(table.purge())
       }
     }
-    const advertiseAndSave = async (): Promise<void> => {
+    const advertiseAndSave = async (signal: AbortSignal): Promise<void> => {
       if (!table.isEmpty() && !signal.aborted) setTags({ [name]: tag })
       await reportSaving(table.save())
       if (tags[name] !== undefined) await pause(SAVE_INTERVAL_MS, signal)
     }
-    const updatePeers = (): void => {
-      const ids = options
-        .screen()
-        .sources(name, peers())
-        .map(({ id }) => id)
-      follow(peersToFollow(boot.id, ids))
+    const followSources = (signal: AbortSignal): Promise<void> => {
+      const follow = createFollower(signal)
+      const updatePeers = (): void => {
+        const sources = options.screen().sources(name, peers())
+        const ids = sources.map(({ id }) => id)
+        follow(peersToFollow(boot.id, ids))
+      }
+      return runTogether(signal, [
+        (signal) => runOnEachChange(catalog.changes(signal), updatePeers),
+        (signal) => runOnEachChange(filterChanges.changes(signal), updatePeers),
+      ])
     }
-    await Promise.all([
-      purgeRegularly(),
-      runOnEachChange(table.changes(signal), advertiseAndSave),
-      runOnEachChange(catalog.changes(signal), updatePeers),
-      runOnEachChange(filterChanges.changes(signal), updatePeers),
-    ])
-    if (tables.get(name) === table) tables.delete(name)
+    try {
+      await runTogether(stop, [
+        purgeRegularly,
+        (signal) => runOnEachChange(table.changes(signal), () => advertiseAndSave(signal)),
+        followSources,
+      ])
+    } finally {
+      if (tables.get(name) === table) tables.delete(name)
+    }
   }
 
   const kv = await openTable(await readTableFile(kvFile), boot.name)

@@ -3,7 +3,7 @@ import { mkdir, writeFile } from 'node:fs/promises'
 import { describeError } from '../../lib/errors.ts'
 import { writeAtomic } from '../../lib/files.ts'
 import { canConnectTcp, joinHostPort } from '../../lib/net.ts'
-import { backoffMs, pause } from '../../lib/time.ts'
+import { backoffMs, pause, pollUntil } from '../../lib/time.ts'
 import { claimServiceSubnet, type Route, routeServiceSubnet } from '../../network/proxy/redirect.ts'
 import { LINK_RANGE } from '../../network/router/router-config.ts'
 import { pendingRoutes } from '../../network/topology/proxy-routes.ts'
@@ -75,14 +75,9 @@ export const createServiceNetwork = (options: ServiceNetworkOptions) => {
       endpoints: pendingRoutes(saved.addresses),
       isNeeded: true,
     })
-    const deadline = performance.now() + PROXY_READY_TIMEOUT_MS
     const proxyAddress = joinHostPort(node, settings.names_port)
-    while (
-      performance.now() < deadline &&
-      !(await canConnectTcp(proxyAddress, PROXY_READY_TIMEOUT_MS, signal))
-    ) {
-      await pause(20, signal)
-    }
+    const isReady = () => canConnectTcp(proxyAddress, PROXY_READY_TIMEOUT_MS, signal)
+    await pollUntil(isReady, { timeoutMs: PROXY_READY_TIMEOUT_MS, intervalMs: 20, signal })
   }
 
   const prepareNetwork = async (): Promise<HostSubnet> => {

@@ -6,7 +6,7 @@ import { describeError } from '../../lib/errors.ts'
 import type { Endpoint } from '../../network/endpoints/endpoint.ts'
 import type { ServiceEndpoint } from '../../network/endpoints/service-endpoints.ts'
 import { VIRTUAL_SUBNET } from '../../network/endpoints/virtual-addresses.ts'
-import type { ProxySpec } from '../../network/proxy/haproxy-backends.ts'
+import type { HostServiceRoutes, ProxySpec } from '../../network/proxy/haproxy-backends.ts'
 import { redirectToProxy } from '../../network/proxy/redirect.ts'
 import type { Settings } from '../../spec/types.ts'
 import { type BootRecord, findProxyPort } from '../node/boot.ts'
@@ -19,11 +19,6 @@ import { applyProxyConfig, stopProxy } from './proxy-service.ts'
 const LINGER_MS = 600_000
 /** Marks that the redirect rule is installed. Both are gone when the container restarts. */
 const REDIRECT_MARKER_FILE = `${PROXY_DIR}/redirected`
-
-export type HostServiceRoutes = Pick<ProxySpec, 'endpoints' | 'replicas'> & {
-  address: string
-  isNeeded: boolean
-}
 
 /** All that the configuration of the proxy depends on. */
 export type ProxyInputs = {

@@ -17,11 +17,12 @@ import { type PublishedNames, updateNames } from '../../network/endpoints/publis
 import { createEndpointResolver } from '../../network/endpoints/resolve-endpoints.ts'
 import type { ServiceEndpoint } from '../../network/endpoints/service-endpoints.ts'
 import { findUnreachablePorts } from '../../network/endpoints/unreachable-ports.ts'
+import type { HostServiceRoutes } from '../../network/proxy/haproxy-backends.ts'
 import { containerAddress } from '../node/local-node.ts'
 import type { NodeContext } from '../wiring/node-context.ts'
 import { createNearbyMembers } from './nearby-members.ts'
 import { checkRemoteProxies } from './proxy-check.ts'
-import { createProxyRunner, type HostServiceRoutes } from './proxy-runner.ts'
+import { createProxyRunner } from './proxy-runner.ts'
 import { isProxyRunning, saveCertificate } from './proxy-service.ts'
 
 const RETRY_MS = 2_000

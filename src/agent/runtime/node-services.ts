@@ -1,11 +1,12 @@
 import { OPEN_FILTER } from '../../cluster/store/filter-table.ts'
-import type { HostServices, HostServicesOptions } from '../../host/host-services.ts'
+import type { HostServices } from '../../host/host-services.ts'
 import { untilAborted } from '../../lib/time.ts'
+import type { NodeHostOptions } from '../host/open-host.ts'
 
 /** The Compose services of this node. Only a host has any, and loads the scheduler for them. */
-export const openNodeServices = async (options: HostServicesOptions): Promise<HostServices> =>
+export const openNodeServices = async (options: NodeHostOptions): Promise<HostServices> =>
   options.settings.host
-    ? (await import('../../host/host-services.ts')).createHostServices(options)
+    ? (await import('../host/open-host.ts')).createNodeHost(options)
     : {
         run: () => untilAborted(options.signal),
         api: undefined,

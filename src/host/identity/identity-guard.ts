@@ -1,25 +1,31 @@
 // Runs beside the scheduler, and watches for other machines with this host's identity.
 
-import { followDamageWarnings } from '../../agent/node/state-files.ts'
 import { STATE_TABLE } from '../../cluster/catalog/tags.ts'
+import { runTogether } from '../../lib/async.ts'
 import type { HostFacts } from '../../scheduler/state.ts'
+import type { ProblemReporter } from '../environment.ts'
 import { followMembership, readMembership } from './membership.ts'
-import type { HostIdentity, IdentityOptions } from './open-identity.ts'
+import type { HostIdentity, IdentityCluster } from './open-identity.ts'
 import { nextStanding, rankOf, rankTags } from './standing.ts'
 import { type Contender, describeTwins, findSuperior, type Membership, RANK_TAG } from './twins.ts'
 
-type IdentityGuardOptions = Omit<IdentityOptions, 'settings'> & {
+type IdentityGuardOptions = {
+  cluster: IdentityCluster
   identity: HostIdentity
+  /** Reports the warnings about damaged state files, until the signal aborts. */
+  followDamageWarnings(onWarnings: (warnings: string[]) => void, signal: AbortSignal): Promise<void>
   /** Called when `facts` would return something else. */
   onChange(): void
   /** Ends the host's part of the node, and starts it again with the saved standing. */
   reopen(): void
+  onProblem: ProblemReporter
+  signal: AbortSignal
 }
 
 const IDLE_MS = 2 ** 31 - 1
 
 export const createIdentityGuard = (options: IdentityGuardOptions) => {
-  const { boot, records, signal } = options
+  const { cluster, followDamageWarnings } = options
   const { self: hostId, store, machine } = options.identity
   const warnings = { twins: [] as string[], damage: [] as string[] }
 
@@ -30,7 +36,7 @@ export const createIdentityGuard = (options: IdentityGuardOptions) => {
   }
 
   const check = async (membership: Membership): Promise<void> => {
-    const listed = membership.members.find(({ id }) => id === boot.id)
+    const listed = membership.members.find(({ id }) => id === cluster.boot.id)
     if (!listed) return
     const saved = store.current()
     // The list may not have this node's latest tags yet.
@@ -42,7 +48,7 @@ export const createIdentityGuard = (options: IdentityGuardOptions) => {
     options.onProblem('identity', warnings.twins.join('; ') || undefined)
     if (next === saved) return
     await store.change({ ...next, machine })
-    records.setTags(rankTags(next))
+    cluster.setTags(rankTags(next))
   }
 
   return {
@@ -51,13 +57,12 @@ export const createIdentityGuard = (options: IdentityGuardOptions) => {
       return { machine, ...(all.length > 0 && { warnings: all }) }
     },
     isOutranked: (member: Contender): boolean =>
-      findSuperior(member, readMembership(options)) !== undefined,
+      findSuperior(member, readMembership(cluster)) !== undefined,
     /** Runs until the signal aborts. */
-    run: async (): Promise<void> => {
-      await Promise.all([
-        followMembership(options, check, { signal, recheckMs: IDLE_MS }),
-        followDamageWarnings((next) => setWarnings('damage', next), signal),
-      ])
-    },
+    run: (): Promise<void> =>
+      runTogether(options.signal, [
+        (signal) => followMembership(cluster, check, { signal, recheckMs: IDLE_MS }),
+        (signal) => followDamageWarnings((next) => setWarnings('damage', next), signal),
+      ]),
   }
 }

@@ -1,15 +1,16 @@
-import type { BootRecord } from '../../agent/node/boot.ts'
-import type { LocalEngine } from '../../agent/node/local-node.ts'
 import type { Catalog } from '../../cluster/catalog/catalog.ts'
 import { STATE_TABLE } from '../../cluster/catalog/tags.ts'
 import type { ProbeResults } from '../../cluster/rpc/prober.ts'
-import { createWaker, runOnEachChange } from '../../lib/async.ts'
+import type { ContainerInspect } from '../../drivers/docker/container-types.ts'
+import { createWaker, runOnEachChange, runTogether } from '../../lib/async.ts'
+import type { HostMember } from '../environment.ts'
 import { isOnOwnEngine } from './own-engine.ts'
 import type { Membership } from './twins.ts'
 
 export type MembershipSources = {
-  boot: BootRecord
-  engine: LocalEngine
+  boot: HostMember
+  /** Of this node's container. */
+  inspect: Pick<ContainerInspect, 'NetworkSettings'>
   catalog: Pick<Catalog, 'snapshot' | 'changes'>
   probes: Pick<ProbeResults, 'of' | 'changes'>
 }
@@ -20,7 +21,7 @@ const RECHECK_MS = 500
 /** Without the other nodes that act as a host on this engine: one of them replaces the other. */
 export const readMembership = ({
   boot,
-  engine,
+  inspect,
   catalog,
   probes,
 }: MembershipSources): Membership => ({
@@ -28,7 +29,7 @@ export const readMembership = ({
     .snapshot()
     .members.filter(
       ({ id, addr, tags }) =>
-        id === boot.id || !tags[STATE_TABLE] || !isOnOwnEngine(addr, boot, engine.inspect),
+        id === boot.id || !tags[STATE_TABLE] || !isOnOwnEngine(addr, boot, inspect),
     ),
   answers: (id) => {
     const { reach, misses } = probes.of(id)
@@ -43,14 +44,16 @@ export const followMembership = async (
   { signal, recheckMs }: { signal: AbortSignal; recheckMs: number },
 ): Promise<void> => {
   const wake = createWaker()
-  const watching = [sources.catalog, sources.probes].map((source) =>
-    runOnEachChange(source.changes(signal), wake.now),
-  )
-  while (!signal.aborted) {
-    await action(readMembership(sources))
-    await wake.next(recheckMs, signal)
-  }
-  await Promise.all(watching)
+  await runTogether(signal, [
+    (signal) => runOnEachChange(sources.catalog.changes(signal), wake.now),
+    (signal) => runOnEachChange(sources.probes.changes(signal), wake.now),
+    async (signal) => {
+      while (!signal.aborted) {
+        await action(readMembership(sources))
+        await wake.next(recheckMs, signal)
+      }
+    },
+  ])
 }
 
 /** Resolves with the first result of `decide`, or with undefined when the signal aborts. */

@@ -1,6 +1,6 @@
-import type { BootRecord } from '../../agent/node/boot.ts'
 import type { ContainerInspect } from '../../drivers/docker/client.ts'
 import { contains, isAddress } from '../../lib/ip.ts'
+import type { HostMember } from '../environment.ts'
 
 /**
  * Whether a member's address is that of a container on this node's engine. During an upgrade the old
@@ -8,7 +8,7 @@ import { contains, isAddress } from '../../lib/ip.ts'
  */
 export const isOnOwnEngine = (
   address: string,
-  { reach, serf_ip }: Pick<BootRecord, 'reach' | 'serf_ip'>,
+  { reach, serf_ip }: Pick<HostMember, 'reach' | 'serf_ip'>,
   { NetworkSettings }: Pick<ContainerInspect, 'NetworkSettings'>,
 ): boolean =>
   reach !== 'hosts' ||

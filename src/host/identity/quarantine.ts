@@ -2,61 +2,56 @@
 
 import { randomBytes } from 'node:crypto'
 import * as v from 'valibot'
-import {
-  CLUSTER_STATE_FILE,
-  HOOK_JOURNAL_FILE,
-  REPLICA_EXITS_FILE,
-  REPLICA_OUTCOMES_FILE,
-} from '../../agent/node/paths.ts'
 import { STATE_TABLE } from '../../cluster/catalog/tags.ts'
 import { createSerialQueue } from '../../lib/async.ts'
 import { describeError } from '../../lib/errors.ts'
-import { removePath } from '../../lib/files.ts'
 import type { Logger } from '../../lib/log.ts'
-import { stopHostContainers } from '../../runtime/replicas/stop-host.ts'
 import { SchedulerError } from '../../scheduler/desired-state.ts'
 import type { PlacementView } from '../../views/placement-view.ts'
+import type { HostClock, ProblemReporter } from '../environment.ts'
 import { followMembership, readMembership } from './membership.ts'
-import type { HostIdentity, IdentityOptions } from './open-identity.ts'
+import type { HostIdentity, IdentityCluster } from './open-identity.ts'
 import { CLONE_TAG, describeClone, findTwins, RANK_TAG } from './twins.ts'
 
-type QuarantineOptions = Omit<IdentityOptions, 'settings'> & {
+type QuarantineOptions = {
+  cluster: IdentityCluster
   identity: HostIdentity
+  clock: HostClock
+  /** Ends the host's traffic and stops its replicas. Their data stays. */
+  stopContainers(): Promise<void>
+  /** Deletes the records that describe the original's replicas. */
+  removeInheritedFiles(): Promise<void>
   /** Starts the host's part of the node again. */
   reopen(): void
+  onProblem: ProblemReporter
   log: Logger
+  signal: AbortSignal
 }
 
-/** They describe the original's replicas. The clone's table may also have records that it wrote as the original. */
-const INHERITED_FILES = [
-  CLUSTER_STATE_FILE,
-  REPLICA_EXITS_FILE,
-  REPLICA_OUTCOMES_FILE,
-  HOOK_JOURNAL_FILE,
-]
 const DecisionSchema = v.object({ identity: v.picklist(['reset', 'takeover']) })
 const RETRY_MS = 10_000
 
 export const createQuarantine = (options: QuarantineOptions) => {
-  const { boot, engine, records, log, signal } = options
+  const { cluster, clock, log, signal } = options
+  const { boot } = cluster
   const { self: hostId, store, machine } = options.identity
   const self = { id: boot.id, addr: boot.serf_ip }
   const serialize = createSerialQueue()
   let isStopped = false
 
-  const findOriginal = () => findTwins(self, hostId, readMembership(options))[0]
+  const findOriginal = () => findTwins(self, hostId, readMembership(cluster))[0]
   const reason = (): string => describeClone(findOriginal()?.addr)
 
   /** The clone has the original's WireGuard key, which goes with the router. */
   const stopContainers = (): Promise<void> =>
     serialize(async () => {
-      if (!isStopped) await stopHostContainers(engine.docker)
+      if (!isStopped) await options.stopContainers()
       isStopped = true
     })
 
   const reset = async (): Promise<void> => {
     await stopContainers()
-    for (const path of INHERITED_FILES) await removePath(path)
+    await options.removeInheritedFiles()
     const id = randomBytes(6).toString('hex')
     await store.change({ id, machine, standing: undefined, generation: undefined })
   }
@@ -68,7 +63,7 @@ export const createQuarantine = (options: QuarantineOptions) => {
       const message = `the host at ${original.addr} is still a member; switch it off first`
       throw new SchedulerError('conflict', message)
     }
-    const generation = Math.max(Math.floor(Date.now() / 1000), store.current().generation ?? 0)
+    const generation = Math.max(Math.floor(clock.wall() / 1000), store.current().generation ?? 0)
     await store.change({ machine, standing: 'unconfirmed', generation })
   }
 
@@ -106,16 +101,16 @@ export const createQuarantine = (options: QuarantineOptions) => {
     /** Runs until the signal aborts. */
     run: async (): Promise<void> => {
       log.warn({}, reason())
-      records.setTags({ [STATE_TABLE]: undefined, [RANK_TAG]: undefined, [CLONE_TAG]: hostId })
+      cluster.setTags({ [STATE_TABLE]: undefined, [RANK_TAG]: undefined, [CLONE_TAG]: hostId })
       const check = async (): Promise<void> => {
         options.onProblem('identity', reason())
         await stopContainers().catch((error: unknown) => {
           log.warn({ error: describeError(error) }, "could not stop the other host's containers")
         })
       }
-      await followMembership(options, check, { signal, recheckMs: RETRY_MS })
+      await followMembership(cluster, check, { signal, recheckMs: RETRY_MS })
       if (store.current().standing === 'clone') return
-      records.setTags({ [CLONE_TAG]: undefined })
+      cluster.setTags({ [CLONE_TAG]: undefined })
       options.onProblem('identity', undefined)
     },
   }

@@ -15,6 +15,7 @@ type HostLegacyOptions = {
   /** The state that the host has saved. Its replicas must be known from the first pass on. */
   saved: ClusterState
   gateway: string
+  publishers: Parameters<LegacyPath['withPortPublishers']>[1]
   onLoaded(): void
 }
 
@@ -25,7 +26,12 @@ type LegacyInput = {
   memberAddresses: ReadonlyMap<string, string>
 }
 
-export const openHostLegacy = async ({ saved, gateway, onLoaded }: HostLegacyOptions) => {
+export const openHostLegacy = async ({
+  saved,
+  gateway,
+  publishers,
+  onLoaded,
+}: HostLegacyOptions) => {
   let path: LegacyPath | undefined = isNeeded(saved) ? await loadLegacyPath() : undefined
   return {
     /** False while the path is being loaded for this state. */
@@ -48,8 +54,8 @@ export const openHostLegacy = async ({ saved, gateway, onLoaded }: HostLegacyOpt
         gateway,
         remoteBackends: path.findRemoteBackends(view, memberAddresses),
       }) ?? [],
-    withPortPublishers: (...args: Parameters<LegacyPath['withPortPublishers']>): HostAssignments =>
-      path?.withPortPublishers(...args) ?? args[0],
+    withPortPublishers: (assignments: HostAssignments): HostAssignments =>
+      path?.withPortPublishers(assignments, publishers) ?? assignments,
     observePorts: (
       assignments: HostAssignments,
       observed: ObservedReplicas | undefined,
@@ -57,6 +63,8 @@ export const openHostLegacy = async ({ saved, gateway, onLoaded }: HostLegacyOpt
       path?.observePublishedPorts(assignments, observed) ?? new Map(),
   }
 }
+
+export type HostLegacy = Awaited<ReturnType<typeof openHostLegacy>>
 
 const isNeeded = ({ services }: ClusterState): boolean =>
   [...services.values()].some(hasLegacyVersion)

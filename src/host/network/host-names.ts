@@ -1,8 +1,7 @@
 import { isDeepStrictEqual } from 'node:util'
-import type { NodeProxy } from '../../agent/network/proxy.ts'
-import { DNS_DIR } from '../../agent/node/paths.ts'
 import { createSerialQueue } from '../../lib/async.ts'
-import { writeDnsmasqHosts } from '../../network/dns/write-dnsmasq-hosts.ts'
+import type { EndpointSource } from '../../network/endpoints/endpoint-view.ts'
+import type { HostServiceRoutes } from '../../network/proxy/haproxy-backends.ts'
 import { API_KEY, listApiNetworks, planApiRoute } from '../../network/topology/api-route.ts'
 import { assignExportAddresses } from '../../network/topology/export-addresses.ts'
 import { assignLinkAddresses, type LinkAddresses } from '../../network/topology/link-addresses.ts'
@@ -28,10 +27,13 @@ import {
 import type { Settings } from '../../spec/types.ts'
 
 type HostNamesOptions = {
-  settings: Pick<Settings, 'api'>
+  /** The ports of the node's own API, and of Consul's if it serves that. */
+  apiPorts: { own: Settings['api']['port']; consul: number | undefined }
   net: HostSubnet
   store: HostStore
-  proxy: Pick<NodeProxy, 'names' | 'serveServices'>
+  proxy: { names: Pick<EndpointSource, 'snapshot'>; serveServices(routes: HostServiceRoutes): void }
+  /** Replaces one of the hosts files of the node's DNS. */
+  writeHosts(file: 'names' | 'roles', text: string): Promise<unknown>
   onError(error: unknown): void
 }
 
@@ -55,14 +57,15 @@ const PLAIN_HOST_ROLE = 'host'
  * Assigns and saves the addresses that services and roles have on this host only, and points the
  * node's proxy and DNS at them.
  */
-export const createHostNames = ({ settings, net, store, proxy, onError }: HostNamesOptions) => {
+export const createHostNames = (options: HostNamesOptions) => {
+  const { apiPorts, net, store, proxy, writeHosts, onError } = options
   const enqueue = createSerialQueue()
   const apiTarget = {
     name: NODE_API_NAME,
     ip: REPLICA_API_ADDRESS,
     ports: new Map([
-      [API_PORT, settings.api.port],
-      [CONSUL_PORT, settings.api.consul?.port],
+      [API_PORT, apiPorts.own],
+      [CONSUL_PORT, apiPorts.consul],
     ]),
   }
   let lastWritten = ''
@@ -76,8 +79,8 @@ export const createHostNames = ({ settings, net, store, proxy, onError }: HostNa
   /** Service names have a file of their own because other nodes on this host read it too. */
   const writeNames = async (serviceNames: string, roleNames: string): Promise<void> => {
     if (serviceNames + roleNames === lastWritten) return
-    await writeDnsmasqHosts(DNS_DIR, 'names', serviceNames, 'services')
-    await writeDnsmasqHosts(DNS_DIR, 'roles', roleNames, 'services')
+    await writeHosts('names', serviceNames)
+    await writeHosts('roles', roleNames)
     lastWritten = serviceNames + roleNames
   }
 
@@ -125,7 +128,7 @@ export const createHostNames = ({ settings, net, store, proxy, onError }: HostNa
     const roleNames = ofRoles.map(({ address, names }) => `${address} ${names.join(' ')}\n`)
     enqueue(() => writeNames(hosts, roleNames.join(''))).catch(onError)
     const context = { dockerIds, links, exports, proxyTargets, legacyBackends }
-    return { context: { ...context, hasConsulNames: settings.api.consul !== undefined }, problems }
+    return { context: { ...context, hasConsulNames: apiPorts.consul !== undefined }, problems }
   }
 
   return {
@@ -135,3 +138,5 @@ export const createHostNames = ({ settings, net, store, proxy, onError }: HostNa
     update,
   }
 }
+
+export type HostNames = ReturnType<typeof createHostNames>

@@ -1,15 +1,8 @@
 // Keeps a host's Compose networks in step with the scheduler: each view becomes a topology, and the
 // topology the configuration of the router, the tunnel and the node's own proxy and DNS.
 
-import { openHostRoutes } from '../../agent/host/network/host-routes.ts'
-import { createHostTunnel } from '../../agent/host/network/host-tunnel.ts'
-import type { NodeProxy } from '../../agent/network/proxy.ts'
-import type { BootRecord } from '../../agent/node/boot.ts'
-import type { LocalEngine } from '../../agent/node/local-node.ts'
-import { describeError } from '../../lib/errors.ts'
-import type { Logger } from '../../lib/log.ts'
-import { openRouter } from '../../network/router/router.ts'
-import type { RouterConfig } from '../../network/router/router-config.ts'
+import type { Router } from '../../network/router/router.ts'
+import type { RouterConfig, TunnelConfig } from '../../network/router/router-config.ts'
 import type { LinkAddresses } from '../../network/topology/link-addresses.ts'
 import {
   awaitsBackends,
@@ -17,40 +10,45 @@ import {
   isRouted,
 } from '../../network/topology/plan-router.ts'
 import type { LegacyService } from '../../network/topology/proxy-routes.ts'
-import { createAbsentPeerWatch } from '../../network/tunnel/absent-peers.ts'
-import { LABEL } from '../../runtime/labels.ts'
+import type { TopologyPeer, TunnelIdentity } from '../../network/topology/topology.ts'
+import type { createAbsentPeerWatch } from '../../network/tunnel/absent-peers.ts'
 import type { Routing } from '../../runtime/networks/replica-networks.ts'
 import type { HostAssignments } from '../../runtime/replicas/assignments.ts'
-import type { HostStore } from '../../runtime/replicas/host-store.ts'
 import type { ObservedReplicas } from '../../runtime/replicas/observed-replicas.ts'
-import { REPLICA_NETWORK } from '../../runtime/replicas/replica-container.ts'
 import type { HostSubnet } from '../../runtime/replicas/service-addresses.ts'
 import { findAddressProblems } from '../../scheduler/addresses/problems.ts'
 import type { HostNetworkFacts } from '../../scheduler/addresses/records.ts'
 import { toTopology } from '../../scheduler/addresses/topology.ts'
 import { findAbsentPeers } from '../../scheduler/fencing.ts'
 import { type ClusterView, lacksRecords } from '../../scheduler/view.ts'
-import type { Settings } from '../../spec/types.ts'
-import { createHostNames } from './host-names.ts'
+import type { HostNames } from './host-names.ts'
+import type { PortSupervisor } from './host-ports.ts'
 import { createHostPorts } from './host-ports.ts'
 
-type HostNetworkOptions = {
-  /** This host's id. */
-  self: string
-  settings: Pick<Settings, 'api'>
-  boot: BootRecord
-  engine: LocalEngine
-  net: HostSubnet
-  store: HostStore
+export type HostNetworkOptions = {
+  net: Pick<HostSubnet, 'problem'>
+  router: Pick<Router, 'apply' | 'status' | 'usedAddresses'>
+  /** The address ranges that the host uses besides its cluster networks. */
+  routes: {
+    facts(): Pick<HostNetworkFacts, 'routes' | 'dockerNetworks'>
+    dnsOptions(): readonly string[]
+    follow(subnets: readonly string[]): void
+  }
+  tunnel: {
+    update(
+      peers: readonly TopologyPeer[],
+      memberAddresses: ReadonlyMap<string, string>,
+    ): TunnelConfig | undefined
+    identity(): TunnelIdentity | undefined
+    problems(): readonly string[]
+  }
+  absentPeers: ReturnType<typeof createAbsentPeerWatch>
+  names: Pick<HostNames, 'update'>
+  portSupervisor: PortSupervisor
   /** What this host reported before the agent started. */
   savedFacts: HostNetworkFacts | undefined
-  proxy: Pick<NodeProxy, 'names' | 'serveServices'>
-  /** Called when `facts` or `update` would give another result. */
+  /** Called when `facts` would give another result. */
   onChange(): void
-  /** Called when `routing` would. */
-  onRouted(): void
-  log: Logger
-  signal: AbortSignal
 }
 
 type HostNetworkInput = {
@@ -64,36 +62,11 @@ type HostNetworkInput = {
   legacyServices: readonly LegacyService[]
 }
 
-export const openHostNetwork = async (options: HostNetworkOptions) => {
-  const { engine, net, onChange, log, signal } = options
-  const { router: address, gateway, subnet, node } = net
-  const router = openRouter({
-    docker: engine.docker,
-    image: engine.inspect.Image,
-    uplink: { network: REPLICA_NETWORK, address, gateway, subnet, node },
-    labels: { [LABEL.helper]: 'router' },
-    onChange: () => {
-      options.onRouted()
-      onChange()
-    },
-    log,
-    signal,
-  })
-  const routes = openHostRoutes(options)
-  const tunnel = await createHostTunnel({ ...options, publicKey: () => router.status().publicKey })
-  const absentPeers = createAbsentPeerWatch({
-    ping: router.ping,
-    isNodeAnswering: tunnel.isNodeAnswering,
-    onChange,
-    signal,
-  })
-  const names = createHostNames({
-    ...options,
-    onError: (error) =>
-      log.warn({ error: describeError(error) }, 'could not save the names of services'),
-  })
+export const createHostNetwork = (options: HostNetworkOptions) => {
+  const { net, router, routes, tunnel, absentPeers, names, portSupervisor, onChange } = options
   const ports = createHostPorts({
-    ...options,
+    supervisor: portSupervisor,
+    onChange,
     awaitsRouter: (serviceKey) =>
       awaitsBackends(planned, router.status(), links?.ofService(serviceKey)),
   })
@@ -167,19 +140,13 @@ export const openHostNetwork = async (options: HostNetworkOptions) => {
       // A router that is down carries no connections.
       const used = await Promise.all([
         router.usedAddresses().catch(() => []),
-        ports.usedAddresses(),
+        portSupervisor.usedAddresses(),
       ])
       return new Set(used.flatMap((addresses) => [...addresses]))
     },
   }
 
-  return {
-    update,
-    facts,
-    routing,
-    ports,
-    proxyAddressOf: names.addressOf,
-    refreshRoutes: routes.refresh,
-    run: () => Promise.all([router.run(), routes.run(), tunnel.run(), ports.run()]),
-  }
+  return { update, facts, routing, ports }
 }
+
+export type HostNetwork = ReturnType<typeof createHostNetwork>

@@ -6,8 +6,6 @@ import type { ApiBody } from '../../api/schema/components.ts'
 import type { Table } from '../../cluster/store/table.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
 import type { ContainerSummary } from '../../drivers/docker/container-types.ts'
-import { wakeOnDockerEvent } from '../../drivers/docker/wake-on-event.ts'
-import type { Logger } from '../../lib/log.ts'
 import { splitServiceKey } from '../../lib/replica-key.ts'
 import { pause } from '../../lib/time.ts'
 import { LABEL } from '../../runtime/labels.ts'
@@ -25,7 +23,6 @@ import { assignedNetworks } from '../../runtime/networks/replica-addresses.ts'
 import type { Routing } from '../../runtime/networks/replica-networks.ts'
 import { THE_ROUTER } from '../../runtime/networks/start-gate.ts'
 import type { HostAssignments } from '../../runtime/replicas/assignments.ts'
-import type { ObservedReplicas } from '../../runtime/replicas/observed-replicas.ts'
 import { SchedulerError } from '../../scheduler/desired-state.ts'
 import {
   dropOneOffRecords,
@@ -33,15 +30,18 @@ import {
   storeOneOffRecord,
 } from '../../scheduler/one-off-records.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
+import type { HostState } from '../host-state.ts'
 
 type HostOneOffsOptions = {
-  docker: Pick<Docker, 'events' | 'listNetworks'>
+  docker: Pick<Docker, 'listNetworks'>
+  /** Calls `onEvent` for this event of any one-off container, until the signal aborts. */
+  watchContainers(event: 'start' | 'die', onEvent: () => void): void
   table: Table
   routing: Pick<Routing, 'isRouted' | 'problem' | 'hostDnsOptions'>
-  current(): { view: ClusterView | undefined; observed: ObservedReplicas | undefined }
+  state: Readonly<HostState>
+  now(): number
   /** Requests a pass of the scheduler, and one over the replicas. */
   wake(): void
-  log: Logger
   signal: AbortSignal
 }
 
@@ -61,7 +61,7 @@ const POLL_MS = 20
 const EXIT_LAG_MS = 500
 
 export const createHostOneOffs = (options: HostOneOffsOptions) => {
-  const { docker, table, routing, current, wake, log, signal } = options
+  const { docker, table, routing, state, now, wake, signal } = options
   const reservations = new Map<string, OneOffReservation>()
   let assignments: HostAssignments = {}
   let isWatching = false
@@ -69,10 +69,8 @@ export const createHostOneOffs = (options: HostOneOffsOptions) => {
   const watch = (): void => {
     if (isWatching) return
     isWatching = true
-    const common = { docker, label: LABEL.oneOff, log, signal }
-    const afterExit = (): void => void pause(EXIT_LAG_MS, signal).then(wake)
-    void wakeOnDockerEvent({ ...common, event: 'start', wake: { now: wake } })
-    void wakeOnDockerEvent({ ...common, event: 'die', wake: { now: afterExit } })
+    options.watchContainers('start', wake)
+    options.watchContainers('die', () => void pause(EXIT_LAG_MS, signal).then(wake))
   }
 
   const release = (id: string): void => {
@@ -83,7 +81,7 @@ export const createHostOneOffs = (options: HostOneOffsOptions) => {
     id: string,
     { project, spec }: OneOffRequest,
   ): Promise<Readiness> => {
-    const { endpoints = [], networks, networkProblems } = current().observed ?? {}
+    const { endpoints = [], networks, networkProblems } = state.observed ?? {}
     const { addresses } = endpoints.find((endpoint) => endpoint.id === id) ?? {}
     if (!addresses) return { waitsFor: 'its networks' }
     const assigned = assignedNetworks({ project, service: splitServiceKey(id)[1] }, assignments)
@@ -106,12 +104,12 @@ export const createHostOneOffs = (options: HostOneOffsOptions) => {
     id: string,
     request: OneOffRequest,
   ): Promise<ContainerAddresses> => {
-    for (const start = performance.now(); ; await pause(POLL_MS, signal)) {
+    for (const start = now(); ; await pause(POLL_MS, signal)) {
       signal.throwIfAborted()
       const readiness = await checkReadiness(id, request)
       if ('addresses' in readiness) return readiness.addresses
       const { waitsFor, problem } = readiness
-      if (performance.now() - start < (problem ? PROBLEM_GRACE_MS : READY_TIMEOUT_MS)) continue
+      if (now() - start < (problem ? PROBLEM_GRACE_MS : READY_TIMEOUT_MS)) continue
       const reason = problem ?? `it has waited in vain for ${waitsFor}; see serfnode status`
       throw new SchedulerError(
         'conflict',
@@ -154,12 +152,14 @@ export const createHostOneOffs = (options: HostOneOffsOptions) => {
       }
       const endpoints = listOneOffEndpoints([...reservations.values()], containers, latest)
       const unused = findUnusedRecords(endpoints, latest)
-      const { view } = current()
+      const { view } = state
       if (view && unused.length > 0 && dropOneOffRecords(table, view, unused)) wake()
       return endpoints
     },
   }
 }
+
+export type HostOneOffs = ReturnType<typeof createHostOneOffs>
 
 const toResponse = (
   id: string,

@@ -1,28 +1,26 @@
 // Connects the published ports of this host to the scheduler.
 import { isDeepStrictEqual } from 'node:util'
-import type { LocalEngine } from '../../agent/node/local-node.ts'
-import type { Logger } from '../../lib/log.ts'
 import { serviceKeyOf } from '../../lib/replica-key.ts'
-import { renderPortTable } from '../../network/ports/render-port-table.ts'
 import type { Topology } from '../../network/topology/topology.ts'
 import type { PortsInput } from '../../runtime/ports/desired-ports.ts'
 import type { ServicePorts } from '../../runtime/ports/port-status.ts'
-import { supervisePorts } from '../../runtime/ports/supervise-ports.ts'
-import type { HostSubnet } from '../../runtime/replicas/service-addresses.ts'
+import type { supervisePorts } from '../../runtime/ports/supervise-ports.ts'
 import { toPortFacts } from '../../scheduler/service-ports.ts'
 import type { HostFacts } from '../../scheduler/state.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
 import { isJob } from '../../spec/service/service-spec.ts'
 
+export type PortSupervisor = Pick<
+  ReturnType<typeof supervisePorts>,
+  'update' | 'statuses' | 'tableProblem' | 'usedAddresses'
+>
+
 type HostPortsOptions = {
-  engine: LocalEngine
-  net: HostSubnet
+  supervisor: PortSupervisor
   /** Whether the router would still refuse the connections to this service. */
   awaitsRouter(serviceKey: string): boolean
-  /** The result of `statuses` or `problems` may have changed. */
+  /** The result of `facts` has changed. */
   onChange(): void
-  log: Logger
-  signal: AbortSignal
 }
 
 type HostPortsInput = Pick<PortsInput, 'assignments' | 'observed' | 'linkOf'> & {
@@ -30,38 +28,30 @@ type HostPortsInput = Pick<PortsInput, 'assignments' | 'observed' | 'linkOf'> & 
   topology: Topology
 }
 
-export const createHostPorts = ({ engine, net, awaitsRouter, ...options }: HostPortsOptions) => {
-  const { update, tableProblem, ...ports } = supervisePorts({
-    ...options,
-    docker: engine.docker,
-    image: engine.inspect.Image,
-    router: net.router,
-    renderTable: renderPortTable,
-  })
+export const createHostPorts = ({ supervisor, awaitsRouter, onChange }: HostPortsOptions) => {
   let facts: HostFacts['ports'] = {}
   return {
-    ...ports,
     statuses: (): ReadonlyMap<string, ServicePorts> =>
       new Map(
-        [...ports.statuses()].map(([key, status]) => [
+        [...supervisor.statuses()].map(([key, status]) => [
           key,
           { ...status, isRerouting: status.isRerouting || awaitsRouter(key) },
         ]),
       ),
     update: ({ view, topology, ...input }: HostPortsInput): void => {
-      update({
+      supervisor.update({
         ...input,
         isFirstElsewhere: (serviceKey) => isFirstElsewhere(serviceKey, view),
         readyElsewhere: (serviceKey) => countReadyElsewhere(serviceKey, topology),
       })
-      const next = toPortFacts(ports.statuses())
-      if (!isDeepStrictEqual(next, facts)) options.onChange()
+      const next = toPortFacts(supervisor.statuses())
+      if (!isDeepStrictEqual(next, facts)) onChange()
       facts = next
     },
     /** For the host's record, beside those of legacy projects. */
     facts: (): HostFacts['ports'] => facts,
     problems: (): string[] => {
-      const reason = tableProblem()
+      const reason = supervisor.tableProblem()
       if (reason === undefined) return []
       return [
         `clients' addresses are hidden from services without data at their published ports: ${reason}; they need Docker as root, and a kernel with nftables`,

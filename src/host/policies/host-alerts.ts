@@ -1,5 +1,3 @@
-import { sendAlert } from '../../agent/host/send-alert.ts'
-import { monotonicNow } from '../../lib/time.ts'
 import { recordReceiverError } from '../../policies/alerts/alert-records.ts'
 import { readAlertSettings } from '../../policies/alerts/alert-settings.ts'
 import { toAlertsView } from '../../policies/alerts/alert-view.ts'
@@ -16,12 +14,13 @@ import { hostName } from '../../scheduler/state.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
 import type { PolicyContext } from './policy-context.ts'
 
-export const createHostAlerts = ({ table, boot, problems, wake, log, signal }: PolicyContext) => {
+export const createHostAlerts = (context: PolicyContext) => {
+  const { table, cluster, sendAlert, problems, wake, log, signal } = context
   const advance = createAlerter(table)
   const limits = { timeoutMs: SEND_TIMEOUT_MS, signal }
   const receivers = ({ state }: ClusterView) => listReceivers(readAlertSettings(table, state))
   const toOrigin = ({ state, self }: ClusterView): AlertOrigin => ({
-    cluster: boot.cluster,
+    cluster,
     sender: hostName(state, self),
   })
 
@@ -37,13 +36,13 @@ export const createHostAlerts = ({ table, boot, problems, wake, log, signal }: P
     if (error)
       log.warn({ ...facts, error }, `could not send ${message ? 'an alert' : 'a heartbeat'}`)
     else if (message) log.info(facts, 'sent an alert')
-    finish(error, monotonicNow())
+    finish(error, context.now())
     if (message) wake()
   }
 
   return {
     update: (view: ClusterView): number => {
-      const now = monotonicNow()
+      const now = context.now()
       const { deliveries, wakeAt } = advance(view, problems, now)
       for (const delivery of deliveries) void deliver(delivery, view)
       return wakeAt - now

@@ -3,7 +3,7 @@ import * as v from 'valibot'
 import { describeError } from '../../lib/errors.ts'
 import { createKeyedJobs } from '../../lib/keyed-jobs.ts'
 import { replicaKey } from '../../lib/replica-key.ts'
-import { deadlineSignal, monotonicNow, pause } from '../../lib/time.ts'
+import { deadlineSignal, pause } from '../../lib/time.ts'
 import {
   createAutoscaler,
   isAutoscaleDecider,
@@ -22,14 +22,14 @@ const MAX_RESPONSE_BYTES = 1024 * 1024
 const READ_TIMEOUT_MS = 10_000
 
 export const createHostAutoscaling = (context: PolicyContext) => {
-  const { table, engine, catalog, channel, log, signal } = context
-  const countConnections = createOpenConnectionCounter(engine.docker, engine.inspect.Image, signal)
+  const { table, engine, catalog, channel, now, log, signal } = context
+  const countConnections = createOpenConnectionCounter(engine.docker, engine.image, signal)
   let latestView: ClusterView | undefined
   /** Waits for the next pass, so that it never writes over a record that it has not seen. */
   let decision: ((view: ClusterView) => void) | undefined
 
   const listReady = (metric: LoadMetric) => {
-    const observed = context.observed()
+    const { observed } = context.state
     return (observed?.rollout.replicas ?? []).flatMap((replica) => {
       const { container, isReady } = observed?.replicas.get(replica.id) ?? {}
       const isMeasured = replica.intent === 'run' && replica.spec.autoscale?.metric === metric
@@ -42,7 +42,7 @@ export const createHostAutoscaling = (context: PolicyContext) => {
   const readCpu = () =>
     listReady('cpu').map(async ({ key, container }): Promise<LoadReadings> => {
       const { cpuMs } = await engine.docker.stats(container)
-      return { [key]: { container, cpuMs, at: monotonicNow() } }
+      return { [key]: { container, cpuMs, at: now() } }
     })
 
   const readConnections = async (): Promise<LoadReadings> => {
@@ -51,7 +51,7 @@ export const createHostAutoscaling = (context: PolicyContext) => {
     return Object.fromEntries(
       replicas.map(({ key, container }, index) => [
         key,
-        { container, connections: counts[index], at: monotonicNow() },
+        { container, connections: counts[index], at: now() },
       ]),
     )
   }
@@ -90,7 +90,7 @@ export const createHostAutoscaling = (context: PolicyContext) => {
           async (id) => [id, await orNothing(readHost(view, id))] as const,
         ),
       )
-      decision = (current) => autoscale(current, new Map(readings), monotonicNow())
+      decision = (current) => autoscale(current, new Map(readings), now())
       context.wake()
       await interval
     }

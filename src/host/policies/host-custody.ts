@@ -1,6 +1,5 @@
 // Connects the custodian to the engines of this host and the others.
 import type { Docker } from '../../drivers/docker/client.ts'
-import { monotonicNow } from '../../lib/time.ts'
 import { type Custodian, createCustodian } from '../../policies/custody/custodian.ts'
 import type { VolumeDriver } from '../../policies/custody/volume-driver.ts'
 import { LABEL } from '../../runtime/labels.ts'
@@ -19,30 +18,21 @@ import {
   sendStandbyCopy,
   snapshotVolumes,
 } from '../../runtime/volumes/copies/standby-copies.ts'
-import { findHostPath } from '../../runtime/volumes/shareable-mounts.ts'
 import { hostName } from '../../scheduler/state.ts'
 import { copyName } from '../../spec/service/volume-copies.ts'
 import type { PolicyContext } from './policy-context.ts'
 
 export const createHostCustody = (context: PolicyContext): Custodian => {
-  const {
-    self,
-    engine: { docker, inspect, socketPath },
-  } = context
+  const { self, table, state, pauses, now, wake, signal } = context
+  const { docker, image, socket } = context.engine
 
   const local = (): LocalVolumeEngine => {
-    const view = context.view()
-    return {
-      docker,
-      name: view ? hostName(view.state, self) : self,
-      image: inspect.Image,
-      socket: findHostPath(socketPath, inspect.Mounts) ?? socketPath,
-      pauses: context.pauses,
-    }
+    const name = state.view ? hostName(state.view.state, self) : self
+    return { docker, name, image, socket, pauses }
   }
 
   const remote = async (hostId: string): Promise<VolumeEngine> => {
-    const view = context.view()
+    const { view } = state
     const engine = view && context.remoteEngines(view).find(({ id }) => id === hostId)
     const image = engine && (await findNodeImage(engine.docker))
     if (engine && image) return { ...engine, image }
@@ -69,7 +59,7 @@ export const createHostCustody = (context: PolicyContext): Custodian => {
     setAside: ({ id }, name) => setAsideVolume(local(), name, id),
     remove: (name) => removeWithHelpers(docker, name),
   }
-  return createCustodian({ ...context, driver, now: monotonicNow })
+  return createCustodian({ self, table, driver, local: () => state.local, now, wake, signal })
 }
 
 const findNodeImage = async (docker: Docker): Promise<string | undefined> =>

@@ -3,7 +3,7 @@
 import { describeError } from '../../lib/errors.ts'
 import { RESYNC_MS } from '../../lib/time.ts'
 import { readAlertSettings } from '../../policies/alerts/alert-settings.ts'
-import { type ClusterView, isSyncing } from '../../scheduler/view.ts'
+import type { ClusterView } from '../../scheduler/view.ts'
 import type { HostPolicy, PolicyContext } from './policy-context.ts'
 
 export const createHostPolicies = (context: PolicyContext) => {
@@ -42,7 +42,6 @@ export const createHostPolicies = (context: PolicyContext) => {
   }
 
   const update: HostPolicy['update'] = (view) => {
-    if (isSyncing(view)) return Number.POSITIVE_INFINITY
     for (const { spec } of view.state.services.values()) {
       if (spec.schedule) void schedules()
       if (spec.autoscale) void autoscaling()
@@ -55,3 +54,5 @@ export const createHostPolicies = (context: PolicyContext) => {
 
   return { update, schedules, autoscaling, alerts, custody }
 }
+
+export type HostPolicies = ReturnType<typeof createHostPolicies>

@@ -1,4 +1,3 @@
-import { logLines } from '../../drivers/docker/log-lines.ts'
 import { describeError } from '../../lib/errors.ts'
 import { deadlineSignal } from '../../lib/time.ts'
 import { advanceSchedules, requestRun } from '../../policies/schedules/advance-schedules.ts'
@@ -16,7 +15,7 @@ const OUTPUT_LINES = 20
 const MAX_LINE_LENGTH = 300
 const READ_TIMEOUT_MS = 5_000
 
-export const createHostSchedules = ({ table, engine, observed, signal }: PolicyContext) => {
+export const createHostSchedules = ({ table, readLogLines, state, signal }: PolicyContext) => {
   const ending = new Set<string>()
 
   const readOutput = async (containerId: string): Promise<string[]> => {
@@ -27,7 +26,7 @@ export const createHostSchedules = ({ table, engine, observed, signal }: PolicyC
     }
     const lines: string[] = []
     try {
-      for await (const { text } of logLines(engine.docker.logs(containerId, options)))
+      for await (const { text } of readLogLines(containerId, options))
         lines.push(text.slice(0, MAX_LINE_LENGTH))
     } catch (error) {
       lines.push(`(the output cannot be read: ${describeError(error)})`)
@@ -37,7 +36,7 @@ export const createHostSchedules = ({ table, engine, observed, signal }: PolicyC
 
   const end = async (run: RunEnding, self: string): Promise<void> => {
     ending.add(run.id)
-    const found = observed()?.replicas.get(run.replicaKey)?.container
+    const found = state.observed?.replicas.get(run.replicaKey)?.container
     const container = found?.Config.Labels[LABEL.spec] === run.id ? found : undefined
     const output = container ? await readOutput(container.Id) : []
     const finishedAt = Date.parse(container?.State.FinishedAt ?? '')

@@ -1,29 +1,39 @@
-import type { PeerChannel } from '../../agent/cluster/peer-channel.ts'
-import type { BootRecord } from '../../agent/node/boot.ts'
-import type { LocalEngine } from '../../agent/node/local-node.ts'
 import type { Catalog } from '../../cluster/catalog/catalog.ts'
+import type { Member } from '../../cluster/catalog/member.ts'
 import type { PersistedTable } from '../../cluster/store/table-file.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
+import type { ContainerLogLine } from '../../drivers/docker/log-lines.ts'
 import type { Logger } from '../../lib/log.ts'
-import type { ObservedReplicas } from '../../runtime/replicas/observed-replicas.ts'
+import type { AlertRequest } from '../../policies/alerts/format-alert.ts'
 import type { OwnPauses } from '../../runtime/volumes/copies/own-pauses.ts'
-import type { LocalReplicas } from '../../scheduler/claims.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
 import type { ClusterProblem } from '../../views/diagnosis/problem.ts'
+import type { HostState } from '../host-state.ts'
 
 export type PolicyContext = {
   /** The id of this host. */
   self: string
   table: PersistedTable
-  engine: LocalEngine
-  boot: Pick<BootRecord, 'cluster'>
-  catalog: Catalog
-  channel: Pick<PeerChannel, 'fetch'>
+  /** The name of the cluster. */
+  cluster: string
+  /** `image` is that of the node, and `socket` the engine's socket as a path on the host. */
+  engine: { docker: Docker; image: string; socket: string }
+  readLogLines(...request: Parameters<Docker['logs']>): AsyncIterable<ContainerLogLine>
+  catalog: Pick<Catalog, 'snapshot'>
+  channel: {
+    fetch(member: Member, path: string, maxBytes: number, signal: AbortSignal): Promise<Buffer>
+  }
+  /** Resolves to undefined, or to why it has failed. Without a request it sends a heartbeat. */
+  sendAlert(
+    url: string,
+    request: AlertRequest | undefined,
+    limits: { timeoutMs: number; signal: AbortSignal },
+  ): Promise<string | undefined>
   remoteEngines(view: ClusterView): readonly { id: string; name: string; docker: Docker }[]
   pauses: OwnPauses
-  view(): ClusterView | undefined
-  local(): Pick<LocalReplicas, 'containers' | 'volumes'> | undefined
-  observed(): ObservedReplicas | undefined
+  state: Readonly<HostState>
+  /** Milliseconds of a monotonic clock. */
+  now(): number
   problems(): readonly ClusterProblem[]
   /** Requests a pass of the scheduler, and with it an `update` of each policy. */
   wake(): void

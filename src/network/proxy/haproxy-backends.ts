@@ -133,3 +133,8 @@ const withServerName = (server: string): [string, string] => [
   `s${createHash('sha256').update(server).digest('hex').slice(0, 12)}`,
   server,
 ]
+
+export type HostServiceRoutes = Pick<ProxySpec, 'endpoints' | 'replicas'> & {
+  address: string
+  isNeeded: boolean
+}

@@ -1,6 +1,6 @@
 // Probes a host's engine, and during an outage its replicas.
 import { isDeepStrictEqual } from 'node:util'
-import { createWaker } from '../../lib/async.ts'
+import { createWaker, runTogether } from '../../lib/async.ts'
 import { describeError } from '../../lib/errors.ts'
 import type { Logger } from '../../lib/log.ts'
 import { alignedDelayMs, pause } from '../../lib/time.ts'
@@ -39,7 +39,7 @@ const RETRY_INTERVAL_MS = 1_000
 const IDLE_MS = 2 ** 31 - 1
 
 export const watchEngine = (options: WatchEngineOptions) => {
-  const { targets, onChange, log, signal } = options
+  const { targets, onChange, log } = options
   const replicas = createReplicaProbes(options.canConnect, Date.now)
   const outageBegan = createWaker()
   let health: EngineHealth = {}
@@ -56,7 +56,7 @@ export const watchEngine = (options: WatchEngineOptions) => {
     onChange()
   }
 
-  const probeEngine = async (): Promise<void> => {
+  const probeEngine = async (signal: AbortSignal): Promise<void> => {
     while (!signal.aborted) {
       await pause(health.probes ? RETRY_INTERVAL_MS : alignedDelayMs(PROBE_INTERVAL_MS), signal)
       if (signal.aborted) return
@@ -80,7 +80,7 @@ export const watchEngine = (options: WatchEngineOptions) => {
     onChange()
   }
 
-  const followOutages = async (): Promise<void> => {
+  const followOutages = async (signal: AbortSignal): Promise<void> => {
     while (!signal.aborted) {
       if (outage) await probeReplicas(outage)
       await outageBegan.next(outage ? RETRY_INTERVAL_MS : IDLE_MS, signal)
@@ -92,8 +92,6 @@ export const watchEngine = (options: WatchEngineOptions) => {
     onObserved: (): void => update(recordObservation(health)),
     onPassFailed: (error: string): void =>
       update(recordFailedPass(health, error, performance.now())),
-    run: async (): Promise<void> => {
-      await Promise.all([probeEngine(), followOutages()])
-    },
+    run: (): Promise<void> => runTogether(options.signal, [probeEngine, followOutages]),
   }
 }

@@ -63,3 +63,6 @@ export const toEnvironment = (
     ...(needsToken(settings) && { SERFNODE_API_TOKEN_FILE: SHARED_TOKEN_FILE }),
   }
 }
+
+/** `stored`: what the cluster has set. `effective`: the part of that which this node runs with. */
+export type SharedSettings = { stored: HostSettings; effective: HostSettings; problems: string[] }

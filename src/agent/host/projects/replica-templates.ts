@@ -27,7 +27,7 @@ import {
 import type { BootRecord } from '../../node/boot.ts'
 import type { LocalEngine } from '../../node/local-node.ts'
 
-export type ReplicaTemplatesOptions = {
+type ReplicaTemplatesOptions = {
   boot: Pick<BootRecord, 'host'>
   engine: LocalEngine
   catalog: Catalog

@@ -6,15 +6,13 @@ import type { LoadedSettings } from '../../../spec/node-file/load-settings.ts'
 import {
   HOST_SETTING_NAMES,
   type HostSettings,
+  type SharedSettings,
   settingVariable,
   toEnvironment,
 } from '../../../spec/settings/host-settings.ts'
 import type { Environment } from '../../../spec/types.ts'
 import { ConfigError } from '../../../spec/yaml/config-error.ts'
 import { HOST_SETTINGS_FILE } from '../../node/paths.ts'
-
-/** `stored`: what the cluster has set. `effective`: the part of that which this node runs with. */
-export type SharedSettings = { stored: HostSettings; effective: HostSettings; problems: string[] }
 
 const SavedSettingsSchema = v.object({ settings: dictionary(v.string()) })
 

@@ -1,0 +1,110 @@
+import { wakeOnDockerEvent } from '../../../drivers/docker/wake-on-event.ts'
+import { openHostLegacy } from '../../../host/network/host-legacy.ts'
+import { createHostNames } from '../../../host/network/host-names.ts'
+import { createHostNetwork } from '../../../host/network/host-network.ts'
+import { createHostOneOffs } from '../../../host/network/host-one-offs.ts'
+import { describeError } from '../../../lib/errors.ts'
+import { monotonicNow } from '../../../lib/time.ts'
+import { writeDnsmasqHosts } from '../../../network/dns/write-dnsmasq-hosts.ts'
+import { renderPortTable } from '../../../network/ports/render-port-table.ts'
+import { openRouter } from '../../../network/router/router.ts'
+import { createAbsentPeerWatch } from '../../../network/tunnel/absent-peers.ts'
+import { LABEL } from '../../../runtime/labels.ts'
+import { supervisePorts } from '../../../runtime/ports/supervise-ports.ts'
+import { REPLICA_NETWORK } from '../../../runtime/replicas/replica-container.ts'
+import { DNS_DIR } from '../../node/paths.ts'
+import type { HostContext } from '../host-context.ts'
+import { openHostRoutes } from './host-routes.ts'
+import { createHostTunnel } from './host-tunnel.ts'
+
+/** Makes the router, the tunnel and the published ports of this host, and what steers them. */
+export const openHostNetwork = async (context: HostContext) => {
+  const { engine, net, state, saved, wake: onChange, wakeReplicas, signal } = context
+  const { settings, boot, proxy, log } = context.node
+  const { self, store, table } = context.identity
+  const { docker, inspect } = engine
+  const { router: address, gateway, subnet, node } = net
+  const router = openRouter({
+    docker,
+    image: inspect.Image,
+    uplink: { network: REPLICA_NETWORK, address, gateway, subnet, node },
+    labels: { [LABEL.helper]: 'router' },
+    onChange: () => {
+      wakeReplicas()
+      onChange()
+    },
+    log,
+    signal,
+  })
+  const routes = openHostRoutes({ engine, boot, onChange, log, signal })
+  const publicKey = () => router.status().publicKey
+  const tunnel = await createHostTunnel({
+    self,
+    boot,
+    engine,
+    net,
+    publicKey,
+    onChange,
+    log,
+    signal,
+  })
+  const absentPeers = createAbsentPeerWatch({
+    ping: router.ping,
+    isNodeAnswering: tunnel.isNodeAnswering,
+    onChange,
+    signal,
+  })
+  const names = createHostNames({
+    apiPorts: { own: settings.api.port, consul: settings.api.consul?.port },
+    net,
+    store,
+    proxy,
+    writeHosts: (file, text) => writeDnsmasqHosts(DNS_DIR, file, text, 'services'),
+    onError: (error) =>
+      log.warn({ error: describeError(error) }, 'could not save the names of services'),
+  })
+  const portSupervisor = supervisePorts({
+    docker,
+    image: inspect.Image,
+    router: net.router,
+    renderTable: renderPortTable,
+    onChange,
+    log,
+    signal,
+  })
+  const network = createHostNetwork({
+    net,
+    router,
+    routes,
+    tunnel,
+    absentPeers,
+    names,
+    portSupervisor,
+    savedFacts: saved.hosts.get(self)?.network,
+    onChange,
+  })
+  const publishers = { image: inspect.Config.Image, addressOf: names.addressOf }
+  const legacy = await openHostLegacy({ saved, gateway, publishers, onLoaded: onChange })
+  const oneOffs = createHostOneOffs({
+    docker,
+    watchContainers: (event, now) =>
+      void wakeOnDockerEvent({ docker, label: LABEL.oneOff, event, wake: { now }, log, signal }),
+    table,
+    routing: network.routing,
+    state,
+    now: monotonicNow,
+    wake: () => {
+      onChange()
+      wakeReplicas()
+    },
+    signal,
+  })
+  return {
+    ...network,
+    legacy,
+    oneOffs,
+    waitForPorts: portSupervisor.waitForPorts,
+    refreshRoutes: routes.refresh,
+    loops: [router.run, routes.run, tunnel.run, portSupervisor.run],
+  }
+}

@@ -1,0 +1,33 @@
+import { duringOutage, findSilentKeys } from '../runtime/health/during-outage.ts'
+import type { EngineOutage } from '../runtime/health/watch-engine.ts'
+import type { ObservedReplicas } from '../runtime/replicas/observed-replicas.ts'
+import { toReplicaReports } from '../runtime/replicas/replica-report.ts'
+import type { LocalReplicas } from '../scheduler/claims.ts'
+import type { HostHealthFacts } from '../scheduler/health/records.ts'
+
+/** The faults of a host, and its replicas as far as they can be trusted. */
+export type HealthAssessment = Pick<LocalReplicas, 'reports'> & {
+  facts: HostHealthFacts
+  replicas: ObservedReplicas | undefined
+}
+
+export const assessHealth = (
+  observed: ObservedReplicas | undefined,
+  outage: EngineOutage | undefined,
+  diskWarnings: readonly string[],
+): HealthAssessment => {
+  const replicas = observed && outage ? duringOutage(observed, outage.verdicts) : observed
+  const engineFault = outage && {
+    reason: outage.reason,
+    isLasting: outage.isLasting,
+    silent: observed ? findSilentKeys(observed, outage.verdicts) : [],
+  }
+  return {
+    facts: {
+      ...(diskWarnings.length > 0 && { diskWarnings }),
+      ...(engineFault && { engineFault }),
+    },
+    replicas,
+    reports: replicas && toReplicaReports(replicas),
+  }
+}

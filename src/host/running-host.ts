@@ -1,0 +1,27 @@
+import type { Duplex } from 'node:stream'
+import type { ImagesApi } from '../api/server/images-api.ts'
+import type { HostMeasurements } from '../api/server/projects-api.ts'
+import type { PeerFilter } from '../cluster/store/filter-table.ts'
+import type { PersistedTable } from '../cluster/store/table-file.ts'
+import type { OutcomeKeeper } from '../runtime/replicas/outcomes/outcome-keeper.ts'
+import type { ClusterView } from '../scheduler/view.ts'
+import type { NetworkDefinition } from '../spec/service/networking.ts'
+import type { HostOneOffs } from './network/host-one-offs.ts'
+import type { HostPolicies } from './policies/host-policies.ts'
+
+/** What the API and the rest of the node use of a host that has opened its parts. */
+export type RunningHost = {
+  table: PersistedTable
+  peerFilter: PeerFilter
+  policies: HostPolicies
+  images: ImagesApi
+  /** Runs a pass now. */
+  step(): void
+  anchorsSettled(): Promise<void>
+  health(): HostMeasurements
+  openEngine(view: ClusterView, hostId: string): Promise<Duplex>
+  /** Call it before these networks get their subnets. */
+  refreshRoutes(networks: readonly NetworkDefinition[]): Promise<void>
+  requestReplica: OutcomeKeeper['request']
+  reserveOneOff: HostOneOffs['reserve']
+}
