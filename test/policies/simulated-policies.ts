@@ -3,7 +3,7 @@
 import { memoizeByKey } from '../../src/lib/memoize.ts'
 import { deleteServices, scaleServices } from '../../src/scheduler/desired-state.ts'
 import { updateHostSpec } from '../../src/scheduler/host-spec.ts'
-import { type ClusterView, isSyncing } from '../../src/scheduler/view.ts'
+import type { ClusterView } from '../../src/scheduler/view.ts'
 import { capabilityLabels } from '../../src/spec/service/capabilities.ts'
 import { DEFAULT_PLACEMENT } from '../../src/spec/service/service-spec.ts'
 import type { TaskStatus } from '../../src/spec/task/status.ts'
@@ -32,8 +32,7 @@ export const simulateWith = (create: PolicyFactory, { hosts = 3, seed = 1 } = {}
   for (const host of sim.hosts) {
     const policyOf = memoizeByKey((_table: object) => create(host, sim))
     host.engineLabels = capabilityLabels()
-    host.applyPolicies = (view) =>
-      isSyncing(view) ? Number.POSITIVE_INFINITY : policyOf(host.table)(view)
+    host.applyPolicies = (view) => policyOf(host.table)(view)
     host.wakeAt = 0
   }
   sim.run(2_000)

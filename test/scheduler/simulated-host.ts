@@ -1,15 +1,22 @@
 import { isDeepStrictEqual } from 'node:util'
+import { STATE_TABLE } from '../../src/cluster/catalog/tags.ts'
 import type { TableEntry } from '../../src/cluster/store/entry.ts'
+import type { Table } from '../../src/cluster/store/table.ts'
 import { createTable } from '../../src/cluster/store/table.ts'
+import type { HealthAssessment } from '../../src/host/assess-health.ts'
+import type { GossipedMember } from '../../src/host/host-facts.ts'
+import type { HostPass } from '../../src/host/host-pass.ts'
+import { createHostPass } from '../../src/host/host-pass.ts'
+import type { HostState } from '../../src/host/host-state.ts'
 import type { ContainerEndpoint } from '../../src/network/topology/topology.ts'
-import { localAssignments } from '../../src/scheduler/assignments.ts'
-import type { LocalContainer, LocalReplicas } from '../../src/scheduler/claims.ts'
+import type { HostAssignments } from '../../src/runtime/replicas/assignments.ts'
 import type { ObservedMember } from '../../src/scheduler/liveness.ts'
 import { runLogCodec } from '../../src/scheduler/records/kinds.ts'
 import { SCHEDULER_RETENTION } from '../../src/scheduler/records/retention.ts'
 import { createScheduler } from '../../src/scheduler/scheduler.ts'
 import type { ClusterView } from '../../src/scheduler/view.ts'
 import { isJob, type ServiceSpec } from '../../src/spec/service/service-spec.ts'
+import { IDLE_PARTS, NEVER, NOTHING_OBSERVED } from '../host/idle-parts.ts'
 import { createSimulatedEngine } from './health/simulated-engine.ts'
 import { isUp, type SimulatedContainer, toLocalContainer, toReport } from './simulated-container.ts'
 import { listMounts, toMounts } from './simulated-mounts.ts'
@@ -21,7 +28,14 @@ export const STOP_MS = 500
 const SAVE_INTERVAL_MS = 1_000
 const EPOCH = 1_800_000_000_000
 
-/** The real table and scheduler on a host whose engine and clock are simulated. */
+const toGossipedMember = ({ id, status, host }: ObservedMember): GossipedMember => ({
+  id,
+  addr: id,
+  status,
+  tags: host === undefined ? {} : { [STATE_TABLE]: host },
+})
+
+/** The real table, scheduler and pass of a host whose engine, network and clock are simulated. */
 export const createSimulatedHost = (
   id: string,
   time: { now: number },
@@ -31,6 +45,32 @@ export const createSimulatedHost = (
   let isSaving = false
   const savedRunLogs = new Map<string, TableEntry>()
   const clock = (): number => EPOCH + time.now + host.skewMs
+  const state: HostState = { observed: NOTHING_OBSERVED }
+  let health: HealthAssessment
+  const createPass = (table: Table): HostPass =>
+    createHostPass(state, {
+      ...IDLE_PARTS,
+      schedule: (input) => host.schedule(input),
+      clock: { now: () => time.now, wall: clock },
+      members: () => [...host.members.values()].map(toGossipedMember),
+      facts: () => {
+        const { name, member, arch, memory, engineLabels } = host
+        return { name, member, arch, memory, cpus: 2, engineLabels }
+      },
+      assessHealth: () => health,
+      isRunLogSaved: isSaved,
+      network: {
+        ...IDLE_PARTS.network,
+        facts: () => ({
+          routes: host.routes,
+          endpoints: [...toEndpoints(host.containers), ...host.endpoints],
+          unattendedPeers: host.unattendedPeers,
+          problems: [],
+        }),
+      },
+      onView: (view) => Object.assign(host, { view, lastIndex: table.index() }),
+      policies: { update: (view) => host.applyPolicies(view) },
+    })
   const startNode = (records: TableEntry[]) => {
     const table = createTable({
       by: id,
@@ -39,10 +79,10 @@ export const createSimulatedHost = (
       records,
       retention: SCHEDULER_RETENTION,
     })
-    const schedule = createScheduler({ self: id, table, hasPeer: false })
     return {
       table,
-      schedule,
+      schedule: createScheduler({ self: id, table, hasPeer: false }),
+      pass: createPass(table),
       member: `${id}.${starts}`,
       /** Differs from `member` after a restart of only the agent. */
       agent: `${id}.${starts}`,
@@ -92,9 +132,8 @@ export const createSimulatedHost = (
     return time.now >= container.exitsAt
   }
 
-  const reconcile = (view: ClusterView, local: ReadonlyMap<string, LocalContainer>): void => {
+  const reconcile = (view: ClusterView, assignments: HostAssignments): void => {
     const { containers } = host
-    const assignments = localAssignments(view, { containers: local, isSaved })
     const desired = new Map<string, string>()
     for (const [project, { services }] of Object.entries(assignments)) {
       for (const [name, assignment] of Object.entries(services)) {
@@ -157,7 +196,7 @@ export const createSimulatedHost = (
     unattendedPeers: [] as string[],
     /** Besides those of its replicas. */
     endpoints: [] as ContainerEndpoint[],
-    local: undefined as LocalReplicas | undefined,
+    local: undefined as HostState['local'],
     view: undefined as ClusterView | undefined,
     /** Returns after how long to call it again. */
     applyPolicies: (_view: ClusterView): number => Number.POSITIVE_INFINITY,
@@ -170,37 +209,18 @@ export const createSimulatedHost = (
       const local = new Map(containers.map(([key, each]) => [key, toLocalContainer(each, now)]))
       const reports = new Map(containers.map(([key, container]) => [key, toReport(container, now)]))
       const observed = host.engine.observe({ containers: local, reports })
-      host.local = {
-        ...observed.local,
+      health = { facts: observed.facts, reports: observed.local.reports, replicas: undefined }
+      state.local = {
+        containers: observed.local.containers,
         volumes: { names: host.data, mounts: listMounts(containers) },
+        data: [...host.data],
       }
-      const { view, wakeAt, isStable } = host.schedule({
-        facts: {
-          ...observed.facts,
-          name: host.name,
-          member: host.member,
-          arch: host.arch,
-          memory: host.memory,
-          cpus: 2,
-          engineLabels: host.engineLabels,
-          data: [...host.data],
-          fetching: [],
-          ports: {},
-          network: {
-            routes: host.routes,
-            endpoints: [...toEndpoints(host.containers), ...host.endpoints],
-            unattendedPeers: host.unattendedPeers,
-            problems: [],
-          },
-        },
-        local: host.local,
-        members: [...host.members.values()],
-        now,
-        clock: clock(),
-      })
-      Object.assign(host, { view, wakeAt, lastIndex: host.table.index() })
-      if (isStable) host.wakeAt = Math.min(wakeAt, now + host.applyPolicies(view))
-      if (!host.engine.isHung()) reconcile(view, local)
+      host.local = state.local
+      // A part may ask for another pass during this one.
+      host.wakeAt = NEVER
+      const dueAt = host.pass.step()
+      host.wakeAt = Math.min(host.wakeAt, dueAt)
+      if (!host.engine.isHung()) reconcile(host.view!, host.pass.assignmentsFor(state.local))
     },
     kill: (): void => {
       host.isOn = false

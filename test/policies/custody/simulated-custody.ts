@@ -9,7 +9,7 @@ import { listCurrentSeries } from '../../../src/scheduler/custody/standby-series
 import { updateHostSpec } from '../../../src/scheduler/host-spec.ts'
 import { getRecord } from '../../../src/scheduler/records/define-record.ts'
 import { custodyCodec } from '../../../src/scheduler/records/kinds.ts'
-import { type ClusterView, isSyncing } from '../../../src/scheduler/view.ts'
+import type { ClusterView } from '../../../src/scheduler/view.ts'
 import { capabilityLabels } from '../../../src/spec/service/capabilities.ts'
 import { DEFAULT_PLACEMENT, type ServiceSpec } from '../../../src/spec/service/service-spec.ts'
 import { DEFAULT_CONSISTENCY, type StandbyPolicy } from '../../../src/spec/service/standby.ts'
@@ -73,8 +73,7 @@ const createAgents = (sim: Simulation, diskOf: (id: string) => SimulatedDisk) =>
   const custodianOf = (host: SimulatedHost) => agentOf(host.table, host)
   for (const host of sim.hosts) {
     host.engineLabels = capabilityLabels()
-    host.applyPolicies = (view) =>
-      isSyncing(view) ? Number.POSITIVE_INFINITY : custodianOf(host).update(view)
+    host.applyPolicies = (view) => custodianOf(host).update(view)
     host.wakeAt = 0
   }
   const tick = (): void => {
