@@ -1,0 +1,119 @@
+import assert from 'node:assert/strict'
+import { describe, test } from 'node:test'
+import { createCatalog } from '../../src/cluster/catalog/catalog.ts'
+import { createHostNames } from '../../src/host/network/host-names.ts'
+import type { HostNetwork, HostNetworkOptions } from '../../src/host/network/host-network.ts'
+import { createHostNetwork } from '../../src/host/network/host-network.ts'
+import type { RouterConfig, RouterStatus } from '../../src/network/router/router-config.ts'
+import type { ServicePorts } from '../../src/runtime/ports/port-status.ts'
+import { splitSubnet } from '../../src/runtime/replicas/service-addresses.ts'
+import { NET } from '../scheduler/addresses/fixtures.ts'
+import { createMemoryStore, runHost, syncingView } from './fixtures.ts'
+import { NOTHING_OBSERVED } from './idle-parts.ts'
+
+const setUp = (changes: Partial<HostNetworkOptions> = {}) => {
+  const { view, assignments } = runHost()
+  const net = splitSubnet('172.18.0.0/16')!
+  const configs: RouterConfig[] = []
+  const status: RouterStatus = {}
+  const proxyNeeds: boolean[] = []
+  const names = createHostNames({
+    apiPorts: { own: 7000, consul: undefined },
+    net,
+    store: createMemoryStore(),
+    proxy: {
+      names: createCatalog({ self: 'h1.1' }),
+      serveServices: ({ isNeeded }) => proxyNeeds.push(isNeeded),
+    },
+    writeHosts: async () => {},
+    onError: assert.ifError,
+  })
+  const ports = { configHash: 'a', isSettled: true, isRerouting: false } as ServicePorts
+  const network = createHostNetwork({
+    net,
+    router: {
+      apply: (config) => configs.push(config),
+      status: () => status,
+      usedAddresses: () => Promise.reject(new Error('the router is down')),
+    },
+    routes: { facts: () => ({}), dnsOptions: () => [], follow: () => {} },
+    tunnel: { update: () => undefined, identity: () => undefined, problems: () => [] },
+    absentPeers: { update: () => {}, unattended: () => [] },
+    names,
+    portSupervisor: {
+      update: () => {},
+      statuses: () => new Map([['shop/web', ports]]),
+      tableProblem: () => undefined,
+      usedAddresses: async () => ['10.0.0.9'],
+    },
+    savedFacts: undefined,
+    onChange: () => {},
+    ...changes,
+  })
+  const update = (input: Partial<Parameters<HostNetwork['update']>[0]> = {}): void =>
+    network.update({
+      view,
+      assignments: assignments(),
+      observed: { ...NOTHING_OBSERVED, networks: new Map([[NET, 'id']]) },
+      memberAddresses: new Map(),
+      hasOtherNodes: false,
+      legacyServices: [],
+      ...input,
+    })
+  const { endpoints } = view.state.hosts.get('h1')!.network!
+  return { network, update, configs, status, proxyNeeds, endpoints }
+}
+
+describe('the network of a host', () => {
+  test('leaves the router as it is until the containers and the records are known', () => {
+    const { update, configs } = setUp()
+    update({ observed: undefined })
+    update({ view: syncingView() })
+    assert.equal(configs.length, 0)
+    update()
+    assert.deepEqual(
+      configs[0]?.networks.map(({ name }) => name),
+      [NET],
+    )
+  })
+
+  test('calls a container routed only once the router has applied its address', () => {
+    const { network, update, configs, status, endpoints } = setUp()
+    const isRouted = () => network.routing.isRouted([endpoints[0]!.addresses[NET]!.ipv4])
+    update()
+    assert.equal(isRouted(), false)
+    status.applied = configs[0]!
+    assert.equal(isRouted(), true)
+  })
+
+  test("has a published port wait for the router to get its service's backends", () => {
+    const { network, update, configs, status } = setUp()
+    const isRerouting = () => network.ports.statuses().get('shop/web')?.isRerouting
+    update()
+    status.applied = { ...configs[0]!, virtualAddresses: [] }
+    assert.equal(isRerouting(), true)
+    status.applied = configs[0]!
+    assert.equal(isRerouting(), false)
+  })
+
+  test('reports its saved endpoints until it has seen its containers, but no saved verdict', () => {
+    const { endpoints } = setUp()
+    const { network } = setUp({
+      savedFacts: { endpoints, problems: ['old'], unattendedPeers: ['h2'] },
+    })
+    assert.deepEqual(network.facts(undefined), { endpoints, problems: [] })
+    assert.deepEqual(network.facts(NOTHING_OBSERVED).endpoints, [])
+  })
+
+  test('counts the connections of published ports while the router is down', async () => {
+    assert.deepEqual(await setUp().network.routing.usedAddresses(), new Set(['10.0.0.9']))
+  })
+
+  test('needs the proxy only with another member, and sets no route before an observation', () => {
+    const { update, proxyNeeds } = setUp()
+    update({ observed: undefined })
+    update()
+    update({ memberAddresses: new Map(Object.entries({ a: '10.0.0.1', b: '10.0.0.2' })) })
+    assert.deepEqual(proxyNeeds, [false, true])
+  })
+})

@@ -1,0 +1,58 @@
+import assert from 'node:assert/strict'
+import { describe, type TestContext, test } from 'node:test'
+import { createHostSettings } from '../../src/host/host-settings.ts'
+import { deferred } from '../../src/lib/async.ts'
+import { untilAborted } from '../../src/lib/time.ts'
+import { settingsHash, writeHostSettings } from '../../src/scheduler/host-settings.ts'
+import { untilEqual } from '../support/eventually.ts'
+import { recordingLogger } from '../support/recording-logger.ts'
+import { createMemoryTable, signalOf } from './fixtures.ts'
+
+const STORED = { api_publish: '7000' }
+
+const setUp = (t: TestContext, save = async () => {}) => {
+  const calls: string[] = []
+  const table = createMemoryTable()
+  writeHostSettings(table, STORED)
+  const relay = deferred<string | undefined>()
+  const settings = createHostSettings({
+    shared: { stored: STORED, effective: STORED, problems: [] },
+    table: { ...table, save: () => save().then(() => void calls.push('save table')) },
+    saveSettings: async ({ api_publish }) => void calls.push(`save ${api_publish}`),
+    publishPorts: async ([port], onRelay, signal) => {
+      void relay.promise.then((problem) => onRelay(port!.api, problem))
+      await untilAborted(signal)
+      calls.push('end relays')
+    },
+    onChange: () => {},
+    onProblem: () => {},
+    restart: () => calls.push('restart'),
+    log: recordingLogger(),
+    signal: signalOf(t),
+  })
+  return { facts: settings.facts, running: settings.run(), table, relay, calls }
+}
+
+describe('the settings of the hosts', () => {
+  test('count as applied only when each port is published, or has failed', async (t) => {
+    const { facts, relay } = setUp(t)
+    assert.deepEqual(facts(), {})
+    relay.resolve('taken')
+    await untilEqual(facts, {
+      appliedSettings: { hash: settingsHash(STORED)!, problems: ['taken'] },
+    })
+  })
+
+  test('restart the agent when they change, after they are saved', async (t) => {
+    const { table, calls } = setUp(t)
+    writeHostSettings(table, { api_publish: '7001' })
+    await untilEqual(() => calls, ['save table', 'save 7001', 'restart'])
+  })
+
+  test('do not restart it if they cannot be saved', async (t) => {
+    const { table, calls, running } = setUp(t, () => Promise.reject(new Error('disk full')))
+    writeHostSettings(table, { api_publish: '7001' })
+    await assert.rejects(running, /disk full/)
+    assert.deepEqual(calls, ['end relays'])
+  })
+})
