@@ -2,7 +2,7 @@
 // the engine, asks a TaskSource for the desired tasks, plans, reports, and starts the planned steps
 // in the background. Docker events, finished steps and timers trigger the next pass; errors back
 // off.
-import { createWaker } from '../../lib/async.ts'
+import { createWaker, runTogether } from '../../lib/async.ts'
 import { describeError } from '../../lib/errors.ts'
 import type { Logger } from '../../lib/log.ts'
 import { backoffMs, monotonicNow } from '../../lib/time.ts'
@@ -198,6 +198,7 @@ export const createReconciler = (options: ReconcilerOptions) => {
 
   const loop = async <Observation, Desired extends DesiredTasks>(
     source: TaskSource<Observation, Desired>,
+    signal: AbortSignal,
   ): Promise<void> => {
     if (finalStatesFile) {
       const { states, isDamaged } = await readFinalStates(finalStatesFile)
@@ -222,7 +223,7 @@ export const createReconciler = (options: ReconcilerOptions) => {
     }
   }
 
-  const watchEvents = (): Promise<void> =>
+  const watchEvents = (signal: AbortSignal): Promise<void> =>
     watchContainers(docker, {
       label: options.label,
       since: (options.eventsSince ?? now()) / 1000,
@@ -252,7 +253,7 @@ export const createReconciler = (options: ReconcilerOptions) => {
     run: async <Observation, Desired extends DesiredTasks>(
       source: TaskSource<Observation, Desired>,
     ): Promise<void> => {
-      await Promise.all([watchEvents(), loop(source)])
+      await runTogether(signal, [watchEvents, (signal) => loop(source, signal)])
       await executor.settled()
     },
   }
