@@ -114,7 +114,7 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
     proxy,
     events,
     isDrained: () => role.isDrained(),
-    screen: () => services.screen(),
+    peerFilter: () => services.peerFilter(),
     onPublished: () => wakeChildren(),
     restart: options.restart,
   })

@@ -161,7 +161,7 @@ export const createHostServices = (options: HostServicesOptions) => {
       Object.entries(view?.state.hosts.get(view.self)?.claims ?? {}).some(
         ([key, { report }]) => isInProject(key, project) && report?.status.name === child,
       ),
-    screen: (): PeerFilter =>
+    peerFilter: (): PeerFilter =>
       host?.peerFilter ?? (!problem && !quarantine ? CLOSED_FILTER : OPEN_FILTER),
   }
 }

@@ -60,6 +60,6 @@ describe('a host', () => {
   })
 
   test('follows no peer before it has read its records', (t) => {
-    assert.equal(setUp(t, () => []).services.screen(), CLOSED_FILTER)
+    assert.equal(setUp(t, () => []).services.peerFilter(), CLOSED_FILTER)
   })
 })

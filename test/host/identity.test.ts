@@ -15,7 +15,7 @@ import { listedMember } from '../cluster/catalog/random.ts'
 import { inspected } from '../runtime/fixtures.ts'
 import { untilEqual } from '../support/eventually.ts'
 import { recordingLogger } from '../support/recording-logger.ts'
-import { createMemoryStore, createMemoryTable, runHost, signalOf } from './fixtures.ts'
+import { createMemoryStore, createMemoryTable, runHost } from './fixtures.ts'
 
 const SELF = listedMember(1)
 const ORIGINAL = listedMember(2, { tags: { [STATE_TABLE]: 'h1' } })
@@ -53,7 +53,9 @@ const start = async (
   }
   let now = 0
   const clock = { now: () => (now += 10_000), wall: () => 5_000_000 }
-  const common = { cluster, onProblem: () => {}, signal: signalOf(t) }
+  const session = new AbortController()
+  t.after(() => session.abort())
+  const common = { cluster, onProblem: () => {}, signal: session.signal }
   const identity = await openHostIdentity({
     ...common,
     storage: {
@@ -69,7 +71,11 @@ const start = async (
     now: clock.now,
   })
   const note = (call: string) => async () => void calls.push(call)
-  const opened = { ...common, identity, reopen: () => calls.push('reopen') }
+  const reopen = (): void => {
+    calls.push('reopen')
+    session.abort()
+  }
+  const opened = { ...common, identity, reopen }
   const guard = createIdentityGuard({
     ...opened,
     followDamageWarnings: async () => {},

@@ -18,7 +18,7 @@ import { untilEqual } from '../support/eventually.ts'
 /** The members of the hosts h2 and h3, and one without a host id. */
 const [SECOND, THIRD, PLAIN] = ['web-2.000002', 'web-3.000003', 'web-4.000004']
 
-/** The screen of h1. */
+/** The filter of h1. */
 const setUp = (options: Partial<Parameters<typeof createPeerFilter>[0]> = {}) => {
   const table = createTable({ by: 'h1', incarnation: 'a', now: Date.now })
   table.put('password', 'secret')
@@ -26,24 +26,25 @@ const setUp = (options: Partial<Parameters<typeof createPeerFilter>[0]> = {}) =>
   const catalog = createCatalog({ self: 'web-1.000001' })
   const hosts = [2, 3].map((n) => listedMember(n, { tags: { [STATE_TABLE]: `h${n}`, kv: '1' } }))
   catalog.apply([...hosts, listedMember(4)])
-  const screen = createPeerFilter({
+  const peerFilter = createPeerFilter({
     self: 'h1',
     table,
     catalog,
     isSyncing: () => false,
     ...options,
   })
-  const open = (name: string, peer: string) => filterTable(table, () => screen.standing(name, peer))
+  const open = (name: string, peer: string) =>
+    filterTable(table, () => peerFilter.standing(name, peer))
   return {
     catalog,
-    screen,
+    peerFilter,
     open,
     read: (name: string, peer: string) =>
       open(name, peer)
         .since(undefined)
         .records.map(({ key }) => key),
     sources: (name: string) =>
-      screen
+      peerFilter
         .sources(name, catalog.snapshot().members)
         .map(({ id }) => id)
         .sort(),
@@ -92,7 +93,7 @@ describe('a removed host', () => {
   })
 
   test('is neither served nor polled by the tables that a node shares', async (t) => {
-    const { catalog, screen, remove } = setUp()
+    const { catalog, peerFilter, remove } = setUp()
     remove('h3', THIRD)
     const folder = await mkdtemp(join(tmpdir(), 'sntest-tables-'))
     const stop = new AbortController()
@@ -106,7 +107,7 @@ describe('a removed host', () => {
       boot: { id: 'web-1.000001', name: 'web-1' } as never,
       catalog,
       channel: { fetch },
-      screen: () => screen,
+      peerFilter: () => peerFilter,
       onTables: () => {},
       onProblem: () => {},
       kvFile: join(folder, 'kv.json'),

@@ -12,7 +12,7 @@ const filterOf = ({ id: self, table, members: observed }: SimulatedHost) => {
     tags: { [STATE_TABLE]: host },
   })) as unknown as Member[]
   const catalog = { snapshot: () => ({ members }) as unknown as CatalogSnapshot }
-  return { members, screen: createPeerFilter({ self, table, catalog, isSyncing: () => false }) }
+  return { members, peerFilter: createPeerFilter({ self, table, catalog, isSyncing: () => false }) }
 }
 
 const knowsHostSpec = ({ id, table, members }: SimulatedHost): boolean =>
@@ -23,8 +23,8 @@ export const pollThroughFilters = (to: SimulatedHost, from: SimulatedHost, index
   // Filtering every poll would slow down the simulations in which no host is edited.
   if (!knowsHostSpec(to) && !knowsHostSpec(from)) return from.table.since(index)
   const [caller, server] = [filterOf(to), filterOf(from)]
-  const sources = caller.screen.sources(STATE_TABLE, caller.members)
-  const standing = server.screen.standing(STATE_TABLE, to.member)
+  const sources = caller.peerFilter.sources(STATE_TABLE, caller.members)
+  const standing = server.peerFilter.standing(STATE_TABLE, to.member)
   if (standing.kind === 'unidentified' || !sources.some(({ id }) => id === from.member))
     return undefined
   return filterTable(from.table, () => standing).since(index)

@@ -17,7 +17,7 @@ type SharedTablesOptions = {
   boot: BootRecord
   catalog: Catalog
   channel: Pick<PeerChannel, 'fetch'>
-  screen(): PeerFilter
+  peerFilter(): PeerFilter
   /** Publishes the member tags that tell peers which tables this node has. */
   onTables(tags: Readonly<Record<string, string>>): void
   onProblem(topic: string, problem: string | undefined): void
@@ -129,7 +129,7 @@ export const createSharedTables = async (options: SharedTablesOptions) => {
     const followSources = (signal: AbortSignal): Promise<void> => {
       const follow = createFollower(signal)
       const updatePeers = (): void => {
-        const sources = options.screen().sources(name, peers())
+        const sources = options.peerFilter().sources(name, peers())
         const ids = sources.map(({ id }) => id)
         follow(peersToFollow(boot.id, ids))
       }
@@ -155,7 +155,7 @@ export const createSharedTables = async (options: SharedTablesOptions) => {
     table: (name: string, peer?: string) => {
       const table = tables.get(name)
       if (!table || peer === undefined) return table
-      return filterTable(table, () => options.screen().standing(name, peer))
+      return filterTable(table, () => options.peerFilter().standing(name, peer))
     },
     /** The entries of a table that is shared now, without its tombstones. */
     entries: (name: string): TableEntry[] | undefined => tables.get(name)?.records(),

@@ -11,5 +11,5 @@ export const openNodeServices = async (options: NodeHostOptions): Promise<HostSe
         run: () => untilAborted(options.signal),
         api: undefined,
         isReplicaOf: () => false,
-        screen: () => OPEN_FILTER,
+        peerFilter: () => OPEN_FILTER,
       }

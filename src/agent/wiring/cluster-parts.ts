@@ -30,7 +30,7 @@ type ClusterPartsOptions = {
   proxy: Pick<NodeProxy, 'useSecret'>
   events: AgentEvents
   isDrained(): boolean
-  screen(): PeerFilter
+  peerFilter(): PeerFilter
   /** The ports that the relay publishes have changed. */
   onPublished(): void
   restart(): void
@@ -119,7 +119,7 @@ export const openClusterParts = async (context: NodeContext, options: ClusterPar
   const records = await createSharedTables({
     ...context,
     channel,
-    screen: options.screen,
+    peerFilter: options.peerFilter,
     onTables: (tables) => void republish(localNode.update({ tables })),
   })
   const trust: NodeTrust = createNodeTrust({

@@ -14,6 +14,9 @@ import { container } from '../fixtures.ts'
 
 type Source = TaskSource<ObservedContainer[], DesiredTasks>
 
+/** A step that begins asks for another pass. */
+const STOPPING = ['report 1', 'stop', 'report 1']
+
 /** Runs a reconciler that wants no container, on an engine whose container `old` stops when `exit` resolves. */
 const start = async (t: TestContext, changes: Partial<Source> = {}) => {
   const engine = createFakeEngine()
@@ -61,14 +64,14 @@ const start = async (t: TestContext, changes: Partial<Source> = {}) => {
 describe("the reconciler's loop", () => {
   test('reports before it stops a container, and again when that is gone', async (t) => {
     const { calls, exit } = await start(t)
-    await untilEqual(() => calls, ['report 1', 'stop'])
+    await untilEqual(() => calls, STOPPING)
     exit.resolve()
     await untilEqual(() => calls.at(-1), 'report 0')
   })
 
   test('discards an observation during which a step has finished', async (t) => {
     const { source, engine, calls, wake, exit } = await start(t)
-    await untilEqual(() => calls, ['report 1', 'stop'])
+    await untilEqual(() => calls, STOPPING)
     const { observe } = source
     source.observe = async () => {
       const observation = await observe()
@@ -77,7 +80,7 @@ describe("the reconciler's loop", () => {
       return observation
     }
     wake()
-    await untilEqual(() => calls, ['report 1', 'stop', 'report 0'])
+    await untilEqual(() => calls, [...STOPPING, 'report 0'])
   })
 
   test('touches nothing while it cannot observe, and tries again', async (t) => {
@@ -92,7 +95,7 @@ describe("the reconciler's loop", () => {
 
   test('ends only when its steps have', async (t) => {
     const { running, calls, stop, exit } = await start(t)
-    await untilEqual(() => calls, ['report 1', 'stop'])
+    await untilEqual(() => calls, STOPPING)
     stop.abort()
     assert.equal(await Promise.race([running, setImmediate('running')]), 'running')
     exit.resolve()
