@@ -5,7 +5,6 @@ import { createHostNames } from '../../src/host/network/host-names.ts'
 import type { HostNetwork, HostNetworkOptions } from '../../src/host/network/host-network.ts'
 import { createHostNetwork } from '../../src/host/network/host-network.ts'
 import type { RouterConfig, RouterStatus } from '../../src/network/router/router-config.ts'
-import type { ServicePorts } from '../../src/runtime/ports/port-status.ts'
 import { splitSubnet } from '../../src/runtime/replicas/service-addresses.ts'
 import { NET } from '../scheduler/addresses/fixtures.ts'
 import { createMemoryStore, runHost, syncingView } from './fixtures.ts'
@@ -28,7 +27,13 @@ const setUp = (changes: Partial<HostNetworkOptions> = {}) => {
     writeHosts: async () => {},
     onError: assert.ifError,
   })
-  const ports = { configHash: 'a', isSettled: true, isRerouting: false } as ServicePorts
+  const ports = {
+    configHash: 'a',
+    isSettled: true,
+    isRerouting: false,
+    absentAddresses: [],
+    open: [],
+  }
   const network = createHostNetwork({
     net,
     router: {

@@ -6,7 +6,6 @@ import { STATE_TABLE } from '../../src/cluster/catalog/tags.ts'
 import { createDepartures } from '../../src/host/departures.ts'
 import { createRemovalWatcher } from '../../src/host/removal-watcher.ts'
 import { successorId } from '../../src/scheduler/host-removal.ts'
-import type { HostSpec } from '../../src/scheduler/state.ts'
 import type { ClusterView } from '../../src/scheduler/view.ts'
 import { listedMember } from '../cluster/catalog/random.ts'
 import { recordingLogger } from '../support/recording-logger.ts'
@@ -14,7 +13,7 @@ import { createMemoryStore, syncingView } from './fixtures.ts'
 
 const viewWithout = (id: string): ClusterView => {
   const view = syncingView()
-  const removal = { removed: { member: `${id}.1`, at: 0 } } as HostSpec
+  const removal = { removed: { member: `${id}.1`, at: 0 }, forgottenUntil: 1 }
   return { ...view, state: { ...view.state, hostSpecs: new Map([[id, removal]]) } }
 }
 
