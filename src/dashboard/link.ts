@@ -1,26 +1,30 @@
 // How the dashboard talks to nodes. `serfnode open` supplies the links; the dashboard does not know
 // how a node is reached.
-import * as v from 'valibot'
+
 import type { Member } from '../api/client/api-types.ts'
-import type { LinkRequest, NodeLink } from '../connect/api/node-link.ts'
+import { createNodeClient, type NodeClient } from '../connect/api/node-client.ts'
+import type { LinkRequest, LinkResponse } from '../connect/api/node-link.ts'
 import { createTimeoutSignal } from '../lib/async.ts'
 import { SerfnodeError } from '../lib/errors.ts'
-import { isJsonObject } from '../lib/json-schemas.ts'
+import { isUsableResponse } from './collect/schemas.ts'
 import type { PortLink } from './protocol.ts'
 
-/** `refused`: a node responded with a client error. */
-export class DashboardError extends SerfnodeError<
-  'refused' | 'no-answer' | 'not-found' | 'conflict'
-> {}
+/** A link to one node, and through it to the member `target`. */
+export type ClusterLink = (
+  path: string,
+  request: LinkRequest & { target?: Member | undefined },
+) => Promise<LinkResponse>
+
+export class DashboardError extends SerfnodeError<'no-answer' | 'not-found' | 'conflict'> {}
 
 /** Opens links to the nodes of a cluster. Each link lasts until its signal aborts. */
 export type NodeLinks = {
   /** To a node on the local engine, avoiding the member `lost` if possible. */
-  local(lost: string | undefined, signal: AbortSignal): Promise<NodeLink>
+  local(lost: string | undefined, signal: AbortSignal): Promise<ClusterLink>
   /** To any member over its peer channel, read-only. */
-  remote(member: Member, signal: AbortSignal): Promise<NodeLink>
+  remote(member: Member, signal: AbortSignal): Promise<ClusterLink>
   /** To a member, with full access. `host` is the host's node on the same machine, if there is one. */
-  control(member: Member, host: Member | undefined, signal: AbortSignal): Promise<NodeLink>
+  control(member: Member, host: Member | undefined, signal: AbortSignal): Promise<ClusterLink>
   /** The ports of a node that the engine has published. */
   published(member: string): Promise<readonly PortLink[]>
   /** The machine of the engine. If absent, this one. */
@@ -28,37 +32,7 @@ export type NodeLinks = {
 }
 
 const DEFAULT_TIMEOUT_MS = 10_000
-const MAX_RESPONSE_CHARS = 64 * 1024 * 1024
-
-export async function* decodeUtf8(body: AsyncIterable<Buffer>): AsyncGenerator<string> {
-  const decoder = new TextDecoder()
-  for await (const chunk of body) yield decoder.decode(chunk, { stream: true })
-}
-
-const parseBody = async (body: AsyncIterable<Buffer>): Promise<unknown> => {
-  let text = ''
-  for await (const chunk of decodeUtf8(body)) {
-    text += chunk
-    if (text.length > MAX_RESPONSE_CHARS)
-      throw new DashboardError('no-answer', 'the response is too large')
-  }
-  return JSON.parse(text)
-}
-
-/** Resolves with the body stream of a successful response. Throws DashboardError otherwise. */
-export const openResponse = async (
-  link: NodeLink,
-  path: string,
-  request: LinkRequest,
-): Promise<AsyncIterable<Buffer>> => {
-  const { status, body } = await link(path, request)
-  if (status < 300) return body
-  const problem = await parseBody(body).catch(() => undefined)
-  const detail = isJsonObject(problem)
-    ? String(problem['detail']).slice(0, 500)
-    : `status ${status}`
-  throw new DashboardError(status < 500 ? 'refused' : 'no-answer', detail)
-}
+const MAX_DETAIL_LENGTH = 500
 
 /** Runs `task` with a signal that aborts after `timeoutMs`, or when the task is done. */
 export const withDeadline = async <T>(
@@ -84,18 +58,16 @@ export const withDeadline = async <T>(
   }
 }
 
-/** Reads a whole response. `schema` checks the part of `T` that the dashboard uses. */
-export const fetchJson = <T>(
-  link: NodeLink,
-  path: string,
-  schema: v.GenericSchema,
-  { timeoutMs = DEFAULT_TIMEOUT_MS, ...request }: LinkRequest & { timeoutMs?: number },
-): Promise<T> =>
-  withDeadline(request.signal, timeoutMs, async (signal) => {
-    const value = await parseBody(await openResponse(link, path, { ...request, signal }))
-    if (v.is(schema, value)) return value as T
-    throw new DashboardError(
-      'no-answer',
-      `its response to ${path.split('?')[0]} has an unexpected format`,
-    )
+type MemberOptions = { target?: Member | undefined; signal: AbortSignal; timeoutMs?: number }
+
+/** A client for `target`, or for the node at the end of the link, that checks each response. */
+export const connectMember = (
+  link: ClusterLink,
+  { target, signal, timeoutMs = DEFAULT_TIMEOUT_MS }: MemberOptions,
+): NodeClient =>
+  createNodeClient((path, request) => link(path, { ...request, target }), {
+    signal,
+    timeoutMs,
+    accepts: isUsableResponse,
+    explain: ({ detail }) => ({ message: detail.slice(0, MAX_DETAIL_LENGTH) }),
   })

@@ -1,10 +1,12 @@
 import { isIP } from 'node:net'
+import { addAbortSignal } from 'node:stream'
 import type { Member } from '../api/client/api-types.ts'
 import { getHostId } from '../cluster/catalog/host-id.ts'
 import { findPeerAddress } from '../cluster/rpc/peer-address.ts'
-import { openBridge } from '../connect/api/bridge.ts'
-import type { NodeLink } from '../connect/api/node-link.ts'
+import { NodeError } from '../connect/api/node-error.ts'
+import { createHttpLink, forwardTo } from '../connect/api/node-link.ts'
 import { openPeerAccess } from '../connect/api/peer-access.ts'
+import { connectControlSocket } from '../connect/bridge/bridge.ts'
 import { REMOTE_TIMEOUT_MS } from '../connect/engine/connect.ts'
 import { connectHostEngine } from '../connect/engine/host-engines.ts'
 import { findHostNode } from '../connect/nodes/find-host.ts'
@@ -12,11 +14,23 @@ import { readNodeSecret } from '../connect/nodes/node-secret.ts'
 import { findNodes, type NodeOnEngine } from '../connect/nodes/nodes.ts'
 import { connectDocker, type Docker } from '../drivers/docker/client.ts'
 import { createAsyncHttpAgent } from '../drivers/docker/endpoint/agent.ts'
-import { DashboardError, type NodeLinks } from './link.ts'
+import { type ClusterLink, DashboardError, type NodeLinks } from './link.ts'
 import type { PortLink } from './protocol.ts'
 
 /** Longer than a watch waits; callers have their own deadlines. */
 const RESPONSE_TIMEOUT_MS = 60_000
+
+const linkThroughEngine = (
+  docker: Docker,
+  container: string,
+  lifetime: AbortSignal,
+): ClusterLink => {
+  const link = createHttpLink(() =>
+    addAbortSignal(lifetime, connectControlSocket(docker, container)),
+  )
+  return (path, { target, ...request }) =>
+    (target ? forwardTo(link, target.id) : link)(path, request)
+}
 
 /** Opens links to the cluster of `entryNode`: through the engine, and with its secret to other hosts. */
 export const openLinks = async (
@@ -35,7 +49,11 @@ export const openLinks = async (
     const address =
       !member.refused && isIP(member.addr) && findPeerAddress({ ...member, refused: undefined })
     if (peerClient && address) return { peerClient, address }
-    throw new DashboardError('refused', `${member.name} has no peer channel`)
+    throw new NodeError({
+      status: 404,
+      code: 'peer-none',
+      detail: `${member.name} has no peer channel`,
+    })
   }
   const listRunningNodes = async (engine: Docker) =>
     (await findNodes(engine)).filter(({ state }) => state === 'running')
@@ -94,16 +112,16 @@ export const openLinks = async (
         .sort((a, b) => rank(a) - rank(b))
       if (!node)
         throw new DashboardError('no-answer', 'no node of this cluster is running on the engine')
-      return openBridge(docker, node.containerId, signal)
+      return linkThroughEngine(docker, node.containerId, signal)
     },
     remote:
-      async (member): Promise<NodeLink> =>
+      async (member): Promise<ClusterLink> =>
       async (path, { target, signal }) => {
         const { peerClient, address } = peerChannelTo(target ?? member)
         // After a restart another member of the cluster has that address, and can answer instead.
         return peerClient.open(
           { ...address, id: target?.id },
-          { path: `/v1${path}`, timeoutMs: RESPONSE_TIMEOUT_MS, signal },
+          { path, timeoutMs: RESPONSE_TIMEOUT_MS, signal },
         )
       },
     control: async (member, host, signal) => {
@@ -117,7 +135,7 @@ export const openLinks = async (
           `${member.name} can be controlled only through the Docker engine of its host: ${command}`,
         )
       })
-      return openBridge(location.engine, location.containerId, signal)
+      return linkThroughEngine(location.engine, location.containerId, signal)
     },
     published: async (member) => {
       // For a node on another engine, the dashboard shows its advertised ports instead.

@@ -1,4 +1,5 @@
 // Runs commands against a stocked engine, and a node that answers with what the test has set.
+
 import assert from 'node:assert/strict'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -8,7 +9,8 @@ import type { TestContext } from 'node:test'
 import type { CommandContext } from '../../src/cli/command.ts'
 import { createScreen } from '../../src/lib/terminal/screen.ts'
 import { LABEL } from '../../src/runtime/labels.ts'
-import { createStockedEngine, printing } from '../runtime/stocked-engine.ts'
+import { fakeBridge } from '../connect/fake-bridge.ts'
+import { createStockedEngine } from '../runtime/stocked-engine.ts'
 import { serfnode } from './harness.ts'
 
 export const hostView = (id: string, changes: object = {}) => ({
@@ -39,15 +41,14 @@ export const createStockedHost = (t: TestContext, composeFile?: string) => {
   }
   /** Each as `PATH BODY`. */
   const posts: string[] = []
-  const execStream = async (id: string, { cmd, stdin = '' }: { cmd: string[]; stdin?: string }) => {
-    const [, method, path = ''] = cmd
+  const execStream = fakeBridge(async ({ container: id, method, path, body }) => {
     assert.equal((await engine.observe(id)).status, 'running')
-    if (method === 'POST') posts.push(`${path} ${stdin}`.trim())
-    const answer =
+    if (method === 'POST') posts.push(`${path} ${body}`.trim())
+    return (
       answers[path.split('?')[0]!] ??
       (method === 'POST' ? { services: [] } : assert.fail(`no route ${path}`))
-    return printing(`${JSON.stringify(answer)}\n`)
-  }
+    )
+  })
   Object.assign(engine.docker, { execStream })
   const docker = async () => engine.docker
   const env: Record<string, string> = {}

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { describe, test } from 'node:test'
+import { after, before, describe, test } from 'node:test'
 import { watchedExec } from '../../src/connect/engine/watched-exec.ts'
 import type { Docker } from '../../src/drivers/docker/client.ts'
 import { DockerError } from '../../src/drivers/docker/errors.ts'
@@ -33,6 +33,11 @@ const readOutput = async (answers: boolean[]): Promise<string> => {
 }
 
 describe('a command that waits for its node', () => {
+  // The socket of a real exec keeps the process alive.
+  const socket = setInterval(() => {}, 60_000).unref()
+  before(() => socket.ref())
+  after(() => clearInterval(socket))
+
   test('fails when the engine keeps timing out', async () => {
     await assert.rejects(readOutput(Array(9).fill(false)), /its Docker engine does not answer/)
   })

@@ -1,7 +1,6 @@
 import { Readable } from 'node:stream'
 import type { Child, Member, NodeStatus } from '../../src/api/client/api-types.ts'
-import type { NodeLink } from '../../src/connect/api/node-link.ts'
-import type { NodeLinks } from '../../src/dashboard/link.ts'
+import type { ClusterLink, NodeLinks } from '../../src/dashboard/link.ts'
 import { createFeed } from '../../src/lib/feed.ts'
 
 export const SINCE = '2027-01-15T08:00:00.000Z'
@@ -69,7 +68,8 @@ export const fakeCluster = (
   const requested: string[] = []
   const opened: AbortSignal[] = []
   let index = 1
-  const link: NodeLink = async (path, { target = members[0]!, method, signal }) => {
+  const link: ClusterLink = async (url, { target = members[0]!, method, signal }) => {
+    const path = url.replace('/v1', '')
     const { pathname, searchParams } = new URL(path, 'http://node')
     if (method) posted.push(path)
     else requested.push(path)
@@ -81,7 +81,7 @@ export const fakeCluster = (
       : JSON.stringify({ ...response, index: `${index}` })
     return { status: 200, body: Readable.from([Buffer.from(text)]) }
   }
-  const open = async (signal: AbortSignal): Promise<NodeLink> => {
+  const open = async (signal: AbortSignal): Promise<ClusterLink> => {
     opened.push(signal)
     return link
   }

@@ -17,6 +17,7 @@ import type {
   StreamOptions,
 } from './api-types.ts'
 import type { HandlerAskRecord, Payload } from './handler-types.ts'
+import { encodePayload, toAskRecord, toQuery } from './payloads.ts'
 import { withReconnect } from './reconnect.ts'
 import { parseServerSentEvent, splitStream } from './stream-parsing.ts'
 import { createTransport, type TransportCall } from './transport.ts'
@@ -214,13 +215,6 @@ export const connect = (options: ConnectOptions = {}): Serfnode => {
   }
 }
 
-const toQuery = (params: Readonly<Record<string, string | number | undefined>>): string => {
-  const pairs = Object.entries(params).flatMap(([name, value]) =>
-    value === undefined ? [] : `${name}=${encodeURIComponent(value)}`,
-  )
-  return pairs.length > 0 ? `?${pairs.join('&')}` : ''
-}
-
 /** Repeats a long poll without pausing in between. */
 async function* repeat<T>(
   poll: () => AsyncIterable<T>,
@@ -236,26 +230,6 @@ const parseJson = <T>(path: string, text: string): T => {
   } catch (cause) {
     throw new ApiError(`${path}: the response is not JSON`, { status: 200, code: 'unknown', cause })
   }
-}
-
-const encodePayload = (payload: Payload | undefined): object => {
-  if (payload === undefined) return {}
-  if (!(payload instanceof Uint8Array)) return { payload }
-  return { payload_base64: Buffer.from(payload).toString('base64') }
-}
-
-type WireQueryRecord =
-  | { type: 'answer'; id: string; name: string; payload?: string; payload_base64?: string }
-  | Extract<HandlerAskRecord, { type: 'end' }>
-  | { type: 'error'; error: { detail: string; status: number; code: string } }
-
-const toAskRecord = (record: WireQueryRecord): HandlerAskRecord => {
-  if (record.type === 'end') return record
-  if (record.type === 'error')
-    throw new ApiError(`/v1/queries: ${record.error.detail}`, record.error)
-  const { type, id, name, payload, payload_base64 = '' } = record
-  const bytes = payload === undefined ? Buffer.from(payload_base64, 'base64') : Buffer.from(payload)
-  return { type, id, name, payload: bytes, text: payload ?? bytes.toString() }
 }
 
 const toStreamMessage = ({

@@ -5,11 +5,10 @@ import type { Docker } from '../../drivers/docker/client.ts'
 import { describeError } from '../../lib/errors.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { warn } from '../../lib/terminal/screen.ts'
-import { deadlineSignal } from '../../lib/time.ts'
 import type { PlacementView } from '../../views/placement-view.ts'
 import type { ServiceView } from '../../views/service-view.ts'
 import { hostState } from '../../views/text/machines.ts'
-import { createHostClient, type HostClient } from '../api/host-client.ts'
+import { type HostClient, withTimeout } from '../api/host-client.ts'
 import type { ConnectContext } from '../context.ts'
 import { findHost } from '../nodes/find-host.ts'
 import { connectHostEngine, type HostEngineOptions, isHostReachable } from './host-engines.ts'
@@ -57,13 +56,11 @@ export const toHostEngines = (
     })),
 ]
 
-const withDeadline = ({ docker, id, signal }: HostClient): HostClient =>
-  createHostClient(docker, id, deadlineSignal(RESPONSE_TIMEOUT_MS, signal))
-
 /** The services of all projects, with the ports that this host publishes for them. */
 export const listServiceViews = async ({
   node,
-}: ClusterEngines): Promise<readonly ServiceView[]> => (node ? withDeadline(node).services() : [])
+}: ClusterEngines): Promise<readonly ServiceView[]> =>
+  node ? withTimeout(node, RESPONSE_TIMEOUT_MS).services() : []
 
 /** Finds the engines of all hosts, and warns about those that are unreachable. */
 export const connectClusterEngines = async (
@@ -74,7 +71,7 @@ export const connectClusterEngines = async (
   const onlyLocal = { engines: [{ docker: await context.docker(), host: '', isLocal: true }] }
   const node = await findHost(context)
   if (!node) return onlyLocal
-  const client = withDeadline(node)
+  const client = withTimeout(node, RESPONSE_TIMEOUT_MS)
   try {
     const placement = await client.hosts()
     const machines = await client.machines(placement.hosts)

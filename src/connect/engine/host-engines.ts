@@ -1,14 +1,14 @@
-import type { Duplex } from 'node:stream'
+import { request } from 'node:http'
+import { addAbortSignal, type Duplex } from 'node:stream'
 import { UNREACHABLE } from '../../cluster/catalog/display-state.ts'
 import { connectDocker, type Docker } from '../../drivers/docker/client.ts'
 import type { CredentialStore } from '../../drivers/docker/credentials.ts'
 import { createAsyncHttpAgent } from '../../drivers/docker/endpoint/agent.ts'
-import { execSocket } from '../../drivers/docker/exec-socket.ts'
+import { SerfnodeError } from '../../lib/errors.ts'
 import type { HostView } from '../../views/placement-view.ts'
 import type { HostClient } from '../api/host-client.ts'
+import { connectControlSocket } from '../bridge/bridge.ts'
 import { REMOTE_TIMEOUT_MS } from './connect.ts'
-
-const DIAL_PATH = '/usr/lib/serfnode/dial'
 
 /** Whether the host's engine can be asked. */
 export const isHostReachable = ({ state }: HostView): boolean =>
@@ -23,34 +23,33 @@ type LocalHostNode = Pick<HostClient, 'docker' | 'id' | 'signal'>
 export type HostEngineOptions = { logins?: CredentialStore }
 type TargetHost = Pick<HostView, 'id' | 'name'>
 
-const dial = async ({ docker, id, signal }: LocalHostNode, target: TargetHost): Promise<Duplex> => {
-  const socket = await execSocket(
-    docker,
-    id,
-    { cmd: [DIAL_PATH, target.id], signal },
-    () => `the host ${target.name} does not answer`,
-  )
-  // node:http expects these socket methods on a connection.
-  const noop = () => socket
-  return Object.assign(socket, {
-    setTimeout: noop,
-    setKeepAlive: noop,
-    setNoDelay: noop,
-    ref: noop,
-    unref: noop,
+const openTunnel = ({ docker, id, signal }: LocalHostNode, target: TargetHost): Promise<Duplex> =>
+  new Promise((resolve, reject) => {
+    signal.throwIfAborted()
+    const socket = addAbortSignal(signal, connectControlSocket(docker, id))
+    // The deadline of an engine call cannot end a request that has no connection yet.
+    const timer = setTimeout(() => socket.destroy(), REMOTE_TIMEOUT_MS)
+    request({ createConnection: () => socket, method: 'CONNECT', path: target.id })
+      .on('connect', () => resolve(socket))
+      // The node refuses a tunnel by closing the connection.
+      .on('error', (error) =>
+        reject(
+          error instanceof SerfnodeError
+            ? error
+            : new Error(`the host ${target.name} does not answer`),
+        ),
+      )
+      .on('close', () => clearTimeout(timer))
+      .end()
   })
-}
 
-/**
- * Connects to another host's Docker engine through this host's node. Each connection is an exec in
- * that node.
- */
+/** Connects to another host's Docker engine through this host's node. */
 export const connectHostEngine = (
   host: LocalHostNode,
   target: TargetHost,
   { logins }: HostEngineOptions = {},
 ): Docker => {
-  const agent = createAsyncHttpAgent(() => dial(host, target), { keepAlive: true })
+  const agent = createAsyncHttpAgent(() => openTunnel(host, target), { keepAlive: true })
   return connectDocker({
     endpoint: { at: target.name, target: { agent } },
     timeoutMs: REMOTE_TIMEOUT_MS,

@@ -1,8 +1,8 @@
 // The output of an exec may rightly pause for long. It also pauses, and never ends, when dockerd or
 // its containerd hangs. So the engine is checked while a command waits for its node.
+import { setTimeout as delay } from 'node:timers/promises'
 import type { Docker } from '../../drivers/docker/client.ts'
 import { DockerError, isDockerError } from '../../drivers/docker/errors.ts'
-import { pause } from '../../lib/time.ts'
 
 type ExecStream = Awaited<ReturnType<Docker['execStream']>>
 type ExecOptions = Parameters<Docker['execStream']>[1] & { signal: AbortSignal }
@@ -24,7 +24,7 @@ export const watchedExec = async (
 
   const watch = async (ended: AbortSignal): Promise<void> => {
     for (let timeouts = 0; timeouts < MAX_TIMEOUTS; ) {
-      if (timeouts === 0) await pause(checkIntervalMs, ended)
+      if (timeouts === 0) await delay(checkIntervalMs, undefined, { ref: false })
       if (ended.aborted) return
       // Unlike a ping, this needs containerd too. An engine that has exited ends the exec itself.
       const result: unknown = await docker.version().catch((error) => error)

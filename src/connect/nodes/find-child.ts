@@ -1,5 +1,5 @@
 // Finds the child that `serfnode exec` means by a node or a role, on any machine of the cluster.
-import type { Child, Member } from '../../api/client/api-types.ts'
+import type { Member } from '../../api/client/api-types.ts'
 import { CHILDREN_TUNNEL_PREFIX } from '../../api/server/tunnel.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
 import { CommandError } from '../../lib/command-error.ts'
@@ -7,7 +7,7 @@ import { LABEL } from '../../runtime/labels.ts'
 import type { HostClient } from '../api/host-client.ts'
 import type { ConnectContext } from '../context.ts'
 import { connectHostEngine } from '../engine/host-engines.ts'
-import { askGateway, findGateway, findMembers } from './gateway.ts'
+import { findGateway, findMembers, reachMember } from './gateway.ts'
 import { findNodes, isOnEngine, type NodeOnEngine, resolveNode } from './nodes.ts'
 
 export type ChildContainer = { docker: Docker; containerId: string }
@@ -58,8 +58,7 @@ const findRemoteChild = async (
   { id, name }: Member,
   child: string | undefined,
 ) => {
-  const path = `/v1/nodes/${encodeURIComponent(id)}/children`
-  const { children } = await askGateway<{ children: Child[] }>(gateway, path)
+  const { children } = await reachMember(gateway, id).get('/v1/children')
   const choices = children.map((each) => ({ ...each, isRunning: each.state === 'running' }))
   const containerId = chooseChild(name, choices, child)
   const docker = connectHostEngine(gateway, { id: `${CHILDREN_TUNNEL_PREFIX}${id}`, name })

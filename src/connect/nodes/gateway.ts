@@ -1,9 +1,11 @@
 // Any running node of this engine is a way into its cluster, also on a machine that is no host.
-import type { Member, Members } from '../../api/client/api-types.ts'
+
+import type { Member } from '../../api/client/api-types.ts'
 import { getHostId } from '../../cluster/catalog/host-id.ts'
-import type { ReplicaListing } from '../../cluster/catalog/replicas/schema.ts'
-import { deadlineSignal } from '../../lib/time.ts'
 import { createHostClient, type HostClient } from '../api/host-client.ts'
+import { createNodeClient, type NodeClient } from '../api/node-client.ts'
+import { forwardTo } from '../api/node-link.ts'
+import { createBridgeLink } from '../bridge/bridge.ts'
 import type { ConnectContext } from '../context.ts'
 import { connectClusterEngines, type HostEngine } from '../engine/cluster-engines.ts'
 import { connectHostEngine } from '../engine/host-engines.ts'
@@ -16,11 +18,15 @@ const RESPONSE_TIMEOUT_MS = 15_000
 export const findGateway = async (context: ConnectContext): Promise<HostClient | undefined> => {
   const docker = await context.docker()
   const node = (await listNodes(docker)).find(({ State }) => State === 'running')
-  return node && createHostClient(docker, node.Id, context.signal)
+  return node && createHostClient(docker, node.Id, context.signal, RESPONSE_TIMEOUT_MS)
 }
 
-export const askGateway = <Response>({ docker, id, signal }: HostClient, path: string) =>
-  createHostClient(docker, id, deadlineSignal(RESPONSE_TIMEOUT_MS, signal)).get<Response>(path)
+/** A read-only client for another member, through the gateway. */
+export const reachMember = ({ docker, id, signal }: HostClient, member: string): NodeClient =>
+  createNodeClient(forwardTo(createBridgeLink(docker, id), member), {
+    signal,
+    timeoutMs: RESPONSE_TIMEOUT_MS,
+  })
 
 /** The engines of all hosts, and this one. Unlike `connectClusterEngines`, also on a machine that is no host. */
 export const connectEnginesFromAnyMember = async (
@@ -36,9 +42,7 @@ const connectThroughGateway = async (context: ConnectContext): Promise<HostEngin
   const gateway = await findGateway(context)
   if (!gateway) return []
   // It fails in a cluster without hosts, and on a node of an older release.
-  const response = await askGateway<{ listing: ReplicaListing }>(gateway, '/v1/listing').catch(
-    () => undefined,
-  )
+  const response = await gateway.get('/v1/listing').catch(() => undefined)
   return (response?.listing.hosts ?? [])
     .filter(({ state }) => state === 'up')
     .map((host) => ({
@@ -65,6 +69,6 @@ export const matchMembers = (members: readonly Member[], target: string): Member
 
 /** Finds no member if the node does not answer, so that the caller reports its own error. */
 export const findMembers = async (gateway: HostClient, target: string): Promise<Member[]> => {
-  const response = await askGateway<Members>(gateway, '/v1/members').catch(() => undefined)
+  const response = await gateway.get('/v1/members').catch(() => undefined)
   return matchMembers(response?.members ?? [], target)
 }

@@ -4,8 +4,7 @@ import { toServiceKey } from '../../lib/replica-key.ts'
 import type { PlacementView, ReplicaView } from '../../views/placement-view.ts'
 import { hostToQuery } from '../cluster-data.ts'
 import type { ClusterMonitor } from '../collect/monitor.ts'
-import { HostsResponseSchema } from '../collect/schemas.ts'
-import { DashboardError, fetchJson } from '../link.ts'
+import { connectMember, DashboardError } from '../link.ts'
 import { byOwnProblem, createImpactFinder } from '../model/impact.ts'
 import { replicaId, replicaName } from '../model/services.ts'
 import type { DashboardAction, DashboardItem } from '../protocol.ts'
@@ -111,14 +110,9 @@ export const previewAction = async (
   if (verb === 'undrain')
     return [`${item.name} takes new replicas again. To move others back: serfnode rebalance`]
   const fetchPlacement = (query: Record<string, string>) =>
-    fetchJson<PlacementView>(
-      cluster.link(),
-      `/hosts?${new URLSearchParams(query)}`,
-      HostsResponseSchema,
-      {
-        target: hostToQuery(cluster.data),
-        signal,
-      },
+    connectMember(cluster.link(), { target: hostToQuery(cluster.data), signal }).get(
+      '/v1/hosts',
+      query,
     )
   const simulated = fetchPlacement(
     verb === 'scale'

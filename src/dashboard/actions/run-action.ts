@@ -1,9 +1,9 @@
 import type { Member } from '../../api/client/api-types.ts'
-import type { NodeLink } from '../../connect/api/node-link.ts'
+import { exchange } from '../../connect/api/exchange.ts'
 import { pause } from '../../lib/time.ts'
 import { hostMembers, hostToQuery, machineAddress } from '../cluster-data.ts'
 import type { ClusterMonitor } from '../collect/monitor.ts'
-import { DashboardError, openResponse, withDeadline } from '../link.ts'
+import { type ClusterLink, DashboardError, withDeadline } from '../link.ts'
 import { ownLevel } from '../model/impact.ts'
 import type { DashboardAction, DashboardItem } from '../protocol.ts'
 import { restartTargets } from './preview.ts'
@@ -15,7 +15,7 @@ const openControlLink = (
   member: Member,
   { data, links }: ClusterMonitor,
   signal: AbortSignal,
-): Promise<NodeLink> => {
+): Promise<ClusterLink> => {
   const hosts = hostMembers(data)
   const hostNode =
     hosts.find(({ id }) => id === member.id) ??
@@ -69,11 +69,13 @@ export const runAction = async (
   const item = cluster.item(id)
   const post = (member: Member, path: string, body?: object): Promise<void> =>
     withDeadline(signal, STEP_TIMEOUT_MS, async (stepSignal) => {
-      await openResponse(await openControlLink(member, cluster, stepSignal), path, {
+      const link = await openControlLink(member, cluster, stepSignal)
+      for await (const _ of exchange(link, `/v1${path}`, {
         method: 'POST',
-        ...(body && { body }),
+        body,
         signal: stepSignal,
-      })
+      }))
+        return
     })
   if (verb === 'restart') {
     const containers = restartTargets(item, cluster)

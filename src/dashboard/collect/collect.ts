@@ -1,31 +1,15 @@
 // Keeps `ClusterData` up to date by watching the HTTP API of the nodes over one link.
 
-import type * as v from 'valibot'
-import type { EventRecord, Member, Members, Services } from '../../api/client/api-types.ts'
+import type { EventRecord, Member } from '../../api/client/api-types.ts'
+import type { GetRoutes, WatchRoutes } from '../../connect/api/routes.ts'
 import { MAX_TIMELINE_ENTRIES, type TimelineEntry } from '../../history/timeline.ts'
 import { describeError } from '../../lib/errors.ts'
-import type { PlacementView } from '../../views/placement-view.ts'
-import type { ServiceView } from '../../views/service-view.ts'
 import { type ClusterData, hostMembers, hostToQuery, startTimeMs } from '../cluster-data.ts'
-import { fetchJson } from '../link.ts'
+import { connectMember } from '../link.ts'
 import { parseChildEvent } from '../model/event-timeline.ts'
-import type { DashboardAlerts } from '../protocol.ts'
 import { collectMachines } from './machines.ts'
 import { collectNodeStatuses } from './node-statuses.ts'
-import {
-  AlertsResponseSchema,
-  EventsResponseSchema,
-  HostsResponseSchema,
-  JobsResponseSchema,
-  MembersResponseSchema,
-  ProjectsResponseSchema,
-  ReleasesResponseSchema,
-  ServicesResponseSchema,
-  TimelineResponseSchema,
-} from './schemas.ts'
 import { type CollectContext, forEachMember, watch } from './watch.ts'
-
-type TimelineResponse = { moments: readonly TimelineEntry[] }
 
 /** Follows a host's timeline, and takes what happened before its start from the oldest host. */
 const collectTimeline = async (target: Member, context: CollectContext): Promise<void> => {
@@ -40,7 +24,7 @@ const collectTimeline = async (target: Member, context: CollectContext): Promise
       -MAX_TIMELINE_ENTRIES,
     )
   }
-  const watching = watch<TimelineResponse>(context, '/moments', TimelineResponseSchema, {
+  const watching = watch(context, '/v1/moments', {
     target,
     onValue: ({ moments }) => {
       recent = moments
@@ -51,10 +35,9 @@ const collectTimeline = async (target: Member, context: CollectContext): Promise
   // If the oldest host does not respond, the timeline is just shorter.
   const response =
     oldest.id !== target.id &&
-    (await fetchJson<TimelineResponse>(link, '/moments', TimelineResponseSchema, {
-      target: oldest,
-      signal,
-    }).catch(() => undefined))
+    (await connectMember(link, { target: oldest, signal })
+      .get('/v1/moments')
+      .catch(() => undefined))
   if (response) {
     earlier = response.moments
     merge()
@@ -66,12 +49,11 @@ const collectTimeline = async (target: Member, context: CollectContext): Promise
 const collectFromHost = (target: Member, context: CollectContext) => {
   const { data } = context
   const problems = new Map<string, string>()
-  const watchInto = <T>(
-    path: string,
-    schema: v.GenericSchema,
-    toData: (value: T) => Partial<ClusterData>,
+  const watchInto = <Path extends keyof WatchRoutes>(
+    path: Path,
+    toData: (value: GetRoutes[Path]) => Partial<ClusterData>,
   ) =>
-    watch<T>(context, path, schema, {
+    watch(context, path, {
       target,
       onValue: (value) => {
         problems.delete(path)
@@ -82,33 +64,28 @@ const collectFromHost = (target: Member, context: CollectContext) => {
         problems.set(path, data.servicesProblem)
       },
     })
-  const watchOptional = <T>(
-    key: 'jobs' | 'alerts' | 'releases',
-    schema: v.GenericSchema,
-    select: (value: T) => ClusterData[typeof key],
+  const watchOptional = <Key extends 'jobs' | 'alerts' | 'releases'>(
+    key: Key,
+    select: (value: GetRoutes[`/v1/${Key}`]) => ClusterData[Key],
   ) =>
-    watch<T>(context, `/${key}`, schema, {
+    watch(context, `/v1/${key}`, {
       target,
       isOptional: true,
       onValue: (value) => Object.assign(data, { [key]: select(value) }),
       onError: () => Object.assign(data, { [key]: undefined }),
     })
   return Promise.all([
-    watchInto<PlacementView>('/hosts', HostsResponseSchema, (hosts) => ({ hosts })),
-    watchInto<{ services: ServiceView[] }>('/projects', ProjectsResponseSchema, ({ services }) => ({
+    watchInto('/v1/hosts', (hosts) => ({ hosts })),
+    watchInto('/v1/projects', ({ services }) => ({
       services,
     })),
     collectTimeline(target, context),
-    watchOptional<Pick<ClusterData, 'jobs'>>('jobs', JobsResponseSchema, ({ jobs }) => jobs),
-    watchOptional<DashboardAlerts>('alerts', AlertsResponseSchema, ({ alerts, receivers }) => ({
+    watchOptional('jobs', ({ jobs }) => jobs),
+    watchOptional('alerts', ({ alerts, receivers }) => ({
       alerts,
       receivers,
     })),
-    watchOptional<Pick<ClusterData, 'releases'>>(
-      'releases',
-      ReleasesResponseSchema,
-      ({ releases }) => releases,
-    ),
+    watchOptional('releases', ({ releases }) => releases),
   ])
 }
 
@@ -134,7 +111,7 @@ export const collect = async (baseContext: CollectContext): Promise<void> => {
   await Promise.all([
     nodes.run(),
     collectMachines(baseContext),
-    watch<Members>(context, '/members', MembersResponseSchema, {
+    watch(context, '/v1/members', {
       onValue: ({ self, members }) => {
         Object.assign(data, { self, members })
         nodes.onMembers()
@@ -143,12 +120,12 @@ export const collect = async (baseContext: CollectContext): Promise<void> => {
         throw error
       },
     }),
-    watch<Services>(baseContext, '/services', ServicesResponseSchema, {
+    watch(baseContext, '/v1/services', {
       onValue: ({ services }) => {
         data.serving = services
       },
     }),
-    watch<{ events: EventRecord[] }>(baseContext, '/events', EventsResponseSchema, {
+    watch(baseContext, '/v1/events', {
       onValue: ({ events: added }) => {
         for (const event of added) nodes.pollSoon(parseChildEvent(event)?.node ?? '')
         events = [...events, ...added].slice(-MAX_TIMELINE_ENTRIES)

@@ -1,10 +1,9 @@
 import type { MachineUsage } from '../../history/machine-usage.ts'
-import type { UsageHistory, UsageMinute } from '../../history/usage.ts'
+import type { UsageMinute } from '../../history/usage.ts'
 import { isAlive, isInternalPort } from '../cluster-data.ts'
-import { fetchJson } from '../link.ts'
+import { connectMember } from '../link.ts'
 import type { DashboardItem, ItemDetails } from '../protocol.ts'
 import type { ClusterMonitor } from './monitor.ts'
-import { UsageResponseSchema } from './schemas.ts'
 
 const CONCURRENCY = 8
 
@@ -32,15 +31,9 @@ export const fetchDetails = async (
   const worker = async (): Promise<void> => {
     for (const target of members) {
       // Nodes of older releases keep no usage history.
-      const response = await fetchJson<{ usage: UsageHistory; machine?: MachineUsage }>(
-        cluster.link(),
-        '/usage',
-        UsageResponseSchema,
-        {
-          target,
-          signal,
-        },
-      ).catch(() => undefined)
+      const response = await connectMember(cluster.link(), { target, signal })
+        .get('/v1/usage')
+        .catch(() => undefined)
       if (item.kind === 'host' && (!machine || target.id === item.source?.member))
         machine = response?.machine
       const names = new Set(

@@ -1,9 +1,10 @@
 import { stripVTControlCharacters } from 'node:util'
 import * as v from 'valibot'
-import { splitStream } from '../../api/client/stream-parsing.ts'
+import { NodeError } from '../../connect/api/node-error.ts'
+import { createLogCursor, type LogCursor } from '../../connect/log-cursor.ts'
 import { describeError } from '../../lib/errors.ts'
 import { pause } from '../../lib/time.ts'
-import { DashboardError, decodeUtf8, openResponse } from '../link.ts'
+import { connectMember, DashboardError } from '../link.ts'
 import { byOwnProblem } from '../model/impact.ts'
 import { byTime, type DashboardLogLine } from '../protocol.ts'
 import type { ClusterMonitor } from './monitor.ts'
@@ -98,7 +99,7 @@ const openLog = (
 ): LogReader => {
   let batch: DashboardLogLine[] = []
   let lastNote = ''
-  let reading: { member: string; last: string; controller: AbortController } | undefined
+  let reading: { member: string; cursor: LogCursor; controller: AbortController } | undefined
 
   const note = (line: string, time = new Date().toISOString()): void => {
     if (line !== lastNote) batch.push({ time, stream: 'note', line })
@@ -108,24 +109,22 @@ const openLog = (
   const readOnce = async (): Promise<void> => {
     const item = cluster.item(id)
     const [target, link] = [cluster.sourceMember(item), cluster.link()]
-    const resumeAfter = reading?.member === target.id ? reading.last : ''
-    const current = { member: target.id, last: resumeAfter, controller: childController(signal) }
+    const cursor = reading?.member === target.id ? reading.cursor : createLogCursor()
+    const current = { member: target.id, cursor, controller: childController(signal) }
     reading = current
-    const tail = search && !resumeAfter ? SEARCH_TAIL_LINES : TAIL_LINES
+    const tail = search && !cursor.position() ? SEARCH_TAIL_LINES : TAIL_LINES
     const child = item.source?.child
-    const path = `${child ? `/children/${encodeURIComponent(child)}` : ''}/logs?follow=1&tail=${tail}`
-    const body = await openResponse(link, path, { target, signal: current.controller.signal })
+    const client = connectMember(link, { target, signal: current.controller.signal })
+    const isNew = cursor.resume()
     // The rate is measured by the lines' timestamps, because a busy node delivers a flood slowly.
     let [second, countInSecond, total] = ['', 0, 0]
-    for await (const text of splitStream(decodeUtf8(body), '\n')) {
-      const entry: unknown = JSON.parse(text)
+    for await (const entry of client.logs(child, { tail, follow: true })) {
       if (!v.is(LogLineSchema, entry)) return
       countInSecond = entry.time.startsWith(second) ? countInSecond + 1 : 1
       second = entry.time.slice(0, 19)
       if (++total > tail && countInSecond > MAX_LINES_PER_SECOND)
         return note(FLOOD_NOTE, entry.time)
-      if (entry.time <= resumeAfter) continue
-      current.last = entry.time
+      if (!isNew(entry)) continue
       const line = stripVTControlCharacters(child ? entry.line : formatNodeLine(entry.line))
       if (!line.toLowerCase().includes(search.toLowerCase())) continue
       lastNote = ''
@@ -137,7 +136,10 @@ const openLog = (
     for (; !signal.aborted; await pause(RETRY_MS, signal)) {
       await readOnce().catch((error: unknown) => {
         // A lost link is reported in the summary.
-        if (error instanceof DashboardError && cluster.current().lost === undefined)
+        const hasReason =
+          error instanceof DashboardError ||
+          (error instanceof NodeError && error.failure.status > 0)
+        if (hasReason && cluster.current().lost === undefined)
           note(`The log is unavailable: ${describeError(error)}`)
       })
       reading?.controller.abort()

@@ -1,9 +1,7 @@
 import type { Member } from '../../api/client/api-types.ts'
-import type { MachineUsage } from '../../history/machine-usage.ts'
 import { pause } from '../../lib/time.ts'
 import { type ClusterData, hostMembers, isAlive, machineAddress } from '../cluster-data.ts'
-import { fetchJson } from '../link.ts'
-import { UsageResponseSchema } from './schemas.ts'
+import { connectMember } from '../link.ts'
 import type { CollectContext } from './watch.ts'
 
 const INTERVAL_MS = 15_000
@@ -31,12 +29,9 @@ export const collectMachines = async ({
   const poll = async ([address, target]: [string, Member]): Promise<void> => {
     dueTimes.set(address, performance.now() + INTERVAL_MS)
     // An older or unreachable node is shown without figures.
-    const response = await fetchJson<{ machine?: MachineUsage }>(
-      link,
-      '/usage?only=machine',
-      UsageResponseSchema,
-      { target, signal },
-    ).catch(() => undefined)
+    const response = await connectMember(link, { target, signal })
+      .get('/v1/usage', { only: 'machine' })
+      .catch(() => undefined)
     if (signal.aborted || !(response?.machine || data.machines.get(address))) return
     data.machines.set(address, response?.machine)
     onChange()

@@ -2,12 +2,10 @@
 // other member, and switches back when the local node has recovered.
 
 import type { NodeStatus } from '../../api/client/api-types.ts'
-import type { NodeLink } from '../../connect/api/node-link.ts'
 import { describeError } from '../../lib/errors.ts'
 import { pause } from '../../lib/time.ts'
 import { type ClusterData, isAlive, machineAddress } from '../cluster-data.ts'
-import { fetchJson, type NodeLinks, withDeadline } from '../link.ts'
-import { NodeResponseSchema } from './schemas.ts'
+import { type ClusterLink, connectMember, type NodeLinks, withDeadline } from '../link.ts'
 import { childController } from './watch.ts'
 
 const PING_INTERVAL_MS = 1_000
@@ -22,7 +20,7 @@ type MaintainLinkOptions = {
   links: NodeLinks
   data: ClusterData
   /** Uses the link until its signal aborts. */
-  use(link: NodeLink, signal: AbortSignal): Promise<void>
+  use(link: ClusterLink, signal: AbortSignal): Promise<void>
   onLost(reason: string): void
   signal: AbortSignal
 }
@@ -55,7 +53,7 @@ const openAny = async (
         attemptSignal,
       )
       const link = await open(controller.signal)
-      await fetchJson(link, '/node', NodeResponseSchema, { signal: attemptSignal })
+      await connectMember(link, { signal: attemptSignal }).get('/v1/node')
       return { link, controller, isRemote: index > 0 }
     }),
   )
@@ -71,10 +69,10 @@ const openAny = async (
 }
 
 /** Rejects when the node stops responding. */
-const pingUntilFailure = async (link: NodeLink, signal: AbortSignal): Promise<never> => {
+const pingUntilFailure = async (link: ClusterLink, signal: AbortSignal): Promise<never> => {
   for (;;) {
     await pause(PING_INTERVAL_MS, signal)
-    await fetchJson(link, '/node', NodeResponseSchema, { signal, timeoutMs: PING_TIMEOUT_MS })
+    await connectMember(link, { signal, timeoutMs: PING_TIMEOUT_MS }).get('/v1/node')
   }
 }
 
@@ -87,13 +85,8 @@ const waitForLocalNode = async (
   while (!signal.aborted) {
     await pause(SWITCH_BACK_INTERVAL_MS, signal)
     const status = await withDeadline(signal, OPEN_TIMEOUT_MS, async (attemptSignal) =>
-      fetchJson<NodeStatus>(
-        await links.local(undefined, attemptSignal),
-        '/node',
-        NodeResponseSchema,
-        {
-          signal: attemptSignal,
-        },
+      connectMember(await links.local(undefined, attemptSignal), { signal: attemptSignal }).get(
+        '/v1/node',
       ),
     ).catch(() => undefined)
     if (status && membersSeen(status) >= membersSeen(data.nodes.get(data.self)?.status)) return

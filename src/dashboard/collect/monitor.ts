@@ -1,10 +1,9 @@
 import type { Member } from '../../api/client/api-types.ts'
-import type { NodeLink } from '../../connect/api/node-link.ts'
 import { createWaker } from '../../lib/async.ts'
 import { createFeed } from '../../lib/feed.ts'
 import { pause } from '../../lib/time.ts'
 import { emptyClusterData, hostToQuery, isAlive } from '../cluster-data.ts'
-import { DashboardError, type NodeLinks } from '../link.ts'
+import { type ClusterLink, DashboardError, type NodeLinks } from '../link.ts'
 import { buildModel, type DashboardModel } from '../model/model.ts'
 import type { DashboardItem, DashboardUpdate } from '../protocol.ts'
 import { collect } from './collect.ts'
@@ -23,12 +22,12 @@ export const createClusterMonitor = (links: NodeLinks, signal: AbortSignal) => {
   const data = emptyClusterData()
   const feed = createFeed<'changed'>({ limit: 1, overflowItem: 'changed' })
   let model: DashboardModel | undefined
-  let link: NodeLink | undefined
+  let link: ClusterLink | undefined
   let lost: DashboardUpdate['lost']
   let viewers = 0
   let running: AbortController | undefined
 
-  const use = async (next: NodeLink, until: AbortSignal): Promise<void> => {
+  const use = async (next: ClusterLink, until: AbortSignal): Promise<void> => {
     const wake = createWaker()
     const stale = new Set<unknown>([
       undefined,
@@ -91,7 +90,7 @@ export const createClusterMonitor = (links: NodeLinks, signal: AbortSignal) => {
       return feed.read(until)
     },
     // The next three throw DashboardError.
-    link: (): NodeLink => {
+    link: (): ClusterLink => {
       if (link) return link
       throw new DashboardError('no-answer', 'no node is reachable')
     },

@@ -1,10 +1,10 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { Member, NodeStatus } from '../../api/client/api-types.ts'
+import { isRefusal } from '../../connect/api/node-error.ts'
 import { describeError } from '../../lib/errors.ts'
 import { pause } from '../../lib/time.ts'
 import { isAlive, startTimeMs } from '../cluster-data.ts'
-import { DashboardError, fetchJson } from '../link.ts'
-import { NodeResponseSchema } from './schemas.ts'
+import { connectMember } from '../link.ts'
 import { type CollectContext, forEachMember, watch } from './watch.ts'
 
 /** An agent relays 64 requests at a time, and there may be several viewers. */
@@ -23,12 +23,14 @@ export const collectNodeStatuses = (context: CollectContext) => {
     onValue: (status: NodeStatus) => void data.nodes.set(id, { status }),
     onError: (error: unknown): void => {
       // A node whose API is turned off has no problem.
-      const isRefusal = error instanceof DashboardError && error.code === 'refused'
-      data.nodes.set(id, isRefusal ? {} : { ...data.nodes.get(id), problem: describeError(error) })
+      data.nodes.set(
+        id,
+        isRefusal(error) ? {} : { ...data.nodes.get(id), problem: describeError(error) },
+      )
     },
   })
   const watchAll = forEachMember(context, (target, memberContext) =>
-    watch(memberContext, '/node', NodeResponseSchema, { target, ...statusHandlers(target) }),
+    watch(memberContext, '/v1/node', { target, ...statusHandlers(target) }),
   )
 
   const pollLoop = async (): Promise<void> => {
@@ -39,11 +41,9 @@ export const collectNodeStatuses = (context: CollectContext) => {
       const { member: target } = next
       const { onValue, onError } = statusHandlers(target)
       const before = JSON.stringify(data.nodes.get(target.id))
-      await fetchJson<NodeStatus>(link, '/node', NodeResponseSchema, {
-        target,
-        signal,
-        timeoutMs: POLL_TIMEOUT_MS,
-      }).then(onValue, (error) => signal.aborted || onError(error))
+      await connectMember(link, { target, signal, timeoutMs: POLL_TIMEOUT_MS })
+        .get('/v1/node')
+        .then(onValue, (error) => signal.aborted || onError(error))
       if (JSON.stringify(data.nodes.get(target.id)) !== before) onChange()
     }
   }

@@ -7,6 +7,7 @@ import { EventSchema } from '../../api/schema/events.ts'
 import { TimelineSchema, UsageSchema } from '../../api/schema/history.ts'
 import { NodeSchema, PartitionSchema } from '../../api/schema/node.ts'
 import { AlertsSchema, JobsSchema } from '../../api/schema/policies.ts'
+import type { GetRoutes } from '../../connect/api/routes.ts'
 import { STATUS_LEVELS } from '../../history/timeline.ts'
 import { dictionary, FiniteNumberSchema, StringListSchema } from '../../lib/json-schemas.ts'
 import { TaskStatusSchema } from '../../spec/task/status.ts'
@@ -66,14 +67,14 @@ const time = v.pipe(
 
 const taskStatus = loosen(v.omit(TaskStatusSchema, ['next_try']))
 
-export const MembersResponseSchema = watchable({
+const MembersResponseSchema = watchable({
   self: v.string(),
   members: v.array(
     pickLoosely(MemberSchema, ['id', 'name', 'role', 'addr', 'status', 'tags', 'refused']),
   ),
 })
 
-export const ServicesResponseSchema = watchable({
+const ServicesResponseSchema = watchable({
   services: v.array(pickLoosely(ServiceSchema, ['id', 'name', 'role', 'service_ip', 'ports'])),
 })
 
@@ -85,13 +86,13 @@ const partition = pickLoosely(PartitionSchema, ['isolated'], {
   ),
 })
 
-export const NodeResponseSchema = pickLoosely(
+const NodeResponseSchema = pickLoosely(
   NodeSchema,
   ['id', 'name', 'cluster', 'version', 'phase', 'serf_ip', 'warnings', 'needs'],
   { index, children: v.array(taskStatus), partition: v.optional(partition) },
 )
 
-export const EventsResponseSchema = watchable({
+const EventsResponseSchema = watchable({
   events: v.array(
     pickLoosely(EventSchema, ['id', 'type', 'name', 'payload', 'more_members'], {
       time,
@@ -100,7 +101,7 @@ export const EventsResponseSchema = watchable({
   ),
 })
 
-export const HostsResponseSchema = watchable({
+const HostsResponseSchema = watchable({
   self: v.string(),
   hosts: v.array(
     pickLoosely(HostSchema, [
@@ -145,7 +146,7 @@ export const HostsResponseSchema = watchable({
   notices: v.array(v.object({ text: v.string(), time })),
 })
 
-export const ProjectsResponseSchema = watchable({
+const ProjectsResponseSchema = watchable({
   services: v.array(
     pickLoosely(
       ProjectServiceSchema,
@@ -172,7 +173,7 @@ export const ProjectsResponseSchema = watchable({
   ),
 })
 
-export const TimelineResponseSchema = watchable({
+const TimelineResponseSchema = watchable({
   moments: v.array(
     pickLoosely(TimelineSchema.entries.moments.item, ['text', 'about'], {
       time,
@@ -181,23 +182,40 @@ export const TimelineResponseSchema = watchable({
   ),
 })
 
-export const JobsResponseSchema = watchable({ jobs: loosen(JobsSchema.entries.jobs) })
+const JobsResponseSchema = watchable({ jobs: loosen(JobsSchema.entries.jobs) })
 
-export const AlertsResponseSchema = watchable({
+const AlertsResponseSchema = watchable({
   alerts: v.array(
     pickLoosely(AlertsSchema.entries.alerts.item, ['id', 'summary', 'severity', 'state', 'sent']),
   ),
   receivers: loosen(AlertsSchema.entries.receivers),
 })
 
-export const ReleasesResponseSchema = watchable({
+const ReleasesResponseSchema = watchable({
   releases: v.array(loosen(v.omit(ReleaseSchema, ['version', 'restore']))),
 })
 
-export const UsageResponseSchema = loosen(UsageSchema)
+const UsageResponseSchema = loosen(UsageSchema)
 
 export const LogLineSchema = v.object({
   time: v.string(),
   stream: v.picklist(['stdout', 'stderr']),
   line: v.string(),
 })
+
+const RESPONSE_SCHEMAS: Partial<Record<keyof GetRoutes, v.GenericSchema>> = {
+  '/v1/alerts': AlertsResponseSchema,
+  '/v1/events': EventsResponseSchema,
+  '/v1/hosts': HostsResponseSchema,
+  '/v1/jobs': JobsResponseSchema,
+  '/v1/members': MembersResponseSchema,
+  '/v1/moments': TimelineResponseSchema,
+  '/v1/node': NodeResponseSchema,
+  '/v1/projects': ProjectsResponseSchema,
+  '/v1/releases': ReleasesResponseSchema,
+  '/v1/services': ServicesResponseSchema,
+  '/v1/usage': UsageResponseSchema,
+}
+
+export const isUsableResponse = (path: keyof GetRoutes, response: object): boolean =>
+  v.is(RESPONSE_SCHEMAS[path] ?? v.never(), response)

@@ -1,21 +1,19 @@
 import { setMaxListeners } from 'node:events'
-import type * as v from 'valibot'
 import type { Member } from '../../api/client/api-types.ts'
-import type { NodeLink } from '../../connect/api/node-link.ts'
+import { isRefusal } from '../../connect/api/node-error.ts'
+import type { GetRoutes, WatchRoutes } from '../../connect/api/routes.ts'
 import { pause } from '../../lib/time.ts'
 import type { ClusterData } from '../cluster-data.ts'
-import { DashboardError, fetchJson } from '../link.ts'
+import { type ClusterLink, connectMember } from '../link.ts'
 
 /** Shared by everything that fills `data` over one link. */
 export type CollectContext = {
-  link: NodeLink
+  link: ClusterLink
   data: ClusterData
   onChange(): void
   signal: AbortSignal
 }
 
-const WAIT_S = 20
-const TIMEOUT_MS = (WAIT_S + 10) * 1000
 /** A node that changes constantly is not queried more often than this. */
 const MIN_INTERVAL_MS = 200
 const RETRY_MS = 1_000
@@ -30,32 +28,29 @@ type WatchHandlers<T> = {
 }
 
 /** Long-polls `path`, and passes on each new response until the signal aborts. */
-export const watch = async <T>(
+export const watch = async <Path extends keyof WatchRoutes>(
   { link, onChange, signal }: CollectContext,
-  path: string,
-  schema: v.GenericSchema,
-  { target, isOptional, onValue, onError }: WatchHandlers<T>,
+  path: Path,
+  { target, isOptional, onValue, onError }: WatchHandlers<GetRoutes[Path]>,
 ): Promise<void> => {
-  for (let index = ''; !signal.aborted; await pause(index ? MIN_INTERVAL_MS : RETRY_MS, signal)) {
+  const client = connectMember(link, { target, signal })
+  for (; !signal.aborted; await pause(RETRY_MS, signal)) {
     try {
-      const query = index && `?watch=${index}&wait=${WAIT_S}s`
-      const value = await fetchJson<T & { index: string }>(link, path + query, schema, {
-        target,
-        signal,
-        timeoutMs: TIMEOUT_MS,
-      })
-      if (value.index === index) continue
-      index = value.index
-      onValue(value)
+      let index = ''
+      for await (const value of client.watch(path)) {
+        if (value.index !== index) {
+          onValue(value)
+          onChange()
+        }
+        index = value.index
+        await pause(MIN_INTERVAL_MS, signal)
+      }
     } catch (error) {
       if (signal.aborted) return
-      index = ''
       onError?.(error)
-      if (isOptional && error instanceof DashboardError && error.code === 'refused')
-        await pause(UNSUPPORTED_RETRY_MS, signal)
-      if (signal.aborted) return
+      if (isOptional && isRefusal(error)) await pause(UNSUPPORTED_RETRY_MS, signal)
+      if (!signal.aborted) onChange()
     }
-    onChange()
   }
 }
 

@@ -105,11 +105,7 @@ const waitUntilReady = async (
 ): Promise<void> => {
   const progress = createProgress(err)
   let [deadline, lastFetching] = [performance.now() + JOIN_TIMEOUT_MS, '']
-  for (
-    let snapshot = await localHost.hosts();
-    ;
-    snapshot = await localHost.hosts({ watch: snapshot.index })
-  ) {
+  for await (const snapshot of localHost.watch('/v1/hosts')) {
     const host = snapshot.hosts.find(
       (candidate) =>
         candidate.id === id && isHostReachable(candidate) && candidate.state !== 'starting',
@@ -151,11 +147,8 @@ export const removeDeployedHost = async (
   if (hostId === undefined) return removeDeadHost(remote, undefined, context)
   const localHost = await findHost(context)
   const deadline = performance.now() + JOIN_TIMEOUT_MS
-  for (
-    let snapshot = await localHost?.hosts();
-    localHost && snapshot;
-    snapshot = await localHost.hosts({ watch: snapshot.index })
-  ) {
+  if (!localHost) return true
+  for await (const snapshot of localHost.watch('/v1/hosts')) {
     const host = snapshot.hosts.find(({ id }) => id === hostId)
     if (host && isHostReporting(host) && performance.now() < deadline) continue
     if (host) await localHost.post(hostPath(hostId), { forget: true })

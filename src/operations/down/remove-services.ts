@@ -18,9 +18,9 @@ export const removeServices = async (
 ): Promise<void> => {
   if (names?.length === 0) return
   if (timeoutS !== undefined) await stopProjectServices(project, names ?? [], timeoutS, context)
-  const path = `/v1/projects/${encodeURIComponent(project)}/down${names ? `?only=${names.join()}` : ''}`
+  const path = `/v1/projects/${encodeURIComponent(project)}/down` as const
   const selectedStates = async function* () {
-    for await (const state of host.follow(path)) {
+    for await (const state of host.follow(path, undefined, { only: names?.join() })) {
       const services = state.services.filter(({ name }) => names?.includes(name) ?? true)
       yield { ...state, services }
       // Other services of the project may never settle.

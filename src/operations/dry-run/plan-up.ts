@@ -5,7 +5,6 @@ import { findHostNode } from '../../connect/nodes/find-host.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
-import type { ProjectPreview } from '../../scheduler/releases/preview.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import type { PlacementView } from '../../views/placement-view.ts'
 import type { OperationContext } from '../context.ts'
@@ -68,7 +67,7 @@ export const planUp = async (
       ? await findRenewedServices(project.name, renewable, host)
       : []
   const preview = hasNode
-    ? await host.ask<ProjectPreview>(`/v1/projects/${project.name}/preview`, {
+    ? await host.post(`/v1/projects/${project.name}/preview`, {
         services: specs,
         recreate: options.recreate,
         without: [...(isRemoving ? orphans : []), ...renewed],

@@ -108,7 +108,7 @@ export const describeUpdates = async (
   hosts: readonly HostView[],
   client: Pick<HostClient, 'get'>,
 ): Promise<string> => {
-  const { members } = await client.get<{ members: readonly Member[] }>('/v1/members')
+  const { members } = await client.get('/v1/members')
   return hosts.map((host) => describeUpdate(host, members)).join('; ')
 }
 

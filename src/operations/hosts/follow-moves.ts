@@ -52,7 +52,7 @@ const describeMove = (replica: ReplicaView, count: number): string => {
 /** Posts an operation on hosts, waits until the replicas have moved, and prints where they went. */
 export const followMoves = async (
   host: HostClient,
-  path: string,
+  path: HostPath | '/v1/rebalance',
   body: object | undefined,
   context: StreamingContext,
 ): Promise<PlacementView> => {
@@ -60,7 +60,7 @@ export const followMoves = async (
   await host.post(path, body)
   const progress = createProgress(context.err)
   const deadline = performance.now() + MOVE_TIMEOUT_MS
-  for (let current = await host.hosts(); ; current = await host.hosts({ watch: current.index })) {
+  return host.until('/v1/hosts', (current) => {
     const moved = new Set(findMoves(before, current).map(({ replica }) => replica))
     const pending = current.replicas.filter(
       (replica) =>
@@ -72,7 +72,7 @@ export const followMoves = async (
     )
     if (first && !failing && performance.now() < deadline) {
       progress.update(printable(describeMove(first, progress.rewrites ? pending.length : 1)))
-      continue
+      return undefined
     }
     progress.done()
     printMoves(before, current, context)
@@ -85,7 +85,7 @@ export const followMoves = async (
         hint: 'the hosts keep trying; see: serfnode ps',
       },
     )
-  }
+  })
 }
 
 export const setHostDrained = (
@@ -95,4 +95,6 @@ export const setHostDrained = (
   context: StreamingContext,
 ): Promise<PlacementView> => followMoves(host, hostPath(name), { drained }, context)
 
-export const hostPath = (name: string): string => `/v1/hosts/${encodeURIComponent(name)}`
+export type HostPath = `/v1/hosts/${string}`
+
+export const hostPath = (name: string): HostPath => `/v1/hosts/${encodeURIComponent(name)}`

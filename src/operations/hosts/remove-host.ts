@@ -1,4 +1,3 @@
-import type { ApiBody } from '../../api/schema/components.ts'
 import { createHostClient, type HostClient } from '../../connect/api/host-client.ts'
 import { findHostNode } from '../../connect/nodes/find-host.ts'
 import type { ContainerInspect, Docker } from '../../drivers/docker/client.ts'
@@ -50,9 +49,9 @@ export const listIdleHostData = async (host: HostClient): Promise<string[] | und
   ])
   if (hosts.length !== 1 || [services, containers, oneOffs].flat().length > 0) return undefined
   const [{ items }, shared] = await Promise.all([
-    host.get<{ items: unknown[] }>('/v1/kv'),
+    host.get('/v1/kv'),
     hosts.every((own) => hasCapability(own, SETTINGS_CAPABILITY))
-      ? host.get<ApiBody<'HostSettings'>>('/v1/settings')
+      ? host.get('/v1/settings')
       : undefined,
   ])
   const resets = HOST_SETTING_NAMES.flatMap((name) => (shared?.settings[name] ? `${name}=` : []))

@@ -54,7 +54,7 @@ export const readClusterImages = async (
   const names = [...new Set(uses.map(({ ref }) => ref))]
   const answer =
     names.length > 0 && hasImagesApi(cluster)
-      ? await host.ask<ApiBody<'DeployedImages'>>('/v1/images/resolve', { names })
+      ? await host.post('/v1/images/resolve', { names })
       : undefined
   const others = cluster.hosts.filter(({ id }) => id !== cluster.self)
   return {

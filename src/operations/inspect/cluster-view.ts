@@ -1,8 +1,11 @@
 import type { Members } from '../../api/client/api-types.ts'
-import type { AgentContext } from '../../connect/api/agent-api.ts'
-import { openRemoteNode } from '../../connect/api/remote-node.ts'
+import {
+  type AgentContext,
+  createAgentClient,
+  createMemberClient,
+} from '../../connect/api/agent-client.ts'
+import { NodeError } from '../../connect/api/node-error.ts'
 import { describeError } from '../../lib/errors.ts'
-import { deadlineSignal } from '../../lib/time.ts'
 import type { ReportedNodeStatus } from '../../views/node-status.ts'
 import { formatPorts } from '../../views/text/format.ts'
 import type { EngineNodeView } from './node-views.ts'
@@ -62,18 +65,13 @@ export const fetchMemberStatuses = async (
 
 /** A node that failed and came back under the same name is listed once. */
 const listCurrentMembers = async (context: AgentContext): Promise<ClusterMember[]> => {
-  const local = openRemoteNode(undefined, context)
-  try {
-    const { members } = await local.json<Members>('/members')
-    const aliveNames = new Set(
-      members.flatMap(({ name, status }) => (status === 'alive' ? name : [])),
-    )
-    return members.filter(
-      ({ name, status }) => status !== 'left' && (status === 'alive' || !aliveNames.has(name)),
-    )
-  } finally {
-    local.close()
-  }
+  const { members } = await createAgentClient(context, 'list the members').get('/v1/members')
+  const aliveNames = new Set(
+    members.flatMap(({ name, status }) => (status === 'alive' ? name : [])),
+  )
+  return members.filter(
+    ({ name, status }) => status !== 'left' && (status === 'alive' || !aliveNames.has(name)),
+  )
 }
 
 const fetchStatus = async (
@@ -81,19 +79,11 @@ const fetchStatus = async (
   context: AgentContext,
 ): Promise<StatusResult> => {
   if (status !== 'alive') return { reason: '' }
-  const timeout = deadlineSignal(NODE_TIMEOUT_MS)
-  const remote = openRemoteNode(id, {
-    ...context,
-    signal: AbortSignal.any([context.signal, timeout]),
-  })
   try {
-    return { status: await fetchRemoteStatus(remote) }
+    return { status: await fetchRemoteStatus(createMemberClient(context, id, NODE_TIMEOUT_MS)) }
   } catch (error) {
     context.signal.throwIfAborted()
-    if (timeout.aborted) return { reason: `no answer within ${NODE_TIMEOUT_MS / 1000} s` }
-    return { reason: describeError(error).replace(/^query node \S+: /, '') }
-  } finally {
-    remote.close()
+    return { reason: error instanceof NodeError ? error.failure.detail : describeError(error) }
   }
 }
 

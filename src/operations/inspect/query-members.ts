@@ -1,11 +1,14 @@
+import { encodePayload, toAskRecord } from '../../api/client/payloads.ts'
 import { parseMember } from '../../cluster/catalog/member.ts'
-import { isAgentDown, queryViaAgent } from '../../connect/api/agent-api.ts'
+import { createAgentClient } from '../../connect/api/agent-client.ts'
+import { isAgentDown, NodeError } from '../../connect/api/node-error.ts'
 import { openSerf, readBootFile } from '../../connect/open-serf.ts'
 import { createQueryRunner } from '../../events/bus/queries/run-query.ts'
 import type { MemberQueryRecord, MemberQueryRequest } from '../../events/bus/types.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import type { OperationContext } from '../context.ts'
 
+const OPERATION = 'query the members'
 /** The range of timeouts that the agent's API accepts. */
 const AGENT_TIMEOUT_MS = { min: 50, max: 60_000 }
 
@@ -24,9 +27,15 @@ export async function* queryMembers(
     timeoutMs === undefined ||
     (timeoutMs >= AGENT_TIMEOUT_MS.min && timeoutMs <= AGENT_TIMEOUT_MS.max)
   ) {
-    const options = { ...filter, ...(timeoutMs !== undefined && { timeoutMs }) }
+    const body = { name, ...encodePayload(payload), filter, timeout_ms: timeoutMs }
+    const records = createAgentClient(context, OPERATION).follow('/v1/queries', body)
     try {
-      return yield* queryViaAgent(name, payload, { options, context })
+      for await (const record of records) {
+        if (record.type === 'error')
+          throw new NodeError(record.error, { message: `${OPERATION}: ${record.error.detail}` })
+        yield toAskRecord(record)
+      }
+      return
     } catch (error) {
       if (!isAgentDown(error)) throw error
     }

@@ -1,5 +1,4 @@
-import type { Members } from '../../api/client/api-types.ts'
-import type { RemoteNode } from '../../connect/api/remote-node.ts'
+import type { NodeClient } from '../../connect/api/node-client.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { childContainerName } from '../../runtime/labels.ts'
 import { parseStatus, type ReportedNodeStatus } from '../../views/node-status.ts'
@@ -8,8 +7,8 @@ import { countMembers, hiddenServiceReason, type NodeReport } from './collect-re
 const SERF_DOWN_REASON = 'the agent of that node reports that serf does not answer'
 
 /** The status of another node. Rejects with CommandError. */
-export const fetchRemoteStatus = async (remote: RemoteNode): Promise<ReportedNodeStatus> => {
-  const status = parseStatus(JSON.stringify(await remote.json<object>('/node')))
+export const fetchRemoteStatus = async (remote: NodeClient): Promise<ReportedNodeStatus> => {
+  const status = parseStatus(JSON.stringify(await remote.get('/v1/node')))
   if (status) return status
   throw new CommandError(
     'failed',
@@ -18,9 +17,9 @@ export const fetchRemoteStatus = async (remote: RemoteNode): Promise<ReportedNod
 }
 
 /** What `serfnode status` shows of another node. Rejects with CommandError. */
-export const fetchRemoteReport = async (remote: RemoteNode): Promise<NodeReport> => {
+export const fetchRemoteReport = async (remote: NodeClient): Promise<NodeReport> => {
   const status = await fetchRemoteStatus(remote)
-  const { stale, members } = await remote.json<Members>('/members')
+  const { stale, members } = await remote.get('/v1/members')
   const hidden = hiddenServiceReason(status)
   return {
     ...status,

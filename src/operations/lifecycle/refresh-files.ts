@@ -1,6 +1,3 @@
-// Compose mounts the `file` of a config or secret, so a container sees a change at its next start.
-// Here the content has to travel: to the cluster's state, and to the containers that exist.
-import type { ApiBody } from '../../api/schema/components.ts'
 import type { HostClient } from '../../connect/api/host-client.ts'
 import { describeError } from '../../lib/errors.ts'
 import { splitServiceKey, toServiceKey } from '../../lib/replica-key.ts'
@@ -67,10 +64,7 @@ const storeFiles = async (
   checkTotalFileSize([{ files: onDisk }])
   const contents = new Map(onDisk.map(({ path, content }) => [path, content]))
   const body = { service, files: onDisk.map(({ path, content }) => ({ path, content })) }
-  const { version, files } = await host.ask<ApiBody<'ServiceFiles'>>(
-    `/v1/projects/${project}/files`,
-    body,
-  )
+  const { version, files } = await host.post(`/v1/projects/${project}/files`, body)
   for (const path of contents.keys()) {
     const file = files.find((each) => each.path === path)
     if (!file)

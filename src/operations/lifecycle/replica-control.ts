@@ -84,9 +84,7 @@ export const createReplicaControl = (cluster: ClusterEngines, context: Operation
         end ? AbortSignal.any([context.signal, end]) : context.signal,
       )
       try {
-        for (let view = await client.hosts(); ; view = await client.hosts({ watch: view.index })) {
-          yield view
-        }
+        yield* client.watch('/v1/hosts')
       } catch (error) {
         if (!end?.aborted || context.signal.aborted) throw error
       }

@@ -118,8 +118,7 @@ export const followProjectLogs = async (
       const containers = await listEngineContainers(engines[0]!, selection)
       return containers.some(({ isUp }) => isUp) ? undefined : idle.resolve()
     }
-    for (let query = {}; !signal.aborted; ) {
-      const placement = await node.hosts(query)
+    for await (const placement of node.watch('/v1/hosts')) {
       engines = toHostEngines({ ...node, signal: context.signal }, placement)
       vacated = listVacatedHosts(placement, selection)
       for (const [key, connection] of connections) {
@@ -127,7 +126,6 @@ export const followProjectLogs = async (
       }
       await followNewHosts()
       if (isIdle(placement, selection)) idle.resolve()
-      query = { watch: placement.index }
     }
   }
 

@@ -1,8 +1,8 @@
 // Follows the logs of the containers on one engine, including those that start later. It remembers
 // how far it has printed, so each line appears once, across restarts and broken connections.
 
+import { createLogCursor, type LogCursor } from '../../connect/log-cursor.ts'
 import type { Docker, DockerEvent } from '../../drivers/docker/client.ts'
-import type { ContainerLogLine } from '../../drivers/docker/log-lines.ts'
 import type { LogRange } from './read-logs.ts'
 import { type LoggingContainer, type LogSink, readLog } from './read-logs.ts'
 
@@ -19,9 +19,6 @@ export type LogFollower<Source> = {
   drain(engine: LogEngine<Source>, signal: AbortSignal): Promise<void>
 }
 
-/** The time of the last printed line of each stream. */
-type Cursor = Partial<Record<ContainerLogLine['stream'], string>>
-
 const isSerfnodeEvent = ({ Actor }: DockerEvent): boolean =>
   Object.keys(Actor.Attributes).some((label) => label.startsWith('io.serfnode.'))
 
@@ -29,33 +26,34 @@ export const createLogFollower = <Source extends LoggingContainer>(
   { tail, ...period }: LogRange,
   sink: LogSink<Source>,
 ): LogFollower<Source> => {
-  const cursors = new Map<string, Cursor>()
+  const cursors = new Map<string, LogCursor>()
   const known = new Map<string, Source>()
   let hasFollowed = false
+
+  const cursorOf = ({ containerId }: Source): LogCursor => {
+    const cursor = cursors.get(containerId) ?? createLogCursor()
+    cursors.set(containerId, cursor)
+    return cursor
+  }
 
   const print = async (
     docker: Docker,
     source: Source,
     options: { tail?: number; follow?: boolean; signal: AbortSignal },
   ): Promise<void> => {
-    const cursor = cursors.get(source.containerId) ?? {}
-    cursors.set(source.containerId, cursor)
-    const printed = { ...cursor }
-    const [earliest] = Object.values(printed).sort()
+    const cursor = cursorOf(source)
+    const [earliest, isNew] = [cursor.position(), cursor.resume()]
     // `since` is less precise than the times of lines; those already printed are skipped below.
     const since = earliest ? { since: Math.floor(Date.parse(earliest) / 1000) } : {}
     for await (const line of readLog(docker, source, { ...period, ...since, ...options }, sink)) {
-      const printedUntil = printed[line.stream] ?? earliest
-      if (printedUntil !== undefined && line.time <= printedUntil) continue
-      if (line.time) cursor[line.stream] = line.time
-      sink.print(line)
+      if (isNew(line)) sink.print(line)
     }
   }
 
   /** By the engine's clock, since ours may differ. */
   const skipExisting = async (docker: Docker, source: Source, signal: AbortSignal) => {
-    for await (const { time } of readLog(docker, source, { tail: 1, signal }, sink))
-      cursors.set(source.containerId, { stdout: time, stderr: time })
+    const skip = cursorOf(source).resume()
+    for await (const line of readLog(docker, source, { tail: 1, signal }, sink)) skip(line)
   }
 
   const announce = (source: Source): void => {
@@ -125,7 +123,7 @@ export const createLogFollower = <Source extends LoggingContainer>(
       const sources = await find()
       const drainOne = (source: Source): Promise<void> => {
         // `follow` may have ended before the first line of a container that it had found.
-        const isUnread = Object.keys(cursors.get(source.containerId) ?? {}).length === 0
+        const isUnread = cursorOf(source).position() === undefined
         const from = tail && isUnread ? { tail } : {}
         announce(source)
         return print(docker, source, { ...from, signal })

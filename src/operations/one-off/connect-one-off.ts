@@ -1,6 +1,3 @@
-// What a one-off container needs from its host to be connected like a replica of its service: its
-// addresses, and the containers whose namespaces it joins.
-import type { ApiBody } from '../../api/schema/components.ts'
 import { createHostClient } from '../../connect/api/host-client.ts'
 import { findHostNode } from '../../connect/nodes/find-host.ts'
 import { CommandError } from '../../lib/command-error.ts'
@@ -21,14 +18,15 @@ export const connectOneOff = async (
   const node = await findHostNode(target.docker)
   if (!node) throw new CommandError('no-node', `no node runs services on ${target.name}`)
   const { project, service, spec, useAliases } = oneOff
-  const reservation = await createHostClient(target.docker, node.Id, signal).ask<
-    ApiBody<'OneOffReservation'>
-  >(`/v1/projects/${project}/reserve`, {
-    service,
-    spec: { ...spec, files: [] },
-    name: oneOffName(oneOff),
-    use_aliases: useAliases,
-  })
+  const reservation = await createHostClient(target.docker, node.Id, signal).post(
+    `/v1/projects/${project}/reserve`,
+    {
+      service,
+      spec: { ...spec, files: [] },
+      name: oneOffName(oneOff),
+      use_aliases: useAliases,
+    },
+  )
   return { owners, reservation }
 }
 

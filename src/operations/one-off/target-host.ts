@@ -1,4 +1,3 @@
-import type { ApiBody } from '../../api/schema/components.ts'
 import type { HostClient } from '../../connect/api/host-client.ts'
 import { localRegistryLogins } from '../../connect/engine/connect.ts'
 import { connectHostEngine, isHostReachable } from '../../connect/engine/host-engines.ts'
@@ -39,7 +38,7 @@ export const chooseTargetHost = async (
     })
   }
   const body = { service, spec, uses_local_path: usesLocalPath }
-  const chosen = await host.ask<ApiBody<'OneOffHost'>>(`/v1/projects/${project}/place`, body)
+  const chosen = await host.post(`/v1/projects/${project}/place`, body)
   const { id, name, is_local: isLocal } = chosen
   return { id, name, isLocal, docker: isLocal ? host.docker : connectHostEngine(host, chosen) }
 }

@@ -1,4 +1,4 @@
-import type { ProjectProgress } from '../../connect/api/host-client.ts'
+import type { ProjectProgress } from '../../connect/api/routes.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import type { Progress } from '../../lib/terminal/progress.ts'
 import { createTransferLineFilter } from '../../lib/terminal/transfer-lines.ts'

@@ -26,9 +26,7 @@ export const requireHistory = (
 export const readReleases = async (
   host: Pick<HostClient, 'get'>,
   filter: { project?: string; service?: string } = {},
-): Promise<readonly ReleaseView[]> =>
-  (await host.get<{ releases: ReleaseView[] }>(`/v1/releases?${new URLSearchParams(filter)}`))
-    .releases
+): Promise<readonly ReleaseView[]> => (await host.get('/v1/releases', filter)).releases
 
 /** The field by which a request tells the history who made it. */
 export const describeCaller = ({ env }: Pick<OperationContext, 'env'>): { user?: string } => {

@@ -1,4 +1,5 @@
-import { createHostClient, type ProjectProgress } from '../../connect/api/host-client.ts'
+import { createHostClient } from '../../connect/api/host-client.ts'
+import type { ProjectProgress } from '../../connect/api/routes.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import type { UpdateOptions } from '../../scheduler/recreate.ts'
 import type { NewRelease } from '../../scheduler/releases/new-release.ts'
@@ -63,7 +64,7 @@ const storeAndStart = async (
       yield state
     }
   }
-  const send = (action: string, body: object) => {
+  const send = (action: 'up' | 'scale', body: object) => {
     const states = noteReleases(host.follow(`/v1/projects/${project}/${action}`, body))
     return followProject(guardRuns(states, Object.keys(specs)), progress, context)
   }

@@ -6,7 +6,6 @@ import { deferred } from '../../lib/async.ts'
 import { restyle } from '../../lib/terminal/screen.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
-import type { ServiceView } from '../../views/service-view.ts'
 import type { ProjectContainer } from '../containers/project-containers.ts'
 import type { OperationContext } from '../context.ts'
 import { killProjectServices, stopProjectServices } from '../down/stop-services.ts'
@@ -94,20 +93,17 @@ const runUntilEnded = async (
   const { services, failure } = await applyUp(prepared, { ...options, rollback: false }, context)
   if (failure && services.some(couldNotStart)) throw failure
   const host = createHostClient(prepared.host.docker, prepared.host.id, context.signal)
-  for (let query = ''; ; ) {
-    const state = await host.get<{ index: string; services: ServiceView[] }>(`/v1/projects${query}`)
+  return host.until('/v1/projects', (state) => {
     const views = state.services.filter(
       ({ project, name }) => project === prepared.project.name && watched.includes(name),
     )
-    if (views.every(hasEnded)) {
-      return views.flatMap(({ name, replicas }) =>
-        replicas.flatMap(({ exit_code: code }) =>
-          code === undefined ? [] : { service: name, code },
-        ),
-      )
-    }
-    query = `?${new URLSearchParams({ watch: state.index })}`
-  }
+    if (!views.every(hasEnded)) return undefined
+    return views.flatMap(({ name, replicas }) =>
+      replicas.flatMap(({ exit_code: code }) =>
+        code === undefined ? [] : { service: name, code },
+      ),
+    )
+  })
 }
 
 /** False for a container that exits because this `up` replaces it or scales it away. */

@@ -1,4 +1,4 @@
-import type { ProjectProgress } from '../../connect/api/host-client.ts'
+import type { ProjectProgress } from '../../connect/api/routes.ts'
 import { CommandError } from '../../lib/command-error.ts'
 
 /**

@@ -32,7 +32,7 @@ export const followTransfer = async (
   const progress = createProgress(context.err)
   let deadline = performance.now() + TIMEOUT_MS
   try {
-    for (let view = await local.hosts(); ; view = await local.hosts({ watch: view.index })) {
+    for await (const view of local.watch('/v1/hosts')) {
       const handover = view.custody?.handovers.find((each) => each.id === id)
       const copying = handover ? undefined : describeCopying(view, id)
       const step = handover

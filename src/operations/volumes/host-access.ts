@@ -1,6 +1,7 @@
 // A host changes only its own data, so the commands for volumes ask the node of that host.
 
 import { createHostClient, type HostClient } from '../../connect/api/host-client.ts'
+import type { VolumeAction } from '../../connect/api/routes.ts'
 import {
   connectHostEngine,
   describeUnreachable,
@@ -36,7 +37,7 @@ export const findHostView = ({ hosts }: PlacementView, name: string): HostView =
 
 export type HostAccess = VolumeEngine & {
   /** Posts to `/v1/volumes/ACTION`, and resolves to the id in the response. */
-  request(action: string, body: object): Promise<string>
+  request(action: VolumeAction, body: object): Promise<string>
 }
 
 export const openHostAccess = async (
@@ -57,7 +58,7 @@ export const openHostAccess = async (
       const message = `the Serfnode on ${outdated.map(({ name }) => name).join(', ')} is too old to move or copy volumes`
       throw new CommandError('conflict', message, { hint: await describeUpdates(outdated, local) })
     }
-    const { id = '' } = await createHostClient(docker, node.Id, local.signal).ask<{ id?: string }>(
+    const { id = '' } = await createHostClient(docker, node.Id, local.signal).post(
       `/v1/volumes/${action}`,
       body,
     )

@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { describe, test } from 'node:test'
 import { parseSshAddress } from '../../../src/cli/commands/cluster/host-add.ts'
 import type { Docker } from '../../../src/drivers/docker/client.ts'
+import { fakeBridge } from '../../connect/fake-bridge.ts'
 import { container, fakeEngine, id } from '../../connect/fake-engine.ts'
 import { serfnode } from '../harness.ts'
 
@@ -58,15 +59,10 @@ const run = async (...argv: string[]) => {
       State: { Running: true },
       Config: { Env: ['SERFNODE_HOST=1'] },
     }),
-    execStream: async (_id: string, { cmd, stdin }: { cmd: string[]; stdin?: string }) => {
-      const [, method, path = ''] = cmd
-      if (method === 'POST') posts.push(`${path} ${stdin}`)
-      const data = Buffer.from(`${JSON.stringify(RESPONSES[path.replace(/\?.*/, '')])}\n`)
-      return {
-        output: method === 'GET' ? [{ stream: 'stdout', data }] : [],
-        exitCode: async () => 0,
-      }
-    },
+    execStream: fakeBridge(({ method, path, body }) => {
+      if (method === 'POST') posts.push(`${path} ${body}`)
+      return RESPONSES[path.replace(/\?.*/, '')]
+    }),
   }
   return { ...(await serfnode(argv, { docker: async () => engine as unknown as Docker })), posts }
 }

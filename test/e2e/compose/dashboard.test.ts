@@ -230,7 +230,7 @@ describe('the dashboard of two hosts, in a browser on a third machine', { skip: 
     await phone.close()
     // One process remains for the other window.
     await untilEqual(
-      async () => (await h1.docker('top', 'serfnode-host')).split('serfnode open').length <= 2,
+      async () => (await h1.docker('top', 'serfnode-host')).split('serfnode bridge').length <= 2,
       true,
     )
   })

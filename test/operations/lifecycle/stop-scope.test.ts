@@ -133,7 +133,7 @@ describe('up', () => {
     const { deps, stoppedBy } = await connect(t)
     deps.host.follow = async function* () {
       for (const keys of [['shop/old', 'shop/web'], ['shop/web']])
-        yield { services: keys.map(serviceView) as never, over: false }
+        yield { services: keys.map(serviceView), over: false } as never
       assert.fail('it waits for web')
     }
     assert.deepEqual(await stoppedBy(() => removeServices('shop', ['old'], deps)), [])

@@ -1,5 +1,6 @@
 // A fake engine whose nodes come up and hold the address of the services. Each command has a
 // connection of its own, which a test can break at any call.
+
 import assert from 'node:assert/strict'
 import { PassThrough } from 'node:stream'
 import type { ContainerCreate, Docker } from '../../../src/drivers/docker/client.ts'
@@ -8,7 +9,8 @@ import { deferred } from '../../../src/lib/async.ts'
 import { createScreen } from '../../../src/lib/terminal/screen.ts'
 import type { OperationContext } from '../../../src/operations/context.ts'
 import { LABEL } from '../../../src/runtime/labels.ts'
-import { createStockedEngine, printing } from '../../runtime/stocked-engine.ts'
+import { fakeBridge } from '../../connect/fake-bridge.ts'
+import { createStockedEngine } from '../../runtime/stocked-engine.ts'
 
 /** A node of `exits` ends at once, and one of `mute` comes up but never joins the network. */
 export type Build = 'old' | 'new' | 'exits' | 'mute'
@@ -106,8 +108,7 @@ export const createNodeEngine = (reach: 'engine' | 'hosts') => {
     async *logs() {
       yield { stream: 'stderr', data: Buffer.from('2026-01-01T00:00:00Z the cause\n') }
     },
-    execStream: async (id: string, { cmd }: { cmd: string[] }) =>
-      printing(`${JSON.stringify(await answer(id, cmd[2]!))}\n`),
+    execStream: fakeBridge(({ container, path }) => answer(container, path)),
   }
 
   /** Runs a command to its end or its death. Either closes the stdin of its containers. */

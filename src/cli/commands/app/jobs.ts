@@ -1,4 +1,3 @@
-import type { ApiBody } from '../../../api/schema/components.ts'
 import type { HostClient } from '../../../connect/api/host-client.ts'
 import { requireHost } from '../../../connect/nodes/find-host.ts'
 import { CommandError } from '../../../lib/command-error.ts'
@@ -33,7 +32,7 @@ const findJobs = async (
     SCHEDULES_CAPABILITY,
     'schedules',
   )
-  const all = (await host.get<ApiBody<'Jobs'>>('/v1/jobs')).jobs.filter(
+  const all = (await host.get('/v1/jobs')).jobs.filter(
     ({ project }) => project === (options.projectName ?? project),
   )
   if (name === undefined) return { host, jobs: all }
@@ -90,8 +89,8 @@ const awaitRun = async (
   planned: string,
   progress: Progress,
 ): Promise<JobRunView> => {
-  for (let query = '', shown = ''; ; ) {
-    const { index, jobs } = await host.get<ApiBody<'Jobs'>>(`/v1/jobs${query}`)
+  let shown = ''
+  return host.until('/v1/jobs', ({ jobs }) => {
     const job = jobs.find((each) => jobName(each) === name)
     const run = job?.runs.find((each) => each.manual && each.planned === planned)
     if (
@@ -106,8 +105,9 @@ const awaitRun = async (
       `${name}: ${run ? `running on ${run.host}` : (job?.obstacle ?? 'starting')}`,
     )
     if (line !== shown) progress.update(line)
-    ;[query, shown] = [`?watch=${index}`, line]
-  }
+    shown = line
+    return undefined
+  })
 }
 
 const explainNoRun = (job: JobHistoryView | undefined, planned: string): string | undefined => {
@@ -130,7 +130,7 @@ export const jobsRun = defineCommand<ProjectOptions & { job: string; detach?: bo
     const [name = '', ...others] = jobs.map(jobName)
     if (others.length > 0)
       throw new CommandError('usage', `name one job of ${job}: ${[name, ...others].join(', ')}`)
-    const { planned } = await host.ask<ApiBody<'JobRequest'>>(`/v1/jobs/${name}/run`)
+    const { planned } = await host.post(`/v1/jobs/${name}/run`)
     if (detach) return 0
     const progress = createProgress(context.err)
     const run = await awaitRun(host, name, planned, progress).finally(progress.done)

@@ -5,7 +5,7 @@ import { requireHost } from '../../../connect/nodes/find-host.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
 import { awaitCluster } from '../../../operations/hosts/await-cluster.ts'
-import { hostPath } from '../../../operations/hosts/follow-moves.ts'
+import { type HostPath, hostPath } from '../../../operations/hosts/follow-moves.ts'
 import { removeReplicas } from '../../../operations/hosts/remove-host.ts'
 import { type CommandContext, defineCommand } from '../../command.ts'
 
@@ -14,7 +14,7 @@ const STOP_TIMEOUT_S = 30
 
 const requireClone = async (
   context: CommandContext,
-): Promise<{ host: HostClient; path: string }> => {
+): Promise<{ host: HostClient; path: HostPath }> => {
   const host = await requireHost(context)
   const { self, clone } = await awaitCluster(host)
   if (clone) return { host, path: hostPath(self) }

@@ -51,7 +51,7 @@ const awaitApplied = async (client: HostClient, context: CommandContext): Promis
     for (; ; await pause(POLL_MS, context.signal)) {
       context.signal.throwIfAborted()
       const isLate = performance.now() > deadline
-      const view = await client.get<SettingsView>('/v1/settings').catch((error: unknown) => {
+      const view = await client.get('/v1/settings').catch((error: unknown) => {
         if (isLate) throw error
       })
       const pending = view?.hosts.flatMap(({ name, state }) => (state === 'pending' ? name : []))
@@ -103,9 +103,7 @@ export const hostSettings = defineCommand<{ json?: boolean; token?: boolean }>({
   examples: [['serfnode host settings', 'the settings, and the hosts that have not applied them']],
   runsIn: 'anywhere',
   run: async ({ json, token }, context) => {
-    const view = await (await checkRelease(await requireHost(context))).get<SettingsView>(
-      '/v1/settings',
-    )
+    const view = await (await checkRelease(await requireHost(context))).get('/v1/settings')
     const { api_token, ...settings } = view.settings
     if (token && api_token === undefined) {
       throw new CommandError('not-found', 'there is no token, because no API is published', {

@@ -4,11 +4,8 @@ import { advertisedKeyEpoch } from '../../../cluster/keys/keyring.ts'
 import { renderKeyring } from '../../../cluster/membership/serf-config.ts'
 import { gossipKeys } from '../../../cluster/secret/secret.ts'
 import { readSecret, type SavedSecret } from '../../../cluster/secret/secret-file.ts'
-import {
-  fetchKeyHoldouts,
-  isAgentDown,
-  rotateKeysViaAgent,
-} from '../../../connect/api/agent-api.ts'
+import { type AgentContext, createAgentClient } from '../../../connect/api/agent-client.ts'
+import { isAgentDown } from '../../../connect/api/node-error.ts'
 import { openSerf } from '../../../connect/open-serf.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
@@ -103,29 +100,24 @@ const printKeys = async (
   )
 }
 
+/** A node retries for 20 s, and each attempt may take a while. */
+const ROTATE_TIMEOUT_MS = 90_000
+
 const rotate = async (json: boolean, context: CommandContext): Promise<void> => {
   const { out } = context
-  try {
-    const rotated = await rotateKeysViaAgent(context)
-    if (json) {
-      out.line(JSON.stringify(rotated))
-      return
-    }
-    const { epoch, members, kept_for } = rotated
-    out.line(`epoch ${epoch}: in use by all ${members} members`)
-    if (kept_for.length > 0) {
-      out.line(
-        `the older key is kept until these members are back or have left: ${await formatHoldouts(kept_for, context)}`,
-      )
-    }
-  } catch (error) {
-    if (!isAgentDown(error)) throw error
-    throw new CommandError(
-      'failed',
-      'rotate the gossip key: the agent of this node is not running',
-      {
-        hint: 'it restarts by itself within seconds; check with: serfnode status',
-      },
+  const rotated = await createAgentClient(context, 'rotate the gossip key', {
+    timeoutMs: ROTATE_TIMEOUT_MS,
+    hint: 'it may still be in progress; check with: serfnode keys',
+  }).post('/v1/keys/rotate')
+  if (json) {
+    out.line(JSON.stringify(rotated))
+    return
+  }
+  const { epoch, members, kept_for } = rotated
+  out.line(`epoch ${epoch}: in use by all ${members} members`)
+  if (kept_for.length > 0) {
+    out.line(
+      `the older key is kept until these members are back or have left: ${await formatHoldouts(kept_for, context)}`,
     )
   }
 }
@@ -179,3 +171,16 @@ export const keys = defineCommand<KeysCommandOptions>({
     return 0
   },
 })
+
+/** The members for which older gossip keys are kept; undefined if the agent is down. */
+export const fetchKeyHoldouts = async (
+  context: AgentContext,
+): Promise<readonly string[] | undefined> => {
+  const agent = createAgentClient(context, 'find out why older gossip keys are kept')
+  try {
+    return (await agent.get('/v1/keys')).kept_for
+  } catch (error) {
+    if (!isAgentDown(error)) throw error
+    return undefined
+  }
+}

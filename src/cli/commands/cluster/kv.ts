@@ -1,6 +1,5 @@
 import { isUtf8 } from 'node:buffer'
-import type { KvItem } from '../../../cluster/store/kv.ts'
-import { callAgent } from '../../../connect/api/agent-api.ts'
+import { createAgentClient } from '../../../connect/api/agent-client.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
 import {
@@ -19,21 +18,21 @@ type KvCommandOptions = {
   json?: boolean
 }
 
-const readItems = async (
-  query: Record<string, string>,
-  context: CommandContext,
-): Promise<{ index: string; items: KvItem[] }> =>
-  JSON.parse(
-    await callAgent('read the store', `/v1/kv?${new URLSearchParams(query)}`, undefined, context),
-  )
+const TIMEOUT = { timeoutMs: 60_000 }
+
+const storeReader = (context: CommandContext) =>
+  createAgentClient(context, 'read the store', TIMEOUT)
 
 const formatItem = ({ key, value }: { key: string; value: string | null }): string =>
   printable(value === null ? `${key} was removed` : `${key}=${value}`)
 
-const watch = async (prefix: string, json: boolean, context: CommandContext): Promise<never> => {
+const watch = async (
+  prefix: string,
+  json: boolean,
+  context: CommandContext,
+): Promise<undefined> => {
   let known = new Map<string, number>()
-  for (let index = 'first'; ; ) {
-    const result = await readItems({ prefix, watch: index }, context)
+  for await (const result of storeReader(context).watch('/v1/kv', { prefix })) {
     const epochs = new Map(result.items.map(({ key, epoch }) => [key, epoch]))
     const removed = [...known.keys()]
       .filter((key) => !epochs.has(key))
@@ -45,7 +44,6 @@ const watch = async (prefix: string, json: boolean, context: CommandContext): Pr
       context.out.line(json ? JSON.stringify(change) : formatItem(change))
     }
     known = epochs
-    index = result.index
   }
 }
 
@@ -81,7 +79,7 @@ export const kv = defineCommand<KvCommandOptions>({
     const { out } = context
     if (action === 'watch') return watch(key ?? '', json, context)
     if (action === 'ls') {
-      const { items } = await readItems({ prefix: key ?? '' }, context)
+      const { items } = await storeReader(context).get('/v1/kv', { prefix: key ?? '' })
       for (const line of json ? [JSON.stringify(items, null, 2)] : items.map(formatItem))
         out.line(line)
       return 0
@@ -89,10 +87,10 @@ export const kv = defineCommand<KvCommandOptions>({
     if (key === undefined) throw new CommandError('usage', `kv ${action} needs a key`)
     if (action !== 'get') {
       const body = { key, value: action === 'rm' ? null : await readValue(value, context) }
-      await callAgent(`write ${key}`, '/v1/kv', body, context)
+      await createAgentClient(context, `write ${key}`, TIMEOUT).post('/v1/kv', body)
       return 0
     }
-    const [item] = (await readItems({ key }, context)).items
+    const [item] = (await storeReader(context).get('/v1/kv', { key })).items
     if (!item)
       throw new CommandError('not-found', `there is no key ${key}`, {
         hint: 'to list them: serfnode kv ls',

@@ -2,7 +2,7 @@
 
 import type { ReplacementReport } from '../../../cluster/secret/replace/replace-secret.ts'
 import { decodeToken } from '../../../cluster/secret/token.ts'
-import { postToAgent } from '../../../connect/api/agent-api.ts'
+import { createAgentClient } from '../../../connect/api/agent-client.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { describeError } from '../../../lib/errors.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
@@ -16,13 +16,11 @@ export const replaceSecret = async (
   { exclude, json }: { exclude?: string[]; json?: boolean },
   context: CommandContext,
 ): Promise<void> => {
-  const request = {
-    operation: 'replace the secret',
-    path: '/v1/keys/replace',
+  const agent = createAgentClient(context, 'replace the secret', {
     timeoutMs: TIMEOUT_MS,
     hint: 'it is safe to run the command again, which finishes the replacement',
-  }
-  const report: ReplacementReport = JSON.parse(await postToAgent(request, { exclude }, context))
+  })
+  const report = await agent.post('/v1/keys/replace', { exclude })
   if (json) context.out.line(JSON.stringify(report, null, 2))
   else for (const line of describeReplacement(report)) context.out.line(printable(line))
 }
@@ -69,12 +67,10 @@ export const rejoin = async (context: CommandContext): Promise<void> => {
       hint: 'on a member with the new secret: serfnode token > FILE; then here: serfnode keys rejoin < FILE',
     })
   }
-  const request = {
-    operation: 'rejoin the cluster',
-    path: '/v1/keys/rejoin',
+  const agent = createAgentClient(context, 'rejoin the cluster', {
     timeoutMs: TIMEOUT_MS,
     hint: 'it may have worked anyway; check with: serfnode status',
-  }
-  await postToAgent(request, { token }, context)
+  })
+  await agent.post('/v1/keys/rejoin', { token })
   context.err.line('this node uses the new secret; other nodes on its engine follow by themselves')
 }

@@ -45,7 +45,7 @@ export const alertsLs = defineCommand<{ json?: boolean }>({
   runsIn: 'anywhere',
   run: async ({ json }, context) => {
     const { out, err } = context
-    const { alerts, receivers } = await (await connect(context)).get<AlertsView>('/v1/alerts')
+    const { alerts, receivers } = await (await connect(context)).get('/v1/alerts')
     if (json) {
       out.line(JSON.stringify({ alerts, receivers }, null, 2))
       return 0
@@ -70,9 +70,7 @@ export const alertsTest = defineCommand<{ json?: boolean }>({
   examples: [['serfnode alerts test', 'check the URLs after serfnode up']],
   runsIn: 'anywhere',
   run: async ({ json }, context) => {
-    const { receivers } = await (await connect(context)).ask<ApiBody<'AlertTest'>>(
-      '/v1/alerts/test',
-    )
+    const { receivers } = await (await connect(context)).post('/v1/alerts/test')
     if (receivers.length === 0)
       throw new CommandError('not-found', 'no project has a receiver of alerts', {
         hint: SETUP_HINT,

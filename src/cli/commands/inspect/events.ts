@@ -1,5 +1,6 @@
 import { join } from 'node:path'
-import { isLocalNode, openRemoteNode, readRemoteEvents } from '../../../connect/api/remote-node.ts'
+import { createMemberClient } from '../../../connect/api/agent-client.ts'
+import { isLocalNode } from '../../../connect/nodes/local-node.ts'
 import type { JournalEntry } from '../../../events/bus/journal.ts'
 import type { EventRecord } from '../../../events/bus/types.ts'
 import { CommandError } from '../../../lib/command-error.ts'
@@ -77,17 +78,9 @@ const printRemoteEvents = async (
   context: CommandContext,
 ): Promise<void> => {
   const printer = await createEventPrinter(options, context)
-  const remote = openRemoteNode(node, context)
-  const { signal } = context
-  try {
-    for await (const records of readRemoteEvents(remote, {
-      follow: options.follow ?? false,
-      signal,
-    })) {
-      printer.records(records)
-    }
-  } finally {
-    remote.close()
+  for await (const { events } of createMemberClient(context, node).watch('/v1/events')) {
+    printer.records(events)
+    if (!options.follow) return
   }
 }
 

@@ -1,5 +1,6 @@
 import { join } from 'node:path'
-import { isLocalNode, openRemoteNode } from '../../../connect/api/remote-node.ts'
+import { createMemberClient } from '../../../connect/api/agent-client.ts'
+import { isLocalNode } from '../../../connect/nodes/local-node.ts'
 import type { HandlerReport } from '../../../events/handlers/types.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { readFileIfExists } from '../../../lib/files.ts'
@@ -107,12 +108,8 @@ const fetchReports = async (
   if (node === undefined || (await isLocalNode(node, context))) {
     return parseReports(await readFileIfExists(join(context.runDir, 'handlers.json')))
   }
-  const remote = openRemoteNode(node, context)
-  try {
-    return (await remote.json<{ handlers: HandlerReport[] }>('/handlers')).handlers
-  } finally {
-    remote.close()
-  }
+  const remote = createMemberClient(context, node)
+  return (await remote.get('/v1/handlers')).handlers
 }
 
 export const handlers = defineCommand<HandlersCommandOptions>({

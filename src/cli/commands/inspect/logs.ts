@@ -1,5 +1,6 @@
-import { isLocalNode, openRemoteNode } from '../../../connect/api/remote-node.ts'
+import { createMemberClient } from '../../../connect/api/agent-client.ts'
 import { findGateway, findMembers } from '../../../connect/nodes/gateway.ts'
+import { isLocalNode } from '../../../connect/nodes/local-node.ts'
 import { findNodes, isOnEngine } from '../../../connect/nodes/nodes.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { fetchMachines } from '../../../operations/inspect/fetch-machines.ts'
@@ -61,9 +62,9 @@ const printMemberLogs = async (
   const machines = await fetchMachines(context)
   const request = { child, ...toLogRange(options), follow: options.follow ?? false, signal }
   const print = async ({ id, name }: { id: string; name: string }): Promise<void> => {
-    const remote = openRemoteNode(id, context)
+    const remote = createMemberClient(context, id)
     const source = { node: name, machine: displayName(machines, name) }
-    await printRemoteLogs(remote, { ...request, ...source }, printer).finally(remote.close)
+    await printRemoteLogs(remote, { ...request, ...source }, printer)
   }
   await Promise.all(members.map(print))
   return signal.aborted ? 130 : 0

@@ -1,4 +1,6 @@
 import { join } from 'node:path'
+import { createMemberClient } from '../../../connect/api/agent-client.ts'
+import { isLocalNode } from '../../../connect/nodes/local-node.ts'
 import { findNodes, HOST_ROLE, isOnEngine, resolveNode } from '../../../connect/nodes/nodes.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { readFileIfExists } from '../../../lib/files.ts'
@@ -52,18 +54,13 @@ const fetchMemberNode = async (
   node: string,
   context: CommandContext,
 ): Promise<EngineNodeView[]> => {
-  const { isLocalNode, openRemoteNode } = await import('../../../connect/api/remote-node.ts')
   if (await isLocalNode(node, context)) return listLocalNodes(context)
   const { fetchRemoteStatus, inferNodeContainer } = await import(
     '../../../operations/inspect/remote-status.ts'
   )
-  const remote = openRemoteNode(node, context)
-  try {
-    const status = await fetchRemoteStatus(remote)
-    return [toNodeView(status, inferNodeContainer(status))]
-  } finally {
-    remote.close()
-  }
+  const remote = createMemberClient(context, node)
+  const status = await fetchRemoteStatus(remote)
+  return [toNodeView(status, inferNodeContainer(status))]
 }
 
 const listLocalNodes = async (context: CommandContext): Promise<EngineNodeView[]> => {

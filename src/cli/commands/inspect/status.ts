@@ -1,4 +1,5 @@
-import { isLocalNode, openRemoteNode } from '../../../connect/api/remote-node.ts'
+import { createMemberClient } from '../../../connect/api/agent-client.ts'
+import { isLocalNode } from '../../../connect/nodes/local-node.ts'
 import { collectNodeReport, type NodeReport } from '../../../operations/inspect/collect-report.ts'
 import { fetchMachinesForReport } from '../../../operations/inspect/fetch-machines.ts'
 import { fetchRemoteReport } from '../../../operations/inspect/remote-status.ts'
@@ -19,12 +20,8 @@ const fetchReport = async (
   context: CommandContext,
 ): Promise<NodeReport> => {
   if (node === undefined || (await isLocalNode(node, context))) return collectNodeReport(context)
-  const remote = openRemoteNode(node, context)
-  try {
-    return await fetchRemoteReport(remote)
-  } finally {
-    remote.close()
-  }
+  const remote = createMemberClient(context, node)
+  return await fetchRemoteReport(remote)
 }
 
 export const status = defineCommand<StatusCommandOptions>({

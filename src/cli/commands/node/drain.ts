@@ -1,6 +1,6 @@
-import { drainViaAgent } from '../../../connect/api/agent-api.ts'
-import { isLocalNode } from '../../../connect/api/remote-node.ts'
+import { createAgentClient } from '../../../connect/api/agent-client.ts'
 import { findHost, isHostNode } from '../../../connect/nodes/find-host.ts'
+import { isLocalNode } from '../../../connect/nodes/local-node.ts'
 import { findNodes, isOnEngine, resolveNode } from '../../../connect/nodes/nodes.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { drainHost } from '../../../operations/hosts/drain-host.ts'
@@ -8,6 +8,9 @@ import { setHostDrained } from '../../../operations/hosts/follow-moves.ts'
 import { argument, type CommandContext, defineCommand } from '../../command.ts'
 import { runInNode } from '../../forward/run-in-node.ts'
 import { withDataOption } from '../../options/hosts.ts'
+
+/** Children may take a long time to stop. */
+const DRAIN_TIMEOUT_MS = 600_000
 
 type DrainCommandOptions = { node?: string; withData?: boolean }
 
@@ -43,7 +46,10 @@ const createRun =
         hint: `on its host: serfnode ${verb} ${node}`,
       })
     }
-    await drainViaAgent(verb, context)
+    await createAgentClient(context, `${verb} the node`, {
+      timeoutMs: DRAIN_TIMEOUT_MS,
+      hint: 'it may still be in progress; check with: serfnode ps',
+    }).post(`/v1/${verb}`)
     return 0
   }
 

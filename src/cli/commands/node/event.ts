@@ -1,4 +1,6 @@
-import { emitViaAgent, isAgentDown } from '../../../connect/api/agent-api.ts'
+import { encodePayload } from '../../../api/client/payloads.ts'
+import { createAgentClient } from '../../../connect/api/agent-client.ts'
+import { isAgentDown } from '../../../connect/api/node-error.ts'
 import { openSerf } from '../../../connect/open-serf.ts'
 import {
   checkEvent,
@@ -40,7 +42,9 @@ export const event = defineCommand<EventCommandOptions>({
     }
     try {
       // Go through the agent, which enforces the rate limit for the whole node.
-      await emitViaAgent(name, bytes, context)
+      await createAgentClient(context, 'send the event', {
+        hint: 'it may have been sent anyway; check with: serfnode events',
+      }).post('/v1/events', { name, ...encodePayload(bytes) })
       return 0
     } catch (error) {
       if (!isAgentDown(error)) throw error

@@ -1,5 +1,5 @@
-import { leadViaAgent } from '../../../connect/api/agent-api.ts'
-import { isLocalNode } from '../../../connect/api/remote-node.ts'
+import { createAgentClient } from '../../../connect/api/agent-client.ts'
+import { isLocalNode } from '../../../connect/nodes/local-node.ts'
 import { findNodes, isOnEngine, selectRunningNode } from '../../../connect/nodes/nodes.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { argument, type CommandContext, defineCommand, jsonOption } from '../../command.ts'
@@ -28,13 +28,16 @@ const leadFromInside = async (
   name: string | undefined,
   context: CommandContext,
 ): Promise<string> => {
-  const result = await leadViaAgent(context, async ({ role }) => {
-    if (name === undefined || name === role || (await isLocalNode(name, context))) return
+  const agent = createAgentClient(context, 'lead the role', {
+    hint: 'it may have worked anyway; check with: serfnode status',
+  })
+  const { role } = await agent.get('/v1/node')
+  if (name !== undefined && name !== role && !(await isLocalNode(name, context))) {
     throw new CommandError('usage', `this node has the role ${role}, not ${name}`, {
       hint: 'a node can only lead its own role',
     })
-  })
-  return JSON.stringify(result)
+  }
+  return JSON.stringify(await agent.post('/v1/lead'))
 }
 
 export const lead = defineCommand<LeadCommandOptions>({

@@ -1,5 +1,5 @@
 import { Agent, type AgentOptions } from 'node:http'
-import type { Duplex } from 'node:stream'
+import { Duplex } from 'node:stream'
 
 /**
  * An HTTP agent that gets its connections from `open`. Without `keepAlive` it closes each after its
@@ -18,3 +18,22 @@ export const createAsyncHttpAgent = (
       open().then((socket) => done(null, socket), done)
     },
   })
+
+/** A stream with the methods that `node:http` calls on a socket. */
+export class VirtualSocket extends Duplex {
+  setTimeout(): this {
+    return this
+  }
+  setKeepAlive(): this {
+    return this
+  }
+  setNoDelay(): this {
+    return this
+  }
+  ref(): this {
+    return this
+  }
+  unref(): this {
+    return this
+  }
+}

@@ -1,5 +1,5 @@
 import type { ChildProcessWithoutNullStreams } from 'node:child_process'
-import { Duplex } from 'node:stream'
+import { VirtualSocket } from './agent.ts'
 
 const MAX_STDERR_CHARS = 8 << 10
 
@@ -7,7 +7,7 @@ const MAX_STDERR_CHARS = 8 << 10
  * A program's stdin and stdout as one socket. If the program fails, `explain` builds the socket's
  * error from the exit code and stderr.
  */
-export class ProgramSocket extends Duplex {
+export class ProgramSocket extends VirtualSocket {
   readonly #child: ChildProcessWithoutNullStreams
 
   constructor(
@@ -50,21 +50,12 @@ export class ProgramSocket extends Duplex {
     done(error)
   }
 
-  // The other socket methods that node:http calls. An idle socket must not keep the process alive.
-  setTimeout(): this {
-    return this
-  }
-  setKeepAlive(): this {
-    return this
-  }
-  setNoDelay(): this {
-    return this
-  }
-  ref(): this {
+  // An idle socket must not keep the process alive.
+  override ref(): this {
     this.#child.ref()
     return this
   }
-  unref(): this {
+  override unref(): this {
     this.#child.unref()
     return this
   }

@@ -1,0 +1,41 @@
+import { createServer } from 'node:http'
+import { Duplex, PassThrough, type Readable } from 'node:stream'
+import { text } from 'node:stream/consumers'
+import { createFrameDecoder, encodeFrame, FRAME } from '../../src/connect/bridge/frames.ts'
+
+type FakeRequest = { container: string; method: string; path: string; body: string }
+
+/** The `execStream` of an engine whose nodes respond with `answer`. If that throws, the exec fails. */
+export const fakeBridge =
+  (answer: (request: FakeRequest) => unknown) =>
+  async (container: string, { stdin }: { stdin: Readable }) => {
+    const output = new PassThrough({ objectMode: true })
+    const server = createServer(async (request, response) => {
+      const { method = '', url: path = '' } = request
+      try {
+        response.end(
+          JSON.stringify(await answer({ container, method, path, body: await text(request) })),
+        )
+      } catch (error) {
+        output.destroy(error as Error)
+      }
+    })
+    const sockets = new Map<number, Duplex>()
+    const accept = (channel: number): void => {
+      const write = (data: Buffer, _: string, done: () => void) =>
+        output.write(
+          { stream: 'stdout', data: encodeFrame({ channel, type: FRAME.data, data }) },
+          done,
+        )
+      sockets.set(channel, new Duplex({ read: () => {}, write }))
+      server.emit('connection', sockets.get(channel))
+    }
+    const decode = createFrameDecoder()
+    stdin.on('data', (chunk: Buffer) => {
+      for (const { channel, type, data } of decode(chunk)) {
+        if (type === FRAME.open) accept(channel)
+        if (type === FRAME.data) sockets.get(channel)?.push(data)
+      }
+    })
+    return { output }
+  }
