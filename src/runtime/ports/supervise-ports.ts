@@ -9,7 +9,7 @@ import { createWaker } from '../../lib/async.ts'
 import { describeError } from '../../lib/errors.ts'
 import type { Logger } from '../../lib/log.ts'
 import { isLoopback } from '../../lib/net.ts'
-import { splitServiceKey } from '../../lib/replica-key.ts'
+import { toServiceKey } from '../../lib/replica-key.ts'
 import { backoffMs, monotonicNow, pollUntil } from '../../lib/time.ts'
 import type { HostPort } from '../../spec/service/host-ports.ts'
 import { ignoreNotFound } from '../remove-container.ts'
@@ -150,12 +150,19 @@ export const supervisePorts = (options: SupervisePortsOptions) => {
     await Promise.all([watcher, opener.settle(), table.close()])
   }
 
-  /** The table will change as soon as a replica of a new version runs. */
-  const expectsReplica = (next: DesiredPorts): boolean => {
-    const [project, name] = splitServiceKey(next.service)
-    const isHere = Boolean(assignments[project]?.services[name]?.numbers.length)
+  /** The table will change as soon as the container of a new version runs. */
+  const expectsReplica = (
+    next: DesiredPorts,
+    { rollout, replicas }: PortsInput['observed'],
+  ): boolean => {
+    const isCreated = rollout.replicas.some(
+      (replica) =>
+        replica.intent === 'run' &&
+        toServiceKey(replica.project, replica.service) === next.service &&
+        replicas.get(replica.id)?.container,
+    )
     const isExternal = next.ports.some(({ address }) => !isLoopback(address))
-    if (!isHere || !isExternal || next.owner !== 'forwarders') return false
+    if (!isCreated || !isExternal || next.owner !== 'forwarders') return false
     const isNew = expected.get(next.service) !== next.version
     expected.set(next.service, next.version)
     return isNew
@@ -174,7 +181,7 @@ export const supervisePorts = (options: SupervisePortsOptions) => {
       desired = next
       for (const key of expected.keys())
         if (!next.some(({ service }) => service === key)) expected.delete(key)
-      if (next.filter(expectsReplica).length > 0) table.prepare()
+      if (next.filter((ports) => expectsReplica(ports, input.observed)).length > 0) table.prepare()
     },
     /** By service key. */
     statuses: (): Map<string, ServicePorts> =>
