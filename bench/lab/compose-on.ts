@@ -19,5 +19,14 @@ export const composeOn = async (
     compose: [await realCompose(), '-f', fileOf('theirs', 18_082)],
   }
   return (tool: Tool, argv: readonly string[], variables: readonly string[] = []) =>
-    host.exec(['env', '-u', 'NODE_EXTRA_CA_CERTS', ...variables, ...lines[tool], ...argv])
+    host.exec([
+      'env',
+      '-C',
+      folder,
+      '-u',
+      'NODE_EXTRA_CA_CERTS',
+      ...variables,
+      ...lines[tool],
+      ...argv,
+    ])
 }

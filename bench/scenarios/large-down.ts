@@ -7,6 +7,8 @@ import { composeOn } from '../lab/compose-on.ts'
 import { withLab } from '../lab/with-lab.ts'
 
 const FIRST_PORT = 18_100
+/** More starts at once can keep a small machine's engine from answering. */
+const BATCH = 20
 
 const measure = async (context: ScenarioContext, lab: Lab) => {
   const [services, ports] = [context.amount(80, 4), context.amount(20, 2)]
@@ -22,7 +24,10 @@ const measure = async (context: ScenarioContext, lab: Lab) => {
       "the whole command; the containers exit at once. Serfnode also removes a forwarder for each port, and the host's node and router",
     runs: 1,
     atMost: 1.5,
-    prepare: (tool) => compose(tool, ['up', '-d']),
+    prepare: async (tool) => {
+      const names = ['web', ...more.map(([name]) => `${name}`)]
+      while (names.length > 0) await compose(tool, ['up', '-d', ...names.splice(0, BATCH)])
+    },
     run: (tool) =>
       compose(tool, ['down']).catch((error: unknown) => {
         if (tool !== 'compose' || !`${error}`.includes('has active endpoints')) throw error
