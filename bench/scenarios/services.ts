@@ -28,7 +28,7 @@ const measureStarts = async (
   second: ComposeProject,
 ): Promise<Figure[]> => {
   const times = { first: [], second: [], compose: [] } as Record<string, number[]>
-  for (let run = 1; run <= context.runs(5); run += 1) {
+  for (let run = 1; run <= context.runs(3); run += 1) {
     context.note(`up, run ${run}`)
     times['first']?.push(await timed(() => first.serfnode('up'), first.untilResponds))
     times['second']?.push(await timed(() => second.serfnode('up'), second.untilResponds))

@@ -64,7 +64,7 @@ export const start: Scenario = {
     }
 
     const [nodes, plain]: [number[], number[]] = [[], []]
-    for (let run = 1; run <= context.runs(10); run += 1) {
+    for (let run = 1; run <= context.runs(7); run += 1) {
       context.note(`run ${run}`)
       plain.push(await plainStart(context, run))
       nodes.push(await nodeStart(run))
