@@ -47,7 +47,7 @@ const childActionRoute = (action: 'restart' | 'stop' | 'start', summary: string)
   statuses: {
     204: 'Done.',
     ...NO_CHILD,
-    409: 'The child has no container at the moment, or the Docker engine refused.',
+    409: 'The child has no container at the moment, a hook of a replica has failed, or the Docker engine refused.',
   },
   handle: async (request) => {
     await request.api.children[action](requireChild(request).name)

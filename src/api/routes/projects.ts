@@ -151,12 +151,12 @@ export const projectRoutes: readonly Route[] = [
     method: 'POST',
     path: '/v1/projects/{project}/replicas',
     right: 'run',
-    summary: 'Keeps replicas of this host stopped, starts them again, or removes stopped ones.',
+    summary: 'Stops, starts or restarts replicas of this host, or removes stopped ones.',
     body: { schema: ProjectReplicasBodySchema },
     statuses: {
-      204: 'The host has saved the change.',
+      204: 'The host has saved the change. After `shutdown` or `restart`, the container has stopped or restarted.',
       404: 'This node runs no services, or there is no such replica.',
-      409: 'A replica is not on this host, or one to remove is not stopped.',
+      409: 'A replica is not on this host, its `pre_stop` has failed, or one to remove is not stopped.',
     },
     handle: async (request, body) => {
       await requireProjects(request).controlReplicas(request.params['project'] ?? '', body)

@@ -126,15 +126,24 @@ export const ProjectRollbackBodySchema = v.strictObject({
   release: v.optional(
     described(ShortStringSchema, 'The `id` of a release. Default: the previous stable version.'),
   ),
+  queue: v.optional(
+    described(
+      v.array(ShortStringSchema),
+      'The services, as `PROJECT/NAME`, that the caller rolls back next. They are only marked as `queued`.',
+    ),
+  ),
   user: UserSchema,
 })
 
 export const ProjectReplicasBodySchema = v.strictObject({
   action: described(
-    v.picklist(['stop', 'start', 'remove']),
-    '`stop` sends no signal: it keeps the replica stopped if it has no running container, or if that exits within a minute.',
+    v.picklist(['stop', 'start', 'remove', 'shutdown', 'restart']),
+    '`stop` sends no signal: it keeps the replica stopped if it has no running container, or if that exits within a minute. `shutdown` and `restart` run `pre_stop` and send the stop signal, and go on if the caller disconnects.',
   ),
   replicas: v.array(v.strictObject({ service: ShortStringSchema, number: CountSchema })),
+  timeout_s: v.optional(
+    described(CountSchema, 'With `shutdown` and `restart`: replaces the grace period.'),
+  ),
   after_dependencies: v.optional(
     described(v.boolean(), 'With `start`: `depends_on` applies even to a replica that has run.'),
   ),

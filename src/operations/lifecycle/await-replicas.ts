@@ -1,11 +1,9 @@
 import { describeUnreachable, isHostReachable } from '../../connect/engine/host-engines.ts'
 import { deadlineSignal } from '../../lib/time.ts'
+import type { Verdict } from '../../runtime/replicas/start-verdict.ts'
 import type { PlacementView, ReplicaView } from '../../views/placement-view.ts'
 import type { ReplicaControl } from './replica-control.ts'
 import { findView, type ReplicaProblem, type ReplicaTarget, targetName } from './replica-target.ts'
-
-/** True: the replica has arrived. False: not yet. A text says why it never will. */
-export type Verdict = boolean | string
 
 type Expectation = {
   judge(view: ReplicaView, target: ReplicaTarget): Verdict | Promise<Verdict>
@@ -54,11 +52,6 @@ const findHostProblem = (view: ReplicaView, { hosts }: PlacementView): string | 
       : `is on ${host.name}, which ${describeUnreachable(host)}`
   return view.stuck && `has no host: ${view.stuck}`
 }
-
-/** Whether the replica's state is newer than the one from before the command. */
-export const hasChanged = ({ status }: ReplicaView, { view }: ReplicaTarget): boolean =>
-  status !== undefined &&
-  (status.state !== view?.status?.state || status.since !== view.status.since)
 
 /** Why a waiting replica will not start without help, if so. */
 export const findStartObstacle = async (

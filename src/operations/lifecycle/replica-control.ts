@@ -1,7 +1,11 @@
 // The connection through which a command finds replicas, asks their hosts, and watches the result.
 import type { ApiBody } from '../../api/schema/components.ts'
 import { createHostClient, type HostClient } from '../../connect/api/host-client.ts'
-import type { ClusterEngines, HostEngine } from '../../connect/engine/cluster-engines.ts'
+import {
+  type ClusterEngines,
+  type HostEngine,
+  toHostEngines,
+} from '../../connect/engine/cluster-engines.ts'
 import { findHostNode } from '../../connect/nodes/find-host.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { describeError } from '../../lib/errors.ts'
@@ -90,6 +94,15 @@ export const createReplicaControl = (cluster: ClusterEngines, context: Operation
       }
     },
   }
+}
+
+/** For a caller that has reached a host's node already. */
+export const openReplicaControl = async (
+  node: HostClient,
+  context: OperationContext,
+): Promise<ReplicaControl> => {
+  const placement = await node.hosts()
+  return createReplicaControl({ node, placement, engines: toHostEngines(node, placement) }, context)
 }
 
 /** Turns a failure into a problem of these targets, so that the command goes on with the others. */

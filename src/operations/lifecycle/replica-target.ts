@@ -2,7 +2,7 @@
 
 import type { HostEngine } from '../../connect/engine/cluster-engines.ts'
 import { describeUnreachable } from '../../connect/engine/host-engines.ts'
-import { OUTCOMES_CAPABILITY } from '../../spec/service/capabilities.ts'
+import { LIFECYCLE_CAPABILITY, OUTCOMES_CAPABILITY } from '../../spec/service/capabilities.ts'
 import { isFinalState } from '../../spec/task/status.ts'
 import type { HostView, PlacementView, ReplicaView } from '../../views/placement-view.ts'
 import { replicaReason } from '../../views/text/replica-labels.ts'
@@ -94,9 +94,15 @@ export const isAtRest = (target: ReplicaTarget): boolean =>
 
 export const isJob = ({ view }: ReplicaTarget): boolean => view?.run !== undefined
 
+const hostCan =
+  (capability: string) =>
+  ({ host, engine }: ReplicaTarget): boolean =>
+    engine !== undefined && (host?.capabilities?.includes(capability) ?? false)
+
 /** A host of an older release knows only what is done to its containers. */
-export const takesRequests = ({ host, engine }: ReplicaTarget): boolean =>
-  engine !== undefined && (host?.capabilities?.includes(OUTCOMES_CAPABILITY) ?? false)
+export const takesRequests = hostCan(OUTCOMES_CAPABILITY)
+
+export const isStoppedByHost = hostCan(LIFECYCLE_CAPABILITY)
 
 /** What kept a command from acting on a replica. */
 export type ReplicaProblem = {

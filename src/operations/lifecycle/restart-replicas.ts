@@ -1,12 +1,19 @@
 import { parseEngineTime } from '../../runtime/observed-container.ts'
+import { judgeHooks } from '../../runtime/replicas/start-verdict.ts'
 import type { ProjectContainer } from '../containers/project-containers.ts'
 import { awaitReplicas } from './await-replicas.ts'
-import { beforeStop, hasPostStart, judgeHooks, splitAtPreStart } from './hooks.ts'
+import { hasPostStart, splitAtPreStart } from './hooks.ts'
 import { attempt, type ReplicaControl } from './replica-control.ts'
-import { hasProcess, type ReplicaProblem, type ReplicaTarget } from './replica-target.ts'
+import {
+  hasProcess,
+  isStoppedByHost,
+  type ReplicaProblem,
+  type ReplicaTarget,
+} from './replica-target.ts'
 import { dependsOn, inStartOrder, type ServiceLinks } from './service-graph.ts'
 import { startAtOnce } from './start-replicas.ts'
-import { readGraceS, type StopOptions } from './stop-replicas.ts'
+import type { StopOptions } from './stop-replicas.ts'
+import { stopByEngine, stopByHost } from './stop-with-hooks.ts'
 
 export type RestartOptions = StopOptions & {
   /** Each service with the dependencies that have `restart: true`. */
@@ -32,7 +39,7 @@ export const restartReplicas = async (
   const groups = inStartOrder(targets, await control.services())
   const problems: ReplicaProblem[] = []
   for (const group of isRolling
-    ? groups.flat().map((target) => [target])
+    ? unreadyFirst(groups.flat()).map((target) => [target])
     : groups.flatMap(splitAtPreStart)) {
     problems.push(...(await Promise.all(group.map(restart))).flat())
     // Going on might take down what still works. A replica that is out of reach was not touched.
@@ -41,19 +48,28 @@ export const restartReplicas = async (
   return problems
 }
 
+/**
+ * Orders the replicas of each service. One that is not ready may be left from an interrupted
+ * restart, and the others must serve until it is back.
+ */
+export const unreadyFirst = (targets: readonly ReplicaTarget[]): ReplicaTarget[] => {
+  const serviceIndex = ({ project, service }: ReplicaTarget): number =>
+    targets.findIndex((each) => each.project === project && each.service === service)
+  const readiness = ({ view }: ReplicaTarget): number => (view?.ready ? 1 : 0)
+  return targets.toSorted(
+    (a, b) => serviceIndex(a) - serviceIndex(b) || readiness(a) - readiness(b),
+  )
+}
+
 const restartReplica = async (
   control: ReplicaControl,
   target: ReplicaTarget,
   { timeoutS, isAwaited }: { timeoutS: number | undefined; isAwaited: boolean },
 ): Promise<ReplicaProblem[]> => {
   const running = target.containers.find(hasProcess)
-  let startedAt = 0
-  const problems = running
-    ? await attempt([target], control.context, async () => {
-        await beforeStop(running, control.context.signal)
-        startedAt = await restartContainer(running, timeoutS)
-      })
-    : await startAtOnce(control, [target])
+  const { problems, startedAt } = running
+    ? await restartContainer(control, target, running, timeoutS)
+    : { problems: await startAtOnce(control, [target]), startedAt: 0 }
   if (problems.length > 0 || !(isAwaited || (running && hasPostStart(running)))) return problems
   const notReady = 'was started and is not ready'
   return awaitReplicas(control, [target], {
@@ -68,16 +84,24 @@ const restartReplica = async (
   })
 }
 
-/** Resolves to the time of the new start, in Unix ms. */
+/** `startedAt` is the time of the new start, in Unix ms. */
 const restartContainer = async (
+  control: ReplicaControl,
+  target: ReplicaTarget,
   container: ProjectContainer,
-  timeoutS?: number,
-): Promise<number> => {
-  const { docker, containerId } = container
-  await docker.restartContainer(containerId, {
-    timeoutS: timeoutS ?? (await readGraceS(container)),
-  })
-  const { State } = await docker.inspectContainer(containerId)
-  // The engine may date the exit of a very short run before its start.
-  return parseEngineTime(State.Running ? State.StartedAt : State.FinishedAt)
+  timeoutS: number | undefined,
+): Promise<{ problems: ReplicaProblem[]; startedAt: number }> => {
+  const { context } = control
+  const stop = { action: 'restart', timeoutS } as const
+  const failures = isStoppedByHost(target)
+    ? await stopByHost(control, [target], stop)
+    : await attempt([target], context, () => stopByEngine(container, stop, context.signal))
+  let startedAt = 0
+  const readStart = async (): Promise<void> => {
+    const { State } = await container.docker.inspectContainer(container.containerId)
+    // The engine may date the exit of a very short run before its start.
+    startedAt = parseEngineTime(State.Running ? State.StartedAt : State.FinishedAt)
+  }
+  const problems = failures.length > 0 ? failures : await attempt([target], context, readStart)
+  return { problems, startedAt }
 }

@@ -1,13 +1,12 @@
 // `up` starts again what was at rest before it. Storing an unchanged spec does not do that.
 
 import type { HostClient } from '../../connect/api/host-client.ts'
-import { toHostEngines } from '../../connect/engine/cluster-engines.ts'
 import type { Progress } from '../../lib/terminal/progress.ts'
 import { isJob, type ServiceSpec } from '../../spec/service/service-spec.ts'
 import { isFinalState, type TaskStatus } from '../../spec/task/status.ts'
 import type { ServiceView } from '../../views/service-view.ts'
 import type { OperationContext } from '../context.ts'
-import { assertNoProblems, createReplicaControl } from './replica-control.ts'
+import { assertNoProblems, openReplicaControl } from './replica-control.ts'
 import { startReplicas } from './start-replicas.ts'
 
 type Specs = Readonly<Record<string, ServiceSpec>>
@@ -45,9 +44,7 @@ export const prepareResume = async (
   return async (settled) => {
     if (!settled.some(({ name, replicas }) => replicas.some((each) => isDue(name, each))))
       return false
-    const placement = await host.hosts()
-    const cluster = { node: host, placement, engines: toHostEngines(host, placement) }
-    const control = createReplicaControl(cluster, context)
+    const control = await openReplicaControl(host, context)
     const targets = (await control.targets({ project })).filter(({ service, view }) =>
       isDue(service, view?.status),
     )

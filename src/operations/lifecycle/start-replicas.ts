@@ -1,9 +1,8 @@
 // Starts replicas that are not running. A newer host does it itself, so that it can create a missing
 // container, write the files and run the hooks. On an older one the CLI starts the container.
-import { hasCode, lastReason } from '../../spec/task/reason-code.ts'
-import type { ReplicaView } from '../../views/placement-view.ts'
-import { awaitReplicas, findStartObstacle, hasChanged, type Verdict } from './await-replicas.ts'
-import { awaitsHooksOf, judgeHooks, splitAtPreStart } from './hooks.ts'
+import { judgeStart } from '../../runtime/replicas/start-verdict.ts'
+import { awaitReplicas, findStartObstacle } from './await-replicas.ts'
+import { awaitsHooksOf, splitAtPreStart } from './hooks.ts'
 import { attemptEach, type ReplicaControl, withoutProblems } from './replica-control.ts'
 import {
   hostTooOld,
@@ -68,9 +67,7 @@ export const startAtOnce = async (
   )
   const unconfirmed = await awaitReplicas(control, withoutProblems(idle, problems), {
     judge: async (view, target) =>
-      (await findStartObstacle(control, view)) ??
-      judgeHooks(view.status) ??
-      (hasChanged(view, target) && judgeStart(view)),
+      (await findStartObstacle(control, view)) ?? judgeStart(view.status, target.view?.status),
     timeoutMs: remainingMs(deadline),
     timeoutText: 'has not started in time',
   })
@@ -95,14 +92,6 @@ const findStartProblem = (target: ReplicaTarget): ReplicaProblem | [] => {
   }
   const hint = `run it again with: serfnode up ${target.service}`
   return { target, message: `${targetName(target)} is a job whose container is gone`, hint }
-}
-
-/** As in Compose, a container that exits right away has started all the same. */
-const judgeStart = ({ status }: ReplicaView): Verdict => {
-  const { state = '', last_reason: reason = '' } = status ?? {}
-  if (state === 'backoff')
-    return hasCode(lastReason(status), 'exit') || `could not start: ${reason}`
-  return ['running', 'paused', 'done', 'failed', 'stopped'].includes(state)
 }
 
 /** Waits until the replicas get connections or have completed, and fails for one that exits. */

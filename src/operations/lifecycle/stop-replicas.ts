@@ -1,26 +1,25 @@
-// Stops and kills replicas. The CLI signals the containers itself, which a host of any release
-// understands. It first sends the stop request to a newer host, so that a replica without a running
-// container stays stopped too.
+// Stops and kills replicas. A host stops its own. For a kill, and on an older host, the command signals
+// the containers, after it has asked the host to keep the replicas stopped.
 import { constants } from 'node:os'
 import { isDockerError } from '../../drivers/docker/errors.ts'
-import { inspectIfExists } from '../../drivers/docker/inspect.ts'
-import { DEFAULT_GRACE_S, ignoreNotFound } from '../../runtime/remove-container.ts'
+import { ignoreNotFound } from '../../runtime/remove-container.ts'
 import { isFinalState } from '../../spec/task/status.ts'
 import { listEngineContainers, type ProjectContainer } from '../containers/project-containers.ts'
 import { awaitReplicas } from './await-replicas.ts'
-import { beforeStop } from './hooks.ts'
 import { attemptEach, type ReplicaControl, withoutProblems } from './replica-control.ts'
 import {
   hasProcess,
   hostTooOld,
   isAtRest,
   isRunning,
+  isStoppedByHost,
   outOfReach,
   type ReplicaProblem,
   type ReplicaTarget,
   takesRequests,
 } from './replica-target.ts'
 import { inStartOrder } from './service-graph.ts'
+import { stopByEngine, stopByHost } from './stop-with-hooks.ts'
 
 export type StopOptions = {
   /** Default: the service's `stop_grace_period`. */
@@ -40,26 +39,20 @@ export const stopReplicas = async (
   { timeoutS, onDone }: StopOptions = {},
 ): Promise<ReplicaProblem[]> => {
   const problems: ReplicaProblem[] = []
-  const stop = async (container: ProjectContainer): Promise<void> => {
-    await beforeStop(container, control.context.signal)
-    await stopContainer(container, timeoutS)
-  }
+  const stop = { action: 'shutdown', timeoutS } as const
   for (const group of inStartOrder(targets, await control.services()).toReversed()) {
-    problems.push(...(await halt(control, group, stop)))
+    const others = group.filter((target) => !isStoppedByHost(target))
+    const failures = await Promise.all([
+      stopByHost(control, group.filter(isStoppedByHost), stop),
+      halt(control, others, (container) => stopByEngine(container, stop, control.context.signal)),
+    ])
+    problems.push(...(await confirmStops(control, group, failures.flat())))
     for (const target of withoutProblems(group, problems)) onDone?.(target)
   }
   return problems
 }
 
-const stopContainer = async (container: ProjectContainer, timeoutS?: number): Promise<void> => {
-  const grace = timeoutS ?? (await readGraceS(container))
-  await ignoreNotFound(container.docker.stopContainer(container.containerId, { timeoutS: grace }))
-}
-
-export const readGraceS = async ({ docker, containerId }: ProjectContainer): Promise<number> =>
-  (await inspectIfExists(docker, containerId))?.Config.StopTimeout ?? DEFAULT_GRACE_S
-
-/** Ends the containers with `end`, and waits until the replicas are seen to be stopped. */
+/** Ends the containers with `end`, and has their hosts keep them stopped. */
 const halt = async (
   control: ReplicaControl,
   targets: readonly ReplicaTarget[],
@@ -79,17 +72,22 @@ const halt = async (
         Promise.all(containers.filter(hasProcess).map((container) => end(container, target))),
       ),
   )
-  const unconfirmed = await awaitReplicas(
-    control,
-    withoutProblems(told, [...problems, ...failures]),
-    {
-      judge: ({ status }) => isFinalState(status?.state),
-      timeoutMs: REPORT_TIMEOUT_MS,
-      timeoutText: 'has not stopped',
-    },
-  )
-  return [...problems, ...failures, ...unconfirmed]
+  return [...problems, ...failures]
 }
+
+/** Adds to `problems` the other replicas that are not seen to be stopped. */
+const confirmStops = async (
+  control: ReplicaControl,
+  targets: readonly ReplicaTarget[],
+  problems: readonly ReplicaProblem[],
+): Promise<ReplicaProblem[]> => [
+  ...problems,
+  ...(await awaitReplicas(control, withoutProblems(targets.filter(takesRequests), problems), {
+    judge: ({ status }) => isFinalState(status?.state),
+    timeoutMs: REPORT_TIMEOUT_MS,
+    timeoutText: 'has not stopped',
+  })),
+]
 
 const findStopProblem = (target: ReplicaTarget): ReplicaProblem | [] => {
   if (isAtRest(target) || takesRequests(target)) return []
@@ -123,7 +121,7 @@ export const killReplicas = async (
 ): Promise<ReplicaProblem[]> => {
   const problems =
     signalNumber(signal) === SIGKILL
-      ? await halt(control, targets, killForGood)
+      ? await confirmStops(control, targets, await halt(control, targets, killForGood))
       : await sendSignal(control, targets, signal)
   for (const target of withoutProblems(targets, problems)) onDone?.(target)
   return problems
@@ -132,7 +130,7 @@ export const killReplicas = async (
 /** An older host would take SIGKILL for a crash, and restart the container. */
 const killForGood = (container: ProjectContainer, target: ReplicaTarget): Promise<void> =>
   target.view && !takesRequests(target)
-    ? stopContainer(container, 0)
+    ? ignoreNotFound(container.docker.stopContainer(container.containerId, { timeoutS: 0 }))
     : killContainer(container, 'SIGKILL')
 
 const sendSignal = async (

@@ -13,17 +13,25 @@ export class ChildControlError extends SerfnodeError<'conflict' | 'unavailable'>
 
 type ChildLogOptions = { tail: number; follow: boolean; signal: AbortSignal }
 
+export type ChildRequest = {
+  child: string
+  action: 'start' | 'stop' | 'restart'
+  isRunning: boolean
+}
+
 export type ChildControl = ReturnType<typeof createChildControl>
 
 /**
  * Starts, stops and restarts children as a user would with `docker stop` and the like. The
- * reconciler sees the engine's events and treats them as manual actions.
+ * reconciler sees the engine's events and treats them as manual actions. A replica is left to its
+ * host, which runs its hooks.
  */
 export const createChildControl = ({
   docker,
   owner,
   children = [],
   findReplicaContainer,
+  controlReplica,
 }: {
   docker:
     | (FileVolumeDocker &
@@ -37,6 +45,8 @@ export const createChildControl = ({
   children?: readonly Pick<ChildSettings, 'name' | 'files'>[]
   /** A host lists its replicas as children. Returns the container name of such a replica. */
   findReplicaContainer?: (child: string) => string | undefined
+  /** Resolves to whether the host has done it. */
+  controlReplica?: (request: ChildRequest) => Promise<boolean>
 }) => {
   const engine = () => {
     if (docker) return docker
@@ -44,7 +54,7 @@ export const createChildControl = ({
       retryable: true,
     })
   }
-  const findContainerId = async (child: string): Promise<string> => {
+  const findContainer = async (child: string) => {
     const labels = [`${LABEL.owner}=${owner}`, `${LABEL.child}=${child}`]
     const containers = await engine().listContainers({ all: true, labels })
     const name = containers.length === 0 && findReplicaContainer?.(child)
@@ -53,20 +63,25 @@ export const createChildControl = ({
         ...(await engine().listContainers({ all: true, labels: [LABEL.replica], names: [name] })),
       )
     const container = containers.find(({ State }) => State === 'running') ?? containers[0]
-    if (container) return container.Id
+    if (container) return { id: container.Id, state: container.State, isReplica: Boolean(name) }
     throw new ChildControlError('conflict', `child ${child} has no container at the moment`)
   }
   const readStopTimeout = async (id: string): Promise<{ timeoutS: number }> => {
     const { Config } = await engine().inspectContainer(id)
     return { timeoutS: Config.StopTimeout ?? DEFAULT_GRACE_S }
   }
-  /** Resolves to the id of the container. */
-  const prepareStart = async (child: string): Promise<string> => {
-    const id = await findContainerId(child)
-    const { files = [] } = children.find(({ name }) => name === child) ?? {}
-    await updateContainerFiles(engine(), id, await readChildFiles(files))
-    return id
-  }
+  const control =
+    (action: ChildRequest['action']) =>
+    async (child: string): Promise<void> => {
+      const { id, state, isReplica } = await findContainer(child)
+      const isRunning = state === 'running' || state === 'paused'
+      if (isReplica && (await controlReplica?.({ child, action, isRunning }))) return
+      if (action === 'stop') return engine().stopContainer(id, await readStopTimeout(id))
+      const { files = [] } = children.find(({ name }) => name === child) ?? {}
+      await updateContainerFiles(engine(), id, await readChildFiles(files))
+      if (action === 'start') return engine().startContainer(id)
+      await engine().restartContainer(id, await readStopTimeout(id))
+    }
 
   const readLogs = (id: string, options: ChildLogOptions): AsyncIterable<ContainerLogLine> =>
     logLines(engine().logs(id, { ...options, timestamps: true }))
@@ -76,19 +91,13 @@ export const createChildControl = ({
     logs: async (
       child: string,
       options: ChildLogOptions,
-    ): Promise<AsyncIterable<ContainerLogLine>> => readLogs(await findContainerId(child), options),
+    ): Promise<AsyncIterable<ContainerLogLine>> =>
+      readLogs((await findContainer(child)).id, options),
     /** The logs of the node itself. Rejects if there is no engine. */
     ownLogs: async (options: ChildLogOptions): Promise<AsyncIterable<ContainerLogLine>> =>
       readLogs(owner ?? '', options),
-    start: async (child: string): Promise<void> =>
-      engine().startContainer(await prepareStart(child)),
-    stop: async (child: string): Promise<void> => {
-      const id = await findContainerId(child)
-      await engine().stopContainer(id, await readStopTimeout(id))
-    },
-    restart: async (child: string): Promise<void> => {
-      const id = await prepareStart(child)
-      await engine().restartContainer(id, await readStopTimeout(id))
-    },
+    start: control('start'),
+    stop: control('stop'),
+    restart: control('restart'),
   }
 }

@@ -37,6 +37,7 @@ import { isReady, servingAddresses } from './readiness.ts'
 import { createNameKeeper, planRenames } from './renames.ts'
 import { HOST_VOLUME_SCOPE } from './replica-container.ts'
 import { toReplicaTask } from './replica-tasks.ts'
+import { createRequestHandler } from './request-handler.ts'
 import { findImageFetch } from './required-images.ts'
 import {
   dependsOnConnections,
@@ -72,7 +73,7 @@ type DesiredReplicas = DesiredTasks &
 
 /** Keeps this host's replicas as they are assigned. They keep running when the signal aborts. */
 export const superviseReplicas = (options: SuperviseReplicasOptions) => {
-  const { docker, log } = options
+  const { docker, log, signal } = options
   const reconciler = createReconciler({ ...options, label: LABEL.replica, resyncMs: RESYNC_MS })
   const cache = createEngineCache(docker)
   const outcomes = createOutcomeKeeper({
@@ -89,7 +90,7 @@ export const superviseReplicas = (options: SuperviseReplicasOptions) => {
   return {
     pauses,
     wake: reconciler.wake,
-    request: outcomes.request,
+    request: createRequestHandler({ docker, submit: outcomes.request, signal }),
     /** Call this when a volume was created or removed, or an image deleted. */
     onStorageChange: (): void => {
       cache.invalidateData()

@@ -46,6 +46,9 @@ export const AUTOSCALE_CAPABILITY = 'autoscale'
 /** The host moves and copies volumes, and starts nothing on one that was handed over. */
 export const CUSTODY_CAPABILITY = 'custody'
 
+/** The host stops and restarts its replicas on request, and records the queue of a rollback. */
+export const LIFECYCLE_CAPABILITY = 'lifecycle'
+
 /** The names are stored and sent to other hosts. Add an entry for each feature that hosts must understand. */
 const CAPABILITIES: Readonly<Record<string, Capability>> = {
   [OUTCOMES_CAPABILITY]: {
@@ -75,6 +78,7 @@ const CAPABILITIES: Readonly<Record<string, Capability>> = {
     feature: 'moving or copying volumes',
     isNeededBy: (spec) => spec.standby !== undefined,
   },
+  [LIFECYCLE_CAPABILITY]: { feature: 'stops and restarts by the host', isNeededBy: () => false },
   templates: {
     feature: 'x-serfnode.templates',
     isNeededBy: (spec) => spec.templates !== undefined,

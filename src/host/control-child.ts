@@ -1,0 +1,36 @@
+// To the API and to handlers, the replicas of a host are its children.
+import type { ProjectsApi } from '../api/server/projects-api.ts'
+import { pollUntil } from '../lib/time.ts'
+import { ChildControlError, type ChildRequest } from '../runtime/children/child-control.ts'
+import { judgeStart } from '../runtime/replicas/start-verdict.ts'
+
+const START_WAIT = { timeoutMs: 60_000, intervalMs: 200 }
+
+/**
+ * Makes the request that a command would. Resolves to false if only the engine can do it: for a
+ * container that belongs to no service, or to repeat the run of a job.
+ */
+export const controlChild = async (
+  projects: Pick<ProjectsApi, 'hosts' | 'controlReplicas'>,
+  { child, action, isRunning }: ChildRequest,
+  signal: AbortSignal,
+): Promise<boolean> => {
+  const findReplica = async () => {
+    const { self, replicas } = await projects.hosts({})
+    return replicas.find(({ host, status }) => host === self && status?.name === child)
+  }
+  const replica = await findReplica()
+  const isStart = action !== 'stop' && !isRunning
+  if (!replica || (isStart && replica.run && replica.run.state !== 'pending')) return false
+  const { project, service, number, status } = replica
+  await projects.controlReplicas(project, {
+    action: action === 'stop' ? 'shutdown' : action,
+    replicas: [{ service, number }],
+  })
+  if (!isStart) return true
+  const judge = async () => judgeStart((await findReplica())?.status, status)
+  const verdict = await pollUntil(judge, { ...START_WAIT, signal })
+  if (verdict === true) return true
+  const reason = verdict ?? 'has not started yet; see what it waits for with: serfnode ps'
+  throw new ChildControlError('conflict', `${child} ${reason}`)
+}

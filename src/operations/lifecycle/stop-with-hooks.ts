@@ -1,0 +1,38 @@
+import { inspectIfExists } from '../../drivers/docker/inspect.ts'
+import { toObservedContainer } from '../../runtime/observed-container.ts'
+import {
+  type ManualStop,
+  requirePreStop,
+  stopOrRestart,
+} from '../../runtime/replicas/manual-stop.ts'
+import type { ProjectContainer } from '../containers/project-containers.ts'
+import { hasPreStop } from './hooks.ts'
+import type { ReplicaControl } from './replica-control.ts'
+import type { ReplicaProblem, ReplicaTarget } from './replica-target.ts'
+
+/** A replica with `pre_stop` gets a request of its own, so that a failure names the right one. */
+export const stopByHost = async (
+  control: ReplicaControl,
+  targets: readonly ReplicaTarget[],
+  { action, timeoutS }: ManualStop,
+): Promise<ReplicaProblem[]> => {
+  const request = { action, ...(timeoutS !== undefined && { timeout_s: timeoutS }) }
+  const batches = [
+    targets.filter((target) => !hasPreStop(target)),
+    ...targets.filter(hasPreStop).map((target) => [target]),
+  ]
+  return (await Promise.all(batches.map((batch) => control.request(batch, request)))).flat()
+}
+
+/** Takes the host's part: for an older host, one without its node, or a container of no replica. */
+export const stopByEngine = async (
+  { docker, containerId }: ProjectContainer,
+  stop: ManualStop,
+  signal: AbortSignal,
+): Promise<void> => {
+  const inspect = await inspectIfExists(docker, containerId)
+  if (!inspect) return
+  const container = toObservedContainer(inspect)
+  await requirePreStop(docker, container, signal)
+  await stopOrRestart(docker, container, stop)
+}
