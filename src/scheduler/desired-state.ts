@@ -18,6 +18,7 @@ import { canRollBack, withNetworks } from './addresses/plan-edits.ts'
 import { checkDataLoss } from './data-locality.ts'
 import { isServingFirstVersion } from './held-update.ts'
 import { bindRuns } from './jobs/bind-runs.ts'
+import { withPendingRestarts } from './pending-restarts.ts'
 import { findPortConflict } from './port-conflicts.ts'
 import { putRecord, updateRecord } from './records/define-record.ts'
 import { autoscaleCodec, scheduleCodec, serviceCodec } from './records/kinds.ts'
@@ -25,6 +26,7 @@ import { readVersionVector } from './records/state-reader.ts'
 import { resolveSpec, type UpdateOptions } from './recreate.ts'
 import { type FileContent, type RefreshedFiles, refreshFiles } from './refresh-files.ts'
 import { type NewRelease, recordReleases } from './releases/new-release.ts'
+import { queueRollbacks } from './releases/rollback-queue.ts'
 import { findRollbackTarget } from './releases/rollback-target.ts'
 import {
   type ClusterState,
@@ -46,6 +48,8 @@ export type RollbackRequest = {
   release?: string | undefined
   /** The rollback is refused unless it returns to this version. */
   version?: string | undefined
+  /** The keys of the services that the same command rolls back next. */
+  queue?: readonly string[] | undefined
   user?: string | undefined
 }
 
@@ -61,7 +65,7 @@ export const applyProject = (
   options: UpRequest = {},
 ): NewRelease[] => {
   const edits = planProject(table, view, project, spec, options)
-  writeEdits(table, view.self, edits)
+  writeEdits(table, view.self, withPendingRestarts(edits, view))
   return recordReleases(table, view, edits, options.user)
 }
 
@@ -133,7 +137,7 @@ export const rollbackService = (
   table: Table,
   view: ClusterView,
   serviceKey: string,
-  { release, version: expectedVersion, user }: RollbackRequest = {},
+  { release, version: expectedVersion, queue = [], user }: RollbackRequest = {},
 ): void => {
   const current = requireService(serviceKey, view.state)
   if (isJob(current.spec)) {
@@ -159,6 +163,7 @@ export const rollbackService = (
   const edits: ServiceEdit[] = [[serviceKey, service]]
   assertNoPortConflict(edits, view.state, projectOfKey(serviceKey))
   writeEdits(table, view.self, withNetworks(edits, view.state, { clock: table.now() }))
+  writeEdits(table, view.self, queueRollbacks(queue, serviceKey, view.state))
   recordReleases(table, view, edits, user)
 }
 

@@ -35,6 +35,9 @@ export type ServiceRecord = {
   lastStable?: ServiceVersion
   /** A user's rollback requested this version. */
   isRollback?: boolean
+  /** A rollback of several services has yet to reach this one. Its next update ends that. */
+  isRollbackQueued?: boolean
+  pendingRestarts?: readonly PendingRestart[]
   /** Why the last rollout was rolled back automatically. */
   rolloutFailure?: ReplicaFailure
   /** By network name: the cluster networks of `spec`, of `rollbackTarget` and of older containers. */
@@ -45,6 +48,12 @@ export type ServiceRecord = {
   isAbandoned?: boolean
   deleting?: boolean
 }
+
+/**
+ * The runs of a service's replicas, by their start times, that must be restarted once the service
+ * with the key `dependency` is ready in a version other than `version`.
+ */
+export type PendingRestart = { dependency: string; version: string; runs: readonly string[] }
 
 /** A service as a user's edit leaves it. */
 export type DesiredService = Omit<ServiceRecord, 'versionVector'>

@@ -44,6 +44,9 @@ export const StoredServiceSchema = v.object({
   refused: v.optional(StoredFailureSchema),
   previous: v.optional(v.object({ spec: ServiceSpecSchema, home: v.string() })),
   run: v.optional(StoredRunSchema),
+  pendingRestarts: v.optional(
+    v.array(v.object({ dependency: v.string(), version: v.string(), runs: v.array(v.string()) })),
+  ),
 })
 
 /** The omitted fields are only displayed, and no reason to ignore a whole host. */

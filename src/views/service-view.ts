@@ -50,6 +50,8 @@ const toServiceView = (
   const [project, name] = splitServiceKey(serviceKey)
   const slots = context.slotsByService.get(serviceKey) ?? []
   const misplaced = listUnmetPlacements(slots, context.view.state)
+  const status = determineStatus(serviceKey, service, context)
+  const rollback = describeRollback(service, status.state)
   return {
     project,
     name,
@@ -65,7 +67,8 @@ const toServiceView = (
       },
     }),
     ...(rolloutFailure && { trouble: rolloutFailure, rolled_back_from: rolloutFailure.version }),
-    ...determineStatus(serviceKey, service, context),
+    ...status,
+    ...(rollback && { rollback }),
     ready: slots.filter((slot) => deriveReplicaState(slot, context.view.liveness).isReady).length,
     open_at:
       context.localPorts.get(serviceKey)?.open ??
@@ -85,10 +88,27 @@ const toServiceView = (
   }
 }
 
+const describeRollback = (
+  { isRollback, isRollbackQueued, rolloutFailure }: ServiceRecord,
+  state: ServiceView['state'],
+): ServiceView['rollback'] => {
+  if (isRollbackQueued) return 'queued'
+  if (!isRollback || rolloutFailure || state === 'failed') return undefined
+  return state === 'updating' || state === 'starting' ? 'running' : 'done'
+}
+
+const isRestartDue = ({ service }: Slot, run: string, context: StatusContext): boolean =>
+  (service.pendingRestarts ?? []).some(({ dependency, version, runs }) => {
+    const current = context.view.state.services.get(dependency)
+    if (!current || current.spec.version === version || !runs.includes(run)) return false
+    return determineStatus(dependency, current, context).state === 'ready'
+  })
+
 const describeReplica = (
   slot: Slot,
-  { view, dependencies }: StatusContext,
+  context: StatusContext,
 ): ServiceView['replicas'][number] | undefined => {
+  const { view, dependencies } = context
   const { report } = deriveReplicaState(slot, view.liveness)
   if (!report) return undefined
   const { status, version } = report
@@ -97,6 +117,7 @@ const describeReplica = (
   return {
     ...status,
     ...(version && { version }),
+    ...(isRestartDue(slot, status.since, context) && { restart_due: true }),
     ...(unmet.length > 0 && { waiting_for: unmet.map(formatDependency) }),
   }
 }

@@ -18,6 +18,15 @@ export type RollbackPlan = {
   }
 }
 
+/**
+ * The services that an unfinished rollback has dealt with already. The command that is repeated
+ * must not take them forward again. Once all have finished, a second rollback undoes the first.
+ */
+export const findBegunRollbacks = (services: readonly ServiceView[]): ServiceView[] =>
+  services.some(({ rollback }) => rollback === 'running' || rollback === 'queued')
+    ? services.filter(({ rollback }) => rollback === 'running' || rollback === 'done')
+    : []
+
 /** How a node names them among the settings that differ, an older one included. */
 const SECRET_SETTING = /^(\$|secret |file |configs or secrets$)/
 

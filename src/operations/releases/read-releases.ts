@@ -1,15 +1,19 @@
 import type { HostClient } from '../../connect/api/host-client.ts'
 import { CommandError } from '../../lib/command-error.ts'
-import { RELEASES_CAPABILITY } from '../../spec/service/capabilities.ts'
+import { LIFECYCLE_CAPABILITY, RELEASES_CAPABILITY } from '../../spec/service/capabilities.ts'
 import type { PlacementView } from '../../views/placement-view.ts'
 import type { ReleaseView } from '../../views/release-view.ts'
 import type { OperationContext } from '../context.ts'
 
+const ownHostHas =
+  (capability: string) =>
+  ({ self, hosts }: Pick<PlacementView, 'self' | 'hosts'>): boolean =>
+    hosts.some(({ id, capabilities = [] }) => id === self && capabilities.includes(capability))
+
 /** Whether the node that answers keeps a history. An older one refuses its routes and fields. */
-export const keepsReleases = ({ self, hosts }: Pick<PlacementView, 'self' | 'hosts'>): boolean =>
-  hosts.some(
-    ({ id, capabilities = [] }) => id === self && capabilities.includes(RELEASES_CAPABILITY),
-  )
+export const keepsReleases = ownHostHas(RELEASES_CAPABILITY)
+
+export const queuesRollbacks = ownHostHas(LIFECYCLE_CAPABILITY)
 
 /** Throws CommandError `conflict` on an older node. `lack` is what it does not do: `keeps no history`. */
 export const requireHistory = (

@@ -1,43 +1,90 @@
-import type { HostClient } from '../../connect/api/host-client.ts'
+import type { HostClient, ProjectProgress } from '../../connect/api/host-client.ts'
 import { CommandError } from '../../lib/command-error.ts'
+import { serviceKeyOf } from '../../lib/replica-key.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import type { ServiceView } from '../../views/service-view.ts'
-import type { StreamingContext } from '../context.ts'
-import { describeServiceState, followProject } from '../project/follow-project.ts'
+import type { OperationContext } from '../context.ts'
+import { followProject } from '../project/follow-project.ts'
 import { findServiceFailure } from '../project/outcome.ts'
 import { confirm } from '../streams/confirm.ts'
-import { planRollback, type RollbackPlan } from './plan-rollback.ts'
-import { describeCaller, keepsReleases, readReleases, requireHistory } from './read-releases.ts'
+import { findBegunRollbacks, planRollback, type RollbackPlan } from './plan-rollback.ts'
+import {
+  describeCaller,
+  keepsReleases,
+  queuesRollbacks,
+  readReleases,
+  requireHistory,
+} from './read-releases.ts'
 import { assertImageExists } from './release-image.ts'
 
 type RollbackOptions = { to?: string | undefined; yes?: boolean | undefined }
 
-/** Checks all services before it changes one, and then rolls them back in turn. */
-export const rollBackServices = async (
+/** `start` gives the states of the project, from when the host has stored the rollback. */
+type PreparedRollback = RollbackPlan & { start(): AsyncIterable<ProjectProgress> }
+
+/** Checks all services before it changes one. Rolls them back in turn, and yields each when it is ready. */
+export async function* rollBackServices(
   services: readonly ServiceView[],
   { to, yes }: RollbackOptions,
   host: HostClient,
-  context: StreamingContext,
-): Promise<void> => {
+  context: OperationContext,
+): AsyncGenerator<ServiceView> {
+  const begun = to === undefined ? findBegunRollbacks(services) : []
+  const remaining = services.filter((service) => !begun.includes(service))
+  const rollbacks = await prepareRollbacks(remaining, to, host, context)
+  await confirmOldSecrets(rollbacks, yes, context)
+  for (const { project, name, image, version } of begun) {
+    context.err.line(
+      printable(
+        `continuing the earlier rollback of ${name} to ${image}; for another release: --to`,
+      ),
+    )
+    const states = host.follow(`/v1/projects/${project}/up`, { services: {} })
+    yield* await awaitVersion(states, name, version, context)
+  }
+  for (const { service, target, start } of rollbacks) {
+    if (target) {
+      const { image, version, release } = target
+      const where = release ? `release ${release.name}` : `version ${version.slice(0, 6)}`
+      context.err.line(printable(`rolling back ${service.name} to ${image}, ${where}`))
+    }
+    yield* await awaitVersion(start(), service.name, target?.version ?? '', context)
+  }
+}
+
+/** Changes nothing. Throws CommandError if a release or its image is gone. */
+export const prepareRollbacks = async (
+  services: readonly ServiceView[],
+  to: string | undefined,
+  host: HostClient,
+  context: Pick<OperationContext, 'env'>,
+): Promise<PreparedRollback[]> => {
   const cluster = await host.hosts()
   if (to !== undefined) requireHistory(cluster, 'keeps no history')
   const history = keepsReleases(cluster) ? await readReleases(host) : undefined
   const plans = services.map((service) => planRollback(service, history ?? [], to))
   for (const { target } of plans) if (target?.release) await assertImageExists(host, target.release)
-  await confirmOldSecrets(plans, yes, context)
-  for (const plan of plans) {
-    const release = to === undefined ? undefined : plan.target?.release?.id
-    await rollBack(plan, history && { release, ...describeCaller(context) }, host, context)
-  }
+  return plans.map((plan, index) => {
+    const { service, target } = plan
+    // An older node refuses fields that it does not know.
+    const body = {
+      service: service.name,
+      version: target?.version,
+      ...(to !== undefined && { release: target?.release?.id }),
+      ...(history && describeCaller(context)),
+      ...(queuesRollbacks(cluster) && { queue: services.slice(index + 1).map(serviceKeyOf) }),
+    }
+    return { ...plan, start: () => host.follow(`/v1/projects/${service.project}/rollback`, body) }
+  })
 }
 
 /** Without a terminal it only warns, so that scripts go on. */
 const confirmOldSecrets = async (
   plans: readonly RollbackPlan[],
   yes: boolean | undefined,
-  context: StreamingContext,
+  context: OperationContext,
 ): Promise<void> => {
   const warnings = plans.flatMap(({ service, target }) =>
     target?.oldSecrets.length
@@ -51,23 +98,15 @@ const confirmOldSecrets = async (
   })
 }
 
-/** `fields` are those of the request that an older node would refuse. */
-const rollBack = async (
-  { service: { project, name }, target }: RollbackPlan,
-  fields: object | undefined,
-  host: HostClient,
-  context: StreamingContext,
-): Promise<void> => {
-  if (target) {
-    const { image, version, release } = target
-    const where = release ? `release ${release.name}` : `version ${version.slice(0, 6)}`
-    context.err.line(printable(`rolling back ${name} to ${image}, ${where}`))
-  }
-  const body = { service: name, version: target?.version, ...fields }
-  const states = host.follow(`/v1/projects/${project}/rollback`, body)
+const awaitVersion = async (
+  states: AsyncIterable<ProjectProgress>,
+  name: string,
+  version: string,
+  context: OperationContext,
+): Promise<ServiceView[]> => {
   const services = await followProject(states, createProgress(context.err), context)
   const results = services.filter((view) => view.name === name)
-  const failure = findServiceFailure(results, new Map([[name, target?.version ?? '']]))
+  const failure = findServiceFailure(results, new Map([[name, version]]))
   if (failure) throw failure
-  for (const view of results) context.out.line(`${view.name}  ${describeServiceState(view)}`)
+  return results
 }

@@ -1,10 +1,11 @@
 // `depends_on` with `restart: true`: a service is restarted when `up` has replaced that dependency.
+// The node marks the replicas as due, which outlasts this command. Comparing the project before and
+// after also covers an older node, and a replica that has started during the update.
 
-import { toHostEngines } from '../../connect/engine/cluster-engines.ts'
 import { isJob } from '../../spec/service/service-spec.ts'
 import type { ServiceView } from '../../views/service-view.ts'
 import type { ServiceDeps } from '../down/remove-services.ts'
-import { assertNoProblems, createReplicaControl } from '../lifecycle/replica-control.ts'
+import { assertNoProblems, openReplicaControl } from '../lifecycle/replica-control.ts'
 import { restartReplicas } from '../lifecycle/restart-replicas.ts'
 import type { Specs } from './adjust-specs.ts'
 
@@ -27,6 +28,22 @@ export const findStaleDependents = (specs: Specs, { before, after }: ProjectChan
   })
 }
 
+/** The requested services with their runs that this or an interrupted `up` has yet to restart. */
+export const findDueRuns = (specs: Specs, change: ProjectChange): Map<string, string[]> => {
+  const stale = findStaleDependents(specs, change)
+  const due = new Map<string, string[]>()
+  for (const { name, state, replicas } of change.after) {
+    if (!Object.hasOwn(specs, name) || state !== 'ready') continue
+    const runs = replicas.filter(({ restart_due }) => restart_due || stale.includes(name))
+    if (runs.length > 0)
+      due.set(
+        name,
+        runs.map(({ since }) => since),
+      )
+  }
+  return due
+}
+
 /** Call this before the specs are sent, and the function that it returns when the project has settled. */
 export const prepareDependentRestarts = async (
   project: string,
@@ -37,14 +54,13 @@ export const prepareDependentRestarts = async (
   const before = isUsed ? (await host.services()).filter((each) => each.project === project) : []
 
   return async (after) => {
-    const stale = findStaleDependents(specs, { before, after })
-    if (stale.length === 0) return
-    progress.update(`restarting ${stale.join(', ')}: a dependency was replaced`)
-    const placement = await host.hosts()
-    const cluster = { node: host, placement, engines: toHostEngines(host, placement) }
-    const control = createReplicaControl(cluster, context)
+    const due = findDueRuns(specs, { before, after })
+    if (due.size === 0) return
+    progress.update(`restarting ${[...due.keys()].join(', ')}: a dependency was replaced`)
+    const control = await openReplicaControl(host, context)
     const targets = (await control.targets({ project })).filter(
-      ({ service, view }) => stale.includes(service) && view?.status?.state === 'running',
+      ({ service, view }) =>
+        view?.status?.state === 'running' && due.get(service)?.includes(view.status.since),
     )
     const problems = await restartReplicas(control, targets, { restartLinks: [], isRolling: true })
     progress.done()

@@ -41,6 +41,12 @@ export const ProjectServiceSchema = v.strictObject({
   ),
   /** `trouble` is about another version if the rollback has failed too. */
   rolled_back_from: v.optional(described(v.string(), 'The version whose update failed.')),
+  rollback: v.optional(
+    described(
+      v.picklist(['queued', 'running', 'done']),
+      "How far a user's rollback has come. Absent after a failure or an `up`.",
+    ),
+  ),
   is_blocked: v.optional(
     described(
       v.boolean(),
@@ -81,6 +87,12 @@ export const ProjectServiceSchema = v.strictObject({
     v.strictObject({
       ...TaskStatusSchema.entries,
       version: v.optional(describedString("The version of the replica's newest container.")),
+      restart_due: v.optional(
+        described(
+          v.boolean(),
+          '`up` has replaced a dependency with `restart: true`, and has yet to restart it.',
+        ),
+      ),
     }),
   ),
 })

@@ -2,6 +2,7 @@ import { requireHost } from '../../../connect/nodes/find-host.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { createServiceResolver } from '../../../operations/containers/replicas.ts'
 import type { ProjectOptions } from '../../../operations/project/find-project.ts'
+import { describeServiceState } from '../../../operations/project/follow-project.ts'
 import { rollBackServices } from '../../../operations/releases/roll-back-services.ts'
 import { argument, defineCommand, option } from '../../command.ts'
 import { projectOptions } from '../../options/project.ts'
@@ -11,7 +12,7 @@ type RollbackCommandOptions = ProjectOptions & { services: string[]; to?: string
 export const rollback = defineCommand<RollbackCommandOptions>({
   summary: 'roll services back to their previous stable version, or to a release',
   description:
-    'Data is not rolled back. A second rollback undoes the first. The Compose file stays as it is, so the next serfnode up updates the service again. If a variable, secret or config would get an old value, it says so first, and asks on a terminal.',
+    'Data is not rolled back. A second rollback undoes the first if that has finished, and otherwise completes it. The Compose file stays as it is, so the next serfnode up updates the service again. If a variable, secret or config would get an old value, it says so first, and asks on a terminal.',
   arguments: [argument('<services...>', 'SERVICE or PROJECT/SERVICE')],
   options: [
     ...projectOptions(),
@@ -32,7 +33,8 @@ export const rollback = defineCommand<RollbackCommandOptions>({
         hint: 'each service numbers its own releases; see them with: serfnode history',
       })
     }
-    await rollBackServices(services, { to, yes }, host, context)
+    for await (const view of rollBackServices(services, { to, yes }, host, context))
+      context.out.line(`${view.name}  ${describeServiceState(view)}`)
     return 0
   },
 })

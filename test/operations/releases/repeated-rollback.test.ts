@@ -1,0 +1,44 @@
+import assert from 'node:assert/strict'
+import { describe, test } from 'node:test'
+import { findBegunRollbacks } from '../../../src/operations/releases/plan-rollback.ts'
+import { rollbackService } from '../../../src/scheduler/desired-state.ts'
+import { serviceOn } from '../../scheduler/job-fixtures.ts'
+import { version } from '../../scheduler/releases/fixtures.ts'
+import { createSimulation } from '../../scheduler/simulation.ts'
+
+/** `rollback api web` has sent its first request. */
+const beginRollback = () => {
+  const sim = createSimulation(1)
+  const deploy = (name: string): void => {
+    sim.up('h1', { api: version(name), web: version(name) })
+    sim.run(5_000)
+  }
+  const rollBack = (key: string, queue: string[] = []): void => {
+    sim.on('h1', (table, view) => rollbackService(table, view, key, { queue }))
+    sim.run(100)
+  }
+  const spared = (...names: string[]): string[] =>
+    findBegunRollbacks(names.map((name) => serviceOn(sim, 'h1', name))).map(({ name }) => name)
+  for (const name of ['a', 'b']) deploy(name)
+  rollBack('shop/api', ['shop/web'])
+  return { sim, deploy, rollBack, spared }
+}
+
+describe('a repeated rollback', () => {
+  test('spares what the first has dealt with, until all of that has finished', () => {
+    const { sim, rollBack, spared } = beginRollback()
+    assert.deepEqual([spared('api', 'web'), spared('api')], [['api'], ['api']])
+    sim.run(5_000)
+    assert.deepEqual([spared('api', 'web'), spared('api')], [['api'], []])
+    rollBack('shop/web')
+    assert.deepEqual(spared('api', 'web'), ['api', 'web'])
+    sim.run(5_000)
+    assert.deepEqual(spared('api', 'web'), [])
+  })
+
+  test('begins anew after an up', () => {
+    const { sim, deploy, spared } = beginRollback()
+    deploy('b')
+    assert.deepEqual([spared('api', 'web'), serviceOn(sim, 'h1', 'web').rollback], [[], undefined])
+  })
+})
