@@ -2,10 +2,12 @@
 // how a node is reached.
 
 import type { Member } from '../api/client/api-types.ts'
+import type { HostClient } from '../connect/api/host-client.ts'
 import { createNodeClient, type NodeClient } from '../connect/api/node-client.ts'
 import type { LinkRequest, LinkResponse } from '../connect/api/node-link.ts'
 import { createTimeoutSignal } from '../lib/async.ts'
 import { SerfnodeError } from '../lib/errors.ts'
+import type { OperationContext } from '../operations/context.ts'
 import { isUsableResponse } from './collect/schemas.ts'
 import type { PortLink } from './protocol.ts'
 
@@ -17,6 +19,9 @@ export type ClusterLink = (
 
 export class DashboardError extends SerfnodeError<'no-answer' | 'not-found' | 'conflict'> {}
 
+/** What an operation needs, as if its command ran on that host. */
+export type HostAccess = { host: HostClient; context: OperationContext }
+
 /** Opens links to the nodes of a cluster. Each link lasts until its signal aborts. */
 export type NodeLinks = {
   /** To a node on the local engine, avoiding the member `lost` if possible. */
@@ -25,6 +30,8 @@ export type NodeLinks = {
   remote(member: Member, signal: AbortSignal): Promise<ClusterLink>
   /** To a member, with full access. `host` is the host's node on the same machine, if there is one. */
   control(member: Member, host: Member | undefined, signal: AbortSignal): Promise<ClusterLink>
+  /** To the node of a host, for operations. */
+  operate(host: Member, signal: AbortSignal): Promise<HostAccess>
   /** The ports of a node that the engine has published. */
   published(member: string): Promise<readonly PortLink[]>
   /** The machine of the engine. If absent, this one. */

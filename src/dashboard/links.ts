@@ -3,6 +3,7 @@ import { addAbortSignal } from 'node:stream'
 import type { Member } from '../api/client/api-types.ts'
 import { getHostId } from '../cluster/catalog/host-id.ts'
 import { findPeerAddress } from '../cluster/rpc/peer-address.ts'
+import { createHostClient } from '../connect/api/host-client.ts'
 import { NodeError } from '../connect/api/node-error.ts'
 import { createHttpLink, forwardTo } from '../connect/api/node-link.ts'
 import { openPeerAccess } from '../connect/api/peer-access.ts'
@@ -14,6 +15,7 @@ import { readNodeSecret } from '../connect/nodes/node-secret.ts'
 import { findNodes, type NodeOnEngine } from '../connect/nodes/nodes.ts'
 import { connectDocker, type Docker } from '../drivers/docker/client.ts'
 import { createAsyncHttpAgent } from '../drivers/docker/endpoint/agent.ts'
+import type { OperationContext } from '../operations/context.ts'
 import { type ClusterLink, DashboardError, type NodeLinks } from './link.ts'
 import type { PortLink } from './protocol.ts'
 
@@ -34,10 +36,11 @@ const linkThroughEngine = (
 
 /** Opens links to the cluster of `entryNode`: through the engine, and with its secret to other hosts. */
 export const openLinks = async (
-  docker: Docker,
+  context: OperationContext,
   entryNode: NodeOnEngine,
   machine: string | undefined,
 ): Promise<NodeLinks> => {
+  const docker = await context.docker()
   // By name, which a replaced node keeps.
   const getPeerClient = await openPeerAccess(
     async () => (await readNodeSecret(docker, entryNode.container))?.secret,
@@ -83,6 +86,19 @@ export const openLinks = async (
     ]
   }
 
+  const locateOnAnyEngine = (member: Member, host: Member | undefined, signal: AbortSignal) => {
+    const engines = [docker, ...(host ? connectEngines(host, signal) : [])]
+    return Promise.any(engines.map(async (engine) => locateMember(await engine, member.id))).catch(
+      () => {
+        const command = `serfnode --host ssh://root@${member.addr} open --control`
+        throw new DashboardError(
+          'conflict',
+          `${member.name} can be controlled only through the Docker engine of its host: ${command}`,
+        )
+      },
+    )
+  }
+
   const readPublished = async (member: string): Promise<void> => {
     const { NetworkSettings } = await docker.inspectContainer(
       (await locateMember(docker, member)).containerId,
@@ -125,17 +141,15 @@ export const openLinks = async (
         )
       },
     control: async (member, host, signal) => {
-      const engines = [docker, ...(host ? connectEngines(host, signal) : [])]
-      const location = await Promise.any(
-        engines.map(async (engine) => locateMember(await engine, member.id)),
-      ).catch(() => {
-        const command = `serfnode --host ssh://root@${member.addr} open --control`
-        throw new DashboardError(
-          'conflict',
-          `${member.name} can be controlled only through the Docker engine of its host: ${command}`,
-        )
-      })
+      const location = await locateOnAnyEngine(member, host, signal)
       return linkThroughEngine(location.engine, location.containerId, signal)
+    },
+    operate: async (host, signal) => {
+      const { engine, containerId } = await locateOnAnyEngine(host, host, signal)
+      return {
+        host: createHostClient(engine, containerId, signal),
+        context: { ...context, docker: async () => engine, signal },
+      }
     },
     published: async (member) => {
       // For a node on another engine, the dashboard shows its advertised ports instead.

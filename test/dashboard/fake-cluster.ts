@@ -89,6 +89,7 @@ export const fakeCluster = (
     local: (_, signal) => open(signal),
     remote: (_, signal) => open(signal),
     control: (_, __, signal) => open(signal),
+    operate: () => Promise.reject(new Error('the fake cluster has no engine')),
     published: async () => [],
   }
   return {

@@ -1,11 +1,10 @@
 import type { Member } from '../../api/client/api-types.ts'
 import { exchange } from '../../connect/api/exchange.ts'
-import { pause } from '../../lib/time.ts'
 import { hostMembers, hostToQuery, machineAddress } from '../cluster-data.ts'
 import type { ClusterMonitor } from '../collect/monitor.ts'
 import { type ClusterLink, DashboardError, withDeadline } from '../link.ts'
-import { ownLevel } from '../model/impact.ts'
 import type { DashboardAction, DashboardItem } from '../protocol.ts'
+import { runHostAction } from './host-actions.ts'
 import { restartTargets } from './preview.ts'
 
 /** The limit for one request, and for a restarted container to become ready. */
@@ -35,65 +34,26 @@ export const checkControlAccess = async (
   )
 }
 
-const waitUntilRestarted = async (
-  before: DashboardItem,
-  cluster: ClusterMonitor,
-  signal: AbortSignal,
-): Promise<void> => {
-  for (
-    const deadline = performance.now() + STEP_TIMEOUT_MS;
-    performance.now() < deadline;
-    await pause(100, signal)
-  ) {
-    signal.throwIfAborted()
-    const current = cluster.item(before.id)
-    const level = ownLevel(current)
-    if (
-      current.since !== before.since &&
-      (level === 'ok' || (level === 'off' && ownLevel(before) !== 'ok'))
-    )
-      return
-  }
-  throw new DashboardError(
-    'conflict',
-    `${before.name} is not ready after its restart, so the others were not restarted`,
-  )
-}
-
-/** Resolves when the nodes have accepted the action. */
+/** Resolves when the nodes have accepted the action, or for a restart, have carried it out. */
 export const runAction = async (
-  { verb, id, replicas, version }: DashboardAction,
+  action: DashboardAction,
   cluster: ClusterMonitor,
   signal: AbortSignal,
 ): Promise<void> => {
-  const item = cluster.item(id)
-  const post = (member: Member, path: string, body?: object): Promise<void> =>
-    withDeadline(signal, STEP_TIMEOUT_MS, async (stepSignal) => {
-      const link = await openControlLink(member, cluster, stepSignal)
-      for await (const _ of exchange(link, `/v1${path}`, {
-        method: 'POST',
-        body,
-        signal: stepSignal,
-      }))
-        return
+  const item = cluster.item(action.id)
+  if (item.kind === 'node' || item.kind === 'child') {
+    const child = item.source?.child
+    const path = `/v1${child ? `/children/${encodeURIComponent(child)}` : ''}/${action.verb}`
+    return withDeadline(signal, STEP_TIMEOUT_MS, async (step) => {
+      const link = await openControlLink(cluster.sourceMember(item), cluster, step)
+      for await (const _ of exchange(link, path, { method: 'POST', signal: step }));
     })
-  if (verb === 'restart') {
-    const containers = restartTargets(item, cluster)
-    for (const container of containers) {
-      await post(
-        cluster.sourceMember(container),
-        `/children/${encodeURIComponent(container.source?.child ?? '')}/restart`,
-      )
-      if (container !== containers.at(-1)) await waitUntilRestarted(container, cluster, signal)
-    }
-    return
   }
-  if (item.kind === 'node') return post(cluster.sourceMember(item), `/${verb}`)
   const host = hostToQuery(cluster.data)
   if (!host) throw new DashboardError('conflict', 'no host is reachable')
-  const [, hostOrProject = '', service = ''] = id.split('/')
-  if (item.kind === 'host')
-    return post(host, `/hosts/${encodeURIComponent(hostOrProject)}`, { drained: verb === 'drain' })
-  const body = verb === 'scale' ? { replicas: { [service]: replicas } } : { service, version }
-  return post(host, `/projects/${encodeURIComponent(hostOrProject)}/${verb}`, body)
+  const replicaIds =
+    action.verb === 'restart' ? restartTargets(item, cluster).map(({ id }) => id) : []
+  await withDeadline(signal, STEP_TIMEOUT_MS * (1 + 2 * replicaIds.length), async (step) =>
+    runHostAction(action, replicaIds, await cluster.links.operate(host, step)),
+  )
 }

@@ -1,10 +1,8 @@
 import { requireHost } from '../../../connect/nodes/find-host.ts'
-import { createProgress } from '../../../lib/terminal/progress.ts'
-import { warn } from '../../../lib/terminal/screen.ts'
 import { createServiceResolver } from '../../../operations/containers/replicas.ts'
 import type { ProjectOptions } from '../../../operations/project/find-project.ts'
-import { describeServiceState, followProject } from '../../../operations/project/follow-project.ts'
-import { findServiceFailure, warnOfDependencies } from '../../../operations/project/outcome.ts'
+import { describeServiceState } from '../../../operations/project/follow-project.ts'
+import { scaleProject } from '../../../operations/project/scale-project.ts'
 import { parseScale } from '../../../operations/up/options.ts'
 import { argument, defineCommand } from '../../command.ts'
 import { projectOptions } from '../../options/project.ts'
@@ -30,22 +28,7 @@ export const scale = defineCommand<ScaleCommandOptions>({
       }
     }
     for (const [project, replicas] of projects) {
-      const states = host.follow(`/v1/projects/${project}/scale`, { replicas })
-      const views = await followProject(states, createProgress(context.err), context)
-      const scaled = views.filter(({ name }) => Object.hasOwn(replicas, name))
-      const failure = findServiceFailure(
-        scaled,
-        new Map(scaled.map(({ name, version }) => [name, version])),
-      )
-      if (failure) throw failure
-      warnOfDependencies(
-        scaled.filter(({ wanted }) => wanted > 0),
-        context.err,
-      )
-      for (const { name, run, wanted } of scaled) {
-        if (run && wanted !== replicas[name])
-          warn(context.err, `${name} is a job: its new replicas run at the next serfnode up`)
-      }
+      const scaled = await scaleProject(host, project, replicas, context)
       for (const view of scaled) context.out.line(`${view.name}  ${describeServiceState(view)}`)
     }
     return 0

@@ -55,7 +55,7 @@ export const open = defineCommand<OpenCommandOptions>({
     const address = await resolveEngineAddress(context)
     const entryNode = selectRunningNode(await findNodes(docker, [node]), node)
     const links = await openLinks(
-      docker,
+      context,
       entryNode,
       address.type === 'unix' ? undefined : address.host,
     )
