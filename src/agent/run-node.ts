@@ -76,6 +76,7 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
     owner: engine?.inspect.Id,
     children: settings.children,
     findReplicaContainer: (child) => children.findReplicaContainer(child),
+    controlReplica: (request): Promise<boolean> => services.controlChild(request),
   })
   const handlers = await createNodeHandlers({
     ...context,

@@ -7,6 +7,7 @@ import { runTogether } from '../lib/async.ts'
 import { createFeed } from '../lib/feed.ts'
 import { isInProject } from '../lib/replica-key.ts'
 import { pause, untilAborted } from '../lib/time.ts'
+import type { ChildRequest } from '../runtime/children/child-control.ts'
 import { HostStoreError } from '../runtime/replicas/host-store.ts'
 import { SchedulerError } from '../scheduler/desired-state.ts'
 import type { ClusterState } from '../scheduler/state.ts'
@@ -16,6 +17,7 @@ import { diagnoseCluster } from '../views/diagnosis/cluster-diagnosis.ts'
 import type { ClusterProblem } from '../views/diagnosis/problem.ts'
 import { toPlacementView } from '../views/placement-view.ts'
 import type { ServiceView } from '../views/service-view.ts'
+import { controlChild } from './control-child.ts'
 import type { HostClock, ProblemReporter } from './environment.ts'
 import { listHostWarnings } from './host-warnings.ts'
 import type { Quarantine } from './identity/quarantine.ts'
@@ -161,6 +163,7 @@ export const createHostServices = (options: HostServicesOptions) => {
       Object.entries(view?.state.hosts.get(view.self)?.claims ?? {}).some(
         ([key, { report }]) => isInProject(key, project) && report?.status.name === child,
       ),
+    controlChild: (request: ChildRequest) => controlChild(api, request, options.signal),
     peerFilter: (): PeerFilter =>
       host?.peerFilter ?? (!problem && !quarantine ? CLOSED_FILTER : OPEN_FILTER),
   }

@@ -158,8 +158,8 @@ export const createProjectActions = ({
       ),
     releases: async (filter) =>
       toReleaseViews((await awaitHost(true)).view.state, serviceViews(), filter),
-    controlReplicas: async (project, { replicas, after_dependencies, ...rest }) => {
-      const request = { ...rest, awaitsDependencies: after_dependencies }
+    controlReplicas: async (project, { replicas, after_dependencies, timeout_s, ...rest }) => {
+      const request = { ...rest, awaitsDependencies: after_dependencies, timeoutS: timeout_s }
       const keys = replicas.map(({ service, number }) => replicaKey({ project, service, number }))
       const { host, view } = await awaitHost()
       const unknown = keys.find((key) => !view.slots.some((slot) => slot.key === key))

@@ -3,7 +3,7 @@ import type { ImagesApi } from '../api/server/images-api.ts'
 import type { HostMeasurements } from '../api/server/projects-api.ts'
 import type { PeerFilter } from '../cluster/store/filter-table.ts'
 import type { PersistedTable } from '../cluster/store/table-file.ts'
-import type { OutcomeKeeper } from '../runtime/replicas/outcomes/outcome-keeper.ts'
+import type { ReplicaRequestHandler } from '../runtime/replicas/request-handler.ts'
 import type { ClusterView } from '../scheduler/view.ts'
 import type { NetworkDefinition } from '../spec/service/networking.ts'
 import type { HostOneOffs } from './network/host-one-offs.ts'
@@ -22,6 +22,6 @@ export type RunningHost = {
   openEngine(view: ClusterView, hostId: string): Promise<Duplex>
   /** Call it before these networks get their subnets. */
   refreshRoutes(networks: readonly NetworkDefinition[]): Promise<void>
-  requestReplica: OutcomeKeeper['request']
+  requestReplica: ReplicaRequestHandler
   reserveOneOff: HostOneOffs['reserve']
 }

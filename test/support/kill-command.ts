@@ -29,7 +29,10 @@ const WRITE = /^(POST|PUT|DELETE) (?!\S*\/(exec|wait|attach)\b)/
 const EXEC_START = /^POST \S*\/exec\/\w+\/start/
 const POLL_MS = 50
 
-/** Runs a command with DOCKER_HOST set to the proxy, and sends SIGKILL to its process group. */
+/**
+ * Runs a command with DOCKER_HOST set to the proxy, and sends SIGKILL to its process group. A node
+ * that the command creates would mount the proxy's socket, so start the node first.
+ */
 export const killCommand = async (
   [program = '', ...args]: readonly string[],
   { atStep, matching, when, cwd, env, upstream = '/var/run/docker.sock' }: KillOptions,

@@ -11,5 +11,6 @@ export const openNodeServices = async (options: NodeHostOptions): Promise<HostSe
         run: () => untilAborted(options.signal),
         api: undefined,
         isReplicaOf: () => false,
+        controlChild: async () => false,
         peerFilter: () => OPEN_FILTER,
       }

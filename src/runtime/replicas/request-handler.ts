@@ -17,6 +17,8 @@ type RequestHandlerOptions = {
   signal: AbortSignal
 }
 
+export type ReplicaRequestHandler = ReturnType<typeof createRequestHandler>
+
 /** A request resolves when its containers have stopped or restarted. A start is only saved by then. */
 export const createRequestHandler = ({ docker, submit, signal }: RequestHandlerOptions) => {
   /** The keys of the replicas with a restart that no later stop has cancelled. */

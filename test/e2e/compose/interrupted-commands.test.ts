@@ -15,7 +15,7 @@ import { engineSocket } from '../../support/lab/engine.ts'
 import type { LabHost } from '../../support/lab/host.ts'
 import { type Lab, openLab } from '../../support/lab/lab.ts'
 import { noLab } from '../../support/lab/requirements.ts'
-import { untilSettled } from '../../support/lab/shop.ts'
+import { run, untilSettled } from '../../support/lab/shop.ts'
 
 type KillPoint = Parameters<typeof killCommand>[1]
 
@@ -85,7 +85,7 @@ describe('operations on replicas', { skip: noLab() }, () => {
     h1 = lab.host('h1')
     await clearMarks()
     await write(shop(1, 1))
-    await succeed('up')
+    await run(h1, 'up', '-f', join(cwd, 'compose.yaml'))
     await clearMarks()
   })
   after(async () => {

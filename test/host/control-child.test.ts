@@ -1,0 +1,44 @@
+import assert from 'node:assert/strict'
+import { describe, test } from 'node:test'
+import { controlChild } from '../../src/host/control-child.ts'
+import type { ChildRequest } from '../../src/runtime/children/child-control.ts'
+
+/** The replica's status is `after` once its host has had a request. */
+const control = async (
+  request: Partial<ChildRequest>,
+  replica: object = {},
+  after: object = {},
+) => {
+  const actions: string[] = []
+  const status = () => ({ name: 'web', state: 'stopped', ...(actions.length > 0 && after) })
+  const isDone = await controlChild(
+    {
+      hosts: async () =>
+        ({ self: 'h1', replicas: [{ host: 'h1', status: status(), ...replica }] }) as never,
+      controlReplicas: async (_, { action }) => void actions.push(action),
+    },
+    { child: 'web', action: 'start', isRunning: false, ...request },
+    new AbortController().signal,
+  )
+  return { isDone, actions }
+}
+
+describe('a request for a child of a host', () => {
+  test('becomes the request of a command', async () => {
+    assert.deepEqual(await control({ action: 'stop' }), { isDone: true, actions: ['shutdown'] })
+    assert.deepEqual(await control({}, {}, { state: 'running' }), {
+      isDone: true,
+      actions: ['start'],
+    })
+  })
+
+  test('fails if the replica does not start', async () => {
+    const after = { state: 'backoff', last_reason: 'no such file', reason_code: 'other' }
+    await assert.rejects(control({}, {}, after), /web could not start: no such file/)
+  })
+
+  test('is left to the engine for a finished job, or without a replica on this host', async () => {
+    for (const replica of [{ run: { state: 'succeeded' } }, { host: 'h2' }])
+      assert.deepEqual(await control({}, replica), { isDone: false, actions: [] })
+  })
+})
