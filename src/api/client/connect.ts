@@ -28,7 +28,7 @@ const STREAM_IDLE_TIMEOUT_MS = 40_000
 /** Longer than the maximum timeout of a query. */
 const QUERY_TIMEOUT_MS = 65_000
 /** Children may take a long time to stop. */
-const DRAIN_TIMEOUT_MS = 600_000
+const STOP_TIMEOUT_MS = 600_000
 /** A node retries for 20 s, and each attempt may take a while. */
 const ROTATE_TIMEOUT_MS = 90_000
 
@@ -112,7 +112,11 @@ export const connect = (options: ConnectOptions = {}): Serfnode => {
     await transport.text(path, { method: 'POST', ...text, timeoutMs: ms, signal })
   }
   const childAction = (action: string) => (name: string) =>
-    post(`/v1/children/${encodeURIComponent(name)}/${action}`)
+    post(
+      `/v1/children/${encodeURIComponent(name)}/${action}`,
+      undefined,
+      options.timeoutMs ?? STOP_TIMEOUT_MS,
+    )
 
   async function* ask(
     name: string,
@@ -188,8 +192,8 @@ export const connect = (options: ConnectOptions = {}): Serfnode => {
     children: async () => (await get<Watchable['children']>('/v1/children')).children,
     leaders: async () => (await get<{ leaders: Leader[] }>('/v1/leaders')).leaders,
     lead: () => get('/v1/lead', { method: 'POST', timeoutMs }),
-    drain: () => post('/v1/drain', undefined, DRAIN_TIMEOUT_MS),
-    undrain: () => post('/v1/undrain', undefined, DRAIN_TIMEOUT_MS),
+    drain: () => post('/v1/drain', undefined, STOP_TIMEOUT_MS),
+    undrain: () => post('/v1/undrain', undefined, STOP_TIMEOUT_MS),
     names: async () => (await get<{ names: Name[] }>('/v1/names')).names,
     channels: async () => (await get<{ channels: Channel[] }>('/v1/channels')).channels,
     events: async ({ since, limit } = {}) =>

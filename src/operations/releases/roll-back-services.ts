@@ -1,4 +1,5 @@
-import type { HostClient, ProjectProgress } from '../../connect/api/host-client.ts'
+import type { HostClient } from '../../connect/api/host-client.ts'
+import type { ProjectProgress } from '../../connect/api/routes.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { serviceKeyOf } from '../../lib/replica-key.ts'
 import { printable } from '../../lib/terminal/printable.ts'
