@@ -1,3 +1,5 @@
+// @test tier=fast long
+
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { newSecret } from '../../../src/cluster/secret/secret.ts'
