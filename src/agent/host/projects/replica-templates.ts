@@ -45,7 +45,7 @@ const FIRST_LISTING_MS = 30_000
 const rendererKey = ({ id, spec }: Replica): string => `${id} ${spec.version}`
 
 export const createReplicaTemplates = (options: ReplicaTemplatesOptions) => {
-  const { boot, engine, catalog, replicas, kv, log } = options
+  const { boot, engine, catalog, replicas, kv, onProblem, log } = options
   const renderers = new Map<string, Renderer>()
   let observed: ObservedReplicas | undefined
   const joined = untilJoined(catalog, options.signal)
@@ -85,10 +85,11 @@ export const createReplicaTemplates = (options: ReplicaTemplatesOptions) => {
     const child = replicaName(replica)
     const templates = (replica.spec.templates ?? []).map((template) => ({ ...template, child }))
     const delivery = createTemplateDelivery({
-      ...options,
       docker: engine.docker,
       kind: 'replica',
       findContainer: () => findContainer(replica),
+      onProblem,
+      log,
       signal,
     })
     const renderer = createTemplates<ConfiguredTemplate>({
