@@ -7,7 +7,6 @@ import { VERSION } from '../lib/version.ts'
 import { makeReachableAtStartup } from '../network/advertise/make-reachable.ts'
 import { relayName } from '../network/advertise/relay/relay-container.ts'
 import { listDependencies } from '../runtime/children/dependencies.ts'
-import { unmarkHostRemoval } from '../runtime/volumes/removal-marker.ts'
 import type { Settings } from '../spec/types.ts'
 import { toAdvertiseOptions, toHelperEngine } from './network/advertise-context.ts'
 import { connectLocalEngine, describeMachine, loadBoot, NO_SOCKET } from './node/local-node.ts'
@@ -46,6 +45,7 @@ export const openNode = async ({ settings, warnings, log, signal }: OpenNodeOpti
       makeReachableAtStartup(toAdvertiseOptions({ settings, engine, name, log, signal })),
   })
   if (engine && settings.host) {
+    const { unmarkHostRemoval } = await import('../runtime/volumes/removal-marker.ts')
     unmarkHostRemoval(engine.docker).catch((error: unknown) => {
       log.warn(
         { error: describeError(error) },
