@@ -14,6 +14,7 @@ export const controlChild = async (
   projects: Pick<ProjectsApi, 'hosts' | 'controlReplicas'>,
   { child, action, isRunning }: ChildRequest,
   signal: AbortSignal,
+  now: () => number,
 ): Promise<boolean> => {
   const findReplica = async () => {
     const { self, replicas } = await projects.hosts({})
@@ -29,7 +30,7 @@ export const controlChild = async (
   })
   if (!isStart) return true
   const judge = async () => judgeStart((await findReplica())?.status, status)
-  const verdict = await pollUntil(judge, { ...START_WAIT, signal })
+  const verdict = await pollUntil(judge, { ...START_WAIT, signal, now })
   if (verdict === true) return true
   const reason = verdict ?? 'has not started yet; see what it waits for with: serfnode ps'
   throw new ChildControlError('conflict', `${child} ${reason}`)

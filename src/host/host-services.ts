@@ -6,7 +6,7 @@ import { createTimeline } from '../history/timeline.ts'
 import { runTogether } from '../lib/async.ts'
 import { createFeed } from '../lib/feed.ts'
 import { isInProject } from '../lib/replica-key.ts'
-import { pause, untilAborted } from '../lib/time.ts'
+import { pollUntil, untilAborted } from '../lib/time.ts'
 import type { ChildRequest } from '../runtime/children/child-control.ts'
 import { HostStoreError } from '../runtime/replicas/host-store.ts'
 import { SchedulerError } from '../scheduler/desired-state.ts'
@@ -56,7 +56,7 @@ type HostServicesOptions = {
 }
 
 /** How long an API call waits for the host to be ready. */
-const READY_TIMEOUT_MS = 60_000
+const READY_WAIT = { timeoutMs: 60_000, intervalMs: 20 }
 
 /** Runs this node as a host, and provides the projects API. */
 export const createHostServices = (options: HostServicesOptions) => {
@@ -126,11 +126,14 @@ export const createHostServices = (options: HostServicesOptions) => {
   const awaitHost = async (
     mustBeSynced = false,
   ): Promise<{ host: RunningHost; view: ClusterView }> => {
-    const until = clock.now() + READY_TIMEOUT_MS
-    for (; clock.now() < until && !options.signal.aborted; await pause(20)) {
+    const { signal } = options
+    const findReady = () => {
+      if (signal.aborted) return undefined
       if (quarantine?.isActive()) throw new SchedulerError('conflict', quarantine.reason())
-      if (host && view && !(mustBeSynced && isSyncing(view))) return { host, view }
+      return host && view && !(mustBeSynced && isSyncing(view)) && { host, view }
     }
+    const ready = await pollUntil(findReady, { ...READY_WAIT, signal, now: clock.now })
+    if (ready) return ready
     const reason = `this host cannot run services yet: ${problem ?? 'its node is starting'}`
     throw new HostStoreError('unavailable', reason, { retryable: true })
   }
@@ -163,7 +166,7 @@ export const createHostServices = (options: HostServicesOptions) => {
       Object.entries(view?.state.hosts.get(view.self)?.claims ?? {}).some(
         ([key, { report }]) => isInProject(key, project) && report?.status.name === child,
       ),
-    controlChild: (request: ChildRequest) => controlChild(api, request, options.signal),
+    controlChild: (request: ChildRequest) => controlChild(api, request, options.signal, clock.now),
     peerFilter: (): PeerFilter =>
       host?.peerFilter ?? (!problem && !quarantine ? CLOSED_FILTER : OPEN_FILTER),
   }

@@ -65,7 +65,13 @@ const OFFSET_STEP_MS = 10_000
 export const wallClockOffsetMs = (): number =>
   Math.round((Date.now() - monotonicNow()) / OFFSET_STEP_MS) * OFFSET_STEP_MS
 
-type PollOptions = { timeoutMs: number; intervalMs: number; signal?: AbortSignal | undefined }
+type PollOptions = {
+  timeoutMs: number
+  intervalMs: number
+  signal?: AbortSignal | undefined
+  /** A monotonic clock. */
+  now?: () => number
+}
 
 /**
  * Calls `check` until its result is truthy, at least once, and resolves to that result. Resolves to
@@ -73,13 +79,13 @@ type PollOptions = { timeoutMs: number; intervalMs: number; signal?: AbortSignal
  */
 export const pollUntil = async <T>(
   check: () => T | false | undefined | Promise<T | false | undefined>,
-  { timeoutMs, intervalMs, signal }: PollOptions,
+  { timeoutMs, intervalMs, signal, now = () => performance.now() }: PollOptions,
 ): Promise<T | undefined> => {
-  const deadline = performance.now() + timeoutMs
+  const deadline = now() + timeoutMs
   do {
     const result = await check()
     if (result) return result
-    const remainingMs = deadline - performance.now()
+    const remainingMs = deadline - now()
     if (remainingMs <= 0) break
     await pause(Math.min(intervalMs, remainingMs), signal)
   } while (!signal?.aborted)

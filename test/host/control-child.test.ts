@@ -19,6 +19,7 @@ const control = async (
     },
     { child: 'web', action: 'start', isRunning: false, ...request },
     new AbortController().signal,
+    () => 0,
   )
   return { isDone, actions }
 }

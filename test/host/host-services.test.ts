@@ -8,13 +8,14 @@ import { createHostServices } from '../../src/host/host-services.ts'
 import type { RunningHost } from '../../src/host/running-host.ts'
 import { untilAborted } from '../../src/lib/time.ts'
 import { untilEqual } from '../support/eventually.ts'
-import { signalOf } from './fixtures.ts'
+import { runHost, signalOf } from './fixtures.ts'
 
 const setUp = (
   t: TestContext,
   loopsOf: (session: ServicesSession) => (() => Promise<unknown>)[],
 ) => {
   const sessions: ServicesSession[] = []
+  let now = 0
   const stop = new AbortController()
   const services = createHostServices({
     open: async (session) => {
@@ -22,7 +23,7 @@ const setUp = (
       return { host: {} as RunningHost, loops: loopsOf(session) }
     },
     catalog: createCatalog({ self: 'h1.1' }),
-    clock: { now: () => 0, wall: () => 0 },
+    clock: { now: () => (now += 20_000), wall: () => 0 },
     followDepartures: () => {},
     onChildren: () => {},
     onFilterChange: () => {},
@@ -57,6 +58,15 @@ describe('a host', () => {
     stop.abort()
     await setImmediate()
     assert.deepEqual(ended(), [true, true])
+  })
+
+  test('answers the API only once it has a view', async (t) => {
+    const { services, sessions } = setUp(t, () => [])
+    void services.run()
+    await assert.rejects(services.api!.hosts({}), { code: 'unavailable' })
+    const asking = services.api!.hosts({})
+    sessions[0]!.onView(runHost().view, [])
+    assert.equal((await asking).self, 'h1')
   })
 
   test('follows no peer before it has read its records', (t) => {

@@ -10,7 +10,7 @@ const IO_MODULE =
 /** These come from modules of which host/ may use the rest. */
 const FILE_ACCESS = /\b(openHostStore|readTableFile|readHardwareId)\b/g
 const REAL_CLOCK =
-  /\b(Date\.now|new Date\(\)|performance\.|process\.(hrtime|uptime)|monotonicNow|wallClockOffsetMs|alignedDelayMs|pollUntil)/g
+  /\b(Date\.now|new Date\(\)|performance\.|process\.(hrtime|uptime)|monotonicNow|wallClockOffsetMs|alignedDelayMs|pollUntil\((?!.*\bnow\b))/g
 
 const findUses = (pattern: RegExp): string[] =>
   readdirSync(FOLDER, { recursive: true, encoding: 'utf8' })
