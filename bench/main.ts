@@ -138,7 +138,7 @@ const main = async (): Promise<number> => {
   }
 }
 
-main()
+void main()
   .catch((error: unknown) => {
     const isUsage = error instanceof UsageError
     console.error(isUsage ? `${error.message}\n${USAGE}` : `\n${describeError(error)}`)

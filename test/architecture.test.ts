@@ -48,28 +48,46 @@ const OUTPUTS = [
 ]
 
 const MAX_LINES = 300
+const MAX_FUNCTION_LINES = 200
+const FUNCTION =
+  /^(?:export )?(?:const (\w+) = (?:async )?[(<]|(?:async )?function\*? (\w+)).*\n(?:(?:[ )}\]>].*)?\n)*/gm
+
+const REGISTRY = 'cli/registry.ts'
+/** The calls that open a connection to an engine, a node's API or Serf. */
+const OPENS_TRANSPORT =
+  /\b(connectDocker|openEndpoint|execSocket|createTransport|connectSerf|createPeerClient)\(/
+const CHANGES_ENGINE =
+  /\.(create|start|stop|kill|restart|rename|remove)(Container|Volume|Network|Image)\(/
 
 const sourceFiles = (folder: string): string[] =>
   readdirSync(join(ROOT, folder), { recursive: true, encoding: 'utf8' }).filter((file) =>
     /\.tsx?$/.test(file),
   )
 
-type Import = { from: string; to: string; isType: boolean; isDynamic: boolean }
+const readSource = (file: string): string => readFileSync(join(ROOT, 'src', file), 'utf8')
 
-/** The imports of a file within src/; all paths are relative to src/. */
+type Import = { from: string; to: string; isType: boolean }
+
+/** Static and dynamic imports. A path is relative to src/, and a package keeps its name. */
 const readImports = (from: string): Import[] => {
-  const source = readFileSync(join(ROOT, 'src', from), 'utf8')
-  const statements = source.matchAll(/(?:import|export)\s+(type\s)?[^'"]*?from\s+'(\.[^']+)'/g)
-  const calls = source.matchAll(/()import\('(\.[^']+)'\)/g)
+  const source = readSource(from)
+  const statements = source.matchAll(/^(?:import|export)\s+(type\s)?[\w\s{},*]*?from\s+'([^']+)'/gm)
+  const calls = source.matchAll(/(typeof )?import\(\s*'([^']+)'/g)
   return [...statements, ...calls]
-    .map(([text, type, path = '']) => ({
+    .map(([, type, path = '']) => ({
       from,
-      to: relative('.', join(from, '..', path)),
+      to: path.startsWith('.') ? relative('.', join(from, '..', path)) : path,
       isType: Boolean(type),
-      isDynamic: text.startsWith('import('),
     }))
     .filter(({ to }) => !to.startsWith('..'))
 }
+
+/** The top-level functions of a file, which the formatter ends in the first column. */
+const listFunctions = (file: string): { name: string; lines: number }[] =>
+  [...readSource(file).matchAll(FUNCTION)].map(([text, name, generator]) => ({
+    name: `${name ?? generator} in ${file}`,
+    lines: text.trimEnd().split('\n').length,
+  }))
 
 const findFolder = (folders: readonly string[], file: string): string | undefined =>
   folders.find((folder) => file.startsWith(`${folder}/`))
@@ -79,7 +97,12 @@ const describeImport = ({ from, to }: Import): string => `${from} imports ${to}`
 describe('the architecture', () => {
   const layers = Object.keys(MAY_IMPORT)
   const sources = sourceFiles('src')
-  const imports = sources.flatMap(readImports)
+  const allImports = sources.flatMap(readImports)
+  const imports = allImports.filter(({ to }) => /\.tsx?$/.test(to))
+  const importersOf = (module: string): string[] =>
+    allImports.filter(({ to }) => to === module).map(({ from }) => from)
+  const findMatches = (folders: readonly string[], pattern: RegExp): string[] =>
+    sources.filter((file) => findFolder(folders, file) && pattern.test(readSource(file)))
 
   test('has only folders that the import table lists', () => {
     assert.deepEqual(
@@ -107,17 +130,41 @@ describe('the architecture', () => {
     assert.deepEqual(forbidden.map(describeImport), [])
   })
 
-  test('has no import cycle between files, types included', () => {
-    // A module that is loaded on demand, such as a command, closes no cycle.
-    const eager = imports.filter(({ isDynamic }) => !isDynamic)
+  test('has no import cycle between files, types and dynamic imports included', () => {
+    // `serfnode completion` is a command that describes all commands.
+    const edges = imports.filter(
+      ({ from, to }) => !(from === REGISTRY && to === 'cli/commands/completion.ts'),
+    )
     const direct = new Map<string, string[]>()
-    for (const { from, to } of eager) direct.set(from, [...(direct.get(from) ?? []), to])
+    for (const { from, to } of edges) direct.set(from, [...(direct.get(from) ?? []), to])
     const reachable = (file: string, visited = new Set<string>()): Set<string> => {
       for (const to of direct.get(file) ?? []) if (!visited.has(to)) reachable(to, visited.add(to))
       return visited
     }
-    const cyclic = eager.filter(({ from, to }) => reachable(to).has(from))
+    const cyclic = edges.filter(({ from, to }) => reachable(to).has(from))
     assert.deepEqual(cyclic.map(describeImport), [])
+  })
+
+  test('parses command lines only in cli/', () => {
+    const folders = importersOf('commander').map((file) => findFolder(layers, file))
+    assert.deepEqual([...new Set(folders)], ['cli'])
+  })
+
+  test('shows the registry of commands only to the entry point, the help and the completion', () => {
+    const others = importersOf(REGISTRY).filter(
+      (file) => !findFolder(['cli/help', 'cli/completion'], file),
+    )
+    assert.deepEqual(others, ['cli/run-cli.ts'])
+  })
+
+  test('leaves it to connect/ to open a transport for a command', () => {
+    assert.deepEqual(findMatches(['cli', 'dashboard', 'operations'], OPENS_TRANSPORT), [])
+    assert.notDeepEqual(findMatches(['connect'], OPENS_TRANSPORT), [])
+  })
+
+  test('leaves it to operations/ to change an engine for a command', () => {
+    assert.deepEqual(findMatches(['cli', 'dashboard'], CHANGES_ENGINE), [])
+    assert.notDeepEqual(findMatches(['operations'], CHANGES_ENGINE), [])
   })
 
   test('keeps the outputs of the catalog independent of each other', () => {
@@ -138,10 +185,16 @@ describe('the architecture', () => {
   })
 
   test('takes its deadlines from `deadlineSignal`, which survives a garbage collection', () => {
-    const unsafe = sources.filter((file) =>
-      readFileSync(join(ROOT, 'src', file), 'utf8').includes('AbortSignal.timeout('),
+    assert.deepEqual(findMatches(layers, /AbortSignal\.timeout\(/), [])
+  })
+
+  test(`has no function of more than ${MAX_FUNCTION_LINES} lines`, () => {
+    const functions = sources.flatMap(listFunctions)
+    assert.ok(functions.some(({ lines }) => lines > 50))
+    assert.deepEqual(
+      functions.filter(({ lines }) => lines > MAX_FUNCTION_LINES),
+      [],
     )
-    assert.deepEqual(unsafe, [])
   })
 
   test(`has no file of more than ${MAX_LINES} lines`, () => {

@@ -54,7 +54,7 @@ export const openConnection = async (options: RpcConnectionOptions): Promise<Rpc
     },
     close: (error) => end(error, false),
   }
-  readResponses(socket, pending)
+  void readResponses(socket, pending)
     .then(() => new SerfError('closed', 'serf closed the connection'))
     .catch((error: unknown) =>
       error instanceof SerfError
