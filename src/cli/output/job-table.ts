@@ -1,13 +1,11 @@
-import { toServiceKey } from '../../lib/replica-key.ts'
 import type { Screen, Style } from '../../lib/terminal/screen.ts'
 import { formatAge } from '../../spec/units.ts'
 import type { JobRunView, JobView } from '../../views/policy-views.ts'
 import { formatUtc } from '../../views/text/format.ts'
+import { jobName } from '../../views/text/replica-labels.ts'
 import { type Column, renderTable } from './table.ts'
 
 const NONE = '-'
-
-export const jobName = ({ project, service }: JobView): string => toServiceKey(project, service)
 
 export const describeNextRun = ({ next_run }: JobView, nowMs: number): string => {
   if (next_run === undefined) return 'suspended'

@@ -1,4 +1,6 @@
+import { toServiceKey } from '../../lib/replica-key.ts'
 import type { PlacementView, ReplicaView } from '../placement-view.ts'
+import type { JobView } from '../policy-views.ts'
 import { formatChildReason } from './task-reason.ts'
 
 export const replicaName = ({ project, service, number }: ReplicaView): string =>
@@ -9,3 +11,5 @@ export const replicaHostName = ({ hosts }: PlacementView, { host }: ReplicaView)
 
 export const replicaReason = ({ status, stuck }: ReplicaView): string =>
   [stuck, status && formatChildReason(status, Date.now())].filter(Boolean).join('; ')
+
+export const jobName = ({ project, service }: JobView): string => toServiceKey(project, service)

@@ -4,7 +4,7 @@ import { createServer } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
-import { fetchKeyHoldouts } from '../../../src/cli/commands/cluster/keys.ts'
+import { fetchKeyHoldouts } from '../../../src/operations/keys/list-keys.ts'
 import { eventually } from '../../support/eventually.ts'
 import { serfnode } from '../harness.ts'
 

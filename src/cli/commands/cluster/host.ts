@@ -6,10 +6,8 @@ import { printable } from '../../../lib/terminal/printable.ts'
 import { warn } from '../../../lib/terminal/screen.ts'
 import { drainHost } from '../../../operations/hosts/drain-host.ts'
 import { followMoves, hostPath, setHostDrained } from '../../../operations/hosts/follow-moves.ts'
-import { requireConsent } from '../../../operations/streams/confirm.ts'
-import { REMOVAL_CAPABILITY } from '../../../spec/service/capabilities.ts'
-import { isHostReporting } from '../../../views/diagnosis/replica-diagnosis.ts'
-import { replicaName } from '../../../views/text/replica-labels.ts'
+import { forgetHost } from '../../../operations/hosts/forget-host.ts'
+import { askUnless } from '../../../operations/streams/confirm.ts'
 import { argument, defineCommand, jsonOption, option } from '../../command.ts'
 import { withDataOption } from '../../options/hosts.ts'
 import { renderHosts } from '../../output/replica-table.ts'
@@ -40,35 +38,11 @@ export const hostRm = defineCommand<{ name: string; yes?: boolean }>({
   examples: [['serfnode host rm h2', 'after its disk has died']],
   runsIn: 'anywhere',
   run: async ({ name, yes }, context) => {
-    const host = await requireHost(context)
-    const { hosts, replicas, custody } = await host.hosts()
-    const lost = hosts.find(
-      (candidate) => [candidate.id, candidate.name].includes(name) && !isHostReporting(candidate),
-    )
-    const hosted = replicas.filter((replica) => replica.host === lost?.id)
-    const waiting = hosted.filter((replica) => replica.stuck).map(replicaName)
-    // A stopped replica, or one whose host has only just become unreachable, may have data and not
-    // wait.
-    const affected = waiting.join(', ') || (hosted.length > 0 && `services with data on ${name}`)
-    const consequence = [
-      affected
-        ? `${affected} will start elsewhere with empty volumes`
-        : `${name} will be removed; no service waits for its data`,
-      ...(custody?.standbys ?? []).flatMap(({ from, copy, services }) =>
-        from === lost?.id && copy
-          ? `to use the standby copy instead, first run: serfnode promote ${services[0]}`
-          : [],
-      ),
-      ...(lost?.warnings ?? []).map((warning) => `note that ${warning}`),
-    ].join('; ')
-    if (lost && !yes) await requireConsent(consequence, `serfnode host rm ${name}`, context)
-    await followMoves(host, hostPath(name), { forget: true }, context)
+    const consent = askUnless(yes, `serfnode host rm ${name}`, context)
+    const outdated = await forgetHost(name, consent, context)
     context.err.line(printable(`removed host ${name}`))
-    const outdated = hosts.filter(
-      (other) => other !== lost && !other.capabilities?.includes(REMOVAL_CAPABILITY),
-    )
     if (outdated.length > 0) {
-      const names = outdated.map((other) => other.name).join(', ')
+      const names = outdated.join(', ')
       warn(
         context.err,
         printable(`${name} rejoins if it comes back, because an older Serfnode runs on ${names}`),

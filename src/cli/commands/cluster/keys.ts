@@ -1,15 +1,15 @@
-import { parseMember } from '../../../cluster/catalog/member.ts'
-import { createKeyCommands } from '../../../cluster/keys/key-commands.ts'
-import { advertisedKeyEpoch } from '../../../cluster/keys/keyring.ts'
 import { renderKeyring } from '../../../cluster/membership/serf-config.ts'
 import { gossipKeys } from '../../../cluster/secret/secret.ts'
-import { readSecret, type SavedSecret } from '../../../cluster/secret/secret-file.ts'
-import { type AgentContext, createAgentClient } from '../../../connect/api/agent-client.ts'
-import { isAgentDown } from '../../../connect/api/node-error.ts'
-import { openSerf } from '../../../connect/open-serf.ts'
+import { createAgentClient } from '../../../connect/api/agent-client.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
 import { fetchMachines } from '../../../operations/inspect/fetch-machines.ts'
+import {
+  type KeyList,
+  type ListedKey,
+  listKeys,
+  requireSecret,
+} from '../../../operations/keys/list-keys.ts'
 import { displayName } from '../../../views/text/machines.ts'
 import {
   argument,
@@ -25,52 +25,6 @@ import { rejoin, replaceSecret } from './replace-secret.ts'
 const ACTIONS = ['list', 'rotate', 'export', 'replace-secret', 'rejoin'] as const
 
 type KeysCommandOptions = { action?: (typeof ACTIONS)[number]; exclude?: string[]; json?: boolean }
-
-type ListedKey = {
-  epoch: number
-  /** How many live members hold it, and how many report that they use it. */
-  members: number
-  in_use: number
-}
-
-type KeyList = {
-  epoch: number
-  members: number
-  keys: ListedKey[]
-  /**
-   * Unreachable members for which older keys are kept; absent if the agent does not report them.
-   */
-  kept_for?: readonly string[]
-}
-
-const NO_SECRET_HINT =
-  'the node is still waiting for its cluster, or encryption is off (SERFNODE_INSECURE=1); check with: serfnode status'
-
-const requireSecret = async (): Promise<SavedSecret> => {
-  const saved = await readSecret()
-  if (saved) return saved
-  throw new CommandError('failed', 'read the gossip keys: this node has no secret', {
-    hint: NO_SECRET_HINT,
-  })
-}
-
-const listKeys = async (context: CommandContext): Promise<KeyList> => {
-  const { secret, epoch, epochs } = await requireSecret()
-  using serf = await openSerf(context)
-  const allMembers = (await serf.members()).map((listed) => parseMember(listed).member)
-  // A plain Serf agent does not report which key it uses.
-  const epochsInUse = allMembers
-    .filter(({ status, tags }) => status === 'alive' && tags['timestamp'] !== undefined)
-    .map(({ tags }) => advertisedKeyEpoch(tags) ?? 0)
-  const { members, held } = await createKeyCommands(() => serf, secret).list(epochs)
-  const keys = [...held].map(([keyEpoch, count]) => ({
-    epoch: keyEpoch,
-    members: count,
-    in_use: epochsInUse.filter((used) => used === keyEpoch).length,
-  }))
-  const kept_for = await fetchKeyHoldouts(context)
-  return { epoch, members, keys, ...(kept_for && { kept_for }) }
-}
 
 const COLUMNS: Column<ListedKey>[] = [
   { title: 'EPOCH', value: ({ epoch }) => `${epoch}`, rank: 0, overflow: 'never' },
@@ -171,16 +125,3 @@ export const keys = defineCommand<KeysCommandOptions>({
     return 0
   },
 })
-
-/** The members for which older gossip keys are kept; undefined if the agent is down. */
-export const fetchKeyHoldouts = async (
-  context: AgentContext,
-): Promise<readonly string[] | undefined> => {
-  const agent = createAgentClient(context, 'find out why older gossip keys are kept')
-  try {
-    return (await agent.get('/v1/keys')).kept_for
-  } catch (error) {
-    if (!isAgentDown(error)) throw error
-    return undefined
-  }
-}

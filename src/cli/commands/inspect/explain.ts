@@ -7,8 +7,9 @@ import type { ReplicaView } from '../../../views/placement-view.ts'
 import type { AutoscalerView, JobView } from '../../../views/policy-views.ts'
 import { formatUtc } from '../../../views/text/format.ts'
 import type { Machines } from '../../../views/text/machines.ts'
+import { jobName } from '../../../views/text/replica-labels.ts'
 import { argument, defineCommand, jsonOption } from '../../command.ts'
-import { describeNextRun, jobName } from '../../output/job-table.ts'
+import { describeNextRun } from '../../output/job-table.ts'
 import { toReplicaRow } from '../../output/replica-rows.ts'
 
 type ExplainCommandOptions = { replica: string; json?: boolean }

@@ -1,15 +1,10 @@
-import { encodePayload } from '../../../api/client/payloads.ts'
-import { createAgentClient } from '../../../connect/api/agent-client.ts'
-import { isAgentDown } from '../../../connect/api/node-error.ts'
-import { openSerf } from '../../../connect/open-serf.ts'
 import {
-  checkEvent,
   MAX_LARGE_PAYLOAD_BYTES,
   MAX_USER_EVENT_BYTES,
   maxPayloadBytes,
 } from '../../../events/bus/limits.ts'
 import { EVENT_BURST, EVENTS_PER_SECOND } from '../../../events/bus/rate-limiter.ts'
-import { CommandError } from '../../../lib/command-error.ts'
+import { sendEvent } from '../../../operations/events/send-event.ts'
 import { argument, defineCommand, nodeOption } from '../../command.ts'
 import { readStdin } from '../../input/stdin.ts'
 
@@ -34,28 +29,7 @@ export const event = defineCommand<EventCommandOptions>({
   readsStdin: ({ payload }) => payload === '-',
   run: async ({ name, payload }, context) => {
     const bytes = payload === '-' ? await readStdin(context.stdin) : Buffer.from(payload ?? '')
-    const isLarge = bytes.length > maxPayloadBytes(name) && bytes.length <= MAX_LARGE_PAYLOAD_BYTES
-    try {
-      checkEvent(name, isLarge ? Buffer.alloc(0) : bytes)
-    } catch (cause) {
-      throw new CommandError('usage', 'send the event', { cause })
-    }
-    try {
-      // Go through the agent, which enforces the rate limit for the whole node.
-      await createAgentClient(context, 'send the event', {
-        hint: 'it may have been sent anyway; check with: serfnode events',
-      }).post('/v1/events', { name, ...encodePayload(bytes) })
-      return 0
-    } catch (error) {
-      if (!isAgentDown(error)) throw error
-    }
-    if (isLarge) {
-      const limit = `only ${maxPayloadBytes(name)} are possible with this name while the agent of this node does not answer`
-      const problem = `event ${name}: the payload has ${bytes.length} bytes, ${limit}`
-      throw new CommandError('usage', `send the event: ${problem}`)
-    }
-    using serf = await openSerf(context)
-    await serf.event(name, bytes, { coalesce: false })
+    await sendEvent(name, bytes, context)
     return 0
   },
 })

@@ -1,0 +1,51 @@
+import type { ApiBody } from '../../api/schema/components.ts'
+import type { HostClient } from '../../connect/api/host-client.ts'
+import { requireHost } from '../../connect/nodes/find-host.ts'
+import { printable } from '../../lib/terminal/printable.ts'
+import { createProgress } from '../../lib/terminal/progress.ts'
+import { pollUntil } from '../../lib/time.ts'
+import { SETTINGS_CAPABILITY } from '../../spec/service/capabilities.ts'
+import type { OperationContext } from '../context.ts'
+import { requireOwnCapability } from './check-capabilities.ts'
+import { startHost } from './host-node.ts'
+
+export type SettingsView = ApiBody<'HostSettings'>
+
+const APPLY_TIMEOUT_MS = 90_000
+
+const POLL_MS = 300
+
+export const readHostSettings = async (context: OperationContext): Promise<SettingsView> =>
+  (await checkRelease(await requireHost(context))).get('/v1/settings')
+
+/** Stores settings for all hosts, and resolves when they have applied them or the time is up. */
+export const applyHostSettings = async (
+  settings: Record<string, string>,
+  context: OperationContext,
+): Promise<SettingsView> => {
+  const client = await checkRelease(await startHost(context))
+  await client.post('/v1/settings', { settings })
+  return awaitApplied(client, context)
+}
+
+const checkRelease = (client: HostClient): Promise<HostClient> =>
+  requireOwnCapability(client, SETTINGS_CAPABILITY, 'shared settings')
+
+/** The agents restart meanwhile, this host's too, so a call may fail. */
+const awaitApplied = async (
+  client: HostClient,
+  context: OperationContext,
+): Promise<SettingsView> => {
+  const progress = createProgress(context.err)
+  const readIfApplied = async () => {
+    const view = await client.get('/v1/settings').catch(() => undefined)
+    const pending = view?.hosts.flatMap(({ name, state }) => (state === 'pending' ? name : []))
+    if (!pending?.length) return view
+    progress.update(printable(`waiting for ${pending.join(', ')}`))
+    return undefined
+  }
+  const timing = { timeoutMs: APPLY_TIMEOUT_MS, intervalMs: POLL_MS, signal: context.signal }
+  return (
+    (await pollUntil(readIfApplied, timing).finally(progress.done)) ?? client.get('/v1/settings')
+  )
+}
