@@ -5,7 +5,6 @@ import { findHostNode } from '../../connect/nodes/find-host.ts'
 import type { DockerNetwork } from '../../drivers/docker/api/networks.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
 import { LABEL } from '../../runtime/labels.ts'
-import type { ServiceInputs } from '../../spec/compose/assemble-spec.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import type { ComposeProject } from '../../spec/compose/model.ts'
 import {
@@ -20,17 +19,11 @@ import { locateFinding } from '../../spec/compose/parse/context.ts'
 import { toServiceSpec } from '../../spec/compose/service-spec.ts'
 import { NETWORKS_CAPABILITY } from '../../spec/service/capabilities.ts'
 import { HOST_BINDING_OPTION } from '../../spec/service/host-ports.ts'
-import type { ServiceSpec } from '../../spec/service/service-spec.ts'
 import { formatProblem } from '../../spec/yaml/config-error.ts'
 import type { PlacementView } from '../../views/placement-view.ts'
 import { findHostsWithout } from '../hosts/check-capabilities.ts'
 import { assertExternalsExist, throwIfAny } from './checks.ts'
-
-export type SpecConverter = (
-  project: LoadedProject,
-  name: string,
-  inputs: ServiceInputs,
-) => ServiceSpec
+import type { SpecConverter } from './service-specs.ts'
 
 export type NetworkChoice = { convert: SpecConverter; warnings: readonly string[] }
 

@@ -9,7 +9,7 @@ import { namesCapability } from '../../spec/task/legacy-reasons.ts'
 import type { HostView, PlacementView } from '../../views/placement-view.ts'
 import { describeUpdates } from '../hosts/check-capabilities.ts'
 import { throwIfAny } from './checks.ts'
-import type { SpecConverter } from './choose-networks.ts'
+import type { SpecConverter } from './service-specs.ts'
 
 const LEGACY_LIMITS =
   "services are not isolated from each other or from other projects, internal networks reach out, subnets and fixed addresses are ignored, and programs do not see their clients' addresses"

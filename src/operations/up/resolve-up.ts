@@ -15,7 +15,7 @@ import type { ImageSupplier } from '../images/project-images.ts'
 import { adjustSpec, isForced, type Specs, withoutIdleDependencies } from './adjust-specs.ts'
 import { warnOfChangedVolumes } from './changed-volumes.ts'
 import { checkEngine, checkFlags, checkProject } from './checks.ts'
-import { checkNetworksWithoutNode, chooseNetworks, type SpecConverter } from './choose-networks.ts'
+import { checkNetworksWithoutNode, chooseNetworks } from './choose-networks.ts'
 import type { UpOptions } from './options.ts'
 import { checkPorts } from './ports/check-ports.ts'
 import {
@@ -23,7 +23,7 @@ import {
   readProjectSettings,
   selectSupportedSettings,
 } from './project-settings.ts'
-import { buildServiceSpecs } from './service-specs.ts'
+import { buildServiceSpecs, type SpecConverter } from './service-specs.ts'
 
 /** `resolveUp` changes nothing except through these. */
 type UpMeans = {

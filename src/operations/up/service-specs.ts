@@ -1,3 +1,4 @@
+import type { ServiceInputs } from '../../spec/compose/assemble-spec.ts'
 import { type LoadedProject, variablesFor } from '../../spec/compose/load/open-project.ts'
 import type { ServiceSpec } from '../../spec/service/service-spec.ts'
 import { applyClientConfig } from '../images/client-config.ts'
@@ -7,7 +8,6 @@ import {
   prepareProjectImages,
 } from '../images/project-images.ts'
 import { checkTotalFileSize, readServiceFiles } from '../project/service-files.ts'
-import type { SpecConverter } from './choose-networks.ts'
 import { checkImageMounts, withLocalResources } from './local-resources.ts'
 import { checkExtensions, readTemplates } from './project-code.ts'
 
@@ -38,3 +38,9 @@ export const buildServiceSpecs = async (
   checkTotalFileSize(specs.map(([, spec]) => spec))
   return Object.fromEntries(specs)
 }
+
+export type SpecConverter = (
+  project: LoadedProject,
+  name: string,
+  inputs: ServiceInputs,
+) => ServiceSpec

@@ -27,12 +27,12 @@ import { describeCaller, keepsReleases } from '../releases/read-releases.ts'
 import { adviseAfterRollback, adviseOfWaiting, summarizeUp } from '../releases/up-summary.ts'
 import type { Specs } from './adjust-specs.ts'
 import { type ApplyOptions, applySpecs } from './apply-specs.ts'
-import type { SpecConverter } from './choose-networks.ts'
 import type { UpOptions } from './options.ts'
 import { createOrphanRemover } from './orphans.ts'
 import type { ProjectSettings } from './project-settings.ts'
 import { disownAnonymousVolumes } from './renew-volumes.ts'
 import { resolveUp } from './resolve-up.ts'
+import type { SpecConverter } from './service-specs.ts'
 import { listStandbyWarnings } from './standby-warnings.ts'
 
 export type PreparedUp = {
