@@ -109,8 +109,8 @@ export const bundle = async (): Promise<void> => {
       minifySyntax: true,
       // With minified names V8 takes almost twice as long to load the CLI, at every call.
       minifyIdentifiers: name !== 'cli',
-      // The CLI distinguishes errors by name. In the agent, keeping names would cost 1.7 MB.
-      keepNames: name !== 'agent',
+      // Keeping names costs the agent 1.7 MB. The CLI has its own, and would only start later.
+      keepNames: !CACHED_BUNDLES.includes(name),
       // Required by the licences of the bundled packages.
       legalComments: 'eof',
       banner: { js: BANNER },

@@ -10,6 +10,12 @@ const source = readFileSync(bundlePath, 'latin1')
 /** V8 checks its own version and flags, but of the source only the length. */
 const stamp = Buffer.from(source.slice(0, source.indexOf('\n')))
 
+/** A cache has only the functions that have run, so it is extended once for each frequent command. */
+const FREQUENT = ['ps', 'up', 'exec', 'run', 'down']
+const position = FREQUENT.findIndex((word) => process.argv.includes(word))
+const commandBit = position < 0 ? 0 : 1 << (2 * position + Number(process.argv.includes('compose')))
+
+/** The file is V8's data, two bytes with the bits of the commands that it has, and the stamp. */
 const readCache = (): Buffer | undefined => {
   try {
     const bytes = readFileSync(cachePath)
@@ -22,14 +28,27 @@ const readCache = (): Buffer | undefined => {
   }
 }
 
-const script = new Script(source, { filename: bundlePath, cachedData: readCache() })
+/** In a function, so that the bytes of the cache can be freed. */
+const compile = (cache: Buffer | undefined) => {
+  const script = new Script(source, { filename: bundlePath, cachedData: cache?.subarray(0, -2) })
+  const isCached = cache !== undefined && !script.cachedDataRejected
+  return { script, cachedBits: isCached ? cache.readUInt16BE(cache.length - 2) : undefined }
+}
 
-const writeCache = (): void => {
+const { script, cachedBits } = compile(readCache())
+
+const writeCache = (exitCode: number): void => {
+  const bits = (cachedBits ?? 0) | (exitCode === 0 ? commandBit : 0)
+  if (bits === cachedBits) return
   const temporary = `${cachePath}.${process.pid}`
   try {
     // First find out whether the folder can be written.
     writeFileSync(temporary, '')
-    writeFileSync(temporary, Buffer.concat([script.createCachedData(), stamp]), { flush: true })
+    writeFileSync(
+      temporary,
+      Buffer.concat([script.createCachedData(), Buffer.of(bits >> 8, bits), stamp]),
+      { flush: true },
+    )
     renameSync(temporary, cachePath)
   } catch {
     // An installation that belongs to another user works without a cache.
@@ -37,5 +56,5 @@ const writeCache = (): void => {
 }
 
 // At the exit, the cache also gets the functions that this run has compiled.
-if (script.cachedDataRejected !== false) process.once('exit', writeCache)
+if (cachedBits === undefined || commandBit & ~cachedBits) process.once('exit', writeCache)
 if (process.argv[2] !== '__compile') script.runInThisContext()(require, __filename, __dirname)

@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto'
-import { readdir, readFile, stat } from 'node:fs/promises'
+import { readFileSync } from 'node:fs'
+import { readdir, stat } from 'node:fs/promises'
 import { join, posix, relative } from 'node:path'
 import { Readable } from 'node:stream'
 import { type Pack, pack } from 'tar-stream'
@@ -63,9 +64,8 @@ export const hashImageInputs = async (
   metadata: unknown,
 ): Promise<string> => {
   const hash = createHash('sha256').update(JSON.stringify(metadata))
-  const read = async ({ path, name }: ImageFile) => ({ name, bytes: await readFile(path) })
-  for (const { name, bytes } of await Promise.all(files.map(read)))
-    hash.update(`\n${name}\n`).update(bytes)
+  // Every `up` waits for this, and many small files are read faster without the thread pool.
+  for (const { name, path } of files) hash.update(`\n${name}\n`).update(readFileSync(path))
   return hash.digest('hex').slice(0, 16)
 }
 

@@ -14,6 +14,9 @@ export type { SshOptions } from './ssh-args.ts'
 /** sshd allows ten sessions per connection. The other five are left for streams. */
 const MAX_POOLED_SESSIONS = 5
 
+/** A session takes round trips and two processes to start, so a command starts these together. */
+const EARLY_SESSIONS = 4
+
 /** A host with an open ssh login. */
 export type SshHost = {
   at: string
@@ -31,18 +34,26 @@ export type SshHost = {
 export const connectSshHost = async (
   address: SshAddress,
   options: SshOptions,
+  earlySessions = 0,
 ): Promise<SshHost> => {
   const at = formatEngineAddress(address)
   const { control, end } = await logIn(address, options)
   // Detached, so that Ctrl-C interrupts a command but not the connection under it.
   const start = (command: readonly string[]) =>
     spawn('ssh', commandArgs(address, options, control, command), { stdio: 'pipe', detached: true })
-  const open = (): Duplex =>
+  const dial = (): Duplex =>
     new ProgramSocket(start(dialStdio(address)), (code, stderr) =>
       toSshError({ ...address, at }, code, stderr),
     )
+  // An early session that fails is replaced by one that reports the failure.
+  const early = Array.from({ length: earlySessions }, () => dial().on('error', () => {}))
+  const open = (): Duplex => {
+    const session = early.shift() ?? dial()
+    return session.destroyed ? open() : session
+  }
   const pool = createHttpAgent(open, { keepAlive: true, maxSockets: MAX_POOLED_SESSIONS })
   const close = async (): Promise<void> => {
+    for (const session of early) session.destroy()
     pool.destroy()
     await end()
   }
@@ -62,4 +73,4 @@ export const connectSshHost = async (
 export const sshEndpoint = async (
   address: SshAddress,
   options: SshOptions,
-): Promise<EngineEndpoint> => (await connectSshHost(address, options)).endpoint
+): Promise<EngineEndpoint> => (await connectSshHost(address, options, EARLY_SESSIONS)).endpoint
