@@ -11,3 +11,7 @@ export const toExitCode = (error: unknown): number =>
   (error instanceof CommandError && USAGE_CODES.includes(error.code))
     ? 2
     : 1
+
+/** A script must not take this host's part of a listing for the whole. */
+export const listingExitCode = ({ isPartial }: { isPartial?: boolean }): number =>
+  isPartial ? 1 : 0

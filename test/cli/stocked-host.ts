@@ -41,8 +41,10 @@ export const createStockedHost = (t: TestContext, composeFile?: string) => {
   }
   /** Each as `PATH BODY`. */
   const posts: string[] = []
+  const requests: string[] = []
   const execStream = fakeBridge(async ({ container: id, method, path, body }) => {
     assert.equal((await engine.observe(id)).status, 'running')
+    requests.push(path)
     if (method === 'POST') posts.push(`${path} ${body}`.trim())
     return (
       answers[path.split('?')[0]!] ??
@@ -66,6 +68,7 @@ export const createStockedHost = (t: TestContext, composeFile?: string) => {
     placement,
     answers,
     posts,
+    requests,
     command,
     succeed,
     startNode: (labels: Record<string, string> = {}, isStopped = false) =>

@@ -53,7 +53,7 @@ describe('the bridge', { skip: process.platform !== 'linux' }, () => {
         `/v1/hosts?without=${n}`,
       )
     await Promise.all(Array.from({ length: 100 }, ask))
-    await client.until('/v1/hosts', ({ self }) => self === '/v1/hosts?watch=i')
+    await client.until('/v1/hosts', ({ self }) => self === '/v1/hosts?watch=i&wait=30000ms')
     assert.equal(execs.length, 1)
   })
 

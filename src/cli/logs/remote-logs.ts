@@ -1,12 +1,12 @@
 import type { NodeClient } from '../../connect/api/node-client.ts'
 import { hasApiCode } from '../../connect/api/node-error.ts'
 import { createLogCursor } from '../../connect/log-cursor.ts'
+import type { ContainerLogLine } from '../../drivers/docker/log-lines.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { pause } from '../../lib/time.ts'
 import { mergeOrdered } from '../../operations/logs/merge.ts'
-import type { LogRange } from '../../operations/logs/read-logs.ts'
+import type { LogRange, LogSink } from '../../operations/logs/read-logs.ts'
 import type { LogSource } from '../../operations/logs/sources.ts'
-import type { createLogPrinter, SourcedLogLine } from './printer.ts'
 
 /** Without `tail`, there are as many lines as the API returns. */
 type RemoteLogsOptions = LogRange & {
@@ -23,13 +23,13 @@ const MAX_LINES = 9_999
 /** A child that has exited may have been restarted. */
 const RETRY_MS = 1_000
 
-type LogPrinter = ReturnType<typeof createLogPrinter>
+type SourcedLogLine = ContainerLogLine & { source: LogSource }
 
 /** Prints the logs of another node. Rejects with CommandError. */
 export const printRemoteLogs = async (
   remote: NodeClient,
   options: RemoteLogsOptions,
-  printer: LogPrinter,
+  printer: LogSink<LogSource>,
 ): Promise<void> => {
   const { node, machine, child: onlyChild, follow, tail = MAX_LINES, signal } = options
   const { children } = await remote.get('/v1/children')

@@ -1,17 +1,13 @@
-import { findHost, requireHost } from '../../connect/nodes/find-host.ts'
-import { deadlineSignal } from '../../lib/time.ts'
+import { requireHost } from '../../connect/nodes/find-host.ts'
+import { fetchPlacement, type PlacedCluster } from '../../operations/inspect/fetch-placement.ts'
 import type { EngineNodeView } from '../../operations/inspect/node-views.ts'
-import type { DiagnosedPlacement } from '../../views/diagnosis/problem.ts'
 import type { PlacementView } from '../../views/placement-view.ts'
 import { type Machines, withMachines } from '../../views/text/machines.ts'
 import type { CommandContext } from '../command.ts'
+import { listingExitCode } from '../exit-code.ts'
 import { renderNodes } from './node-table.ts'
 import { toReplicaRow } from './replica-rows.ts'
 import { renderPlacement } from './replica-table.ts'
-
-type Cluster = { placement: DiagnosedPlacement; machines: Machines }
-
-const RESPONSE_TIMEOUT_MS = 15_000
 
 /** `ps --services`. */
 export const printServices = async (
@@ -31,9 +27,9 @@ export const printNodesAndServices = async (
   nodes: readonly EngineNodeView[],
   json: boolean | undefined,
   context: CommandContext,
-): Promise<void> => {
+): Promise<number> => {
   const { out } = context
-  const cluster = await fetchCluster(context)
+  const { cluster, isPartial } = await fetchPlacement(context)
   const nowMs = Date.now()
   if (json) {
     out.line(JSON.stringify(cluster ? withReplicas(nodes, cluster, nowMs) : nodes, null, 2))
@@ -42,13 +38,7 @@ export const printNodesAndServices = async (
     if (others.length > 0) out.write(`${renderNodes(others, out, nowMs)}\n`)
     out.write(renderPlacement(cluster.placement, withNodeWarnings(nodes, cluster), out, nowMs))
   } else out.write(renderNodes(nodes, out, nowMs))
-}
-
-/** Undefined if the node cannot run services. Its warnings then say why. */
-const fetchCluster = async (context: CommandContext): Promise<Cluster | undefined> => {
-  const host = await findHost({ ...context, signal: deadlineSignal(RESPONSE_TIMEOUT_MS) })
-  const placement = await host?.hosts().catch(() => undefined)
-  return host && placement && { placement, machines: await host.machines(placement.hosts) }
+  return listingExitCode({ isPartial })
 }
 
 const isHostNode = ({ id }: EngineNodeView, { self, hosts }: PlacementView): boolean =>
@@ -56,7 +46,7 @@ const isHostNode = ({ id }: EngineNodeView, { self, hosts }: PlacementView): boo
 
 const withReplicas = (
   nodes: readonly EngineNodeView[],
-  { placement, machines }: Cluster,
+  { placement, machines }: PlacedCluster,
   nowMs: number,
 ): object[] => {
   const replicas = placement.replicas.map((replica) => toReplicaRow(replica, machines, nowMs))
@@ -86,7 +76,7 @@ const withoutHostNode = (
 /** Gives this host those warnings of its node that no table or notice has yet. */
 const withNodeWarnings = (
   nodes: readonly EngineNodeView[],
-  { placement, machines }: Cluster,
+  { placement, machines }: PlacedCluster,
 ): Machines => {
   const { warnings = [] } = nodes.find((node) => isHostNode(node, placement)) ?? {}
   const notices = placement.notices.map(({ text }) => text).join('; ')

@@ -7,7 +7,6 @@ import type { NodeLink } from './node-link.ts'
 import type { FollowRoutes, GetRoutes, LogRecord, PostRoutes, WatchRoutes } from './routes.ts'
 
 const READ_TIMEOUT_MS = 60_000
-/** How long the API waits for a change. */
 const WATCH_WAIT_MS = 30_000
 const LINES = 'application/x-ndjson'
 
@@ -56,7 +55,11 @@ export const createNodeClient = (
     query: Query = {},
   ): AsyncGenerator<GetRoutes[Path], never, undefined> {
     for (let index: string | undefined; ; ) {
-      const state: GetRoutes[Path] = await get(path, { ...query, watch: index })
+      const state: GetRoutes[Path] = await get(path, {
+        ...query,
+        watch: index,
+        wait: index && `${WATCH_WAIT_MS}ms`,
+      })
       index = state.index
       yield state
     }
@@ -87,7 +90,7 @@ export const createNodeClient = (
     /** The log of a child or, without one, of the node. */
     logs: (child: string | undefined, { tail, follow }: { tail: number; follow?: boolean }) => {
       const owner = child ? `/children/${encodeURIComponent(child)}` : ''
-      const query = toQuery({ follow: follow ? 1 : undefined, tail })
+      const query = toQuery({ tail, follow: follow ? 1 : undefined })
       return send<LogRecord>(`/v1${owner}/logs${query}`, { accept: LINES })
     },
   }

@@ -8,9 +8,9 @@ import { warn } from '../../lib/terminal/screen.ts'
 import type { PlacementView } from '../../views/placement-view.ts'
 import type { ServiceView } from '../../views/service-view.ts'
 import { hostState } from '../../views/text/machines.ts'
-import { type HostClient, withTimeout } from '../api/host-client.ts'
+import { createHostClient, type HostClient, withTimeout } from '../api/host-client.ts'
 import type { ConnectContext } from '../context.ts'
-import { findHost } from '../nodes/find-host.ts'
+import { findHostNode, findNodeOutage } from '../nodes/find-host.ts'
 import { connectHostEngine, type HostEngineOptions, isHostReachable } from './host-engines.ts'
 
 const RESPONSE_TIMEOUT_MS = 30_000
@@ -29,6 +29,8 @@ export type ClusterEngines = {
   /** Both are absent if no node runs services here. */
   node?: HostClient
   placement?: PlacementView
+  /** This host's node does not answer, so nothing is known of other hosts. */
+  isPartial?: boolean
 }
 
 /** Whether tables need a column for the host. */
@@ -62,15 +64,26 @@ export const listServiceViews = async ({
 }: ClusterEngines): Promise<readonly ServiceView[]> =>
   node ? withTimeout(node, RESPONSE_TIMEOUT_MS).services() : []
 
+export const warnOfPartialView = (reason: string, { err }: Pick<ConnectContext, 'err'>): void =>
+  warn(err, `other hosts are left out: ${printable(reason)}`)
+
 /** Finds the engines of all hosts, and warns about those that are unreachable. */
 export const connectClusterEngines = async (
   context: ConnectContext,
   options: HostEngineOptions = {},
 ): Promise<ClusterEngines> => {
   const { err, signal } = context
-  const onlyLocal = { engines: [{ docker: await context.docker(), host: '', isLocal: true }] }
-  const node = await findHost(context)
-  if (!node) return onlyLocal
+  const docker = await context.docker()
+  const engines = [{ docker, host: '', isLocal: true }]
+  const partial = (reason: string): ClusterEngines => {
+    warnOfPartialView(reason, context)
+    return { engines, isPartial: true }
+  }
+  const container = await findHostNode(docker)
+  if (!container) return { engines }
+  const outage = findNodeOutage(container)
+  if (outage) return partial(outage)
+  const node = createHostClient(docker, container.Id, signal)
   const client = withTimeout(node, RESPONSE_TIMEOUT_MS)
   try {
     const placement = await client.hosts()
@@ -87,8 +100,7 @@ export const connectClusterEngines = async (
     return { engines: toHostEngines(node, placement, options), node, placement }
   } catch (error) {
     signal.throwIfAborted()
-    warn(err, `other hosts are left out: ${printable(describeError(error))}`)
-    return onlyLocal
+    return partial(describeError(error))
   }
 }
 

@@ -29,7 +29,7 @@ export const findChildContainer = async (
   if (isOnEngine(nodes, name) && index === undefined)
     return findLocalChild(docker, resolveNode(nodes, name), child)
   const gateway = await findGateway(context)
-  const members = gateway ? await findMembers(gateway, name) : []
+  const members = gateway ? await findMembers(gateway, name, context) : []
   if (!gateway || members.length === 0) return undefined
   const member = members[(index ?? 1) - 1]
   if (!member) {

@@ -29,6 +29,18 @@ export const findHostNode = async (
   return hostNodes.find((node) => node?.State.Running) ?? hostNodes[0]
 }
 
+/** Why a host's node cannot answer, as far as its container tells. */
+export const findNodeOutage = ({ Name, State }: ContainerInspect): string | undefined => {
+  const name = Name.slice(1)
+  if (State.Status === 'paused')
+    return `the node of this host is paused; resume it: docker unpause ${name}`
+  if (State.Restarting)
+    return `the node of this host keeps restarting; see why: serfnode logs ${name}`
+  return State.Running
+    ? undefined
+    : `the node of this host is stopped; start it: docker start ${name}`
+}
+
 /** A client for this engine's host node; undefined if none is running. */
 export const findHost = async (context: ConnectContext): Promise<HostClient | undefined> => {
   const docker = await context.docker()
@@ -38,12 +50,14 @@ export const findHost = async (context: ConnectContext): Promise<HostClient | un
 
 /** Like `findHost`, but throws CommandError `no-node`. */
 export const requireHost = async (context: ConnectContext): Promise<HostClient> => {
-  const host = await findHost(context)
-  if (host) return host
-  const stopped = await findHostNode(await context.docker())
-  throw new CommandError('no-node', 'no node runs services on this host', {
-    hint: stopped
-      ? `start it: docker start ${stopped.Name.slice(1)}`
-      : 'start some with: serfnode up',
-  })
+  const docker = await context.docker()
+  const node = await findHostNode(docker)
+  if (!node?.State.Running) {
+    throw new CommandError('no-node', 'no node runs services on this host', {
+      hint: node ? `start it: docker start ${node.Name.slice(1)}` : 'start some with: serfnode up',
+    })
+  }
+  const outage = findNodeOutage(node)
+  if (outage) throw new CommandError('no-node', outage)
+  return createHostClient(docker, node.Id, context.signal)
 }

@@ -2,14 +2,19 @@
 
 import type { Member } from '../../api/client/api-types.ts'
 import { getHostId } from '../../cluster/catalog/host-id.ts'
+import { describeError } from '../../lib/errors.ts'
 import { createHostClient, type HostClient } from '../api/host-client.ts'
 import { createNodeClient, type NodeClient } from '../api/node-client.ts'
+import { NodeError } from '../api/node-error.ts'
 import { forwardTo } from '../api/node-link.ts'
 import { createBridgeLink } from '../bridge/bridge.ts'
 import type { ConnectContext } from '../context.ts'
-import { connectClusterEngines, type HostEngine } from '../engine/cluster-engines.ts'
+import {
+  connectClusterEngines,
+  type HostEngine,
+  warnOfPartialView,
+} from '../engine/cluster-engines.ts'
 import { connectHostEngine } from '../engine/host-engines.ts'
-import { findHostNode } from './find-host.ts'
 import { listNodes } from './nodes.ts'
 
 const RESPONSE_TIMEOUT_MS = 15_000
@@ -32,17 +37,24 @@ export const reachMember = ({ docker, id, signal }: HostClient, member: string):
 export const connectEnginesFromAnyMember = async (
   context: ConnectContext,
 ): Promise<HostEngine[]> => {
-  const { engines, node } = await connectClusterEngines(context)
+  const { engines, node, isPartial } = await connectClusterEngines(context)
   // Where a host's node is only stopped, this engine would be among the hosts' too.
-  const isHost = node !== undefined || (await findHostNode(await context.docker())) !== undefined
-  return isHost ? engines : [...engines, ...(await connectThroughGateway(context))]
+  return node || isPartial ? engines : [...engines, ...(await connectThroughGateway(context))]
+}
+
+/** The listing is refused in a cluster without hosts, and by a node of an older release. */
+const warnUnlessRefused = (error: unknown, context: ConnectContext): undefined => {
+  context.signal.throwIfAborted()
+  const hasAnswered = error instanceof NodeError && error.failure.status > 0
+  if (!hasAnswered) warnOfPartialView(describeError(error), context)
 }
 
 const connectThroughGateway = async (context: ConnectContext): Promise<HostEngine[]> => {
   const gateway = await findGateway(context)
   if (!gateway) return []
-  // It fails in a cluster without hosts, and on a node of an older release.
-  const response = await gateway.get('/v1/listing').catch(() => undefined)
+  const response = await gateway
+    .get('/v1/listing')
+    .catch((error) => warnUnlessRefused(error, context))
   return (response?.listing.hosts ?? [])
     .filter(({ state }) => state === 'up')
     .map((host) => ({
@@ -67,8 +79,14 @@ export const matchMembers = (members: readonly Member[], target: string): Member
   return matches.find(({ length }) => length > 0) ?? live.filter(isNamed)
 }
 
-/** Finds no member if the node does not answer, so that the caller reports its own error. */
-export const findMembers = async (gateway: HostClient, target: string): Promise<Member[]> => {
-  const response = await gateway.get('/v1/members').catch(() => undefined)
+/** Warns and finds no member if the node does not answer, so that the caller can look on this engine. */
+export const findMembers = async (
+  gateway: HostClient,
+  target: string,
+  context: ConnectContext,
+): Promise<Member[]> => {
+  const response = await gateway
+    .get('/v1/members')
+    .catch((error) => warnUnlessRefused(error, context))
   return matchMembers(response?.members ?? [], target)
 }

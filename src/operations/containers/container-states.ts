@@ -63,7 +63,7 @@ export const formatAgo = (ms: number): string => {
 }
 
 /** A replaced container gives up its name, and gets the start of its id as a suffix. */
-const isDraining = ({ container, isUp, summary }: ProjectContainer): boolean => {
+export const isDraining = ({ container, isUp, summary }: ProjectContainer): boolean => {
   const suffix = /_([0-9a-f]{6})$/.exec(container)?.[1]
   return isUp && suffix !== undefined && summary.Id.startsWith(suffix)
 }

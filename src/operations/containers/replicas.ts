@@ -3,7 +3,7 @@ import { readEachEngine } from '../../connect/engine/cluster-engines.ts'
 import { findHost } from '../../connect/nodes/find-host.ts'
 import { connectEnginesFromAnyMember } from '../../connect/nodes/gateway.ts'
 import { primaryContainerName } from '../../connect/nodes/nodes.ts'
-import type { Docker } from '../../drivers/docker/client.ts'
+import type { ContainerSummary, Docker } from '../../drivers/docker/client.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { parseReplicaId, toServiceKey } from '../../lib/replica-key.ts'
 import { LABEL } from '../../runtime/labels.ts'
@@ -26,9 +26,15 @@ export type ReplicaContainer = {
 }
 
 /** All service containers on this engine, sorted by name. */
-export const listReplicas = async (docker: Docker): Promise<ReplicaContainer[]> => {
-  const containers = await docker.listContainers({ all: true, labels: [LABEL.replica] })
-  return containers
+export const listReplicas = async (docker: Docker): Promise<ReplicaContainer[]> =>
+  toReplicas(docker, await docker.listContainers({ all: true, labels: [LABEL.replica] }))
+
+export const toReplicas = (
+  docker: Docker,
+  containers: readonly ContainerSummary[],
+): ReplicaContainer[] =>
+  containers
+    .filter(({ Labels }) => LABEL.replica in Labels)
     .map((summary) => ({
       docker,
       containerId: summary.Id,
@@ -38,7 +44,6 @@ export const listReplicas = async (docker: Docker): Promise<ReplicaContainer[]> 
     }))
     .filter(({ service }) => service !== PORT_PUBLISHER)
     .sort((a, b) => (a.container < b.container ? -1 : 1))
-}
 
 type ReplicaIdentity = { project: string; service: string; number?: number; container?: string }
 

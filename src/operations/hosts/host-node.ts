@@ -2,8 +2,13 @@ import { STATE_DIR } from '../../cluster/secret/secret-file.ts'
 import { createHostClient, type HostClient } from '../../connect/api/host-client.ts'
 import { resolveEngineAddress } from '../../connect/engine/connect.ts'
 import { findHostNode, runsServices } from '../../connect/nodes/find-host.ts'
-import { listNodes } from '../../connect/nodes/nodes.ts'
-import type { ContainerInspect, Docker, ImageInspect } from '../../drivers/docker/client.ts'
+import { isNode, listNodes } from '../../connect/nodes/nodes.ts'
+import type {
+  ContainerInspect,
+  ContainerSummary,
+  Docker,
+  ImageInspect,
+} from '../../drivers/docker/client.ts'
 import type { ContainerCreate } from '../../drivers/docker/container-types.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
 import { inspectIfExists } from '../../drivers/docker/inspect.ts'
@@ -41,10 +46,12 @@ export const ensureHostNode = async (
   docker: Docker,
   context: OperationContext,
   progress: Progress,
+  /** The engine's containers, if the caller has just listed them. */
+  containers?: readonly ContainerSummary[],
 ): Promise<ContainerInspect> => {
   const session = createNodeSession(docker, UPGRADE_TIMEOUT_MS, context, progress)
   const [found, image] = await Promise.all([
-    findRecoveredHostNode(session),
+    findRecoveredHostNode(session, containers),
     docker.inspectImage(SERFNODE_IMAGE),
   ])
   const upgrade = found && (await findUpgrade(docker, found, image, context))
@@ -62,9 +69,13 @@ export const ensureHostNode = async (
 /** Takes one round trip if the node runs under its usual name, or if the engine has no node. */
 const findRecoveredHostNode = async (
   session: NodeSession,
+  containers: readonly ContainerSummary[] | undefined,
 ): Promise<ContainerInspect | undefined> => {
   const { docker } = session
-  const [nodes, named] = await Promise.all([listNodes(docker), inspectIfExists(docker, HOST_NODE)])
+  const [nodes, named] = await Promise.all([
+    containers?.filter(isNode) ?? listNodes(docker),
+    inspectIfExists(docker, HOST_NODE),
+  ])
   if (nodes.length === 0) return undefined
   if (findLeftover(nodes, HOST_NODE)) await recoverNode(HOST_NODE, session)
   else if (named?.State.Running && runsServices(named)) return named

@@ -1,8 +1,9 @@
 // What the cluster knows about a project's images, as far as this command can reach it.
+
 import type { ApiBody } from '../../api/schema/components.ts'
 import type { HostClient } from '../../connect/api/host-client.ts'
 import { connectHostEngine, isHostReachable } from '../../connect/engine/host-engines.ts'
-import type { Docker } from '../../drivers/docker/client.ts'
+import type { ContainerSummary, Docker } from '../../drivers/docker/client.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import { IMAGES_CAPABILITY } from '../../spec/service/capabilities.ts'
 import { imageNameKey } from '../../spec/service/image-identity.ts'
@@ -25,11 +26,12 @@ export type ClusterImages = {
 
 /** False if a host's node that starts on this engine has no cluster to join or return to. */
 export const mayBeInCluster = async (
-  docker: Pick<Docker, 'listContainers' | 'listVolumes'>,
+  docker: Pick<Docker, 'listVolumes'>,
+  containers: readonly ContainerSummary[],
   env: NodeJS.ProcessEnv,
 ): Promise<boolean> =>
   Boolean(env['PEER']) ||
-  (await docker.listContainers({ all: true, labels: [LABEL.image] })).length > 0 ||
+  containers.some(({ Labels }) => LABEL.image in Labels) ||
   (await docker.listVolumes()).some(({ Name }) => Name === HOST_NODE)
 
 export const hasImagesApi = ({ self, hosts }: PlacementView): boolean =>

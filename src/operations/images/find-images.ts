@@ -6,6 +6,9 @@ import { findCopies, isSameImage } from '../../runtime/images/find-image.ts'
 import type { ClusterImages, DeployedImageView } from './cluster-images.ts'
 import { type ImageUse, imageKey } from './service-images.ts'
 
+/** Each may open a tunnel to every other host. */
+const CONCURRENT_SEARCHES = 3
+
 type ImageStore = Pick<Docker, 'inspectImage'>
 
 export type ImageSearch = Omit<ClusterImages, 'otherEngines'> & {
@@ -92,10 +95,17 @@ export const findProjectImages = async (
   uses: readonly ImageUse[],
   search: ImageSearch,
 ): Promise<FoundImages> => {
+  const queue = uses.values()
   const found: FoundImages = new Map()
-  for (const use of uses) {
-    if (!found.has(imageKey(use))) found.set(imageKey(use), await findImageOf(use, search))
+  const taken = new Set<string>()
+  const work = async (): Promise<void> => {
+    for (const use of queue) {
+      if (taken.has(imageKey(use))) continue
+      taken.add(imageKey(use))
+      found.set(imageKey(use), await findImageOf(use, search))
+    }
   }
+  await Promise.all(Array.from({ length: CONCURRENT_SEARCHES }, work))
   return found
 }
 

@@ -1,5 +1,5 @@
 import {
-  connectClusterEngines,
+  type ClusterEngines,
   type HostEngine,
   readEachEngine,
 } from '../../connect/engine/cluster-engines.ts'
@@ -55,6 +55,7 @@ const describeImage = (
 
 /** The image of each selected container on all reachable hosts, sorted by the container's name. */
 export const listContainerImages = async (
+  { engines }: ClusterEngines,
   selection: ContainerSelection,
   context: OperationContext,
 ): Promise<ContainerImage[]> => {
@@ -65,7 +66,6 @@ export const listContainerImages = async (
       images.set(id, await engine.docker.inspectImage(id))
     return containers.map((found) => describeImage(found, images.get(found.summary.ImageID)))
   }
-  const { engines } = await connectClusterEngines(context)
   return (await readEachEngine(engines, read, context)).sort((a, b) =>
     a.ContainerName.localeCompare(b.ContainerName),
   )

@@ -1,4 +1,4 @@
-import type { Docker } from '../../drivers/docker/client.ts'
+import type { ContainerSummary, Docker } from '../../drivers/docker/client.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
@@ -9,6 +9,7 @@ import { ConfigError } from '../../spec/yaml/config-error.ts'
 import { assertServicesExist } from '../project/select-services.ts'
 import { parseScale, refuseCombination, type UpOptions } from './options.ts'
 
+const ACTIVE_STATES = ['running', 'paused', 'restarting']
 const OWN_LABELS = [LABEL.replica, LABEL.oneOff, LABEL.helper]
 
 export const checkFlags = (project: ComposeProject, options: UpOptions): void => {
@@ -36,10 +37,16 @@ export const throwIfAny = ({ source }: LoadedProject, findings: readonly Finding
 /**
  * Fails early on conflicts that the engine would report only after half the project has started.
  */
-export const checkEngine = async (docker: Docker, project: ComposeProject): Promise<void> => {
-  const labels = [`com.docker.compose.project=${project.name}`]
-  const foreign = (await docker.listContainers({ labels })).filter(
-    ({ Labels }) => !OWN_LABELS.some((label) => label in Labels),
+export const checkEngine = async (
+  docker: Docker,
+  project: ComposeProject,
+  containers: readonly ContainerSummary[],
+): Promise<void> => {
+  const foreign = containers.filter(
+    ({ Labels, State }) =>
+      Labels['com.docker.compose.project'] === project.name &&
+      ACTIVE_STATES.includes(State) &&
+      !OWN_LABELS.some((label) => label in Labels),
   )
   if (foreign.length > 0) {
     throw new CommandError('conflict', `project ${project.name} is run by Docker Compose`, {

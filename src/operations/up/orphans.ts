@@ -1,7 +1,8 @@
 import { connectOtherEngines } from '../../connect/engine/host-engines.ts'
+import type { ContainerSummary } from '../../drivers/docker/client.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import { isSettingOn } from '../../spec/compose/load/project-variables.ts'
-import { listReplicas } from '../containers/replicas.ts'
+import { toReplicas } from '../containers/replicas.ts'
 import type { OperationContext } from '../context.ts'
 import { type RemovalDeps, removeServices } from '../down/remove-services.ts'
 import { listOneOffs, removeOneOffs } from '../one-off/one-offs.ts'
@@ -70,9 +71,9 @@ export const createOrphanRemover = (
   return {
     removeAmong,
     /** Querying all hosts is slow, so without --remove-orphans only this engine is checked. */
-    removeKnown: async (): Promise<void> => {
+    removeKnown: async (local: readonly ContainerSummary[]): Promise<void> => {
       if (!removeOrphans) {
-        const replicas = await listReplicas(host.docker)
+        const replicas = toReplicas(host.docker, local)
         return removeAmong(replicas.map((replica) => ({ ...replica, name: replica.service })))
       }
       await removeExitedOneOffs()

@@ -1,7 +1,8 @@
 // The part of `up` that a dry run shares: all checks, and the specs that the cluster is to store.
+
 import { randomUUID } from 'node:crypto'
 import type { HostClient } from '../../connect/api/host-client.ts'
-import type { Docker } from '../../drivers/docker/client.ts'
+import type { ContainerSummary, Docker } from '../../drivers/docker/client.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import type { Progress } from '../../lib/terminal/progress.ts'
 import { warn } from '../../lib/terminal/screen.ts'
@@ -28,7 +29,7 @@ import { buildServiceSpecs, type SpecConverter } from './service-specs.ts'
 /** `resolveUp` changes nothing except through these. */
 type UpMeans = {
   docker(): Promise<Docker>
-  connect(docker: Docker): Promise<ClusterConnection>
+  connect(docker: Docker, containers: ContainerSummary[]): Promise<ClusterConnection>
   supplier?: ImageSupplier
   progress: Progress
 }
@@ -40,6 +41,8 @@ export type ResolvedUp = ClusterConnection & {
   convert: SpecConverter
   /** Those to which `--renew-anon-volumes` applies, if it is given. */
   renewable: Specs
+  /** Those of this engine when the command began. */
+  containers: readonly ContainerSummary[]
 }
 
 export const resolveUp = async (
@@ -54,11 +57,12 @@ export const resolveUp = async (
   checkProject(project)
   checkFlags(project, options)
   const docker = await means.docker()
-  await checkEngine(docker, project)
+  const containers = await docker.listContainers({ all: true })
+  await checkEngine(docker, project, containers)
   await checkNetworksWithoutNode(docker, project, context.env)
   await warnOfChangedVolumes(docker, project, context.err)
-  const isInCluster = await mayBeInCluster(docker, context.env)
-  const connecting = means.connect(docker).then(async ({ host, cluster }) => ({
+  const isInCluster = await mayBeInCluster(docker, containers, context.env)
+  const connecting = means.connect(docker, containers).then(async ({ host, cluster }) => ({
     host,
     cluster,
     ...(await chooseNetworks(project, cluster, host)),
@@ -81,10 +85,18 @@ export const resolveUp = async (
     host,
   )
   await checkCapabilities(host, cluster, project.name, specs)
-  await checkPorts(project, specs, host, cluster)
+  await checkPorts(project, specs, host, cluster, containers)
   const settings = await selectSupportedSettings(declared, project.name, { host, cluster })
   const renewable = Object.entries(built).filter(([name]) => isForced(name, options))
-  return { host, cluster, specs, settings, convert, renewable: Object.fromEntries(renewable) }
+  return {
+    host,
+    cluster,
+    specs,
+    settings,
+    convert,
+    containers,
+    renewable: Object.fromEntries(renewable),
+  }
 }
 
 /** Sending a job's spec runs it. */

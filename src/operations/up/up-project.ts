@@ -3,7 +3,7 @@
 
 import { createHostClient, type HostClient } from '../../connect/api/host-client.ts'
 import { localRegistryLogins } from '../../connect/engine/connect.ts'
-import type { Docker } from '../../drivers/docker/client.ts'
+import type { ContainerSummary, Docker } from '../../drivers/docker/client.ts'
 import type { CommandError } from '../../lib/command-error.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { createProgress, type Progress } from '../../lib/terminal/progress.ts'
@@ -81,21 +81,21 @@ export const prepareUp = async (
   context: OperationContext,
 ): Promise<PreparedUp> => {
   const progress = createProgress(context.err)
-  const { host, cluster, specs, settings, convert, renewable } = await resolveUp(
+  const { host, cluster, specs, settings, convert, renewable, containers } = await resolveUp(
     project,
     selected,
     options,
     context,
     {
       docker: context.docker,
-      connect: (docker) => connect(docker, context, progress),
+      connect: (docker, listed) => connect(docker, listed, context, progress),
       progress,
     },
   )
   const deps = { host, progress, context, timeoutS: options.timeout }
   const orphans = createOrphanRemover(project, options, deps)
   // Orphans go first: a renamed service needs the ports and volumes of its old name.
-  await orphans.removeKnown()
+  await orphans.removeKnown(containers)
   if (options.renewAnonVolumes) await disownAnonymousVolumes(project.name, renewable, deps)
   progress.done()
   const hasReplicas = cluster.replicas.some((replica) => replica.project === project.name)
@@ -105,10 +105,11 @@ export const prepareUp = async (
 /** Starts or upgrades the host's node if need be. */
 const connect = async (
   docker: Docker,
+  containers: ContainerSummary[],
   context: OperationContext,
   progress: Progress,
 ): Promise<ClusterConnection> => {
-  const node = await ensureHostNode(docker, context, progress)
+  const node = await ensureHostNode(docker, context, progress, containers)
   const host = createHostClient(docker, node.Id, context.signal)
   return { host, cluster: await awaitCluster(host) }
 }

@@ -56,6 +56,7 @@ const run = async (...argv: string[]) => {
     }),
     inspectContainer: async () => ({
       Id: id('a'),
+      Name: '/serfnode-host',
       State: { Running: true },
       Config: { Env: ['SERFNODE_HOST=1'] },
     }),

@@ -109,7 +109,8 @@ describe('up', () => {
       host.env['COMPOSE_IGNORE_ORPHANS'] = ignores
       await host.oneOff('shop/db', { isStopped: true })
       const { removeKnown } = await host.openRemover({ asksAboutOrphans })
-      assert.deepEqual(await host.removedBy(removeKnown), [])
+      const listed = await host.docker.listContainers({ all: true })
+      assert.deepEqual(await host.removedBy(() => removeKnown(listed)), [])
       assert.deepEqual(host.posts, posts)
     })
   }
@@ -124,8 +125,9 @@ describe('up', () => {
     for (const key of ['shop/db', 'shop2/db'])
       await host.oneOff(key, { isStopped: true, Volumes: { '/data': {} } })
     const { removeKnown } = await host.openRemover({ removeOrphans: true })
-    assert.deepEqual(await host.removedBy(removeKnown), ['shop-db-run'])
-    await removeKnown()
+    const listed = await host.docker.listContainers({ all: true })
+    assert.deepEqual(await host.removedBy(() => removeKnown(listed)), ['shop-db-run'])
+    await removeKnown(listed)
     assert.deepEqual(host.posts, ['/v1/projects/shop/down?only=old'])
   })
 

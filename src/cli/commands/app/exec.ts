@@ -1,9 +1,7 @@
-import { type ChildContainer, findChildContainer } from '../../../connect/nodes/find-child.ts'
-import { CommandError } from '../../../lib/command-error.ts'
 import { type ExecFlags, execInContainer } from '../../../operations/containers/exec-command.ts'
-import { type ReplicaContainer, selectReplicas } from '../../../operations/containers/replicas.ts'
+import { findExecContainer } from '../../../operations/containers/exec-target.ts'
 import type { ProjectOptions } from '../../../operations/project/find-project.ts'
-import { argument, type CommandContext, defineCommand } from '../../command.ts'
+import { argument, defineCommand } from '../../command.ts'
 import { execOptions } from '../../options/exec.ts'
 import { projectOptions } from '../../options/project.ts'
 
@@ -28,28 +26,5 @@ export const exec = defineCommand<ExecCommandOptions>({
   runsIn: 'anywhere',
   passThrough: true,
   run: async (options, context) =>
-    execInContainer(await findContainer(options, context), options, context.env, context),
+    execInContainer(await findExecContainer(options, context), options, context.env, context),
 })
-
-/** A service takes precedence over a node or role of its name. */
-const findContainer = async (
-  options: ExecCommandOptions,
-  context: CommandContext,
-): Promise<ChildContainer> => {
-  const { service, index } = options
-  let replicas: ReplicaContainer[]
-  try {
-    replicas = await selectReplicas(service, options, context)
-  } catch (error) {
-    const isUnknown = error instanceof CommandError && error.code === 'not-found'
-    const child = isUnknown && (await findChildContainer(service, index, context))
-    if (child) return child
-    throw error
-  }
-  const replica = replicas.find(({ isUp, number }) => isUp && number === (index ?? number))
-  if (replica) return replica
-  const name = index === undefined ? service : `${service}.${index}`
-  throw new CommandError('conflict', `no container of ${name} is running`, {
-    hint: 'see why with: serfnode ps',
-  })
-}

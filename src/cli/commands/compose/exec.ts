@@ -1,6 +1,5 @@
-import { connectClusterEngines } from '../../../connect/engine/cluster-engines.ts'
 import { type ExecFlags, execInContainer } from '../../../operations/containers/exec-command.ts'
-import { requireRunningContainer } from '../../../operations/containers/project-containers.ts'
+import { findServiceContainer } from '../../../operations/containers/exec-target.ts'
 import { resolveProject } from '../../../operations/project/find-project.ts'
 import { argument } from '../../command.ts'
 import { defineComposeCommand } from '../../compose/define-command.ts'
@@ -21,11 +20,8 @@ export const composeExec = defineComposeCommand<ExecFlags & { service: string }>
   ],
   passThrough: true,
   run: async (options, context) => {
-    const { service, index } = options
     const { name, project } = await resolveProject(options, context, 'compose')
-    const cluster = await connectClusterEngines(context)
-    const selection = { project: name, service, index, withOneOffs: true }
-    const container = await requireRunningContainer(cluster, selection, context)
+    const container = await findServiceContainer(name, options, context)
     return execInContainer(container, options, project?.source.variables ?? context.env, context)
   },
 })

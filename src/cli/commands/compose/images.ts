@@ -1,3 +1,4 @@
+import { connectClusterEngines } from '../../../connect/engine/cluster-engines.ts'
 import { formatAgo } from '../../../operations/containers/container-states.ts'
 import { type ContainerImage, listContainerImages } from '../../../operations/images/list-images.ts'
 import { resolveProject } from '../../../operations/project/find-project.ts'
@@ -5,6 +6,7 @@ import { formatSize } from '../../../spec/units.ts'
 import { argument, option } from '../../command.ts'
 import { defineComposeCommand } from '../../compose/define-command.ts'
 import { alignColumns } from '../../compose/format/format-records.ts'
+import { listingExitCode } from '../../exit-code.ts'
 
 type ImagesOptions = { services: string[]; format?: 'table' | 'json'; quiet?: boolean }
 
@@ -41,10 +43,11 @@ export const composeImages = defineComposeCommand<ImagesOptions>({
   run: async ({ services, format, quiet, ...options }, context) => {
     const { out } = context
     const { name } = await resolveProject(options, context, 'compose images', { services })
-    const images = await listContainerImages({ project: name, services }, context)
+    const cluster = await connectClusterEngines(context)
+    const images = await listContainerImages(cluster, { project: name, services }, context)
     if (quiet) for (const id of new Set(images.map(bareId))) out.line(id)
     else if (format === 'json') out.line(JSON.stringify(images))
     else out.write(renderImages(images))
-    return 0
+    return listingExitCode(cluster)
   },
 })

@@ -11,6 +11,7 @@ import { resolveProject } from '../../../operations/project/find-project.ts'
 import type { ComposeProject } from '../../../spec/compose/model.ts'
 import { argument, option } from '../../command.ts'
 import { defineComposeCommand } from '../../compose/define-command.ts'
+import { listingExitCode } from '../../exit-code.ts'
 import { createComposeLogPrinter } from '../../logs/compose-printer.ts'
 import { type LogStyle, logStyleOptions } from '../../logs/log-style.ts'
 import { indexOption } from '../../options/exec.ts'
@@ -52,14 +53,13 @@ export const composeLogs = defineComposeCommand<LogsOptions>({
       const logs = await followProjectLogs(selection, toLogRange(options), printer, context)
       await Promise.race([logs.idle, untilAborted(signal)])
       await logs.close()
-    } else {
-      const cluster = await connectClusterEngines(context)
-      const containers = await listProjectContainers(cluster, selection, context)
-      if (index !== undefined && containers.length === 0)
-        throw noContainerError(named[0]!, { index })
-      const logs = containers.map((source) => ({ docker: source.docker, source }))
-      await printLogs(logs, toLogRange(options), printer, signal)
+      return signal.aborted ? 130 : 0
     }
-    return signal.aborted ? 130 : 0
+    const cluster = await connectClusterEngines(context)
+    const containers = await listProjectContainers(cluster, selection, context)
+    if (index !== undefined && containers.length === 0) throw noContainerError(named[0]!, { index })
+    const logs = containers.map((source) => ({ docker: source.docker, source }))
+    await printLogs(logs, toLogRange(options), printer, signal)
+    return signal.aborted ? 130 : listingExitCode(cluster)
   },
 })

@@ -16,6 +16,7 @@ import { argument, option } from '../../command.ts'
 import { defineComposeCommand } from '../../compose/define-command.ts'
 import { formatOption, formatRecords } from '../../compose/format/format-records.ts'
 import { toPsRecord } from '../../compose/ps-record.ts'
+import { listingExitCode } from '../../exit-code.ts'
 
 type PsOptions = {
   service: string[]
@@ -73,7 +74,10 @@ export const composePs = defineComposeCommand<PsOptions>({
     const services = onlyDeclared ? Object.keys(project?.services ?? {}) : named
     const selection = { project: name, services, withOneOffs: true }
     const cluster = await connectClusterEngines(context)
-    const containers = await listProjectContainers(cluster, selection, context)
+    const [containers, views] = await Promise.all([
+      listProjectContainers(cluster, selection, context),
+      options.quiet || options.services ? [] : listServiceViews(cluster),
+    ])
     const nowMs = Date.now()
     const states = [...status, ...filter]
     const listed = listContainerStates(containers, cluster.placement, selection, nowMs).filter(
@@ -84,7 +88,6 @@ export const composePs = defineComposeCommand<PsOptions>({
     } else if (options.services) {
       for (const service of new Set(listed.map((item) => item.service))) out.line(service)
     } else {
-      const views = await listServiceViews(cluster)
       const records = listed.map((item) =>
         toPsRecord(item, item.container ? listPublishers(item.container, views) : [], {
           trunc,
@@ -94,6 +97,6 @@ export const composePs = defineComposeCommand<PsOptions>({
       const columns = hasSeveralHosts(cluster) ? [...COLUMNS, 'Host'] : COLUMNS
       out.write(formatRecords(records, options.format, { columns, titles: TITLES }))
     }
-    return 0
+    return listingExitCode(cluster)
   },
 })

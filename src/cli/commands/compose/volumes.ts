@@ -13,6 +13,7 @@ import { argument, option } from '../../command.ts'
 import { defineComposeCommand } from '../../compose/define-command.ts'
 import { formatOption, formatRecords } from '../../compose/format/format-records.ts'
 import { formatLabels } from '../../compose/ps-record.ts'
+import { listingExitCode } from '../../exit-code.ts'
 
 type VolumesOptions = { services: string[]; format?: string; quiet?: boolean }
 
@@ -48,6 +49,6 @@ export const composeVolumes = defineComposeCommand<VolumesOptions>({
     const columns = ['Driver', 'Name', ...(hasSeveralHosts(cluster) ? ['Host'] : [])]
     if (quiet) for (const volume of new Set(records.map(({ Name }) => Name))) out.line(volume)
     else out.write(formatRecords(records, format, { columns, titles: { Name: 'VOLUME NAME' } }))
-    return 0
+    return listingExitCode(cluster)
   },
 })

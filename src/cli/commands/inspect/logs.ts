@@ -78,7 +78,7 @@ const printIfMembers = async (
 ): Promise<number | undefined> => {
   const [name = '', child] = target.split('/')
   const gateway = await findGateway(context)
-  const members = gateway ? await findMembers(gateway, name) : []
+  const members = gateway ? await findMembers(gateway, name, context) : []
   if (!gateway || members.length === 0) return undefined
   return context.inNode
     ? printMemberLogs(members, child, options, context)

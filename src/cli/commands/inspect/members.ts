@@ -4,9 +4,9 @@ import { MEMBER_STATUSES, parseMember } from '../../../cluster/catalog/member.ts
 import { countMorePorts } from '../../../cluster/catalog/more-ports.ts'
 import type { Ports } from '../../../cluster/catalog/node-info.ts'
 import { decodePorts } from '../../../cluster/catalog/ports.ts'
-import { type AgentContext, createAgentClient } from '../../../connect/api/agent-client.ts'
 import { openSerf } from '../../../connect/open-serf.ts'
 import type { SerfMember } from '../../../drivers/serf/client.ts'
+import { fetchChannelStates } from '../../../operations/inspect/channel-states.ts'
 import { fetchMachines } from '../../../operations/inspect/fetch-machines.ts'
 import { formatAge } from '../../../spec/units.ts'
 import { formatPorts } from '../../../views/text/format.ts'
@@ -166,27 +166,6 @@ export const hideFormerMembers = <Entry extends MemberListEntry>(
 
 const byRoleAndName = (a: MemberListEntry, b: MemberListEntry): number =>
   a.role === b.role ? (a.name < b.name ? -1 : 1) : a.role < b.role ? -1 : 1
-
-const CHANNELS_TIMEOUT_MS = 2_000
-
-/** The state of each member's peer channel, by member id; empty if the agent does not answer. */
-const fetchChannelStates = async (
-  context: AgentContext,
-): Promise<Map<string, { channel: string }>> => {
-  const agent = createAgentClient(context, 'read the channels', { timeoutMs: CHANNELS_TIMEOUT_MS })
-  try {
-    const [{ id: self }, { channels }] = await Promise.all([
-      agent.get('/v1/node'),
-      agent.get('/v1/channels'),
-    ])
-    // The local node has just answered.
-    const local = { id: self, channel: 'ok' }
-    return new Map([local, ...channels].map(({ id, channel }) => [id, { channel }]))
-  } catch {
-    // The member list comes from Serf, and is complete without the agent.
-    return new Map()
-  }
-}
 
 export const members = defineCommand<MembersCommandOptions>({
   summary: 'list the members of the cluster',

@@ -2,6 +2,7 @@
 
 import { createHostClient, type HostClient } from '../../../connect/api/host-client.ts'
 import { type HostEngine, toHostEngines } from '../../../connect/engine/cluster-engines.ts'
+import type { ContainerSummary } from '../../../drivers/docker/client.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
 import { deadlineSignal } from '../../../lib/time.ts'
@@ -30,6 +31,7 @@ export const checkPorts = async (
   specs: Specs,
   node: HostClient,
   cluster: PlacementView,
+  localContainers: readonly ContainerSummary[],
 ): Promise<void> => {
   const listPorts = (portsOf: (spec: ServiceSpec, name: string) => HostPort[]): WantedPort[] =>
     Object.entries(specs).flatMap(([service, spec]) =>
@@ -41,7 +43,7 @@ export const checkPorts = async (
     runsElsewhere(project.name, service, cluster) ? [] : portsOnOwnHost(spec),
   )
   if (everywhere.length + here.length === 0) return
-  const owners = toPortOwners(await node.docker.listContainers({ all: true }))
+  const owners = toPortOwners(localContainers)
   const [newEverywhere = [], newHere = []] = [everywhere, here].map((ports) =>
     findNewPorts(ports, owners, project.name),
   )

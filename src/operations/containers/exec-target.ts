@@ -1,0 +1,61 @@
+// Finds the container for `exec`. Asking the node costs as much as the exec itself, so it is left
+// out if no other host can have a better match than this engine.
+import { connectClusterEngines } from '../../connect/engine/cluster-engines.ts'
+import { type ChildContainer, findChildContainer } from '../../connect/nodes/find-child.ts'
+import { CommandError } from '../../lib/command-error.ts'
+import type { OperationContext } from '../context.ts'
+import type { ProjectOptions } from '../project/find-project.ts'
+import { isDraining } from './container-states.ts'
+import { listEngineContainers, requireRunningContainer } from './project-containers.ts'
+import { currentProjectName, type ReplicaContainer, selectReplicas } from './replicas.ts'
+
+type ExecTarget = { service: string; index?: number | undefined }
+
+const findLocalReplica = async (
+  project: string,
+  { service, index = 1 }: ExecTarget,
+  context: OperationContext,
+) => {
+  const engine = { docker: await context.docker(), host: '', isLocal: true }
+  const [only, other] = await listEngineContainers(engine, { project, services: [service], index })
+  return only?.isUp && !other && !isDraining(only) ? only : undefined
+}
+
+/** The running container of a service with the lowest number, or that of `index`. */
+export const findServiceContainer = async (
+  project: string,
+  { service, index }: ExecTarget,
+  context: OperationContext,
+): Promise<ChildContainer> =>
+  (await findLocalReplica(project, { service, index }, context)) ??
+  requireRunningContainer(
+    await connectClusterEngines(context),
+    { project, service, index, withOneOffs: true },
+    context,
+  )
+
+/** A service takes precedence over a node or role of its name. */
+export const findExecContainer = async (
+  options: ProjectOptions & ExecTarget,
+  context: OperationContext,
+): Promise<ChildContainer> => {
+  const { service, index } = options
+  const project = await currentProjectName(options, context)
+  const local = project && (await findLocalReplica(project, options, context))
+  if (local) return local
+  let replicas: ReplicaContainer[]
+  try {
+    replicas = await selectReplicas(service, options, context)
+  } catch (error) {
+    const isUnknown = error instanceof CommandError && error.code === 'not-found'
+    const child = isUnknown && (await findChildContainer(service, index, context))
+    if (child) return child
+    throw error
+  }
+  const replica = replicas.find(({ isUp, number }) => isUp && number === (index ?? number))
+  if (replica) return replica
+  const name = index === undefined ? service : `${service}.${index}`
+  throw new CommandError('conflict', `no container of ${name} is running`, {
+    hint: 'see why with: serfnode ps',
+  })
+}

@@ -1,0 +1,16 @@
+import { test } from 'node:test'
+import { createStockedHost } from './stocked-host.ts'
+
+for (const command of ['ps', 'ps --format json', 'ls', 'top', 'images', 'volumes', 'logs']) {
+  test(`compose ${command} fails and says why if the node of its host does not answer`, async (t) => {
+    const host = createStockedHost(t)
+    const line = `compose -p shop ${command}`
+    await host.succeed(line)
+    const node = await host.startNode({}, true)
+    await host.refuses(line, /left out: the node of this host is stopped/)
+    await host.docker.startContainer(node)
+    await host.succeed(line)
+    delete host.answers['/v1/hosts']
+    await host.refuses(line, /left out: the node of this host has restarted or stopped/)
+  })
+}
