@@ -18,7 +18,7 @@ process.stderr.on('error', () => exit(1))
 
 abortOnStdinEnd(context, () => interrupt.abort(new Error('the caller disconnected')))
 
-runCli(process.argv.slice(2), context).then((code) => {
+void runCli(process.argv.slice(2), context).then((code) => {
   // Flush both streams first.
   process.stdout.write('', () => process.stderr.write('', () => exit(code)))
 })
