@@ -6,6 +6,7 @@ import { CommandError } from '../../../lib/command-error.ts'
 import { fetchMachines } from '../../../operations/inspect/fetch-machines.ts'
 import { createLogFollower, type LogEngine } from '../../../operations/logs/follower.ts'
 import { printLogs } from '../../../operations/logs/read-logs.ts'
+import { printRemoteLogs } from '../../../operations/logs/remote-logs.ts'
 import {
   findLogEngines,
   type LogSource,
@@ -23,7 +24,6 @@ import {
 import { runInNode } from '../../forward/run-in-node.ts'
 import { type LogStyle, logStyleOptions } from '../../logs/log-style.ts'
 import { createLogPrinter } from '../../logs/printer.ts'
-import { printRemoteLogs } from '../../logs/remote-logs.ts'
 import { type LogRangeOptions, logRangeOptions, toLogRange } from '../../options/log-range.ts'
 
 type LogsCommandOptions = LogRangeOptions &

@@ -4,9 +4,9 @@ import { createLogCursor } from '../../connect/log-cursor.ts'
 import type { ContainerLogLine } from '../../drivers/docker/log-lines.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { pause } from '../../lib/time.ts'
-import { mergeOrdered } from '../../operations/logs/merge.ts'
-import type { LogRange, LogSink } from '../../operations/logs/read-logs.ts'
-import type { LogSource } from '../../operations/logs/sources.ts'
+import { mergeOrdered } from './merge.ts'
+import type { LogRange, LogSink } from './read-logs.ts'
+import type { LogSource } from './sources.ts'
 
 /** Without `tail`, there are as many lines as the API returns. */
 type RemoteLogsOptions = LogRange & {
