@@ -16,6 +16,8 @@ const MAX_POOLED_SESSIONS = 5
 
 /** A session takes round trips and two processes to start, so a command starts these together. */
 const EARLY_SESSIONS = 4
+/** Nothing would notice that the engine has closed an unused one. */
+const EARLY_SESSION_MS = 5_000
 
 /** A host with an open ssh login. */
 export type SshHost = {
@@ -47,13 +49,17 @@ export const connectSshHost = async (
     )
   // An early session that fails is replaced by one that reports the failure.
   const early = Array.from({ length: earlySessions }, () => dial().on('error', () => {}))
+  const dropEarly = (): void => {
+    for (const session of early.splice(0)) session.destroy()
+  }
+  setTimeout(dropEarly, EARLY_SESSION_MS).unref()
   const open = (): Duplex => {
     const session = early.shift() ?? dial()
     return session.destroyed ? open() : session
   }
   const pool = createHttpAgent(open, { keepAlive: true, maxSockets: MAX_POOLED_SESSIONS })
   const close = async (): Promise<void> => {
-    for (const session of early) session.destroy()
+    dropEarly()
     pool.destroy()
     await end()
   }
