@@ -1,7 +1,10 @@
-import type { RequestOptions } from 'node:http'
+import type { RequestOptions } from 'node:https'
 
 /** How `node:http` gets a connection: a path, an address or an agent. */
-type ConnectionTarget = Pick<RequestOptions, 'socketPath' | 'host' | 'port' | 'agent'>
+type ConnectionTarget = Pick<
+  RequestOptions,
+  'socketPath' | 'host' | 'port' | 'agent' | 'servername'
+>
 
 /** How to reach an engine: over a unix socket, TCP, TLS or ssh. */
 export type EngineEndpoint = {
@@ -17,5 +20,6 @@ export type EngineEndpoint = {
 /** Uses no pool: an idle connection that the engine has closed would fail the next call. */
 export const unixEndpoint = (socketPath: string): EngineEndpoint => ({
   at: socketPath,
-  target: { socketPath, agent: false },
+  // Deriving a server name compiles Node's pattern of IPv6 addresses, which takes milliseconds.
+  target: { socketPath, agent: false, servername: '' },
 })
