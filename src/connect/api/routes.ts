@@ -6,9 +6,6 @@ import type { ReplicaListing } from '../../cluster/catalog/replicas/schema.ts'
 import type { ReplacementReport } from '../../cluster/secret/replace/replace-secret.ts'
 import type { EventRecord } from '../../events/bus/types.ts'
 import type { HandlerReport } from '../../events/handlers/types.ts'
-import type { MachineUsage } from '../../history/machine-usage.ts'
-import type { TimelineEntry } from '../../history/timeline.ts'
-import type { UsageHistory } from '../../history/usage.ts'
 import type { NewRelease } from '../../scheduler/releases/new-release.ts'
 import type { ProjectPreview } from '../../scheduler/releases/preview.ts'
 import type { DiagnosedPlacement } from '../../views/diagnosis/problem.ts'
@@ -21,7 +18,7 @@ export type WatchRoutes = {
   '/v1/jobs': ApiBody<'Jobs'>
   '/v1/kv': ApiBody<'Kv'>
   '/v1/members': Members
-  '/v1/moments': { index: string; moments: readonly TimelineEntry[] }
+  '/v1/moments': ApiBody<'Moments'>
   '/v1/node': NodeStatus
   '/v1/projects': { index: string; services: readonly ServiceView[] }
   '/v1/releases': ApiBody<'Releases'>
@@ -35,7 +32,7 @@ export type GetRoutes = WatchRoutes & {
   '/v1/keys': Keys
   '/v1/listing': { listing: ReplicaListing }
   '/v1/settings': ApiBody<'HostSettings'>
-  '/v1/usage': { usage: UsageHistory; machine?: MachineUsage }
+  '/v1/usage': ApiBody<'Usage'>
 }
 
 export type VolumeAction = 'accept' | 'cancel' | 'import' | 'move' | 'promote' | 'snapshot'

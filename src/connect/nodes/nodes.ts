@@ -255,7 +255,7 @@ export const selectRunningNode = (
       hint:
         node.state === 'restarting'
           ? `it keeps exiting and restarting; to see why: serfnode logs ${node.container}`
-          : `start it: docker start ${node.container}`,
+          : `start it: docker ${node.state === 'paused' ? 'unpause' : 'start'} ${node.container}`,
     })
   }
   const running = nodes.filter(({ state }) => state === 'running')
@@ -269,6 +269,8 @@ export const selectRunningNode = (
   }
   const node = up[0] ?? running[0]
   if (node) return node
+  const paused = nodes.find(({ state }) => state === 'paused')
+  if (paused) return selectRunningNode(nodes, paused.container)
   const stopped = nodes.map(({ container }) => container)
   throw new CommandError('no-node', 'no node runs on this engine', {
     hint: stopped.length > 0 ? `start one: docker start ${stopped.join(' ')}` : START_HINT,
