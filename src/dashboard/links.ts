@@ -9,11 +9,11 @@ import { createHttpLink, forwardTo } from '../connect/api/node-link.ts'
 import { openPeerAccess } from '../connect/api/peer-access.ts'
 import { connectControlSocket } from '../connect/bridge/bridge.ts'
 import { REMOTE_TIMEOUT_MS } from '../connect/engine/connect.ts'
-import { connectHostEngine } from '../connect/engine/host-engines.ts'
+import { connectHostEngine, connectTunneledEngine } from '../connect/engine/host-engines.ts'
 import { findHostNode } from '../connect/nodes/find-host.ts'
 import { readNodeSecret } from '../connect/nodes/node-secret.ts'
 import { findNodes, type NodeOnEngine } from '../connect/nodes/nodes.ts'
-import { connectDocker, type Docker } from '../drivers/docker/client.ts'
+import type { Docker } from '../drivers/docker/client.ts'
 import { createAsyncHttpAgent } from '../drivers/docker/endpoint/agent.ts'
 import type { OperationContext } from '../operations/context.ts'
 import { type ClusterLink, DashboardError, type NodeLinks } from './link.ts'
@@ -77,12 +77,7 @@ export const openLinks = async (
       findHostNode(docker).then((hostNode) =>
         hostNode ? connectHostEngine({ docker, id: hostNode.Id, signal }, target) : docker,
       ),
-      Promise.resolve(
-        connectDocker({
-          endpoint: { at: target.name, target: { agent } },
-          timeoutMs: REMOTE_TIMEOUT_MS,
-        }),
-      ),
+      Promise.resolve(connectTunneledEngine(target.name, agent)),
     ]
   }
 

@@ -1,4 +1,4 @@
-import { request } from 'node:http'
+import { type Agent, request } from 'node:http'
 import { addAbortSignal, type Duplex } from 'node:stream'
 import { UNREACHABLE } from '../../cluster/catalog/display-state.ts'
 import { connectDocker, type Docker } from '../../drivers/docker/client.ts'
@@ -47,15 +47,25 @@ const openTunnel = ({ docker, id, signal }: LocalHostNode, target: TargetHost): 
 export const connectHostEngine = (
   host: LocalHostNode,
   target: TargetHost,
+  options: HostEngineOptions = {},
+): Docker =>
+  connectTunneledEngine(
+    target.name,
+    createAsyncHttpAgent(() => openTunnel(host, target), { keepAlive: true }),
+    options,
+  )
+
+/** The engine of the host `name`, to which `agent` opens tunnels. */
+export const connectTunneledEngine = (
+  name: string,
+  agent: Agent,
   { logins }: HostEngineOptions = {},
-): Docker => {
-  const agent = createAsyncHttpAgent(() => openTunnel(host, target), { keepAlive: true })
-  return connectDocker({
-    endpoint: { at: target.name, target: { agent } },
+): Docker =>
+  connectDocker({
+    endpoint: { at: name, target: { agent } },
     timeoutMs: REMOTE_TIMEOUT_MS,
     ...(logins && { logins }),
   })
-}
 
 /** The engines of all other reachable hosts. */
 export const connectOtherEngines = async (host: HostClient | undefined): Promise<Docker[]> => {
