@@ -1,6 +1,5 @@
 import type { OutputChunk } from '../../drivers/docker/transport/demux.ts'
 import { SerfnodeError } from '../../lib/errors.ts'
-import { printable } from '../../lib/terminal/printable.ts'
 import type { HookKind } from '../../spec/service/hooks.ts'
 
 const MAX_LINES = 10
@@ -27,9 +26,6 @@ export const hookName = (kind: HookKind, index: number): string => `${kind}[${in
 export const assertHookSucceeded = (name: string, { exitCode, lines }: HookResult): void => {
   if (exitCode !== 0) throw new HookError('failed', `${name} exited with code ${exitCode}`, lines)
 }
-
-export const withHookOutput = (message: string, lines: readonly string[]): string =>
-  [message, ...lines.map((line) => `  ${printable(line)}`)].join('\n')
 
 /** Consumes output of any length, and resolves to its last lines. */
 export const readOutputTail = async (output: AsyncIterable<OutputChunk>): Promise<string[]> => {

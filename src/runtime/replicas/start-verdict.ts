@@ -2,7 +2,7 @@
 import { RUNS_POST_START, RUNS_PRE_START } from '../../spec/service/hooks.ts'
 import { hasCode, lastReason } from '../../spec/task/reason-code.ts'
 import { isFinalState, type TaskStatus } from '../../spec/task/status.ts'
-import { withHookOutput } from '../hooks/hook-error.ts'
+import { withHookOutput } from '../hooks/hook-output.ts'
 
 /** True: the replica has arrived. False: not yet. A text says why it never will. */
 export type Verdict = boolean | string
