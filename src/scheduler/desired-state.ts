@@ -154,10 +154,12 @@ export const rollbackService = (
     throw new SchedulerError('conflict', `${serviceKey} has changed meanwhile; check it and retry`)
   }
   const replicas = findScalingObstacle(spec) ? spec.replicas : current.spec.replicas
+  // The paths in that version refer to the host where it was deployed.
+  const planned = planUpdate(serviceKey, { ...spec, replicas }, home, view)
   const service: DesiredService = {
-    // The paths in that version refer to the host where it was deployed.
-    ...planUpdate(serviceKey, { ...spec, replicas }, home, view),
+    ...planned,
     isRollback: true,
+    ...(planned.converged && { isReverting: true }),
     ...(current.fileReplicas !== undefined && { fileReplicas: current.fileReplicas }),
   }
   const edits: ServiceEdit[] = [[serviceKey, service]]

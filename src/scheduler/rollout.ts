@@ -43,6 +43,9 @@ export const advanceRollouts = (view: ClusterView): ServiceAmendment[] => {
     if (service.spec.no_start && slots.every(isCreated)) {
       return { serviceKey, record: completeCreation(service), weight: 1 }
     }
+    if (service.isReverting && slots.every(isUpToDate)) {
+      return { serviceKey, record: { ...service, isReverting: false }, weight: 1 }
+    }
     if (service.converged || isJob(service.spec)) return []
     const group = findGroupProgress(serviceKey, service, { view, slotsByService, findFailure })
     if (hasConverged(service, slots) && !group.failure) {

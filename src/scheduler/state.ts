@@ -35,6 +35,8 @@ export type ServiceRecord = {
   lastStable?: ServiceVersion
   /** A user's rollback requested this version. */
   isRollback?: boolean
+  /** That rollback has cancelled an update, so it is `converged` before its replicas are back. */
+  isReverting?: boolean
   /** A rollback of several services has yet to reach this one. Its next update ends that. */
   isRollbackQueued?: boolean
   pendingRestarts?: readonly PendingRestart[]

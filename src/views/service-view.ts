@@ -89,12 +89,13 @@ const toServiceView = (
 }
 
 const describeRollback = (
-  { isRollback, isRollbackQueued, rolloutFailure }: ServiceRecord,
+  { isRollback, isRollbackQueued, isReverting, converged, rolloutFailure }: ServiceRecord,
   state: ServiceView['state'],
 ): ServiceView['rollback'] => {
   if (isRollbackQueued) return 'queued'
   if (!isRollback || rolloutFailure || state === 'failed') return undefined
-  return state === 'updating' || state === 'starting' ? 'running' : 'done'
+  const isChanging = state === 'updating' || state === 'starting'
+  return isChanging && (isReverting || !converged) ? 'running' : 'done'
 }
 
 const isRestartDue = ({ service }: Slot, run: string, context: StatusContext): boolean =>

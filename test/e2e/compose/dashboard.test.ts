@@ -184,6 +184,8 @@ describe('the dashboard of two hosts, in a browser on a third machine', { skip: 
     await untilRegion('History', /uses .*being rolled back/)
     await untilRegion('Summary', /has 2 of 2 ready/)
     await untilMatch(() => fetchShop(h1), /^one /)
+    // Only a rollback that has finished is undone by the next.
+    await untilMatch(() => run(h2, 'history', 'web'), /^SERVICE .*\n.* deployed +rollback to /)
     await run(h2, 'rollback', 'web')
     await untilMatch(() => fetchShop(h1), /^two /)
     await visit('Hosts', 'h2')

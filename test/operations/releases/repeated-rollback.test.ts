@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { findBegunRollbacks } from '../../../src/operations/releases/plan-rollback.ts'
-import { rollbackService } from '../../../src/scheduler/desired-state.ts'
+import { rollbackService, scaleServices } from '../../../src/scheduler/desired-state.ts'
 import { serviceOn } from '../../scheduler/job-fixtures.ts'
 import { version } from '../../scheduler/releases/fixtures.ts'
 import { createSimulation } from '../../scheduler/simulation.ts'
@@ -34,6 +34,26 @@ describe('a repeated rollback', () => {
     assert.deepEqual(spared('api', 'web'), ['api', 'web'])
     sim.run(5_000)
     assert.deepEqual(spared('api', 'web'), [])
+  })
+
+  test('does not take a replica that starts later for an unfinished rollback', () => {
+    const { sim, spared } = beginRollback()
+    sim.run(5_000)
+    sim.on('h1', (table, view) => scaleServices(table, view, 'shop', { api: 2 }))
+    sim.run(100)
+    assert.deepEqual([serviceOn(sim, 'h1', 'api').state, spared('api')], ['starting', []])
+  })
+
+  test('spares a service whose update the first has cancelled, until it is back', () => {
+    const { sim, rollBack, spared } = beginRollback()
+    sim.up('h1', { web: version('c') })
+    sim.run(100)
+    rollBack('shop/web')
+    assert.deepEqual(spared('web'), ['web'])
+    sim.run(5_000)
+    sim.on('h1', (table, view) => scaleServices(table, view, 'shop', { web: 2 }))
+    sim.run(100)
+    assert.deepEqual(spared('web'), [])
   })
 
   test('begins anew after an up', () => {
