@@ -158,7 +158,8 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
     proxy,
     channel,
     records,
-    ...compose,
+    replicas: compose.replicas,
+    apiCallers: compose.apiCallers,
     isAgentRestart,
     kv: records.kv,
     shared: options.shared,
@@ -172,7 +173,10 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
   })
   const components = createComponents({
     ...context,
-    ...compose,
+    replicas: compose.replicas,
+    serviceNames: compose.serviceNames,
+    dependencies: compose.dependencies,
+    apiCallers: compose.apiCallers,
     isAgentRestart,
     roleDetails,
     childControl,

@@ -10,13 +10,22 @@ type ComposeCatalogOptions = NodeReplicasOptions &
 
 /** What a node knows of the cluster's Compose services, and what it derives from that. */
 export const openComposeCatalog = async (options: ComposeCatalogOptions) => {
+  const { settings, catalog, proxy, signal, onProblem } = options
   const replicas = await openNodeReplicas(options)
-  const serviceNames = createServiceNames({ ...options, replicas })
-  const { names } = options.proxy
+  const serviceNames = createServiceNames({ settings, catalog, proxy, signal, replicas })
+  const { names } = proxy
   return {
     replicas,
     serviceNames,
-    dependencies: createChildDependencies({ ...options, replicas, serviceNames, names }),
+    dependencies: createChildDependencies({
+      settings,
+      catalog,
+      onProblem,
+      signal,
+      replicas,
+      serviceNames,
+      names,
+    }),
     apiCallers: createApiCallers(),
     listReplicas: () => toReplicaInfos(replicas.snapshot()).replicas,
     dnsRecords: () => ({ listing: replicas.snapshot(), addresses: serviceNames.addresses() }),

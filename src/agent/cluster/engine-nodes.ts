@@ -62,7 +62,7 @@ type EngineNodesOptions = {
 export type EngineNodes = SecretEngine & SeedEngine
 
 export const createEngineNodes = (options: EngineNodesOptions): EngineNodes => {
-  const { docker, containerId, cluster, log, now } = options
+  const { started, isMember, docker, containerId, cluster, log, now } = options
   const { isInOtherCluster, keepOnly } = createClusterFilter(docker, cluster)
   const nodes = async (): Promise<EngineNode[]> => {
     const containers = await docker.listContainers({ all: true, labels: [LABEL.image] })
@@ -92,7 +92,10 @@ export const createEngineNodes = (options: EngineNodesOptions): EngineNodes => {
   }
   return {
     ...createEngineSeeds({
-      ...options,
+      cluster,
+      started,
+      isMember,
+      now,
       nodes,
       readBoot: (id) => readContainerBoot(docker, id),
     }),

@@ -32,7 +32,7 @@ type JoinerOptions = {
 
 /** Connects the join loop to its sources of seeds: tokens, PEER, DNS and the engine. */
 export const createJoiner = (options: JoinerOptions) => {
-  const { settings, catalog, engine } = options
+  const { self, join, lost, onProblem, log, signal, settings, catalog, engine } = options
   const wake = createWaker()
   const tokenSeeds = configuredTokens(settings).flatMap((token) => decodeToken(token).seeds)
   let seeds: readonly Seed[] = tokenSeeds
@@ -56,7 +56,12 @@ export const createJoiner = (options: JoinerOptions) => {
         resolve: async (host) => (await lookup(host, { all: true })).map(({ address }) => address),
       })
       await stayJoined({
-        ...options,
+        self,
+        join,
+        lost,
+        onProblem,
+        log,
+        signal,
         members: () => catalog.snapshot().members,
         changes: (until) => catalog.changes(until),
         seeds: async () => {

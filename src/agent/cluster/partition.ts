@@ -46,7 +46,7 @@ const GOSSIP_PROBE_TIMEOUT_MS = 1_000
 
 /** Wires partition detection to the catalog, the status, partition.json and the event bus. */
 export const createNodePartition = (options: NodePartitionOptions) => {
-  const { catalog, log, signal, path } = options
+  const { isAgentRestart, history, catalog, log, signal, path } = options
   const tracker = createMemberTracker(options)
   let disturbedAt = monotonicNow()
   const probes =
@@ -67,7 +67,7 @@ export const createNodePartition = (options: NodePartitionOptions) => {
     signal,
     onChange: options.onChange,
     ...createPartitionFile({ log, ...(path && { path }) }),
-    report: createPartitionReporter({ ...options, report: options.emit }),
+    report: createPartitionReporter({ isAgentRestart, history, log, report: options.emit }),
     onAnswer: options.onAnswer,
   })
   const getStatus = (name: string) =>

@@ -79,7 +79,14 @@ export const createNodeTemplates = async (
     compose: { listing: replicas.snapshot(), addressOf: ({ id }) => serviceNames.addresses()[id] },
   })
   const files = createTemplates<ConfiguredTemplate>({
-    ...createTemplateDelivery({ ...options, docker: engine.docker, kind: 'child', findContainer }),
+    ...createTemplateDelivery({
+      onProblem: options.onProblem,
+      log,
+      signal,
+      docker: engine.docker,
+      kind: 'child',
+      findContainer,
+    }),
     templates,
     self: {
       name: boot.name,

@@ -41,7 +41,7 @@ type NodeDnsOptions = {
 
 /** Runs the node's DNS: two dnsmasq processes, and the part of the zone that the agent answers. */
 export const startNodeDns = (options: NodeDnsOptions) => {
-  const { settings, log, signal } = options
+  const { isAgentRestart, settings, log, signal } = options
   // A host's node has no children, and runs a separate DNS server for its services.
   const isEnabled = settings.dns && !settings.host
   const resolvConf = createResolvConf({
@@ -59,7 +59,9 @@ export const startNodeDns = (options: NodeDnsOptions) => {
     return probeName
   }
   const { watch, open, opened, answered } = createDnsSupervisor({
-    ...options,
+    isAgentRestart,
+    log,
+    signal,
     isEnabled,
     onProblem: (problem) => options.onProblem('dns', problem),
     servers: {

@@ -34,11 +34,17 @@ const CONNECT_TIMEOUT_MS = 1_000
 
 /** Keeps the node reachable while it runs, and verifies that with other nodes. */
 export const createNodeReachability = (options: NodeReachabilityOptions) => {
+  const { settings, engine, onPublished, restart } = options
   const { boot, catalog, session, onProblem, log, signal } = options
   const answers = (address: string) => canConnectTcp(address, CONNECT_TIMEOUT_MS, signal)
   const members = () => catalog.snapshot().members
   const relay = createNodeRelay({
-    ...options,
+    settings,
+    boot,
+    engine,
+    onPublished,
+    log,
+    signal,
     onProblem: (problem) => onProblem('relay', problem),
   })
   const handleMessage = createReachabilityResponder({
@@ -63,7 +69,12 @@ export const createNodeReachability = (options: NodeReachabilityOptions) => {
     components: {
       address: () =>
         rejoinOnAddressChange({
-          ...options,
+          settings,
+          boot,
+          engine,
+          restart,
+          log,
+          signal,
           answers,
           members: () => catalog.snapshot().counts.alive,
           onProblem: (problem) => onProblem('address', problem),

@@ -36,19 +36,42 @@ type NodeRoleOptions = {
 
 /** Combines this node's state within its role: leadership, founding and draining. */
 export const createNodeRole = (options: NodeRoleOptions) => {
+  const { savedRole, remembered, engine, childControl, status } = options
+  const { republish, raise, history, onChange, log, signal } = options
   const { settings, boot, catalog, localNode } = options
   const lead = createLeadership({
-    ...options,
+    boot,
+    savedRole,
+    catalog,
+    republish,
+    raise,
+    history,
+    log,
+    signal,
     update: (leaderEpoch = 0) => localNode.update({ leaderEpoch }),
   })
   const founding = createNodeFounding({
-    ...options,
+    settings,
+    boot,
+    engine,
+    catalog,
+    remembered,
+    republish,
+    onChange,
+    log,
+    signal,
     update: () => localNode.update({ isFounded: true }),
     // The founder leads until another node claims the role.
     onFounded: lead.take,
   })
   const drain = createNodeDrain({
-    ...options,
+    savedRole,
+    childControl,
+    status,
+    republish,
+    onChange,
+    log,
+    signal,
     drainMs: settings.drain,
     update: (isDrained) => localNode.update({ isDrained }),
   })

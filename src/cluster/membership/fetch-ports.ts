@@ -42,7 +42,7 @@ const WRONG_ANSWER = 'its answer does not match its tags'
 
 /** Fetches the ports that did not fit into other members' tags, until the signal aborts. */
 export const fetchPorts = async (options: FetchPortsOptions): Promise<void> => {
-  const { self, members, log, signal, random = Math.random, wait = pause } = options
+  const { query, self, members, log, signal, random = Math.random, wait = pause } = options
   const waitTurn = createThrottle(() => queryPauseMs(members()) * 2 * random(), wait)
   const problems = createProblemSummary(options.onProblem)
   const tasks = new Map<string, { digest: string; stop: AbortController }>()
@@ -75,7 +75,8 @@ export const fetchPorts = async (options: FetchPortsOptions): Promise<void> => {
     const progress = { code: '', from: 0 }
     for (let tries = 1; !until.aborted; tries++) {
       const result = await fetchRemainingChunks(incomplete, progress, {
-        ...options,
+        self,
+        query,
         waitTurn,
         signal: until,
       })

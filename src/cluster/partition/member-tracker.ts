@@ -33,12 +33,12 @@ const MAX_DEATHS = 256
 
 /** Tracks the current members and those that disappeared without leaving. */
 export const createMemberTracker = (options: MemberTrackerOptions) => {
-  const { self, catalog, log, signal } = options
+  const { isAgentRestart, self, catalog, log, signal } = options
   const saveWaker = createWaker()
   const deaths: { addresses: readonly string[]; diedAt: number }[] = []
   const startedAt = monotonicNow()
   const expected = options.remembered.filter((member) => !member.hasDeparted)
-  let known = restoreKnownMembers(expected, { ...options, now: startedAt })
+  let known = restoreKnownMembers(expected, { isAgentRestart, now: startedAt })
   let departed = options.remembered.filter((member) => member.hasDeparted)
   let hasDeparted: DepartureTest | undefined
   let lastSnapshot: CatalogSnapshot | undefined

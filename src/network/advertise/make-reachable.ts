@@ -76,13 +76,13 @@ const applyDecision = async (
   facts: LocalNetworkFacts,
   decision: ReachabilityDecision,
 ): Promise<AdvertiseResult> => {
-  const { engine, log } = options
+  const { signal, engine, log } = options
   const usesContainerAddress = decision.at === 'own' || !engine
   if (usesContainerAddress && facts.hasNoRoute && facts.configured.serf_ip === undefined)
     throw noAddressError()
   const result = usesContainerAddress
     ? toAdvertisement(facts, decision)
-    : await publishOnHost({ ...options, engine }, facts, decision)
+    : await publishOnHost({ facts: options.facts, log, signal, engine }, facts, decision)
   const { reach, serf_ip, serf_port, peer_port, relay } = result.advertisement
   const relayed = relay?.ports.map(({ container, protocol }) => `${container}/${protocol}`)
   log.info({ peer_port, relayed }, `reach: ${reach}, ${serf_ip}:${serf_port}; ${decision.why}`)

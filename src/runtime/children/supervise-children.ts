@@ -84,10 +84,21 @@ const NEW_RUN_MS = 30_000
  * No error of the engine ends the supervision; only `signal` and `stopAll` do.
  */
 export const superviseChildren = (options: SuperviseChildrenOptions): ChildSupervisor => {
+  const { children, advertiseAt, relayed, nodePorts, proxyPort, onChange } = options
   const { docker, node, dependencies, log, random, finalStatesFile, now = monotonicNow } = options
   const halt = new AbortController()
   const signal = AbortSignal.any([options.signal, halt.signal])
-  const publisher = createViewPublisher({ ...options, now })
+  const publisher = createViewPublisher({
+    node,
+    children,
+    advertiseAt,
+    relayed,
+    nodePorts,
+    proxyPort,
+    log,
+    onChange,
+    now,
+  })
   const reconciler = createReconciler({
     docker,
     label: `${LABEL.owner}=${node.containerId}`,

@@ -31,7 +31,7 @@ const STUCK_AFTER_FAILURES = 4
 
 /** Fetches the images that this engine is missing, each until it succeeds. */
 export const createImageFetcher = (options: ImageFetcherOptions) => {
-  const { log, onChange } = options
+  const { remoteEngines, findLogin, docker, log, onChange } = options
 
   const setDetail = ({ identity, progress }: ImageFetch, detail: string): void => {
     progress.description = `image ${identity.image} (${detail})`
@@ -43,7 +43,7 @@ export const createImageFetcher = (options: ImageFetcherOptions) => {
     for (let failures = 0; !signal.aborted; failures++) {
       try {
         job.state = 'attempting'
-        await fetchImage(job.identity, { ...options, onProgress, signal })
+        await fetchImage(job.identity, { remoteEngines, findLogin, docker, onProgress, signal })
         await options.onFetched?.(job.identity)
         log.info({}, `fetched image ${job.identity.image}`)
         job.state = 'done'

@@ -73,8 +73,17 @@ type DesiredReplicas = DesiredTasks &
 
 /** Keeps this host's replicas as they are assigned. They keep running when the signal aborts. */
 export const superviseReplicas = (options: SuperviseReplicasOptions) => {
-  const { docker, log, signal } = options
-  const reconciler = createReconciler({ ...options, label: LABEL.replica, resyncMs: RESYNC_MS })
+  const { finalStatesFile, restartsFile, hookJournalFile, docker, log, signal } = options
+  const reconciler = createReconciler({
+    docker,
+    finalStatesFile,
+    restartsFile,
+    hookJournalFile,
+    log,
+    signal,
+    label: LABEL.replica,
+    resyncMs: RESYNC_MS,
+  })
   const cache = createEngineCache(docker)
   const outcomes = createOutcomeKeeper({
     docker,
@@ -110,7 +119,7 @@ const createReplicaSource = (
   cache: EngineCache,
   outcomes: OutcomeKeeper,
 ): TaskSource<HostObservation, DesiredReplicas> => {
-  const { docker, node, dns, gateway, drainMs, log, signal } = options
+  const { routing, extraEndpoints, docker, node, dns, gateway, drainMs, log, signal } = options
   const { memory, wake } = reconciler
   const fetcher = createImageFetcher({
     docker,
@@ -125,7 +134,7 @@ const createReplicaSource = (
   const portProbes = createPortProbes(options, reconciler)
   const statusTracker = createStatusTracker(log, monotonicNow)
   const names = createNameKeeper(docker, log)
-  const networks = createReplicaNetworks({ ...options, wake })
+  const networks = createReplicaNetworks({ docker, log, signal, routing, extraEndpoints, wake })
   const inspector = createReplicaInspector(docker, (id) => memory.activeSteps.has(id))
   const owner = { containerId: node.Id, volumeScope: volumeScopeOf(node) }
   let previous: RolloutPlan = { replicas: [], draining: new Map(), wakeAt: 0 }

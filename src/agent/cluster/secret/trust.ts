@@ -52,6 +52,7 @@ type NodeTrustOptions = {
 }
 
 export const createNodeTrust = (options: NodeTrustOptions) => {
+  const { catalog, membership, partition, isAgentRestart, proxy, onClockReset } = options
   const { settings, boot, channel, localNode, onProblem, log, signal } = options
   const opened = deferred<AcquiredSecret['from']>()
   const serializeCommand = createSerialQueue()
@@ -70,7 +71,12 @@ export const createNodeTrust = (options: NodeTrustOptions) => {
   const onKeyEpoch = (keyEpoch: number) => options.republish(localNode.update({ keyEpoch }))
 
   const keys = createNodeKeys({
-    ...options,
+    boot,
+    catalog,
+    membership,
+    partition,
+    log,
+    signal,
     getClient: channel.getClient,
     save: (secret, epochs) =>
       requireStore().update((current) => ({
@@ -79,7 +85,18 @@ export const createNodeTrust = (options: NodeTrustOptions) => {
     onKeyEpoch,
     onOldKeysKept: (message) => onProblem('keys', message),
   })
-  const secretSwitch = createSecretSwitch({ ...options, state, keys, onKeyEpoch })
+  const secretSwitch = createSecretSwitch({
+    isAgentRestart,
+    membership,
+    proxy,
+    onClockReset,
+    onProblem,
+    log,
+    signal,
+    state,
+    keys,
+    onKeyEpoch,
+  })
 
   const answerSecretRequest = async (request: SecretRequest) => {
     const entries = options.records.entries(STATE_TABLE)
@@ -94,7 +111,16 @@ export const createNodeTrust = (options: NodeTrustOptions) => {
     )
     return reply
   }
-  const peers = createSecretPeers({ ...options, state, answer: answerSecretRequest })
+  const peers = createSecretPeers({
+    boot,
+    catalog,
+    partition,
+    channel,
+    log,
+    signal,
+    state,
+    answer: answerSecretRequest,
+  })
   const watcher = createSecretWatcher({
     store: requireStore,
     ask: peers.ask,

@@ -54,7 +54,7 @@ const UIDS_PER_PROJECT = MAX_PROJECT_HANDLERS * MAX_HANDLER_CONCURRENCY
 const MAX_PROJECTS = 16
 
 export const createProjectHandlers = (options: ProjectHandlersOptions) => {
-  const { client, onProblem } = options
+  const { self, host, maxAnswerBytes, onHandled, log, client, onProblem } = options
   const projects = new Map<string, RunningProject>()
   /** By slot: resolves when the processes of its last project have exited. */
   const releases = new Map<number, Promise<unknown>>()
@@ -80,7 +80,11 @@ export const createProjectHandlers = (options: ProjectHandlersOptions) => {
     const { specs, sandboxes } = await install(project, handlers, slot, options.socketPath)
     const toDispatcher = (runOn: ProjectHandler['run_on']): Dispatcher =>
       createHandlerDispatcher({
-        ...options,
+        self,
+        host,
+        maxAnswerBytes,
+        onHandled,
+        log,
         specs: specs.filter((_, index) => handlers[index]?.run_on === runOn),
         sandboxes,
         client: toClient(project),

@@ -34,7 +34,10 @@ export const superviseRelay = async (options: SuperviseRelayOptions): Promise<vo
   const { describeFailure = describeClosedPorts } = options
   // A relay that dies is replaced at once.
   const watching = wakeOnDockerEvent({
-    ...options,
+    docker,
+    wake,
+    log,
+    signal,
     event: 'die',
     label: `${ownerLabel(purpose)}=${nodeId}`,
   })
