@@ -16,7 +16,6 @@ import { extraHosts } from '../runtime/children/extra-hosts.ts'
 import { removeOrphanedHelpers } from '../runtime/children/orphaned-helpers.ts'
 import { cleanUpAfterSwarmTask } from '../runtime/children/swarm-cleanup.ts'
 import type { Settings } from '../spec/types.ts'
-import { serveConsulDns } from './api/consul-dns.ts'
 import { serveNodeHttp, toCatalogApi } from './api/http-api.ts'
 import type { ChildDependencies } from './catalog/child-dependencies.ts'
 import type { NodeReplicas } from './catalog/node-replicas.ts'
@@ -165,7 +164,8 @@ export const createComponents = (
     ...options.dependencies.components,
     'replicas file': () => replicasFileOutput.run({ catalog: replicas, signal, log }),
     ...(settings.api.consul && {
-      'consul dns': () => serveConsulDns(toCatalogApi(options), signal),
+      'consul dns': async () =>
+        (await import('./api/consul-dns.ts')).serveConsulDns(toCatalogApi(options), signal),
     }),
     'supervisor events': events.components.supervisor,
     hosts: async () => {

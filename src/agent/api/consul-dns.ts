@@ -1,4 +1,5 @@
 import type { ModelSources } from '../../cluster/catalog/consul/models.ts'
+import { createConsulZone } from '../../network/dns/consul-zone.ts'
 import { runResponder } from '../../network/dns/responder.ts'
 import { DNS_ADDRESS } from '../../network/dns/servers.ts'
 import { CONSUL_DNS_PORT } from '../../spec/settings/api-ports.ts'
@@ -8,7 +9,6 @@ export const serveConsulDns = async (
   api: ModelSources & { isCatalogComplete(): boolean },
   signal: AbortSignal,
 ): Promise<void> => {
-  const { createConsulZone } = await import('../../network/dns/consul-zone.ts')
   const zone = createConsulZone(api)
   await runResponder({
     host: DNS_ADDRESS,
