@@ -1,5 +1,6 @@
 import { createHostClient, type HostClient } from '../../connect/api/host-client.ts'
 import { findHostNode } from '../../connect/nodes/find-host.ts'
+import { listNodes } from '../../connect/nodes/nodes.ts'
 import type { ContainerInspect, Docker } from '../../drivers/docker/client.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
 import { CommandError } from '../../lib/command-error.ts'
@@ -30,6 +31,8 @@ import { REMOVAL_CAPABILITY, SETTINGS_CAPABILITY } from '../../spec/service/capa
 import { HOST_SETTING_NAMES } from '../../spec/settings/host-settings.ts'
 import { replicaName } from '../../views/text/replica-labels.ts'
 import type { OperationContext, StreamingContext } from '../context.ts'
+import { discardNode } from '../replace-node/backup-node.ts'
+import { findBackups, findNamed } from '../replace-node/leftovers.ts'
 import { awaitCluster } from './await-cluster.ts'
 import { hasCapability } from './check-capabilities.ts'
 import { hostPath, setHostDrained } from './follow-moves.ts'
@@ -113,12 +116,22 @@ export const removeHost = async (
 }
 
 const removeHostNode = async (docker: Docker, node: ContainerInspect): Promise<void> => {
+  await discardOtherVersions(docker, node.Id)
   await stopNodeContainer(docker, node.Id, DEFAULT_GRACE_S)
   await markHostRemoval(docker, findSharedVolume({ mounts: node.Mounts })).catch((error) => {
     // A host with a full disk must be removable too.
     if (!isDockerError(error)) throw error
   })
   await removeNode(docker, node.Id, { volumes: false, timeoutS: 0 })
+}
+
+/** An upgrade that was killed leaves a second node, which the next `up` would bring back. */
+const discardOtherVersions = async (docker: Docker, nodeId: string): Promise<void> => {
+  const nodes = await listNodes(docker)
+  const backups = findBackups(nodes, HOST_NODE)
+  if (backups.length === 0) return
+  for (const other of [findNamed(nodes, HOST_NODE), ...backups])
+    if (other && other.Id !== nodeId) await discardNode(docker, other.Id)
 }
 
 const removeOwnVolumes = async (docker: Docker): Promise<void> => {

@@ -6,6 +6,7 @@ import {
   removeDeadHost,
   removeReplicas,
 } from '../../../src/operations/hosts/remove-host.ts'
+import { backUpNode } from '../../../src/operations/replace-node/backup-node.ts'
 import { LABEL } from '../../../src/runtime/labels.ts'
 import { REMOVAL_CAPABILITY } from '../../../src/spec/service/capabilities.ts'
 import { createStockedHost, hostView } from '../../cli/stocked-host.ts'
@@ -46,6 +47,16 @@ describe('the removal of a host', () => {
       assert.deepEqual([host.posts, host.killed], [posts, []])
     })
   }
+
+  test('takes along the old node of an upgrade that was killed, but no other node', async (t) => {
+    const host = createStockedHost(t)
+    const old = await host.startNode({}, true)
+    await backUpNode(host.docker, old, 'serfnode-host')
+    await host.startNode()
+    await host.run('serfnode-host_before_mine', { [LABEL.image]: '1' })
+    await drainAndRemoveHost(host.docker, host.context())
+    assert.deepEqual(host.containers(), ['serfnode-host_before_mine'])
+  })
 
   test('leaves an engine that has neither a node nor a router', async (t) => {
     const host = createStockedHost(t)
