@@ -73,11 +73,16 @@ describe('the hosts output', () => {
   })
 
   test('writes nothing while nothing changes', async (t) => {
-    const { path, untilMatch, snapshotReads } = await start(t)
+    const { path, untilMatch, snapshotReads, setServices } = await start(t)
     await untilMatch(/mysql/)
     const { mtimeNs } = statSync(path, { bigint: true })
     const before = snapshotReads()
-    await eventually(() => assert.equal(snapshotReads() > before + 3, true), { every: 5 })
+    // The output stops polling once it watches the file, so the test has to wake it.
+    const hasChecked = () => {
+      setServices([mysql])
+      assert.ok(snapshotReads() > before + 3)
+    }
+    await eventually(hasChecked, { every: 5 })
     assert.equal(statSync(path, { bigint: true }).mtimeNs, mtimeNs)
   })
 
