@@ -27,7 +27,12 @@ export async function* queryMembers(
     timeoutMs === undefined ||
     (timeoutMs >= AGENT_TIMEOUT_MS.min && timeoutMs <= AGENT_TIMEOUT_MS.max)
   ) {
-    const body = { name, ...encodePayload(payload), filter, timeout_ms: timeoutMs }
+    const body = {
+      name,
+      ...encodePayload(payload),
+      ...(Object.keys(filter).length > 0 && { filter }),
+      timeout_ms: timeoutMs,
+    }
     const records = createAgentClient(context, OPERATION).follow('/v1/queries', body)
     try {
       for await (const record of records) {
