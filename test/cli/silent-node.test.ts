@@ -14,3 +14,13 @@ for (const command of ['ps', 'ps --format json', 'ls', 'top', 'images', 'volumes
     await host.refuses(line, /left out: the node of this host has restarted or stopped/)
   })
 }
+
+test('ps fails and says why if the running node of its host does not answer', async (t) => {
+  const host = createStockedHost(t)
+  const status = { id: 'h1.1', name: 'h1', role: 'host', cluster: 'default', phase: 'up' }
+  Object.assign(host.docker, { readText: async () => JSON.stringify(status) })
+  await host.startNode()
+  await host.succeed('ps --json')
+  delete host.answers['/v1/hosts']
+  await host.refuses('ps --json', /other hosts are left out/)
+})

@@ -8,8 +8,9 @@ type FakeRequest = { container: string; method: string; path: string; body: stri
 /** The `execStream` of an engine whose nodes respond with `answer`. If that throws, the exec fails. */
 export const fakeBridge =
   (answer: (request: FakeRequest) => unknown) =>
-  async (container: string, { stdin }: { stdin: Readable }) => {
+  async (container: string, { stdin, signal }: { stdin: Readable; signal?: AbortSignal }) => {
     const output = new PassThrough({ objectMode: true })
+    signal?.addEventListener('abort', () => output.destroy())
     const server = createServer(async (request, response) => {
       const { method = '', url: path = '' } = request
       try {

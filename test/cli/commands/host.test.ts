@@ -60,6 +60,7 @@ const run = async (...argv: string[]) => {
       State: { Running: true },
       Config: { Env: ['SERFNODE_HOST=1'] },
     }),
+    version: async () => ({}),
     execStream: fakeBridge(({ method, path, body }) => {
       if (method === 'POST') posts.push(`${path} ${body}`)
       return RESPONSES[path.replace(/\?.*/, '')]

@@ -97,7 +97,7 @@ export const createNodeEngine = (reach: 'engine' | 'hosts') => {
     },
     readFile: async () => undefined,
     readText: async (id: string, path: string) => {
-      if (!(await isRunning(id))) return undefined
+      if (!(await isRunning(id)) || nodes.get(id)?.build === 'exits') return undefined
       const status = { id, name: 'h1', role: 'host', cluster: 'default', phase: 'up', reach }
       return {
         '/agent_up': '',
