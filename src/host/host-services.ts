@@ -24,7 +24,7 @@ import type { Quarantine } from './identity/quarantine.ts'
 import { createProjectActions } from './project-actions.ts'
 import type { RunningHost } from './running-host.ts'
 
-/** A host is opened anew after a failure, and when its identity has changed. */
+/** One run of the host's loops. A new session starts after a failure or a change of identity. */
 export type ServicesSession = {
   /** Ends every loop of the session. */
   signal: AbortSignal
