@@ -39,7 +39,10 @@ export const isSameBuild = (a: BuildIdentity, b: BuildIdentity): boolean =>
 
 /** `dev`, the version of an image that was built by hand, is neither newer nor older than another. */
 export const isNewerVersion = (version: string, than: string): boolean =>
-  /^\d/.test(version) && version.localeCompare(than, 'en', { numeric: true }) > 0
+  // The first `localeCompare` of a process takes 8 ms.
+  version !== than &&
+  /^\d/.test(version) &&
+  version.localeCompare(than, 'en', { numeric: true }) > 0
 
 /** Whether `build` is a newer version than `existing`, or a changed build of the same version. */
 export const supersedesBuild = (build: BuildIdentity, existing: BuildIdentity): boolean =>

@@ -62,17 +62,15 @@ export const resolveUp = async (
   await checkNetworksWithoutNode(docker, project, context.env)
   await warnOfChangedVolumes(docker, project, context.err)
   const isInCluster = await mayBeInCluster(docker, containers, context.env)
-  const connecting = means.connect(docker, containers).then(async ({ host, cluster }) => ({
-    host,
-    cluster,
-    ...(await chooseNetworks(project, cluster, host)),
-  }))
-  const converter = connecting.then(({ convert }) => convert)
+  const connecting = means.connect(docker, containers)
+  const networks = connecting.then(({ host, cluster }) => chooseNetworks(project, cluster, host))
+  const converter = networks.then(({ convert }) => convert)
   // The first `up` gets its images while the node starts.
   const connection = isInCluster ? connecting : undefined
   const imageDeps = { docker, progress, context, connection, supplier }
-  const [{ host, cluster, warnings }, convert, built] = await Promise.all([
+  const [{ host, cluster }, { warnings }, convert, built] = await Promise.all([
     connecting,
+    networks,
     converter,
     buildServiceSpecs(project, selected, options, converter, imageDeps),
   ])
