@@ -1,5 +1,4 @@
 import { createHostClient } from '../../connect/api/host-client.ts'
-import { findHostNode } from '../../connect/nodes/find-host.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { parseReplicaId } from '../../lib/replica-key.ts'
 import { LABEL } from '../../runtime/labels.ts'
@@ -15,10 +14,8 @@ export const connectOneOff = async (
 ): Promise<OneOffConnections> => {
   const owners = await findOwners(target, oneOff)
   if (!oneOff.spec.networking?.attachments.length) return { owners }
-  const node = await findHostNode(target.docker)
-  if (!node) throw new CommandError('no-node', `no node runs services on ${target.name}`)
   const { project, service, spec, useAliases } = oneOff
-  const reservation = await createHostClient(target.docker, node.Id, signal).post(
+  const reservation = await createHostClient(target.docker, target.node.Id, signal).post(
     `/v1/projects/${project}/reserve`,
     {
       service,

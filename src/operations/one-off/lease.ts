@@ -4,7 +4,6 @@
 // container.
 
 import { PassThrough } from 'node:stream'
-import { findHostNode } from '../../connect/nodes/find-host.ts'
 import { CLI_PATH } from '../../connect/nodes/nodes.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
 import { deferred } from '../../lib/async.ts'
@@ -13,6 +12,7 @@ import { pause } from '../../lib/time.ts'
 import { isUnknownOption } from '../../spec/task/legacy-reasons.ts'
 import type { StreamingContext } from '../context.ts'
 import { listOneOffs, removeOneOffs } from './one-offs.ts'
+import { requireNode, type TargetHost } from './target-host.ts'
 
 const HEARTBEAT = '.'
 const RELEASE = '!'
@@ -25,8 +25,7 @@ const RENEW_RETRY_MS = 1_000
 export type Lease = { release(): void }
 
 type LeaseRequest = {
-  docker: Docker
-  hostName: string
+  target: TargetHost
   slug: string
   /** A network connection can break unnoticed. On a local socket the client may be suspended for long. */
   needsHeartbeats: boolean
@@ -35,12 +34,14 @@ type LeaseRequest = {
 /** Resolves once the guard is running. A guard that ends with its node is started again. */
 export const holdLease = async (request: LeaseRequest): Promise<Lease> => {
   const released = new AbortController()
-  let guard = await startGuard(request)
+  let guard = await startGuard(request.target.node.Id, request)
+  // The node may have been replaced.
+  const restart = async () => startGuard((await requireNode(request.target)).Id, request)
   const renew = async (): Promise<void> => {
     while (!released.signal.aborted) {
       await guard.ended
       await pause(RENEW_RETRY_MS, released.signal)
-      if (!released.signal.aborted) guard = await startGuard(request).catch(() => guard)
+      if (!released.signal.aborted) guard = await restart().catch(() => guard)
     }
   }
   void renew()
@@ -52,12 +53,10 @@ export const holdLease = async (request: LeaseRequest): Promise<Lease> => {
   }
 }
 
-const startGuard = async ({ docker, hostName, slug, needsHeartbeats }: LeaseRequest) => {
-  const node = await findHostNode(docker)
-  if (!node) throw new CommandError('no-node', `no node runs services on ${hostName}`)
+const startGuard = async (nodeId: string, { target, slug, needsHeartbeats }: LeaseRequest) => {
   const input = new PassThrough()
   const cmd = [CLI_PATH, 'gc', '--one-off', slug]
-  const { output } = await docker.execStream(node.Id, { cmd, stdin: input })
+  const { output } = await target.docker.execStream(nodeId, { cmd, stdin: input })
   const beat = () => input.writable && input.write(HEARTBEAT)
   const timer = needsHeartbeats ? setInterval(beat, HEARTBEAT_MS) : undefined
   if (needsHeartbeats) beat()
@@ -68,7 +67,7 @@ const startGuard = async ({ docker, hostName, slug, needsHeartbeats }: LeaseRequ
       if (stream === 'stdout') ready.resolve()
       else stderr += data.toString()
     }
-    throw explainGuardFailure(hostName, stderr)
+    throw explainGuardFailure(target.name, stderr)
   }
   const ended = read()
     .catch(ready.reject)

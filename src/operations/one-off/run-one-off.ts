@@ -71,7 +71,7 @@ export const runOneOff = async (
   const slug = randomBytes(32).toString('hex')
   const identity = { project: project.name, service, slug, name }
   const oneOff: OneOff = { ...identity, spec, tty, interactive, autoRemove, useAliases }
-  const target = await chooseTargetHost(host, oneOff, overridden.usesLocalPath)
+  const target = await chooseTargetHost({ host, cluster }, oneOff, overridden.usesLocalPath)
   if (!target.isLocal && !err.hidesProgress) err.line(printable(`running on ${target.name}`))
   return runOnHost(target, oneOff, { host, detach: options.detach ?? false }, context)
 }
@@ -107,9 +107,7 @@ const runOnHost = async (
   try {
     const [container, lease] = await Promise.all([
       prepareContainer(),
-      autoRemove && !detach
-        ? holdLease({ docker, hostName: target.name, slug, needsHeartbeats: isRemote })
-        : undefined,
+      autoRemove && !detach ? holdLease({ target, slug, needsHeartbeats: isRemote }) : undefined,
     ])
     context.signal.throwIfAborted()
     const id = await createOneOff(docker, oneOff, container)

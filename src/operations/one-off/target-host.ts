@@ -2,7 +2,7 @@ import type { HostClient } from '../../connect/api/host-client.ts'
 import { localRegistryLogins } from '../../connect/engine/connect.ts'
 import { connectHostEngine, isHostReachable } from '../../connect/engine/host-engines.ts'
 import { findHostNode } from '../../connect/nodes/find-host.ts'
-import type { Docker } from '../../drivers/docker/client.ts'
+import type { ContainerInspect, Docker } from '../../drivers/docker/client.ts'
 import { createWaker } from '../../lib/async.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { SILENT_LOG } from '../../lib/log.ts'
@@ -14,10 +14,17 @@ import { defaultLogConfig } from '../../runtime/replicas/log-config.ts'
 import type { ReplicaEnvironment } from '../../runtime/replicas/replica-container.ts'
 import type { ServiceSpec } from '../../spec/service/service-spec.ts'
 import type { OperationContext } from '../context.ts'
+import type { ClusterConnection } from '../images/cluster-images.ts'
 import type { OneOff } from './one-off-container.ts'
 
 /** The host on which a one-off container runs. */
-export type TargetHost = { id: string; name: string; isLocal: boolean; docker: Docker }
+export type TargetHost = {
+  id: string
+  name: string
+  isLocal: boolean
+  docker: Docker
+  node: ContainerInspect
+}
 
 type FetchDeps = { host: HostClient; progress: Progress; context: Pick<OperationContext, 'env'> }
 
@@ -26,11 +33,10 @@ const FETCH_POLL_MS = 1_000
 
 /** Asks the scheduler, which refuses if the host with the service's data is unreachable. */
 export const chooseTargetHost = async (
-  host: HostClient,
+  { host, cluster: { self, hosts } }: ClusterConnection,
   { project, service, spec }: Pick<OneOff, 'project' | 'service' | 'spec'>,
   usesLocalPath: boolean,
 ): Promise<TargetHost> => {
-  const { self, hosts } = await host.hosts()
   const local = hosts.find(({ id }) => id === self)
   if (local && !local.capabilities) {
     throw new CommandError('conflict', `the Serfnode on ${local.name} is too old for compose run`, {
@@ -40,7 +46,17 @@ export const chooseTargetHost = async (
   const body = { service, spec, uses_local_path: usesLocalPath }
   const chosen = await host.post(`/v1/projects/${project}/place`, body)
   const { id, name, is_local: isLocal } = chosen
-  return { id, name, isLocal, docker: isLocal ? host.docker : connectHostEngine(host, chosen) }
+  const docker = isLocal ? host.docker : connectHostEngine(host, chosen)
+  return { id, name, isLocal, docker, node: await requireNode({ docker, name }) }
+}
+
+export const requireNode = async ({
+  docker,
+  name,
+}: Pick<TargetHost, 'docker' | 'name'>): Promise<ContainerInspect> => {
+  const node = await findHostNode(docker)
+  if (!node) throw new CommandError('no-node', `no node runs services on ${name}`)
+  return node
 }
 
 /** What the host's node gives to each container of a service. Fetches the image if it is missing. */
@@ -49,14 +65,13 @@ export const prepareTargetHost = async (
   spec: ServiceSpec,
   deps: FetchDeps,
 ): Promise<Omit<ReplicaEnvironment, 'takenNames'>> => {
-  const [node, subnet, image] = await Promise.all([
-    findHostNode(target.docker),
+  const [subnet, image] = await Promise.all([
     ensureHostNetwork(target.docker),
     findImage(target.docker, spec).then((name) => name ?? fetchImage(target, spec, deps)),
   ])
   return {
     dns: subnet.node,
-    logConfig: node && defaultLogConfig(node),
+    logConfig: defaultLogConfig(target.node),
     images: new Map([[spec.version, image]]),
   }
 }
