@@ -57,4 +57,6 @@ const writeCache = (exitCode: number): void => {
 
 // At the exit, the cache also gets the functions that this run has compiled.
 if (cachedBits === undefined || commandBit & ~cachedBits) process.once('exit', writeCache)
-if (process.argv[2] !== '__compile') script.runInThisContext()(require, __filename, __dirname)
+script.runInThisContext()(require, __filename, __dirname)
+// For the image's build: the modules have loaded, and the program has done nothing yet.
+if (process.argv[2] === '__compile') process.exit(0)
