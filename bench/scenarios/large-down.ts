@@ -22,7 +22,7 @@ const measure = async (context: ScenarioContext, lab: Lab) => {
     name: `\`down\` of ${services} services with ${ports} ports`,
     measured:
       "the whole command; the containers exit at once. Serfnode also removes a forwarder for each port, and the host's node and router",
-    runs: 1,
+    runs: 3,
     atMost: 1.5,
     prepare: async (tool) => {
       const names = ['web', ...more.map(([name]) => `${name}`)]
