@@ -9,6 +9,7 @@ import type { ServiceView } from '../../views/service-view.ts'
 import type { OperationContext } from '../context.ts'
 import { followProject } from '../project/follow-project.ts'
 import { findServiceFailure } from '../project/outcome.ts'
+import { startScaling } from '../project/scale-project.ts'
 import { confirm } from '../streams/confirm.ts'
 import { findBegunRollbacks, planRollback, type RollbackPlan } from './plan-rollback.ts'
 import {
@@ -42,8 +43,8 @@ export async function* rollBackServices(
         `continuing the earlier rollback of ${name} to ${image}; for another release: --to`,
       ),
     )
-    const states = host.follow(`/v1/projects/${project}/up`, { services: {} })
-    yield* await awaitVersion(states, name, version, context)
+    // This changes nothing, whereas even an empty `up` would accept the project's restored volumes.
+    yield* await awaitVersion(startScaling(host, project, {}), name, version, context)
   }
   for (const { service, target, start } of rollbacks) {
     if (target) {

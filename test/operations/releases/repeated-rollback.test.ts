@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { findBegunRollbacks } from '../../../src/operations/releases/plan-rollback.ts'
 import { rollbackService, scaleServices } from '../../../src/scheduler/desired-state.ts'
+import { createStockedHost, serviceView } from '../../cli/stocked-host.ts'
 import { serviceOn } from '../../scheduler/job-fixtures.ts'
 import { version } from '../../scheduler/releases/fixtures.ts'
 import { createSimulation } from '../../scheduler/simulation.ts'
@@ -54,6 +55,17 @@ describe('a repeated rollback', () => {
     sim.on('h1', (table, view) => scaleServices(table, view, 'shop', { web: 2 }))
     sim.run(100)
     assert.deepEqual(spared('web'), [])
+  })
+
+  test('waits without an up, which would accept a volume that is still being restored', async (t) => {
+    const host = createStockedHost(t)
+    await host.startNode()
+    const services = [{ ...serviceView('shop/web'), version: 'a', ports: [], rollback: 'running' }]
+    host.answers['/v1/projects'] = { services }
+    for (const action of ['up', 'scale'])
+      host.answers[`/v1/projects/shop/${action}`] = { services, over: true }
+    assert.match(await host.succeed('rollback web'), /continuing the earlier rollback of web/)
+    assert.deepEqual(host.posts, ['/v1/projects/shop/scale {"replicas":{}}'])
   })
 
   test('begins anew after an up', () => {
