@@ -9,7 +9,7 @@ import { DashboardError, type HostAccess } from '../link.ts'
 import { replicaId } from '../model/services.ts'
 import type { DashboardAction } from '../protocol.ts'
 
-/** `replicaIds` are the items that the preview of a restart has named. */
+/** `replicaIds` are the items that the preview of a restart has named, in its order. */
 export const runHostAction = async (
   { verb, id, replicas, version }: DashboardAction,
   replicaIds: readonly string[],
@@ -41,9 +41,8 @@ const restart = async (
   { host, context }: HostAccess,
 ): Promise<void> => {
   const control = await openReplicaControl(host, context)
-  const named = (await control.targets({ project })).filter(
-    ({ view }) => view && replicaIds.includes(replicaId(view)),
-  )
+  const all = await control.targets({ project })
+  const named = replicaIds.flatMap((id) => all.filter(({ view }) => view && replicaId(view) === id))
   if (named.length < replicaIds.length) throw changedMeanwhile(project)
   const targets = selectStartable({ isNamed: () => true }, named)
   assertNoProblems(await restartReplicas(control, targets, { restartLinks: [], isRolling: true }))
