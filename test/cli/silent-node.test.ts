@@ -24,3 +24,22 @@ test('ps fails and says why if the running node of its host does not answer', as
   delete host.answers['/v1/hosts']
   await host.refuses('ps --json', /other hosts are left out/)
 })
+
+for (const line of [
+  'start web',
+  'restart web',
+  'compose start',
+  'compose restart',
+  'compose restart db',
+]) {
+  test(`${line} fails if the running node of its host does not answer`, async (t) => {
+    const host = createStockedHost(
+      t,
+      '{ name: shop, services: { web: { image: a }, db: { image: a } } }',
+    )
+    await host.startNode()
+    await host.replica('shop/web/1', { isStopped: true })
+    delete host.answers['/v1/hosts']
+    await host.refuses(line, /does not answer, so nothing was started/)
+  })
+}

@@ -22,7 +22,7 @@ export type ReplicaControl = ReturnType<typeof createReplicaControl>
 const NO_PLACEMENT = { hosts: [], replicas: [] }
 
 export const createReplicaControl = (cluster: ClusterEngines, context: OperationContext) => {
-  const { node, placement = NO_PLACEMENT, engines } = cluster
+  const { node, placement = NO_PLACEMENT, engines, isPartial = false } = cluster
   const hostNodes = new Map<HostEngine, Promise<HostClient>>()
   let services: Promise<readonly ServiceView[]> | undefined
 
@@ -43,6 +43,7 @@ export const createReplicaControl = (cluster: ClusterEngines, context: Operation
     context,
     node,
     engines,
+    isPartial,
 
     /** The services of all projects, as they were at the first call. */
     services: (): Promise<readonly ServiceView[]> => {

@@ -1,11 +1,25 @@
 // What `start` and `restart` make of a selection, for the top-level and the compose command alike.
 
+import { requireHost } from '../../connect/nodes/find-host.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import type { ComposeProject } from '../../spec/compose/model.ts'
 import { isJob, isRunning, type ReplicaTarget, targetName } from './replica-target.ts'
 import type { TargetSelection } from './select-targets.ts'
 import type { ServiceLinks } from './service-graph.ts'
 import { isJobThatHasRun } from './start-replicas.ts'
+
+/** Without the node no replica is known, so the command would succeed in starting none. */
+export const requireAnsweringNode = async ({ control }: TargetSelection): Promise<void> => {
+  if (control.node) return
+  await requireHost(control.context)
+  throw new CommandError(
+    'no-node',
+    'the node of this host does not answer, so nothing was started',
+    {
+      hint: 'see its state with: serfnode ps',
+    },
+  )
+}
 
 /**
  * Leaves out what `compose rm` has removed, and a job that has run, unless it is named. Throws

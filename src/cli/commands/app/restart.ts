@@ -6,7 +6,11 @@ import { assertNoProblems } from '../../../operations/lifecycle/replica-control.
 import { describeTargets } from '../../../operations/lifecycle/replica-target.ts'
 import { restartReplicas } from '../../../operations/lifecycle/restart-replicas.ts'
 import { selectNamedTargets, withDependents } from '../../../operations/lifecycle/select-targets.ts'
-import { findRestartLinks, selectStartable } from '../../../operations/lifecycle/start-selection.ts'
+import {
+  findRestartLinks,
+  requireAnsweringNode,
+  selectStartable,
+} from '../../../operations/lifecycle/start-selection.ts'
 import type { ProjectOptions } from '../../../operations/project/find-project.ts'
 import { argument, defineCommand } from '../../command.ts'
 import { noDepsOption, stopTimeoutOption } from '../../options/lifecycle.ts'
@@ -29,6 +33,7 @@ export const restart = defineCommand<RestartCommandOptions>({
   run: async ({ services, deps, timeout, ...options }, context) => {
     await requireHost(context)
     const selection = await selectNamedTargets(services, options, context)
+    await requireAnsweringNode(selection)
     const restartLinks = await findRestartLinks(selection)
     const affected = deps ? withDependents(selection, restartLinks) : selection.targets
     const targets = selectStartable(selection, affected)

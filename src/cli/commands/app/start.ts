@@ -5,7 +5,10 @@ import { assertNoProblems } from '../../../operations/lifecycle/replica-control.
 import { isRunning } from '../../../operations/lifecycle/replica-target.ts'
 import { selectNamedTargets } from '../../../operations/lifecycle/select-targets.ts'
 import { awaitReady, startReplicas } from '../../../operations/lifecycle/start-replicas.ts'
-import { selectStartable } from '../../../operations/lifecycle/start-selection.ts'
+import {
+  requireAnsweringNode,
+  selectStartable,
+} from '../../../operations/lifecycle/start-selection.ts'
 import type { ProjectOptions } from '../../../operations/project/find-project.ts'
 import { argument, defineCommand } from '../../command.ts'
 import { waitOptions } from '../../options/lifecycle.ts'
@@ -24,6 +27,7 @@ export const start = defineCommand<StartCommandOptions>({
   run: async ({ services, wait, ...options }, context) => {
     await requireHost(context)
     const selection = await selectNamedTargets(services, options, context)
+    await requireAnsweringNode(selection)
     const { control } = selection
     const targets = selectStartable(selection, selection.targets)
     const idle = targets.filter((target) => !isRunning(target))

@@ -1,4 +1,3 @@
-import { requireHost } from '../../../connect/nodes/find-host.ts'
 import { refreshServiceFiles } from '../../../operations/lifecycle/refresh-files.ts'
 import { assertNoProblems } from '../../../operations/lifecycle/replica-control.ts'
 import { reportAs } from '../../../operations/lifecycle/report-container.ts'
@@ -7,7 +6,11 @@ import {
   selectComposeTargets,
   withDependents,
 } from '../../../operations/lifecycle/select-targets.ts'
-import { findRestartLinks, selectStartable } from '../../../operations/lifecycle/start-selection.ts'
+import {
+  findRestartLinks,
+  requireAnsweringNode,
+  selectStartable,
+} from '../../../operations/lifecycle/start-selection.ts'
 import { argument } from '../../command.ts'
 import { defineComposeCommand } from '../../compose/define-command.ts'
 import { noDepsOption, stopTimeoutOption } from '../../options/lifecycle.ts'
@@ -23,8 +26,8 @@ export const composeRestart = defineComposeCommand<RestartCommandOptions>({
   examples: [['serfnode compose restart db', 'db, then what depends on it with restart: true']],
   run: async ({ services, deps, timeout, ...options }, context) => {
     const selection = await selectComposeTargets('restart', { services }, options, context)
-    if (selection.targets.length === 0) return 0
-    if (!selection.control.node) await requireHost(context)
+    if (selection.targets.length === 0 && !selection.control.isPartial) return 0
+    await requireAnsweringNode(selection)
     const restartLinks = await findRestartLinks(selection, selection.project)
     const affected = deps ? withDependents(selection, restartLinks) : selection.targets
     const targets = selectStartable(selection, affected)

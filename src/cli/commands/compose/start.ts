@@ -1,4 +1,3 @@
-import { requireHost } from '../../../connect/nodes/find-host.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { toDeadline, type WaitOptions } from '../../../operations/lifecycle/options.ts'
 import { refreshServiceFiles } from '../../../operations/lifecycle/refresh-files.ts'
@@ -10,7 +9,10 @@ import {
   withDependencies,
 } from '../../../operations/lifecycle/select-targets.ts'
 import { awaitReady, startReplicas } from '../../../operations/lifecycle/start-replicas.ts'
-import { selectStartable } from '../../../operations/lifecycle/start-selection.ts'
+import {
+  requireAnsweringNode,
+  selectStartable,
+} from '../../../operations/lifecycle/start-selection.ts'
 import { argument } from '../../command.ts'
 import { defineComposeCommand } from '../../compose/define-command.ts'
 import { waitOptions } from '../../options/lifecycle.ts'
@@ -34,7 +36,7 @@ export const composeStart = defineComposeCommand<WaitOptions & { services: strin
         },
       )
     }
-    if (!control.node) await requireHost(context)
+    await requireAnsweringNode(selection)
     const needed = withDependencies(selection, await control.services())
     const targets = selectStartable(selection, needed)
     const idle = targets.filter((target) => !isRunning(target))
