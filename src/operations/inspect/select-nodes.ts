@@ -2,7 +2,15 @@ import { join } from 'node:path'
 import { createMemberClient } from '../../connect/api/agent-client.ts'
 import type { ConnectContext } from '../../connect/context.ts'
 import { isLocalNode } from '../../connect/nodes/local-node.ts'
-import { findNodes, HOST_ROLE, isOnEngine, resolveNode } from '../../connect/nodes/nodes.ts'
+import {
+  findNodes,
+  HOST_ROLE,
+  isOnEngine,
+  type NodeOnEngine,
+  resolveNode,
+  selectRunningNode,
+} from '../../connect/nodes/nodes.ts'
+import type { Docker } from '../../drivers/docker/client.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { readFileIfExists } from '../../lib/files.ts'
 import { parseStatus, type ReportedNodeStatus } from '../../views/node-status.ts'
@@ -71,6 +79,17 @@ export const selectNodes = async (
   const nodes = await findNodes(docker, [node])
   if (!isOnEngine(nodes, node)) return undefined
   return listNodeViews(docker, resolveNode(nodes, node).containerId)
+}
+
+/** The named node, which must be running, or else the only running one. */
+export const findSingleNode = async (
+  docker: Docker,
+  name: string | undefined,
+): Promise<NodeOnEngine | undefined> => {
+  const nodes = await findNodes(docker, [name])
+  if (name !== undefined) return selectRunningNode(nodes, name)
+  const running = nodes.filter(({ state }) => state === 'running')
+  return running.length === 1 ? running[0] : undefined
 }
 
 /** For text output: gives the node of a host the host's name. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { hideFormerMembers, toMemberView } from '../../../src/cli/commands/inspect/members.ts'
+import { hideFormerMembers } from '../../../src/cli/commands/inspect/members.ts'
 import {
   formatAnswer,
   parseTags,
@@ -9,6 +9,7 @@ import {
 import { createLogPrinter } from '../../../src/cli/logs/printer.ts'
 import { createLineSplitter } from '../../../src/drivers/docker/log-lines.ts'
 import type { SerfMember } from '../../../src/drivers/serf/client.ts'
+import { toMemberView } from '../../../src/operations/inspect/list-members.ts'
 import { renderAgentLine } from '../../../src/operations/logs/agent-line.ts'
 import { mergeOrdered } from '../../../src/operations/logs/merge.ts'
 import { createProgramLineFormatter } from '../../../src/operations/logs/program-line.ts'

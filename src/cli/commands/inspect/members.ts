@@ -1,13 +1,11 @@
 import { machineDisplayState, machineName } from '../../../cluster/catalog/display-state.ts'
-import { listLeaders } from '../../../cluster/catalog/leader.ts'
-import { MEMBER_STATUSES, parseMember } from '../../../cluster/catalog/member.ts'
-import { countMorePorts } from '../../../cluster/catalog/more-ports.ts'
-import type { Ports } from '../../../cluster/catalog/node-info.ts'
-import { decodePorts } from '../../../cluster/catalog/ports.ts'
-import { openSerf } from '../../../connect/open-serf.ts'
-import type { SerfMember } from '../../../drivers/serf/client.ts'
-import { fetchChannelStates } from '../../../operations/inspect/channel-states.ts'
+import { MEMBER_STATUSES } from '../../../cluster/catalog/member.ts'
 import { fetchMachines } from '../../../operations/inspect/fetch-machines.ts'
+import {
+  byRoleAndName,
+  listMembers,
+  type MemberListEntry,
+} from '../../../operations/inspect/list-members.ts'
 import { formatAge } from '../../../spec/units.ts'
 import { formatPorts } from '../../../views/text/format.ts'
 import { type Machines, NO_MACHINES } from '../../../views/text/machines.ts'
@@ -24,71 +22,12 @@ const STATUS_BY_WORD: Record<string, string> = {
   unreachable: 'failed',
 }
 
-/** A member as `members --json` prints it: the names of NodeInfo, and Serf's status. */
-type MemberListEntry = {
-  id: string
-  name: string
-  role: string
-  status: string
-  serf_ip: string
-  serf_port: string
-  /** Absent while the node has no service. */
-  service_ip?: string
-  service_port?: string
-  ports: Ports
-  /** How many ports did not fit into the node's tags; other nodes query it for them. */
-  more_ports?: number
-  timestamp?: string
-  /** Whether the queried node can connect to this member's peer channel; absent if unknown. */
-  channel?: string
-  /** Present if the member leads its role. */
-  leader?: true
-  /** The epoch of its claim to lead; absent if it leads as the oldest member, or not at all. */
-  epoch?: number
-  /** The name of an invalid field; the service of such a member is ignored. */
-  refused?: string
-}
-
-/** Converts a member of Serf's list. Every string is safe to print. */
-export const toMemberView = (serfMember: SerfMember): MemberListEntry => {
-  const { member } = parseMember(serfMember)
-  const { tags } = member
-  const more_ports = countMorePorts(tags)
-  return {
-    id: member.id,
-    name: member.name,
-    role: member.role,
-    status: member.status,
-    serf_ip: tags['ip'] ?? member.addr,
-    serf_port: tags['serf_port'] ?? String(member.port),
-    ...(tags['service'] && { service_ip: tags['service'] }),
-    ...(tags['service_port'] && { service_port: tags['service_port'] }),
-    ports: decodePorts(tags['ports'] ?? '') ?? {},
-    ...(more_ports > 0 && { more_ports }),
-    ...(tags['timestamp'] && { timestamp: tags['timestamp'] }),
-    ...(member.refused && { refused: member.refused }),
-  }
-}
-
 /** A row of the table: the machine's name, and the word for its state. */
 type MemberRow = MemberListEntry & { state: string }
 
 export const toMemberRow = (entry: MemberListEntry, { hosts, members }: Machines): MemberRow => {
   const member = { ...members.find(({ id }) => id === entry.id), ...entry }
   return { ...entry, name: machineName(member, hosts), state: machineDisplayState(member, hosts) }
-}
-
-/** The extra fields of the members that lead a role, by id. */
-const findLeaders = (memberList: readonly SerfMember[]) => {
-  const parsed = memberList.map(parseMember)
-  const services = parsed.flatMap(({ service }) => service ?? [])
-  const leaders = listLeaders({ members: parsed.map(({ member }) => member), services })
-  return new Map(
-    leaders.map(({ service, epoch }) => [
-      service.id,
-      { leader: true as const, ...(epoch !== undefined && { epoch }) },
-    ]),
-  )
 }
 
 const memberColumns = (nowMs: number): Column<MemberRow>[] => [
@@ -164,9 +103,6 @@ export const hideFormerMembers = <Entry extends MemberListEntry>(
   }
 }
 
-const byRoleAndName = (a: MemberListEntry, b: MemberListEntry): number =>
-  a.role === b.role ? (a.name < b.name ? -1 : 1) : a.role < b.role ? -1 : 1
-
 export const members = defineCommand<MembersCommandOptions>({
   summary: 'list the members of the cluster',
   description:
@@ -187,23 +123,14 @@ export const members = defineCommand<MembersCommandOptions>({
   ],
   runsIn: 'node',
   run: async ({ role, status, json }, context) => {
-    using serf = await openSerf(context)
-    const [memberList, channels] = await Promise.all([serf.members(), fetchChannelStates(context)])
-    const leaders = findLeaders(memberList)
-    const serfStatus = status && (STATUS_BY_WORD[status] ?? status)
-    const entries = memberList
-      .map(toMemberView)
-      .map((entry) => ({ ...entry, ...channels.get(entry.id), ...leaders.get(entry.id) }))
-      .filter((entry) => role === undefined || entry.role === role)
-      .filter((entry) => serfStatus === undefined || entry.status === serfStatus)
-      .sort(byRoleAndName)
+    const filter = { role, status: status && (STATUS_BY_WORD[status] ?? status) }
+    const { entries, hasAgentAnswered } = await listMembers(filter, context)
     const { out } = context
     if (json) {
       out.line(JSON.stringify(entries, null, 2))
       return 0
     }
-    // No channel states means that the agent does not answer: do not wait for it again.
-    const machines = channels.size > 0 ? await fetchMachines(context) : NO_MACHINES
+    const machines = hasAgentAnswered ? await fetchMachines(context) : NO_MACHINES
     const rows = entries.map((entry) => toMemberRow(entry, machines)).sort(byRoleAndName)
     const hidesFormer = out.columns !== undefined && status === undefined
     const { current, footer } = hidesFormer ? hideFormerMembers(rows) : { current: rows }

@@ -1,5 +1,4 @@
 import { once } from 'node:events'
-import { findNodes, type NodeOnEngine, selectRunningNode } from '../../../connect/nodes/nodes.ts'
 import { createWaker } from '../../../lib/async.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { describeError } from '../../../lib/errors.ts'
@@ -8,6 +7,7 @@ import type { Screen } from '../../../lib/terminal/screen.ts'
 import { collectNodeReport } from '../../../operations/inspect/collect-report.ts'
 import { fetchMachinesForReport } from '../../../operations/inspect/fetch-machines.ts'
 import { listNodeViews, withHostNames } from '../../../operations/inspect/node-views.ts'
+import { findSingleNode } from '../../../operations/inspect/select-nodes.ts'
 import { argument, type CommandContext, defineCommand, nodeOption, option } from '../../command.ts'
 import { captureInNode } from '../../forward/run-in-node.ts'
 import { parseDurationOption } from '../../input/duration.ts'
@@ -28,17 +28,10 @@ const renderSnapshot = async (
     return renderReport(report, context.out, Date.now(), machines)
   }
   const docker = await context.docker()
-  const node = selectNode(await findNodes(docker, [name]), name)
+  const node = await findSingleNode(docker, name)
   if (node) return captureInNode(docker, node, ['status'], context)
   const nodes = await withHostNames(docker, await listNodeViews(docker))
   return nodes.length === 0 ? NO_NODE : renderNodes(nodes, context.out, Date.now())
-}
-
-/** The named node, or the only running one. */
-const selectNode = (nodes: NodeOnEngine[], name: string | undefined): NodeOnEngine | undefined => {
-  if (name !== undefined) return selectRunningNode(nodes, name)
-  const running = nodes.filter(({ state }) => state === 'running')
-  return running.length === 1 ? running[0] : undefined
 }
 
 /** The displayed text, when it was read, and the error that prevented a refresh. */

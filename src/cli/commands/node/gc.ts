@@ -1,20 +1,13 @@
 import { SILENT_LOG } from '../../../lib/log.ts'
-import {
-  type CollectedContainer,
-  collectContainers,
-} from '../../../operations/gc/collect-containers.ts'
+import type { CollectedContainer } from '../../../operations/gc/collect-containers.ts'
+import { collectGarbage } from '../../../operations/gc/collect-garbage.ts'
 import {
   type CollectableVolume,
   describeLeftover,
-  findLeftovers,
-  removeVolumes,
-  toCollectedVolume,
 } from '../../../operations/gc/leftover-volumes.ts'
-import { findLeftoverSharedVolumes } from '../../../operations/gc/shared-volumes.ts'
 import { guardOneOff } from '../../../operations/one-off/lease.ts'
 import { confirm } from '../../../operations/streams/confirm.ts'
 import { removeChildrenAfterNode } from '../../../runtime/children/auto-remove.ts'
-import { removeUnusedFileVolumes } from '../../../runtime/files/file-volume.ts'
 import { type CommandContext, defineCommand, jsonOption, option } from '../../command.ts'
 
 type GcCommandOptions = {
@@ -40,16 +33,9 @@ const printContainer = (
   else context.err.line(line)
 }
 
-/** Prints all leftover volumes, and returns those that may be removed. */
-const printVolumes = (
-  leftovers: readonly CollectableVolume[],
-  { out }: CommandContext,
-): CollectableVolume[] => {
-  for (const leftover of leftovers) {
-    const why = leftover.isAwaited ? '; kept, since its node may need it again' : ''
-    out.line(`left: ${describeLeftover(leftover)}${why}`)
-  }
-  return leftovers.filter(({ isAwaited }) => !isAwaited)
+const printLeftover = (leftover: CollectableVolume, { out }: CommandContext): void => {
+  const why = leftover.isAwaited ? '; kept, since its node may need it again' : ''
+  out.line(`left: ${describeLeftover(leftover)}${why}`)
 }
 
 const confirmRemoval = async (
@@ -92,34 +78,27 @@ export const gc = defineCommand<GcCommandOptions>({
       await guardOneOff(docker, oneOff, context)
       return 0
     }
-    const isSelected = (item: { cluster: string }): boolean =>
-      cluster === undefined || item.cluster === cluster
-    const containers = await collectContainers(docker, isSelected, dryRun)
-    if (!json) for (const container of containers) printContainer(container, dryRun, context)
-    // These hold only copies of configs and secrets, so nobody is asked.
-    if (!dryRun) await removeUnusedFileVolumes(docker, await docker.listVolumes())
-
-    const leftovers = (await findLeftovers(docker)).filter(isSelected)
-    // Shared volumes do not record their cluster.
-    if (cluster === undefined) leftovers.push(...(await findLeftoverSharedVolumes(docker)))
-    const removable = json
-      ? leftovers.filter(({ isAwaited }) => !isAwaited)
-      : printVolumes(leftovers, context)
-    const shouldRemove =
-      !dryRun &&
-      removable.length > 0 &&
-      (volumes || (!json && (await confirmRemoval(removable, context))))
-    const removed = shouldRemove ? await removeVolumes(docker, removable) : []
-    if (json) {
-      const reported = dryRun ? removable.map(toCollectedVolume) : removed
-      context.out.line(JSON.stringify([...containers, ...(volumes ? reported : [])], null, 2))
-    } else {
-      for (const { volume, error } of removed) {
-        if (error === undefined) context.out.line(`removed volume ${volume}`)
-        else context.err.line(`cannot remove volume ${volume}: ${error}`)
+    const mayRemove = async (removable: readonly CollectableVolume[]): Promise<boolean> =>
+      volumes || (!json && confirmRemoval(removable, context))
+    const garbage = await collectGarbage(docker, {
+      cluster,
+      dryRun,
+      mayRemove,
+      ...(!json && {
+        onContainer: (container) => printContainer(container, dryRun, context),
+        onLeftover: (leftover) => printLeftover(leftover, context),
+      }),
+    })
+    const { containers, leftovers } = garbage
+    const collected = [...containers, ...garbage.volumes]
+    if (json) context.out.line(JSON.stringify(volumes ? collected : containers, null, 2))
+    else {
+      for (const { volume, removed, error } of garbage.volumes) {
+        if (removed) context.out.line(`removed volume ${volume}`)
+        if (error !== undefined) context.err.line(`cannot remove volume ${volume}: ${error}`)
       }
       if (containers.length + leftovers.length === 0) context.err.line('nothing to remove')
     }
-    return [...containers, ...removed].some(({ error }) => error !== undefined) ? 1 : 0
+    return collected.some(({ error }) => error !== undefined) ? 1 : 0
   },
 })
