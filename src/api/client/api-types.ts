@@ -71,6 +71,8 @@ export type Child = HandlerChild & {
   readonly crash_loop?: { readonly crashes: number; readonly last_exit_at: string }
   /** Its engine does not answer, so `state` may be out of date. */
   readonly unconfirmed?: boolean
+  /** A replica still runs, but its host has begun a requested restart. */
+  readonly restarting?: boolean
   /** The kind of `last_reason`, such as `exit` or `hook`. More may be added. */
   readonly reason_code?: string
   readonly next_try?: string

@@ -49,13 +49,14 @@ export const restartReplicas = async (
 }
 
 /**
- * Orders the replicas of each service. One that is not ready may be left from an interrupted
- * restart, and the others must serve until it is back.
+ * Orders the replicas of each service. One that is not ready, or is about to stop, may be left from
+ * an interrupted restart, and the others must serve until it is back.
  */
 export const unreadyFirst = (targets: readonly ReplicaTarget[]): ReplicaTarget[] => {
   const serviceIndex = ({ project, service }: ReplicaTarget): number =>
     targets.findIndex((each) => each.project === project && each.service === service)
-  const readiness = ({ view }: ReplicaTarget): number => (view?.ready ? 1 : 0)
+  const readiness = ({ view }: ReplicaTarget): number =>
+    view?.ready && !view.status?.restarting ? 1 : 0
   return targets.toSorted(
     (a, b) => serviceIndex(a) - serviceIndex(b) || readiness(a) - readiness(b),
   )

@@ -56,19 +56,21 @@ export const toObservedReplica = (
     isReady,
     wasReady = false,
     awaitsName = false,
+    isRestarting = false,
     image,
   }: {
     container: ContainerInspect | undefined
     isReady: boolean
     wasReady?: boolean
     awaitsName?: boolean
+    isRestarting?: boolean
     image: ImageFetchProgress | undefined
   },
 ): ObservedReplica => {
   const failure =
     findMissingImage(result, image) ?? findStartFailure(result) ?? findRunFailure(result)
   return {
-    status: withActualImage(result, container),
+    status: { ...withActualImage(result, container), ...(isRestarting && { restarting: true }) },
     hasRun: hasRun(result),
     isReady: isReady && !isLeftBehind(result),
     ...(wasReady && { wasReady }),

@@ -14,15 +14,22 @@ type RequestHandlerOptions = {
   docker: RuntimeDocker
   /** Changes the replica's outcome, in a pass of the reconciler. */
   submit(request: ReplicaRequest): Promise<void>
+  /** Called when the answer of `isRestarting` may have changed. */
+  onChange(): void
   signal: AbortSignal
 }
 
-export type ReplicaRequestHandler = ReturnType<typeof createRequestHandler>
+export type ReplicaRequestHandler = ReturnType<typeof createRequestHandler>['request']
 
 /** A request resolves when its containers have stopped or restarted. A start is only saved by then. */
-export const createRequestHandler = ({ docker, submit, signal }: RequestHandlerOptions) => {
+export const createRequestHandler = ({
+  docker,
+  submit,
+  onChange,
+  signal,
+}: RequestHandlerOptions) => {
   /** The keys of the replicas with a restart that no later stop has cancelled. */
-  const restarting = new Set<string>()
+  const wantedRestarts = new Set<string>()
   const underWay = new Map<string, Promise<void>>()
 
   /** A command that is repeated joins the work that it has begun. */
@@ -47,23 +54,25 @@ export const createRequestHandler = ({ docker, submit, signal }: RequestHandlerO
   const restart = async (request: StopRequest): Promise<void> => {
     const { key } = request
     const assertNotCancelled = (): void => {
-      if (restarting.has(key)) return
+      if (wantedRestarts.has(key)) return
       throw new ReplicaRequestError('conflict', `restart ${key}: it was stopped meanwhile`)
     }
-    restarting.add(key)
+    wantedRestarts.add(key)
     const [container] = await listRunning(docker, key)
     assertNotCancelled()
     await submit({ action: 'start', key })
     if (!container) return
-    await share(`restart ${runKey(container)} ${request.timeoutS}`, async () => {
+    const work = share(`${restartPrefix(container)}${request.timeoutS}`, async () => {
       await preStop(container)
       assertNotCancelled()
       await stopOrRestart(docker, container, request)
     })
+    onChange()
+    await work.finally(onChange)
   }
 
-  return (request: ReplicaRequest | StopRequest): Promise<void> => {
-    if (request.action !== 'start') restarting.delete(request.key)
+  const handle = (request: ReplicaRequest | StopRequest): Promise<void> => {
+    if (request.action !== 'start') wantedRestarts.delete(request.key)
     switch (request.action) {
       case 'restart':
         return restart(request)
@@ -73,7 +82,16 @@ export const createRequestHandler = ({ docker, submit, signal }: RequestHandlerO
         return submit(request)
     }
   }
+
+  return {
+    request: handle,
+    isRestarting: (container: ObservedContainer | undefined): boolean =>
+      container?.status === 'running' &&
+      [...underWay.keys()].some((id) => id.startsWith(restartPrefix(container))),
+  }
 }
+
+const restartPrefix = (container: ObservedContainer): string => `restart ${runKey(container)} `
 
 /** Two during an update, the newer first. The last pass may have missed one that has just started. */
 const listRunning = async (docker: RuntimeDocker, key: string): Promise<ObservedContainer[]> => {

@@ -95,16 +95,23 @@ export const superviseReplicas = (options: SuperviseReplicasOptions) => {
     now: Date.now,
   })
   const pauses = createOwnPauses()
-  const source = createReplicaSource({ ...options, pauses }, reconciler, cache, outcomes)
+  const { wake } = reconciler
+  const requests = createRequestHandler({
+    docker,
+    submit: outcomes.request,
+    onChange: wake,
+    signal,
+  })
+  const source = createReplicaSource({ ...options, pauses, requests }, reconciler, cache, outcomes)
   return {
     pauses,
-    wake: reconciler.wake,
-    request: createRequestHandler({ docker, submit: outcomes.request, signal }),
+    wake,
+    request: requests.request,
     /** Call this when a volume was created or removed, or an image deleted. */
     onStorageChange: (): void => {
       cache.invalidateData()
       cache.invalidateImages()
-      reconciler.wake()
+      wake()
     },
     run: (): Promise<void> => reconciler.run(source),
   }
@@ -114,7 +121,10 @@ const volumeScopeOf = (node: ContainerInspect): string =>
   swarmTaskSlot(node.Config.Labels) ?? HOST_VOLUME_SCOPE
 
 const createReplicaSource = (
-  options: SuperviseReplicasOptions & { pauses: OwnPauses },
+  options: SuperviseReplicasOptions & {
+    pauses: OwnPauses
+    requests: ReturnType<typeof createRequestHandler>
+  },
   reconciler: ReconcilerHandle,
   cache: EngineCache,
   outcomes: OutcomeKeeper,
@@ -253,6 +263,7 @@ const createReplicaSource = (
         isReady: readyIds.includes(containerId),
         wasReady: portProbes.isProbedAgain(containerId),
         awaitsName: unnamed.some((rename) => rename.containerId === containerId),
+        isRestarting: options.requests.isRestarting(result.decision.container),
         image,
       }
       const current = toObservedReplica(result, details)

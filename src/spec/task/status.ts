@@ -62,6 +62,12 @@ const statusEntries = {
       v.description('Its engine does not answer, so `state` may be out of date.'),
     ),
   ),
+  restarting: v.optional(
+    v.pipe(
+      v.boolean(),
+      v.description('A replica still runs, but its host has begun a requested restart.'),
+    ),
+  ),
   last_reason: v.optional(
     v.pipe(
       v.string(),

@@ -3,13 +3,22 @@ import { test } from 'node:test'
 import { type ReplicaTarget, targetName } from '../../../src/operations/lifecycle/replica-target.ts'
 import { unreadyFirst } from '../../../src/operations/lifecycle/restart-replicas.ts'
 
+const target = (service: string, number: number, ready: boolean, status = {}) =>
+  ({ project: 'shop', service, number, view: { ready, status } }) as ReplicaTarget
+
 test('a rolling restart begins each service with its replicas that are not ready', () => {
-  const target = (service: string, number: number, ready: boolean) =>
-    ({ project: 'shop', service, number, view: { ready } }) as ReplicaTarget
   const ordered = unreadyFirst([
     target('db', 1, true),
     target('web', 1, true),
     target('web', 2, false),
   ])
   assert.deepEqual(ordered.map(targetName), ['shop/db.1', 'shop/web.2', 'shop/web.1'])
+})
+
+test('a replica that its host is restarting comes first, although it is still ready', () => {
+  const ordered = unreadyFirst([
+    target('web', 1, true),
+    target('web', 2, true, { restarting: true }),
+  ])
+  assert.deepEqual(ordered.map(targetName), ['shop/web.2', 'shop/web.1'])
 })

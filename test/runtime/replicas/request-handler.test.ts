@@ -29,7 +29,7 @@ const openHost = async ({ isStopped = false } = {}) => {
     steps.push('pre_stop')
     return { ...printing('still busy'), exitCode: () => exit.promise }
   }
-  const request = createRequestHandler({
+  const { request } = createRequestHandler({
     docker: {
       ...engine.docker,
       execStream,
@@ -37,6 +37,7 @@ const openHost = async ({ isStopped = false } = {}) => {
       restartContainer: record('restart'),
     } as never,
     submit: async ({ action }) => void steps.push(`save ${action}`),
+    onChange: () => {},
     signal: new AbortController().signal,
   })
   return { request, steps, endHook: exit.resolve }
