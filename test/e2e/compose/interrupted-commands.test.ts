@@ -50,8 +50,8 @@ describe('operations on replicas', { skip: noLab() }, () => {
   let lab: Lab
   let h1: LabHost
   let cwd: string
-  const write = (services: object) =>
-    writeFile(join(cwd, 'compose.yaml'), JSON.stringify({ name: 'shop', services }))
+  const write = (services: object, rest: object = {}) =>
+    writeFile(join(cwd, 'compose.yaml'), JSON.stringify({ name: 'shop', services, ...rest }))
   const command = async (line: string, point: KillPoint = {}) =>
     killCommand(['node', join(DIST, 'cli.cjs'), ...line.split(' ')], {
       ...point,
@@ -96,6 +96,10 @@ describe('operations on replicas', { skip: noLab() }, () => {
   test('the host finishes a restart whose command is killed, in the same container', async () => {
     const id = await inspectWeb('{{.Id}}')
     await killInHook('restart web')
+    await untilEqual(
+      async () => /"restarting": ?true/.test((await command('ps --services --json')).output),
+      true,
+    )
     await release()
     await expectMarks('web stops 1', 'web starts 1')
     assert.equal(await inspectWeb('{{.Id}}'), id)
@@ -168,7 +172,27 @@ describe('operations on replicas', { skip: noLab() }, () => {
     )
     assert.equal(await h1.docker('exec', 'shop-db-1', 'sh', '-c', 'ls /data; echo $VERSION'), '3')
   })
+
+  test('a restart that a handler asks for runs the hooks', async () => {
+    await writeFile(join(cwd, 'restart.mjs'), RESTART_HANDLER)
+    await write(shop(3, 3), {
+      'x-serfnode': { handlers: { 'user:restart': { file: './restart.mjs' } } },
+    })
+    await succeed('up')
+    await untilEqual(async () => (await command('handlers')).output.includes('restart.mjs'), true)
+    await clearMarks()
+    await run(h1, 'event', 'restart')
+    await expectMarks('web stops 3', 'web starts 3')
+  })
 })
+
+const RESTART_HANDLER = `
+export default {
+  async 'user:restart'(_, node) {
+    const web = (await node.children()).find(({ name }) => name.includes('web'))
+    await node.restartChild(web.name)
+  },
+}`
 
 const postScript = (path: string): string => `
 require('http').request({ socketPath: '/run/serfnode/control.sock', method: 'POST', path: '${path}' }, (response) => {
