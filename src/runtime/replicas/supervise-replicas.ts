@@ -5,15 +5,12 @@
 import type { ContainerInspect } from '../../drivers/docker/container-types.ts'
 import { parseReplicaId } from '../../lib/replica-key.ts'
 import { monotonicNow, RESYNC_MS } from '../../lib/time.ts'
-import type { LocalImageNames } from '../images/find-image.ts'
-import { createImageFetcher, type ImageFetchProgress } from '../images/image-fetcher.ts'
+import { createImageFetcher } from '../images/image-fetcher.ts'
 import { LABEL } from '../labels.ts'
-import type { NetworkObservation } from '../networks/network-keeper.ts'
-import { createReplicaNetworks, type NetworkPass } from '../networks/replica-networks.ts'
+import { createReplicaNetworks } from '../networks/replica-networks.ts'
 import { type ObservedContainer, toObservedContainer } from '../observed-container.ts'
 import {
   createReconciler,
-  type DesiredTasks,
   type PassResult,
   type ReconcilerHandle,
   type TaskSource,
@@ -21,7 +18,6 @@ import {
 import { createStatusTracker } from '../reconciler/task-status.ts'
 import { swarmTaskSlot } from '../swarm-task.ts'
 import { createOwnPauses, type OwnPauses } from '../volumes/copies/own-pauses.ts'
-import type { HostAssignments } from './assignments.ts'
 import { toOwnerContext } from './join-namespaces.ts'
 import {
   assignedImages,
@@ -32,6 +28,7 @@ import {
 } from './observe-engine.ts'
 import { type ObservedReplica, toObservedReplica } from './observed-replicas.ts'
 import { createOutcomeKeeper, type OutcomeKeeper } from './outcomes/outcome-keeper.ts'
+import type { DesiredReplicas, HostObservation } from './pass-types.ts'
 import { createPortProbes } from './port-probes.ts'
 import { isReady, servingAddresses } from './readiness.ts'
 import { createNameKeeper, planRenames } from './renames.ts'
@@ -43,33 +40,10 @@ import {
   dependsOnConnections,
   findInPlaceUpdates,
   planRollout,
-  type Replica,
   type RolloutPlan,
   withReplaceTimeout,
 } from './rollout.ts'
 import { readUsedAddresses, type SuperviseReplicasOptions } from './supervise-options.ts'
-
-type HostObservation = {
-  /** By container id. */
-  inspects: ReadonlyMap<string, ContainerInspect>
-  /** Only those of assigned projects. Containers of other projects are left alone. */
-  containers: readonly ObservedContainer[]
-  assignments: HostAssignments
-  images: LocalImageNames
-  engine: NetworkObservation
-  /** Queried only if the rollout depends on them at `now`, because that takes two execs. */
-  usedAddresses: ReadonlySet<string> | undefined
-  now: number
-}
-
-type DesiredReplicas = DesiredTasks &
-  Pick<HostObservation, 'inspects'> & {
-    rollout: RolloutPlan
-    /** By replica id. */
-    replicas: ReadonlyMap<string, Replica>
-    fetching: ReadonlyMap<string, ImageFetchProgress>
-    network: NetworkPass
-  }
 
 /** Keeps this host's replicas as they are assigned. They keep running when the signal aborts. */
 export const superviseReplicas = (options: SuperviseReplicasOptions) => {
