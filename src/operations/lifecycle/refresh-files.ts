@@ -1,3 +1,6 @@
+// Compose mounts the `file` of a config or secret, so a container sees a change at its next start.
+// Here the content has to travel: to the cluster's state, and to the containers that exist.
+
 import type { HostClient } from '../../connect/api/host-client.ts'
 import { describeError } from '../../lib/errors.ts'
 import { splitServiceKey, toServiceKey } from '../../lib/replica-key.ts'

@@ -1,6 +1,6 @@
-import { toServiceKey } from '../../lib/replica-key.ts'
-
 // The order that `depends_on` gives to the replicas of a command. Pure.
+
+import { toServiceKey } from '../../lib/replica-key.ts'
 
 type ServiceName = { project: string; service: string }
 
