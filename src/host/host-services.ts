@@ -65,6 +65,8 @@ export const createHostServices = (options: HostServicesOptions) => {
   const timeline = createTimeline()
   let host: RunningHost | undefined
   let view: ClusterView | undefined
+  /** Aborts when the host reopens. `host` and `view` are then outdated, until the next view. */
+  let viewSession: AbortSignal | undefined
   let serviceViews: readonly ServiceView[] = []
   let problem: string | undefined
   let quarantine: Quarantine | undefined
@@ -109,15 +111,35 @@ export const createHostServices = (options: HostServicesOptions) => {
 
   const runSession = async (stop: AbortSignal): Promise<void> => {
     const session = new AbortController()
-    const end = (): void => session.abort()
+    const end = (): void => {
+      // A node that stops keeps its table, and answers from it to the last.
+      if (!stop.aborted) session.abort()
+    }
     const signal = AbortSignal.any([stop, session.signal])
     try {
-      const opened = await open?.({ signal, reopen: end, onView, onUnavailable, problems })
+      const opened = await open?.({
+        signal,
+        reopen: end,
+        onView: (next, services) => {
+          viewSession = session.signal
+          onView(next, services)
+        },
+        onUnavailable,
+        problems,
+      })
       if (!opened) return
       if ('quarantine' in opened) return await runQuarantine(opened.quarantine)
       host = opened.host
       // The parts were made with the session's signal, so the failure of one has to end the session.
-      await runTogether(signal, [(shared) => untilAborted(shared).then(end), ...opened.loops])
+      const close = async (shared: AbortSignal): Promise<void> => {
+        await untilAborted(shared)
+        end()
+        // The next session reads the file, which must have every edit that this one has accepted.
+        await opened.host.table.save().catch(() => {
+          // The edit's own save has reported that to its caller.
+        })
+      }
+      await runTogether(signal, [close, ...opened.loops])
     } finally {
       end()
     }
@@ -130,6 +152,7 @@ export const createHostServices = (options: HostServicesOptions) => {
     const findReady = () => {
       if (signal.aborted) return undefined
       if (quarantine?.isActive()) throw new SchedulerError('conflict', quarantine.reason())
+      if (viewSession?.aborted) return undefined
       return host && view && !(mustBeSynced && isSyncing(view)) && { host, view }
     }
     const ready = await pollUntil(findReady, { ...READY_WAIT, signal, now: clock.now })

@@ -3,6 +3,7 @@
 import type { PoliciesApi } from '../api/server/policies-api.ts'
 import type { Table } from '../cluster/store/table.ts'
 import type { Custodian } from '../policies/custody/custodian.ts'
+import { SchedulerError } from '../scheduler/desired-state.ts'
 import type { ClusterView } from '../scheduler/view.ts'
 import { toJobHistories } from '../views/policy-views.ts'
 import type { RunningHost } from './running-host.ts'
@@ -20,8 +21,12 @@ export const createPolicyActions = ({
   const syncedView = async () => (await awaitHost(true)).view
   const custodian = async () => (await policies()).custody()
   const editCustody = async <Result>(edit: (loaded: Custodian, view: ClusterView) => Result) => {
-    const loaded = await custodian()
-    return updateState((_, view) => edit(loaded, view))
+    const { host } = await awaitHost(true)
+    const loaded = await host.policies.custody()
+    return updateState((table, view) => {
+      if (table === host.table) return edit(loaded, view)
+      throw new SchedulerError('conflict', 'this host has restarted meanwhile; try again')
+    })
   }
   return {
     jobs: async () => toJobHistories((await awaitHost()).view),

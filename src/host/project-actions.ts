@@ -50,7 +50,10 @@ import { createPolicyActions } from './policy-actions.ts'
 import type { RunningHost } from './running-host.ts'
 
 type ProjectActionsOptions = {
-  /** With `mustBeSynced`, also waits until this host has the records of the other hosts. */
+  /**
+   * With `mustBeSynced`, also waits until this host has the records of the other hosts. Call it again
+   * after a wait, because the host may have reopened with another table.
+   */
   awaitHost(mustBeSynced?: boolean): Promise<{ host: RunningHost; view: ClusterView }>
   describe(view: ClusterView): DiagnosedPlacement
   serviceViews(): readonly ServiceView[]
@@ -91,7 +94,8 @@ export const createProjectActions = ({
     const networks = networksToLayOut(specs, view.state)
     if (networks.length === 0) return
     await host.refreshRoutes(networks)
-    host.step()
+    const current = await awaitHost()
+    current.host.step()
   }
 
   /** This is an edit of its own, so that the jobs of the `up` are bound with the volumes back. */
@@ -165,16 +169,17 @@ export const createProjectActions = ({
       const unknown = keys.find((key) => !view.slots.some((slot) => slot.key === key))
       if (unknown) throw new SchedulerError('not-found', `there is no replica ${unknown}`)
       await Promise.all(keys.map((key) => host.requestReplica({ ...request, key })))
+      const current = await awaitHost()
       if (request.action === 'remove' && request.volumes) {
         forgetVolumes(
-          host.table,
-          (await awaitHost()).view,
+          current.host.table,
+          current.view,
           ({ service, anonymous, ...volume }) =>
             volume.host === view.self && keys.includes(`${service}/${anonymous?.number}`),
         )
       }
       // The client reads the new state next.
-      host.step()
+      current.host.step()
     },
     hosts: async (hypothesis) => {
       try {
