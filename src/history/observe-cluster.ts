@@ -94,17 +94,18 @@ const describePlacement = (slot: Slot, { state, liveness }: ClusterView): Descri
 
 const describeReplica = (slot: Slot, view: ClusterView): Description => {
   const { owner, blocked } = slot
-  const { report, isLive } = deriveReplicaState(slot, view.liveness)
+  const { report, state, isLive } = deriveReplicaState(slot, view.liveness)
   if (!owner || !report || !isLive) {
     return blocked === undefined ? undefined : ['down', `is not running: ${blocked}`]
   }
-  const { state, health, crash_loop, last_reason = '' } = report.status
+  const { last_reason = '' } = report.status
   const onHost = `on ${hostName(view.state, owner.host)}`
+  if (state === 'unknown') return undefined
   if (state === 'done') return ['off', `has finished ${onHost}`]
   if (state === 'stopped') return ['warn', `was stopped or restarted manually ${onHost}`]
-  if (crash_loop || state === 'backoff' || state === 'failed')
+  if (state === 'crash-loop' || state === 'backoff' || state === 'failed')
     return ['down', `failed ${onHost}: ${last_reason}`]
-  if (health?.status === 'unhealthy') return ['down', `is unhealthy ${onHost}`]
+  if (state === 'unhealthy') return ['down', `is unhealthy ${onHost}`]
   // A replica that keeps failing may be ready between two failures.
   return report.isReady && !report.trouble ? ['ok', `is ready ${onHost}`] : undefined
 }

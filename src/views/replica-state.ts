@@ -3,10 +3,13 @@
 import type { ReplicaReport } from '../runtime/replicas/replica-report.ts'
 import type { LivenessMap } from '../scheduler/liveness.ts'
 import { isOwnerUp, type Slot, trustedReport } from '../scheduler/slots.ts'
+import { taskState } from '../spec/task/task-state.ts'
 
 export type ReplicaState = {
   /** The latest one, as far as it can be trusted. */
   report?: ReplicaReport | undefined
+  /** The word of `taskState` for its newest container. */
+  state?: string
   /** `report` comes from a host that is up, and not from an absent one or from a run log. */
   isLive: boolean
   /** It is ready, or its predecessor is. */
@@ -22,6 +25,7 @@ export const deriveReplicaState = (slot: Slot, liveness: LivenessMap): ReplicaSt
   if (!report) return { isLive: false, isReady: false, staleReport: claimed }
   return {
     report,
+    state: taskState(report.status),
     isLive: claimed !== undefined && isOwnerUp(slot, liveness),
     isReady: report.isReady || report.serves === 'ready',
   }
