@@ -85,6 +85,7 @@ const NEW_RUN_MS = 30_000
  */
 export const superviseChildren = (options: SuperviseChildrenOptions): ChildSupervisor => {
   const { children, advertiseAt, relayed, nodePorts, proxyPort, onChange } = options
+  const { startBlocker, extraFiles } = options
   const { docker, node, dependencies, log, random, finalStatesFile, now = monotonicNow } = options
   const halt = new AbortController()
   const signal = AbortSignal.any([options.signal, halt.signal])
@@ -117,7 +118,11 @@ export const superviseChildren = (options: SuperviseChildrenOptions): ChildSuper
   const followDependencies = async (): Promise<void> => {
     for await (const _ of dependencies.changes?.(signal) ?? []) reconciler.wake()
   }
-  const source = createChildSource({ ...options, now, signal }, reconciler, publisher)
+  const source = createChildSource(
+    { docker, node, children, dependencies, startBlocker, extraFiles, log, now, signal },
+    reconciler,
+    publisher,
+  )
   const done = Promise.all([reconciler.run(source), followDependencies()]).then(() => {})
   const ended = done.catch(() => {
     // Callers that await `done` get the error. Shutdown only needs to know that it has settled.
@@ -128,14 +133,19 @@ export const superviseChildren = (options: SuperviseChildrenOptions): ChildSuper
     wake: reconciler.wake,
     stopAll: async ({ deadlineMs }) => {
       halt.abort(new Error('the node is stopping'))
-      await shutDown({ ...options, now }, { deadlineMs, publisher, ended })
+      await shutDown({ docker, node, children, log, now }, { deadlineMs, publisher, ended })
     },
     done,
   }
 }
 
+type ChildrenContext = Required<
+  Pick<SuperviseChildrenOptions, 'docker' | 'node' | 'children' | 'log' | 'now'>
+>
+
 const createChildSource = (
-  options: SuperviseChildrenOptions & { now: () => number },
+  options: ChildrenContext &
+    Pick<SuperviseChildrenOptions, 'dependencies' | 'startBlocker' | 'extraFiles' | 'signal'>,
   reconciler: ReconcilerHandle,
   publisher: ChildrenViewPublisher,
 ): TaskSource<ObservedChildren, DesiredTasks & { observed: ObservedChildren }> => {
@@ -184,7 +194,7 @@ const isAtRest = ({ state, since, warnings }: TaskStatus, nowMs: number): boolea
   (state === 'running' && warnings.length === 0 && nowMs - Date.parse(since) > NEW_RUN_MS)
 
 const shutDown = async (
-  { docker, node, children, log, now }: SuperviseChildrenOptions & { now: () => number },
+  { docker, node, children, log, now }: ChildrenContext,
   {
     deadlineMs,
     publisher,

@@ -76,7 +76,7 @@ export const superviseReplicas = (options: SuperviseReplicasOptions) => {
     onChange: wake,
     signal,
   })
-  const source = createReplicaSource({ ...options, pauses, requests }, reconciler, cache, outcomes)
+  const source = createReplicaSource(options, { reconciler, cache, outcomes, pauses, requests })
   return {
     pauses,
     wake,
@@ -94,14 +94,17 @@ export const superviseReplicas = (options: SuperviseReplicasOptions) => {
 const volumeScopeOf = (node: ContainerInspect): string =>
   swarmTaskSlot(node.Config.Labels) ?? HOST_VOLUME_SCOPE
 
+type ReplicaSourceParts = {
+  reconciler: ReconcilerHandle
+  cache: EngineCache
+  outcomes: OutcomeKeeper
+  pauses: OwnPauses
+  requests: ReturnType<typeof createRequestHandler>
+}
+
 const createReplicaSource = (
-  options: SuperviseReplicasOptions & {
-    pauses: OwnPauses
-    requests: ReturnType<typeof createRequestHandler>
-  },
-  reconciler: ReconcilerHandle,
-  cache: EngineCache,
-  outcomes: OutcomeKeeper,
+  options: SuperviseReplicasOptions,
+  { reconciler, cache, outcomes, pauses, requests }: ReplicaSourceParts,
 ): TaskSource<HostObservation, DesiredReplicas> => {
   const { routing, extraEndpoints, docker, node, dns, gateway, drainMs, log, signal } = options
   const { memory, wake } = reconciler
@@ -130,7 +133,7 @@ const createReplicaSource = (
     planRenames(rollout.replicas, containers, isContainerReady)
 
   const observe = async (): Promise<HostObservation> => {
-    const inspects = await options.pauses.hideIn(inspector.inspect)
+    const inspects = await pauses.hideIn(inspector.inspect)
     const containers = inspects.map(toObservedContainer)
     await outcomes.observe(containers)
     const assignments = options.assignments(
@@ -237,7 +240,7 @@ const createReplicaSource = (
         isReady: readyIds.includes(containerId),
         wasReady: portProbes.isProbedAgain(containerId),
         awaitsName: unnamed.some((rename) => rename.containerId === containerId),
-        isRestarting: options.requests.isRestarting(result.decision.container),
+        isRestarting: requests.isRestarting(result.decision.container),
         image,
       }
       const current = toObservedReplica(result, details)
