@@ -50,11 +50,12 @@ export const startModuleProcess = (options: ModuleProcessOptions): ModuleProcess
   const env = { MALLOC_TRIM_THRESHOLD_: '131072' }
   const child = sandbox.start(command, { env, resident: true })
   const pipe = child.stdio[3] as Duplex
-  let killReason: HandlerError | undefined
+  /** `closed`: the process has closed its pipe, and its exit says why. */
+  let killReason: HandlerError | 'closed' | undefined
   let lastMessageAt = performance.now()
   let loaded = false
 
-  const kill = (reason: HandlerError): void => {
+  const kill = (reason: HandlerError | 'closed'): void => {
     if (killReason) return
     killReason = reason
     void sandbox.kill()
@@ -82,7 +83,7 @@ export const startModuleProcess = (options: ModuleProcessOptions): ModuleProcess
         )
     },
   })
-  pipe.once('close', () => kill(new HandlerError('failed', 'ended')))
+  pipe.once('close', () => kill('closed'))
   child.stdin?.destroy()
   const { stdout, stderr } = child
   if (stdout && stderr) logOutput({ stdout, stderr }, logLine)
@@ -128,7 +129,7 @@ export const startModuleProcess = (options: ModuleProcessOptions): ModuleProcess
     // Kill whatever it forked.
     await sandbox.kill()
     pipe.destroy()
-    if (killReason && killReason.message !== 'ended') return killReason
+    if (killReason instanceof HandlerError) return killReason
     const summary = summarizeOutput(capturedStderr())
     return new HandlerError('failed', summary ? `${status}: ${summary}` : status)
   })
