@@ -207,7 +207,7 @@ export const volumeKey = (hostId: string, name: string): string => `${hostId}/${
 export type HostSpec = {
   isDrained?: boolean
   labels?: Readonly<Record<string, string>>
-  /** Set by `serfnode leave`: the host's node, which has handed over its replicas and is about to go. */
+  /** Set by `serfnode leave`: the host's node, which is about to go. Its replicas have migrated. */
   leavingMember?: string
   /** Set by `serfnode host rm`. If the host returns, claims it made up to this time lose to all others. */
   forgottenUntil?: number

@@ -25,14 +25,14 @@ const CONFIG_FILE = `${PROXY_DIR}/haproxy.cfg`
 const RUNTIME_SOCKET = `${PROXY_DIR}/control.sock`
 const MASTER_SOCKET = `${PROXY_DIR}/master.sock`
 /** Exists while HAProxy waits for its first connection. It reads its configuration afterwards. */
-const STANDBY_FILE = `${PROXY_DIR}/standby`
+const AWAITS_CLIENT_FILE = `${PROXY_DIR}/standby`
 const READY_TIMEOUT_MS = 10_000
 /** HAProxy misses a reload signal while it is starting or reading its configuration. */
 const RESIGNAL_MS = 500
 /** HAProxy reads a line of at most 16 KiB. */
 const COMMANDS_PER_LINE = 20
 
-/** Whether HAProxy is running or on standby, possibly with an outdated configuration. */
+/** Whether HAProxy is running or awaits its first client, possibly with an outdated configuration. */
 export const isProxyRunning = async (): Promise<boolean> =>
   (await readServiceState(S6_SERVICE, 'up')) === 'true'
 
@@ -53,8 +53,8 @@ type ProxyTarget = Pick<ProxySpec, 'certificateId'> & {
   servesOtherHosts: boolean
 }
 
-const isServedOnStandby = ({ servesOtherHosts }: ProxyTarget): boolean =>
-  !servesOtherHosts && existsSync(STANDBY_FILE)
+const isServedOnDemand = ({ servesOtherHosts }: ProxyTarget): boolean =>
+  !servesOtherHosts && existsSync(AWAITS_CLIENT_FILE)
 
 /** The runtime commands that the running proxy still needs. Undefined if it needs a reload. */
 const pendingCommands = async ({
@@ -74,7 +74,7 @@ export const applyProxyConfig = async (spec: ProxySpec, signal: AbortSignal): Pr
   const target = { ...rendered, certificateId: spec.certificateId }
   const previous = await readFileIfExists(CONFIG_FILE)
   if (previous !== fixed + names) await writeAtomic(CONFIG_FILE, fixed + names, 0o600)
-  if (isServedOnStandby(target)) return
+  if (isServedOnDemand(target)) return
   const isRunning = await isProxyRunning()
   if (isRunning && previous?.startsWith(fixed) && (await updateServers(target))) return
   await (isRunning ? controlService(S6_SERVICE, ['-2']) : startService(S6_SERVICE))
@@ -120,7 +120,7 @@ const toBatches = (commands: readonly string[]): string[][] =>
 const waitUntilApplied = async (target: ProxyTarget, signal: AbortSignal): Promise<void> => {
   let resignalAt = performance.now() + RESIGNAL_MS
   const hasLoaded = async (): Promise<boolean> => {
-    if (isServedOnStandby(target)) return true
+    if (isServedOnDemand(target)) return true
     if (isApplied(await pendingCommands(target).catch(() => undefined))) return true
     if (performance.now() > resignalAt) {
       resignalAt = performance.now() + RESIGNAL_MS

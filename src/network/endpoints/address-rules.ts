@@ -28,7 +28,7 @@ export type EndpointSpec = {
   name: string
   members: readonly EndpointMember[]
   /** Members that may take over a port which is unhealthy on all of `members`. */
-  standbys: readonly EndpointMember[]
+  fallbacks: readonly EndpointMember[]
 }
 
 /** Per name. Each port with its own backends adds a section to the proxy's configuration. */
@@ -131,11 +131,11 @@ const findPortOverrides = (spec: EndpointSpec, defaults: readonly Backend[]): En
   return new Map(overrides.slice(0, MAX_PORT_OVERRIDES))
 }
 
-/** The members on which `port` is healthy, or else the first standby on which it is. */
-const selectHealthyBackends = ({ members, standbys }: EndpointSpec, port: number): Backend[] => {
+/** The members on which `port` is healthy, or else the first fallback on which it is. */
+const selectHealthyBackends = ({ members, fallbacks }: EndpointSpec, port: number): Backend[] => {
   const isHealthy = ({ location }: EndpointMember) => !location.unhealthyPorts?.has(port)
   const healthy = members.filter(isHealthy)
   if (healthy.length > 0) return healthy.map((member) => selectBackend(member, port))
-  const standby = standbys.find((member) => isHealthy(member) && member.listening.has(port))
-  return [standby ? selectBackend(standby, port) : REFUSING_BACKEND]
+  const fallback = fallbacks.find((member) => isHealthy(member) && member.listening.has(port))
+  return [fallback ? selectBackend(fallback, port) : REFUSING_BACKEND]
 }

@@ -64,17 +64,17 @@ const endpointSpecs = (
   const only = (service: NodeInfo) => members.filter((member) => member.service === service)
   const nodes = [...namedNodes(services, locations)].map(([service, name]) => {
     const node = only(service)
-    return { name, members: node, standbys: node }
+    return { name, members: node, fallbacks: node }
   })
   const leader = electLeader(services, (id) => locations.get(id)?.leaderEpoch)
   return [
     // Node names come first, because a reverse lookup returns the first name of an address.
     ...nodes,
-    { name: role, members: members.slice(0, 1), standbys: members },
-    { name: allMembersName(role), members, standbys: members },
+    { name: role, members: members.slice(0, 1), fallbacks: members },
+    { name: allMembersName(role), members, fallbacks: members },
     ...(leader?.epoch === undefined
       ? []
-      : [{ name: leaderName(role), members: only(leader.service), standbys: members }]),
+      : [{ name: leaderName(role), members: only(leader.service), fallbacks: members }]),
   ]
 }
 

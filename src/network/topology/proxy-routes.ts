@@ -38,7 +38,7 @@ type ProxyPlan = Pick<RouterContext, 'proxyTargets' | 'legacyBackends'> & {
 }
 
 /** Nothing listens here, so the proxy holds a connection for a while, until there is a container. */
-const PLACEFORWARDER_BACKEND: Backend = { id: '', ip: '127.0.0.1', port: 1, isRemoteProxy: false }
+const PLACEHOLDER_BACKEND: Backend = { id: '', ip: '127.0.0.1', port: 1, isRemoteProxy: false }
 
 /**
  * The proxy must not be a way around isolation, so it serves only exported services. A project that
@@ -150,9 +150,9 @@ const toHostsLine = ({ address, names }: { address: string; names: readonly stri
 export const pendingRoutes = (addresses: Readonly<Record<string, string>>): ProxyRoute[] =>
   Object.entries(addresses).map(([key, virtualAddress]) => ({
     virtualAddress,
-    backends: [PLACEFORWARDER_BACKEND],
+    backends: [PLACEHOLDER_BACKEND],
     ports: new Map(),
-    service: { id: stableHash(key), localBackends: [PLACEFORWARDER_BACKEND] },
+    service: { id: stableHash(key), localBackends: [PLACEHOLDER_BACKEND] },
   }))
 
 const legacyCandidates = ({ legacy }: ProxiedService): BackendCandidate[] =>
@@ -198,7 +198,7 @@ const toCandidate = (ip: string | undefined, isReady: boolean): BackendCandidate
 
 /** Falls back to running replicas: a program may answer before its health check passes. */
 const preferReady = (candidates: readonly BackendCandidate[]): Backend[] => {
-  if (candidates.length === 0) return [PLACEFORWARDER_BACKEND]
+  if (candidates.length === 0) return [PLACEHOLDER_BACKEND]
   const ready = candidates.filter(({ isReady }) => isReady)
   return (ready.length > 0 ? ready : candidates).map(({ backend }) => backend)
 }

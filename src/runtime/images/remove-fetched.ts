@@ -13,14 +13,14 @@ export type RetainedImages = {
   somewhere: readonly ImageIdentity[]
 }
 
-export type ImageHolder = { id: string; docker: Pick<Docker, 'inspectImage'> }
+export type ImageHost = { id: string; docker: Pick<Docker, 'inspectImage'> }
 
 type RemovalOptions = {
   docker: Pick<Docker, 'listImages' | 'inspectImage' | 'removeImage' | 'listContainers'>
   /** The id of this host. */
   self: string
   /** The other live hosts. */
-  others: readonly ImageHolder[]
+  others: readonly ImageHost[]
   isOwnName(name: string, image: ImageInspect): boolean
   /** Those of the fetched tags whose images stay for now, although no release needs them. */
   spare?(tags: readonly string[], retained: RetainedImages): readonly string[]
@@ -40,7 +40,7 @@ const isKeptElsewhere = async (
   identity: ImageIdentity,
   { self, others }: RemovalOptions,
 ): Promise<boolean> => {
-  const keeps = async ({ id, docker }: ImageHolder): Promise<boolean> => {
+  const keeps = async ({ id, docker }: ImageHost): Promise<boolean> => {
     for await (const { image } of findCopies(docker, identity)) {
       const isLasting = id < self || !image.RepoTags.some(isFetchedTag)
       if (isLasting && image.Architecture === Architecture) return true

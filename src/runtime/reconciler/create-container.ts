@@ -42,12 +42,12 @@ export const createTaskContainer = async (
   request: CreateRequest,
 ): Promise<CreateWarnings> => {
   const { desired, owner, replaces } = request
-  const nameHolder = replaces.find(({ name }) => name === desired.name)
-  const renameHolder = async (name: string): Promise<void> => {
-    if (nameHolder) await ignoreNotFound(docker.renameContainer(nameHolder.id, name))
+  const namesake = replaces.find(({ name }) => name === desired.name)
+  const renameNamesake = async (name: string): Promise<void> => {
+    if (namesake) await ignoreNotFound(docker.renameContainer(namesake.id, name))
   }
   // If the agent dies after this rename, the label still ties the container to its task.
-  await renameHolder(`${desired.name}_${nameHolder?.id.slice(0, 6)}`)
+  await renameNamesake(`${desired.name}_${namesake?.id.slice(0, 6)}`)
   try {
     return await createWithVolumes(docker, request).catch(async (error) => {
       if (!isDockerError(error, 'conflict')) throw error
@@ -55,7 +55,7 @@ export const createTaskContainer = async (
       return createWithVolumes(docker, request)
     })
   } catch (error) {
-    await renameHolder(desired.name).catch(() => {
+    await renameNamesake(desired.name).catch(() => {
       // The new container may exist and only the response was lost. The next pass will show it.
     })
     throw error

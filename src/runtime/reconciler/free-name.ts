@@ -17,9 +17,13 @@ export const freeContainerName = async (
   name: string,
   owner: TaskOwner,
 ): Promise<void> => {
-  const holder = await inspectIfExists(docker, name)
-  if (!holder) return
-  const { [LABEL.owner]: parentId, [LABEL.child]: child, [LABEL.node]: node } = holder.Config.Labels
+  const namesake = await inspectIfExists(docker, name)
+  if (!namesake) return
+  const {
+    [LABEL.owner]: parentId,
+    [LABEL.child]: child,
+    [LABEL.node]: node,
+  } = namesake.Config.Labels
   const nameTaken = (by: string) =>
     new TaskError('name-taken', `the container name ${name} is used by ${by}`)
   if (!parentId || !child) throw nameTaken('another container; rename or remove that one')
@@ -27,11 +31,13 @@ export const freeContainerName = async (
   if (parentId === owner.containerId) return
   const parent = await inspectIfExists(docker, parentId)
   if (!parent) {
-    return stopAndRemoveContainer(docker, toObservedContainer(holder), { scope: owner.volumeScope })
+    return stopAndRemoveContainer(docker, toObservedContainer(namesake), {
+      scope: owner.volumeScope,
+    })
   }
   const matchingName = childContainerName(child, parent.Name.replace(/^\//, ''))
   if (matchingName === name) throw nameTaken(`a child of node ${node}, which still exists`)
-  await renameWithFallback(docker, holder.Id, matchingName)
+  await renameWithFallback(docker, namesake.Id, matchingName)
 }
 
 const renameWithFallback = async (

@@ -114,19 +114,19 @@ export const toClusterNetwork = (
   const network = { name: definition.name, definition, layout, revision, users, space }
   const addresses = new Map<string, InterfaceAddresses>()
   const refusals = new Map<string, string>()
-  const holders = new Map<string, string>()
+  const assignees = new Map<string, string>()
   for (const user of users.toSorted(byAddressPrecedence)) {
     const { serviceKey, attachment, membership } = user
     const fixed = fixedAddresses(user)
-    const [refusal] = fixed.flatMap((address) => checkFixed(address, network, holders) ?? [])
+    const [refusal] = fixed.flatMap((address) => checkFixed(address, network, assignees) ?? [])
     if (refusal) {
       refusals.set(serviceKey, `${serviceKey} ${refusal}`)
       continue
     }
     const stored = membership?.address.ipv4
-    const isKept = stored !== undefined && space.dynamic.has(stored) && !holders.has(stored)
+    const isKept = stored !== undefined && space.dynamic.has(stored) && !assignees.has(stored)
     const ipv4 = attachment?.ipv4_address ?? (isKept ? stored : undefined)
-    for (const address of ipv4 ? [ipv4, ...fixed] : fixed) holders.set(address, serviceKey)
+    for (const address of ipv4 ? [ipv4, ...fixed] : fixed) assignees.set(address, serviceKey)
     if (ipv4) addresses.set(serviceKey, toServiceAddress(network, user, ipv4))
   }
   return { ...network, addresses, refusals }
@@ -145,7 +145,7 @@ export const toServiceAddress = (
 export const checkFixed = (
   address: string,
   { definition, layout }: NetworkPlan,
-  holders: ReadonlyMap<string, string> = new Map(),
+  assignees: ReadonlyMap<string, string> = new Map(),
 ): string | undefined => {
   const [key, family, range] = address.includes(':')
     ? (['ipv6_address', 6, layout.ipv6] as const)
@@ -159,8 +159,8 @@ export const checkFixed = (
   if (reserved.includes(address) || isEdgeOf(range.subnet, address)) {
     return refuse('which is the gateway or is reserved; choose another')
   }
-  const holder = holders.get(address)
-  return holder && refuse(`which ${holder} has; choose another`)
+  const assignee = assignees.get(address)
+  return assignee && refuse(`which ${assignee} has; choose another`)
 }
 
 const isEdgeOf = (subnet: string, address: string): boolean =>

@@ -32,7 +32,7 @@ type TopologyContext = {
   view: ClusterView
   networks: ReadonlyMap<string, OwnedNetwork>
   /** By service key: the host whose replica has the service's address. */
-  holders: ReadonlyMap<string, string>
+  addressHosts: ReadonlyMap<string, string>
 }
 
 /** Leaves out the networks that must not exist on this host: their subnets are not ours to route. */
@@ -44,7 +44,7 @@ export const toTopology = (view: ClusterView): Topology => {
     if (!host || findObstacle(network, host)) continue
     networks.set(name, { ...network, owners: findOwners(network, state.hosts) })
   }
-  const context = { view, networks, holders: findHolders(view, networks) }
+  const context = { view, networks, addressHosts: findAddressHosts(view, networks) }
   const endpoints = collectEndpoints(context)
   return {
     networks: [...networks.values()]
@@ -78,7 +78,7 @@ const toService = (
   serviceKey: string,
   service: ServiceRecord,
   endpoints: readonly TopologyEndpoint[],
-  { networks, holders }: TopologyContext,
+  { networks, addressHosts }: TopologyContext,
 ): TopologyService | undefined => {
   const wanted = attachmentsOf(service)
   const names = new Set([...wanted.keys(), ...Object.keys(service.networks ?? {})])
@@ -95,7 +95,9 @@ const toService = (
   return {
     project,
     name,
-    addressing: holders.has(serviceKey) ? 'direct' : (spec.networking?.addressing ?? 'virtual'),
+    addressing: addressHosts.has(serviceKey)
+      ? 'direct'
+      : (spec.networking?.addressing ?? 'virtual'),
     attachments,
     links: networking?.links ?? [],
     externalLinks: networking?.external_links,
@@ -110,7 +112,7 @@ const toService = (
 }
 
 /** The route follows the claim, so it is there before the container, and stays if the host is lost. */
-const findHolders = (
+const findAddressHosts = (
   { self, state, liveness }: ClusterView,
   networks: TopologyContext['networks'],
 ): Map<string, string> => {
@@ -121,7 +123,7 @@ const findHolders = (
     PHASE_RANKS[phase],
     claimedAt,
   ]
-  const holders = new Map<string, string>()
+  const addressHosts = new Map<string, string>()
   const holdsAddress = (host: HostRecord, serviceKey: string, { networks: own }: ServiceRecord) =>
     Object.keys(own ?? {}).some((name) => {
       const address = networks.get(name)?.addresses.get(serviceKey)
@@ -140,9 +142,9 @@ const findHolders = (
         return claim ? { id, rank: rank(id, claim) } : []
       })
       .sort((a, b) => compareRanks(a.rank, b.rank) || (a.id < b.id ? -1 : 1))
-    if (first) holders.set(serviceKey, first.id)
+    if (first) addressHosts.set(serviceKey, first.id)
   }
-  return holders
+  return addressHosts
 }
 
 const compareRanks = (a: readonly number[], b: readonly number[]): number =>
@@ -186,7 +188,7 @@ const findReadyOwners = ({ slots, liveness }: ClusterView): Map<string, string> 
 const ownedAddresses = (
   { service, addresses }: ContainerEndpoint,
   hostId: string,
-  { networks, holders }: TopologyContext,
+  { networks, addressHosts }: TopologyContext,
 ): Record<string, Addresses> => {
   const owned: Record<string, Addresses> = {}
   for (const [name, { ipv4 }] of Object.entries(addresses)) {
@@ -194,14 +196,14 @@ const ownedAddresses = (
     const serviceAddress = network?.addresses.get(service)
     if (!network || !serviceAddress) continue
     if (network.owners.get(ipv4) === hostId) owned[name] = bothFamilies(network.layout, ipv4)
-    else if (ipv4 === serviceAddress.ipv4 && holders.get(service) === hostId) {
+    else if (ipv4 === serviceAddress.ipv4 && addressHosts.get(service) === hostId) {
       owned[name] = serviceAddress
     }
   }
   return owned
 }
 
-const toPeers = ({ view, networks, holders }: TopologyContext): TopologyPeer[] => {
+const toPeers = ({ view, networks, addressHosts }: TopologyContext): TopologyPeer[] => {
   const { self, state, liveness } = view
   const routed = new Map([...state.hosts.keys()].map((id) => [id, [] as string[]]))
   const route = (id: string | undefined, { ipv4, ipv6 }: Addresses): void => {
@@ -209,7 +211,7 @@ const toPeers = ({ view, networks, holders }: TopologyContext): TopologyPeer[] =
   }
   for (const { layout, owners, addresses } of networks.values()) {
     for (const [address, id] of owners) if (id !== self) route(id, bothFamilies(layout, address))
-    for (const [serviceKey, address] of addresses) route(holders.get(serviceKey), address)
+    for (const [serviceKey, address] of addresses) route(addressHosts.get(serviceKey), address)
   }
   return [...state.hosts].flatMap(([id, { name, member, network, engineFault }]) => {
     if (id === self || !network || liveness.get(id) === 'left') return []

@@ -15,7 +15,7 @@ import {
   removeReleaseTags,
 } from '../../../src/runtime/images/keep-release-images.ts'
 import {
-  type ImageHolder,
+  type ImageHost,
   type RetainedImages,
   removeFetchedImages,
 } from '../../../src/runtime/images/remove-fetched.ts'
@@ -114,7 +114,7 @@ describe(`images on ${selected ?? "containerd's store"}`, { skip: noLab() }, () 
       await fetch(docker, identity, toSource(classic.docker))
       await names.nameFetched(identity)
     }
-    const remove = (retained: Partial<RetainedImages>, others: ImageHolder[] = []) =>
+    const remove = (retained: Partial<RetainedImages>, others: ImageHost[] = []) =>
       removeFetchedImages(
         { everywhere: [], somewhere: [], ...retained },
         { docker, self: 'h2', others, isOwnName: names.isOwn, onRemoved() {} },
