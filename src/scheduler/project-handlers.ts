@@ -1,3 +1,5 @@
+// `handlers/PROJECT`: the handlers of a project, and which host runs those that want only one.
+
 import type { Table } from '../cluster/store/table.ts'
 import { advertisedCapabilities, HANDLERS_CAPABILITY } from '../spec/service/capabilities.ts'
 import type { ProjectHandler } from '../spec/service/project-handlers.ts'

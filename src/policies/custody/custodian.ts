@@ -1,3 +1,6 @@
+// Moves, copies and hands over the volumes of one host. After each pass of the scheduler it finds
+// what the records ask of this host, so whatever a crash has interrupted is finished or undone.
+
 import { findStandbyPolicy } from '../../scheduler/custody/data-unit.ts'
 import { usesVolume } from '../../scheduler/custody/handovers.ts'
 import { currentSession, hasHeardFrom } from '../../scheduler/custody/holds.ts'

@@ -1,3 +1,6 @@
+// A host notices a partition only after seconds, and meanwhile could begin a run that the majority
+// makes up later. So with `on_cut: majority` each host agrees to at most one host for a run.
+
 import type { Table } from '../../cluster/store/table.ts'
 import { listLoggedRuns } from '../../scheduler/jobs/scheduled-runs.ts'
 import { isFenced } from '../../scheduler/liveness.ts'

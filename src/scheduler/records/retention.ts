@@ -1,3 +1,5 @@
+// Which of the scheduler's records are dropped after the table's retention period.
+
 import type { Retention } from '../../cluster/store/retention.ts'
 import type { Table } from '../../cluster/store/table.ts'
 import { splitServiceKey } from '../../lib/replica-key.ts'

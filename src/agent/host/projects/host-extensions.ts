@@ -1,3 +1,6 @@
+// What a host does for projects besides running their replicas: it lists them in the catalog, runs
+// their handlers and templates, and admits them to the API.
+
 import { createHostSettings } from '../../../host/host-settings.ts'
 import type { ObservedReplicas } from '../../../runtime/replicas/observed-replicas.ts'
 import { rankHandlerHosts, readProjectHandlers } from '../../../scheduler/project-handlers.ts'

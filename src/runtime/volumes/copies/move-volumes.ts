@@ -1,3 +1,5 @@
+// The passes of a move: rsync from the volumes on this host into incoming volumes on another.
+
 import { pollUntil } from '../../../lib/time.ts'
 import type { ServiceSpec } from '../../../spec/service/service-spec.ts'
 import { copyName } from '../../../spec/service/volume-copies.ts'
