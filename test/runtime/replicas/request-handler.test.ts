@@ -29,7 +29,9 @@ const openHost = async ({ isStopped = false } = {}) => {
     steps.push('pre_stop')
     return { ...printing('still busy'), exitCode: () => exit.promise }
   }
-  const { request } = createRequestHandler({
+  const web = await engine.observe('web')
+  const reports: boolean[] = []
+  const { request, isRestarting } = createRequestHandler({
     docker: {
       ...engine.docker,
       execStream,
@@ -37,10 +39,11 @@ const openHost = async ({ isStopped = false } = {}) => {
       restartContainer: record('restart'),
     } as never,
     submit: async ({ action }) => void steps.push(`save ${action}`),
-    onChange: () => {},
+    onChange: (): void => void reports.push(isRestarting(web)),
     signal: new AbortController().signal,
   })
-  return { request, steps, endHook: exit.resolve }
+  const exitWeb = () => engine.docker.stopContainer(web.id, { timeoutS: 0 })
+  return { request, steps, reports, exitWeb, endHook: exit.resolve }
 }
 
 describe('the host of a replica', () => {
@@ -65,6 +68,23 @@ describe('the host of a replica', () => {
       }
     })
   }
+
+  test('restarts a container that its pre_stop has ended, which kills the hook', async () => {
+    const { request, steps, exitWeb, endHook } = await openHost()
+    const restart = request({ action: 'restart', key })
+    await setImmediate()
+    await exitWeb()
+    endHook(137)
+    await restart
+    assert.deepEqual(steps, expected.restart)
+  })
+
+  test('reports the end of a failed restart, of which the engine sends no event', async () => {
+    const { request, reports, endHook } = await openHost()
+    endHook(4)
+    await assert.rejects(request({ action: 'restart', key }))
+    assert.deepEqual(reports, [true, false])
+  })
 
   test('leaves the restart of a stopped replica to the reconciler', async () => {
     const { request, steps } = await openHost({ isStopped: true })
