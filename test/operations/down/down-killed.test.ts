@@ -69,13 +69,18 @@ const HOSTS = {
 }
 
 /** Runs a command of which no call reaches the engine once `isKilled`. Resolves to whether it was. */
-const runUntil = async (host: StockedHost, line: string, isKilled: (calls: number) => boolean) => {
+const runUntil = async (
+  host: StockedHost,
+  line: string,
+  isKilled: (changes: number) => boolean,
+) => {
   const methods = { ...host.docker }
   const pending: Promise<unknown>[] = []
-  let isDead = false
+  let [isDead, changes] = [false, 0]
   for (const [name, method] of Object.entries(methods)) {
     const call = (...args: unknown[]) => {
-      isDead ||= isKilled(pending.length)
+      // A kill before a read leaves the same as one before the next change.
+      if (!/^(list|inspect|info)/.test(name)) isDead ||= isKilled(changes++)
       if (isDead) return Promise.reject(new Error('killed'))
       pending.push((method as (...args: unknown[]) => Promise<unknown>)(...args))
       return pending.at(-1)
@@ -97,10 +102,11 @@ describe('down, killed before any of its calls and then repeated', () => {
         await undisturbed.succeed(line)
         for (let limit = 0; ; limit++) {
           const host = await stock(t)
-          if (!(await runUntil(host, line, (calls) => calls >= limit))) break
+          const wasKilled = await runUntil(host, line, (changes) => changes >= limit)
           await host.succeed(line)
           assert.deepEqual([limit, host.remains()], [limit, undisturbed.remains()])
           assert.deepEqual(host.killed, undisturbed.killed)
+          if (!wasKilled) break
         }
       })
     }

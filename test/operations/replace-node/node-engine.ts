@@ -114,7 +114,7 @@ export const createNodeEngine = (reach: 'engine' | 'hosts') => {
   /** Runs a command to its end or its death. Either closes the stdin of its containers. */
   const execute = async (command: Command, fault?: Fault) => {
     const [calls, attached]: [string[], string[]] = [[], []]
-    const killed = deferred()
+    const [killed, exited] = [deferred(), new AbortController()]
     const attachContainer = async (id: string) => {
       attached.push(id)
       return { input: new PassThrough() }
@@ -140,12 +140,14 @@ export const createNodeEngine = (reach: 'engine' | 'hosts') => {
       cwd: '/',
       docker: async () => connection,
       err: createScreen({ write: (text: string) => (stderr += text) } as never, {}),
-      signal: new AbortController().signal,
+      signal: exited.signal,
     } as unknown as OperationContext
     const error = await Promise.race([command(connection, context), killed.promise]).then(
       () => undefined,
       (error: Error) => error,
     )
+    // The deadlines of a killed command would keep this process alive.
+    exited.abort()
     for (const { Id } of await base.listContainers())
       if (attached.includes(Id)) await base.removeContainer(Id, { force: true })
     assert.deepEqual(violations, [])
