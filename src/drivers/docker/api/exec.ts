@@ -1,6 +1,6 @@
 import { type Duplex, Readable } from 'node:stream'
 import * as v from 'valibot'
-import { pause } from '../../../lib/time.ts'
+import { pollUntil } from '../../../lib/time.ts'
 import { DockerError } from '../errors.ts'
 import { type EngineConnection, type EngineStream, readAll } from '../transport/connection.ts'
 import { demux, type OutputChunk } from '../transport/demux.ts'
@@ -110,14 +110,14 @@ export const createExecApi = (connection: EngineConnection): ExecApi => {
   }
 
   const waitForExitCode = async (execId: string, operation: string): Promise<number> => {
-    // The output may end just before the engine records the exit of the process.
-    for (const deadline = performance.now() + timeoutMs; ; await pause(20)) {
-      const state = await inspect(execId, operation)
-      if (!state.Running && state.ExitCode !== null) return state.ExitCode
-      if (performance.now() > deadline) {
-        throw new DockerError('timeout', `${operation}: its output ended but it is still running`)
-      }
+    const findExit = async () => {
+      const { Running, ExitCode } = await inspect(execId, operation)
+      return !Running && ExitCode !== null && { code: ExitCode }
     }
+    // The output may end just before the engine records the exit of the process.
+    const exit = await pollUntil(findExit, { timeoutMs, intervalMs: 20 })
+    if (exit) return exit.code
+    throw new DockerError('timeout', `${operation}: its output ended but it is still running`)
   }
 
   return {
