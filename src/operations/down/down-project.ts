@@ -32,6 +32,7 @@ import {
 import { awaitNetworkRemoval, listClusterNetworks } from './project-networks.ts'
 import { type ImageRemoval, removeImages, selectImages } from './remove-images.ts'
 import { removeServices } from './remove-services.ts'
+import { withStartedNode } from './started-node.ts'
 import { removeStrayAnchors } from './stray-anchors.ts'
 
 export type DownFlags = {
@@ -60,14 +61,15 @@ export const downProject = async (
   const { name, select, volumes } = target
   const docker = await context.docker()
   const node = await findHostNode(docker)
-  // A stopped node would bring the services back at its next start.
-  if (node && !node.State.Running) await docker.startContainer(node.Id)
   const host = node && createHostClient(docker, node.Id, context.signal)
-  const [names, networks] = await Promise.all([
-    select &&
-      listExistingServices(docker, host, name).then((all) => selectServices(all, select, flags)),
-    listClusterNetworks(name, { docker, host }),
-  ])
+  const survey = () =>
+    Promise.all([
+      select &&
+        listExistingServices(docker, host, name).then((all) => selectServices(all, select, flags)),
+      listClusterNetworks(name, { docker, host }),
+    ])
+  // A stopped node would bring the services back at its next start.
+  const [names, networks] = await (host ? withStartedNode(node, host, survey) : survey())
   if (host) {
     const progress = createProgress(context.err)
     await removeServices(name, names, { host, progress, context, timeoutS: flags.timeout })

@@ -4,7 +4,7 @@ import { LABEL } from '../../../src/runtime/labels.ts'
 import { forwarderContainer } from '../../../src/runtime/ports/forwarder-container.ts'
 import { unmarkHostRemoval } from '../../../src/runtime/volumes/removal-marker.ts'
 import { createStockedHost } from '../../cli/stocked-host.ts'
-import { PROJECT_LABEL } from '../../runtime/stocked-engine.ts'
+import { PROJECT_LABEL, printing } from '../../runtime/stocked-engine.ts'
 import { stockShops } from '../shop-and-shop2.ts'
 
 type StockedHost = ReturnType<typeof createStockedHost>
@@ -111,6 +111,27 @@ describe('down, killed before any of its calls and then repeated', () => {
       })
     }
   }
+
+  test('waits for a node that is still stopping, and finishes', async (t) => {
+    const undisturbed = await HOSTS['that becomes idle'](t)
+    await undisturbed.succeed('down')
+    const host = await HOSTS['that becomes idle'](t)
+    const endWithNode = async (id: string) => {
+      setTimeout(() => void host.docker.stopContainer(id, { timeoutS: 1 }), 50)
+      return printing() as never
+    }
+    t.mock.method(host.docker, 'execStream', endWithNode, { times: 1 })
+    await host.succeed('down')
+    assert.deepEqual(host.remains(), undisturbed.remains())
+  })
+
+  test('removes nothing if a node that does not answer keeps running', async (t) => {
+    const host = await HOSTS['that becomes idle'](t)
+    let now = performance.now()
+    t.mock.method(performance, 'now', () => (now += 20_000))
+    t.mock.method(host.docker, 'execStream', async () => printing() as never, { times: 1 })
+    await host.refuses('down', /has restarted or stopped/)
+  })
 
   const laterUses = {
     'a node has started': (host: StockedHost) => unmarkHostRemoval(host.docker),
