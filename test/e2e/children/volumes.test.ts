@@ -111,7 +111,7 @@ describe('the data of a child whose image has a volume', () => {
     assert.equal(code, 0, stderr)
     await untilRows(5)
     assert.equal(await volume(), data)
-    await untilState(`${node}_before`, 'absent')
+    assert.equal((await docker('ps', '-aq', '--filter', `name=${node}_before`)).trim(), '')
   })
 
   test('survives a rebuilt image, which the child gets at the next node restart', async () => {
