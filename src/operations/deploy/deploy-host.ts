@@ -1,7 +1,7 @@
 import { createHostClient, type HostClient } from '../../connect/api/host-client.ts'
 import { isHostReachable } from '../../connect/engine/host-engines.ts'
 import { findHost, findHostNode, requireHost } from '../../connect/nodes/find-host.ts'
-import { findNodes } from '../../connect/nodes/nodes.ts'
+import { findNodes, listNodes } from '../../connect/nodes/nodes.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { printable } from '../../lib/terminal/printable.ts'
@@ -13,8 +13,7 @@ import { awaitCluster } from '../hosts/await-cluster.ts'
 import { hostPath } from '../hosts/follow-moves.ts'
 import { HOST_ENV, HOST_NODE, HOST_VOLUME } from '../hosts/host-node.ts'
 import { drainAndRemoveHost, removeDeadHost, removeHost } from '../hosts/remove-host.ts'
-import { recoverNode } from '../replace-node/recover-node.ts'
-import { createNodeSession } from '../replace-node/session.ts'
+import { listLeftovers } from '../replace-node/leftovers.ts'
 import { assertRunsRemoteNodes } from '../run-node/security-modes.ts'
 import { requestToken } from './cluster-token.ts'
 import { type DeployNodeOptions, deploy } from './deploy.ts'
@@ -37,15 +36,8 @@ export const deployHost = async (
   if (localHost) assertRunsRemoteNodes(await local.info())
   assertRunsRemoteNodes(await target.docker.info())
   const provideImage = await planHostImage(target, context)
-  await recoverNode(HOST_NODE, createNodeSession(target.docker, options.timeout, context))
   await clearExcludedHost(target.docker, context)
-  const existing = await findHostNode(target.docker)
-  if (existing && existing.Name !== `/${HOST_NODE}`) {
-    throw new CommandError(
-      'exists',
-      `${target.host.at} is already a host: it runs the node ${existing.Name.slice(1)}`,
-    )
-  }
+  await assertNoOtherHostNode(target.docker, target.host.at)
   const imageEngine = await provideImage()
   const progress = createProgress(context.err)
   progress.update('getting the token of this cluster')
@@ -75,6 +67,17 @@ export const deployHost = async (
   const added = createHostClient(target.docker, HOST_NODE, context.signal)
   if (localHost) await waitUntilReady(localHost, (await added.hosts()).self, context)
   return address
+}
+
+const assertNoOtherHostNode = async (docker: Docker, machine: string): Promise<void> => {
+  const node = await findHostNode(docker)
+  if (!node || node.Name === `/${HOST_NODE}`) return
+  // The deployment recovers a node that a killed command has renamed.
+  if (listLeftovers(await listNodes(docker), HOST_NODE).some(({ Id }) => Id === node.Id)) return
+  throw new CommandError(
+    'exists',
+    `${machine} is already a host: it runs the node ${node.Name.slice(1)}`,
+  )
 }
 
 /** Removes a running node that is shut out of its cluster, with its state. Service data stays. */

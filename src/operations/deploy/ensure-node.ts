@@ -1,12 +1,14 @@
 import { createHash } from 'node:crypto'
 import { secretHistory } from '../../cluster/secret/replace/secret-state.ts'
 import { readNodeSecret } from '../../connect/nodes/node-secret.ts'
+import { listNodes } from '../../connect/nodes/nodes.ts'
 import type { ContainerInspect, Docker } from '../../drivers/docker/client.ts'
 import { inspectIfExists } from '../../drivers/docker/inspect.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import type { Settings } from '../../spec/types.ts'
 import { TOKEN_FILE } from '../replace-node/inherit.ts'
+import { findBackups } from '../replace-node/leftovers.ts'
 import { withRecoveredNode } from '../replace-node/recover-node.ts'
 import { runSuccessor } from '../replace-node/run-successor.ts'
 import type { NodeSession } from '../replace-node/session.ts'
@@ -40,6 +42,13 @@ export const findDeployedNode = async (
     )
   }
   return container
+}
+
+/** The ids of the backups that a killed `deploy` has left, and then that of the node itself. */
+export const listDeployedVersions = async (docker: Docker, name: string): Promise<string[]> => {
+  const [node, nodes] = await Promise.all([findDeployedNode(docker, name), listNodes(docker)])
+  const backups = findBackups(nodes, name).filter(({ Labels }) => LABEL.deployed in Labels)
+  return [...backups, node].flatMap((version) => version?.Id ?? [])
 }
 
 /**

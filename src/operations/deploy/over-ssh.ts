@@ -6,12 +6,10 @@ import { isSerfnodeImage } from '../base-image/base-image.ts'
 import { projectName } from '../build/project-name.ts'
 import type { OperationContext, StreamingContext } from '../context.ts'
 import { discardNode } from '../replace-node/backup-node.ts'
-import { recoverNode } from '../replace-node/recover-node.ts'
-import { createNodeSession } from '../replace-node/session.ts'
 import { assertRunsRemoteNodes } from '../run-node/security-modes.ts'
 import { type DeployNodeOptions, deploy } from './deploy.ts'
 import { deployHost, removeDeployedHost } from './deploy-host.ts'
-import { findDeployedNode } from './ensure-node.ts'
+import { listDeployedVersions } from './ensure-node.ts'
 import { checkBareMachine } from './host-image.ts'
 import { installDocker } from './install-docker.ts'
 import { currentImageName, findImageToDeploy } from './local-image.ts'
@@ -81,15 +79,13 @@ export const removeFromMachine = async (
   const ownImage = async () => (await findImageToDeploy(await context.docker(), undefined)).name
   const name = options.name ?? projectName(options.image ?? (await ownImage()))
   return withSshEngine(options, context, async ({ docker, host }) => {
-    const session = createNodeSession(docker, options.timeout, context)
-    await findDeployedNode(docker, name)
-    await recoverNode(name, session)
-    const node = await findDeployedNode(docker, name)
-    if (node) {
-      session.progress.update(`stopping ${name} on ${host.at}`)
-      await discardNode(docker, node.Id).finally(session.progress.done)
+    const progress = createProgress(context.err)
+    const ids = await listDeployedVersions(docker, name)
+    for (const id of ids) {
+      progress.update(`stopping ${name} on ${host.at}`)
+      await discardNode(docker, id).finally(progress.done)
     }
-    return { type: 'node', name, machine: host.at, wasRemoved: node !== undefined }
+    return { type: 'node', name, machine: host.at, wasRemoved: ids.length > 0 }
   })
 }
 

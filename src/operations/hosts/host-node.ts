@@ -23,7 +23,7 @@ import { HOST_VOLUME_SCOPE } from '../../runtime/replicas/replica-container.ts'
 import { renewSerfnodeImage, SERFNODE_IMAGE } from '../base-image/base-image.ts'
 import { buildIdentityOf, isNewerVersion } from '../base-image/build-identity.ts'
 import type { OperationContext } from '../context.ts'
-import { findLeftover } from '../replace-node/leftovers.ts'
+import { listLeftovers } from '../replace-node/leftovers.ts'
 import { nameTakenError } from '../replace-node/node-lock.ts'
 import { recoverNode, withRecoveredNode } from '../replace-node/recover-node.ts'
 import { replaceNode } from '../replace-node/replace-node.ts'
@@ -77,7 +77,8 @@ const findRecoveredHostNode = async (
     inspectIfExists(docker, HOST_NODE),
   ])
   if (nodes.length === 0) return undefined
-  if (findLeftover(nodes, HOST_NODE)) await recoverNode(HOST_NODE, session)
+  const [leftover] = listLeftovers(nodes, HOST_NODE)
+  if (leftover) await recoverNode(HOST_NODE, leftover, session)
   else if (named?.State.Running && runsServices(named)) return named
   return findHostNode(docker)
 }

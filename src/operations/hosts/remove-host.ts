@@ -32,7 +32,7 @@ import { HOST_SETTING_NAMES } from '../../spec/settings/host-settings.ts'
 import { replicaName } from '../../views/text/replica-labels.ts'
 import type { OperationContext, StreamingContext } from '../context.ts'
 import { discardNode } from '../replace-node/backup-node.ts'
-import { findBackups, findNamed } from '../replace-node/leftovers.ts'
+import { findNamed, listLeftovers } from '../replace-node/leftovers.ts'
 import { awaitCluster } from './await-cluster.ts'
 import { hasCapability } from './check-capabilities.ts'
 import { hostPath, setHostDrained } from './follow-moves.ts'
@@ -128,9 +128,9 @@ const removeHostNode = async (docker: Docker, node: ContainerInspect): Promise<v
 /** An upgrade that was killed leaves a second node, which the next `up` would bring back. */
 const discardOtherVersions = async (docker: Docker, nodeId: string): Promise<void> => {
   const nodes = await listNodes(docker)
-  const backups = findBackups(nodes, HOST_NODE)
-  if (backups.length === 0) return
-  for (const other of [findNamed(nodes, HOST_NODE), ...backups])
+  const leftovers = listLeftovers(nodes, HOST_NODE)
+  if (leftovers.length === 0) return
+  for (const other of new Set([findNamed(nodes, HOST_NODE), ...leftovers]))
     if (other && other.Id !== nodeId) await discardNode(docker, other.Id)
 }
 

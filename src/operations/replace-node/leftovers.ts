@@ -15,7 +15,7 @@ export const findBackups = (nodes: readonly ContainerSummary[], name: string) =>
     .filter((node) => isBackup(node, name) || isLegacyBackup(node, name))
     .sort((a, b) => b.Created - a.Created)
 
-const isBackup = (node: ContainerSummary, name: string): boolean =>
+export const isBackup = (node: ContainerSummary, name: string): boolean =>
   primaryContainerName(node) === `${name}${backupSuffix(node.Id)}`
 
 /** From a `deploy` before 1.3.0. A running node just happens to have such a name. */
@@ -41,8 +41,14 @@ export const findUnfinished = (nodes: readonly ContainerSummary[], name: string)
     name,
   )
 
-/** Any container which shows that a change to the node `name` is under way, or was interrupted. */
-export const findLeftover = (nodes: readonly ContainerSummary[], name: string) => {
+/** The containers which show that a change to the node `name` is under way, or was interrupted. */
+export const listLeftovers = (nodes: readonly ContainerSummary[], name: string) => {
   const { successor, predecessors } = findLegacyUpgrade(nodes, name)
-  return findBackups(nodes, name)[0] ?? successor ?? predecessors[0] ?? findUnfinished(nodes, name)
+  const found = [
+    ...findBackups(nodes, name),
+    successor,
+    ...predecessors,
+    findUnfinished(nodes, name),
+  ]
+  return found.filter((node) => node !== undefined)
 }

@@ -13,10 +13,10 @@ import { watchChildren } from '../run-node/watch-children.ts'
 import { backUpNode, discardNode, restoreNode } from './backup-node.ts'
 import {
   findBackups,
-  findLeftover,
   findLegacyUpgrade,
   findNamed,
   findUnfinished,
+  listLeftovers,
 } from './leftovers.ts'
 import { withNodeLock } from './node-lock.ts'
 import type { NodeSession } from './session.ts'
@@ -36,11 +36,14 @@ export const withRecoveredNode = <T>(
     return action()
   })
 
-/** For a command that may not change the node at all. It locks only if there is something to do. */
-export const recoverNode = async (name: string, session: NodeSession): Promise<void> => {
+/** For a command that has seen a `leftover`, and may have no other reason to take the lock. */
+export const recoverNode = async (
+  name: string,
+  leftover: ContainerSummary,
+  session: NodeSession,
+): Promise<void> => {
   const { docker } = session
-  const leftover = findLeftover(await listNodes(docker), name)
-  const node = leftover && (await inspectIfExists(docker, leftover.Id))
+  const node = await inspectIfExists(docker, leftover.Id)
   if (!node) return
   // Containerd's image store may drop an image whose name another one has taken.
   const image = (await docker.inspectImage(node.Config.Image))?.Id ?? node.Image
@@ -49,10 +52,10 @@ export const recoverNode = async (name: string, session: NodeSession): Promise<v
 
 const recover = async (name: string, session: NodeSession): Promise<void> => {
   const { docker, progress } = session
-  if (!findLeftover(await listNodes(docker), name)) return
+  const listed = await listNodes(docker)
+  if (listLeftovers(listed, name).length === 0) return
   progress.update(`recovering the node ${name} after an interrupted command`)
-  await adoptLegacyUpgrade(name, session)
-  const nodes = await listNodes(docker)
+  const nodes = await adoptLegacyUpgrade(listed, name, session)
   const backupIds = findBackups(nodes, name).map(({ Id }) => Id)
   const [newestId, ...olderIds] = backupIds
   if (newestId === undefined) {
@@ -100,16 +103,21 @@ const settle = async (id: string, session: NodeSession): Promise<void> => {
   signal.throwIfAborted()
 }
 
-/** Gives its containers the names that they would have today. */
-const adoptLegacyUpgrade = async (name: string, { docker, signal }: NodeSession): Promise<void> => {
-  const find = async () => findLegacyUpgrade(await listNodes(docker), name)
+/** Gives its containers the names that they would have today, and resolves to the nodes after that. */
+const adoptLegacyUpgrade = async (
+  listed: ContainerSummary[],
+  name: string,
+  { docker, signal }: NodeSession,
+): Promise<ContainerSummary[]> => {
+  let upgrade = findLegacyUpgrade(listed, name)
+  if (!upgrade.successor && upgrade.predecessors.length === 0) return listed
   const hasEnded = async (): Promise<boolean> => {
-    const { successor } = await find()
-    return !successor || Date.now() - successor.Created * 1000 > LEGACY_UPGRADE_MS
+    upgrade = findLegacyUpgrade(await listNodes(docker), name)
+    return !upgrade.successor || Date.now() - upgrade.successor.Created * 1000 > LEGACY_UPGRADE_MS
   }
   await pollUntil(hasEnded, { timeoutMs: LEGACY_UPGRADE_MS, intervalMs: 500, signal })
   signal.throwIfAborted()
-  const { predecessors, successor } = await find()
-  for (const { Id } of predecessors) await backUpNode(docker, Id, name)
-  if (successor) await docker.renameContainer(successor.Id, name)
+  for (const { Id } of upgrade.predecessors) await backUpNode(docker, Id, name)
+  if (upgrade.successor) await docker.renameContainer(upgrade.successor.Id, name)
+  return listNodes(docker)
 }

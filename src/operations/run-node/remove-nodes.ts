@@ -1,5 +1,11 @@
 import { runsServices } from '../../connect/nodes/find-host.ts'
-import { findNodes, type NodeOnEngine, resolveNode } from '../../connect/nodes/nodes.ts'
+import {
+  findNodes,
+  listNodes,
+  type NodeOnEngine,
+  primaryContainerName,
+  resolveNode,
+} from '../../connect/nodes/nodes.ts'
 import { inspectIfExists } from '../../drivers/docker/inspect.ts'
 import { getSelfContainerId } from '../../drivers/docker/self-container.ts'
 import { CommandError } from '../../lib/command-error.ts'
@@ -7,7 +13,10 @@ import { createProgress } from '../../lib/terminal/progress.ts'
 import { removeNode } from '../../runtime/children/remove-node.ts'
 import type { OperationContext } from '../context.ts'
 import { HOST_NODE } from '../hosts/host-node.ts'
+import { isBackup } from '../replace-node/leftovers.ts'
 import { nodeStopTimeoutS } from './stop-timeout.ts'
+
+type NodeContainer = Pick<NodeOnEngine, 'containerId' | 'container'>
 
 type RemoveNodesOptions = {
   volumes: boolean
@@ -24,21 +33,11 @@ export const removeNodes = async (
   context: OperationContext,
 ): Promise<{ keepsHostState: boolean }> => {
   const docker = await context.docker()
-  const nodes = await findNodes(docker, names)
-  const selected = new Set<NodeOnEngine>()
-  for (const name of names) {
-    try {
-      selected.add(resolveNode(nodes, name, { byHostName: false }))
-    } catch (error) {
-      const isMissing = error instanceof CommandError && error.code === 'no-node'
-      if (!force || !isMissing) throw error
-      context.err.line(`no node ${name} on this engine`)
-    }
-  }
+  const selected = await selectNodes(names, force, context)
   const selfId = context.inNode ? await getSelfContainerId(docker) : undefined
   for (const node of selected) if (node.containerId === selfId) throw selfRemovalError(node)
   const containers = await Promise.all(
-    [...selected].map(({ containerId }) => inspectIfExists(docker, containerId)),
+    selected.map(({ containerId }) => inspectIfExists(docker, containerId)),
   )
   const keepsHostState = containers.some(
     (container) =>
@@ -63,8 +62,36 @@ export const removeNodes = async (
   return { keepsHostState }
 }
 
+/** Each node follows the backups that a killed replacement has left, which the next one would restore. */
+const selectNodes = async (
+  names: readonly string[],
+  force: boolean,
+  context: OperationContext,
+): Promise<NodeContainer[]> => {
+  const docker = await context.docker()
+  const [nodes, listed] = await Promise.all([findNodes(docker, names), listNodes(docker)])
+  const backupsOf = (name: string): NodeContainer[] =>
+    listed
+      .filter((each) => isBackup(each, name))
+      .map((each) => ({ containerId: each.Id, container: primaryContainerName(each) }))
+  const selected = names.flatMap((name) => {
+    try {
+      const node = resolveNode(nodes, name, { byHostName: false })
+      return [...backupsOf(node.container), node]
+    } catch (error) {
+      if (!(error instanceof CommandError && error.code === 'no-node')) throw error
+      const backups = backupsOf(name)
+      if (backups.length > 0) return backups
+      if (!force) throw error
+      context.err.line(`no node ${name} on this engine`)
+      return []
+    }
+  })
+  return [...new Map(selected.map((node) => [node.containerId, node])).values()]
+}
+
 /** The command would die with the node before anything is removed. */
-const selfRemovalError = ({ container }: NodeOnEngine): CommandError =>
+const selfRemovalError = ({ container }: NodeContainer): CommandError =>
   new CommandError('usage', `remove ${container}: a node cannot remove itself`, {
     hint: `on its host: serfnode rm ${container}`,
   })

@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { recoverNode } from '../../../src/operations/replace-node/recover-node.ts'
+import { DockerError } from '../../../src/drivers/docker/errors.ts'
+import { ensureNode } from '../../../src/operations/deploy/ensure-node.ts'
+import { restoreNode } from '../../../src/operations/replace-node/backup-node.ts'
+import { withRecoveredNode } from '../../../src/operations/replace-node/recover-node.ts'
 import { createNodeSession } from '../../../src/operations/replace-node/session.ts'
 import { LABEL } from '../../../src/runtime/labels.ts'
 import { createNodeEngine, type NodeEngine } from './node-engine.ts'
@@ -10,7 +13,11 @@ const DEPLOYED = { ...NODE, [LABEL.deployed]: 'hash' }
 
 const recover = async ({ execute }: NodeEngine): Promise<void> => {
   const { error } = await execute((docker, context) =>
-    recoverNode('web', createNodeSession(docker, 60_000, context)),
+    withRecoveredNode(
+      { name: 'web', image: 'web' },
+      createNodeSession(docker, 60_000, context),
+      async () => {},
+    ),
   )
   assert.ifError(error)
 }
@@ -56,6 +63,35 @@ describe('the recovery of a node', () => {
     })
     await engine.docker.startContainer(Id)
     assert.deepEqual(await engine.removedBy(() => recover(engine)), ['web_before'])
+  })
+
+  test('keeps a successor that cannot be checked because the engine fails', async (t) => {
+    const engine = createNodeEngine('hosts')
+    await engine.run('web_before', DEPLOYED, { isStopped: true })
+    await engine.run('web', DEPLOYED)
+    const refuse = () => Promise.reject(new DockerError('denied', 'not allowed'))
+    t.mock.method(engine.docker, 'readText', refuse, { times: 1 })
+    await assert.rejects(recover(engine), /not allowed/)
+    assert.deepEqual(engine.containers(), ['web', 'web_before'])
+  })
+
+  test('keeps a successor whose backup was removed meanwhile', async () => {
+    const engine = createNodeEngine('hosts')
+    await engine.run('web', DEPLOYED)
+    await assert.rejects(restoreNode(engine.docker, 'removed', 'web'), { code: 'not-found' })
+    assert.deepEqual(engine.containers(), ['web'])
+  })
+
+  test("by deploy does not take a user's node for a successor", async () => {
+    const engine = createNodeEngine('hosts')
+    await engine.run('web_before', DEPLOYED, { isStopped: true })
+    await engine.run('web', NODE)
+    const deployment = { node: { name: 'web', image: 'web' } } as never
+    const { error } = await engine.execute((docker, context) =>
+      ensureNode(deployment, createNodeSession(docker, 60_000, context)),
+    )
+    assert.match(String(error), /was not created by deploy/)
+    assert.deepEqual(engine.containers(), ['web', 'web_before'])
   })
 
   test('restores a backup of 1.2.0 that has no successor, with its children', async () => {

@@ -81,8 +81,9 @@ const atEachCall = async <Engine extends NodeEngine>(
 ): Promise<void> => {
   const { calls } = await (await prepare()).execute(command)
   const runs = calls.map(async (call, at) => {
-    // A kill before a read leaves the same as one before the next change.
-    if (type === 'kill' && /^(list|inspect|read)/.test(call)) return
+    // A kill before a read leaves the same as one before the next change, and a read whose response
+    // is dropped is the same as one that is refused.
+    if (type !== 'refuse' && /^(list|inspect|read)/.test(call)) return
     const engine = await prepare()
     const { error } = await engine.execute(command, { type, at })
     await check(engine, error).catch((cause) => {
@@ -161,6 +162,16 @@ describe('replacing a node', { concurrency: true }, () => {
       await engine.assertRuns('new')
     })
   }
+})
+
+test('host add refuses a machine whose host node has another name', async () => {
+  const engine = createNodeEngine('hosts')
+  await engine.run(
+    `${HOST_NODE}_before`,
+    { [LABEL.image]: '1.0.0' },
+    { Env: HOST_ENV, isStopped: true },
+  )
+  assert.match(String((await engine.execute(hostAdd)).error), /is already a host/)
 })
 
 describe('up', () => {
