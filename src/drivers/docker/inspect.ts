@@ -2,6 +2,9 @@ import type { Docker } from './client.ts'
 import type { ContainerInspect } from './container-types.ts'
 import { isDockerError } from './errors.ts'
 
+/** The engine reserves the name of a container a moment before it shows the container. */
+export const NAME_RESERVATION = { timeoutMs: 30_000, intervalMs: 100 }
+
 /** Inspects the container with this id or name; undefined if it does not exist. */
 export const inspectIfExists = async (
   docker: Pick<Docker, 'inspectContainer'>,

@@ -11,7 +11,7 @@ import type {
 } from '../../drivers/docker/client.ts'
 import type { ContainerCreate } from '../../drivers/docker/container-types.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
-import { inspectIfExists } from '../../drivers/docker/inspect.ts'
+import { inspectIfExists, NAME_RESERVATION } from '../../drivers/docker/inspect.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { createProgress, type Progress } from '../../lib/terminal/progress.ts'
 import { warn } from '../../lib/terminal/screen.ts'
@@ -38,8 +38,6 @@ export const HOST_VOLUME = `${HOST_NODE}:${STATE_DIR}`
 export const HOST_ENV = ['SERFNODE_HOST=1', 'ROLE=host', 'NODE_NAME={host}']
 
 const UPGRADE_TIMEOUT_MS = 120_000
-/** The engine reserves the name of a container a moment before it shows the container. */
-const CREATION = { timeoutMs: 30_000, intervalMs: 100 }
 
 /** Returns this engine's host node, after starting, creating or upgrading it as needed. */
 export const ensureHostNode = async (
@@ -189,7 +187,7 @@ const createHostNode = async (
       return other && { id: other.Id, isOwn: false }
     }
   }
-  const node = await pollUntil(attempt, CREATION)
+  const node = await pollUntil(attempt, NAME_RESERVATION)
   if (!node) throw hostNameTaken()
   return node
 }

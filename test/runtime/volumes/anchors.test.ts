@@ -3,7 +3,7 @@ import { describe, test } from 'node:test'
 import type { Docker } from '../../../src/drivers/docker/client.ts'
 import { RESYNC_MS } from '../../../src/lib/time.ts'
 import { removeStrayAnchors } from '../../../src/operations/down/stray-anchors.ts'
-import { listAnchors } from '../../../src/runtime/volumes/anchors/anchor-container.ts'
+import { anchorVolume, listAnchors } from '../../../src/runtime/volumes/anchors/anchor-container.ts'
 import {
   type AnchorPlan,
   createAnchorKeeper,
@@ -58,6 +58,18 @@ describe('the keeper of anchors', () => {
     assert.equal(await removal, Number.POSITIVE_INFINITY)
     assert.deepEqual([keeper.services(), engine.containers()], [[], []])
     assert.deepEqual(engine.volumes(), ['data', 'other'])
+  })
+
+  test('shares its anchor with a handover, even if the engine has only reserved the name so far', async () => {
+    const { docker, apply, anchored } = await openHost()
+    await apply(DATA)
+    const { inspectContainer } = docker
+    docker.inspectContainer = () => {
+      docker.inspectContainer = inspectContainer
+      return inspectContainer('not-shown-yet')
+    }
+    await anchorVolume({ docker, image: 'serfnode' }, await docker.createVolume('data'))
+    assert.deepEqual(await anchored(), ['data'])
   })
 
   test('anchors no volume that is gone, or that a prune skips anyway', async () => {

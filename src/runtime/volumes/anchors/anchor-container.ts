@@ -6,6 +6,8 @@ import type { ContainerCreate } from '../../../drivers/docker/container-types.ts
 import { isPodman } from '../../../drivers/docker/engine-features.ts'
 import { helperConfig } from '../../../drivers/docker/helpers/helper-config.ts'
 import { startHelper } from '../../../drivers/docker/helpers/lifecycle.ts'
+import { inspectIfExists, NAME_RESERVATION } from '../../../drivers/docker/inspect.ts'
+import { pollUntil } from '../../../lib/time.ts'
 import type { RuntimeDocker } from '../../docker.ts'
 import { LABEL } from '../../labels.ts'
 import { ignoreNotFound } from '../../remove-container.ts'
@@ -44,9 +46,10 @@ export const anchorVolume = async (
     name,
     config,
     onConflict: async (error) => {
-      const { Id, Config } = await docker.inspectContainer(name)
-      if (Config.Labels[LABEL.anchorOf] !== volume.Name) throw error
-      return Id
+      // The keeper and a handover may both be creating it.
+      const other = await pollUntil(() => inspectIfExists(docker, name), NAME_RESERVATION)
+      if (other?.Config.Labels[LABEL.anchorOf] !== volume.Name) throw error
+      return other.Id
     },
     // Even an anchor that does not run protects against `docker volume prune`.
     staysAfter: () => true,
