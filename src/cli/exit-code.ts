@@ -12,6 +12,6 @@ export const toExitCode = (error: unknown): number =>
     ? 2
     : 1
 
-/** A script must not take this host's part of a listing for the whole. */
-export const listingExitCode = ({ isPartial }: { isPartial?: boolean }): number =>
+/** A script must not take this host's part of a listing, or of a change, for the whole. */
+export const exitCodeOfView = ({ isPartial }: { isPartial?: boolean }): number =>
   isPartial ? 1 : 0

@@ -1,7 +1,18 @@
+import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createStockedHost } from './stocked-host.ts'
 
-for (const command of ['ps', 'ps --format json', 'ls', 'top', 'images', 'volumes', 'logs']) {
+for (const command of [
+  'pause',
+  'unpause',
+  'ps',
+  'ps --format json',
+  'ls',
+  'top',
+  'images',
+  'volumes',
+  'logs',
+]) {
   test(`compose ${command} fails and says why if the node of its host does not answer`, async (t) => {
     const host = createStockedHost(t)
     const line = `compose -p shop ${command}`
@@ -43,3 +54,29 @@ for (const line of [
     await host.refuses(line, /does not answer, so nothing was started/)
   })
 }
+
+for (const line of ['stop web', 'compose stop', 'compose kill', 'compose rm -sf']) {
+  test(`${line} does its part and fails if the node of its host does not answer`, async (t) => {
+    const host = createStockedHost(t, '{ name: shop, services: { web: { image: a } } }')
+    await host.startNode({}, true)
+    const id = await host.replica('shop/web/1')
+    Object.assign(host.docker, {
+      readText: async () => undefined,
+      killContainer: (killed: string) => host.docker.stopContainer(killed, { timeoutS: 0 }),
+    })
+    const { code, stderr } = await host.command(line)
+    assert.match(stderr, /other hosts are left out/)
+    assert.doesNotMatch(stderr, /error/)
+    assert.equal(code, 1)
+    assert.ok((await host.docker.listContainers()).every(({ Id }) => Id !== id))
+  })
+}
+
+test('compose wait takes no project down whose replicas on other hosts it cannot see', async (t) => {
+  const host = createStockedHost(t, '{ name: shop, services: { web: { image: a } } }')
+  await host.startNode({}, true)
+  const id = await host.replica('shop/web/1')
+  await host.docker.stopContainer(id, { timeoutS: 0 })
+  await host.refuses('compose wait web --down-project', /other hosts are left out/)
+  await host.docker.inspectContainer(id)
+})

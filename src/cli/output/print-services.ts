@@ -4,7 +4,7 @@ import type { EngineNodeView } from '../../operations/inspect/node-views.ts'
 import type { PlacementView } from '../../views/placement-view.ts'
 import { type Machines, withMachines } from '../../views/text/machines.ts'
 import type { CommandContext } from '../command.ts'
-import { listingExitCode } from '../exit-code.ts'
+import { exitCodeOfView } from '../exit-code.ts'
 import { renderNodes } from './node-table.ts'
 import { toReplicaRow } from './replica-rows.ts'
 import { renderPlacement } from './replica-table.ts'
@@ -38,7 +38,7 @@ export const printNodesAndServices = async (
     if (others.length > 0) out.write(`${renderNodes(others, out, nowMs)}\n`)
     out.write(renderPlacement(cluster.placement, withNodeWarnings(nodes, cluster), out, nowMs))
   } else out.write(renderNodes(nodes, out, nowMs))
-  return listingExitCode({ isPartial })
+  return exitCodeOfView({ isPartial })
 }
 
 const isHostNode = ({ id }: EngineNodeView, { self, hosts }: PlacementView): boolean =>

@@ -7,6 +7,7 @@ import type { ProjectOptions } from '../../../operations/project/find-project.ts
 import { nodeStopTimeoutS } from '../../../operations/run-node/stop-timeout.ts'
 import { stopNodeContainer } from '../../../runtime/children/stop-node-container.ts'
 import { argument, defineCommand, option } from '../../command.ts'
+import { exitCodeOfView } from '../../exit-code.ts'
 import { parseDurationOption } from '../../input/duration.ts'
 import { stopTimeoutOption } from '../../options/lifecycle.ts'
 import { projectOptions } from '../../options/project.ts'
@@ -65,6 +66,6 @@ export const stop = defineCommand<StopCommandOptions>({
     const failed = results.find((result) => result.status === 'rejected')
     if (failed) throw failed.reason
     assertNoProblems(problems)
-    return 0
+    return exitCodeOfView(finder?.control ?? {})
   },
 })

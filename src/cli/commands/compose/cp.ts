@@ -11,6 +11,7 @@ import { parseCopyArguments } from '../../../operations/copy/plan-copy.ts'
 import { resolveProject } from '../../../operations/project/find-project.ts'
 import { argument, option } from '../../command.ts'
 import { defineComposeCommand } from '../../compose/define-command.ts'
+import { exitCodeOfView } from '../../exit-code.ts'
 import { indexOption } from '../../options/exec.ts'
 
 type CpOptions = {
@@ -63,7 +64,7 @@ export const composeCp = defineComposeCommand<CpOptions>({
     const missed = listContainerStates(containers, cluster.placement, selection, Date.now())
       .filter(({ state }) => direction === 'to' && state === 'unknown')
       .map((replica) => replica.name)
-    if (missed.length === 0) return 0
+    if (missed.length === 0) return direction === 'to' ? exitCodeOfView(cluster) : 0
     throw new CommandError('failed', `copy into ${missed.join(', ')}: the host is unreachable`, {
       hint: 'the other containers have the files; repeat the command when the host is back',
     })

@@ -6,7 +6,7 @@ import { formatSize } from '../../../spec/units.ts'
 import { argument, option } from '../../command.ts'
 import { defineComposeCommand } from '../../compose/define-command.ts'
 import { alignColumns } from '../../compose/format/format-records.ts'
-import { listingExitCode } from '../../exit-code.ts'
+import { exitCodeOfView } from '../../exit-code.ts'
 
 type ImagesOptions = { services: string[]; format?: 'table' | 'json'; quiet?: boolean }
 
@@ -48,6 +48,6 @@ export const composeImages = defineComposeCommand<ImagesOptions>({
     if (quiet) for (const id of new Set(images.map(bareId))) out.line(id)
     else if (format === 'json') out.line(JSON.stringify(images))
     else out.write(renderImages(images))
-    return listingExitCode(cluster)
+    return exitCodeOfView(cluster)
   },
 })

@@ -7,6 +7,7 @@ import { killReplicas, signalNumber } from '../../../operations/lifecycle/stop-r
 import { isSettingOn } from '../../../spec/compose/load/project-variables.ts'
 import { argument, option } from '../../command.ts'
 import { defineComposeCommand } from '../../compose/define-command.ts'
+import { exitCodeOfView } from '../../exit-code.ts'
 
 type KillCommandOptions = { services: string[]; signal: string; removeOrphans?: boolean }
 
@@ -44,6 +45,6 @@ export const composeKill = defineComposeCommand<KillCommandOptions>({
     assertNoProblems(
       await killReplicas(control, active, { signal, onDone: reportAs('Killed', context) }),
     )
-    return 0
+    return exitCodeOfView(control)
   },
 })

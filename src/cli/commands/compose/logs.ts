@@ -11,7 +11,7 @@ import { resolveProject } from '../../../operations/project/find-project.ts'
 import type { ComposeProject } from '../../../spec/compose/model.ts'
 import { argument, option } from '../../command.ts'
 import { defineComposeCommand } from '../../compose/define-command.ts'
-import { listingExitCode } from '../../exit-code.ts'
+import { exitCodeOfView } from '../../exit-code.ts'
 import { createComposeLogPrinter } from '../../logs/compose-printer.ts'
 import { type LogStyle, logStyleOptions } from '../../logs/log-style.ts'
 import { indexOption } from '../../options/exec.ts'
@@ -60,6 +60,6 @@ export const composeLogs = defineComposeCommand<LogsOptions>({
     if (index !== undefined && containers.length === 0) throw noContainerError(named[0]!, { index })
     const logs = containers.map((source) => ({ docker: source.docker, source }))
     await printLogs(logs, toLogRange(options), printer, signal)
-    return signal.aborted ? 130 : listingExitCode(cluster)
+    return signal.aborted ? 130 : exitCodeOfView(cluster)
   },
 })

@@ -9,7 +9,7 @@ import { listProjectContainers } from '../../../operations/containers/project-co
 import { option } from '../../command.ts'
 import { defineComposeCommand } from '../../compose/define-command.ts'
 import { alignColumns } from '../../compose/format/format-records.ts'
-import { listingExitCode } from '../../exit-code.ts'
+import { exitCodeOfView } from '../../exit-code.ts'
 
 type LsOptions = { all?: boolean; filter?: RegExp[]; format?: 'table' | 'json'; quiet?: boolean }
 
@@ -65,6 +65,6 @@ export const composeLs = defineComposeCommand<LsOptions>({
       const rows = [['NAME', 'STATUS', 'CONFIG FILES'], ...projects.map(Object.values)]
       out.write(alignColumns(rows, { minWidth: 20, gap: 3 }))
     }
-    return listingExitCode(cluster)
+    return exitCodeOfView(cluster)
   },
 })

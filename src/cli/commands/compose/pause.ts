@@ -4,6 +4,7 @@ import { reportAs } from '../../../operations/lifecycle/report-container.ts'
 import { selectComposeTargets } from '../../../operations/lifecycle/select-targets.ts'
 import { argument } from '../../command.ts'
 import { defineComposeCommand } from '../../compose/define-command.ts'
+import { exitCodeOfView } from '../../exit-code.ts'
 
 export const composePause = defineComposeCommand<{ services: string[] }>({
   summary: 'freeze the processes of services',
@@ -14,6 +15,6 @@ export const composePause = defineComposeCommand<{ services: string[] }>({
     const { control, targets } = await selectComposeTargets('pause', { services }, options, context)
     const onDone = reportAs('Paused', context)
     assertNoProblems(await setPaused(control, targets, { isPaused: true, onDone }))
-    return 0
+    return exitCodeOfView(control)
   },
 })

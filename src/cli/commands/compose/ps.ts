@@ -16,7 +16,7 @@ import { argument, option } from '../../command.ts'
 import { defineComposeCommand } from '../../compose/define-command.ts'
 import { formatOption, formatRecords } from '../../compose/format/format-records.ts'
 import { toPsRecord } from '../../compose/ps-record.ts'
-import { listingExitCode } from '../../exit-code.ts'
+import { exitCodeOfView } from '../../exit-code.ts'
 
 type PsOptions = {
   service: string[]
@@ -97,6 +97,6 @@ export const composePs = defineComposeCommand<PsOptions>({
       const columns = hasSeveralHosts(cluster) ? [...COLUMNS, 'Host'] : COLUMNS
       out.write(formatRecords(records, options.format, { columns, titles: TITLES }))
     }
-    return listingExitCode(cluster)
+    return exitCodeOfView(cluster)
   },
 })

@@ -9,6 +9,7 @@ import { stopReplicas } from '../../../operations/lifecycle/stop-replicas.ts'
 import { readAnswer } from '../../../operations/streams/confirm.ts'
 import { argument, type CommandContext, option } from '../../command.ts'
 import { defineComposeCommand } from '../../compose/define-command.ts'
+import { exitCodeOfView } from '../../exit-code.ts'
 
 type RmCommandOptions = { services: string[]; force?: boolean; stop?: boolean; volumes?: boolean }
 
@@ -49,6 +50,6 @@ export const composeRm = defineComposeCommand<RmCommandOptions>({
     const problems = await removeReplicas(control, doomed, { volumes })
     withoutProblems(doomed, problems).forEach(reportAs('Removed', context))
     assertNoProblems([...stopProblems, ...problems])
-    return 0
+    return exitCodeOfView(control)
   },
 })

@@ -4,6 +4,7 @@ import { selectComposeTargets } from '../../../operations/lifecycle/select-targe
 import { stopReplicas } from '../../../operations/lifecycle/stop-replicas.ts'
 import { argument } from '../../command.ts'
 import { defineComposeCommand } from '../../compose/define-command.ts'
+import { exitCodeOfView } from '../../exit-code.ts'
 import { stopTimeoutOption } from '../../options/lifecycle.ts'
 
 export const composeStop = defineComposeCommand<{ services: string[]; timeout?: number }>({
@@ -18,6 +19,6 @@ export const composeStop = defineComposeCommand<{ services: string[]; timeout?: 
     const existing = targets.filter(({ view }) => !view?.status?.removed)
     const onDone = reportAs('Stopped', context)
     assertNoProblems(await stopReplicas(control, existing, { timeoutS: timeout, onDone }))
-    return 0
+    return exitCodeOfView(control)
   },
 })

@@ -8,7 +8,7 @@ import { resolveProject } from '../../../operations/project/find-project.ts'
 import { argument } from '../../command.ts'
 import { defineComposeCommand } from '../../compose/define-command.ts'
 import { alignColumns } from '../../compose/format/format-records.ts'
-import { listingExitCode } from '../../exit-code.ts'
+import { exitCodeOfView } from '../../exit-code.ts'
 
 /** The cells by title. */
 type ProcessRow = Map<string, string>
@@ -50,13 +50,13 @@ export const composeTop = defineComposeCommand<{ services: string[] }>({
       .filter(({ isUp }) => isUp)
       .map((container) => listProcessRows(container, hasSeveralHosts(cluster)))
     const rows = (await Promise.all(tables)).flat()
-    if (rows.length === 0) return listingExitCode(cluster)
+    if (rows.length === 0) return exitCodeOfView(cluster)
     // Engines differ in their columns. The command is the longest, so it goes last.
     const titles = [...new Set(rows.flatMap((row) => [...row.keys()]))].sort(
       (a, b) => Number(a === 'CMD') - Number(b === 'CMD'),
     )
     const cells = rows.map((row) => titles.map((title) => row.get(title) ?? '-'))
     context.out.write(alignColumns([titles, ...cells], { minWidth: 4, gap: 2 }))
-    return listingExitCode(cluster)
+    return exitCodeOfView(cluster)
   },
 })

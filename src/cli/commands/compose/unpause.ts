@@ -4,6 +4,7 @@ import { reportAs } from '../../../operations/lifecycle/report-container.ts'
 import { selectComposeTargets } from '../../../operations/lifecycle/select-targets.ts'
 import { argument } from '../../command.ts'
 import { defineComposeCommand } from '../../compose/define-command.ts'
+import { exitCodeOfView } from '../../exit-code.ts'
 
 export const composeUnpause = defineComposeCommand<{ services: string[] }>({
   summary: 'let paused services go on',
@@ -19,6 +20,6 @@ export const composeUnpause = defineComposeCommand<{ services: string[] }>({
     )
     const onDone = reportAs('Unpaused', context)
     assertNoProblems(await setPaused(control, targets, { isPaused: false, onDone }))
-    return 0
+    return exitCodeOfView(control)
   },
 })

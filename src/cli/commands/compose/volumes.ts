@@ -13,14 +13,15 @@ import { argument, option } from '../../command.ts'
 import { defineComposeCommand } from '../../compose/define-command.ts'
 import { formatOption, formatRecords } from '../../compose/format/format-records.ts'
 import { formatLabels } from '../../compose/ps-record.ts'
-import { listingExitCode } from '../../exit-code.ts'
+import { exitCodeOfView } from '../../exit-code.ts'
 
 type VolumesOptions = { services: string[]; format?: string; quiet?: boolean }
 
 const listVolumeRecords = async (engine: HostEngine, project: string, services: string[]) => {
   const volumes = await engine.docker.listVolumes({ labels: [`${PROJECT_LABEL}=${project}`] })
-  const users = services.length > 0 && (await listEngineContainers(engine, { project, services }))
-  const mounted = users && users.flatMap(({ summary }) => summary.Mounts.map(({ Name }) => Name))
+  const users =
+    services.length > 0 ? await listEngineContainers(engine, { project, services }) : undefined
+  const mounted = users?.flatMap(({ summary }) => summary.Mounts.map(({ Name }) => Name))
   return volumes
     .filter(({ Name }) => !mounted || mounted.includes(Name))
     .map(({ Driver, Labels, Mountpoint, Name }) => ({
@@ -49,6 +50,6 @@ export const composeVolumes = defineComposeCommand<VolumesOptions>({
     const columns = ['Driver', 'Name', ...(hasSeveralHosts(cluster) ? ['Host'] : [])]
     if (quiet) for (const volume of new Set(records.map(({ Name }) => Name))) out.line(volume)
     else out.write(formatRecords(records, format, { columns, titles: { Name: 'VOLUME NAME' } }))
-    return listingExitCode(cluster)
+    return exitCodeOfView(cluster)
   },
 })

@@ -34,6 +34,8 @@ export const composeWait = defineComposeCommand<{ services: string[]; downProjec
         },
       )
     }
+    // Replicas on other hosts may still run.
+    if (control.isPartial) return lastCode || 1
     if (isDownWanted) await downProject({ name }, { services: [], removeOrphans: true }, context)
     return lastCode
   },
