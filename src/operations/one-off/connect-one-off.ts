@@ -1,3 +1,6 @@
+// What a one-off container needs from its host to be connected like a replica of its service: its
+// addresses, and the containers whose namespaces it joins.
+
 import { createHostClient } from '../../connect/api/host-client.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { parseReplicaId } from '../../lib/replica-key.ts'
