@@ -2,7 +2,7 @@
 import type { ProjectsApi } from '../api/server/projects-api.ts'
 import { pollUntil } from '../lib/time.ts'
 import { ChildControlError, type ChildRequest } from '../runtime/children/child-control.ts'
-import { judgeStart } from '../runtime/replicas/start-verdict.ts'
+import { judgeRestart, judgeStart } from '../runtime/replicas/start-verdict.ts'
 
 const START_WAIT = { timeoutMs: 60_000, intervalMs: 200 }
 
@@ -12,7 +12,7 @@ const START_WAIT = { timeoutMs: 60_000, intervalMs: 200 }
  */
 export const controlChild = async (
   projects: Pick<ProjectsApi, 'hosts' | 'controlReplicas'>,
-  { child, action, isRunning }: ChildRequest,
+  { child, action, isRunning, readRunStart }: ChildRequest,
   signal: AbortSignal,
   now: () => number,
 ): Promise<boolean> => {
@@ -28,8 +28,14 @@ export const controlChild = async (
     action: action === 'stop' ? 'shutdown' : action,
     replicas: [{ service, number }],
   })
-  if (!isStart) return true
-  const judge = async () => judgeStart((await findReplica())?.status, status)
+  const restartedAt = action === 'restart' && isRunning ? await readRunStart?.() : undefined
+  if (!isStart && restartedAt === undefined) return true
+  const judge = async () => {
+    const current = (await findReplica())?.status
+    return restartedAt === undefined
+      ? judgeStart(current, status)
+      : (judgeRestart(current, restartedAt) ?? true)
+  }
   const verdict = await pollUntil(judge, { ...START_WAIT, signal, now })
   if (verdict === true) return true
   const reason = verdict ?? 'has not started yet; see what it waits for with: serfnode ps'

@@ -113,3 +113,7 @@ export const exitReason = ({
 
 const signalName = (number: number): string | undefined =>
   Object.entries(constants.signals).find(([, value]) => value === number)?.[0]
+
+/** When the latest run began, in Unix ms. The engine may date the exit of a very short run before its start. */
+export const runStartOf = ({ State }: Pick<ContainerInspect, 'State'>): number =>
+  parseEngineTime(State.Running ? State.StartedAt : State.FinishedAt)

@@ -1,5 +1,5 @@
-import { parseEngineTime } from '../../runtime/observed-container.ts'
-import { judgeHooks } from '../../runtime/replicas/start-verdict.ts'
+import { runStartOf } from '../../runtime/observed-container.ts'
+import { judgeRestart } from '../../runtime/replicas/start-verdict.ts'
 import type { ProjectContainer } from '../containers/project-containers.ts'
 import { awaitReplicas } from './await-replicas.ts'
 import { hasPostStart, splitAtPreStart } from './hooks.ts'
@@ -74,12 +74,9 @@ const restartReplica = async (
   if (problems.length > 0 || !(isAwaited || (running && hasPostStart(running)))) return problems
   const notReady = 'was started and is not ready'
   return awaitReplicas(control, [target], {
-    judge: ({ ready, status }) => {
-      // Both times are from the clock of the replica's host.
-      const isOfNewRun = status !== undefined && Date.parse(status.since) >= startedAt
-      if (!isOfNewRun) return false
-      return judgeHooks(status) ?? (ready || !isAwaited || (status.state === 'failed' && notReady))
-    },
+    judge: ({ ready, status }) =>
+      judgeRestart(status, startedAt) ??
+      (ready || !isAwaited || (status?.state === 'failed' && notReady)),
     timeoutMs: READY_TIMEOUT_MS,
     timeoutText: notReady,
   })
@@ -99,9 +96,7 @@ const restartContainer = async (
     : await attempt([target], context, () => stopByEngine(container, stop, context.signal))
   let startedAt = 0
   const readStart = async (): Promise<void> => {
-    const { State } = await container.docker.inspectContainer(container.containerId)
-    // The engine may date the exit of a very short run before its start.
-    startedAt = parseEngineTime(State.Running ? State.StartedAt : State.FinishedAt)
+    startedAt = runStartOf(await container.docker.inspectContainer(container.containerId))
   }
   const problems = failures.length > 0 ? failures : await attempt([target], context, readStart)
   return { problems, startedAt }

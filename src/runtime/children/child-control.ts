@@ -4,7 +4,9 @@ import { SerfnodeError } from '../../lib/errors.ts'
 import type { ChildSettings } from '../../spec/types.ts'
 import { updateContainerFiles } from '../files/container-files.ts'
 import type { FileVolumeDocker } from '../files/file-volume.ts'
+import { readHookLabel } from '../hooks/hook-label.ts'
 import { LABEL } from '../labels.ts'
+import { runStartOf } from '../observed-container.ts'
 import { DEFAULT_GRACE_S } from '../remove-container.ts'
 import { readChildFiles } from './child-files.ts'
 
@@ -17,6 +19,8 @@ export type ChildRequest = {
   child: string
   action: 'start' | 'stop' | 'restart'
   isRunning: boolean
+  /** Only for a container with `post_start` hooks, which a restart waits for. */
+  readRunStart?: (() => Promise<number>) | undefined
 }
 
 export type ChildControl = ReturnType<typeof createChildControl>
@@ -63,7 +67,13 @@ export const createChildControl = ({
         ...(await engine().listContainers({ all: true, labels: [LABEL.replica], names: [name] })),
       )
     const container = containers.find(({ State }) => State === 'running') ?? containers[0]
-    if (container) return { id: container.Id, state: container.State, isReplica: Boolean(name) }
+    if (container)
+      return {
+        id: container.Id,
+        state: container.State,
+        labels: container.Labels,
+        isReplica: Boolean(name),
+      }
     throw new ChildControlError('conflict', `child ${child} has no container at the moment`)
   }
   const readStopTimeout = async (id: string): Promise<{ timeoutS: number }> => {
@@ -73,9 +83,13 @@ export const createChildControl = ({
   const control =
     (action: ChildRequest['action']) =>
     async (child: string): Promise<void> => {
-      const { id, state, isReplica } = await findContainer(child)
+      const { id, state, labels, isReplica } = await findContainer(child)
       const isRunning = state === 'running' || state === 'paused'
-      if (isReplica && (await controlReplica?.({ child, action, isRunning }))) return
+      const readRunStart =
+        isReplica && readHookLabel(labels).post_start.length > 0
+          ? () => engine().inspectContainer(id).then(runStartOf)
+          : undefined
+      if (isReplica && (await controlReplica?.({ child, action, isRunning, readRunStart }))) return
       if (action === 'stop') return engine().stopContainer(id, await readStopTimeout(id))
       const { files = [] } = children.find(({ name }) => name === child) ?? {}
       await updateContainerFiles(engine(), id, await readChildFiles(files))

@@ -23,8 +23,15 @@ export const judgeStart = (
 const hasChanged = ({ state, since }: TaskStatus, before: TaskStatus | undefined): boolean =>
   state !== before?.state || since !== before.since
 
+/** Undefined once the run that began at `startedAt`, on the clock of its host, has passed its hooks. */
+export const judgeRestart = (
+  status: TaskStatus | undefined,
+  startedAt: number,
+): Verdict | undefined =>
+  status !== undefined && Date.parse(status.since) >= startedAt && judgeHooks(status)
+
 /** Undefined unless a hook that belongs to a start is running or has failed. */
-export const judgeHooks = (status: TaskStatus | undefined): Verdict | undefined => {
+const judgeHooks = (status: TaskStatus | undefined): Verdict | undefined => {
   const { waiting_for = [], last_reason = '', last_lines = [] } = status ?? {}
   if (![RUNS_PRE_START, RUNS_POST_START].some((each) => waiting_for.includes(each)))
     return undefined

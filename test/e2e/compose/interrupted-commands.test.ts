@@ -125,7 +125,8 @@ describe('operations on replicas', { skip: noLab() }, () => {
         '-e',
         postScript(`/v1/children/${child}/${action}`),
       )
-    await expectMarks('web stops 1', 'web starts 1', 'web stops 1', 'web starts 1')
+    assert.deepEqual(await marks(), ['web stops 1', 'web starts 1', 'web stops 1', 'web starts 1'])
+    await clearMarks()
   })
 
   test("the dashboard's Restart runs them too", async (t) => {
