@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { LABEL } from '../../src/runtime/labels.ts'
 import { createStockedHost } from './stocked-host.ts'
 
 for (const command of [
@@ -79,4 +80,35 @@ test('compose wait takes no project down whose replicas on other hosts it cannot
   await host.docker.stopContainer(id, { timeoutS: 0 })
   await host.refuses('compose wait web --down-project', /other hosts are left out/)
   await host.docker.inspectContainer(id)
+})
+
+test('ps says that replicas are missing while the node of its host starts, or is stopped', async (t) => {
+  const host = createStockedHost(t)
+  Object.assign(host.docker, { readText: async () => undefined, logs: async function* () {} })
+  await host.run('web', { [LABEL.image]: '1' })
+  assert.doesNotMatch(await host.succeed('ps'), /left out/)
+  const node = await host.startNode()
+  assert.match(await host.succeed('ps'), /left out: the node of this host is starting/)
+  await host.docker.stopContainer(node, { timeoutS: 0 })
+  assert.match(await host.succeed('ps'), /left out: .* docker start serfnode-host/)
+})
+
+for (const command of ['up', 'down']) {
+  test(`${command} says how to resume the paused node of its host`, async (t) => {
+    const host = createStockedHost(t, '{ name: shop, services: { web: { image: a } } }')
+    const node = await host.docker.inspectContainer(await host.startNode())
+    const paused = { ...node, State: { ...node.State, Status: 'paused' } }
+    Object.assign(host.docker, { inspectContainer: async () => paused })
+    await host.refuses(command, /docker unpause serfnode-host/)
+  })
+}
+
+test('status does not advise to start both nodes of an interrupted upgrade', async (t) => {
+  const host = createStockedHost(t)
+  Object.assign(host.docker, { readText: async () => undefined })
+  const old = await host.startNode({}, true)
+  await host.refuses('status', /docker start serfnode-host/)
+  await host.docker.renameContainer(old, `serfnode-host_before_${old.slice(0, 12)}`)
+  await host.startNode({}, true)
+  await host.refuses('status', /engine\nthe replacement of a node was interrupted/)
 })

@@ -1,23 +1,31 @@
 // The client for a node in a container of an engine, with all rights.
 import { hostDisplayState, UNREACHABLE } from '../../cluster/catalog/display-state.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
+import { describeError } from '../../lib/errors.ts'
 import type { HostView } from '../../views/placement-view.ts'
 import type { Machines } from '../../views/text/machines.ts'
 import { createBridgeLink } from '../bridge/bridge.ts'
 import { createNodeClient } from './node-client.ts'
-import type { Explanation, RequestFailure } from './node-error.ts'
+import { type Explanation, hasApiCode, type RequestFailure } from './node-error.ts'
 
 const LOST =
   'the node of this host has restarted or stopped; a change that it had accepted goes on, see: serfnode ps'
+
+const SILENT_NODE_HINT =
+  'if its upgrade was interrupted, repeat that command; otherwise see why with: serfnode status'
 
 const explain = ({ status, code, detail }: RequestFailure): Explanation => {
   if (status !== 0) return { message: detail }
   if (code === 'lost') return { message: LOST }
   return {
     message: `the node of this host does not answer: ${detail}`,
-    hint: 'see why with: serfnode status',
+    hint: SILENT_NODE_HINT,
   }
 }
+
+/** For a warning, which has no separate hint. */
+export const describeSilence = (error: unknown): string =>
+  describeError(error) + (hasApiCode(error, 'timeout') ? `; ${SILENT_NODE_HINT}` : '')
 
 /** A host's node answers for all hosts. All clients for the container `id` share one connection. */
 export const createHostClient = (

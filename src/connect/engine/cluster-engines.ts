@@ -8,7 +8,12 @@ import { warn } from '../../lib/terminal/screen.ts'
 import type { PlacementView } from '../../views/placement-view.ts'
 import type { ServiceView } from '../../views/service-view.ts'
 import { hostState } from '../../views/text/machines.ts'
-import { createHostClient, type HostClient, withTimeout } from '../api/host-client.ts'
+import {
+  createHostClient,
+  describeSilence,
+  type HostClient,
+  withTimeout,
+} from '../api/host-client.ts'
 import type { ConnectContext } from '../context.ts'
 import { findHostNode, findNodeOutage } from '../nodes/find-host.ts'
 import { connectHostEngine, type HostEngineOptions, isHostReachable } from './host-engines.ts'
@@ -100,7 +105,7 @@ export const connectClusterEngines = async (
     return { engines: toHostEngines(node, placement, options), node, placement }
   } catch (error) {
     signal.throwIfAborted()
-    return partial(describeError(error))
+    return partial(describeSilence(error))
   }
 }
 

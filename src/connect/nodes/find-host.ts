@@ -41,6 +41,11 @@ export const findNodeOutage = ({ Name, State }: ContainerInspect): string | unde
     : `the node of this host is stopped; start it: docker start ${name}`
 }
 
+export const assertNoOutage = (node: ContainerInspect): void => {
+  const outage = findNodeOutage(node)
+  if (outage) throw new CommandError('no-node', outage)
+}
+
 /** A client for this engine's host node; undefined if none is running. */
 export const findHost = async (context: ConnectContext): Promise<HostClient | undefined> => {
   const docker = await context.docker()
@@ -57,7 +62,6 @@ export const requireHost = async (context: ConnectContext): Promise<HostClient> 
       hint: node ? `start it: docker start ${node.Name.slice(1)}` : 'start some with: serfnode up',
     })
   }
-  const outage = findNodeOutage(node)
-  if (outage) throw new CommandError('no-node', outage)
+  assertNoOutage(node)
   return createHostClient(docker, node.Id, context.signal)
 }

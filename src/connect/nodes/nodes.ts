@@ -271,10 +271,18 @@ export const selectRunningNode = (
   if (node) return node
   const paused = nodes.find(({ state }) => state === 'paused')
   if (paused) return selectRunningNode(nodes, paused.container)
-  const stopped = nodes.map(({ container }) => container)
-  throw new CommandError('no-node', 'no node runs on this engine', {
-    hint: stopped.length > 0 ? `start one: docker start ${stopped.join(' ')}` : START_HINT,
-  })
+  throw new CommandError('no-node', 'no node runs on this engine', { hint: adviseStart(nodes) })
+}
+
+/** A node and its backup share their state, and must not run together. */
+const adviseStart = (stopped: readonly NodeOnEngine[]): string => {
+  if (stopped.length === 0) return START_HINT
+  return stopped.some(({ container, containerId }) => container.endsWith(backupSuffix(containerId)))
+    ? 'the replacement of a node was interrupted; repeat its command, such as: serfnode up'
+    : `start one: docker start ${stopped.map(({ container }) => container).join(' ')}`
 }
 
 export const CLI_PATH = '/usr/local/bin/serfnode'
+
+/** With the node's own id in it, no name that a user has chosen is taken for that of a backup. */
+export const backupSuffix = (nodeId: string): string => `_before_${nodeId.slice(0, 12)}`

@@ -1,6 +1,6 @@
 import type { HostClient } from '../../connect/api/host-client.ts'
 import { hasApiCode } from '../../connect/api/node-error.ts'
-import { findNodeOutage } from '../../connect/nodes/find-host.ts'
+import { assertNoOutage } from '../../connect/nodes/find-host.ts'
 import type { ContainerInspect } from '../../drivers/docker/client.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
 import { pollUntil } from '../../lib/time.ts'
@@ -18,11 +18,13 @@ export const withStartedNode = async <T>(
   read: () => Promise<T>,
 ): Promise<T> => {
   const hasStopped = async () => !(await docker.inspectContainer(node.Id)).State.Running
-  try {
-    if (node.State.Running) return await read()
-  } catch (error) {
-    const mayBeStopping = isCutOff(error) && !findNodeOutage(node)
-    if (!mayBeStopping || !(await pollUntil(hasStopped, { ...STOP, signal }))) throw error
+  if (node.State.Running) {
+    assertNoOutage(node)
+    try {
+      return await read()
+    } catch (error) {
+      if (!isCutOff(error) || !(await pollUntil(hasStopped, { ...STOP, signal }))) throw error
+    }
   }
   await docker.startContainer(node.Id)
   return read()

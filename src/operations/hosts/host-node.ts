@@ -1,7 +1,7 @@
 import { STATE_DIR } from '../../cluster/secret/secret-file.ts'
 import { createHostClient, type HostClient } from '../../connect/api/host-client.ts'
 import { resolveEngineAddress } from '../../connect/engine/connect.ts'
-import { findHostNode, runsServices } from '../../connect/nodes/find-host.ts'
+import { assertNoOutage, findHostNode, runsServices } from '../../connect/nodes/find-host.ts'
 import { isNode, listNodes } from '../../connect/nodes/nodes.ts'
 import type {
   ContainerInspect,
@@ -54,7 +54,10 @@ export const ensureHostNode = async (
   ])
   const upgrade = found && (await findUpgrade(docker, found, image, context))
   const node = upgrade ? await upgradeHostNode(upgrade, session, context) : found
-  if (node?.State.Running) return node
+  if (node?.State.Running) {
+    assertNoOutage(node)
+    return node
+  }
   const { id, isOwn } = node
     ? { id: node.Id, isOwn: false }
     : await createHostNode(docker, image, context)

@@ -1,9 +1,8 @@
-import { withTimeout } from '../../connect/api/host-client.ts'
+import { describeSilence, withTimeout } from '../../connect/api/host-client.ts'
 import { isRefusal } from '../../connect/api/node-error.ts'
 import type { ConnectContext } from '../../connect/context.ts'
 import { warnOfPartialView } from '../../connect/engine/cluster-engines.ts'
 import { findHost } from '../../connect/nodes/find-host.ts'
-import { describeError } from '../../lib/errors.ts'
 import type { DiagnosedPlacement } from '../../views/diagnosis/problem.ts'
 import type { Machines } from '../../views/text/machines.ts'
 
@@ -25,7 +24,7 @@ export const fetchPlacement = async (
     context.signal.throwIfAborted()
     // It cannot run services, and its warnings say why.
     if (isRefusal(error)) return {}
-    warnOfPartialView(describeError(error), context)
+    warnOfPartialView(describeSilence(error), context)
     return { isPartial: true }
   }
 }

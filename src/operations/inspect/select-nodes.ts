@@ -1,6 +1,7 @@
 import { join } from 'node:path'
 import { createMemberClient } from '../../connect/api/agent-client.ts'
 import type { ConnectContext } from '../../connect/context.ts'
+import { findHostNode, findNodeOutage } from '../../connect/nodes/find-host.ts'
 import { isLocalNode } from '../../connect/nodes/local-node.ts'
 import {
   findNodes,
@@ -101,4 +102,17 @@ export const nameMachines = async (
   if (!context.inNode) return withHostNames(await context.docker(), nodes)
   const { fetchMachines } = await import('./fetch-machines.ts')
   return withMachines(await fetchMachines(context), nodes)
+}
+
+/** For `nodes` among which no host's node is up: what is the matter with it, if there is one. */
+export const findHostOutage = async (
+  nodes: readonly EngineNodeView[],
+  context: ConnectContext,
+): Promise<string | undefined> => {
+  // A node that has just started has not written its role yet.
+  if (nodes.every(({ role }) => role !== undefined && role !== HOST_ROLE)) return undefined
+  const phase = nodes.find(({ role }) => role === HOST_ROLE)?.phase
+  if (phase) return `the node of this host is ${phase}`
+  const node = await findHostNode(await context.docker())
+  return node && (findNodeOutage(node) ?? 'the node of this host is starting')
 }

@@ -1,4 +1,4 @@
-import { listNodes } from '../../connect/nodes/nodes.ts'
+import { backupSuffix, listNodes } from '../../connect/nodes/nodes.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
 import { pollUntil } from '../../lib/time.ts'
 import { inspectChildren } from '../../runtime/children/observe-children.ts'
@@ -8,7 +8,7 @@ import { toObservedContainer } from '../../runtime/observed-container.ts'
 import { REPLICA_NETWORK } from '../../runtime/replicas/replica-container.ts'
 import { markLeftoverVolumes } from '../../runtime/volumes/leftover-volumes.ts'
 import { nodeStopTimeoutS } from '../run-node/stop-timeout.ts'
-import { backupSuffix, findNamed } from './leftovers.ts'
+import { findNamed } from './leftovers.ts'
 
 /** After that the successor takes other ports. */
 const RELAY_REMOVAL = { timeoutMs: 10_000, intervalMs: 100 }

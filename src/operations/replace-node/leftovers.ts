@@ -1,10 +1,7 @@
 // The names of the containers say how far a replacement has come. Pure.
-import { primaryContainerName } from '../../connect/nodes/nodes.ts'
+import { backupSuffix, primaryContainerName } from '../../connect/nodes/nodes.ts'
 import type { ContainerSummary } from '../../drivers/docker/client.ts'
 import { LABEL } from '../../runtime/labels.ts'
-
-/** With the node's own id in it, no name that a user has chosen is taken for that of a backup. */
-export const backupSuffix = (nodeId: string): string => `_before_${nodeId.slice(0, 12)}`
 
 export const findNamed = (nodes: readonly ContainerSummary[], name: string) =>
   nodes.find((node) => primaryContainerName(node) === name)

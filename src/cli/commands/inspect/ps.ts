@@ -1,6 +1,10 @@
 import { warnOfPartialView } from '../../../connect/engine/cluster-engines.ts'
 import { HOST_ROLE } from '../../../connect/nodes/nodes.ts'
-import { nameMachines, selectNodes } from '../../../operations/inspect/select-nodes.ts'
+import {
+  findHostOutage,
+  nameMachines,
+  selectNodes,
+} from '../../../operations/inspect/select-nodes.ts'
 import { withMachines } from '../../../views/text/machines.ts'
 import {
   anyNodeOption,
@@ -77,8 +81,8 @@ export const ps = defineCommand<PsCommandOptions>({
       const { printNodesAndServices } = await import('../../output/print-services.ts')
       return printNodesAndServices(nodes, json, context)
     }
-    const host = node === undefined && nodes.find(({ role }) => role === HOST_ROLE)
-    if (host) warnOfPartialView(`the node of this host is ${host.phase ?? host.state}`, context)
+    const outage = node === undefined && (await findHostOutage(nodes, context))
+    if (outage) warnOfPartialView(outage, context)
     if (json) context.out.line(JSON.stringify(nodes, null, 2))
     else if (nodes.length === 0) context.err.line(NO_NODE)
     else context.out.write(renderNodes(await nameMachines(nodes, context), context.out, Date.now()))
