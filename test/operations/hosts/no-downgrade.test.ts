@@ -18,6 +18,7 @@ const imageOf = (version: string, Id = version) =>
 
 const nodeOf = (version: string) =>
   ({
+    Name: '/serfnode',
     Image: version,
     State: { Running: true },
     Config: { Env: HOST_ENV, Labels: { [LABEL.image]: version, [LABEL.byUp]: '1' } },
