@@ -144,6 +144,8 @@ describe('a node whose Docker socket is faulty', () => {
     await untilChild(node, 'two', { state: 'running' })
     const agent = await servicePid(node, 'agent')
     const fingerprint = await containerFingerprint(one)
+    // Children start before the node has joined, and it needs the engine to get the secret.
+    await inside(node, '/me')
 
     await proxy.close()
     const other = await cluster.start(`other-${name}`)
