@@ -29,6 +29,13 @@ export const findHostNode = async (
   return hostNodes.find((node) => node?.State.Running) ?? hostNodes[0]
 }
 
+/** `host` names the engine's machine in the error. */
+export const requireHostNode = async (docker: Docker, host: string): Promise<ContainerInspect> => {
+  const node = await findHostNode(docker)
+  if (!node) throw new CommandError('no-node', `no node runs services on ${host}`)
+  return node
+}
+
 /** Why a host's node cannot answer, as far as its container tells. */
 export const findNodeOutage = ({ Name, State }: ContainerInspect): string | undefined => {
   const name = Name.slice(1)

@@ -6,7 +6,7 @@ import {
   type HostEngine,
   toHostEngines,
 } from '../../connect/engine/cluster-engines.ts'
-import { findHostNode } from '../../connect/nodes/find-host.ts'
+import { requireHostNode } from '../../connect/nodes/find-host.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { describeError } from '../../lib/errors.ts'
 import type { PlacementView } from '../../views/placement-view.ts'
@@ -28,8 +28,7 @@ export const createReplicaControl = (cluster: ClusterEngines, context: Operation
 
   const connectHostNode = async ({ docker, host, isLocal }: HostEngine): Promise<HostClient> => {
     if (isLocal && node) return node
-    const found = await findHostNode(docker)
-    if (!found) throw new CommandError('no-node', `no node runs services on ${host}`)
+    const found = await requireHostNode(docker, host)
     return createHostClient(docker, found.Id, context.signal)
   }
 

@@ -4,6 +4,7 @@
 // container.
 
 import { PassThrough } from 'node:stream'
+import { requireHostNode } from '../../connect/nodes/find-host.ts'
 import { CLI_PATH } from '../../connect/nodes/nodes.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
 import { deferred } from '../../lib/async.ts'
@@ -12,7 +13,7 @@ import { pause } from '../../lib/time.ts'
 import { isUnknownOption } from '../../spec/task/legacy-reasons.ts'
 import type { StreamingContext } from '../context.ts'
 import { listOneOffs, removeOneOffs } from './one-offs.ts'
-import { requireNode, type TargetHost } from './target-host.ts'
+import type { TargetHost } from './target-host.ts'
 
 const HEARTBEAT = '.'
 const RELEASE = '!'
@@ -34,9 +35,10 @@ type LeaseRequest = {
 /** Resolves once the guard is running. A guard that ends with its node is started again. */
 export const holdLease = async (request: LeaseRequest): Promise<Lease> => {
   const released = new AbortController()
-  let guard = await startGuard(request.target.node.Id, request)
+  const { docker, name, node } = request.target
+  let guard = await startGuard(node.Id, request)
   // The node may have been replaced.
-  const restart = async () => startGuard((await requireNode(request.target)).Id, request)
+  const restart = async () => startGuard((await requireHostNode(docker, name)).Id, request)
   const renew = async (): Promise<void> => {
     while (!released.signal.aborted) {
       await guard.ended

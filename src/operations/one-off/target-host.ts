@@ -1,7 +1,7 @@
 import type { HostClient } from '../../connect/api/host-client.ts'
 import { localRegistryLogins } from '../../connect/engine/connect.ts'
 import { connectHostEngine, isHostReachable } from '../../connect/engine/host-engines.ts'
-import { findHostNode } from '../../connect/nodes/find-host.ts'
+import { requireHostNode } from '../../connect/nodes/find-host.ts'
 import type { ContainerInspect, Docker } from '../../drivers/docker/client.ts'
 import { createWaker } from '../../lib/async.ts'
 import { CommandError } from '../../lib/command-error.ts'
@@ -47,16 +47,7 @@ export const chooseTargetHost = async (
   const chosen = await host.post(`/v1/projects/${project}/place`, body)
   const { id, name, is_local: isLocal } = chosen
   const docker = isLocal ? host.docker : connectHostEngine(host, chosen)
-  return { id, name, isLocal, docker, node: await requireNode({ docker, name }) }
-}
-
-export const requireNode = async ({
-  docker,
-  name,
-}: Pick<TargetHost, 'docker' | 'name'>): Promise<ContainerInspect> => {
-  const node = await findHostNode(docker)
-  if (!node) throw new CommandError('no-node', `no node runs services on ${name}`)
-  return node
+  return { id, name, isLocal, docker, node: await requireHostNode(docker, name) }
 }
 
 /** What the host's node gives to each container of a service. Fetches the image if it is missing. */
