@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import { text } from 'node:stream/consumers'
 import { test } from 'node:test'
 import { LABEL } from '../../src/runtime/labels.ts'
 import { createStockedHost } from './stocked-host.ts'
@@ -72,6 +73,32 @@ for (const line of ['stop web', 'compose stop', 'compose kill', 'compose rm -sf'
     assert.ok((await host.docker.listContainers()).every(({ Id }) => Id !== id))
   })
 }
+
+test('compose cp writes to this engine, and fails unless the node of its host answers', async (t) => {
+  const host = createStockedHost(t, '{ name: shop, services: { web: { image: a } } }')
+  const node = await host.startNode({}, true)
+  await host.replica('shop/web/1')
+  let written = ''
+  Object.assign(host.docker, {
+    statPath: async () => ({ type: 'directory' }),
+    putArchive: async (_id: string, _folder: string, tar: AsyncIterable<Buffer>) => {
+      written = await text(tar)
+    },
+  })
+  const line = 'compose cp compose.yaml web:/tmp'
+  await host.refuses(line, /other hosts are left out/)
+  assert.match(written, /name: shop/)
+  await host.docker.startContainer(node)
+  await host.succeed(line)
+})
+
+test('logs only warns if the node of its host is stopped', async (t) => {
+  const host = createStockedHost(t)
+  Object.assign(host.docker, { readText: async () => undefined, logs: async function* () {} })
+  await host.startNode({}, true)
+  await host.replica('shop/web/1')
+  assert.match(await host.succeed('logs web'), /other hosts are left out/)
+})
 
 test('compose wait takes no project down whose replicas on other hosts it cannot see', async (t) => {
   const host = createStockedHost(t, '{ name: shop, services: { web: { image: a } } }')
