@@ -134,10 +134,14 @@ describe('the images of releases on two hosts', { skip: noLab() }, () => {
     // An image that came from another host has no digest.
     assert.match(await h2.docker('inspect', '-f', '{{.RepoDigests}}', image), /private@sha256/)
     const { username, password } = registry.login
-    const dump =
-      'docker logs serfnode-host; docker exec serfnode-host grep -rha ^ /var/lib/serfnode'
+    const root = '/proc/$(docker inspect -f {{.State.Pid}} serfnode-host)/root'
+    const dump = `docker logs serfnode-host; grep -rha ^ ${root}/var/lib/serfnode`
     for (const host of lab.hosts) {
-      const stored = await host.exec(['sh', '-c', `(${dump}) 2>&1`])
+      // A running node may rename a file between its listing and its reading.
+      await host.docker('pause', 'serfnode-host')
+      const stored = await host
+        .exec(['sh', '-c', `(${dump}) 2>&1`])
+        .finally(() => host.docker('unpause', 'serfnode-host'))
       assert.ok(stored.includes(image))
       for (const form of [password, btoa(`${username}:${password}`)])
         assert.ok(!stored.includes(form))
