@@ -4,6 +4,7 @@ import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import type { UpPlan } from '../../../src/operations/dry-run/plan-up.ts'
 import { fetchedTag } from '../../../src/runtime/images/fetched-tag.ts'
+import { TABLE_HELPER_NAME } from '../../../src/runtime/ports/table-helper.ts'
 import type { ReleaseView } from '../../../src/views/release-view.ts'
 import { untilEqual, untilMatch } from '../../support/eventually.ts'
 import { BASE, IMAGE } from '../../support/images.ts'
@@ -26,7 +27,7 @@ const shop = (web: string, api: string, more: object = {}) => ({
 })
 
 const LIST_ENGINE =
-  'docker ps -aq --no-trunc; docker images -a --no-trunc --format "{{.ID}} {{.Repository}}:{{.Tag}}"; docker volume ls -q; docker network ls -q'
+  'docker ps -a --no-trunc --format "{{.ID}} {{.Names}}"; docker images -a --no-trunc --format "{{.ID}} {{.Repository}}:{{.Tag}}"; docker volume ls -q; docker network ls -q'
 
 describe('the releases of a project', { skip: noLab() }, () => {
   let lab: Lab
@@ -90,6 +91,8 @@ describe('the releases of a project', { skip: noLab() }, () => {
   })
 
   test('are predicted for an update, and a failed up names what was not rolled back', async () => {
+    // This helper of the first `up` ends by a timer, which must not fire between the two lists.
+    await untilEqual(() => h1.docker('ps', '-aqf', `name=${TABLE_HELPER_NAME}`), '')
     const before = await listEngine()
     const missing = { extra: { image: 'not-pulled:1' } }
     const dry = await up(shop('', 'two', missing), '--dry-run', '--json')
