@@ -33,12 +33,20 @@ export const formatSlowest = (results: readonly FileResult[]): string => {
   return ['\nslowest files (total, waiting)', ...lines].join('\n')
 }
 
+const REPEATED_LINES = 20
+
+/** Later failures of a story often follow from its first, and push it out of the end of a log. */
+const listFailures = ({ file, failures }: FileResult): string[] =>
+  failures.map(({ title, detail }, index) => {
+    const isFirstOfSeveral = index === 0 && failures.length > 1
+    const repeated = isFirstOfSeveral ? indent(detail).split('\n', REPEATED_LINES) : []
+    return [`FAIL ${file}: ${title}`, ...repeated].join('\n')
+  })
+
 /** The end of a run's output. Tools parse the very last line. */
 export const formatSummary = (results: readonly FileResult[]): string => {
   const failed = results.filter(({ failures }) => failures.length > 0)
-  const titles = failed.flatMap(({ file, failures }) =>
-    failures.map(({ title }) => `FAIL ${file}: ${title}`),
-  )
+  const titles = failed.flatMap(listFailures)
   const passed = results.reduce((sum, result) => sum + result.passed, 0)
   const skipped = results.flatMap((result) => result.skipped).length
   return [
