@@ -36,6 +36,8 @@ describe('three nodes on one engine', () => {
       peer,
       yml: JSON.stringify({ children: { two: child } }),
     })
+    // A node's age counts from the start of its agent, and this one must be the older.
+    await inside(b, '/me')
     c = await cluster.start('c', { role: 'web', peer: a })
   })
   after(() => cluster[Symbol.dispose]())
