@@ -36,12 +36,14 @@ export const formatSlowest = (results: readonly FileResult[]): string => {
 const REPEATED_LINES = 20
 
 /** Later failures of a story often follow from its first, and push it out of the end of a log. */
-const listFailures = ({ file, failures }: FileResult): string[] =>
-  failures.map(({ title, detail }, index) => {
-    const isFirstOfSeveral = index === 0 && failures.length > 1
+const listFailures = ({ file, failures }: FileResult): string[] => {
+  const first = failures.findIndex(({ isCancelled }) => !isCancelled)
+  return failures.map(({ title, detail }, index) => {
+    const isFirstOfSeveral = index === first && failures.length > 1
     const repeated = isFirstOfSeveral ? indent(detail).split('\n', REPEATED_LINES) : []
     return [`FAIL ${file}: ${title}`, ...repeated].join('\n')
   })
+}
 
 /** The end of a run's output. Tools parse the very last line. */
 export const formatSummary = (results: readonly FileResult[]): string => {

@@ -1,6 +1,11 @@
 import { applySourceMaps } from './source-maps.ts'
 
-export type TestFailure = { title: string; detail: string }
+export type TestFailure = {
+  title: string
+  detail: string
+  /** It never ran to its end, for example because a hook of its suite failed. */
+  isCancelled?: boolean
+}
 export type FileResult = {
   file: string
   passed: number
@@ -66,6 +71,8 @@ export const collectResults = (files: readonly string[]) => {
     if (type === 'test:dequeue') lastStarted = [...lastStarted.slice(0, nesting), name]
     else if (type === 'test:start') suites[nesting] = name
     else if (failure?.kind === 'subtestsFailed') return
+    else if (failure?.kind === 'cancelledByParent')
+      result.failures.push({ title, detail: failure.detail, isCancelled: true })
     else if (failure) result.failures.push({ title, detail: applySourceMaps(failure.detail) })
     else if (isSkipped) result.skipped.push(skipReason ? `${title} (${skipReason})` : title)
     else if (kind !== 'suite') result.passed += 1

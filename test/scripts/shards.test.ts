@@ -175,10 +175,11 @@ describe('a machine without a lab', () => {
 
 test('the end of a log repeats the first failure of a story, which may have caused the others', () => {
   const failures = [
+    { title: 'serves', detail: 'was cancelled', isCancelled: true },
     { title: 'deploys', detail: `the cause\n${'a line of a log\n'.repeat(100)}` },
     { title: 'rolls back', detail: 'a consequence\n'.repeat(100) },
   ]
   const lines = formatSummary([result('a', { failures })]).split('\n')
   assert.match(lines.slice(-30).join('\n'), /^FAIL a: deploys\n +the cause$/m)
-  assert.deepEqual(lines.slice(-2), ['FAIL a: rolls back', '1 passed, 2 failed, 0 skipped'])
+  assert.deepEqual(lines.slice(-2), ['FAIL a: rolls back', '1 passed, 3 failed, 0 skipped'])
 })
