@@ -2,6 +2,7 @@ import { readNodeFile } from '../../connect/nodes/nodes.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
 import type { Progress } from '../../lib/terminal/progress.ts'
 import { pollUntil } from '../../lib/time.ts'
+import { childContainerName } from '../../runtime/labels.ts'
 import {
   parseStatus,
   type ReportedChild,
@@ -37,6 +38,10 @@ export const hasGivenUp = ({ state }: Pick<ReportedChild, 'state'>): boolean => 
 const isDown = ({ state, health }: ReportedChild): boolean =>
   state !== 'done' && (state !== 'running' || (health?.status ?? 'healthy') !== 'healthy')
 
+/** A host also lists its replicas as children, but a failed job says nothing about its node. */
+const isOwnChild = ({ name, container }: ReportedChild): boolean =>
+  container.startsWith(childContainerName(name, ''))
+
 /**
  * Polls a node's children until all have stayed up briefly or `timeoutMs` has passed; with
  * `stopOnFailure`, also until one fails. `down` lists those that are not up, and is empty if the
@@ -57,9 +62,11 @@ export const watchChildren = async (
     const { children = [] } = status ?? {}
     const isSteady = children.length === 0 || now - (upSince ?? now) >= STEADY_MS
     if (upSince !== undefined && isSteady) return { isUp: true, down: [] }
+    const own = children.filter(isOwnChild)
     // A child that has just been restarted is running too, so also look at past failures.
-    const suspects = children.filter((child) => isDown(child) || hasFailed(child))
-    down = suspects.length > 0 ? suspects : children
+    const suspects = own.filter((child) => isDown(child) || hasFailed(child))
+    down = suspects.length > 0 ? suspects : own
+    if (down.length === 0) return undefined
     if (stopOnFailure && down.some(hasFailed)) return { isUp: false, down: down.filter(hasFailed) }
     // Such a child is not restarted, so there is no point in waiting.
     if (down.some(hasGivenUp)) return { isUp: false, down: down.filter(hasGivenUp) }

@@ -72,7 +72,11 @@ const fullFile = (receiverUrl: string) => {
         TICK,
         new URL(receiverUrl).host.replace(':', '/'),
       ]),
-      broken: job('0 0 29 2 *', ['sh', '-c', 'echo no luck; exit 3']),
+      broken: {
+        ...job('0 0 29 2 *', ['sh', '-c', 'echo no luck; exit 3']),
+        // Its failure must not fail the `host add` that upgrades this host.
+        deploy: { placement: { constraints: ['node.hostname == h2'] } },
+      },
     },
     networks,
     // Only the old version ever copies the archive.
