@@ -19,14 +19,10 @@ import { type CustodyOptions, createCustodyContext } from './custody-context.ts'
 import { createCustodyRequests } from './custody-requests.ts'
 import { listDuties, performDuty } from './handover-duties.ts'
 import { commitMove, updateMove } from './move.ts'
-import {
-  type Absence,
-  findFailoverTime,
-  listSuccessors,
-  planSeries,
-  trackAbsences,
-} from './plan-standby.ts'
-import { commitPromotion, promote, sendCopy, updateSeries } from './standby.ts'
+import { type Absence, findFailoverTime, trackAbsences } from './plan-failover.ts'
+import { listSuccessors, planSeries } from './plan-standby.ts'
+import { commitPromotion, promote } from './promotion.ts'
+import { sendCopy, updateSeries } from './standby.ts'
 import { createVolumeTasks } from './volume-tasks.ts'
 
 const NEVER = Number.POSITIVE_INFINITY

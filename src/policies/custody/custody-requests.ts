@@ -7,9 +7,10 @@ import { handoverCodec } from '../../scheduler/records/kinds.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
 import { DEFAULT_CONSISTENCY } from '../../spec/service/standby.ts'
 import type { CustodyContext } from './custody-context.ts'
-import { planImport } from './handover-duties.ts'
+import { planImport } from './import.ts'
 import { beginMove, findMoveObstacle, runMove } from './move.ts'
-import { promote, requirePromotable, toSnapshotRequest } from './standby.ts'
+import { promote, requirePromotable } from './promotion.ts'
+import { toSnapshotRequest } from './standby.ts'
 import type { createVolumeTasks } from './volume-tasks.ts'
 
 /** What a user can ask of a host's volumes. Each throws SchedulerError, or returns the id of what it has begun. */

@@ -1,4 +1,4 @@
-// Which series of standby copies this host keeps up, and when a copy here takes over by itself. Pure.
+// Which series of standby copies this host keeps up. Pure.
 
 import {
   findStandbyPolicy,
@@ -12,8 +12,6 @@ import {
   type StandbySeries,
   volumeNames,
 } from '../../scheduler/custody/records.ts'
-import type { HostedSeries } from '../../scheduler/custody/standby-series.ts'
-import { quorumMargin } from '../../scheduler/liveness.ts'
 import { volumeKey } from '../../scheduler/state.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
 import { isLost } from '../../scheduler/volumes/lost-volumes.ts'
@@ -109,41 +107,4 @@ const chooseStandbyHost = (
   const error =
     candidates.length === 0 ? `there is no host ${wanted}` : checkMovable(state, services)
   return error ? { error } : chooseTarget(view, services, candidates)
-}
-
-/** What this host has seen of another that is away. */
-export type Absence = {
-  /** When it was first missed, in Unix ms. */
-  lostAt: number
-  /** Since when a majority has been without it, on the monotonic clock. */
-  outvotedSince: number | undefined
-}
-
-/** A host may go on serving without its node, or while this one is cut off, so neither counts as its loss. */
-export const trackAbsences = (
-  previous: ReadonlyMap<string, Absence>,
-  { liveness }: ClusterView,
-  { now, clock }: { now: number; clock: number },
-): Map<string, Absence> =>
-  new Map(
-    [...(quorumMargin(liveness) > 0 ? liveness : [])]
-      .filter(([, state]) => state !== 'up' && state !== 'unattended')
-      .map(([id, state]) => {
-        const { lostAt = clock, outvotedSince = now } = previous.get(id) ?? {}
-        const isOutvoted = state === 'down' || state === 'fenced'
-        return [id, { lostAt, outvotedSince: isOutvoted ? outvotedSince : undefined }]
-      }),
-  )
-
-/** When the copy is to be promoted, on the monotonic clock. A majority without one host means three hosts or more. */
-export const findFailoverTime = (
-  { self, state }: ClusterView,
-  { to, copy, volumes, isEnded }: HostedSeries,
-  absence: Absence | undefined,
-): number | undefined => {
-  if (to !== self || !copy || isEnded || absence?.outvotedSince === undefined) return undefined
-  const failover = findStandbyPolicy(state, volumes)?.failover
-  return failover && absence.lostAt - copy.takenAt <= failover.max_loss
-    ? absence.outvotedSince + failover.after
-    : undefined
 }
