@@ -46,6 +46,9 @@ export const AUTOSCALE_CAPABILITY = 'autoscale'
 /** The host moves and copies volumes, and starts nothing on one that was handed over. */
 export const CUSTODY_CAPABILITY = 'custody'
 
+/** The host keeps the protection of a volume apart from its services, and restores volumes as a set. */
+export const RECOVERY_CAPABILITY = 'recovery'
+
 /** The host stops and restarts its replicas on request, and records the queue of a rollback. */
 export const LIFECYCLE_CAPABILITY = 'lifecycle'
 
@@ -78,6 +81,7 @@ const CAPABILITIES: Readonly<Record<string, Capability>> = {
     feature: 'moving or copying volumes',
     isNeededBy: (spec) => spec.standby !== undefined,
   },
+  [RECOVERY_CAPABILITY]: { feature: 'copying or restoring on request', isNeededBy: () => false },
   [LIFECYCLE_CAPABILITY]: { feature: 'stops and restarts by the host', isNeededBy: () => false },
   templates: {
     feature: 'x-serfnode.templates',
