@@ -22,7 +22,6 @@ describe('automatic failover', () => {
       const end = sim.inject(fault, 'h1')
       await sim.servesOn('', 10_000)
       await sim.run(FAILOVER.after - 10_000)
-      sim.ledger.mayLag = true
       await sim.servesOn('h2', 30_000)
       sim.inject('restart of the agent', 'h1')
       await sim.run(5_000)
@@ -79,7 +78,6 @@ describe('automatic failover', () => {
       await sim.until(() => sim.host('h3').view?.state.volumes.has(volumeKey('h3', 'data')))
       await sim.run(5_000)
       if (fate !== 'stays up') sim.host('h3').kill()
-      sim.ledger.mayLag = true
       await sim.servesOn('h2', 150_000)
       if (fate === 'boots alone') sim.boot('h3')
       await sim.run(25_000)

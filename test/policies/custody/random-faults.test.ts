@@ -56,7 +56,6 @@ describe('under random faults', () => {
     test(`automatic failovers delete no row, and never let two hosts serve (seed ${seed})`, async () => {
       const db = withStandby({ failover: FAILOVER }, volumes)
       const sim = await simulateCustody({ db }, { hosts: hosts + 1, seed })
-      sim.ledger.mayLag = true
       await runRandomSteps(sim, { longestMs: FAILOVER.after + 8_000 })
     })
   }

@@ -158,6 +158,7 @@ export const simulateCustody = async (
 
   await run(1_000)
   sim.up('h1', services)
+  ledger.maxLoss = services['db']?.standby?.failover?.max_loss ?? 0
   await run(11_000)
   return {
     ...sim,
@@ -176,10 +177,14 @@ export const simulateCustody = async (
       ask(from, (custodian, view) => custodian.move(view, `shop/${service}`, to)),
     /** Resolves to the reason if it is refused. */
     promote: (id: string): Promise<string | undefined> => {
-      Object.assign(ledger, { mayLag: true, maySplit: true })
+      ledger.promotions++
+      const refuse = (error: unknown): string => {
+        if (!record(id).promotions?.length) ledger.promotions--
+        return String(error)
+      }
       return ask(id, (custodian, view) => {
         const series = listCurrentSeries(view.state).findLast(({ to, copy }) => to === id && copy)
-        return custodian.promote(view, series?.id ?? '').then(() => undefined, String)
+        return custodian.promote(view, series?.id ?? '').then(() => undefined, refuse)
       })
     },
     importOn: (id: string, rows: bigint, volume = 'data'): void => {
@@ -218,9 +223,11 @@ export const simulateCustody = async (
       // A step that has failed is repeated after up to five minutes.
       for (const end = sim.time.now + 330_000; ; ) {
         const unsteady = await listUnsteadyRecords()
-        if (unsteady.length === 0 && isSettled()) return sim.where('db')[0]!
+        if (unsteady.length === 0 && isSettled()) break
         assert.ok(sim.time.now < end, `no rest: ${unsteady}\n${describeHosts()}`)
       }
+      Object.assign(ledger, { promotions: 0, mayLag: false, maySplit: false })
+      return sim.where('db')[0]!
     },
   }
 }
