@@ -40,6 +40,7 @@ const CURRENT_COMMANDS = {
   'volume rm': async () => (await import('./commands/cluster/volume.ts')).volumeRm,
   'volume export': async () => (await import('./commands/cluster/volume-archives.ts')).volumeExport,
   'volume import': async () => (await import('./commands/cluster/volume-archives.ts')).volumeImport,
+  'volume copy': async () => (await import('./commands/cluster/volume.ts')).volumeCopy,
   'volume accept': async () => (await import('./commands/cluster/volume.ts')).volumeAccept,
   'volume forget': async () => (await import('./commands/cluster/volume.ts')).volumeForget,
   token: async () => (await import('./commands/cluster/token.ts')).token,

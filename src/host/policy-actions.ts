@@ -40,6 +40,7 @@ export const createPolicyActions = ({
     custody: {
       move: ({ service, host }) => editCustody(({ move }, view) => move(view, service, host)),
       cancel: ({ id }) => editCustody(({ cancel }) => cancel(id)),
+      copy: async ({ id, force }) => (await custodian()).copy(await syncedView(), id, force),
       promote: async ({ id, dry_run }) =>
         (await custodian()).promote(await syncedView(), id, dry_run),
       snapshot: async ({ volume }, signal) =>

@@ -15,6 +15,7 @@ import {
   type ServiceSpec,
 } from '../spec/service/service-spec.ts'
 import { canRollBack, withNetworks } from './addresses/plan-edits.ts'
+import { recordProtection, withStandbyOf } from './custody/protection.ts'
 import { checkDataLoss } from './data-locality.ts'
 import { isServingFirstVersion } from './held-update.ts'
 import { bindRuns } from './jobs/bind-runs.ts'
@@ -66,6 +67,7 @@ export const applyProject = (
 ): NewRelease[] => {
   const edits = planProject(table, view, project, spec, options)
   writeEdits(table, view.self, withPendingRestarts(edits, view))
+  recordProtection(table, view.state, project, Object.values(spec.services))
   return recordReleases(table, view, edits, options.user)
 }
 
@@ -149,7 +151,7 @@ export const rollbackService = (
   }
   const target = findRollbackTarget(serviceKey, current, view.state, release)
   if ('obstacle' in target) throw new SchedulerError('conflict', target.obstacle)
-  const { spec, home } = target
+  const [spec, { home }] = [withStandbyOf(current.spec, target.spec), target]
   if (spec.version !== (expectedVersion ?? spec.version)) {
     throw new SchedulerError('conflict', `${serviceKey} has changed meanwhile; check it and retry`)
   }

@@ -38,7 +38,7 @@ export const withoutCluster = ({ projects, hostSpecs }: ClusterState): ClusterSt
   notices: new Map(),
   runLogs: new Map(),
   volumes: new Map(),
-  custody: { handovers: [], done: new Set(), hosts: new Map() },
+  custody: { handovers: [], done: new Set(), hosts: new Map(), protections: new Map() },
   schedules: new Map(),
   autoscalers: new Map(),
   histories: new Map(),

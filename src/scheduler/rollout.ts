@@ -4,6 +4,7 @@
 import { siblingServiceKey } from '../lib/replica-key.ts'
 import type { ReplicaFailure } from '../runtime/replicas/replica-report.ts'
 import { isJob } from '../spec/service/service-spec.ts'
+import { withStandbyOf } from './custody/protection.ts'
 import { findGroupProgress } from './groups/group-rollout.ts'
 import { hasFailed } from './jobs/run-status.ts'
 import {
@@ -120,13 +121,13 @@ const completeRollout = (service: ServiceRecord): ServiceRecord => {
   }
 }
 
-/** Keeps the current replica count. Undefined if no earlier version ever converged. */
+/** Keeps the current replica count and standby. Undefined if no earlier version ever converged. */
 const rollBack = (service: ServiceRecord, failure: ReplicaFailure): ServiceRecord | undefined => {
   const { rollbackTarget, rollbackHome = service.home, ...rest } = service
   return (
     rollbackTarget && {
       ...rest,
-      spec: { ...rollbackTarget, replicas: service.spec.replicas },
+      spec: { ...withStandbyOf(service.spec, rollbackTarget), replicas: service.spec.replicas },
       home: rollbackHome,
       converged: true,
       rolloutFailure: failure,

@@ -1,8 +1,10 @@
 // Moves, standby copies and superseded volumes in the response of `GET /v1/hosts`. Hosts are given by id.
 
 import type { InferReadonly } from '../lib/described-schemas.ts'
-import { findStandbyPolicy, listUsers } from '../scheduler/custody/data-unit.ts'
+import { stableHash } from '../lib/hash.ts'
+import { findProtection, findStandbyPolicy, listUsers } from '../scheduler/custody/data-unit.ts'
 import { findHandover, findOpenHandover, isDoneOn } from '../scheduler/custody/handovers.ts'
+import { findBindingPolicy, listCommitments } from '../scheduler/custody/protection.ts'
 import { type DataMove, type Handover, volumeNames } from '../scheduler/custody/records.ts'
 import { type HostedSeries, listCurrentSeries } from '../scheduler/custody/standby-series.ts'
 import type { ClusterState } from '../scheduler/state.ts'
@@ -14,6 +16,8 @@ type TransferView = Pick<MoveView, 'id' | 'volumes' | 'services' | 'from'>
 export type MoveView = CustodyView['moves'][number]
 
 export type StandbyView = CustodyView['standbys'][number]
+
+export type ProtectionView = NonNullable<CustodyView['protections']>[number]
 
 export type HandoverView = CustodyView['handovers'][number]
 
@@ -45,18 +49,20 @@ export const toCustodyView = (state: ClusterState): CustodyView => {
   }
   const toStandby = (series: HostedSeries): StandbyView | [] => {
     const { from, to, at, copy, error, volumes } = series
-    const policy = findStandbyPolicy(state, volumes)
-    if (!policy) return []
+    const policy = findBindingPolicy(state, from, volumes)
+    if (!policy || listUsers(state, volumes).length === 0) return []
     return {
       ...describe(series, from),
       to,
       since: toIso(at),
       max_age_ms: policy.max_age,
       failover: policy.failover !== undefined,
+      relaxing: listCommitments(state, from, volumes).some(({ relaxing }) => relaxing) || undefined,
       copy: copy && {
         taken: toIso(copy.takenAt),
         sent_bytes: copy.sentBytes,
         pause_ms: copy.pauseMs,
+        final: copy.isFinal || undefined,
       },
       error: state.custody.hosts.get(to ?? '')?.errors[series.id] ?? error,
     }
@@ -79,12 +85,35 @@ export const toCustodyView = (state: ClusterState): CustodyView => {
     }
   }
   return {
+    protections: listProtections(state),
     moves: [...state.custody.hosts].flatMap(([from, { moves }]) =>
       state.hosts.has(from) ? moves.map((move) => toMove(move, from)) : [],
     ),
     standbys: listCurrentSeries(state).flatMap(toStandby),
     handovers: state.custody.handovers.flatMap(toHandover),
   }
+}
+
+/** Also those of projects that are down. */
+const listProtections = (state: ClusterState): ProtectionView[] => {
+  const names = [
+    ...state.custody.protections.keys(),
+    ...[...state.services.values()].flatMap(({ spec }) =>
+      spec.standby ? spec.placement.volumes : [],
+    ),
+  ]
+  return [...new Set(names)].flatMap((name) => {
+    const policy = findStandbyPolicy(state, [{ name }]) ?? findProtection(state, name)?.standby
+    if (!policy) return []
+    const { every, host, failover } = policy
+    return {
+      volume: name,
+      every_ms: every,
+      host,
+      failover: failover && { after_ms: failover.after, max_loss_ms: failover.max_loss },
+      hash: stableHash(policy),
+    }
+  })
 }
 
 const isLatest = (state: ClusterState, handover: Handover): boolean =>

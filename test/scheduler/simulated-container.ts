@@ -17,6 +17,8 @@ export type SimulatedContainer = {
   addresses?: SimulatedAddresses
   mounts?: VolumeMount[]
   isStopped?: boolean
+  /** In Unix ms. */
+  stoppedAt?: number
   /** Set once it is being removed. Until then it stays up, and writes to its volumes. */
   exitsAt?: number
 }
@@ -38,7 +40,9 @@ export const toReport = (container: SimulatedContainer, now: number): ReplicaRep
       container: '',
       image,
       state,
-      since: '2027-01-15T08:00:00Z',
+      since: container.stoppedAt
+        ? new Date(container.stoppedAt).toISOString()
+        : '2027-01-15T08:00:00Z',
       restarts: 0,
       warnings: [],
       ...(isReady &&

@@ -227,7 +227,7 @@ export const createSimulatedHost = (
       host.engine.resume()
       isSaving = false
       for (const container of host.containers.values()) {
-        container.upAt = undefined
+        if (!container.isStopped) container.upAt = undefined
         const { run } = container
         if (run && isRunning(run, time.now)) run.endsAt = undefined
       }

@@ -3,6 +3,7 @@ import {
   PromotionBodySchema,
   TransferBodySchema,
   VolumeBodySchema,
+  VolumeCopyBodySchema,
   VolumeImportBodySchema,
   VolumeMoveBodySchema,
 } from '../schema/requests.ts'
@@ -37,6 +38,14 @@ export const custodyRoutes: readonly Route[] = [
     ...describeAction('cancel', 'Gives up a move from this host.'),
     body: { schema: TransferBodySchema },
     handle: (request, body) => respond(requireProjects(request).custody.cancel(body)),
+  }),
+  routeWithBody({
+    ...describeAction(
+      'copy',
+      'Renews a standby copy from this host, and answers when it is complete.',
+    ),
+    body: { schema: VolumeCopyBodySchema },
+    handle: (request, body) => respond(requireProjects(request).custody.copy(body)),
   }),
   routeWithBody({
     ...describeAction('promote', 'Starts the services of a lost host on the standby copy here.'),

@@ -69,6 +69,7 @@ export const components = {
   VolumeImport: requests.VolumeImportBodySchema,
   VolumeName: requests.VolumeBodySchema,
   Promotion: requests.PromotionBodySchema,
+  VolumeCopy: requests.VolumeCopyBodySchema,
   TransferId: requests.TransferBodySchema,
   TransferResult: projects.TransferResultSchema,
   Kv: projects.KvSchema,

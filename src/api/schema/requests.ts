@@ -189,6 +189,13 @@ export const VolumeMoveBodySchema = v.strictObject({
   host: v.optional(described(ShortStringSchema, 'Default: one that fits.')),
 })
 
+export const VolumeCopyBodySchema = v.strictObject({
+  id: described(TransferIdSchema, 'That of an entry of `custody.standbys` in `/v1/hosts`.'),
+  force: v.optional(
+    described(v.boolean(), 'Also if the service is not ready, or its data looks wiped.'),
+  ),
+})
+
 export const TransferBodySchema = v.strictObject({ id: TransferIdSchema })
 
 export const PromotionBodySchema = v.strictObject({

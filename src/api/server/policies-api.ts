@@ -15,6 +15,7 @@ export type PoliciesApi = {
 export type CustodyApi = {
   move(request: ApiBody<'VolumeMove'>): Promise<string>
   cancel(request: ApiBody<'TransferId'>): Promise<undefined>
+  copy(request: ApiBody<'VolumeCopy'>): Promise<string>
   promote(request: ApiBody<'Promotion'>): Promise<string | undefined>
   snapshot(request: ApiBody<'VolumeName'>, signal: AbortSignal): Promise<string>
   import(request: ApiBody<'VolumeImport'>): Promise<string>

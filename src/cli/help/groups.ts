@@ -29,7 +29,7 @@ export const HELP_GROUPS: readonly HelpGroup[] = [
       [['rebalance', 'what-if'], 'spread the replicas; simulate a dead host'],
       [['token', 'keys', 'kv'], 'the join token, gossip keys and shared values'],
       [['context ls'], 'list the Docker contexts'],
-      [['move', 'promote'], 'move a service with its data; use its standby'],
+      [['move', 'promote', 'volume copy'], 'move data; use or renew its standby copy'],
       [['volume ls', 'volume rm'], 'list volumes and copies; delete an old one'],
       [['volume export', 'volume import'], 'write or read a tar archive'],
       [['volume accept', 'volume forget'], 'start without the standby; start empty'],

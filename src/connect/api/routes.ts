@@ -35,7 +35,7 @@ export type GetRoutes = WatchRoutes & {
   '/v1/usage': ApiBody<'Usage'>
 }
 
-export type VolumeAction = 'accept' | 'cancel' | 'import' | 'move' | 'promote' | 'snapshot'
+export type VolumeAction = 'accept' | 'cancel' | 'copy' | 'import' | 'move' | 'promote' | 'snapshot'
 
 type PathWithoutResponse =
   | `/v1/${'drain' | 'undrain' | 'events' | 'kv' | 'rebalance' | 'settings'}`

@@ -23,6 +23,7 @@ import { needsHostNetworking, removeHostNetworking } from '../hosts/host-network
 import { HOST_NODE } from '../hosts/host-node.ts'
 import { listIdleHostData, removeHost, removeReplicas } from '../hosts/remove-host.ts'
 import { listOneOffs, removeOneOffs } from '../one-off/one-offs.ts'
+import { takeLastCopies } from '../volumes/copy-now.ts'
 import { forgetVolumes } from '../volumes/forget-volumes.ts'
 import {
   isInVolumeScope,
@@ -67,12 +68,21 @@ export const downProject = async (
       select &&
         listExistingServices(docker, host, name).then((all) => selectServices(all, select, flags)),
       listClusterNetworks(name, { docker, host }),
+      volumes ? undefined : host?.hosts(),
     ])
   // A stopped node would bring the services back at its next start.
-  const [names, networks] = await (host ? withStartedNode(node, host, survey) : survey())
+  const [names, networks, placement] = await (host ? withStartedNode(node, host, survey) : survey())
   if (host) {
     const progress = createProgress(context.err)
     await removeServices(name, names, { host, progress, context, timeoutS: flags.timeout })
+    const isRemoved = ([project, service]: readonly [string, string]): boolean =>
+      project === name && (names?.includes(service) ?? true)
+    if (placement)
+      await takeLastCopies(
+        { local: host, placement },
+        ({ services }) => services.map(splitServiceKey).some(isRemoved),
+        context,
+      )
   }
   await removeStrayAnchors(name, names, { docker, host })
   if (host) {

@@ -1,5 +1,11 @@
 import type { HostClient } from '../../connect/api/host-client.ts'
+import { toServiceKey } from '../../lib/replica-key.ts'
+import { printable } from '../../lib/terminal/printable.ts'
+import type { StandbyView } from '../../views/custody-view.ts'
 import type { StreamingContext } from '../context.ts'
+import { takeLastCopies } from '../volumes/copy-now.ts'
+import { findHostView } from '../volumes/host-access.ts'
+import { moveAllData } from '../volumes/move-service.ts'
 import { setHostDrained } from './follow-moves.ts'
 
 /** Resolves to the exit code. */
@@ -10,7 +16,26 @@ export const drainHost = async (
   context: StreamingContext,
 ): Promise<number> => {
   await setHostDrained(host, name, true, context)
-  if (!withData) return 0
-  const { moveAllData } = await import('../volumes/move-service.ts')
-  return (await moveAllData(host, name, context)) ? 0 : 1
+  const isComplete = !withData || (await moveAllData(host, name, context))
+  await copyRemainingData(host, name, context)
+  return isComplete ? 0 : 1
+}
+
+const copyRemainingData = async (
+  local: HostClient,
+  name: string,
+  context: StreamingContext,
+): Promise<void> => {
+  const placement = await local.hosts()
+  const host = findHostView(placement, name)
+  const isOnHost = ({ from }: StandbyView): boolean => from === host.id
+  await takeLastCopies({ local, placement }, isOnHost, context)
+  const copied = placement.custody?.standbys.filter(isOnHost).flatMap(({ services }) => services)
+  const running = placement.replicas
+    .filter((each) => each.host === host.id && each.status?.state === 'running' && !each.run)
+    .map(({ project, service }) => toServiceKey(project, service))
+    .filter((key) => copied?.includes(key))
+  if (running.length === 0) return
+  const advice = `later writes on ${host.name} are not in the copy; to lose none, before you switch it off: serfnode stop ${[...new Set(running)].join(' ')}`
+  context.err.line(printable(advice))
 }

@@ -41,6 +41,7 @@ export const createReplicaControl = (cluster: ClusterEngines, context: Operation
   return {
     context,
     node,
+    placement: cluster.placement,
     engines,
     isPartial,
 

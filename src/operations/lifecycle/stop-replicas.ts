@@ -2,9 +2,11 @@
 // the containers, after it has asked the host to keep the replicas stopped.
 import { constants } from 'node:os'
 import { isDockerError } from '../../drivers/docker/errors.ts'
+import { toServiceKey } from '../../lib/replica-key.ts'
 import { ignoreNotFound } from '../../runtime/remove-container.ts'
 import { isFinalState } from '../../spec/task/status.ts'
 import { listEngineContainers, type ProjectContainer } from '../containers/project-containers.ts'
+import { takeLastCopies } from '../volumes/copy-now.ts'
 import { awaitReplicas } from './await-replicas.ts'
 import { attemptEach, type ReplicaControl, withoutProblems } from './replica-control.ts'
 import {
@@ -32,7 +34,7 @@ const REPORT_TIMEOUT_MS = 60_000
 
 const { SIGINT, SIGQUIT, SIGTERM, SIGKILL } = constants.signals
 
-/** Dependents first. They stay stopped until `start` or `up`. */
+/** Dependents first. They stay stopped until `start` or `up`, and their standby copies are renewed. */
 export const stopReplicas = async (
   control: ReplicaControl,
   targets: readonly ReplicaTarget[],
@@ -49,6 +51,16 @@ export const stopReplicas = async (
     problems.push(...(await confirmStops(control, group, failures.flat())))
     for (const target of withoutProblems(group, problems)) onDone?.(target)
   }
+  const { node: local, placement, context } = control
+  const stopped = withoutProblems(targets, problems).map(({ project, service }) =>
+    toServiceKey(project, service),
+  )
+  if (local && placement)
+    await takeLastCopies(
+      { local, placement },
+      ({ services }) => services.some((key) => stopped.includes(key)),
+      context,
+    )
   return problems
 }
 

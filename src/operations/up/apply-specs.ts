@@ -20,6 +20,8 @@ type StoreOptions = ApplyOptions & {
   hasReplicas: boolean
   user?: string
   settings?: Partial<ProjectSettings>
+  /** Called once the node has the specs, before any wait. */
+  onStored?(): Promise<void>
 }
 
 /** All services of the project, and the releases that were made unless the node is an older one. */
@@ -57,10 +59,13 @@ const storeAndStart = async (
   options: StoreOptions,
   { host, progress, context }: ServiceDeps,
 ): Promise<Applied> => {
+  let stored: Promise<void> | undefined
   let released: Applied['released']
   async function* noteReleases(states: AsyncIterable<ProjectProgress>) {
     for await (const state of states) {
       released ??= state.released
+      stored ??= options.onStored?.()
+      await stored
       yield state
     }
   }

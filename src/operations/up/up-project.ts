@@ -12,6 +12,7 @@ import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import type { PlacementView } from '../../views/placement-view.ts'
 import type { ServiceView } from '../../views/service-view.ts'
 import type { OperationContext } from '../context.ts'
+import type { ServiceDeps } from '../down/remove-services.ts'
 import { awaitCluster } from '../hosts/await-cluster.ts'
 import { ensureHostNode } from '../hosts/host-node.ts'
 import type { ClusterConnection } from '../images/cluster-images.ts'
@@ -30,6 +31,7 @@ import { type ApplyOptions, applySpecs } from './apply-specs.ts'
 import type { UpOptions } from './options.ts'
 import { createOrphanRemover } from './orphans.ts'
 import type { ProjectSettings } from './project-settings.ts'
+import { describeProtectionChanges } from './protection-changes.ts'
 import { disownAnonymousVolumes } from './renew-volumes.ts'
 import { resolveUp } from './resolve-up.ts'
 import type { SpecConverter } from './service-specs.ts'
@@ -114,6 +116,20 @@ const connect = async (
   return { host, cluster: await awaitCluster(host) }
 }
 
+const reportProtection = async (
+  specs: Specs,
+  before: PlacementView,
+  { host, progress, context }: ServiceDeps,
+): Promise<void> => {
+  const [all, previous] = [Object.values(specs), before.custody?.protections ?? []]
+  if (previous.length === 0 && !all.some(({ standby }) => standby)) return
+  const { protections = [] } = (await host.hosts()).custody ?? {}
+  const volumes = all.flatMap(({ placement }) => placement.volumes)
+  progress.done()
+  for (const line of describeProtectionChanges(volumes, previous, protections))
+    context.err.line(printable(line))
+}
+
 export const applyUp = async (
   { project, host, cluster, specs, settings, orphans, hasReplicas }: PreparedUp,
   options: ApplyOptions,
@@ -126,6 +142,7 @@ export const applyUp = async (
     ...options,
     hasReplicas,
     settings,
+    onStored: () => reportProtection(specs, cluster, deps),
     ...(keepsReleases(cluster) && describeCaller(context)),
   }
   const { services, released } = await applySpecs(project.name, specs, request, deps)

@@ -11,19 +11,23 @@ export const acceptVolume = async (
   context: OperationContext,
 ): Promise<string> => {
   const cluster = await openVolumeCluster(context)
-  const { moves = [], standbys = [] } = cluster.placement.custody ?? {}
-  const transfer = [...moves.filter(isUnderWay), ...standbys].find(
-    ({ to, volumes }) => to && volumes.includes(name),
-  )
+  const { moves = [], standbys = [], handovers = [] } = cluster.placement.custody ?? {}
+  const hasVolume = ({ to, volumes }: { to?: string | undefined; volumes: readonly string[] }) =>
+    to && volumes.includes(name)
+  // Until its first copy, the new host of a volume does not know who has the one from before.
+  const handover = handovers.findLast(hasVolume)
+  const transfer =
+    [...moves.filter(isUnderWay), ...standbys].find(hasVolume) ??
+    (handover && { ...handover, from: handover.to, to: undefined })
   if (!transfer)
     throw new CommandError('conflict', `no volume ${name} has a standby copy or is being moved`, {
       hint: 'see what the replicas wait for with: serfnode ps',
     })
   const [from = '', to] = [transfer.from, transfer.to].map((id) =>
-    nameOfHost(cluster.placement, id),
+    id === undefined ? 'another host' : nameOfHost(cluster.placement, id),
   )
   const access = await openHostAccess(cluster, transfer.from)
-  const consequence = `${transfer.services.join(', ')} will start on ${from}; if ${to} has taken over, both serve until they meet, and then what was written on ${from} is set aside`
+  const consequence = `${transfer.services.join(', ')} will start on ${from}; if ${to} has taken over or does so later, both serve until they meet, and then what was written on ${from} is set aside`
   await consent(consequence)
   await access.request('accept', { volume: name })
   return from

@@ -1,28 +1,24 @@
 // Moves, copies and hands over the volumes of one host. After each pass of the scheduler it finds
 // what the records ask of this host, so whatever a crash has interrupted is finished or undone.
 
-import { findStandbyPolicy } from '../../scheduler/custody/data-unit.ts'
-import { usesVolume } from '../../scheduler/custody/handovers.ts'
 import { currentSession, hasHeardFrom } from '../../scheduler/custody/holds.ts'
-import {
-  type DataMove,
-  isUnfinished,
-  type StandbySeries,
-  volumeNames,
-} from '../../scheduler/custody/records.ts'
+import { type DataMove, isUnfinished, volumeNames } from '../../scheduler/custody/records.ts'
 import { listCurrentSeries } from '../../scheduler/custody/standby-series.ts'
 import { quorumMargin } from '../../scheduler/liveness.ts'
+import { updateRecord } from '../../scheduler/records/define-record.ts'
+import { protectionCodec } from '../../scheduler/records/kinds.ts'
 import { hostName } from '../../scheduler/state.ts'
-import { type ClusterView, isWorking } from '../../scheduler/view.ts'
+import type { ClusterView } from '../../scheduler/view.ts'
 import { parseCopyName } from '../../spec/service/volume-copies.ts'
 import { type CustodyOptions, createCustodyContext } from './custody-context.ts'
 import { createCustodyRequests } from './custody-requests.ts'
 import { listDuties, performDuty } from './handover-duties.ts'
 import { commitMove, updateMove } from './move.ts'
+import { listObsoleteProtections, planCommitments } from './plan-commitments.ts'
 import { type Absence, findFailoverTime, trackAbsences } from './plan-failover.ts'
-import { listSuccessors, planSeries } from './plan-standby.ts'
+import { planSeries } from './plan-standby.ts'
 import { commitPromotion, promote } from './promotion.ts'
-import { sendCopy, updateSeries } from './standby.ts'
+import { offerCopy } from './standby.ts'
 import { createVolumeTasks } from './volume-tasks.ts'
 
 const NEVER = Number.POSITIVE_INFINITY
@@ -63,6 +59,7 @@ export const createCustodian = (options: CustodyOptions) => {
         Object.entries(own.errors).filter(([id]) => open.some((each) => each.id === id)),
       ),
     }))
+    context.edit((own) => planCommitments(view, own, table.now()))
   }
 
   const resumeMove = (view: ClusterView, move: DataMove): number => {
@@ -75,45 +72,6 @@ export const createCustodian = (options: CustodyOptions) => {
     const error = `${hostName(view.state, self)} or its node has restarted`
     if (hasHeardFrom(view, self, move)) updateMove(context, id, { phase: 'failed', error })
     return NEVER
-  }
-
-  const findCopyObstacle = (view: ClusterView, id: string): string | undefined => {
-    const { standbys, moves } = context.own()
-    const series = standbys.find((each) => each.id === id)
-    if (!series?.to || series.isEnded || listSuccessors(standbys, series).length > 0)
-      return 'its volume is gone, or has another copy now'
-    const moving = volumeNames(moves.filter(isUnfinished).flatMap(({ volumes }) => volumes))
-    if (series.volumes.some(({ name }) => moving.includes(name))) return 'the volume is being moved'
-    if (!findStandbyPolicy(view.state, series.volumes)) return 'its services were removed'
-    return isWorking(view, series.to) && hasHeardFrom(view, self, series)
-      ? undefined
-      : `${hostName(view.state, series.to)} does not answer`
-  }
-
-  const offerCopy = (view: ClusterView, series: StandbySeries): number => {
-    const { id, to, volumes, copy } = series
-    const policy = findStandbyPolicy(view.state, volumes)
-    if (to === undefined || !policy) return NEVER
-    const dueInMs = (copy?.takenAt ?? 0) + policy.every - table.now()
-    // A longer wait means that the clock was set back.
-    if (dueInMs > 0 && dueInMs <= policy.every) return now() + dueInMs
-    const onError = (error: string): void => updateSeries(context, id, { error })
-    const obstacle =
-      findCopyObstacle(view, id) ?? (tasks.isActive(id) ? undefined : findUnreadyUser(view, series))
-    if (obstacle) {
-      onError(obstacle)
-      return NEVER
-    }
-    const run = (signal: AbortSignal) => sendCopy(context, { ...series, to }, policy, signal)
-    return tasks.offer(
-      {
-        key: id,
-        volumes: volumeNames(volumes),
-        run,
-        findObstacle: (next) => findCopyObstacle(next, id),
-      },
-      onError,
-    )
   }
 
   const offerFailovers = (view: ClusterView): number[] =>
@@ -166,6 +124,8 @@ export const createCustodian = (options: CustodyOptions) => {
     update: (view: ClusterView): number => {
       absences = trackAbsences(absences, view, { now: now(), clock: table.now() })
       updateOwnRecord(view)
+      for (const name of listObsoleteProtections(view))
+        updateRecord(table, protectionCodec, name, undefined)
       tasks.abortObstructed(view)
       const { moves, standbys } = context.own()
       const wakeTimes = [
@@ -174,27 +134,11 @@ export const createCustodian = (options: CustodyOptions) => {
         ...resumePromotions(),
         ...offerDuties(view),
         ...offerFailovers(view),
-        ...standbys.map((series) => offerCopy(view, series)),
+        ...standbys.map((series) => offerCopy(context, tasks, view, series)),
         ...offerCleanup(view),
       ]
       return Math.min(...wakeTimes) - now()
     },
     ...createCustodyRequests(context, tasks),
   }
-}
-
-/** A database that is being initialized, or cannot open its files, must not replace a good copy. */
-const findUnreadyUser = (
-  { slots }: ClusterView,
-  { volumes }: StandbySeries,
-): string | undefined => {
-  const users = slots.filter(
-    (slot) =>
-      !slot.run && slot.service.spec.standby && volumes.some((volume) => usesVolume(slot, volume)),
-  )
-  const unready = users.find(({ owner }) => {
-    const { serves, status } = owner?.claim.report ?? {}
-    return serves !== 'ready' && !['done', 'stopped', 'paused'].includes(status?.state ?? '')
-  })
-  return unready && `${unready.serviceKey} is not ready`
 }

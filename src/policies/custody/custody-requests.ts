@@ -11,7 +11,7 @@ import type { CustodyContext } from './custody-context.ts'
 import { planImport } from './import.ts'
 import { runMove } from './move.ts'
 import { promote, requirePromotable } from './promotion.ts'
-import { toSnapshotRequest } from './standby.ts'
+import { copyOnRequest, toSnapshotRequest } from './standby.ts'
 import type { createVolumeTasks } from './volume-tasks.ts'
 
 /** What a user can ask of a host's volumes. Each throws SchedulerError, or returns the id of what it has begun. */
@@ -42,6 +42,8 @@ export const createCustodyRequests = (
       if (!tasks.isActive(id)) throw new SchedulerError('conflict', 'that move is not under way')
       cancelled.add(id)
     },
+    copy: (view: ClusterView, id: string, isForced?: boolean): Promise<string> =>
+      copyOnRequest(context, tasks, view, { id, isForced }).then(() => id),
     promote: async (
       view: ClusterView,
       seriesId: string,

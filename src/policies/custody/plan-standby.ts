@@ -1,21 +1,30 @@
 // Which series of standby copies this host keeps up. Pure.
 
+import { findActivity } from '../../scheduler/custody/activity.ts'
 import {
+  findProtection,
   findStandbyPolicy,
   listLinkedServices,
   listUsers,
   listVolumesOn,
 } from '../../scheduler/custody/data-unit.ts'
 import { currentGeneration } from '../../scheduler/custody/handovers.ts'
+import { findBindingPolicy } from '../../scheduler/custody/protection.ts'
 import {
   type DataVolume,
   type StandbySeries,
   volumeNames,
 } from '../../scheduler/custody/records.ts'
+import { hasCopyVolumes } from '../../scheduler/custody/standby-series.ts'
+import { quorumMargin } from '../../scheduler/liveness.ts'
 import { volumeKey } from '../../scheduler/state.ts'
-import type { ClusterView } from '../../scheduler/view.ts'
+import { type ClusterView, isWorking } from '../../scheduler/view.ts'
 import { isLost } from '../../scheduler/volumes/lost-volumes.ts'
+import type { StandbyPolicy } from '../../spec/service/standby.ts'
 import { checkMovable, chooseTarget, mayKeepCopy } from './check-target.ts'
+
+/** Until the host of a new copy has listed its volumes. */
+const LISTING_DELAY_MS = 10_000
 
 type SeriesOrigin = { newId(): string; clock: number }
 
@@ -34,24 +43,67 @@ export const planSeries = (
   current: readonly StandbySeries[],
   origin: SeriesOrigin,
 ): StandbySeries[] => {
-  let planned = current
-    .filter(
-      (series) =>
-        isWanted(series, view) && !listSuccessors(current, series).some(({ copy }) => copy),
-    )
+  // The host of a replaced copy may be in the majority, and not know of that.
+  const isReplaced = (series: StandbySeries): boolean =>
+    quorumMargin(view.liveness) >= 0 && listSuccessors(current, series).some(({ copy }) => copy)
+  let planned: StandbySeries[] = current
+    .filter((series) => isWanted(series, view) && !isReplaced(series))
+    .map((series) => ({ ...series, copy: reviewCopy(view, series, origin.clock) }))
     .map((series) => (hasLostVolume(series.volumes, view) ? { ...series, isEnded: true } : series))
   for (const volumes of listProtectedVolumes(view)) {
     const latest = planned.findLast((series) => overlap(series.volumes, volumes))
     const isSame =
       latest && !latest.isEnded && `${volumeNames(latest.volumes)}` === `${volumeNames(volumes)}`
     const choice = chooseStandbyHost(view, volumes, latest?.to)
-    if (isSame && latest.to !== undefined && latest.to === choice.to) continue
+    if (isSame && latest.to !== undefined && latest.to === choice.to) {
+      // A service may have been renamed.
+      planned = planned.map((series) => (series === latest ? { ...series, volumes } : series))
+      continue
+    }
     const { id, at } =
       isSame && latest.to === undefined ? latest : { id: origin.newId(), at: origin.clock }
     const next = { id, at, volumes, generation: currentGeneration(view.state, volumes), ...choice }
     planned = [...planned.filter((series) => series !== latest || series.to !== undefined), next]
   }
   return planned
+}
+
+/** Forgets a copy that has vanished, and that one is final once a service has run again. */
+const reviewCopy = (
+  view: ClusterView,
+  series: StandbySeries,
+  clock: number,
+): StandbySeries['copy'] => {
+  const { copy, volumes } = series
+  if (!copy || (isUnlisted(view, series) && clock >= copy.takenAt + LISTING_DELAY_MS))
+    return undefined
+  if (!copy.isFinal) return copy
+  const { isIdle, lastStopAt } = findActivity(view, view.self, volumes)
+  return { ...copy, isFinal: isIdle && !isBehind(copy.takenAt, lastStopAt, clock) }
+}
+
+const isUnlisted = (view: ClusterView, series: StandbySeries): boolean =>
+  isWorking(view, series.to) &&
+  !view.state.hosts.get(series.to ?? '')?.isSyncing &&
+  !hasCopyVolumes(view.state, series)
+
+/** A stop in the future means that the clock was set back, and no copy could be later. */
+const isBehind = (takenAt: number, lastStopAt: number, clock: number): boolean =>
+  takenAt < lastStopAt && lastStopAt <= clock
+
+/** How long until the next copy. It is due at once after a stop. */
+export const findCopyDelay = (
+  view: ClusterView,
+  series: StandbySeries,
+  { every }: StandbyPolicy,
+  clock: number,
+): number => {
+  const { copy, volumes } = series
+  const { isIdle, lastStopAt } = findActivity(view, view.self, volumes)
+  if (!copy || (isIdle && !copy.isFinal) || isBehind(copy.takenAt, lastStopAt, clock)) return 0
+  const intervalMs = isUnlisted(view, series) ? Math.min(every, LISTING_DELAY_MS) : every
+  // A copy from the future means that the clock was set back.
+  return copy.takenAt > clock ? 0 : Math.max(0, copy.takenAt + intervalMs - clock)
 }
 
 /** A series outlasts `down` for as long as its volumes do. */
@@ -61,7 +113,7 @@ const isWanted = (
 ): boolean => {
   if (generation !== currentGeneration(state, volumes)) return false
   return listUsers(state, volumes).length > 0
-    ? findStandbyPolicy(state, volumes) !== undefined
+    ? findBindingPolicy(state, self, volumes) !== undefined
     : volumes.some(({ name }) => state.volumes.has(volumeKey(self, name)))
 }
 
@@ -76,7 +128,10 @@ const listProtectedVolumes = (view: ClusterView): DataVolume[][] => {
   const { self, state, slots } = view
   const units = new Map<string, string[]>()
   for (const { serviceKey, service, owner } of slots) {
-    if (!service.spec.standby || owner?.host !== self || !owner.claim.report?.hasRun) continue
+    const isProtected = service.spec.placement.volumes.some(
+      (name) => findProtection(state, name)?.standby,
+    )
+    if (!isProtected || owner?.host !== self || !owner.claim.report?.hasRun) continue
     const services = listLinkedServices(state, [serviceKey])
     units.set(`${services}`, services)
   }

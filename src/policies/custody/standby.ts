@@ -1,13 +1,23 @@
 // Makes consistent copies of this host's volumes.
 
+import { findActivity } from '../../scheduler/custody/activity.ts'
+import { findStandbyPolicy } from '../../scheduler/custody/data-unit.ts'
+import { usesVolume } from '../../scheduler/custody/handovers.ts'
+import { hasHeardFrom } from '../../scheduler/custody/holds.ts'
 import {
   type DataVolume,
+  isUnfinished,
   type StandbySeries,
   volumeNames,
 } from '../../scheduler/custody/records.ts'
-import type { Consistency } from '../../spec/service/standby.ts'
+import { SchedulerError } from '../../scheduler/desired-state.ts'
+import { hostName } from '../../scheduler/state.ts'
+import { type ClusterView, isWorking } from '../../scheduler/view.ts'
+import { type Consistency, DEFAULT_CONSISTENCY } from '../../spec/service/standby.ts'
 import { type CustodyContext, untilJobsEnd, untilStopped } from './custody-context.ts'
+import { findCopyDelay, listSuccessors, overlap } from './plan-standby.ts'
 import type { SnapshotRequest } from './volume-driver.ts'
+import type { createVolumeTasks } from './volume-tasks.ts'
 
 export const toSnapshotRequest = (
   context: CustodyContext,
@@ -29,7 +39,7 @@ export const toSnapshotRequest = (
   return { id, volumes: names, method, whileStopped }
 }
 
-export const updateSeries = (
+const updateSeries = (
   { edit }: CustodyContext,
   id: string,
   changes: Partial<StandbySeries>,
@@ -38,15 +48,125 @@ export const updateSeries = (
     standbys: standbys.map((each) => (each.id === id ? { ...each, ...changes } : each)),
   }))
 
-export const sendCopy = async (
+type VolumeTasks = ReturnType<typeof createVolumeTasks>
+
+type CopyOptions = {
+  /** A user has asked for it, which may be after `down`. */
+  isRequested?: boolean
+  /** Even data that looks broken or wiped replaces the copy. */
+  isForced?: boolean | undefined
+}
+
+const VIEW_TIMEOUT_MS = 60_000
+
+const findSeries = ({ own }: CustodyContext, id: string): StandbySeries | undefined =>
+  own().standbys.find((each) => each.id === id)
+
+const sendCopy = async (
   context: CustodyContext,
-  series: StandbySeries & { to: string },
-  method: Consistency,
+  view: ClusterView,
+  series: StandbySeries,
+  { isForced }: CopyOptions,
   signal: AbortSignal,
 ): Promise<void> => {
+  const { id, to = '', volumes } = series
   // After a power cut, this host must know that the other one may have taken over.
   if (!series.copy) await context.table.save()
+  const isFinal = findActivity(view, view.self, volumes).isIdle
+  const method = findStandbyPolicy(view.state, volumes) ?? DEFAULT_CONSISTENCY
   const request = toSnapshotRequest(context, series, method, signal)
-  const copy = await context.driver.sendCopy({ ...request, to: series.to }, signal)
-  updateSeries(context, series.id, { copy, error: undefined })
+  const copy = await context.driver.sendCopy({ ...request, to, isForced }, signal)
+  updateSeries(context, id, { copy: { ...copy, isFinal }, error: undefined })
+}
+
+/** Why a copy cannot begin, or must be given up. */
+const findCopyObstacle = (
+  context: CustodyContext,
+  view: ClusterView,
+  id: string,
+  { isRequested }: CopyOptions = {},
+): string | undefined => {
+  const [{ standbys, moves }, series] = [context.own(), findSeries(context, id)]
+  if (!series?.to || series.isEnded || listSuccessors(standbys, series).length > 0)
+    return 'its volume is gone, or has another copy now'
+  if (moves.some((move) => isUnfinished(move) && overlap(move.volumes, series.volumes)))
+    return 'the volume is being moved'
+  if (!isRequested && !findStandbyPolicy(view.state, series.volumes))
+    return 'its services were removed'
+  return isWorking(view, series.to) && hasHeardFrom(view, view.self, series)
+    ? undefined
+    : `${hostName(view.state, series.to)} does not answer`
+}
+
+/** A database that is being initialized, or cannot open its files, must not replace a good copy. */
+const findUnreadyUser = (
+  { slots }: ClusterView,
+  { volumes }: StandbySeries,
+): string | undefined => {
+  const users = slots.filter(
+    (slot) =>
+      !slot.run && slot.service.spec.standby && volumes.some((volume) => usesVolume(slot, volume)),
+  )
+  const unready = users.find(({ owner }) => {
+    const { serves, status } = owner?.claim.report ?? {}
+    return serves !== 'ready' && !['done', 'stopped', 'paused'].includes(status?.state ?? '')
+  })
+  return unready && `${unready.serviceKey} is not ready`
+}
+
+/** Begins the next copy of the series if it is due. Returns when to ask again. */
+export const offerCopy = (
+  context: CustodyContext,
+  tasks: VolumeTasks,
+  view: ClusterView,
+  series: StandbySeries,
+): number => {
+  const { id, to, volumes } = series
+  const policy = findStandbyPolicy(view.state, volumes)
+  if (to === undefined || !policy) return Number.POSITIVE_INFINITY
+  const delayMs = findCopyDelay(view, series, policy, context.table.now())
+  if (delayMs > 0) return context.now() + delayMs
+  const onError = (error: string): void => updateSeries(context, id, { error })
+  const findObstacle = (next: ClusterView) => findCopyObstacle(context, next, id)
+  const obstacle =
+    findObstacle(view) ?? (tasks.isActive(id) ? undefined : findUnreadyUser(view, series))
+  if (obstacle) {
+    onError(obstacle)
+    return Number.POSITIVE_INFINITY
+  }
+  const run = (signal: AbortSignal) => sendCopy(context, view, series, {}, signal)
+  return tasks.offer({ key: id, volumes: volumeNames(volumes), run, findObstacle }, onError)
+}
+
+/** Resolves once the series has a copy of all that was written before. Rejects with SchedulerError. */
+export const copyOnRequest = async (
+  context: CustodyContext,
+  tasks: VolumeTasks,
+  view: ClusterView,
+  { id, isForced }: { id: string; isForced?: boolean | undefined },
+): Promise<void> => {
+  const [options, requestedAt] = [{ isRequested: true, isForced }, context.table.now()]
+  const findObstacle = (next: ClusterView) => findCopyObstacle(context, next, id, options)
+  const requireSeries = (current: ClusterView): StandbySeries => {
+    const [series, obstacle] = [findSeries(context, id), findObstacle(current)]
+    if (series && !obstacle) return series
+    throw new SchedulerError('conflict', `${obstacle}`)
+  }
+  const { volumes, copy: previous } = requireSeries(view)
+  const run = async (signal: AbortSignal): Promise<void> => {
+    const wait = { what: 'the scheduler', timeoutMs: VIEW_TIMEOUT_MS, signal }
+    const current = await context.until(() => true, wait)
+    const series = requireSeries(current)
+    // The stop that this request follows has usually begun a copy already.
+    const { takenAt = 0, isFinal } = series.copy ?? {}
+    if (isFinal && takenAt !== previous?.takenAt && takenAt >= requestedAt) return
+    const unready = !isForced && findUnreadyUser(current, series)
+    if (unready)
+      throw new SchedulerError(
+        'conflict',
+        `${unready}, and its data may be broken; to copy it anyway: serfnode volume copy --force ${volumes[0]?.service}`,
+      )
+    await sendCopy(context, current, series, options, signal)
+  }
+  await tasks.enqueue({ key: id, volumes: volumeNames(volumes), run, findObstacle })
 }

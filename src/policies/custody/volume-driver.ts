@@ -25,7 +25,10 @@ export type VolumeDriver = {
     signal: AbortSignal,
   ): Promise<MoveSession>
   /** Adds a copy to the series `id` on `to`. The one before stays until it is whole. */
-  sendCopy(request: SnapshotRequest & { to: string }, signal: AbortSignal): Promise<StandbyCopy>
+  sendCopy(
+    request: SnapshotRequest & { to: string; isForced?: boolean | undefined },
+    signal: AbortSignal,
+  ): Promise<StandbyCopy>
   /** Fills the export volumes of `id`. */
   snapshot(request: SnapshotRequest, signal: AbortSignal): Promise<void>
   /** Ends a transfer under way, and resolves to the time of the latest copy that is complete on this host's disk. */

@@ -1,11 +1,12 @@
 // The services and volumes that can only move together.
+import { projectOfKey } from '../../lib/replica-key.ts'
 import { advertisedCapabilities, CUSTODY_CAPABILITY } from '../../spec/service/capabilities.ts'
 import type { ServiceSpec } from '../../spec/service/service-spec.ts'
 import type { StandbyPolicy } from '../../spec/service/standby.ts'
 import { findGroups } from '../groups/namespace-groups.ts'
 import type { ClusterState } from '../state.ts'
 import { findHolder, findOpenHandover } from './handovers.ts'
-import type { DataVolume } from './records.ts'
+import type { DataVolume, Protection } from './records.ts'
 
 /** Those services, and all that share a volume or a namespace with them, directly or not. */
 export const listLinkedServices = (
@@ -40,11 +41,25 @@ export const listSpecs = (
   serviceKeys: readonly string[],
 ): ServiceSpec[] => serviceKeys.flatMap((key) => services.get(key)?.spec ?? [])
 
+/** The named volumes of the deployed services that use one of these, directly or not. */
+export const listLinkedVolumes = (state: ClusterState, volumes: readonly DataVolume[]): string[] =>
+  listSpecs(state, listUsers(state, volumes)).flatMap(({ placement }) => placement.volumes)
+
+/** A volume that was last deployed beside an older host has no record, and gets that of its services. */
+export const findProtection = (state: ClusterState, name: string): Protection | undefined =>
+  state.custody.protections.get(name) ??
+  listDirectUsers(state, [{ name }])
+    .map((key) => ({ project: projectOfKey(key), standby: state.services.get(key)?.spec.standby }))
+    .find(({ standby }) => standby)
+
+/** That of the set to which the volumes belong. Undefined while no deployed service uses them. */
 export const findStandbyPolicy = (
   state: ClusterState,
   volumes: readonly DataVolume[],
 ): StandbyPolicy | undefined =>
-  listSpecs(state, listUsers(state, volumes)).find(({ standby }) => standby)?.standby
+  listLinkedVolumes(state, volumes)
+    .map((name) => findProtection(state, name)?.standby)
+    .find(Boolean)
 
 /** The volumes of those services whose current data is on the host, or was until it was lost. By name. */
 export const listVolumesOn = (
@@ -74,6 +89,9 @@ export const listVolumesOn = (
     )
     .sort((a, b) => (a.name < b.name ? -1 : 1))
 }
+
+export const hostSupports = ({ hosts }: ClusterState, id: string, capability: string): boolean =>
+  advertisedCapabilities(hosts.get(id)?.engineLabels ?? {}).includes(capability)
 
 /** An older host would start a service on data that has been handed over. */
 export const findOutdatedHost = ({ hosts }: ClusterState): string | undefined =>

@@ -6,7 +6,7 @@ import { quorumMargin } from '../liveness.ts'
 import { isAtRest, type Slot } from '../slots.ts'
 import { type ClusterState, hostName } from '../state.ts'
 import type { ClusterView } from '../view.ts'
-import { findStandbyPolicy, listUsers } from './data-unit.ts'
+import { listLinkedVolumes, listUsers } from './data-unit.ts'
 import {
   currentGeneration,
   findOpenHandover,
@@ -15,12 +15,14 @@ import {
   usesVolume,
   type VolumeUser,
 } from './handovers.ts'
+import { findBindingPolicy } from './protection.ts'
 import {
   type DataVolume,
   EMPTY_CUSTODY,
   type HostCustody,
   type HostSession,
   isUnfinished,
+  volumeNames,
 } from './records.ts'
 
 type HoldView = Pick<ClusterView, 'state' | 'liveness'>
@@ -73,39 +75,57 @@ const handedOver: HoldRule = ({ state, replica, hostId, custody }) => {
 }
 
 /** The majority is going to start the service on its copy, or on one from before a move to this host. */
-const inMinority: HoldRule = ({ state, liveness, replica, custody }) => {
-  const mayFailOver = concerning(
+const inMinority: HoldRule = ({ state, liveness, replica, hostId, custody }) => {
+  if (quorumMargin(liveness) >= 0) return undefined
+  const transfer = concerning(
     [...custody.standbys.filter(({ to }) => to), ...state.custody.handovers],
     replica,
-  ).some(({ volumes }) => findStandbyPolicy(state, volumes)?.failover)
-  if (!mayFailOver || quorumMargin(liveness) >= 0) return undefined
-  const advice =
-    'it has automatic failover; to run it without a majority, remove failover from the Compose file'
+  ).find(({ volumes }) => findBindingPolicy(state, hostId, volumes)?.failover)
+  if (!transfer || isAccepted(state, hostId, transfer.volumes)) return undefined
+  const advice = `they may take over with its standby copy; if you know that they are off: ${toAcceptCommand(transfer.volumes)}`
   return { awaits: 'more than half of the hosts', stops: true, advice }
 }
 
-export const currentSession = ({ hosts, custody }: ClusterState, hostId: string): HostSession => ({
-  member: hosts.get(hostId)?.member ?? '',
-  cutOffs: custody.hosts.get(hostId)?.cutOffs ?? 0,
-})
+const toAcceptCommand = (volumes: readonly DataVolume[]): string =>
+  `serfnode volume accept ${(volumes.find(({ anonymous }) => !anonymous) ?? volumes[0])?.name}`
+
+export const currentSession = ({ hosts, custody }: ClusterState, hostId: string): HostSession => {
+  const { cutOffs, relaxedAt } = custody.hosts.get(hostId) ?? EMPTY_CUSTODY
+  return { member: hosts.get(hostId)?.member ?? '', cutOffs, relaxedAt }
+}
+
+/** A time in a minority matters only to volumes that may fail over. */
+const isCurrentSession = (
+  state: ClusterState,
+  hostId: string,
+  volumes: readonly DataVolume[],
+  session: HostSession | undefined,
+): boolean => {
+  const { member, cutOffs } = currentSession(state, hostId)
+  return (
+    session?.member === member &&
+    (session.cutOffs === cutOffs || !findBindingPolicy(state, hostId, volumes)?.failover)
+  )
+}
+
+/** A user has taken the risk that another host has taken over, for any volume of the set. */
+const isAccepted = (state: ClusterState, hostId: string, volumes: readonly DataVolume[]): boolean =>
+  Object.entries(state.custody.hosts.get(hostId)?.accepted ?? {}).some(
+    ([name, session]) =>
+      isCurrentSession(state, hostId, volumes, session) &&
+      [...volumeNames(volumes), ...listLinkedVolumes(state, volumes)].includes(name),
+  )
 
 /** Whether `other` has been heard since `hostId` started, or since it may have failed over. */
 export const hasHeardFrom = (
   { state, liveness }: HoldView,
   hostId: string,
   { to: other, volumes }: { to?: string | undefined; volumes: readonly DataVolume[] },
-): boolean => {
-  if (other === undefined || (liveness.get(other) ?? 'left') === 'left') return true
-  const { member, cutOffs } = currentSession(state, hostId)
-  const isCurrent = (session: HostSession | undefined): boolean =>
-    session?.member === member &&
-    (session.cutOffs === cutOffs || !findStandbyPolicy(state, volumes)?.failover)
-  const { hosts } = state.custody
-  return (
-    isCurrent(hosts.get(other)?.seen[hostId]) ||
-    volumes.some(({ name }) => isCurrent(hosts.get(hostId)?.accepted[name]))
-  )
-}
+): boolean =>
+  other === undefined ||
+  (liveness.get(other) ?? 'left') === 'left' ||
+  isCurrentSession(state, hostId, volumes, state.custody.hosts.get(other)?.seen[hostId]) ||
+  isAccepted(state, hostId, volumes)
 
 const unheard: HoldRule = (context) => {
   const { state, liveness, replica, hostId, custody } = context
@@ -117,8 +137,7 @@ const unheard: HoldRule = (context) => {
       (each) => !hasHeardFrom(context, hostId, each),
     ) ?? {}
   if (to === undefined) return undefined
-  const named = volumes.find(({ anonymous }) => !anonymous) ?? volumes[0]
-  const advice = `if you know that it has not taken over: serfnode volume accept ${named?.name}`
+  const advice = `if you know that it has not taken over: ${toAcceptCommand(volumes)}`
   return {
     awaits: `${hostName(state, to)}, which may have newer data`,
     stops: false,
@@ -129,8 +148,8 @@ const unheard: HoldRule = (context) => {
 /** Without a series of its own, a new host does not know who has the copy from before the handover. */
 const unsyncedHolder: HoldRule = ({ state, liveness, replica, hostId, custody }) => {
   if (concerning(custody.standbys, replica).some(({ to }) => to)) return undefined
-  const policies = concerning(state.custody.handovers, replica).flatMap(
-    ({ volumes }) => findStandbyPolicy(state, volumes) ?? [],
+  const policies = concerning(state.custody.handovers, replica).flatMap(({ volumes }) =>
+    isAccepted(state, hostId, volumes) ? [] : (findBindingPolicy(state, hostId, volumes) ?? []),
   )
   const voters = [...liveness.values()].filter((each) => each !== 'left')
   const isOutnumbered = 2 * voters.filter((each) => each === 'up').length < voters.length

@@ -9,6 +9,7 @@ import {
   StringListSchema,
   UnixTimeSchema,
 } from '../../lib/json-schemas.ts'
+import { StandbySchema } from '../../spec/service/standby.ts'
 import { VOLUME_NAME_PATTERN } from '../../spec/service/volume-copies.ts'
 
 /** It becomes part of a volume's name, and so of a path. */
@@ -74,6 +75,8 @@ const CopySchema = v.object({
   takenAt: UnixTimeSchema,
   sentBytes: FiniteNumberSchema,
   pauseMs: FiniteNumberSchema,
+  /** It was taken after the services had stopped, and none has run since. */
+  isFinal: v.optional(v.boolean()),
 })
 
 export type StandbyCopy = v.InferOutput<typeof CopySchema>
@@ -93,9 +96,32 @@ const StandbySeriesSchema = v.object({
 export type StandbySeries = v.InferOutput<typeof StandbySeriesSchema>
 
 /** Differs after each start of a host's node, and after each time that it was in a minority. */
-const SessionSchema = v.object({ member: v.string(), cutOffs: IntegerSchema })
+const SessionSchema = v.object({
+  member: v.string(),
+  cutOffs: IntegerSchema,
+  /** As in its `HostCustody`. A change of this is no new session. */
+  relaxedAt: v.optional(UnixTimeSchema),
+})
 
 export type HostSession = v.InferOutput<typeof SessionSchema>
+
+export const ProtectionSchema = v.object({
+  project: v.string(),
+  standby: v.optional(StandbySchema),
+})
+
+/** `protection/VOLUME`: what the last `up` of that project has asked for. */
+export type Protection = v.InferOutput<typeof ProtectionSchema>
+
+const CommitmentSchema = v.object({
+  volume: NameSchema,
+  standby: StandbySchema,
+  /** Since when the `protectionLevel` is to be lower. The host of the copy has yet to confirm it. */
+  relaxing: v.optional(v.object({ level: IntegerSchema, at: UnixTimeSchema })),
+})
+
+/** The policy by which the host of a volume holds back its replicas. */
+export type Commitment = v.InferOutput<typeof CommitmentSchema>
 
 export const HostCustodySchema = v.object({
   /** Those from this host. The latest comes last, as in `standbys`. */
@@ -103,6 +129,9 @@ export const HostCustodySchema = v.object({
   standbys: readonlyArray(StandbySeriesSchema),
   /** Those that this host has decided on. Each becomes a handover once it is on the disk. */
   promotions: v.optional(readonlyArray(HandoverSchema)),
+  commitments: v.optional(readonlyArray(CommitmentSchema)),
+  /** When it last began to relax one. It only grows. */
+  relaxedAt: v.optional(UnixTimeSchema),
   /** The volumes whose replicas are stopped for a copy. */
   stopped: StringListSchema,
   cutOffs: IntegerSchema,
@@ -134,6 +163,8 @@ export type CustodyState = {
   /** Has `ID/HOST`. */
   done: ReadonlySet<string>
   hosts: ReadonlyMap<string, HostCustody>
+  /** By volume. */
+  protections: ReadonlyMap<string, Protection>
 }
 
 export const isUnfinished = ({ phase }: DataMove): boolean => phase !== 'done' && phase !== 'failed'

@@ -5,6 +5,12 @@ import type { StandbySeries } from './records.ts'
 
 export type HostedSeries = StandbySeries & { from: string }
 
+export const hasCopyVolumes = (
+  { hosts }: ClusterState,
+  { id, to = '', volumes }: StandbySeries,
+): boolean =>
+  volumes.every(({ name }) => hosts.get(to)?.data.includes(copyName(name, 'standby', id)))
+
 /** The series of the current generations. A copy whose volume has been removed does not count. */
 export const listCurrentSeries = (state: ClusterState): HostedSeries[] =>
   [...state.custody.hosts].flatMap(([from, { standbys }]) =>
@@ -13,11 +19,9 @@ export const listCurrentSeries = (state: ClusterState): HostedSeries[] =>
         ({ generation, volumes }) =>
           state.hosts.has(from) && generation === currentGeneration(state, volumes),
       )
-      .map((series) => {
-        const { data = [] } = state.hosts.get(series.to ?? '') ?? {}
-        const exists = series.volumes.every(({ name }) =>
-          data.includes(copyName(name, 'standby', series.id)),
-        )
-        return { ...series, from, copy: exists ? series.copy : undefined }
-      }),
+      .map((series) => ({
+        ...series,
+        from,
+        copy: hasCopyVolumes(state, series) ? series.copy : undefined,
+      })),
   )

@@ -5,7 +5,12 @@ import { partlyChecked, UnixTimeSchema } from '../../lib/json-schemas.ts'
 import { AlertSettingsSchema } from '../../spec/service/policies.ts'
 import { ProjectHandlersSchema } from '../../spec/service/project-handlers.ts'
 import { withValidHostNetwork, withValidMemberships } from '../addresses/stored-networks.ts'
-import { HandoverDoneSchema, HandoverSchema, HostCustodySchema } from '../custody/records.ts'
+import {
+  HandoverDoneSchema,
+  HandoverSchema,
+  HostCustodySchema,
+  ProtectionSchema,
+} from '../custody/records.ts'
 import { ServiceImagesSchema } from '../images/records.ts'
 import {
   AlertRecordSchema,
@@ -99,6 +104,8 @@ export const handlersCodec = defineRecord({
 export const volumeCodec = defineRecord({ prefix: 'volume/', schema: StoredVolumeSchema })
 
 export const custodyCodec = defineRecord({ prefix: 'custody/', schema: HostCustodySchema })
+
+export const protectionCodec = defineRecord({ prefix: 'protection/', schema: ProtectionSchema })
 
 export const handoverCodec = defineRecord({ prefix: 'handover/', schema: HandoverSchema })
 

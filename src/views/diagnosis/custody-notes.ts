@@ -36,7 +36,7 @@ export const describeMove = (move: MoveView, placement: Hosts): string => {
 }
 
 export const describeStandby = (
-  { to, copy, error }: StandbyView,
+  { to, copy, relaxing, error }: StandbyView,
   placement: Hosts,
   clock: number,
 ): string => {
@@ -44,7 +44,15 @@ export const describeStandby = (
   const state = copy
     ? `standby copy${where}, ${formatAge(clock - Date.parse(copy.taken))} old`
     : `no standby copy${where} yet`
-  return error ? `${state}; ${error}` : state
+  return [
+    state,
+    copy?.final && 'taken after the stop',
+    relaxing &&
+      `the previous standby applies until ${nameOfHost(placement, to)} has heard of the change`,
+    error,
+  ]
+    .filter(Boolean)
+    .join('; ')
 }
 
 export const describeHandover = (

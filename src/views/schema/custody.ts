@@ -16,6 +16,17 @@ const transferEntries = {
 }
 
 export const CustodySchema = v.strictObject({
+  protections: v.optional(
+    v.array(
+      v.strictObject({
+        volume: v.string(),
+        every_ms: v.number(),
+        host: v.optional(describedString('The name of the host for the copy.')),
+        failover: v.optional(v.strictObject({ after_ms: v.number(), max_loss_ms: v.number() })),
+        hash: describedString('Changes with any key of its `standby`.'),
+      }),
+    ),
+  ),
   moves: v.array(
     v.strictObject({
       ...transferEntries,
@@ -33,12 +44,21 @@ export const CustodySchema = v.strictObject({
       since: TimestampSchema,
       max_age_ms: v.number(),
       failover: v.boolean(),
+      relaxing: v.optional(
+        described(
+          v.boolean(),
+          'An `up` has removed the copy or its failover, and `to` has not heard of that yet.',
+        ),
+      ),
       copy: v.optional(
         described(
           v.strictObject({
             taken: TimestampSchema,
             sent_bytes: CountSchema,
             pause_ms: CountSchema,
+            final: v.optional(
+              described(v.boolean(), 'It was taken after the services had stopped.'),
+            ),
           }),
           'The latest complete copy.',
         ),

@@ -85,6 +85,7 @@ export const createFakeProjects = (
     move: async () => String(actions.push('move')),
     cancel: async () => void actions.push('cancel'),
     promote: async () => String(actions.push('promote')),
+    copy: async () => String(actions.push('copy')),
     snapshot: async () => String(actions.push('snapshot')),
     import: async () => String(actions.push('import')),
     accept: async () => void actions.push('accept'),

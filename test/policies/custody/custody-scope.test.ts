@@ -37,6 +37,7 @@ const viewOf = ({
       custody: {
         handovers: [],
         done: new Set(),
+        protections: new Map(),
         hosts: new Map([['h1', { ...EMPTY_CUSTODY, ...own }]]),
         ...custody,
       },

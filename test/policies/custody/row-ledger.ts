@@ -24,7 +24,8 @@ export const createRowLedger = (sim: Simulation, diskOf: (id: string) => Simulat
   let splitUntil = 0
 
   const assertMayBothServe = (a: SimulatedHost, b: SimulatedHost, volume: string): void => {
-    if ((ledger.maySplit || ledger.promotions > 0) && !sim.canReach(a, b)) splitUntil = sim.time.now + RECORDS_ARRIVE_MS
+    if ((ledger.maySplit || ledger.promotions > 0) && !sim.canReach(a, b))
+      splitUntil = sim.time.now + RECORDS_ARRIVE_MS
     assert.ok(
       sim.time.now < splitUntil,
       `${a.id} and ${b.id} both serve ${volume} at ${sim.time.now}`,

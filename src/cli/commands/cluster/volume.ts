@@ -1,8 +1,10 @@
 // `serfnode volume ...`: the volumes of Compose services, on all hosts.
 
 import { printable } from '../../../lib/terminal/printable.ts'
+import type { ProjectOptions } from '../../../operations/project/find-project.ts'
 import { askUnless } from '../../../operations/streams/confirm.ts'
 import { acceptVolume } from '../../../operations/volumes/accept-volume.ts'
+import { copyNow } from '../../../operations/volumes/copy-now.ts'
 import { forgetLostVolume } from '../../../operations/volumes/forget-lost-volume.ts'
 import { openVolumeCluster } from '../../../operations/volumes/host-access.ts'
 import { removeCopy } from '../../../operations/volumes/remove-copy.ts'
@@ -13,6 +15,7 @@ import {
 import { formatAge, formatSize } from '../../../spec/units.ts'
 import { shortVolumeName } from '../../../views/diagnosis/custody-notes.ts'
 import { argument, defineCommand, jsonOption, option } from '../../command.ts'
+import { projectOptions } from '../../options/project.ts'
 import { type Column, renderTable } from '../../output/table.ts'
 
 const COLUMNS: readonly Column<ListedVolume>[] = [
@@ -54,6 +57,23 @@ export const volumeLs = defineCommand<{ json?: boolean }>({
   },
 })
 
+export const volumeCopy = defineCommand<ProjectOptions & { service: string; force?: boolean }>({
+  summary: 'renew the standby copy of a service now',
+  description:
+    'Returns when the other host has everything that was written before, in all volumes of the service. See docs/guides/standby.md.',
+  arguments: [argument('<service>', 'SERVICE or PROJECT/SERVICE')],
+  options: [
+    option('--force', 'also if the service is not ready, or its data looks wiped'),
+    ...projectOptions(),
+  ],
+  examples: [['serfnode volume copy db', 'after a large import']],
+  runsIn: 'anywhere',
+  run: async (options, context) => {
+    await copyNow(options, context)
+    return 0
+  },
+})
+
 export const volumeRm = defineCommand<{ name: string; on?: string; yes?: boolean }>({
   summary: 'delete a superseded volume, or a copy that is no longer needed',
   description:
@@ -76,7 +96,7 @@ export const volumeRm = defineCommand<{ name: string; on?: string; yes?: boolean
 export const volumeAccept = defineCommand<{ name: string; yes?: boolean }>({
   summary: 'start on a volume although the host of its copy does not answer',
   description:
-    'After a boot, a service with a standby copy or an unfinished move waits for the other host, which may have taken over. This ends that wait once. See docs/guides/standby.md.',
+    'After a boot, a service with a standby copy or an unfinished move waits for the other host, which may have taken over. With failover, it also waits while its host is in a minority. This ends such a wait once. See docs/guides/standby.md.',
   arguments: [argument('<name>', 'the volume, as serfnode ps names it')],
   options: [option('-y, --yes', 'do not ask for confirmation')],
   examples: [

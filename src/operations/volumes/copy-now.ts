@@ -1,0 +1,78 @@
+// Standby copies on request: `volume copy`, and the last copy of `stop`, `down` and `host drain`.
+import { CommandError } from '../../lib/command-error.ts'
+import { describeError } from '../../lib/errors.ts'
+import { printable } from '../../lib/terminal/printable.ts'
+import { createProgress } from '../../lib/terminal/progress.ts'
+import { warn } from '../../lib/terminal/screen.ts'
+import { RECOVERY_CAPABILITY } from '../../spec/service/capabilities.ts'
+import type { StandbyView } from '../../views/custody-view.ts'
+import { listVolumes, nameOfHost } from '../../views/diagnosis/custody-notes.ts'
+import type { PlacementView } from '../../views/placement-view.ts'
+import type { OperationContext } from '../context.ts'
+import { describeUpdates, hasCapability } from '../hosts/check-capabilities.ts'
+import type { ProjectOptions } from '../project/find-project.ts'
+import { findHostView, openHostAccess, type VolumeCluster } from './host-access.ts'
+import { locateService } from './locate-service.ts'
+
+/** While a copy changes its host there are two series, and only the later one is renewed. */
+const listRenewed = ({ custody }: PlacementView): StandbyView[] =>
+  (custody?.standbys ?? []).filter(
+    ({ from, volumes }, index, all) =>
+      !all
+        .slice(index + 1)
+        .some((later) => later.from === from && later.volumes.some((name) => volumes.includes(name))),
+  )
+
+/** Resolves once the other host has all that was written before the call. */
+const requestCopy = async (
+  cluster: VolumeCluster,
+  standby: StandbyView,
+  force: boolean | undefined,
+  { err }: OperationContext,
+): Promise<void> => {
+  const { local, placement } = cluster
+  const host = findHostView(placement, standby.from)
+  if (!hasCapability(host, RECOVERY_CAPABILITY)) {
+    const message = `the Serfnode on ${host.name} is too old to copy on request`
+    throw new CommandError('conflict', message, { hint: await describeUpdates([host], local) })
+  }
+  if (standby.to === undefined)
+    throw new CommandError('conflict', `no host can take a copy: ${standby.error}`)
+  const subject = printable(`${listVolumes(standby)} to ${nameOfHost(placement, standby.to)}`)
+  const access = await openHostAccess(cluster, host.id)
+  const progress = createProgress(err)
+  progress.update(`copying ${subject}`)
+  await access.request('copy', { id: standby.id, force }).finally(() => progress.done())
+  err.line(`copied ${subject}`)
+}
+
+export const copyNow = async (
+  { service: name, force, ...options }: ProjectOptions & { service: string; force?: boolean },
+  context: OperationContext,
+): Promise<void> => {
+  const { cluster, service } = await locateService(name, options, context)
+  const standbys = listRenewed(cluster.placement).filter(({ services }) =>
+    services.includes(service),
+  )
+  if (standbys.length === 0)
+    throw new CommandError('conflict', `${service} has no standby copy to renew`, {
+      hint: 'it gets one when it runs with x-serfnode.standby on a volume; see docs/guides/standby.md',
+    })
+  for (const standby of standbys) await requestCopy(cluster, standby, force, context)
+}
+
+/** A failure is only a warning: the command has done its work, and the data is still on its host. */
+export const takeLastCopies = async (
+  cluster: VolumeCluster,
+  isSelected: (standby: StandbyView) => boolean,
+  context: OperationContext,
+): Promise<void> => {
+  for (const standby of listRenewed(cluster.placement).filter(isSelected)) {
+    await requestCopy(cluster, standby, undefined, context).catch((error: unknown) => {
+      context.signal.throwIfAborted()
+      const host = nameOfHost(cluster.placement, standby.from)
+      const warning = `no last copy of ${listVolumes(standby)} was taken, so the latest writes may be only on ${host}: ${describeError(error)}`
+      warn(context.err, printable(warning))
+    })
+  }
+}

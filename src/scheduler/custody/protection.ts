@@ -1,0 +1,82 @@
+// The `standby` of each volume. Only `up` changes it, and the host of the data gives up none of its
+// precautions before the host of the copy has heard of that.
+import type { Table } from '../../cluster/store/table.ts'
+import { RECOVERY_CAPABILITY } from '../../spec/service/capabilities.ts'
+import type { ServiceSpec } from '../../spec/service/service-spec.ts'
+import type { StandbyPolicy } from '../../spec/service/standby.ts'
+import { updateRecord } from '../records/define-record.ts'
+import { protectionCodec } from '../records/kinds.ts'
+import type { ClusterState } from '../state.ts'
+import { findProtection, findStandbyPolicy, hostSupports, listLinkedVolumes } from './data-unit.ts'
+import type { DataVolume, Protection } from './records.ts'
+
+/** An older host reads and writes the `standby` of services, so all go by that while there is one. */
+export const usesProtectionRecords = (state: ClusterState): boolean =>
+  [...state.hosts.keys()].every((id) => hostSupports(state, id, RECOVERY_CAPABILITY))
+
+/** By volume: what an `up` with these services sets. A project cannot unprotect the volume of another. */
+const planProtection = (
+  state: ClusterState,
+  project: string,
+  specs: readonly ServiceSpec[],
+): Map<string, Protection> => {
+  const isOwn = (name: string): boolean => findProtection(state, name)?.project === project
+  const mounted = specs.flatMap(({ placement }) => placement.volumes)
+  const planned = new Map<string, Protection>(
+    mounted.filter(isOwn).map((name) => [name, { project }]),
+  )
+  for (const { standby, placement } of specs) {
+    if (!standby) continue
+    // Services that this `up` does not name must not keep another policy for the same set.
+    const linked = listLinkedVolumes(
+      state,
+      placement.volumes.map((name) => ({ name })),
+    ).filter((name) => !mounted.includes(name) && findProtection(state, name)?.standby)
+    for (const name of [...placement.volumes, ...linked.filter(isOwn)])
+      planned.set(name, { project, standby })
+  }
+  return planned
+}
+
+export const recordProtection = (
+  table: Table,
+  state: ClusterState,
+  project: string,
+  specs: readonly ServiceSpec[],
+): void => {
+  if (!usesProtectionRecords(state)) return
+  for (const [name, protection] of planProtection(state, project, specs))
+    updateRecord(table, protectionCodec, name, protection)
+}
+
+/** For a rollback. Older hosts, and volumes without a record, go by the spec. */
+export const withStandbyOf = (current: ServiceSpec, target: ServiceSpec): ServiceSpec => {
+  const { standby: _, ...spec } = target
+  const { standby, placement } = current
+  const sharesVolume = placement.volumes.some((name) => spec.placement.volumes.includes(name))
+  return sharesVolume ? { ...spec, ...(standby && { standby }) } : target
+}
+
+/** The number of ways in which another host may take over: by `promote`, and by itself. */
+export const protectionLevel = (policy: StandbyPolicy | undefined): number =>
+  policy ? 1 + Number(policy.failover !== undefined) : 0
+
+/** The policy that the host of the data must still expect others to act on. */
+export const findBindingPolicy = (
+  state: ClusterState,
+  hostId: string,
+  volumes: readonly DataVolume[],
+): StandbyPolicy | undefined =>
+  [
+    findStandbyPolicy(state, volumes),
+    ...listCommitments(state, hostId, volumes).map(({ standby }) => standby),
+  ].sort((a, b) => protectionLevel(b) - protectionLevel(a))[0]
+
+export const listCommitments = (
+  { custody }: ClusterState,
+  hostId: string,
+  volumes: readonly DataVolume[],
+) =>
+  (custody.hosts.get(hostId)?.commitments ?? []).filter(({ volume }) =>
+    volumes.some(({ name }) => name === volume),
+  )
