@@ -17,7 +17,7 @@ describe('automatic failover on three hosts', { skip: noLab() }, () => {
   })
   after(() => app?.lab.close())
 
-  test('the host in a minority stops, the copy takes over after two minutes, and the old data is kept, all in spite of prunes', async () => {
+  test('the host in a minority stops even if failover is removed there, the copy takes over after two minutes, and the old data is kept, all in spite of prunes', async () => {
     const [h1, h3] = [app.lab.host('h1'), app.lab.host('h3')]
     await app.deploy(h1, {
       standby: { every: '20s', host: 'h3', failover: { max_loss: '5m', after: '2m' } },
@@ -29,6 +29,10 @@ describe('automatic failover on three hosts', { skip: noLab() }, () => {
     await app.lab.split(['h1'], ['h2', 'h3'])
     await untilEqual(() => app.where('pg'), [])
     const stoppedAt = Date.now()
+    await assert.rejects(
+      app.deploy(h1, { standby: { every: '20s', host: 'h3' } }),
+      /without failover; before: .*may take over with its standby copy.*volume accept shop_pg/s,
+    )
     await pruneHost(h1, { images: false })
     await h1.docker('volume', 'inspect', 'shop_pg')
     await eventually(async () => assert.deepEqual(await app.where('pg'), ['h3']), {

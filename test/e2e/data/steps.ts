@@ -107,6 +107,7 @@ export const keepLatestCopy = (app: DatabaseApp, host: LabHost, name: DatabaseNa
   execFileSync('cp', ['-al', join(folder, `${takenAt}`), join(data, inspector.name, kept)])
   return {
     takenAt,
-    check: () => app.assertOpens(inspector, `/var/lib/docker/${kept}`, name, takenAt),
+    check: (before = takenAt) =>
+      app.assertOpens(inspector, `/var/lib/docker/${kept}`, name, before),
   }
 }

@@ -44,6 +44,8 @@ export const ENGINES = {
 
 export type DatabaseName = keyof typeof ENGINES
 
+type Additions = { standby?: unknown; services?: object; volumes?: object }
+
 export const bash = (script: string) => ({
   image: DATABASES,
   init: true,
@@ -101,31 +103,22 @@ export const createDatabaseApp = async (lab: Lab, names: readonly DatabaseName[]
     )
   }
 
+  const file = ({ standby, services, volumes }: Additions = {}) => ({
+    services: Object.assign({}, ...names.map((name) => servicesOf(name, receiver.url)), services),
+    volumes: {
+      ...Object.fromEntries(
+        names.map((name) => [name, standby ? { 'x-serfnode': { standby } } : {}]),
+      ),
+      ...volumes,
+    },
+  })
+
   const app = {
     lab,
     hosts,
     receiver,
-    deploy: (
-      host: LabHost,
-      {
-        standby,
-        services,
-        volumes,
-      }: { standby?: unknown; services?: object; volumes?: object } = {},
-    ) =>
-      up(host, {
-        services: Object.assign(
-          {},
-          ...names.map((name) => servicesOf(name, receiver.url)),
-          services,
-        ),
-        volumes: {
-          ...Object.fromEntries(
-            names.map((name) => [name, standby ? { 'x-serfnode': { standby } } : {}]),
-          ),
-          ...volumes,
-        },
-      }),
+    file,
+    deploy: (host: LabHost, additions?: Additions) => up(host, file(additions)),
     start: async (): Promise<void> => {
       await app.deploy(lab.host('h1'))
       await joinHosts(lab.host('h1'), hosts.slice(1), ['-v', 'serfnode-host:/var/lib/serfnode'])

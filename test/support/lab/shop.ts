@@ -40,14 +40,21 @@ export const serving = (text: string) => ({
 })
 
 /** Runs `serfnode` on a host, asserts that it succeeds, and returns its output. */
-export const run = async (host: LabHost, ...argv: string[]): Promise<string> => {
+const succeed = async (host: LabHost, argv: string[]) => {
   const { code, stdout, stderr } = await commandOn(host, argv, {
     HOME: '/srv/home/root',
     TMPDIR: '/srv',
   })
   assert.equal(code, 0, `serfnode ${argv.join(' ')} on ${host.name}: ${stderr}`)
-  return stdout.trim()
+  return { stdout, stderr }
 }
+
+export const run = async (host: LabHost, ...argv: string[]): Promise<string> =>
+  (await succeed(host, argv)).stdout.trim()
+
+/** Like `run`, for what the command writes to standard error. */
+export const runForMessages = async (host: LabHost, ...argv: string[]): Promise<string> =>
+  (await succeed(host, argv)).stderr
 
 export const up = async (host: LabHost, file: object): Promise<string> => {
   await host.write(SHOP_FILE, JSON.stringify(file))
