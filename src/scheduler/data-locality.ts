@@ -46,7 +46,7 @@ export const locateData = (slot: Slot, view: LocalityView): string[][] => {
  * A volume is where the replicas that use it are, or else where it was used last. That holds even if
  * it is gone from there, so that no other host provides an empty or an older one.
  */
-const locateVolume = (volume: string, { state, slots }: LocalityView): string[] => {
+export const locateVolume = (volume: string, { state, slots }: LocalityView): string[] => {
   const holder = findHolder(state, volume)
   if (holder !== undefined) return [holder]
   const users = slots.flatMap(({ service, globalHost, owner, target }) =>

@@ -29,12 +29,9 @@ export const isDrained = (state: ClusterState, hostId: string): boolean =>
 
 type Filter<Input> = (input: Input) => string | undefined
 
-type ConstraintInput = {
-  service: ServiceVersion
-  hostId: string
-  host: HostRecord
-  state: ClusterState
-}
+type CandidateHost = { hostId: string; host: HostRecord; state: ClusterState }
+
+type ConstraintInput = CandidateHost & { service: ServiceVersion }
 
 type CapacityInput = {
   serviceKey: string
@@ -68,8 +65,13 @@ export const checkCapacity = (input: CapacityInput): string | undefined =>
 const drainFilter: Filter<ConstraintInput> = ({ hostId, state }) =>
   isDrained(state, hostId) ? 'is drained' : undefined
 
-const placementConstraintFilter: Filter<ConstraintInput> = (input) => {
-  const { constraints } = input.service.spec.placement
+const placementConstraintFilter: Filter<ConstraintInput> = (input) =>
+  checkPlacementConstraints(input.service.spec.placement.constraints, input)
+
+export const checkPlacementConstraints = (
+  constraints: readonly PlacementConstraint[],
+  input: CandidateHost,
+): string | undefined => {
   const unmet = constraints.find((constraint) => !meetsConstraint(constraint, input))
   const capability = unmet && constraintCapability(unmet)
   if (capability) return `runs a Serfnode that is too old for ${describeCapability(capability)}`
@@ -133,7 +135,7 @@ const CAPACITY_FILTERS = [maxReplicasFilter, memoryFilter, cpuFilter]
 
 const ARCH_ALIASES: Readonly<Record<string, string>> = { x86_64: 'amd64', aarch64: 'arm64' }
 
-const meetsConstraint = ({ key, is, value }: PlacementConstraint, input: ConstraintInput) => {
+const meetsConstraint = ({ key, is, value }: PlacementConstraint, input: CandidateHost) => {
   // Every host does the work of both a Swarm manager and a worker.
   if (key === 'node.role') return true
   if (key === 'node.platform.arch') {
@@ -143,7 +145,7 @@ const meetsConstraint = ({ key, is, value }: PlacementConstraint, input: Constra
   return (typeof actual === 'string' && actual.toLowerCase() === value.toLowerCase()) === is
 }
 
-const hostAttribute = (key: string, { hostId, host, state }: ConstraintInput): unknown => {
+const hostAttribute = (key: string, { hostId, host, state }: CandidateHost): unknown => {
   const [, scope, label = ''] = /^(node|engine)\.labels\.(.+)$/.exec(key) ?? []
   if (scope === 'node') return state.hostSpecs.get(hostId)?.labels?.[label]
   if (scope === 'engine') return host.engineLabels[label]

@@ -38,6 +38,8 @@ export const findHostView = ({ hosts }: PlacementView, name: string): HostView =
 export type HostAccess = VolumeEngine & {
   /** Posts to `/v1/volumes/ACTION`, and resolves to the id in the response. */
   request(action: VolumeAction, body: object): Promise<string>
+  /** A client of its node, whose requests end with the signal. */
+  connect(signal: AbortSignal): HostClient
 }
 
 export const openHostAccess = async (
@@ -52,19 +54,17 @@ export const openHostAccess = async (
   const docker = host.id === placement.self ? local.docker : connectHostEngine(local, host)
   const node = await findHostNode(docker)
   if (!node) throw new CommandError('failed', `${host.name} has no node`)
+  const connect: HostAccess['connect'] = (signal) => createHostClient(docker, node.Id, signal)
   const request: HostAccess['request'] = async (action, body) => {
     const outdated = placement.hosts.filter((each) => !hasCapability(each, CUSTODY_CAPABILITY))
     if (outdated.length > 0) {
       const message = `the Serfnode on ${outdated.map(({ name }) => name).join(', ')} is too old to move or copy volumes`
       throw new CommandError('conflict', message, { hint: await describeUpdates(outdated, local) })
     }
-    const { id = '' } = await createHostClient(docker, node.Id, local.signal).post(
-      `/v1/volumes/${action}`,
-      body,
-    )
+    const { id = '' } = await connect(local.signal).post(`/v1/volumes/${action}`, body)
     return id
   }
-  return { docker, name: host.name, image: node.Image, request }
+  return { docker, name: host.name, image: node.Image, request, connect }
 }
 
 /** `volume ls` lists what could not be removed. */

@@ -3,6 +3,7 @@
 import { toReplicaKey } from '../../lib/replica-key.ts'
 import type { ServiceAssignment } from '../../runtime/replicas/assignments.ts'
 import type { ServiceSpec } from '../../spec/service/service-spec.ts'
+import { findHolder } from '../custody/handovers.ts'
 import { isDown, type LivenessMap } from '../liveness.ts'
 import type { Slot } from '../slots.ts'
 import { type ClusterState, hostName, type VolumeRecord } from '../state.ts'
@@ -70,9 +71,12 @@ export const withRequiredVolumes = (
 ): ServiceAssignment => {
   const waitingFor = { ...assignment.waitingFor }
   const volumes: Record<number, VolumeRecord[]> = {}
+  // An anonymous volume that came while its service was not deployed has no marker to be found by.
+  const isInstalled = ({ name, anonymous }: VolumeRecord): boolean =>
+    anonymous !== undefined && findHolder(state, name) === self
   for (const number of assignment.numbers) {
     const required = findVolumes(state, toReplicaKey(serviceKey, number), assignment.spec).filter(
-      (volume) => volume.host === self && volume.state !== 'unused',
+      (volume) => volume.host === self && (volume.state !== 'unused' || isInstalled(volume)),
     )
     if (required.length > 0) volumes[number] = required
     if (required.some(isLost)) waitingFor[number] = required.filter(isLost).map(describeVolume)
