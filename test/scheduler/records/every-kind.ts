@@ -52,6 +52,10 @@ const writeData = (table: Table): void => {
   putRecord(table, kinds.volumeCodec, 'h1/shop_data', { host: 'h1', state: 'used', ...volume })
   putRecord(table, kinds.handoverCodec, 'ab12', { ...transfer, from: 'h2', via: 'move' })
   putRecord(table, kinds.handoverDoneCodec, 'ab12/h1', { at })
+  putRecord(table, kinds.protectionCodec, 'shop_data', {
+    project: 'shop',
+    standby: { every: 5_000, max_age: 9_000, consistency: 'pause', max_pause: 1_000 },
+  })
   putRecord(table, kinds.custodyCodec, 'h2', {
     ...EMPTY_CUSTODY,
     moves: [{ ...transfer, phase: 'done' }],

@@ -39,7 +39,6 @@ export const serving = (text: string) => ({
   tmpfs: ['/serfnode'],
 })
 
-/** Runs `serfnode` on a host, asserts that it succeeds, and returns its output. */
 const succeed = async (host: LabHost, argv: string[]) => {
   const { code, stdout, stderr } = await commandOn(host, argv, {
     HOME: '/srv/home/root',
@@ -49,6 +48,7 @@ const succeed = async (host: LabHost, argv: string[]) => {
   return { stdout, stderr }
 }
 
+/** Runs `serfnode` on a host, asserts that it succeeds, and returns its output. */
 export const run = async (host: LabHost, ...argv: string[]): Promise<string> =>
   (await succeed(host, argv)).stdout.trim()
 
