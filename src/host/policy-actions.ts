@@ -41,8 +41,8 @@ export const createPolicyActions = ({
       move: ({ service, host }) => editCustody(({ move }, view) => move(view, service, host)),
       cancel: ({ id }) => editCustody(({ cancel }) => cancel(id)),
       copy: async ({ id, force }) => (await custodian()).copy(await syncedView(), id, force),
-      promote: async ({ id, dry_run }) =>
-        (await custodian()).promote(await syncedView(), id, dry_run),
+      promote: async ({ dry_run, ...request }) =>
+        (await custodian()).promote(await syncedView(), request, dry_run),
       snapshot: async ({ volume }, signal) =>
         (await custodian()).snapshot(await syncedView(), volume, signal),
       import: ({ volume, id, dry_run }) =>

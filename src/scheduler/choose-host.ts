@@ -32,7 +32,7 @@ import {
 } from './scoring.ts'
 import { buildSlots, type Slot } from './slots.ts'
 import { type ClusterState, hostName } from './state.ts'
-import { explainLostVolumes } from './volumes/lost-volumes.ts'
+import { explainLostVolumes, explainOrphans } from './volumes/lost-volumes.ts'
 
 export const NO_QUORUM = 'needs more than half of the hosts to be reachable (on_cut: majority)'
 const MOVING_DATA_HINT = 'see "Moving a service with its data" in docs/guides/data.md'
@@ -92,6 +92,10 @@ const chooseHost = (unit: PlacementUnit, context: PlacementContext): HostChoice 
   const { slot, members, currentHosts } = unit
   const { state, liveness, loads } = context
   if (lacksQuorum(slot, context)) return { blocked: NO_QUORUM }
+  const [loss] = members.flatMap(
+    ({ key, service }) => explainOrphans(state, key, service.spec) ?? [],
+  )
+  if (loss) return { blocked: loss }
 
   const dataParts = members.flatMap((member) => locateData(member, context))
   const dataHosts = intersect(dataParts)

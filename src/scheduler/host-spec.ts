@@ -2,14 +2,14 @@
 import * as v from 'valibot'
 import type { Table } from '../cluster/store/table.ts'
 import { dictionary, nonArrayObject } from '../lib/json-schemas.ts'
+import { outlivesHost } from './custody/orphaned-volumes.ts'
 import { describeAbsence, hasAnnouncedLeave } from './departed-hosts.ts'
 import { SchedulerError } from './desired-state.ts'
 import { canShutOut } from './host-removal.ts'
 import { isDown } from './liveness.ts'
 import { putRecord } from './records/define-record.ts'
-import { hostCodec, hostSpecCodec } from './records/kinds.ts'
+import { hostCodec, hostSpecCodec, volumeCodec } from './records/kinds.ts'
 import type { ClusterView } from './view.ts'
-import { forgetVolumes } from './volumes/volume-edits.ts'
 
 const HostUpdateSchema = nonArrayObject({
   drained: v.optional(v.boolean()),
@@ -39,8 +39,9 @@ export const updateHostSpec = (
     if (view.liveness.get(id) === 'up') {
       throw new SchedulerError('conflict', `${nameOrId} is up; first run there: serfnode leave`)
     }
+    // In this order, so that no peer sees the removal alone and starts a service empty.
+    giveUpVolumes(table, view, id)
     forgetHost(table, view, id)
-    forgetVolumes(table, view, ({ host }) => host === id)
     return
   }
   if (update.leaving && id !== view.self) {
@@ -57,6 +58,14 @@ export const updateHostSpec = (
     isDrained: isLeaving || (update.drained ?? current.isDrained ?? false),
     labels: Object.fromEntries(labels.filter(([, value]) => value !== '')),
   })
+}
+
+const giveUpVolumes = (table: Table, { state }: ClusterView, id: string): void => {
+  for (const [key, volume] of state.volumes) {
+    if (volume.host !== id) continue
+    const orphan = { ...volume, state: 'lost' as const }
+    putRecord(table, volumeCodec, key, outlivesHost(state, volume) ? orphan : undefined)
+  }
 }
 
 const forgetHost = (table: Table, { state }: ClusterView, id: string): void => {

@@ -5,6 +5,7 @@ import { siblingServiceKey } from '../lib/replica-key.ts'
 import { namespaceOwners } from '../spec/service/namespaces.ts'
 import { hostBoundResources, type ServiceSpec } from '../spec/service/service-spec.ts'
 import { findDataHold } from './custody/holds.ts'
+import { isOrphaned } from './custody/orphaned-volumes.ts'
 import { locateData } from './data-locality.ts'
 import { describeAbsence } from './departed-hosts.ts'
 import { SchedulerError } from './desired-state.ts'
@@ -45,7 +46,7 @@ export const placeOneOff = (view: ClusterView, request: OneOffRequest): string =
   if (mayHaveData && view.liveness.get(home) !== 'up')
     throw refusal(request, `${hostName(state, home)} may have its data, but is unreachable`)
   const lost = findVolumes(state, request.serviceKey, request.spec).find(
-    (volume) => volume.host === chosen && volume.state === 'lost',
+    (volume) => (volume.host === chosen && volume.state === 'lost') || isOrphaned(state, volume),
   )
   if (lost) throw refusal(request, describeLoss(lost, state))
   const user = { key: `${request.serviceKey}/one-off`, service: { ...service, versionVector: {} } }

@@ -9,7 +9,7 @@ import {
   type Eviction,
   groupClaimsByReplica,
 } from './claim-precedence.ts'
-import { isLeftBehind } from './custody/handovers.ts'
+import { endsClaim } from './custody/handovers.ts'
 import { findUnfencedClaimant, toUnsupervised } from './fencing.ts'
 import { isDrained } from './filters.ts'
 import {
@@ -116,15 +116,14 @@ const buildSlot = (
   const { serviceKey, service, number, globalHost } = replica
   const key = toReplicaKey(serviceKey, number)
   const group = groupOfReplica(context.groups.get(serviceKey), serviceKey, number)
+  const user = { key, service, group }
   const claimants = findClaimants(key, replica, context)
     .map(({ host, claim }) => ({
       host,
-      // A claim ends when its data is handed over, even if its host has not heard of that.
-      claim:
-        isLeftBehind(context.state, { key, service, group }, host) && !isAtRest(claim, service)
-          ? { ...claim, phase: 'releasing' as const }
-          : claim,
-      eviction: findEviction({ key, service, group }, { host, claim }, context.state),
+      claim: endsClaim(context.state, user, { host, claim }, isAtRest(claim, service))
+        ? { ...claim, phase: 'releasing' as const }
+        : claim,
+      eviction: findEviction(user, { host, claim }, context.state),
     }))
     .sort((a, b) => compareClaimants(a, b, context))
   return {

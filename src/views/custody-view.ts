@@ -7,6 +7,7 @@ import { findHandover, findOpenHandover, isDoneOn } from '../scheduler/custody/h
 import { findBindingPolicy, listCommitments } from '../scheduler/custody/protection.ts'
 import { type DataMove, type Handover, volumeNames } from '../scheduler/custody/records.ts'
 import { type HostedSeries, listCurrentSeries } from '../scheduler/custody/standby-series.ts'
+import { listStoredCopies, type StoredCopy } from '../scheduler/custody/stored-copies.ts'
 import type { ClusterState } from '../scheduler/state.ts'
 import { copyName } from '../spec/service/volume-copies.ts'
 import type { CustodySchema } from './schema/custody.ts'
@@ -20,6 +21,8 @@ export type StandbyView = CustodyView['standbys'][number]
 export type ProtectionView = NonNullable<CustodyView['protections']>[number]
 
 export type HandoverView = CustodyView['handovers'][number]
+
+export type CopyView = NonNullable<CustodyView['copies']>[number]
 
 export type CustodyView = InferReadonly<typeof CustodySchema>
 
@@ -58,6 +61,7 @@ export const toCustodyView = (state: ClusterState): CustodyView => {
       max_age_ms: policy.max_age,
       failover: policy.failover !== undefined,
       relaxing: listCommitments(state, from, volumes).some(({ relaxing }) => relaxing) || undefined,
+      obstacle: state.custody.hosts.get(to ?? '')?.obstacles?.[series.id],
       copy: copy && {
         taken: toIso(copy.takenAt),
         sent_bytes: copy.sentBytes,
@@ -70,27 +74,47 @@ export const toCustodyView = (state: ClusterState): CustodyView => {
   const toHandover = (handover: Handover): HandoverView | [] => {
     const { id, from, to, via, copy } = handover
     const [installed, kept] = [isDoneOn(state, handover, to), listKeptVolumes(state, handover)]
-    if (kept.length === 0 && !isLatest(state, handover)) return []
     const error = [to, from]
       .map((hostId) => state.custody.hosts.get(hostId)?.errors[id])
       .find(Boolean)
+    if (kept.length === 0 && !error && !isLatest(state, handover)) return []
     return {
       ...describe(handover, from),
       to,
       via,
-      taken: copy && toIso(copy.takenAt),
+      time: toIso(handover.at),
+      taken: copy?.takenAt ? toIso(copy.takenAt) : undefined,
+      final: copy?.isFinal || undefined,
       installed,
       kept,
       error,
     }
   }
+  const toCopy = (copy: StoredCopy): CopyView => {
+    const { id, role, from, to, takenAt, isFinal, lacks } = copy
+    const isOutdated =
+      role === 'standby' && !listCurrentSeries(state).some((each) => each.id === id)
+    const taken = takenAt === undefined ? undefined : toIso(takenAt)
+    return {
+      ...describe(copy, from),
+      to,
+      state: isOutdated ? 'outdated' : role,
+      taken,
+      final: isFinal || undefined,
+      lacks,
+    }
+  }
+  const uncommitted = [...state.hosts.keys()].flatMap(
+    (id) => state.custody.hosts.get(id)?.promotions ?? [],
+  )
   return {
     protections: listProtections(state),
     moves: [...state.custody.hosts].flatMap(([from, { moves }]) =>
       state.hosts.has(from) ? moves.map((move) => toMove(move, from)) : [],
     ),
     standbys: listCurrentSeries(state).flatMap(toStandby),
-    handovers: state.custody.handovers.flatMap(toHandover),
+    copies: listStoredCopies(state).map(toCopy),
+    handovers: [...state.custody.handovers, ...uncommitted].flatMap(toHandover),
   }
 }
 

@@ -60,6 +60,8 @@ describe('an alert', () => {
       'job-missed': 0,
       'autoscale-max': 0,
       'copy-stale': 30,
+      'takeover-blocked': 120,
+      promoted: 0,
     }
     for (const [kind, delay] of Object.entries(seconds))
       assert.deepEqual(attemptsIn([100, [problem(kind as ProblemKind)]], [900, []]), [

@@ -48,7 +48,10 @@ export const custodyRoutes: readonly Route[] = [
     handle: (request, body) => respond(requireProjects(request).custody.copy(body)),
   }),
   routeWithBody({
-    ...describeAction('promote', 'Starts the services of a lost host on the standby copy here.'),
+    ...describeAction(
+      'promote',
+      'Starts services on a standby copy or on superseded volumes of this host.',
+    ),
     body: { schema: PromotionBodySchema },
     handle: (request, body) => respond(requireProjects(request).custody.promote(body)),
   }),

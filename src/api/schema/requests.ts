@@ -200,6 +200,8 @@ export const TransferBodySchema = v.strictObject({ id: TransferIdSchema })
 
 export const PromotionBodySchema = v.strictObject({
   id: TransferIdSchema,
+  volume: v.optional(described(VolumeNameSchema, 'One of the volumes that it is a copy of.')),
+  replace: v.optional(described(v.boolean(), 'Also if the current data is not lost.')),
   dry_run: v.optional(v.boolean()),
 })
 

@@ -2,6 +2,7 @@ import {
   describeHandover,
   describeMove,
   findBestCopy,
+  findTakeoverObstacle,
   isUnderWay,
   nameOfHost,
 } from '../../views/diagnosis/custody-notes.ts'
@@ -21,6 +22,7 @@ export const custodyFacts = (placement: PlacementView, serviceKey: string) => {
   const { moves = [], standbys = [], handovers = [] } = placement.custody ?? {}
   const isOwn = ({ services }: { services: readonly string[] }): boolean =>
     services.includes(serviceKey)
+  const standby = findBestCopy(placement, serviceKey)
   return {
     Data: joinReasons([
       ...moves.filter(isOwn).map((move) => isUnderWay(move) && describeMove(move, placement)),
@@ -29,5 +31,6 @@ export const custodyFacts = (placement: PlacementView, serviceKey: string) => {
         .map((each) => each.kept.length > 0 && describeHandover(each, placement)),
     ]),
     'No new copy': standbys.findLast(isOwn)?.error,
+    'No takeover': standby && findTakeoverObstacle(standby, placement),
   }
 }

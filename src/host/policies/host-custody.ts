@@ -4,6 +4,7 @@ import { type Custodian, createCustodian } from '../../policies/custody/custodia
 import type { VolumeDriver } from '../../policies/custody/volume-driver.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import { isHostNode } from '../../runtime/replicas/find-host-node.ts'
+import { assertInstallable, findMissingImage } from '../../runtime/volumes/copies/check-install.ts'
 import {
   installVolume,
   removeWithHelpers,
@@ -15,9 +16,11 @@ import { openVolumeMove } from '../../runtime/volumes/copies/move-volumes.ts'
 import type { LocalVolumeEngine } from '../../runtime/volumes/copies/quiesce.ts'
 import {
   claimStandbyCopy,
+  findStandbyCopy,
   sendStandbyCopy,
   snapshotVolumes,
 } from '../../runtime/volumes/copies/standby-copies.ts'
+import { locateSource } from '../../scheduler/custody/handovers.ts'
 import { hostName } from '../../scheduler/state.ts'
 import { copyName } from '../../spec/service/volume-copies.ts'
 import type { PolicyContext } from './policy-context.ts'
@@ -44,17 +47,15 @@ export const createHostCustody = (context: PolicyContext): Custodian => {
     sendCopy: async (request, signal) =>
       sendStandbyCopy(local(), await remote(request.to), request, signal),
     snapshot: (request, signal) => snapshotVolumes(local(), request, signal),
-    claimCopy: (series, volumes) =>
-      claimStandbyCopy(
-        local(),
-        volumes.map((name) => copyName(name, 'standby', series)),
-      ),
-    install: ({ id, copy, volumes }, name) =>
+    findMissingImage: (specs) => findMissingImage(local(), specs),
+    assertInstallable: (volumes, copies) => assertInstallable(local(), volumes, copies),
+    findCopy: (series, volumes) => findStandbyCopy(local(), toStandbyNames(series, volumes)),
+    claimCopy: (series, volumes) => claimStandbyCopy(local(), toStandbyNames(series, volumes)),
+    install: (handover, name) =>
       installVolume(local(), name, {
-        handoverId: id,
-        source: copy ? copyName(name, 'standby', copy.series) : copyName(name, 'incoming', id),
-        service: volumes.find((volume) => volume.name === name)?.service,
-        folder: copy && `${copy.takenAt}`,
+        ...locateSource(handover, name),
+        handoverId: handover.id,
+        service: handover.volumes.find((volume) => volume.name === name)?.service,
       }),
     setAside: ({ id }, name) => setAsideVolume(local(), name, id),
     remove: (name) => removeWithHelpers(docker, name),
@@ -64,3 +65,6 @@ export const createHostCustody = (context: PolicyContext): Custodian => {
 
 const findNodeImage = async (docker: Docker): Promise<string | undefined> =>
   (await docker.listContainers({ labels: [LABEL.image] })).find(isHostNode)?.ImageID
+
+const toStandbyNames = (series: string, volumes: readonly string[]): string[] =>
+  volumes.map((name) => copyName(name, 'standby', series))

@@ -1,6 +1,8 @@
 import { requireHost } from '../../connect/nodes/find-host.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { toServiceKey } from '../../lib/replica-key.ts'
+import { describeCopy, listCopies } from '../../views/diagnosis/copy-notes.ts'
+import { nameOfHost } from '../../views/diagnosis/custody-notes.ts'
 import type { PlacementView } from '../../views/placement-view.ts'
 import type { VolumeView } from '../../views/volume-view.ts'
 import type { OperationContext } from '../context.ts'
@@ -44,9 +46,15 @@ const hasName = ({ name, number }: VolumeView, text: string): boolean =>
 const describeConsequence = (
   name: string,
   lost: readonly VolumeView[],
-  { hosts }: PlacementView,
+  placement: PlacementView,
 ): string => {
-  const names = hosts.flatMap(({ id, name }) => (lost.some(({ host }) => host === id) ? name : []))
+  const names = lost.map(({ host }) => nameOfHost(placement, host))
   const services = new Set(lost.map(({ project, service }) => toServiceKey(project, service)))
-  return `${[...services].join(', ')} will start with an empty volume in place of ${name}, which was on ${names.join(', ')}`
+  const copy = listCopies(placement).find(
+    ({ volumes, lacks }) => !lacks && lost.some((each) => volumes.includes(each.name)),
+  )
+  const alternative = copy
+    ? `; it has the copy ${describeCopy(copy, placement)}; to start on that instead: serfnode promote ${copy.services[0] ?? [...services][0]}`
+    : ''
+  return `${[...services].join(', ')} will start with an empty volume in place of ${name}, which was on ${names.join(', ')}${alternative}`
 }

@@ -5,7 +5,8 @@ import type { DockerVolume } from '../../drivers/docker/client.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import { isPlainVolume, runAmongVolumes } from '../../runtime/volumes/copies/copy-volumes.ts'
-import { type CopyRole, copyName, parseCopyName } from '../../spec/service/volume-copies.ts'
+import { type CopyRole, parseCopyName } from '../../spec/service/volume-copies.ts'
+import { listCopies, listCopyNames } from '../../views/diagnosis/copy-notes.ts'
 import { nameOfHost, shortVolumeName } from '../../views/diagnosis/custody-notes.ts'
 import type { PlacementView } from '../../views/placement-view.ts'
 import { findHostView, type HostAccess, openHostAccess, type VolumeCluster } from './host-access.ts'
@@ -22,6 +23,8 @@ export type ListedVolume = {
   bytes?: number | undefined
   /** For a copy: the volume that it is a copy of. */
   copy_of?: string | undefined
+  /** For a complete copy: when it was copied or replaced, if that is known. */
+  taken?: string | undefined
   copies: readonly { host: string; taken: string }[]
 }
 
@@ -50,14 +53,15 @@ export const listClusterVolumes = async (
     .sort((a, b) => a.name.localeCompare(b.name) || a.host.localeCompare(b.host))
 }
 
-const listKnownNames = ({ volumes = [], custody }: PlacementView, hostId: string): string[] => [
-  ...[...volumes, ...(custody?.handovers ?? []).flatMap(({ kept }) => kept)].flatMap(
-    ({ host, name }) => (host === hostId ? name : []),
-  ),
-  ...(custody?.standbys ?? []).flatMap(({ id, to, copy, volumes }) =>
-    to === hostId && copy ? volumes.map((name) => copyName(name, 'standby', id)) : [],
-  ),
-]
+const listKnownNames = (placement: PlacementView, hostId: string): string[] => {
+  const { volumes = [], custody: { handovers = [] } = {} } = placement
+  return [
+    ...[...volumes, ...handovers.flatMap(({ kept }) => kept)].flatMap(({ host, name }) =>
+      host === hostId ? name : [],
+    ),
+    ...listCopies(placement).flatMap((copy) => (copy.to === hostId ? listCopyNames(copy) : [])),
+  ]
+}
 
 const describeVolume = (placement: PlacementView, hostId: string, name: string): ListedVolume => {
   const { volumes = [], custody: { standbys = [], handovers = [] } = {} } = placement
@@ -76,6 +80,9 @@ const describeVolume = (placement: PlacementView, hostId: string, name: string):
     state: isSuperseded ? 'superseded' : isOutdated ? 'outdated' : state,
     service: records[0] && `${records[0].project}/${records[0].service}`,
     copy_of: copy?.volume,
+    taken: listCopies(placement).find(
+      (each) => each.to === hostId && listCopyNames(each).includes(name),
+    )?.taken,
     copies: standbys.flatMap((each) =>
       each.copy && each.from === hostId && each.volumes.includes(name)
         ? { host: nameOfHost(placement, each.to), taken: each.copy.taken }

@@ -52,6 +52,9 @@ const DELAYS_MS: Partial<Record<ProblemKind, number>> = {
   'job-failed': 0,
   'job-missed': 0,
   'autoscale-max': 0,
+  promoted: 0,
+  // After an update, the host of a copy needs time to fetch the new image.
+  'takeover-blocked': 120_000,
 }
 export const SEND_TIMEOUT_MS = 10_000
 /** Longer than an attempt, so that a slow receiver gets no double. */

@@ -13,6 +13,12 @@ import { parseCopyName } from '../../spec/service/volume-copies.ts'
 import { type CustodyOptions, createCustodyContext } from './custody-context.ts'
 import { createCustodyRequests } from './custody-requests.ts'
 import { listDuties, performDuty } from './handover-duties.ts'
+import {
+  findNextExpiry,
+  forgetReplacedOrphans,
+  listObstacles,
+  trackOutdatedCopies,
+} from './kept-copies.ts'
 import { commitMove, updateMove } from './move.ts'
 import { listObsoleteProtections, planCommitments } from './plan-commitments.ts'
 import { type Absence, findFailoverTime, trackAbsences } from './plan-failover.ts'
@@ -54,6 +60,7 @@ export const createCustodian = (options: CustodyOptions) => {
         }),
       ),
       standbys: planSeries(view, own.standbys, { newId: context.newId, clock: table.now() }),
+      obstacles: listObstacles(view, absences, table.now()),
       stopped: own.stopped.filter(tasks.isBusy),
       errors: Object.fromEntries(
         Object.entries(own.errors).filter(([id]) => open.some((each) => each.id === id)),
@@ -78,7 +85,8 @@ export const createCustodian = (options: CustodyOptions) => {
     listCurrentSeries(view.state).map((series) => {
       const at = findFailoverTime(view, series, absences.get(series.from)) ?? NEVER
       if (at > now()) return at
-      const run = (signal: AbortSignal) => promote(context, series, signal)
+      if (context.own().obstacles?.[series.id]) return NEVER
+      const run = (signal: AbortSignal) => promote(context, view, series, signal)
       return tasks.offer(
         { key: `promote ${series.id}`, volumes: volumeNames(series.volumes), run },
         noteError(series.id),
@@ -126,6 +134,7 @@ export const createCustodian = (options: CustodyOptions) => {
       updateOwnRecord(view)
       for (const name of listObsoleteProtections(view))
         updateRecord(table, protectionCodec, name, undefined)
+      forgetReplacedOrphans(context, view)
       tasks.abortObstructed(view)
       const { moves, standbys } = context.own()
       const wakeTimes = [
@@ -134,8 +143,11 @@ export const createCustodian = (options: CustodyOptions) => {
         ...resumePromotions(),
         ...offerDuties(view),
         ...offerFailovers(view),
+        now() + findNextExpiry(view, table.now()),
         ...standbys.map((series) => offerCopy(context, tasks, view, series)),
         ...offerCleanup(view),
+        // Until it can be read, the age of such a copy shows as unknown.
+        ...trackOutdatedCopies(context, view).map((task) => tasks.offer(task, () => {})),
       ]
       return Math.min(...wakeTimes) - now()
     },

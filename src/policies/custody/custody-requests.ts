@@ -10,7 +10,7 @@ import { beginMove, findMoveObstacle } from './begin-move.ts'
 import type { CustodyContext } from './custody-context.ts'
 import { planImport } from './import.ts'
 import { runMove } from './move.ts'
-import { promote, requirePromotable } from './promotion.ts'
+import { type PromotionRequest, promote, requirePromotable } from './promotion.ts'
 import { copyOnRequest, toSnapshotRequest } from './standby.ts'
 import type { createVolumeTasks } from './volume-tasks.ts'
 
@@ -46,17 +46,13 @@ export const createCustodyRequests = (
       copyOnRequest(context, tasks, view, { id, isForced }).then(() => id),
     promote: async (
       view: ClusterView,
-      seriesId: string,
+      request: PromotionRequest,
       isDryRun = false,
     ): Promise<string | undefined> => {
-      const series = requirePromotable(view, seriesId)
+      const { id, volumes } = requirePromotable(view, request)
       if (isDryRun) return undefined
-      const run = (signal: AbortSignal) => promote(context, series, signal)
-      return tasks.enqueue({
-        key: `promote ${seriesId}`,
-        volumes: volumeNames(series.volumes),
-        run,
-      })
+      const run = (signal: AbortSignal) => promote(context, view, request, signal)
+      return tasks.enqueue({ key: `promote ${id}`, volumes: volumeNames(volumes), run })
     },
     /** Resolves once the export volume of that id has a consistent copy. */
     snapshot: async (

@@ -1,12 +1,14 @@
 // When a copy on this host takes over by itself. Pure.
 
 import { findActivity } from '../../scheduler/custody/activity.ts'
-import { findStandbyPolicy, hostSupports } from '../../scheduler/custody/data-unit.ts'
+import { findStandbyPolicy, hostSupports, listUsers } from '../../scheduler/custody/data-unit.ts'
 import { listCommitments } from '../../scheduler/custody/protection.ts'
 import type { HostedSeries } from '../../scheduler/custody/standby-series.ts'
-import { quorumMargin } from '../../scheduler/liveness.ts'
+import { isDown, quorumMargin } from '../../scheduler/liveness.ts'
+import { hostName } from '../../scheduler/state.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
 import { RECOVERY_CAPABILITY } from '../../spec/service/capabilities.ts'
+import { withoutHost } from './check-takeover.ts'
 
 /** What this host has seen of another that is away. */
 export type Absence = {
@@ -38,22 +40,46 @@ export const findFailoverTime = (
   series: HostedSeries,
   absence: Absence | undefined,
 ): number | undefined => {
-  const [{ self, state }, { to, copy, volumes, isEnded }] = [view, series]
-  if (to !== self || !copy || isEnded || absence?.outvotedSince === undefined) return undefined
-  if (!expectsFailover(view, series)) return undefined
-  const failover = findStandbyPolicy(state, volumes)?.failover
-  return failover && absence.lostAt - copy.takenAt <= failover.max_loss
+  const { to, copy, volumes, isEnded } = series
+  if (to !== view.self || !copy || isEnded || absence?.outvotedSince === undefined) return undefined
+  const failover = findStandbyPolicy(view.state, volumes)?.failover
+  return failover && !findFailoverObstacle(view, series, absence.lostAt)
     ? absence.outvotedSince + failover.after
     : undefined
 }
 
-/** The services ran when their host was lost, and it had agreed to stop them in a minority. */
-const expectsFailover = (view: ClusterView, { from, copy, volumes }: HostedSeries): boolean => {
+/** Why the copy would not take over by itself, if its source was lost at `lostAt`, in Unix ms. */
+export const findFailoverObstacle = (
+  view: ClusterView,
+  series: HostedSeries,
+  lostAt: number,
+): string | undefined => {
+  const [{ state, liveness }, { from, copy, volumes }] = [view, series]
+  const failover = findStandbyPolicy(state, volumes)?.failover
+  if (!failover || !copy) return undefined
+  const name = hostName(state, from)
+  const byHand = `if ${name} is lost, run: serfnode promote ${listUsers(state, volumes)[0]}`
+  if (liveness.get(from) === 'unattended')
+    return `the service still runs on ${name}, whose node is stopped; start that node`
+  if (quorumMargin(withoutHost(view, from).liveness) <= 0)
+    return `failover needs more than half of the hosts, and too few are up without ${name}; start or add a host, or ${byHand}`
+  // While that host is up, these are what a user has asked for, or pass by themselves.
+  const exemption = findExemption(view, series)
+  if (exemption) return isDown(liveness.get(from)) ? `${exemption}; ${byHand}` : undefined
+  return lostAt - copy.takenAt > failover.max_loss
+    ? `it is older than max_loss allows for a failover; ${byHand}`
+    : undefined
+}
+
+/** The services must have run when their host was lost, and it must have agreed to stop them in a minority. */
+const findExemption = (view: ClusterView, { from, copy, volumes }: HostedSeries) => {
   const { isStopped, lastStopAt } = findActivity(view, from, volumes)
+  if (isStopped || lastStopAt > (copy?.takenAt ?? 0))
+    return 'a service that was stopped does not fail over'
   const hasAgreed =
     !hostSupports(view.state, from, RECOVERY_CAPABILITY) ||
     listCommitments(view.state, from, volumes).some(
       ({ standby, relaxing }) => standby.failover && !relaxing,
     )
-  return hasAgreed && !isStopped && lastStopAt <= (copy?.takenAt ?? 0)
+  return hasAgreed ? undefined : `${hostName(view.state, from)} had not heard of failover yet`
 }

@@ -1,95 +1,137 @@
-// Gives the name of a volume to a copy that this host keeps for another.
+// Gives the name of a volume to a standby copy or a superseded volume on this host.
 
-import { listUsers, listVolumesOn } from '../../scheduler/custody/data-unit.ts'
+import { isDeepStrictEqual } from 'node:util'
+import { listSpecs } from '../../scheduler/custody/data-unit.ts'
+import { currentGeneration, findOpenHandover } from '../../scheduler/custody/handovers.ts'
 import { type Handover, isUnfinished, volumeNames } from '../../scheduler/custody/records.ts'
-import { type HostedSeries, listCurrentSeries } from '../../scheduler/custody/standby-series.ts'
+import { listStoredCopies, type StoredCopy } from '../../scheduler/custody/stored-copies.ts'
 import { SchedulerError } from '../../scheduler/desired-state.ts'
+import { isDegraded } from '../../scheduler/health/host-health.ts'
 import { isDown, quorumMargin } from '../../scheduler/liveness.ts'
 import { updateRecord } from '../../scheduler/records/define-record.ts'
 import { handoverCodec } from '../../scheduler/records/kinds.ts'
-import { hostName, volumeKey } from '../../scheduler/state.ts'
+import { type ClusterState, hostName, volumeKey } from '../../scheduler/state.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
 import { isLost } from '../../scheduler/volumes/lost-volumes.ts'
-import { checkMovable, checkTarget } from './check-target.ts'
+import { copyName } from '../../spec/service/volume-copies.ts'
+import { checkTakeover, describeMissingImage } from './check-takeover.ts'
 import type { CustodyContext } from './custody-context.ts'
 import { overlap } from './plan-standby.ts'
 
-/** The series `id`, if its copy on this host may take over. Throws SchedulerError. */
-export const requirePromotable = (view: ClusterView, id: string): HostedSeries => {
-  const series = listCurrentSeries(view.state).find(
-    (each) => each.id === id && each.to === view.self,
-  )
-  if (!series)
-    throw new SchedulerError('not-found', 'this host has no current standby copy of that')
-  const obstacle = findPromotionObstacle(view, series)
-  if (obstacle) throw new SchedulerError('conflict', `cannot promote the copy: ${obstacle}`)
-  return series
+export type PromotionRequest = {
+  /** That of a `StoredCopy`. */
+  id: string
+  /** One of its volumes, in case they belong to unrelated services by now. */
+  volume?: string | undefined
+  /** Also if the current data is not lost. */
+  replace?: boolean | undefined
 }
 
-const findPromotionObstacle = (
+const refuse = (reason: string) =>
+  new SchedulerError('conflict', `cannot promote the copy: ${reason}`)
+
+/** The copy on this host, if it may take over. Throws SchedulerError. */
+export const requirePromotable = (
   view: ClusterView,
-  { from, volumes }: HostedSeries,
-): string | undefined => {
+  { id, volume, replace = false }: PromotionRequest,
+): StoredCopy => {
+  const copy = listStoredCopies(view.state).find(
+    (each) =>
+      each.id === id &&
+      each.to === view.self &&
+      each.services.length > 0 &&
+      each.volumes.some(({ name }) => name === (volume ?? name)),
+  )
+  if (!copy)
+    throw new SchedulerError('not-found', 'this host has no such copy for a deployed service')
+  const obstacle =
+    checkTransfers(view, copy) ?? checkCurrentHost(view, copy, replace) ?? checkTakeover(view, copy)
+  if (obstacle) throw refuse(obstacle)
+  return copy
+}
+
+const checkTransfers = (view: ClusterView, copy: StoredCopy): string | undefined => {
   const { self, state, liveness } = view
-  const [name, services] = [hostName(state, from), listUsers(state, volumes)]
-  const records = volumes.flatMap((volume) => state.volumes.get(volumeKey(from, volume.name)) ?? [])
+  const { id, from, volumes, services } = copy
+  const [open] = volumes.flatMap(({ name }) => findOpenHandover(state, name, from) ?? [])
+  const { promotions = [] } = state.custody.hosts.get(self) ?? {}
+  if (open?.copy?.series === id || promotions.some((each) => overlap(each.volumes, volumes)))
+    return 'its volumes are already being replaced; see: serfnode ps'
+  if (liveness.get(from) === 'up' && findMove(state, copy))
+    return `its volumes are being moved; to give that up: serfnode move --cancel ${services[0]}`
+  const name = hostName(state, from)
+  return open?.via === 'move' && isDown(liveness.get(from)) && liveness.get(open.from) === 'up'
+    ? `${hostName(state, open.from)} still has the data that was moving to ${name}; if ${name} is gone for good, this starts on it: serfnode host rm ${name}`
+    : undefined
+}
+
+const checkCurrentHost = (
+  { self, state, liveness }: ClusterView,
+  { id, role, from, volumes, services }: StoredCopy,
+  replace: boolean,
+): string | undefined => {
+  const name = hostName(state, from)
   if (liveness.get(from) === 'unattended')
     return `the service still runs on ${name}, whose node is stopped; start that node, or switch ${name} off`
-  if (!isDown(liveness.get(from)) && !records.some(isLost))
-    return `${name} is not lost; to lose nothing: serfnode move ${services[0]} ${hostName(state, self)}`
-  const missing = listVolumesOn(state, services, from).find(
-    (each) => !volumeNames(volumes).includes(each.name),
-  )
-  if (missing) return `it lacks the volume ${missing.name}, which was added later`
-  const unfit = checkTarget(view, services, from, self)
-  return unfit ? `${hostName(state, self)} ${unfit}` : checkMovable(state, services)
+  const records = volumes.flatMap((volume) => state.volumes.get(volumeKey(from, volume.name)) ?? [])
+  if (isDown(liveness.get(from) ?? 'left') || records.some(isLost)) return undefined
+  if (isDegraded(state, from))
+    return `the service may still run on ${name}, whose Docker engine does not answer; restart Docker there, or switch ${name} off`
+  if (replace) return undefined
+  return [
+    `${name} is not lost`,
+    from !== self && `to lose nothing: serfnode move ${services[0]} ${hostName(state, self)}`,
+    `to go back to older data, add: --copy ${copyName(volumes[0]?.name ?? '', role, id)}`,
+  ]
+    .filter(Boolean)
+    .join('; ')
 }
+
+type CurrentData = Pick<Handover, 'from' | 'volumes'>
+
+const findMove = ({ custody }: ClusterState, { from, volumes }: CurrentData) =>
+  custody.hosts
+    .get(from)
+    ?.moves.find((each) => isUnfinished(each) && overlap(each.volumes, volumes))
 
 /**
  * The lost host may have committed a move that nobody here knows of, and at its return that would undo
  * all that was written since the promotion. So its generation is skipped, unless this side has no
  * majority and the move may be serving on the other.
  */
-const chooseGeneration = (
-  { state, liveness }: ClusterView,
-  { from, generation, volumes }: HostedSeries,
-): number => {
-  const move = state.custody.hosts
-    .get(from)
-    ?.moves.find((each) => isUnfinished(each) && overlap(each.volumes, volumes))
-  const targets = move ? [move.to] : [...liveness.keys()].filter((id) => id !== from)
+export const chooseGeneration = ({ state, liveness }: ClusterView, data: CurrentData): number => {
+  const move = findMove(state, data)
+  const targets = move ? [move.to] : [...liveness.keys()].filter((id) => id !== data.from)
   const yieldsToMove = quorumMargin(liveness) <= 0 && targets.some((id) => isDown(liveness.get(id)))
-  return generation + (yieldsToMove ? 1 : 2)
+  return currentGeneration(state, data.volumes) + (yieldsToMove ? 1 : 2)
 }
 
 const VIEW_TIMEOUT_MS = 60_000
 
-/** Resolves to the id of the handover. */
+/** Resolves to the id of the handover. If it rejects, it has changed nothing. */
 export const promote = async (
   context: CustodyContext,
-  series: HostedSeries,
+  before: ClusterView,
+  request: PromotionRequest,
   signal: AbortSignal,
 ): Promise<string> => {
   const { table, self: to } = context
-  // The disk may have a later copy than the records know.
-  const takenAt = await context.driver.claimCopy(series.id, volumeNames(series.volumes))
-  if (takenAt === undefined || takenAt < (series.copy?.takenAt ?? 0))
-    throw new SchedulerError('conflict', 'the standby copy is incomplete or gone')
-  // A full disk has to fail the promotion now, while it can be refused.
-  await table.save()
+  const stored = requirePromotable(before, request)
+  const { from, volumes } = stored
+  const copy = await prepareCopy(context, before, stored)
   const view = await context.until(() => true, {
     what: 'the scheduler',
     timeoutMs: VIEW_TIMEOUT_MS,
     signal,
   })
-  const { from, volumes } = requirePromotable(view, series.id)
-  if (context.own().promotions?.some(({ copy }) => copy?.series === series.id))
-    throw new SchedulerError('conflict', 'the copy is already being promoted')
-  const [id, copy] = [context.newId(), { series: series.id, takenAt }]
+  const isUnchanged =
+    isDeepStrictEqual(requirePromotable(view, request).volumes, volumes) &&
+    currentGeneration(view.state, volumes) === currentGeneration(before.state, volumes)
+  if (!isUnchanged) throw refuse('its volumes were replaced meanwhile; see: serfnode ps')
   const handover: Handover = {
-    id,
+    id: context.newId(),
     volumes,
-    generation: chooseGeneration(view, series),
+    generation: chooseGeneration(view, stored),
     from,
     to,
     at: table.now(),
@@ -97,8 +139,33 @@ export const promote = async (
     copy,
   }
   context.edit(({ promotions = [] }) => ({ promotions: [...promotions, handover] }))
-  await commitPromotion(context, handover)
-  return id
+  await commitPromotion(context, handover).catch(() => {
+    // A peer may have the decision, so it stands. The custodian repeats the commit and reports its error.
+  })
+  return handover.id
+}
+
+/** Asks the engine and the disk, since the records may be seconds behind them. */
+const prepareCopy = async (
+  { driver, table }: CustodyContext,
+  { state }: ClusterView,
+  { id, role, to, volumes, services, takenAt: recorded = 0, isFinal }: StoredCopy,
+): Promise<Handover['copy']> => {
+  const names = volumeNames(volumes)
+  const image = await driver.findMissingImage(listSpecs(state, services))
+  if (image) throw refuse(describeMissingImage(hostName(state, to), image))
+  await table.save()
+  await driver.assertInstallable(
+    names,
+    names.map((name) => copyName(name, role, id)),
+  )
+  if (role === 'superseded')
+    return { series: id, takenAt: Math.floor(recorded), isSuperseded: true }
+  // This comes last, so that a host which is alive has no time to replace the copy.
+  const takenAt = await driver.claimCopy(id, names)
+  if (takenAt === undefined || takenAt < recorded)
+    throw refuse('it is incomplete or gone; see what else there is: serfnode volume ls')
+  return { series: id, takenAt, isFinal: isFinal && takenAt === recorded }
 }
 
 /** If only a peer kept the handover through a power cut, this host would let the old one serve again. */

@@ -89,6 +89,8 @@ const findCopyObstacle = (
   const [{ standbys, moves }, series] = [context.own(), findSeries(context, id)]
   if (!series?.to || series.isEnded || listSuccessors(standbys, series).length > 0)
     return 'its volume is gone, or has another copy now'
+  const { promotions = [] } = view.state.custody.hosts.get(series.to) ?? {}
+  if (promotions.some(({ copy }) => copy?.series === id)) return 'its copy is being promoted'
   if (moves.some((move) => isUnfinished(move) && overlap(move.volumes, series.volumes)))
     return 'the volume is being moved'
   if (!isRequested && !findStandbyPolicy(view.state, series.volumes))

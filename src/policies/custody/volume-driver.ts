@@ -31,7 +31,13 @@ export type VolumeDriver = {
   ): Promise<StandbyCopy>
   /** Fills the export volumes of `id`. */
   snapshot(request: SnapshotRequest, signal: AbortSignal): Promise<void>
-  /** Ends a transfer under way, and resolves to the time of the latest copy that is complete on this host's disk. */
+  /** The name of an image that these services need, and that this host lacks. */
+  findMissingImage(specs: readonly ServiceSpec[]): Promise<string | undefined>
+  /** Rejects if `install` could not exchange the volumes for these copies, or the disk is full. */
+  assertInstallable(volumes: readonly string[], copies: readonly string[]): Promise<void>
+  /** The time of the latest copy that is complete on this host's disk. */
+  findCopy(series: string, volumes: readonly string[]): Promise<number | undefined>
+  /** Like `findCopy`, and first ends a transfer under way. */
   claimCopy(series: string, volumes: readonly string[]): Promise<number | undefined>
   /** Sets aside what has the volume's name here, and gives that name to the handover's data. */
   install(handover: Handover, volume: string): Promise<void>

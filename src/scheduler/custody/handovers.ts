@@ -2,8 +2,9 @@
 // neither a clock nor the order in which records arrive matters.
 
 import { toReplicaKey } from '../../lib/replica-key.ts'
+import { copyName } from '../../spec/service/volume-copies.ts'
 import type { NamespaceGroup } from '../groups/namespace-groups.ts'
-import { type ClusterState, type ServiceRecord, volumeKey } from '../state.ts'
+import { type Claim, type ClusterState, type ServiceRecord, volumeKey } from '../state.ts'
 import { type DataVolume, type Handover, volumeNames } from './records.ts'
 
 /** A replica. What the other members of its group mount ties it down too. */
@@ -92,3 +93,36 @@ export const listHolders = (state: ClusterState, replica: VolumeUser): string[] 
 /** The replica's data has gone from this host to another. */
 export const isLeftBehind = (state: ClusterState, replica: VolumeUser, hostId: string): boolean =>
   listHolders(state, replica).some((holder) => holder !== hostId)
+
+/** The volume on the new host that has the data for `name`, and the folder in it. */
+export const locateSource = (
+  { id, copy }: Handover,
+  name: string,
+): { source: string; folder?: string } => {
+  if (!copy) return { source: copyName(name, 'incoming', id) }
+  return copy.isSuperseded
+    ? { source: copyName(name, 'superseded', copy.series) }
+    : { source: copyName(name, 'standby', copy.series), folder: `${copy.takenAt}` }
+}
+
+/**
+ * A claim ends when its data is handed over, even if its host has not heard of that. One at rest
+ * outlasts a move. After a promotion or an import only a finished one does: its host may be dead, and
+ * then nobody could start the replica.
+ */
+export const endsClaim = (
+  state: ClusterState,
+  replica: VolumeUser,
+  { host, claim }: { host: string; claim: Claim },
+  isAtRest: boolean,
+): boolean => {
+  if (!isLeftBehind(state, replica, host)) return false
+  const wasTaken = state.custody.handovers.some(
+    (each) =>
+      each.via !== 'move' &&
+      each.from === host &&
+      !isDoneOn(state, each, host) &&
+      each.volumes.some((volume) => usesVolume(replica, volume)),
+  )
+  return !isAtRest || (wasTaken && claim.report?.status.state !== 'done')
+}

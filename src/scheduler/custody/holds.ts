@@ -10,6 +10,7 @@ import { listLinkedVolumes, listUsers } from './data-unit.ts'
 import {
   currentGeneration,
   findOpenHandover,
+  isDoneOn,
   isLeftBehind,
   listHandedVolumes,
   usesVolume,
@@ -24,6 +25,7 @@ import {
   isUnfinished,
   volumeNames,
 } from './records.ts'
+import { listStoredCopies } from './stored-copies.ts'
 
 type HoldView = Pick<ClusterView, 'state' | 'liveness'>
 
@@ -159,6 +161,21 @@ const unsyncedHolder: HoldRule = ({ state, liveness, replica, hostId, custody })
   return mustWait ? { awaits: 'the state of the other hosts', stops: false } : undefined
 }
 
+/** A copy that is no longer renewed may have been promoted too, and no series names its host. */
+const unsyncedBesideCopy: HoldRule = ({ state, replica, hostId, custody }) => {
+  if (!state.hosts.get(hostId)?.isSyncing) return undefined
+  const asked = [hostId, ...concerning(custody.standbys, replica).map(({ to }) => to)]
+  const others = [
+    ...concerning(listStoredCopies(state), replica).map(({ to }) => to),
+    ...concerning(state.custody.handovers, replica).flatMap((each) =>
+      state.hosts.has(each.from) && !isDoneOn(state, each, each.from) ? each.from : [],
+    ),
+  ]
+  return others.some((id) => !asked.includes(id))
+    ? { awaits: 'the state of the other hosts', stops: false }
+    : undefined
+}
+
 const lastPassOfMove: HoldRule = ({ state, replica, custody }) => {
   const move = concerning(custody.moves, replica).find(
     ({ phase }) => phase === 'stopping' || phase === 'committing',
@@ -174,7 +191,15 @@ const stoppedForCopy: HoldRule = ({ replica, custody }) =>
     : undefined
 
 /** The first that applies gives the reason. */
-const HOLD_RULES = [handedOver, inMinority, unheard, unsyncedHolder, lastPassOfMove, stoppedForCopy]
+const HOLD_RULES = [
+  handedOver,
+  inMinority,
+  unheard,
+  unsyncedHolder,
+  unsyncedBesideCopy,
+  lastPassOfMove,
+  stoppedForCopy,
+]
 
 /** Why a replica does not run, if a user should know. No new run of a job is bound during any hold. */
 export const explainDataHold = (slot: Slot, view: HoldView): string | undefined => {
@@ -187,7 +212,7 @@ export const explainDataHold = (slot: Slot, view: HoldView): string | undefined 
   return isJob(service.spec) ? `waits for ${hold.awaits}` : undefined
 }
 
-/** Applies the holds, and has the image fetched for a service whose data is on its way to this host. */
+/** Applies the holds, and has the image fetched for a service of which this host has a copy, or is getting one. */
 export const withDataHolds = (
   assignment: ServiceAssignment,
   serviceKey: string,
@@ -216,7 +241,11 @@ export const withDataHolds = (
 }
 
 const listExpected = memoizeByKey((state: ClusterState, self: string): string[] =>
-  [...state.custody.hosts.values()]
-    .flatMap(({ moves, standbys }) => [...moves.filter(isUnfinished), ...standbys])
-    .flatMap(({ to, volumes }) => (to === self ? listUsers(state, volumes) : [])),
+  [
+    ...[...state.custody.hosts.values()].flatMap(({ moves, standbys }) => [
+      ...moves.filter(isUnfinished),
+      ...standbys,
+    ]),
+    ...listStoredCopies(state).filter(({ lacks }) => !lacks),
+  ].flatMap(({ to, volumes }) => (to === self ? listUsers(state, volumes) : [])),
 )

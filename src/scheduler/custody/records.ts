@@ -40,7 +40,17 @@ export const HandoverSchema = v.object({
   from: v.string(),
   via: v.picklist(['move', 'promotion', 'import']),
   /** For a promotion: the copy that takes over. Otherwise the data is in the incoming volumes of `id`. */
-  copy: v.optional(v.object({ series: NameSchema, takenAt: v.pipe(UnixTimeSchema, v.integer()) })),
+  copy: v.optional(
+    v.object({
+      series: NameSchema,
+      /** 0 if it is not known. */
+      takenAt: v.pipe(UnixTimeSchema, v.integer()),
+      /** The data is in the superseded volumes of the handover `series`. Only `to` reads this. */
+      isSuperseded: v.optional(v.boolean()),
+      /** As in `StandbyCopy`. */
+      isFinal: v.optional(v.boolean()),
+    }),
+  ),
 })
 
 /** `handover/ID`: from now on `to` has the volumes. It is written once, and never changed. */
@@ -142,6 +152,10 @@ export const HostCustodySchema = v.object({
   accepted: dictionary(SessionSchema),
   /** By the id of a handover or series: why this host has not done its part, or not failed over. */
   errors: dictionary(v.string()),
+  /** By series: why its copy on this host would not take over from a lost host. */
+  obstacles: v.optional(dictionary(v.string())),
+  /** By series that has ended: when its copy on this host was taken, or 0 if it is incomplete. */
+  outdated: v.optional(dictionary(UnixTimeSchema)),
 })
 
 /** `custody/HOST`: written only by that host. */

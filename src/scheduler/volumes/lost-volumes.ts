@@ -4,6 +4,8 @@ import { toReplicaKey } from '../../lib/replica-key.ts'
 import type { ServiceAssignment } from '../../runtime/replicas/assignments.ts'
 import type { ServiceSpec } from '../../spec/service/service-spec.ts'
 import { findHolder } from '../custody/handovers.ts'
+import { isOrphaned } from '../custody/orphaned-volumes.ts'
+import { listCompleteCopies } from '../custody/stored-copies.ts'
 import { isDown, type LivenessMap } from '../liveness.ts'
 import type { Slot } from '../slots.ts'
 import { type ClusterState, hostName, type VolumeRecord } from '../state.ts'
@@ -30,6 +32,16 @@ export const findVolumes = (
       )
     : []
 
+/** Why a replica can start on no host, if the host of one of its volumes was removed. */
+export const explainOrphans = (
+  state: ClusterState,
+  replicaKey: string,
+  spec: ServiceSpec,
+): string | undefined => {
+  const orphan = findVolumes(state, replicaKey, spec).find((volume) => isOrphaned(state, volume))
+  return orphan && describeLoss(orphan, state)
+}
+
 /** Why a replica cannot start on the host that it has or is about to get, if it lacks a volume. */
 export const explainLostVolumes = (
   { key, service, owner, target, run, blocked }: Slot,
@@ -40,16 +52,47 @@ export const explainLostVolumes = (
   const hostId = owner?.host ?? target?.host ?? run?.host
   const lost = volumes.filter((volume) => volume.host === hostId && isLost(volume))
   if (lost.length > 0) return lost.map((volume) => describeLoss(volume, state)).join('; ')
+  const orphans = explainOrphans(state, key, service.spec)
+  if (orphans) return orphans
   const stranded = blocked && volumes.find(({ host }) => hasRejoined(host, state, liveness))
-  if (!stranded) return undefined
+  if (!stranded) return blocked && explainDeparture(volumes, state, liveness)
   return `${describeVolume(stranded)} was on ${hostName(state, stranded.host)}, which has joined again as a new host; restore it there if it is gone, or accept an empty one, and then run: serfnode host rm ${stranded.host}`
+}
+
+const explainDeparture = (
+  volumes: readonly VolumeRecord[],
+  state: ClusterState,
+  liveness: LivenessMap,
+): string | undefined => {
+  const volume = volumes.find(
+    ({ name, host }) => liveness.get(host) === 'left' && (findHolder(state, name) ?? host) === host,
+  )
+  const promotion = volume && adviseCopy(volume, state)
+  if (!volume || !promotion) return undefined
+  const host = hostName(state, volume.host)
+  return `${describeVolume(volume)} is on ${host}, which has left; ${promotion}; or add ${host} again, or give the volume up, beginning with: serfnode host rm ${host}`
 }
 
 export const describeLoss = (volume: VolumeRecord, state: ClusterState): string => {
   const [subject, host] = [describeVolume(volume), hostName(state, volume.host)]
-  return volume.state === 'restored'
-    ? `${subject} was gone from ${host} and is back; when its data is complete, run: serfnode up`
-    : `${subject} is gone from ${host}; restore it there and run serfnode up, or accept an empty one: serfnode volume forget ${shortName(volume)}`
+  if (volume.state === 'restored')
+    return `${subject} was gone from ${host} and is back; when its data is complete, run: serfnode up`
+  const [loss, restore] = state.hosts.has(volume.host)
+    ? [`is gone from ${host}`, 'restore it there and run serfnode up']
+    : ['was on a removed host', 'import a backup']
+  const [namesake] = [...state.hosts.values()].filter(({ data }) => data.includes(volume.name))
+  const substitute =
+    namesake && !state.hosts.has(volume.host) ? `the one on ${namesake.name}` : 'an empty one'
+  const promotion = adviseCopy(volume, state)
+  return `${subject} ${loss}; ${promotion ? `${promotion}; or ` : ''}${restore}, or accept ${substitute}: serfnode volume forget ${shortName(volume)}`
+}
+
+const adviseCopy = ({ name, service }: VolumeRecord, state: ClusterState): string | undefined => {
+  const [copy] = listCompleteCopies(state, name)
+  return (
+    copy &&
+    `use its copy on ${hostName(state, copy.to)}: serfnode promote ${copy.services[0] ?? service}`
+  )
 }
 
 const shortName = ({ name, anonymous }: VolumeRecord): string =>
@@ -75,11 +118,18 @@ export const withRequiredVolumes = (
   const isInstalled = ({ name, anonymous }: VolumeRecord): boolean =>
     anonymous !== undefined && findHolder(state, name) === self
   for (const number of assignment.numbers) {
+    // A former host may still have a claim.
+    if (explainOrphans(state, toReplicaKey(serviceKey, number), assignment.spec))
+      waitingFor[number] = ['its data']
     const required = findVolumes(state, toReplicaKey(serviceKey, number), assignment.spec).filter(
       (volume) => volume.host === self && (volume.state !== 'unused' || isInstalled(volume)),
     )
     if (required.length > 0) volumes[number] = required
     if (required.some(isLost)) waitingFor[number] = required.filter(isLost).map(describeVolume)
   }
-  return Object.keys(volumes).length > 0 ? { ...assignment, waitingFor, volumes } : assignment
+  return {
+    ...assignment,
+    ...(Object.keys(waitingFor).length > 0 && { waitingFor }),
+    ...(Object.keys(volumes).length > 0 && { volumes }),
+  }
 }

@@ -1,6 +1,8 @@
 // What is wrong in a cluster, with each cause before its symptoms. `ps`, `status`, the dashboard,
 // metrics and alerts all show this diagnosis.
-import { advisePromotion, findStaleCopies } from './custody-notes.ts'
+
+import { advisePromotion } from './copy-notes.ts'
+import { findStaleCopies } from './custody-notes.ts'
 import { findHostFaults } from './host-faults.ts'
 import { findPolicyFaults } from './policy-faults.ts'
 import {
@@ -11,6 +13,7 @@ import {
   type LinkedFault,
 } from './problem.ts'
 import { findServiceFaults } from './service-faults.ts'
+import { findBlockedTakeovers, findPromotions } from './takeover-faults.ts'
 
 /** Critical problems come first. */
 export const diagnoseCluster = (input: DiagnosisInput): ClusterProblem[] => {
@@ -19,6 +22,8 @@ export const diagnoseCluster = (input: DiagnosisInput): ClusterProblem[] => {
     ...findServiceFaults(input),
     ...findPolicyFaults(input),
     ...findStaleCopies(input),
+    ...findBlockedTakeovers(input),
+    ...findPromotions(input),
   ]
   const byId = new Map(faults.map((fault) => [fault.id, fault]))
   const symptomsByRoot = new Map<LinkedFault, Fault[]>()

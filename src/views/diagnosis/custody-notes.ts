@@ -35,40 +35,53 @@ export const describeMove = (move: MoveView, placement: Hosts): string => {
   return move.error ? `${state}; ${move.error}` : state
 }
 
-export const describeStandby = (
-  { to, copy, relaxing, error }: StandbyView,
-  placement: Hosts,
-  clock: number,
-): string => {
+/** The copy's host tells that, as long as it answers. */
+export const findTakeoverObstacle = (
+  { to, copy, obstacle }: StandbyView,
+  { hosts }: Hosts,
+): string | undefined => {
+  const away = hosts.find(({ id, state }) => id === to && state === 'gone')
+  if (!copy || !away) return obstacle
+  return `${away.name} is away; start it, or if it is gone for good: serfnode host rm ${away.name}`
+}
+
+export const describeStandby = (standby: StandbyView, placement: Hosts, clock: number): string => {
+  const { to, copy, relaxing, error } = standby
   const where = to === undefined ? '' : ` on ${nameOfHost(placement, to)}`
   const state = copy
     ? `standby copy${where}, ${formatAge(clock - Date.parse(copy.taken))} old`
     : `no standby copy${where} yet`
+  const obstacle = findTakeoverObstacle(standby, placement)
   return [
     state,
     copy?.final && 'taken after the stop',
     relaxing &&
       `the previous standby applies until ${nameOfHost(placement, to)} has heard of the change`,
     error,
+    obstacle && `it would not take over: ${obstacle}`,
   ]
     .filter(Boolean)
     .join('; ')
 }
 
+export const listKeptPlaces = ({ kept }: Pick<HandoverView, 'kept'>, placement: Hosts): string =>
+  kept
+    .map(({ name, host }) => `${shortVolumeName(name)} on ${nameOfHost(placement, host)}`)
+    .join(', ')
+
+const HANDOVER_EVENTS = { move: 'moved to', promotion: 'promoted on', import: 'imported on' }
+
 export const describeHandover = (
-  { via, to, taken, kept, installed, error }: HandoverView,
+  { via, to, taken, final, kept, installed, error }: HandoverView,
   placement: Hosts,
 ): string => {
   const host = nameOfHost(placement, to)
-  const places = kept
-    .map((each) => `${shortVolumeName(each.name)} on ${nameOfHost(placement, each.host)}`)
-    .join(', ')
-  const event = taken
-    ? `promoted on ${host} from the copy of ${taken.slice(0, 19)}Z`
-    : `${via === 'move' ? 'moved to' : 'imported on'} ${host}`
-  const rest = taken
-    ? `what was written after that is only in ${places}`
-    : `the old data is kept in ${places}`
+  const places = listKeptPlaces({ kept }, placement)
+  const event = `${HANDOVER_EVENTS[via]} ${host}${taken ? ` from the copy of ${taken.slice(0, 19)}Z` : ''}`
+  const rest =
+    taken && !final
+      ? `what was written after that is only in ${places}`
+      : `the old data is kept in ${places}`
   return [event, !installed && `${host} has not taken over yet`, places && rest, error]
     .filter(Boolean)
     .join('; ')
@@ -105,15 +118,4 @@ export const findStaleCopies = ({ placement, clock }: DiagnosisInput): LinkedFau
       }
     },
   )
-}
-
-/** For a service that is down because its host is. */
-export const advisePromotion = (
-  placement: PlacementView,
-  serviceKey: string,
-): string | undefined => {
-  const { from, to, copy } = findBestCopy(placement, serviceKey) ?? {}
-  if (!copy || !placement.hosts.some(({ id, state }) => id === from && state === 'gone'))
-    return undefined
-  return `to start ${serviceKey} on ${nameOfHost(placement, to)} without what was written after ${copy.taken.slice(0, 19)}Z: serfnode promote ${serviceKey}`
 }

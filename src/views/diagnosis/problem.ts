@@ -19,6 +19,8 @@ export type ProblemKind =
   | 'job-missed'
   | 'autoscale-max'
   | 'copy-stale'
+  | 'takeover-blocked'
+  | 'promoted'
 
 /** `critical`: a service has no working replica. */
 export type Severity = Fault['severity']

@@ -15,6 +15,10 @@ const transferEntries = {
   error: v.optional(v.string()),
 }
 
+const FinalSchema = v.optional(
+  described(v.boolean(), 'The copy was taken after the services had stopped.'),
+)
+
 export const CustodySchema = v.strictObject({
   protections: v.optional(
     v.array(
@@ -44,6 +48,7 @@ export const CustodySchema = v.strictObject({
       since: TimestampSchema,
       max_age_ms: v.number(),
       failover: v.boolean(),
+      obstacle: v.optional(describedString('Why the copy would not take over from a lost host.')),
       relaxing: v.optional(
         described(
           v.boolean(),
@@ -56,14 +61,28 @@ export const CustodySchema = v.strictObject({
             taken: TimestampSchema,
             sent_bytes: CountSchema,
             pause_ms: CountSchema,
-            final: v.optional(
-              described(v.boolean(), 'It was taken after the services had stopped.'),
-            ),
+            final: FinalSchema,
           }),
           'The latest complete copy.',
         ),
       ),
     }),
+  ),
+  copies: v.optional(
+    described(
+      v.array(
+        v.strictObject({
+          ...transferEntries,
+          from: describedString('The id of the host of the current data.'),
+          to: describedString('The id of the host that has the copy.'),
+          state: v.picklist(['standby', 'outdated', 'superseded']),
+          taken: v.optional(described(TimestampSchema, 'When it was copied or replaced.')),
+          final: FinalSchema,
+          lacks: v.optional(describedString('A volume of its services that it does not have.')),
+        }),
+      ),
+      'The standby copies and superseded volumes of all hosts, the newest first.',
+    ),
   ),
   /** The latest of each volume, and those of which old data is kept. */
   handovers: v.array(
@@ -71,6 +90,8 @@ export const CustodySchema = v.strictObject({
       ...transferEntries,
       via: v.picklist(['move', 'promotion', 'import']),
       taken: v.optional(described(TimestampSchema, 'For a promotion: when its copy was taken.')),
+      final: FinalSchema,
+      time: v.optional(TimestampSchema),
       /** The new data is in place. */
       installed: v.boolean(),
       kept: described(

@@ -115,7 +115,7 @@ export const PlacementSchema = v.strictObject({
       v.array(
         v.strictObject({
           name: v.string(),
-          host: describedString('The id of its host.'),
+          host: describedString('The id of its host. That of a `lost` one may have been removed.'),
           state: described(
             v.picklist(['used', 'unused', 'lost', 'restored']),
             'Replicas wait for a volume that is `lost`, and for a `restored` one until the next `up`.',

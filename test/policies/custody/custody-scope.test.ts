@@ -33,7 +33,7 @@ const viewOf = ({
     state: {
       ...withoutCluster({ hostSpecs: new Map() } as never),
       services: new Map([['shop/db', { spec }]]),
-      hosts: new Map(['h1', 'h2', 'h3'].map((name) => [name, { name }])),
+      hosts: new Map(['h1', 'h2', 'h3'].map((name) => [name, { name, data: [] }])),
       custody: {
         handovers: [],
         done: new Set(),

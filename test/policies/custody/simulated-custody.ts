@@ -179,12 +179,12 @@ export const simulateCustody = async (
     promote: (id: string): Promise<string | undefined> => {
       ledger.promotions++
       const refuse = (error: unknown): string => {
-        if (!record(id).promotions?.length) ledger.promotions--
+        ledger.promotions--
         return String(error)
       }
       return ask(id, (custodian, view) => {
         const series = listCurrentSeries(view.state).findLast(({ to, copy }) => to === id && copy)
-        return custodian.promote(view, series?.id ?? '').then(() => undefined, refuse)
+        return custodian.promote(view, { id: series?.id ?? '' }).then(() => undefined, refuse)
       })
     },
     importOn: (id: string, rows: bigint, volume = 'data'): void => {

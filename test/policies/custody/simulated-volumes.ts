@@ -1,5 +1,6 @@
 // The volumes of simulated hosts, and a driver whose steps take time and fail like the real ones.
 import type { SnapshotRequest, VolumeDriver } from '../../../src/policies/custody/volume-driver.ts'
+import { locateSource } from '../../../src/scheduler/custody/handovers.ts'
 import { copyName } from '../../../src/spec/service/volume-copies.ts'
 import { isUp, type SimulatedHost } from '../../scheduler/simulated-host.ts'
 import { listMounts } from '../../scheduler/simulated-mounts.ts'
@@ -15,6 +16,7 @@ export const createDisk = (host: SimulatedHost) => {
   const volumes = new Map<string, SimulatedVolume>()
   return {
     isFull: false,
+    lacksImages: false,
     get: (name: string): SimulatedVolume => {
       if (!host.data.has(name)) throw new Error(`volume ${name} is gone from ${host.id}`)
       if (!volumes.has(name)) volumes.set(name, { rows: 0n })
@@ -75,6 +77,11 @@ export const createSimulatedDriver = ({
     await (method.consistency === 'stop' ? whileStopped(read) : read())
     return copies
   }
+  const findCopy: VolumeDriver['findCopy'] = async (series, volumes) => {
+    await sleep(200)
+    const names = volumes.map((name) => copyName(name, 'standby', series))
+    return names.every((name) => host.data.has(name)) ? disk.get(names[0]!).takenAt : undefined
+  }
   const setAside: VolumeDriver['setAside'] = async ({ id }, name) => {
     await writeTo(host.id, 300)
     if (!host.data.has(name)) return
@@ -116,18 +123,17 @@ export const createSimulatedDriver = ({
       for (const [name, copy] of await readStill(request))
         disk.put(copyName(name, 'export', request.id), copy)
     },
-    claimCopy: async (series, volumes) => {
-      await sleep(200)
-      const names = volumes.map((name) => copyName(name, 'standby', series))
-      return names.every((name) => host.data.has(name)) ? disk.get(names[0]!).takenAt : undefined
-    },
+    findMissingImage: async (specs) => (disk.lacksImages ? specs[0]?.image : undefined),
+    assertInstallable: async (_, copies) => void copies.map(disk.get),
+    findCopy,
+    claimCopy: findCopy,
     install: async (handover, name) => {
-      const { id, copy } = handover
+      const { id } = handover
       if (host.data.has(name) && disk.get(name).installedBy === id) return
-      const source = copy ? copyName(name, 'standby', copy.series) : copyName(name, 'incoming', id)
+      const { source, folder } = locateSource(handover, name)
       const { rows, takenAt } = disk.get(source)
       await setAside(handover, name)
-      if (takenAt !== copy?.takenAt) throw new Error(`the copy ${source} is gone`)
+      if (takenAt?.toString() !== folder) throw new Error(`the copy ${source} is gone`)
       await writeTo(host.id, 200)
       disk.put(name, { rows, installedBy: id })
       disk.remove(source)

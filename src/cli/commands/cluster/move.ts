@@ -1,7 +1,6 @@
 import { printable } from '../../../lib/terminal/printable.ts'
-import type { ProjectOptions } from '../../../operations/project/find-project.ts'
 import { requireConsent } from '../../../operations/streams/confirm.ts'
-import { promoteCopy } from '../../../operations/volumes/promote-copy.ts'
+import { type PromoteRequest, promoteCopy } from '../../../operations/volumes/promote-copy.ts'
 import { type MoveRequest, requestMove } from '../../../operations/volumes/request-move.ts'
 import { argument, defineCommand, option } from '../../command.ts'
 import { projectOptions } from '../../options/project.ts'
@@ -23,20 +22,28 @@ export const move = defineCommand<MoveRequest>({
   },
 })
 
-export const promote = defineCommand<ProjectOptions & { service: string; yes?: boolean }>({
-  summary: 'start a service on its standby copy, because its host is lost',
+export const promote = defineCommand<PromoteRequest & { yes?: boolean }>({
+  summary: 'start a service on a copy of its data, such as after its host is lost',
   description:
-    'What was written after the copy is missing then. If the host returns, it keeps its volume under another name, and starts nothing on it. See docs/guides/standby.md.',
+    'Takes the newest complete copy on a host that answers: a standby copy, an outdated one, or superseded volumes. What was written after the copy is missing then. The data that it replaces is kept under another name. If the service would not run there, it says why and changes nothing. See docs/guides/standby.md.',
   arguments: [argument('<service>', 'SERVICE or PROJECT/SERVICE')],
-  options: [option('-y, --yes', 'do not ask for confirmation'), ...projectOptions()],
-  examples: [['serfnode promote db', 'says how old the copy is, and asks']],
+  options: [
+    option('--copy <name>', 'take this copy from serfnode volume ls, even if nothing is lost'),
+    option('--on <host>', 'take only a copy on this host'),
+    option('-y, --yes', 'do not ask for confirmation'),
+    ...projectOptions(),
+  ],
+  examples: [
+    ['serfnode promote db', 'says how old the copy is, and asks'],
+    ['serfnode promote db --copy shop_data.superseded-20270115-020011-ab12', 'undo an import'],
+  ],
   runsIn: 'anywhere',
-  run: async ({ service, yes, ...options }, context) => {
+  run: async ({ yes, ...request }, context) => {
     const consent = async (consequence: string): Promise<void> => {
       if (yes) context.err.line(printable(consequence))
-      else await requireConsent(consequence, `serfnode promote ${service}`, context)
+      else await requireConsent(consequence, `serfnode ${context.argv.join(' ')}`, context)
     }
-    await promoteCopy(service, options, consent, context)
+    await promoteCopy(request, consent, context)
     return 0
   },
 })

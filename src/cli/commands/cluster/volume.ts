@@ -30,6 +30,13 @@ const COLUMNS: readonly Column<ListedVolume>[] = [
   },
   { title: 'STATE', value: ({ state }) => state, rank: 2, overflow: 'never' },
   {
+    title: 'AGE',
+    value: ({ taken }) => (taken ? formatAge(Date.now() - Date.parse(taken)) : ''),
+    rank: 3,
+    overflow: 'never',
+    optional: true,
+  },
+  {
     title: 'COPIES',
     value: ({ copies }) =>
       copies
@@ -114,7 +121,7 @@ export const volumeAccept = defineCommand<{ name: string; yes?: boolean }>({
 export const volumeForget = defineCommand<{ name: string; yes?: boolean }>({
   summary: 'accept an empty volume in place of one that is gone',
   description:
-    'A replica whose volume was removed waits, and serfnode ps names the volume. After this command it starts with an empty one. To keep the data instead, restore the volume on its host and run serfnode up. See docs/guides/data.md.',
+    'A replica whose volume was removed waits, and serfnode ps names the volume. After this command it starts with an empty one. To keep the data instead, run serfnode promote if it has a copy, or restore the volume. See docs/guides/data.md.',
   arguments: [argument('<name>', 'the volume, as serfnode ps names it')],
   options: [option('-y, --yes', 'do not ask for confirmation')],
   examples: [['serfnode volume forget shop_data', 'there is no backup to restore']],

@@ -1,0 +1,76 @@
+// Whether services would run on a copy that this host has. Pure. A promotion asks this before it
+// commits, and the host publishes the answer while nothing is lost yet.
+
+import {
+  findOutdatedHost,
+  findStandbyPolicy,
+  listSpecs,
+} from '../../scheduler/custody/data-unit.ts'
+import type { StoredCopy } from '../../scheduler/custody/stored-copies.ts'
+import { isDrained } from '../../scheduler/filters.ts'
+import { isDegraded } from '../../scheduler/health/host-health.ts'
+import { isDown, quorumMargin } from '../../scheduler/liveness.ts'
+import { hostName } from '../../scheduler/state.ts'
+import type { ClusterView } from '../../scheduler/view.ts'
+import { isFetchOf, specImages } from '../../spec/service/image-identity.ts'
+import { needsQuorum } from '../../spec/service/service-spec.ts'
+import { checkMovable, checkTarget } from './check-target.ts'
+
+type TakeoverRule = (view: ClusterView, copy: StoredCopy) => string | undefined
+
+/** Why the services would not run on the copy now, with the way out. */
+export const checkTakeover: TakeoverRule = (view, copy) =>
+  TAKEOVER_RULES.map((rule) => rule(view, copy)).find(Boolean)
+
+const wholeSet: TakeoverRule = (_, { lacks }) =>
+  lacks && `it lacks the volume ${lacks}; to get at its files: serfnode volume export`
+
+/** Services that stay on their host need nothing that they do not have. */
+const fittingHost: TakeoverRule = (view, { services, from, to }) => {
+  const { state } = view
+  const name = hostName(state, to)
+  const isGlobal = listSpecs(state, services).some(({ placement }) => placement.is_global)
+  if (isDegraded(state, to)) return `${name} is degraded; restart Docker there`
+  if (from === to && !isGlobal && !findOutdatedHost(state)) return undefined
+  if (isDrained(state, to)) return `${name} is drained; to end that: serfnode host undrain ${name}`
+  const unfit = checkTarget(view, services, from, to)
+  return unfit
+    ? `${name} ${unfit}; change that on ${name}, or change the Compose file and run: serfnode up`
+    : checkMovable(state, services)
+}
+
+/** With automatic failover a service runs on exactly half of the hosts, and with `on_cut: majority` it does not start. */
+const majority: TakeoverRule = ({ state, liveness }, { services, volumes }) => {
+  const margin = quorumMargin(liveness)
+  const need =
+    margin <= 0 && listSpecs(state, services).some(needsQuorum)
+      ? 'on_cut: majority needs more than half of the hosts'
+      : margin < 0 &&
+        findStandbyPolicy(state, volumes)?.failover &&
+        'a service with failover does not run in a minority'
+  if (!need) return undefined
+  const absent = [...liveness].flatMap(([id, each]) =>
+    isDown(each) && each !== 'left' ? hostName(state, id) : [],
+  )
+  return `${need}, and too few are up without ${absent.join(' and ')}; start or add a host, or remove those that are gone for good, not only cut off: serfnode host rm NAME`
+}
+
+/** A host with a copy fetches the images that it lacks, and keeps trying. */
+const images: TakeoverRule = ({ state }, { services, to }) => {
+  const { fetching = [] } = state.hosts.get(to) ?? {}
+  const missing = listSpecs(state, services)
+    .flatMap(specImages)
+    .find((identity) => fetching.some((each) => isFetchOf(each, identity)))
+  return missing && describeMissingImage(hostName(state, to), missing.image)
+}
+
+export const describeMissingImage = (host: string, image: string): string =>
+  `${host} lacks the image ${image}, and tries to fetch it; if no host or registry has it, load it there, or build it and run: serfnode up`
+
+const TAKEOVER_RULES = [wholeSet, fittingHost, majority, images]
+
+/** The view as it would be after the loss of that host. */
+export const withoutHost = (view: ClusterView, hostId: string): ClusterView =>
+  isDown(view.liveness.get(hostId) ?? 'left')
+    ? view
+    : { ...view, liveness: new Map(view.liveness).set(hostId, 'down') }

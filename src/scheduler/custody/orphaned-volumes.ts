@@ -1,0 +1,52 @@
+// A volume that has a copy outlives the removal of its host: its record stays as a lost one, and keeps
+// the services from starting empty until a user promotes the copy or forgets the volume.
+import { toReplicaKey } from '../../lib/replica-key.ts'
+import type { ClusterState, VolumeRecord } from '../state.ts'
+import { findHolder, findOpenHandover } from './handovers.ts'
+import { listCompleteCopies } from './stored-copies.ts'
+
+/** Whether its record is to stay when its host is removed. */
+export const outlivesHost = (state: ClusterState, volume: VolumeRecord): boolean =>
+  hasCopyElsewhere(state, volume) && !isReplaced(state, volume) && !isOnRejoinedHost(state, volume)
+
+/** It has outlived its host, and nothing has taken its place or is about to. */
+export const isOrphaned = (state: ClusterState, volume: VolumeRecord): boolean =>
+  hasOutlivedHost(state, volume) &&
+  findHolder(state, volume.name) === undefined &&
+  !isReplaced(state, volume)
+
+export const hasOutlivedHost = (
+  { hosts, hostSpecs }: ClusterState,
+  volume: VolumeRecord,
+): boolean =>
+  volume.state === 'lost' &&
+  !hosts.has(volume.host) &&
+  hostSpecs.get(volume.host)?.forgottenUntil !== undefined
+
+/** Another host has current data under its name. */
+export const isReplaced = (state: ClusterState, volume: VolumeRecord): boolean =>
+  listNamesakes(state, volume).some(
+    (other) =>
+      !findOpenHandover(state, other.name, other.host) &&
+      (other.state !== 'unused' || other.host === findHolder(state, other.name)),
+  )
+
+const listNamesakes = (state: ClusterState, { name, host }: VolumeRecord): VolumeRecord[] =>
+  [...state.volumes.values()].filter(
+    (other) => other.name === name && other.host !== host && state.hosts.has(other.host),
+  )
+
+/** A former host that is away makes its volume a superseded one when it returns. */
+const hasCopyElsewhere = (state: ClusterState, volume: VolumeRecord): boolean =>
+  listCompleteCopies(state, volume.name).some(({ to }) => to !== volume.host) ||
+  listNamesakes(state, volume).some(({ name, host }) => findOpenHandover(state, name, host))
+
+/** The machine has joined again with a new id, and still has the volume itself. */
+const isOnRejoinedHost = ({ hosts }: ClusterState, volume: VolumeRecord): boolean => {
+  const { name, host, service, anonymous } = volume
+  const dataKey = anonymous ? toReplicaKey(service, anonymous.number) : name
+  return [...hosts].some(
+    ([id, each]) =>
+      id !== host && each.name === hosts.get(host)?.name && each.data.includes(dataKey),
+  )
+}

@@ -1,0 +1,59 @@
+// The copies that a service could start on, and what people read about them.
+
+import { copyName } from '../../spec/service/volume-copies.ts'
+import type { CopyView } from '../custody-view.ts'
+import type { PlacementView } from '../placement-view.ts'
+import { formatUtc } from '../text/format.ts'
+import { nameOfHost, shortVolumeName } from './custody-notes.ts'
+import { isHostReporting } from './replica-diagnosis.ts'
+
+/** The newest comes first. An older node knows only of current standby copies. */
+export const listCopies = ({ custody }: PlacementView): readonly CopyView[] =>
+  custody?.copies ??
+  (custody?.standbys ?? [])
+    .flatMap(({ id, volumes, services, from, to, copy }) =>
+      to && copy
+        ? { id, volumes, services, from, to, state: 'standby' as const, taken: copy.taken }
+        : [],
+    )
+    .reverse()
+
+export const listCopyNames = ({ id, state, volumes }: CopyView): string[] =>
+  volumes.map((name) => copyName(name, state === 'superseded' ? state : 'standby', id))
+
+const answers = ({ hosts }: PlacementView, hostId: string): boolean =>
+  hosts.some((host) => host.id === hostId && isHostReporting(host))
+
+/** The one to promote unless a user names another. Replicas on several hosts each have their own. */
+export const findNewestCopy = (
+  placement: PlacementView,
+  copies: readonly CopyView[],
+): CopyView | undefined => {
+  const usable = copies.filter(({ to, taken, lacks }) => taken && !lacks && answers(placement, to))
+  return usable.find(({ from }) => !answers(placement, from)) ?? usable[0]
+}
+
+export const describeCopy = (copy: CopyView, placement: PlacementView): string => {
+  const { to, taken, lacks } = copy
+  return [
+    `${shortVolumeName(listCopyNames(copy)[0] ?? '')} on ${nameOfHost(placement, to)}`,
+    !answers(placement, to) && 'which does not answer',
+    taken ? `from ${formatUtc(taken)}` : 'of unknown age',
+    lacks && `without ${shortVolumeName(lacks)}`,
+  ]
+    .filter(Boolean)
+    .join(', ')
+}
+
+/** For a service that is down because its host is, or was removed. */
+export const advisePromotion = (
+  placement: PlacementView,
+  serviceKey: string,
+): string | undefined => {
+  const copies = listCopies(placement).filter(({ services }) => services.includes(serviceKey))
+  const { from, to, taken, final } = findNewestCopy(placement, copies) ?? {}
+  if (!taken || placement.hosts.some(({ id, state }) => id === from && state !== 'gone'))
+    return undefined
+  const data = final ? 'as it was stopped' : `without what was written after ${formatUtc(taken)}`
+  return `to start ${serviceKey} on ${nameOfHost(placement, to)} ${data}: serfnode promote ${serviceKey}`
+}
