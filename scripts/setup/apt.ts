@@ -1,6 +1,6 @@
 import { access } from 'node:fs/promises'
 import { run, tryRun } from './run.ts'
-import type { ReportProgress } from './steps.ts'
+import type { ReportProgress, Steps } from './steps.ts'
 
 const env = { DEBIAN_FRONTEND: 'noninteractive' }
 // Another apt may hold the lock, for example after a boot.
@@ -41,5 +41,19 @@ export const aptInstall = async (
       ...options,
       timeoutMs: 900_000,
     },
+  )
+}
+
+/** Installs the package of a program that is missing, if we are root. Otherwise its users report it. */
+export const ensureAptProgram = async (
+  name: string,
+  { step }: Steps,
+  signal: AbortSignal,
+  companions: readonly string[] = [],
+): Promise<void> => {
+  const isInstalled = (await tryRun('sh', ['-c', `command -v ${name}`])).code === 0
+  if (isInstalled || process.getuid?.() !== 0 || !(await hasApt())) return
+  await step(`install ${name} from the distribution`, (note) =>
+    aptInstall([name, ...companions], { note, signal }),
   )
 }

@@ -29,6 +29,7 @@ export type Need =
   | 'consul'
   | 'prometheus'
   | 'traefik'
+  | 'restic'
   | 'ansible'
   | 'arm64'
   | 'newest-engine'
@@ -42,6 +43,7 @@ const NEEDS: readonly Need[] = [
   'consul',
   'prometheus',
   'traefik',
+  'restic',
   'ansible',
   'arm64',
   'newest-engine',

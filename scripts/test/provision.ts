@@ -1,4 +1,5 @@
 import { ensureAnsibleImage } from '../setup/ansible.ts'
+import { ensureAptProgram } from '../setup/apt.ts'
 import { ensureChromium } from '../setup/chromium.ts'
 import { ensureCompose } from '../setup/compose.ts'
 import { ensureProgram, isCondaProgram } from '../setup/conda.ts'
@@ -14,6 +15,7 @@ export const provide = async (
   signal: AbortSignal,
 ): Promise<void> => {
   if (need === 'chromium') await ensureChromium(context.steps, signal)
+  if (need === 'restic') await ensureAptProgram(need, context.steps, signal)
   if (isCondaProgram(need)) await ensureProgram(need, context.steps, signal)
   if (need === 'compose') await ensureCompose(context.steps, signal)
   if (need === 'newest-engine') await ensureNewestEngine(context, signal)

@@ -45,8 +45,20 @@ export const createPolicyActions = ({
         (await custodian()).promote(await syncedView(), request, dry_run),
       snapshot: async ({ volume }, signal) =>
         (await custodian()).snapshot(await syncedView(), volume, signal),
-      import: ({ volume, id, dry_run }) =>
-        editCustody(({ acceptImport }, view) => acceptImport(view, volume, id, dry_run)),
+      import: async ({ volume, id, dry_run }) => {
+        await (await custodian()).importSet(
+          await syncedView(),
+          { id, volumes: [{ name: volume }] },
+          dry_run,
+        )
+        return id
+      },
+      listSets: async () => (await custodian()).listSets(await syncedView()),
+      snapshotSet: async (request, signal) =>
+        (await custodian()).snapshotSet(await syncedView(), request, signal),
+      importSet: async ({ dry_run, ...request }) =>
+        (await custodian()).importSet(await syncedView(), { ...request, mayWait: true }, dry_run),
+      lease: async ({ id }, signal) => (await custodian()).lease(id, signal),
       accept: ({ volume }) => editCustody(({ accept }, view) => accept(view, volume)),
     },
   }

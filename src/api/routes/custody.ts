@@ -10,7 +10,10 @@ import {
 import { requireProjects } from '../server/projects-api.ts'
 import { JSON_TYPE, json, type Route, routeWithBody } from '../server/route.ts'
 
-const describeAction = (action: string, summary: string): Omit<Route, 'body' | 'handle'> => ({
+export const describeAction = (
+  action: string,
+  summary: string,
+): Omit<Route, 'body' | 'handle'> => ({
   method: 'POST',
   path: `/v1/volumes/${action}`,
   right: 'run',
@@ -22,7 +25,7 @@ const describeAction = (action: string, summary: string): Omit<Route, 'body' | '
   },
 })
 
-const respond = async (id: Promise<string | undefined>) =>
+export const respond = async (id: Promise<string | undefined>) =>
   json<ApiBody<'TransferResult'>>({ id: await id })
 
 export const custodyRoutes: readonly Route[] = [

@@ -1,6 +1,7 @@
 import type { ApiMetrics } from '../server/metrics.ts'
 import { JSON_TYPE, json, type Route } from '../server/route.ts'
 import { createRouter, type Router } from '../server/router.ts'
+import { archiveRoutes } from './archives.ts'
 import { catalogRoutes } from './catalog.ts'
 import { custodyRoutes } from './custody.ts'
 import { eventRoutes } from './events.ts'
@@ -30,6 +31,7 @@ export const createApiRouter = (metrics: ApiMetrics): Router => {
     ...settingsRoutes,
     ...policyRoutes,
     ...custodyRoutes,
+    ...archiveRoutes,
     ...imageRoutes,
     ...historyRoutes,
     ...recordRoutes,

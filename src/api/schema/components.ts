@@ -4,11 +4,13 @@
 
 import { SecretRequestSchema } from '../../cluster/secret/replace/messages.ts'
 import type { InferReadonly } from '../../lib/described-schemas.ts'
+import { VolumeSetsSchema } from '../../spec/service/volume-sets.ts'
 import { TaskStatusSchema } from '../../spec/task/status.ts'
 import { HostSchema, ReplicaSchema } from '../../views/schema/placement.ts'
 import { ClusterProblemSchema } from '../../views/schema/problem.ts'
 import { ReleaseSchema } from '../../views/schema/release.ts'
 import { ProjectServiceSchema } from '../../views/schema/service.ts'
+import * as archives from './archives.ts'
 import * as catalog from './catalog.ts'
 import { ProblemSchema } from './common.ts'
 import * as events from './events.ts'
@@ -72,6 +74,10 @@ export const components = {
   VolumeCopy: requests.VolumeCopyBodySchema,
   TransferId: requests.TransferBodySchema,
   TransferResult: projects.TransferResultSchema,
+  VolumeSets: VolumeSetsSchema,
+  SetSnapshot: archives.SetSnapshotBodySchema,
+  SetImport: archives.SetImportBodySchema,
+  SetImportResult: archives.SetImportResultSchema,
   Kv: projects.KvSchema,
   KvPut: requests.KvPutBodySchema,
   Moments: history.TimelineSchema,

@@ -19,5 +19,9 @@ export type CustodyApi = {
   promote(request: ApiBody<'Promotion'>): Promise<string | undefined>
   snapshot(request: ApiBody<'VolumeName'>, signal: AbortSignal): Promise<string>
   import(request: ApiBody<'VolumeImport'>): Promise<string>
+  listSets(): Promise<ApiBody<'VolumeSets'>>
+  snapshotSet(request: ApiBody<'SetSnapshot'>, signal: AbortSignal): Promise<string>
+  importSet(request: ApiBody<'SetImport'>): Promise<ApiBody<'SetImportResult'>>
+  lease(request: ApiBody<'TransferId'>, signal: AbortSignal): Promise<undefined>
   accept(request: ApiBody<'VolumeName'>): Promise<undefined>
 }

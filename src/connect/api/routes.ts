@@ -33,6 +33,7 @@ export type GetRoutes = WatchRoutes & {
   '/v1/listing': { listing: ReplicaListing }
   '/v1/settings': ApiBody<'HostSettings'>
   '/v1/usage': ApiBody<'Usage'>
+  '/v1/volumes/sets': ApiBody<'VolumeSets'>
 }
 
 export type VolumeAction = 'accept' | 'cancel' | 'copy' | 'import' | 'move' | 'promote' | 'snapshot'
@@ -45,12 +46,13 @@ type PathWithoutResponse =
   | `/v1/projects/${string}/replicas`
 
 export type PostRoutes = Record<PathWithoutResponse, undefined> &
-  Record<`/v1/volumes/${VolumeAction}`, ApiBody<'TransferResult'>> & {
+  Record<`/v1/volumes/${VolumeAction | 'lease' | 'snapshot-set'}`, ApiBody<'TransferResult'>> & {
     '/v1/alerts/test': ApiBody<'AlertTest'>
     '/v1/images/resolve': ApiBody<'DeployedImages'>
     '/v1/keys/replace': ReplacementReport
     '/v1/keys/rotate': Keys
     '/v1/lead': ApiBody<'Lead'>
+    '/v1/volumes/import-set': ApiBody<'SetImportResult'>
     [path: `/v1/jobs/${string}/run`]: ApiBody<'JobRequest'>
     [path: `/v1/projects/${string}/files`]: ApiBody<'ServiceFiles'>
     [path: `/v1/projects/${string}/place`]: ApiBody<'OneOffHost'>

@@ -10,7 +10,6 @@ import {
 import { findHostNode, requireHost } from '../../connect/nodes/find-host.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import type { VolumeEngine } from '../../runtime/volumes/copies/copy-volumes.ts'
-import { removeWithHelpers } from '../../runtime/volumes/copies/copy-volumes.ts'
 import { CUSTODY_CAPABILITY } from '../../spec/service/capabilities.ts'
 import type { HostView, PlacementView } from '../../views/placement-view.ts'
 import type { OperationContext } from '../context.ts'
@@ -66,7 +65,3 @@ export const openHostAccess = async (
   }
   return { docker, name: host.name, image: node.Image, request, connect }
 }
-
-/** `volume ls` lists what could not be removed. */
-export const discardCopy = ({ docker }: HostAccess, name: string): Promise<void> =>
-  removeWithHelpers(docker, name).catch(() => {})

@@ -10,6 +10,7 @@ import { protectionCodec } from '../../scheduler/records/kinds.ts'
 import { hostName } from '../../scheduler/state.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
 import { parseCopyName } from '../../spec/service/volume-copies.ts'
+import { createArchiveRequests } from './archives/archive-requests.ts'
 import { type CustodyOptions, createCustodyContext } from './custody-context.ts'
 import { createCustodyRequests } from './custody-requests.ts'
 import { listDuties, performDuty } from './handover-duties.ts'
@@ -35,6 +36,7 @@ export const createCustodian = (options: CustodyOptions) => {
   const { self, table, driver, now } = options
   const context = createCustodyContext(options)
   const tasks = createVolumeTasks(options)
+  const { isAbandoned, ...archiveRequests } = createArchiveRequests(context, tasks)
   let absences: ReadonlyMap<string, Absence> = new Map()
 
   const noteError = (id: string) => (reason: string) =>
@@ -109,7 +111,7 @@ export const createCustodian = (options: CustodyOptions) => {
       )
     })
 
-  /** Only what is of no use to anyone: the half of a failed move, and a stage without a series. */
+  /** Only what is of no use to anyone: the half of a failed move, what a command has left, and a stage without a series. */
   const offerCleanup = ({ state }: ClusterView): number[] => {
     const failed = [...state.custody.hosts.values()].flatMap(({ moves }) =>
       moves.filter(({ phase }) => phase === 'failed'),
@@ -118,6 +120,7 @@ export const createCustodian = (options: CustodyOptions) => {
       const { role, id } = parseCopyName(name) ?? {}
       const hasId = (each: { id: string }): boolean => each.id === id
       const isGarbage =
+        isAbandoned(state, name) ||
         (role === 'incoming' && failed.some(hasId) && !state.custody.handovers.some(hasId)) ||
         (role === 'stage' && !context.own().standbys.some(hasId))
       // It fails while a helper still has the volume, and is tried again.
@@ -152,5 +155,6 @@ export const createCustodian = (options: CustodyOptions) => {
       return Math.min(...wakeTimes) - now()
     },
     ...createCustodyRequests(context, tasks),
+    ...archiveRequests,
   }
 }

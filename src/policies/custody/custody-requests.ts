@@ -1,17 +1,12 @@
-import { findStandbyPolicy } from '../../scheduler/custody/data-unit.ts'
 import { currentSession } from '../../scheduler/custody/holds.ts'
 import { volumeNames } from '../../scheduler/custody/records.ts'
 import { SchedulerError } from '../../scheduler/desired-state.ts'
-import { putRecord } from '../../scheduler/records/define-record.ts'
-import { handoverCodec } from '../../scheduler/records/kinds.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
-import { DEFAULT_CONSISTENCY } from '../../spec/service/standby.ts'
 import { beginMove, findMoveObstacle } from './begin-move.ts'
 import type { CustodyContext } from './custody-context.ts'
-import { planImport } from './import.ts'
 import { runMove } from './move.ts'
 import { type PromotionRequest, promote, requirePromotable } from './promotion.ts'
-import { copyOnRequest, toSnapshotRequest } from './standby.ts'
+import { copyOnRequest } from './standby.ts'
 import type { createVolumeTasks } from './volume-tasks.ts'
 
 /** What a user can ask of a host's volumes. Each throws SchedulerError, or returns the id of what it has begun. */
@@ -19,7 +14,7 @@ export const createCustodyRequests = (
   context: CustodyContext,
   tasks: ReturnType<typeof createVolumeTasks>,
 ) => {
-  const { self, table, driver } = context
+  const { self } = context
   const cancelled = new Set<string>()
   return {
     move: (view: ClusterView, serviceKey: string, host: string | undefined): string => {
@@ -53,27 +48,6 @@ export const createCustodyRequests = (
       if (isDryRun) return undefined
       const run = (signal: AbortSignal) => promote(context, view, request, signal)
       return tasks.enqueue({ key: `promote ${id}`, volumes: volumeNames(volumes), run })
-    },
-    /** Resolves once the export volume of that id has a consistent copy. */
-    snapshot: async (
-      { state }: ClusterView,
-      name: string,
-      closed: AbortSignal,
-    ): Promise<string> => {
-      const [id, volumes] = [context.newId(), [{ name }]]
-      const method = findStandbyPolicy(state, volumes) ?? DEFAULT_CONSISTENCY
-      const run = (stop: AbortSignal) => {
-        const signal = AbortSignal.any([stop, closed])
-        return driver.snapshot(toSnapshotRequest(context, { id, volumes }, method, signal), signal)
-      }
-      await tasks.enqueue({ key: id, volumes: [name], run })
-      return id
-    },
-    acceptImport: (view: ClusterView, name: string, id: string, isDryRun = false): string => {
-      const handover = planImport(view, name, id, table.now())
-      if (!isDryRun && !table.get(handoverCodec.key(id)))
-        putRecord(table, handoverCodec, id, handover)
-      return id
     },
     /** Lets the volume's services start without word of the other host. */
     accept: ({ state }: ClusterView, name: string): undefined => {

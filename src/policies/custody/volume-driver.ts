@@ -15,6 +15,10 @@ export type SnapshotRequest = {
   method: Consistency
   /** For the method `stop`. */
   whileStopped(work: () => Promise<void>): Promise<void>
+  /** For a copy of one moment with others: waits before the writers are held, and while they are. */
+  rendezvous?:
+    | { beforeStill(): Promise<void>; whileStill(work: () => Promise<void>): Promise<void> }
+    | undefined
 }
 
 /** What touches the data on this host and on others. Each step may be repeated after a crash. */

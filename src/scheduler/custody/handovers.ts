@@ -96,10 +96,13 @@ export const isLeftBehind = (state: ClusterState, replica: VolumeUser, hostId: s
 
 /** The volume on the new host that has the data for `name`, and the folder in it. */
 export const locateSource = (
-  { id, copy }: Handover,
+  { id, copy, earlier = [] }: Handover,
   name: string,
 ): { source: string; folder?: string } => {
-  if (!copy) return { source: copyName(name, 'incoming', id) }
+  if (!copy)
+    return {
+      source: copyName(name, 'incoming', earlier.find((each) => each.name === name)?.id ?? id),
+    }
   return copy.isSuperseded
     ? { source: copyName(name, 'superseded', copy.series) }
     : { source: copyName(name, 'standby', copy.series), folder: `${copy.takenAt}` }

@@ -185,6 +185,18 @@ const lastPassOfMove: HoldRule = ({ state, replica, custody }) => {
   )
 }
 
+/** A power cut may have come between the decision and its handover, which a peer may have all the same. */
+const decidedHandover: HoldRule = ({ replica, custody }) => {
+  const [decided] = concerning(custody.promotions ?? [], replica)
+  return (
+    decided && {
+      awaits: 'its volumes to be exchanged',
+      stops: false,
+      advice: custody.errors[decided.id],
+    }
+  )
+}
+
 const stoppedForCopy: HoldRule = ({ replica, custody }) =>
   custody.stopped.some((name) => usesVolume(replica, { name }))
     ? { awaits: 'the copy of its volumes', stops: true }
@@ -193,6 +205,7 @@ const stoppedForCopy: HoldRule = ({ replica, custody }) =>
 /** The first that applies gives the reason. */
 const HOLD_RULES = [
   handedOver,
+  decidedHandover,
   inMinority,
   unheard,
   unsyncedHolder,

@@ -35,10 +35,21 @@ const transferEntries = {
   at: UnixTimeSchema,
 }
 
+const WaitingImportSchema = v.object({
+  name: NameSchema,
+  id: NameSchema,
+  generation: IntegerSchema,
+})
+
+/** A complete incoming volume, which replaces that generation when the rest of its set has arrived. */
+export type WaitingImport = v.InferOutput<typeof WaitingImportSchema>
+
 export const HandoverSchema = v.object({
   ...transferEntries,
   from: v.string(),
   via: v.picklist(['move', 'promotion', 'import']),
+  /** For an import: the volumes that have arrived under another id. */
+  earlier: v.optional(readonlyArray(WaitingImportSchema)),
   /** For a promotion: the copy that takes over. Otherwise the data is in the incoming volumes of `id`. */
   copy: v.optional(
     v.object({
@@ -137,8 +148,11 @@ export const HostCustodySchema = v.object({
   /** Those from this host. The latest comes last, as in `standbys`. */
   moves: readonlyArray(DataMoveSchema),
   standbys: readonlyArray(StandbySeriesSchema),
-  /** Those that this host has decided on. Each becomes a handover once it is on the disk. */
+  /** The promotions and imports that this host has decided on. Each becomes a handover once it is on the disk. */
   promotions: v.optional(readonlyArray(HandoverSchema)),
+  imports: v.optional(readonlyArray(WaitingImportSchema)),
+  /** How far the latest exports have come that this host makes together with others. */
+  exports: v.optional(readonlyArray(v.object({ id: NameSchema, step: IntegerSchema }))),
   commitments: v.optional(readonlyArray(CommitmentSchema)),
   /** When it last began to relax one. It only grows. */
   relaxedAt: v.optional(UnixTimeSchema),

@@ -2,6 +2,7 @@ import { PassThrough, Readable } from 'node:stream'
 import type { ProjectsApi } from '../../../src/api/server/projects-api.ts'
 import { observeCluster } from '../../../src/history/observe-cluster.ts'
 import { createTimeline } from '../../../src/history/timeline.ts'
+import { listVolumeSets } from '../../../src/policies/custody/archives/volume-sets.ts'
 import { previewProject } from '../../../src/scheduler/releases/preview.ts'
 import { toImageIdentity } from '../../../src/spec/service/image-identity.ts'
 import { toPlacementView } from '../../../src/views/placement-view.ts'
@@ -88,6 +89,13 @@ export const createFakeProjects = (
     copy: async () => String(actions.push('copy')),
     snapshot: async () => String(actions.push('snapshot')),
     import: async () => String(actions.push('import')),
+    listSets: async () => listVolumeSets(simulatedView()),
+    snapshotSet: async () => String(actions.push('snapshot set')),
+    importSet: async () => {
+      actions.push('import set')
+      return { missing: [], earlier: [] }
+    },
+    lease: async () => void actions.push('lease'),
     accept: async () => void actions.push('accept'),
   },
   load: async () => ({}),

@@ -74,6 +74,10 @@ const ALLOWED: Record<string, string> = {
   'POST /v1/volumes/snapshot': 'run',
   'POST /v1/volumes/import': 'run',
   'POST /v1/volumes/accept': 'run',
+  'GET /v1/volumes/sets': 'run',
+  'POST /v1/volumes/snapshot-set': 'run',
+  'POST /v1/volumes/import-set': 'run',
+  'POST /v1/volumes/lease': 'run',
   'POST /v1/volumes/forget': 'run',
   // Running an arbitrary container amounts to root on the host.
   'POST /v1/projects/{project}/down': 'run',

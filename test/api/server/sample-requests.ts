@@ -134,6 +134,22 @@ export const CASES: Record<
       request: { body: { volume: 'data', id: '20270115-020011-ab12' } },
     },
   ],
+  get_volumes_sets: [{ path: '/v1/volumes/sets' }],
+  post_volumes_snapshot_set: [
+    {
+      path: '/v1/volumes/snapshot-set',
+      request: { body: { id: '20270115-020011-ab12', volumes: ['data'], peers: [] } },
+    },
+  ],
+  post_volumes_import_set: [
+    {
+      path: '/v1/volumes/import-set',
+      request: { body: { id: '20270115-020011-ab12', volumes: [{ name: 'data' }] } },
+    },
+  ],
+  post_volumes_lease: [
+    { path: '/v1/volumes/lease', request: { body: { id: '20270115-020011-ab12' } } },
+  ],
   post_volumes_accept: [{ path: '/v1/volumes/accept', request: { body: { volume: 'data' } } }],
   get_kv: [{ path: '/v1/kv' }],
   post_kv: [{ path: '/v1/kv', status: 204, request: { body: { key: 'a', value: null } } }],

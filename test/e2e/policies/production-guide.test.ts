@@ -2,11 +2,11 @@
 
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
-import { DIST } from '../../../scripts/setup/paths.ts'
 import { buildDatabases, DATABASES } from '../../support/databases.ts'
 import { snippet } from '../../support/docs.ts'
 import { untilEqual, untilMatch } from '../../support/eventually.ts'
 import { BASE, IMAGE } from '../../support/images.ts'
+import { followGuide } from '../../support/lab/follow-guide.ts'
 import type { LabHost } from '../../support/lab/host.ts'
 import { type Lab, openLab } from '../../support/lab/lab.ts'
 import { type LabReceiver, startReceiver } from '../../support/lab/receiver.ts'
@@ -14,30 +14,18 @@ import { noLab } from '../../support/lab/requirements.ts'
 import { fetchShop, SHOP_FILE, serving } from '../../support/lab/shop.ts'
 import { installSshKey, openSsh } from '../../support/lab/ssh.ts'
 
-describe('the commands of the guides to production and backups', { skip: noLab() }, () => {
+describe('the commands of the guide to production', { skip: noLab() }, () => {
   let lab: Lab
   let receiver: LabReceiver
   /** `outside` is no host of the cluster. */
   let [h1, h2, outside] = [] as unknown as [LabHost, LabHost, LabHost]
 
-  const follow = (host: LabHost, page: string, heading: string, ...env: string[]) => {
-    const script = `serfnode() { node ${DIST}/cli.cjs "$@"; }; cd /srv/shop\n${snippet(`guides/${page}.md`, heading, 'sh')}`
-    const variables = [
-      'HOME=/srv/home/root',
-      'TMPDIR=/srv',
-      `DEPLOY_HOST=root@${h2.address}`,
-      ...env,
-    ]
-    return host.exec([
-      'env',
-      '-u',
-      'DOCKER_HOST',
-      ...variables,
-      'sh',
-      '-ec',
-      script.replace('10.0.0.6', h2.address),
-    ])
-  }
+  const follow = (host: LabHost, heading: string, ...env: string[]) =>
+    followGuide(
+      host,
+      snippet('guides/production.md', heading, 'sh').replace('10.0.0.6', h2.address),
+      [`DEPLOY_HOST=root@${h2.address}`, ...env],
+    )
   const sql = (statement: string) =>
     h1.docker('exec', 'shop-db-1', 'psql', '-U', 'postgres', '-Atc', statement)
   const buildWeb = async (host: LabHost, version: string) => {
@@ -64,32 +52,25 @@ describe('the commands of the guides to production and backups', { skip: noLab()
   after(() => lab?.close())
 
   test('deploy the shop, and reach the receiver and the monitor', async () => {
-    await follow(h1, 'production', 'The first deployment')
+    await follow(h1, 'The first deployment')
     assert.match(await fetchShop(h2), /^one /)
-    assert.match(await follow(h1, 'production', 'Alerts'), /no alert is open/)
+    assert.match(await follow(h1, 'Alerts'), /no alert is open/)
     assert.equal((await receiver.requests('/ntfy')).length, 1)
     await untilEqual(async () => (await receiver.requests('/beat')).length > 0, true)
   })
 
   test('dump the database on the other host, and restore it', async () => {
     await sql('create table orders as select 42 as id')
-    assert.match(await follow(h1, 'production', 'The nightly backup'), / on h2 .*\.dump/s)
+    assert.match(await follow(h1, 'The nightly backup'), / on h2 .*\.dump/s)
     await sql('delete from orders')
-    await follow(h1, 'production', 'Restoring')
+    await follow(h1, 'Restoring')
     assert.equal(await sql('select id from orders'), '42')
     await untilMatch(() => fetchShop(h1), /^one /)
   })
 
-  test('export the volume to another machine, and import it from there', async () => {
-    await follow(outside, 'backups', 'From another machine')
-    await sql('drop table orders')
-    await follow(outside, 'backups', 'Restoring')
-    assert.equal(await sql('select id from orders'), '42')
-  })
-
   test('deploy a new version from CI', async () => {
     await buildWeb(h2, 'two')
-    await follow(outside, 'production', 'Deploying from CI', 'WEB_IMAGE=web:two')
+    await follow(outside, 'Deploying from CI', 'WEB_IMAGE=web:two')
     assert.match(await fetchShop(h1), /^two /)
     assert.equal(await sql('select id from orders'), '42')
   })

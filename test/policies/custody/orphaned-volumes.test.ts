@@ -65,7 +65,7 @@ describe('after the host of its data is removed, a service', () => {
   test('starts on an import', async () => {
     const sim = await simulateCustody({ db })
     await remove(sim)
-    sim.importOn('h3', 1n)
+    void sim.importOn('h3', 1n)
     await sim.servesOn('h3')
   })
 

@@ -187,11 +187,15 @@ export const simulateCustody = async (
         return custodian.promote(view, { id: series?.id ?? '' }).then(() => undefined, refuse)
       })
     },
-    importOn: (id: string, rows: bigint, volume = 'data'): void => {
+    /** Resolves to the reason if it is refused. */
+    importOn: (id: string, rows: bigint, volume = 'data'): Promise<string | undefined> => {
       const transfer = toTransferId(sim.host(id).table.now(), 'abcd')
       ledger.mayLag = true
       disk(id).put(copyName(volume, 'incoming', transfer), { rows })
-      ask(id, (custodian, view) => custodian.acceptImport(view, volume, transfer))
+      const request = { id: transfer, volumes: [{ name: volume }] }
+      return ask(id, ({ importSet }, view) =>
+        importSet(view, request).then(() => undefined, String),
+      )
     },
     removeHost: (id: string, on: string): void =>
       sim.on(on, (table, view) => updateHostSpec(table, view, id, { forget: true })),

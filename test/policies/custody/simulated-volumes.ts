@@ -16,6 +16,9 @@ export const createDisk = (host: SimulatedHost) => {
   const volumes = new Map<string, SimulatedVolume>()
   return {
     isFull: false,
+    /** For a copy that is made together with others: how long it takes to hold the writers, and when they were. */
+    holdDelayMs: 0,
+    holds: [] as { from: number; until: number }[],
     lacksImages: false,
     get: (name: string): SimulatedVolume => {
       if (!host.data.has(name)) throw new Error(`volume ${name} is gone from ${host.id}`)
@@ -65,7 +68,7 @@ export const createSimulatedDriver = ({
       if (diskOf(id).isFull) throw new Error(`no space left on ${id}`)
     }
   }
-  const readStill = async ({ volumes, method, whileStopped }: SnapshotRequest) => {
+  const readStill = async ({ volumes, method, whileStopped, rendezvous }: SnapshotRequest) => {
     let copies: [string, SimulatedVolume][] = []
     const read = async (): Promise<void> => {
       await writeTo(host.id, 200)
@@ -74,7 +77,14 @@ export const createSimulatedDriver = ({
         { rows: disk.get(name).rows, takenAt: host.table.now() },
       ])
     }
-    await (method.consistency === 'stop' ? whileStopped(read) : read())
+    const hold = async (): Promise<void> => {
+      if (!rendezvous) return read()
+      const from = sim.time.now
+      await rendezvous.whileStill(read)
+      disk.holds.push({ from, until: sim.time.now })
+    }
+    if (rendezvous) await rendezvous.beforeStill().then(() => sleep(disk.holdDelayMs))
+    await (method.consistency === 'stop' ? whileStopped(hold) : hold())
     return copies
   }
   const findCopy: VolumeDriver['findCopy'] = async (series, volumes) => {

@@ -201,7 +201,7 @@ describe('an import', () => {
   for (const id of ['h1', 'h2'])
     test(`on ${id} restarts the service on the archive, and keeps what it replaces`, async () => {
       const sim = await simulateCustody({ db: withData() })
-      sim.importOn(id, 1n)
+      void sim.importOn(id, 1n)
       assert.deepEqual(
         [await sim.settle(), sim.rows(id) & 3n, sim.having('superseded')],
         [id, 1n, ['h1']],
@@ -210,7 +210,7 @@ describe('an import', () => {
 
   test('does not separate the volumes of a service', async () => {
     const sim = await simulateCustody({ db: withData(['data', 'logs']) })
-    assert.throws(() => sim.importOn('h2', 1n), /also use logs on h1/)
+    assert.match(`${await sim.importOn('h2', 1n)}`, /also use logs on h1/)
   })
 
   test('of each volume in turn leaves no current standby copy of what it has replaced', async () => {
@@ -218,7 +218,7 @@ describe('an import', () => {
     const replaced = sim.rows('h1', 'logs')
     const archive = sim.rows('h1')
     for (const volume of ['data', 'logs']) {
-      sim.importOn('h1', archive, volume)
+      void sim.importOn('h1', archive, volume)
       await sim.settle()
     }
     sim.host('h1').kill()

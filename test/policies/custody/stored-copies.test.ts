@@ -86,7 +86,7 @@ describe('while the host of the data is up, promote', () => {
   test('undoes an import on the same host, which has no room for a second replica', async () => {
     const sim = await simulateCustody({ db: withData(['data'], {}, { memory: 9e8 }) })
     const rows = sim.rows('h1')
-    sim.importOn('h1', 1n)
+    void sim.importOn('h1', 1n)
     await sim.settle()
     await promoteDb(sim, findVolume(sim, 'h1', 'data.superseded'))
     assert.ok(includesRows(sim.rows(await sim.settle()), rows))

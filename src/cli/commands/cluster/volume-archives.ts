@@ -1,47 +1,57 @@
 import { askUnless } from '../../../operations/streams/confirm.ts'
-import { exportVolume } from '../../../operations/volumes/export-volume.ts'
-import { importVolume } from '../../../operations/volumes/import-volume.ts'
+import {
+  type ExportRequest,
+  exportArchive,
+} from '../../../operations/volumes/archives/export-archive.ts'
+import {
+  type ImportRequest,
+  importArchive,
+} from '../../../operations/volumes/archives/import-archive.ts'
 import { argument, defineCommand, option } from '../../command.ts'
 
-export const volumeExport = defineCommand<{ name: string; output?: string; on?: string }>({
-  summary: 'write a consistent tar archive of a volume on any host',
+export const volumeExport = defineCommand<ExportRequest>({
+  summary: 'write a consistent tar archive of a project, service or volume',
   description:
-    'Its host first makes a copy, for which it needs room. The services are paused for the last changes, unless the standby of the volume says otherwise. See docs/guides/backups.md.',
-  arguments: [argument('<name>', 'the volume, as serfnode volume ls names it')],
+    'All volumes are of one moment, on whichever hosts they are. Each host first makes a copy, for which it needs room. The services are paused for the last changes, unless the standby of a volume says otherwise. See docs/guides/backups.md.',
+  arguments: [
+    argument('<name>', 'a volume as serfnode volume ls names it, or else a project or a service'),
+  ],
   options: [
     option('-o, --output <file>', 'default: standard output'),
-    option('--on <host>', 'its host, if several have one of that name'),
+    option('--on <host>', "a volume's host, if several have one of that name"),
   ],
-  examples: [['serfnode volume export shop_data -o shop.tar', 'while the shop runs']],
+  examples: [
+    ['serfnode volume export shop -o shop.tar', 'all volumes, while the shop runs'],
+    ['serfnode volume export shop/db -o db.tar', 'those of one service'],
+  ],
   runsIn: 'anywhere',
   run: async (options, context) => {
-    await exportVolume(options, context)
+    await exportArchive(options, context)
     return 0
   },
 })
 
-export const volumeImport = defineCommand<{
-  name: string
-  file?: string
-  on?: string
-  yes?: boolean
-}>({
-  summary: 'fill a volume on any host from a tar archive',
+export const volumeImport = defineCommand<ImportRequest & { yes?: boolean }>({
+  summary: 'restore a project, service or volume from a tar archive',
   description:
-    'Nothing changes until the whole archive has arrived. Then the services of the volume are restarted on the new data, and the old data is kept under another name. See docs/guides/backups.md.',
+    'Nothing changes until the whole archive has arrived. Then the services are restarted on the new data, and the old data is kept under another name. It also works while their host is dead, and before the first up. See docs/guides/backups.md.',
   arguments: [
-    argument('<name>', 'the volume, such as shop_data'),
+    argument('<name>', 'what to restore: a volume such as shop_data, a project or a service'),
     argument('[file]', 'a tar archive, which may be gzipped; default: standard input'),
   ],
   options: [
-    option('--on <host>', 'default: the host that has the volume, or else this one'),
+    option('--on <host>', 'default: the host that has the data, or else one that fits'),
+    option('--as <project>', 'restore into a project of this name'),
     option('-y, --yes', 'do not ask before replacing a volume'),
   ],
-  examples: [['serfnode volume import shop_data shop.tar', 'restore a backup']],
+  examples: [
+    ['serfnode volume import shop shop.tar', 'restore a backup'],
+    ['serfnode volume import shop/db shop.tar', 'only one service of it'],
+  ],
   runsIn: 'anywhere',
   run: async ({ yes, ...request }, context) => {
     const consent = askUnless(yes, `serfnode ${context.argv.join(' ')}`, context)
-    await importVolume(request, consent, context)
+    await importArchive(request, consent, context)
     return 0
   },
 })

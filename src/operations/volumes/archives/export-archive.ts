@@ -1,0 +1,45 @@
+import { CommandError } from '../../../lib/command-error.ts'
+import { toServiceKey } from '../../../lib/replica-key.ts'
+import { currentProjectName } from '../../containers/replicas.ts'
+import type { OperationContext, StreamingContext } from '../../context.ts'
+import { openVolumeCluster } from '../host-access.ts'
+import { listClusterVolumes, matchVolumes, requireVolume } from '../volume-listing.ts'
+import { saveArchive, withProgress } from './archive-files.ts'
+import { exportSets } from './export-sets.ts'
+import { exportVolume } from './export-volume.ts'
+import { selectServices } from './select-services.ts'
+
+export type ExportRequest = { name: string; output?: string; on?: string }
+
+/** Writes a consistent archive of a volume, project or service to `output`, or for `-` to standard output. */
+export const exportArchive = async (
+  { output = '-', ...request }: ExportRequest,
+  context: StreamingContext,
+): Promise<void> => {
+  if (output === '-' && context.out.isTty)
+    throw new CommandError('usage', 'an archive is not for a terminal', {
+      hint: 'give --output FILE, or redirect it',
+    })
+  const archive = await chooseArchive(request, context)
+  await saveArchive(withProgress(archive, 'exported', context), output, context)
+}
+
+const chooseArchive = async ({ name, on }: ExportRequest, context: OperationContext) => {
+  const cluster = await openVolumeCluster(context)
+  if (on !== undefined || matchVolumes(cluster, await listClusterVolumes(cluster), name).length > 0)
+    return exportVolume(cluster, await requireVolume(cluster, name, on), context)
+  const { volumes = [] } = cluster.placement
+  const known = [
+    ...volumes.map(({ project, service }) => toServiceKey(project, service)),
+    ...(await cluster.local.services()).map((each) => toServiceKey(each.project, each.name)),
+  ]
+  const services = selectServices(known, name, await currentProjectName({}, context))
+  if (services.length > 0) return exportSets(cluster, services, context)
+  throw new CommandError(
+    'not-found',
+    `there is no volume ${name}, and no such project or service`,
+    {
+      hint: 'to list them: serfnode volume ls',
+    },
+  )
+}

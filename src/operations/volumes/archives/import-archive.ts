@@ -1,0 +1,150 @@
+// Unpacks an archive into incoming volumes. Only when all of it has arrived do the hosts take them over.
+import { findHost } from '../../../connect/nodes/find-host.ts'
+import { CommandError } from '../../../lib/command-error.ts'
+import { describeError } from '../../../lib/errors.ts'
+import { printable } from '../../../lib/terminal/printable.ts'
+import { warn } from '../../../lib/terminal/screen.ts'
+import { createCopyVolume, findVolume } from '../../../runtime/volumes/copies/copy-volumes.ts'
+import { assertReplaceable } from '../../../runtime/volumes/copies/move-volumes.ts'
+import { checkProjectName } from '../../../spec/service/schema.ts'
+import { copyName } from '../../../spec/service/volume-copies.ts'
+import { listVolumes, shortVolumeName } from '../../../views/diagnosis/custody-notes.ts'
+import type { OperationContext, StreamingContext } from '../../context.ts'
+import { startHost } from '../../hosts/host-node.ts'
+import type { Consent } from '../../streams/confirm.ts'
+import { followTransfer } from '../follow-transfer.ts'
+import { openVolumeCluster, type VolumeCluster } from '../host-access.ts'
+import { type ListedVolume, listClusterVolumes, matchVolumes } from '../volume-listing.ts'
+import { openArchive, withProgress } from './archive-files.ts'
+import { discardCopies, leaseCopies } from './archive-host.ts'
+import type { ImportOutcome, ImportTarget } from './import-target.ts'
+import type { ArchiveManifest } from './manifest.ts'
+import { placeSets } from './place-sets.ts'
+import { assertNamesVolume, placeVolume } from './place-volume.ts'
+import { archivedFolder, readManifest, splitArchive } from './set-archive.ts'
+import { damagedError, type TarReader } from './tar-reader.ts'
+import { writeArchive } from './volume-tar.ts'
+
+export type ImportRequest = { name: string; file?: string; on?: string; as?: string }
+
+type OpenedArchive = { reader: TarReader; manifest: ArchiveManifest | undefined }
+
+/** Restores what `name` means from the archive in `file`, or for `-` on standard input. */
+export const importArchive = async (
+  { file = '-', ...options }: ImportRequest,
+  consent: Consent,
+  context: StreamingContext,
+): Promise<void> => {
+  if (file === '-' && context.stdin.isTTY)
+    throw new CommandError('usage', 'name a file, or pipe an archive into the command')
+  if (options.as !== undefined) checkProjectName(options.as)
+  const fail = (error: unknown): never => {
+    throw new CommandError('failed', `import ${options.name}: ${describeError(error)}`, {
+      hint: 'nothing was changed',
+    })
+  }
+  const reader = await openArchive(file, context).catch(fail)
+  // As when the command before it in a pipe has failed.
+  if ((await reader.peek(1).catch(fail)).length === 0) fail(damagedError('it is empty'))
+  const manifest = await readManifest(reader).catch(fail)
+  if (!manifest) assertNamesVolume(options)
+  if (!(await findHost(context))) await startHost(context)
+  const cluster = await openVolumeCluster(context)
+  const all = await listClusterVolumes(cluster)
+  const targets = manifest
+    ? await placeSets(cluster, manifest, options, context)
+    : [await placeVolume(cluster, all, options, context)]
+  const consequence = await describeReplacement(cluster, all, targets)
+  if (consequence) await consent(consequence)
+
+  const ended = new AbortController()
+  try {
+    for (const { access, id } of targets) leaseCopies(access, id, ended.signal)
+    await fillIncoming({ reader, manifest }, targets, context).catch(async (error: unknown) => {
+      await Promise.all(targets.map((target) => discardCopies(target.access, listIncoming(target))))
+      fail(error)
+    })
+    for (const [target, { missing }] of await submitAll(targets)) {
+      if (missing.length > 0) warn(context.err, printable(describeWait(target, missing)))
+      else await followTransfer(cluster.local, target.id, context)
+    }
+  } finally {
+    ended.abort()
+  }
+}
+
+const listNames = ({ volumes }: ImportTarget): string[] => volumes.map(({ name }) => name)
+
+const listIncoming = (target: ImportTarget): string[] =>
+  listNames(target).map((name) => copyName(name, 'incoming', target.id))
+
+const describeTarget = (target: ImportTarget): string =>
+  `${listVolumes({ volumes: listNames(target) })} on ${target.access.name}`
+
+/** Undefined if no data is in the way. */
+const describeReplacement = async (
+  cluster: VolumeCluster,
+  all: readonly ListedVolume[],
+  targets: readonly ImportTarget[],
+): Promise<string | undefined> => {
+  const replaced: string[] = []
+  for (const { access, volumes } of targets)
+    for (const { name } of volumes) {
+      const [current] = matchVolumes(cluster, all, name)
+      if (current ? current.state !== 'lost' : await findVolume(access.docker, name))
+        replaced.push(`${shortVolumeName(name)} on ${current?.host ?? access.name}`)
+    }
+  if (replaced.length === 0) return undefined
+  const hosts = [...new Set(targets.map(({ access }) => access.name))].join(', ')
+  const earlier = listVolumes({ volumes: targets.flatMap(({ expected }) => expected.earlier) })
+  return `${replaced.join(', ')} will be replaced, and what uses the data restarted on ${hosts}${earlier && `, with the earlier import ${earlier}`}; the present data is kept under another name`
+}
+
+const fillIncoming = async (
+  { reader, manifest }: OpenedArchive,
+  targets: readonly ImportTarget[],
+  context: OperationContext,
+): Promise<void> => {
+  for (const target of targets) {
+    const { access, id, volumes } = target
+    for (const { name, labels } of volumes)
+      await createCopyVolume(access.docker, copyName(name, 'incoming', id), labels)
+    await assertReplaceable(access, listNames(target), listIncoming(target))
+  }
+  const destinations = targets.flatMap(({ access, id, volumes }) =>
+    volumes.map(({ name, source }) => ({ access, source, volume: copyName(name, 'incoming', id) })),
+  )
+  const write = async (name: string | undefined, tar: AsyncIterable<Buffer>): Promise<void> => {
+    const destination = destinations.find(({ source }) => source === (name ?? source))
+    if (!destination) return
+    const { access, volume, source } = destination
+    const subject = { volume, ...(name && { prefix: archivedFolder(name) }) }
+    const counted = withProgress(tar, `${shortVolumeName(source)}: imported`, context)
+    await writeArchive(access, subject, counted, context.signal)
+  }
+  await (manifest ? splitArchive(reader, manifest, write) : write(undefined, reader.rest()))
+  // The transfer may have taken hours, and no set is to be replaced if another cannot be.
+  await Promise.all(targets.map(({ submit }) => submit({ dry_run: true })))
+}
+
+const submitAll = async (targets: readonly ImportTarget[]) => {
+  const accepted: [ImportTarget, ImportOutcome][] = []
+  const failures: string[] = []
+  await Promise.all(
+    targets.map((target) =>
+      target.submit().then(
+        (outcome) => accepted.push([target, outcome]),
+        (error: unknown) =>
+          failures.push(`import ${describeTarget(target)}: ${describeError(error)}`),
+      ),
+    ),
+  )
+  if (failures.length === 0) return accepted
+  const others = accepted.map(([target]) => `the import of ${describeTarget(target)} goes on`)
+  throw new CommandError('failed', [...failures, ...others].join('\n'), {
+    hint: 'see what has been replaced with serfnode ps, and repeat the command',
+  })
+}
+
+const describeWait = (target: ImportTarget, missing: readonly string[]): string =>
+  `${describeTarget(target)} is not in use yet: its services also need ${listVolumes({ volumes: missing })}, and start when they have all; next: serfnode volume import ${shortVolumeName(missing[0] ?? '')} FILE --on ${target.access.name}`

@@ -1,0 +1,82 @@
+// Finds a host for each set of an archive.
+import { isHostReachable } from '../../../connect/engine/host-engines.ts'
+import { CommandError } from '../../../lib/command-error.ts'
+import { describeError } from '../../../lib/errors.ts'
+import { printable } from '../../../lib/terminal/printable.ts'
+import { warn } from '../../../lib/terminal/screen.ts'
+import { listVolumes } from '../../../views/diagnosis/custody-notes.ts'
+import type { PlacementView } from '../../../views/placement-view.ts'
+import { findProjectQuietly } from '../../containers/replicas.ts'
+import type { OperationContext } from '../../context.ts'
+import { findHostView, type VolumeCluster } from '../host-access.ts'
+import { assertKnowsSets, readVolumeSets } from './archive-host.ts'
+import { warnOfOmissions } from './export-sets.ts'
+import { type ImportTarget, openImportTarget } from './import-target.ts'
+import type { ArchiveManifest } from './manifest.ts'
+import { planRestore, type RestoredSet, type RestoreOptions } from './plan-restore.ts'
+
+export const placeSets = async (
+  cluster: VolumeCluster,
+  manifest: ArchiveManifest,
+  options: RestoreOptions,
+  context: OperationContext,
+): Promise<ImportTarget[]> => {
+  const { sets: existing, architectures } = await readVolumeSets(cluster)
+  const project = await findProjectQuietly({}, context)
+  const sets = planRestore(manifest, existing, { ...options, project })
+  const { err } = context
+  err.line(
+    printable(`the archive of ${manifest.project} is from ${manifest.created.slice(0, 19)}Z`),
+  )
+  warnOfOmissions(manifest.omitted, context)
+  const targets: ImportTarget[] = []
+  for (const set of sets) {
+    const { archived, current } = set
+    const { host, target } = await chooseHost(cluster, set, options.on)
+    const volumes = set.volumes.map(({ name }) => name)
+    const kept = current?.volumes.map(({ name }) => name).filter((name) => !volumes.includes(name))
+    if (kept?.length && current?.host === host)
+      warn(
+        err,
+        printable(`not replaced, though in the same set: ${listVolumes({ volumes: kept })}`),
+      )
+    if (archived.arch !== architectures[host]) {
+      const text = `${target.access.name} is no ${archived.arch} machine, and may misread database files in ${listVolumes({ volumes })}`
+      warn(err, printable(text))
+    }
+    targets.push(target)
+  }
+  return targets
+}
+
+/** Data stays on its host. Otherwise it goes to a host of the old name, this one, or any other. */
+export const listCandidates = (
+  placement: PlacementView,
+  { archived, current }: Pick<RestoredSet, 'archived' | 'current'>,
+  on: string | undefined,
+): string[] => {
+  if (on !== undefined) return [findHostView(placement, on).id]
+  const { self, hosts } = placement
+  if (current && findHostView(placement, current.host).state !== 'gone') return [current.host]
+  const reachable = hosts.filter(isHostReachable)
+  // `up` pins such a service to the host where it runs, which is presumably this one.
+  const namesakes = archived.is_pinned ? [] : reachable.filter(({ name }) => name === archived.host)
+  return [...new Set([...namesakes, { id: self }, ...reachable].map(({ id }) => id))]
+}
+
+const chooseHost = async (cluster: VolumeCluster, set: RestoredSet, on: string | undefined) => {
+  const candidates = listCandidates(cluster.placement, set, on)
+  const refusals = new Set<string>()
+  for (const host of candidates) {
+    try {
+      await assertKnowsSets(cluster, host)
+      return { host, target: await openImportTarget(cluster, host, set.volumes, set.constraints) }
+    } catch (error) {
+      if (candidates.length === 1 || cluster.local.signal.aborted) throw error
+      refusals.add(describeError(error))
+    }
+  }
+  throw new CommandError('conflict', [...refusals].join('\n'), {
+    hint: 'add or label a host that fits, or change the constraints in the Compose file',
+  })
+}

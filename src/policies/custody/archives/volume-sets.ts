@@ -1,0 +1,132 @@
+// Divides the volumes of each project into sets, and names the data that is in none. Pure.
+
+import { projectOfKey } from '../../../lib/replica-key.ts'
+import { listLinkedServices, listSpecs } from '../../../scheduler/custody/data-unit.ts'
+import { findHolder } from '../../../scheduler/custody/handovers.ts'
+import type { DataVolume } from '../../../scheduler/custody/records.ts'
+import { locateVolume } from '../../../scheduler/data-locality.ts'
+import { type ClusterState, hostName, volumeKey } from '../../../scheduler/state.ts'
+import type { ClusterView } from '../../../scheduler/view.ts'
+import { constraintCapability } from '../../../spec/service/capabilities.ts'
+import {
+  hostBoundResources,
+  isOneOffSpec,
+  type ServiceSpec,
+} from '../../../spec/service/service-spec.ts'
+import type { Omission, VolumeSet, VolumeSets } from '../../../spec/service/volume-sets.ts'
+
+type OwnedData = DataVolume & { service: string }
+
+export const listVolumeSets = (view: ClusterView): VolumeSets => {
+  const { state } = view
+  const groups = new Map<string, { host: string; volumes: OwnedData[] }>()
+  const omitted = listDeployed(state).flatMap(([service, spec]) =>
+    describeOtherData(spec).map((what) => ({ service, what })),
+  )
+  for (const volume of listOwnedVolumes(state)) {
+    const { name, service } = volume
+    const host = findCurrentHost(view, name)
+    if (host === undefined) {
+      omitted.push({ service, what: `the volume ${name}, which does not exist yet` })
+      continue
+    }
+    // After `down`, nothing says which services share a volume, so those of a host stay together.
+    const linked = state.services.has(service) ? listLinkedServices(state, [service]) : []
+    const key = `${host} ${projectOfKey(service)} ${linked}`
+    groups.set(key, { host, volumes: [...(groups.get(key)?.volumes ?? []), volume] })
+    omitted.push(...listNamesakes(state, volume, host))
+  }
+  return {
+    sets: [...groups.values()].map(({ host, volumes }) => toVolumeSet(state, host, volumes)),
+    omitted,
+    architectures: Object.fromEntries([...state.hosts].map(([id, { arch }]) => [id, arch ?? ''])),
+  }
+}
+
+/** The host that has the volume's current data, or had it until it was lost. */
+export const findCurrentHost = (view: ClusterView, name: string): string | undefined => {
+  const { state } = view
+  return (
+    findHolder(state, name) ??
+    locateVolume(name, view).find(
+      (id) => state.volumes.has(volumeKey(id, name)) || state.hosts.get(id)?.data.includes(name),
+    )
+  )
+}
+
+const listDeployed = ({ services }: ClusterState): [string, ServiceSpec][] =>
+  [...services].flatMap(([key, { spec }]) => (isOneOffSpec(spec) ? [] : [[key, spec]]))
+
+/** Once for each project that uses it, and by name, so that archives keep their order. */
+const listOwnedVolumes = (state: ClusterState): OwnedData[] => {
+  const recorded = [...state.volumes.values()].filter(({ host }) => state.hosts.has(host))
+  const declared = listDeployed(state).flatMap(([service, { placement }]) =>
+    placement.volumes.map((name) => ({ name, service })),
+  )
+  const entries = [...recorded, ...declared]
+    .filter(({ service }) => !state.services.get(service)?.spec.placement.is_global)
+    .map((volume) => [`${projectOfKey(volume.service)} ${volume.name}`, volume] as const)
+  return [...new Map(entries).values()].sort((a, b) => (a.name < b.name ? -1 : 1))
+}
+
+const toVolumeSet = (
+  state: ClusterState,
+  host: string,
+  volumes: readonly OwnedData[],
+): VolumeSet => {
+  const owners = volumes.map(({ service }) => service)
+  const services = listLinkedServices(state, owners).filter((key) =>
+    owners.map(projectOfKey).includes(projectOfKey(key)),
+  )
+  const specs = listSpecs(state, services)
+  return {
+    services,
+    images: [...new Set(specs.map(({ image }) => image))],
+    host,
+    constraints: specs
+      .flatMap(({ placement }) => placement.constraints)
+      .filter((constraint) => !constraintCapability(constraint)),
+    is_pinned: specs.some((spec) => hostBoundResources(spec).length > 0),
+    volumes: volumes.map(({ name, service, anonymous }) => ({
+      name,
+      service,
+      ...(anonymous && {
+        anonymous: {
+          number: anonymous.number,
+          target: anonymous.target,
+          by_image: anonymous.byImage,
+        },
+      }),
+    })),
+  }
+}
+
+/** Such as those of a global service that is down. */
+const listNamesakes = (
+  state: ClusterState,
+  { name, service }: OwnedData,
+  current: string,
+): Omission[] =>
+  [...state.hosts.keys()]
+    .filter((id) => id !== current && state.volumes.has(volumeKey(id, name)))
+    .map((id) => ({ service, what: `the other volume ${name}, on ${hostName(state, id)}` }))
+
+const describeOtherData = ({ placement, host }: ServiceSpec): string[] => {
+  if (placement.is_global && placement.has_data)
+    return ['its data on each host, because it has mode: global']
+  const folders = [
+    ...(host.Mounts ?? []).flatMap(({ Type, Source, ReadOnly }) =>
+      Type === 'bind' && !ReadOnly ? `${Source}` : [],
+    ),
+    ...(host.Binds ?? []).flatMap((bind) => {
+      const [source = '', , options = ''] = bind.split(':')
+      return options.split(',').includes('ro') ? [] : source
+    }),
+  ]
+  return [
+    ...(placement.has_folder ? folders : []).map((path) => `the mounted path ${path}`),
+    ...(host.VolumesFrom ?? []).map(
+      (source) => `its volumes_from ${source}, unless their own service is in the archive`,
+    ),
+  ]
+}
