@@ -130,6 +130,8 @@ const checkHost = (
   const immovable = (isMove || isGlobal || findOutdatedHost(state)) && checkMovable(state, services)
   if (immovable) return immovable
   if (holder === self) return undefined
+  if (holder && services.length > 0 && view.liveness.get(holder) === 'unattended')
+    return `its services still run on ${hostName(state, holder)}, whose node is stopped; start that node, or switch that host off`
   const host = state.hosts.get(self)
   const unfit =
     checkTarget(view, services, holder ?? self, self) ??
@@ -150,8 +152,6 @@ const checkOthers = (
   if (others.length === 0) return undefined
   const names = volumeNames(others)
   const fact = `its services also use ${listVolumes({ volumes: names })} on ${hostName(state, from)}`
-  if (liveness.get(from) === 'unattended')
-    return `${fact}, where they still run without a node; start that node, or switch that host off`
   if (!isDown(liveness.get(from))) return `${fact}; import it there`
   const foreign = listSpecs(state, listUsers(state, others))
     .flatMap(({ host }) => host.Mounts ?? [])
