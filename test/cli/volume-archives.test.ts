@@ -12,6 +12,7 @@ import {
 import { createTarReader } from '../../src/operations/volumes/archives/tar-reader.ts'
 import { readArchive, writeArchive } from '../../src/operations/volumes/archives/volume-tar.ts'
 import { createCopyVolume } from '../../src/runtime/volumes/copies/copy-volumes.ts'
+import { snapshotVolumes } from '../../src/runtime/volumes/copies/standby-copies.ts'
 import { copyName } from '../../src/spec/service/volume-copies.ts'
 import { manifestOf, named, setOf } from '../operations/volumes/archives/manifests.ts'
 import { engine, ID, inVolume, signal, startWriter } from '../runtime/volumes/copy-fixture.ts'
@@ -66,4 +67,20 @@ test('a copy that was deleted is not exported as an empty volume', async (t) => 
   const { source } = await createCopies(t, 'echo row >rows')
   await engine.docker.removeVolume(source)
   await assert.rejects(buffer(readArchive(engine, { volume: source }, signal)), /is gone from h1/)
+})
+
+test('a snapshot waits for other hosts before its pause, and during it', async (t) => {
+  const db = await startWriter(t, 'echo one >rows')
+  const seen: string[] = []
+  const rendezvous = {
+    beforeStill: async () => void (await db.write('echo two >>rows')),
+    whileStill: async (work: () => Promise<void>) => {
+      seen.push(await db.status())
+      await work()
+      seen.push(await db.status())
+    },
+  }
+  await snapshotVolumes(engine, { ...db.request(), rendezvous }, signal)
+  assert.deepEqual([...seen, await db.status()], ['paused', 'paused', 'running'])
+  assert.equal(await inVolume(copyName(db.name, 'export', ID), 'cat rows'), 'one\ntwo')
 })

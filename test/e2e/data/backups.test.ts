@@ -148,6 +148,18 @@ describe('the guide to backups, with PostgreSQL and uploads on different hosts',
     await assertRestored('h1', 'h2')
   })
 
+  test('a rehearsal under another name starts on the backup, beside the original', async () => {
+    await sql('h1', 'create table later ()')
+    await offSite(guide('Restoring').replace('shop --yes', 'shop/db --as trial'))
+    await onH1('serfnode up -p trial db')
+    const listTables = `${ENGINES.pg.sql} 'select relname from pg_stat_user_tables'`
+    assert.equal(
+      await lab.host('h1').docker('exec', 'trial-db-1', 'bash', '-c', listTables),
+      'orders',
+    )
+    await sql('h1', 'drop table later')
+  })
+
   test('while a host is dead, the backup fails and makes no snapshot', async () => {
     await onH1('serfnode volume export shop_uploads -o uploads.tar')
     await lab.kill('h2')

@@ -122,6 +122,14 @@ describe('an import while the host is dead', () => {
     await assert.rejects(importSet(sim, 'h2', ['logs']), /also use data on h1; import it there/)
   })
 
+  test('is refused while the service runs there without a node', async () => {
+    const sim = await simulateCustody({ db: withData() })
+    sim.host('h1').isOn = false
+    sim.host('h3').unattendedPeers = ['h1']
+    await sim.run(12_000)
+    await assert.rejects(importSet(sim, 'h2', ['data']), /still run on h1, whose node is stopped/)
+  })
+
   test('does not wait for an older command, or for a volume of another driver', async () => {
     const VolumeOptions = { DriverConfig: { Name: 'nas' } }
     const host = {

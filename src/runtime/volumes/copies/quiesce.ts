@@ -18,6 +18,10 @@ export type QuiesceRequest = {
   volumes: readonly string[]
   method: Consistency
   whileStopped(work: () => Promise<void>): Promise<void>
+  /** For a copy of one moment with others: waits before the writers are held, and while they are. */
+  rendezvous?:
+    | { beforeStill(): Promise<void>; whileStill(work: () => Promise<void>): Promise<void> }
+    | undefined
 }
 
 /** `takenAt` is in Unix ms: the copy has all that was written before. */
@@ -31,10 +35,12 @@ const HOOK_TIMEOUT_MS = 3_600_000
 export const quiesce = async (
   engine: LocalVolumeEngine,
   request: QuiesceRequest,
-  work: Work,
+  complete: Work,
   signal: AbortSignal,
 ): Promise<Quiesced> => {
-  const { volumes, method, whileStopped } = request
+  const { volumes, method, whileStopped, rendezvous } = request
+  const work: Work = (mode) => rendezvous?.whileStill(() => complete(mode)) ?? complete(mode)
+  await rendezvous?.beforeStill()
   if (method.hook) return betweenHooks(engine, volumes, method.hook, work, signal)
   if (method.consistency === 'pause') return whilePaused(engine, request, work, signal)
   return timed(() =>
