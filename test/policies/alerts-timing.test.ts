@@ -60,7 +60,7 @@ describe('an alert', () => {
       'job-missed': 0,
       'autoscale-max': 0,
       'copy-stale': 30,
-      'takeover-blocked': 120,
+      'takeover-blocked': 90,
       promoted: 0,
     }
     for (const [kind, delay] of Object.entries(seconds))

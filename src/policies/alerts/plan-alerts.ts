@@ -54,7 +54,7 @@ const DELAYS_MS: Partial<Record<ProblemKind, number>> = {
   'autoscale-max': 0,
   promoted: 0,
   // After an update, the host of a copy needs time to fetch the new image.
-  'takeover-blocked': 120_000,
+  'takeover-blocked': 90_000,
 }
 export const SEND_TIMEOUT_MS = 10_000
 /** Longer than an attempt, so that a slow receiver gets no double. */

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
+import { chooseCopy } from '../../../src/operations/volumes/choose-copy.ts'
 import type { ServiceSpec } from '../../../src/spec/service/service-spec.ts'
 import { IMAGE_WITH_VOLUME } from '../../scheduler/simulated-mounts.ts'
 import { detailOf, findVolume, lose, placementOf, promoteDb } from './promoting.ts'
@@ -92,9 +93,20 @@ describe('while the host of the data is up, promote', () => {
     assert.ok(includesRows(sim.rows(await sim.settle()), rows))
   })
 
-  test('takes the current standby copy', async () => {
+  test('takes the current standby copy, which is not renewed while the decision is being saved', async () => {
     const sim = await simulateCustody({ db: withStandby() })
-    await promoteDb(sim, findVolume(sim, 'h2', 'data.standby'))
+    const { id } = sim.record('h1').standbys[0]!
+    const promote = () => sim.ask('h2', (each, view) => each.promote(view, { id, replace: true }))
+    const decided = promote()
+    await sim.until(() => sim.record('h2').promotions?.length)
+    const end = sim.inject('full disk', 'h2')
+    await Promise.all([decided, sim.run(25_000)])
+    assert.equal(sim.record('h1').standbys[0]?.error, 'its copy is being promoted')
+    assert.match(`${placementOf(sim).custody?.handovers[0]?.error}`, /no space/)
+    await assert.rejects(promote(), /already being replaced/)
+    end()
+    sim.ledger.mayLag = true
+    await sim.servesOn('h2')
     assert.deepEqual([await sim.settle(), sim.having('superseded')], ['h2', ['h1']])
   })
 
@@ -119,4 +131,11 @@ test('a namesake that a move has set aside has no age, and half a standby copy i
       ['h2', 'superseded', false],
     ],
   )
+})
+
+test('promote finds the current standby copy in the answer of an older node', async () => {
+  const { custody, ...placement } = placementOf(await simulateCustody({ db: withStandby() }))
+  const { copies, ...older } = custody!
+  const { id, to, taken } = chooseCopy({ ...placement, custody: older }, 'shop/db', {})
+  assert.deepEqual([id, to, taken], [copies?.[0]?.id, 'h2', copies?.[0]?.taken])
 })

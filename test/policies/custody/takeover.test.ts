@@ -81,6 +81,17 @@ describe('a standby copy whose host', () => {
     await assertRefused(sim, /h2 lacks the image/)
   })
 
+  test('does not fit is promoted after an up that changes the service while it waits', async () => {
+    const sim = await simulateCustody({ db: placed(withStandby(), { memory: 1e6 }) })
+    sim.host('h2').memory = 1
+    await lose(sim, 'h1')
+    await assertRefused(sim, /change the Compose file and run: serfnode up/)
+    sim.up('h2', { db: { ...withStandby(), version: 'bbbbbbbb' } })
+    await sim.run(30_000)
+    await promoteDb(sim)
+    await sim.servesOn('h2')
+  })
+
   test('is away is a problem', async () => {
     const sim = await simulateCustody({ db: withStandby() })
     await lose(sim, 'h2')
