@@ -144,7 +144,9 @@ describe('the guide to backups, with PostgreSQL and uploads on different hosts',
   test('a restore undoes a mistake, on both hosts to the same moment', async () => {
     await sql('h1', 'drop table orders')
     await inService('h2', 'web', 'rm /uploads/picture')
+    await run(lab.host('h1'), 'stop', 'web')
     await offSite(guide('Restoring'))
+    await run(lab.host('h1'), 'start', 'web')
     await assertRestored('h1', 'h2')
   })
 

@@ -1,6 +1,6 @@
 // The archive of a service or project: a manifest, and all its volumes as they were at one moment.
 import { CommandError } from '../../../lib/command-error.ts'
-import { projectOfKey } from '../../../lib/replica-key.ts'
+import { projectOfKey, toServiceKey } from '../../../lib/replica-key.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
 import { warn } from '../../../lib/terminal/screen.ts'
 import { findVolume, isPlainVolume } from '../../../runtime/volumes/copies/copy-volumes.ts'
@@ -77,11 +77,26 @@ export const warnOfOmissions = (omitted: readonly Omission[], { err }: Operation
     warn(err, printable(`${service}: the archive lacks ${what}`))
 }
 
+/** That of a removed host is in no set. An archive without it would in time displace the good ones. */
+const assertNoneLost = ({ placement }: VolumeCluster, services: readonly string[]): void => {
+  const lost = placement.volumes?.find(
+    ({ state, project, service, host }) =>
+      state === 'lost' &&
+      services.includes(toServiceKey(project, service)) &&
+      !placement.hosts.some(({ id }) => id === host),
+  )
+  if (lost) throw goneError(lost.name, 'a removed host')
+}
+
+const goneError = (name: string, host: string): CommandError =>
+  new CommandError('not-found', `${name} is gone from ${host}`, { hint: 'see: serfnode ps' })
+
 /** Adds what only the engines know: the labels and the driver of each volume. */
 const inspectSets = async (cluster: VolumeCluster, services: readonly string[]) => {
   const all = await readVolumeSets(cluster)
   const selected = all.sets.filter((set) => set.services.some((key) => services.includes(key)))
   const concerned = [...services, ...selected.flatMap((set) => set.services)]
+  assertNoneLost(cluster, concerned)
   const omitted = all.omitted.filter(({ service }) => concerned.includes(service))
   const sources = new Map<string, ExportSource>()
   const sets: ArchivedSet[] = []
@@ -95,10 +110,7 @@ const inspectSets = async (cluster: VolumeCluster, services: readonly string[]) 
     for (const volume of set.volumes) {
       const { name, service = '' } = volume
       const found = await findVolume(docker, name)
-      if (!found)
-        throw new CommandError('not-found', `${name} is gone from ${host}`, {
-          hint: 'see: serfnode ps',
-        })
+      if (!found) throw goneError(name, host)
       const labels = Object.entries(found.Labels).filter(([key]) => isArchivedLabel(key))
       if (isPlainVolume(found)) volumes.push({ ...volume, labels: Object.fromEntries(labels) })
       else omitted.push({ service, what: `the volume ${name}, which has a driver or driver_opts` })

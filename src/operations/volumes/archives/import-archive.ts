@@ -54,6 +54,8 @@ export const importArchive = async (
   const targets = manifest
     ? await placeSets(cluster, manifest, options, context)
     : [await placeVolume(cluster, all, options, context)]
+  for (const name of targets.flatMap(({ expected }) => expected.earlier))
+    context.err.line(printable(`the set also gets the earlier import ${shortVolumeName(name)}`))
   const consequence = await describeReplacement(cluster, all, targets)
   if (consequence) await consent(consequence)
 
@@ -96,8 +98,7 @@ const describeReplacement = async (
     }
   if (replaced.length === 0) return undefined
   const hosts = [...new Set(targets.map(({ access }) => access.name))].join(', ')
-  const earlier = listVolumes({ volumes: targets.flatMap(({ expected }) => expected.earlier) })
-  return `${replaced.join(', ')} will be replaced, and what uses the data restarted on ${hosts}${earlier && `, with the earlier import ${earlier}`}; the present data is kept under another name`
+  return `${replaced.join(', ')} will be replaced, and what uses the data restarted on ${hosts}; the present data is kept under another name`
 }
 
 const fillIncoming = async (

@@ -24,7 +24,13 @@ export const placeVolume = async (
   context: OperationContext,
 ): Promise<ImportTarget> => {
   const [current] = matchVolumes(cluster, all, given)
-  const [name, host] = [current?.name ?? given, on ?? current?.host_id ?? cluster.placement.self]
+  const { self, hosts } = cluster.placement
+  const holder = hosts.find(({ id }) => id === current?.host_id)
+  const [name, host] = [current?.name ?? given, on ?? holder?.id ?? self]
+  if (on === undefined && holder?.state === 'gone')
+    throw new CommandError('conflict', `${holder.name}, which has ${given}, is unreachable`, {
+      hint: 'to restore it on another host, add: --on HOST',
+    })
   const labels = await findLabels(await openHostAccess(cluster, host), name, context)
   if (!current && !labels) throw unknownVolumeError(given, all)
   return openImportTarget(cluster, host, [{ name, source: name, labels: labels ?? {} }])
