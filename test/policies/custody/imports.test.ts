@@ -84,6 +84,7 @@ describe('an import while the host is dead', () => {
     const sim = await withDeadHost()
     await importSet(sim, 'h2', ['data', 'logs'])
     await assertRestored(sim)
+    assert.deepEqual(sim.ask('h2', ({ listSets }, view) => listSets(view)).omitted, [])
     sim.ledger.maySplit = true
     const heal = sim.inject('partition', 'h1')
     sim.boot('h1')

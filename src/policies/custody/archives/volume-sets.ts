@@ -34,7 +34,7 @@ export const listVolumeSets = (view: ClusterView): VolumeSets => {
     const linked = state.services.has(service) ? listLinkedServices(state, [service]) : []
     const key = `${host} ${projectOfKey(service)} ${linked}`
     groups.set(key, { host, volumes: [...(groups.get(key)?.volumes ?? []), volume] })
-    omitted.push(...listNamesakes(state, volume, host))
+    if (!findHolder(state, name)) omitted.push(...listNamesakes(state, volume, host))
   }
   return {
     sets: [...groups.values()].map(({ host, volumes }) => toVolumeSet(state, host, volumes)),
@@ -101,7 +101,7 @@ const toVolumeSet = (
   }
 }
 
-/** Such as those of a global service that is down. */
+/** Such as those of a global service that is down. After a handover they are only superseded data. */
 const listNamesakes = (
   state: ClusterState,
   { name, service }: OwnedData,
