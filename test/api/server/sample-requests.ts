@@ -121,6 +121,9 @@ export const CASES: Record<
   post_jobs_project_service_run: [{ path: '/v1/jobs/shop/backup/run' }],
   get_load: [{ path: '/v1/load' }],
   post_volumes_move: [{ path: '/v1/volumes/move', request: { body: { service: 'shop/db' } } }],
+  post_volumes_copy: [
+    { path: '/v1/volumes/copy', request: { body: { id: '20270115-020011-ab12' } } },
+  ],
   post_volumes_cancel: [
     { path: '/v1/volumes/cancel', request: { body: { id: '20270115-020011-ab12' } } },
   ],
