@@ -1,4 +1,4 @@
-// A consistent copy is first made on the volume's own host, so that no pause waits for the network.
+// Takes consistent copies for an export or a standby, and sends the latter to another host.
 import { deadlineSignal } from '../../../lib/time.ts'
 import { copyName } from '../../../spec/service/volume-copies.ts'
 import {
@@ -10,7 +10,8 @@ import {
   VolumeCopyError,
   type VolumeEngine,
 } from './copy-volumes.ts'
-import { type LocalVolumeEngine, type QuiesceRequest, quiesce } from './quiesce.ts'
+import { fillStages } from './fill-stages.ts'
+import type { LocalVolumeEngine, QuiesceRequest } from './quiesce.ts'
 import {
   type MountedVolumes,
   openWorkspace,
@@ -46,24 +47,6 @@ const createCopies = (
       return (await createCopyVolume(engine.docker, copyName(name, role, id), Labels)).Name
     }),
   )
-
-/** Makes `stages` a consistent copy of the request's volumes. */
-const fillStages = async (
-  engine: LocalVolumeEngine,
-  workspace: Workspace,
-  request: CopyRequest,
-  stages: readonly string[],
-  signal: AbortSignal,
-) => {
-  const pairs = request.volumes.map((name, index) => [name, stages[index] ?? ''].map(volumePath))
-  const bytes = await workspace.size(request.volumes)
-  await workspace.assertRoom(stages[0] ?? '', bytes - (await workspace.size(stages)))
-  for (const pair of pairs) await workspace.run('stage', ...pair)
-  const restage = async (mode: string): Promise<void> => {
-    await Promise.all(pairs.map((pair) => workspace.run('restage', ...pair, mode)))
-  }
-  return { ...(await quiesce(engine, request, restage, signal)), bytes }
-}
 
 /** Leaves a consistent copy in the export volumes of the request's id. */
 export const snapshotVolumes = async (
