@@ -21,6 +21,9 @@ export abstract class SerfnodeError<Code extends string = string> extends Error 
   }
 }
 
+export const isRetryable = (error: unknown): boolean =>
+  error instanceof SerfnodeError && error.retryable
+
 /** The error and its causes in one line, outermost first: `join 10.0.0.5: connect: connection refused`. */
 export const describeError = (error: unknown): string => {
   const parts: string[] = []

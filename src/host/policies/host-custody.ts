@@ -1,9 +1,11 @@
 // Connects the custodian to the engines of this host and the others.
 import type { Docker } from '../../drivers/docker/client.ts'
+import { describeError } from '../../lib/errors.ts'
 import { type Custodian, createCustodian } from '../../policies/custody/custodian.ts'
 import type { VolumeDriver } from '../../policies/custody/volume-driver.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import { isHostNode } from '../../runtime/replicas/find-host-node.ts'
+import { runAfterHook } from '../../runtime/volumes/copies/between-hooks.ts'
 import { assertInstallable, findMissingImage } from '../../runtime/volumes/copies/check-install.ts'
 import {
   installVolume,
@@ -12,6 +14,7 @@ import {
   VolumeCopyError,
   type VolumeEngine,
 } from '../../runtime/volumes/copies/copy-volumes.ts'
+import { removeUnstartedHelpers } from '../../runtime/volumes/copies/leftover-helpers.ts'
 import { openVolumeMove } from '../../runtime/volumes/copies/move-volumes.ts'
 import type { LocalVolumeEngine } from '../../runtime/volumes/copies/quiesce.ts'
 import {
@@ -26,7 +29,7 @@ import { copyName } from '../../spec/service/volume-copies.ts'
 import type { PolicyContext } from './policy-context.ts'
 
 export const createHostCustody = (context: PolicyContext): Custodian => {
-  const { self, table, state, pauses, now, wake, signal } = context
+  const { self, table, state, pauses, now, wake, log, signal } = context
   const { docker, image, socket } = context.engine
 
   const local = (): LocalVolumeEngine => {
@@ -39,7 +42,7 @@ export const createHostCustody = (context: PolicyContext): Custodian => {
     const engine = view && context.remoteEngines(view).find(({ id }) => id === hostId)
     const image = engine && (await findNodeImage(engine.docker))
     if (engine && image) return { ...engine, image }
-    throw new VolumeCopyError('the other host does not answer')
+    throw new VolumeCopyError('the other host does not answer', { retryable: true })
   }
 
   const driver: VolumeDriver = {
@@ -47,6 +50,7 @@ export const createHostCustody = (context: PolicyContext): Custodian => {
     sendCopy: async (request, signal) =>
       sendStandbyCopy(local(), await remote(request.to), request, signal),
     snapshot: (request, signal) => snapshotVolumes(local(), request, signal),
+    runAfterHook: (volumes, hook) => runAfterHook(local(), volumes, hook),
     findMissingImage: (specs) => findMissingImage(local(), specs),
     assertInstallable: (volumes, copies) => assertInstallable(local(), volumes, copies),
     findCopy: (series, volumes) => findStandbyCopy(local(), toStandbyNames(series, volumes)),
@@ -60,6 +64,9 @@ export const createHostCustody = (context: PolicyContext): Custodian => {
     setAside: ({ id }, name) => setAsideVolume(local(), name, id),
     remove: (name) => removeWithHelpers(docker, name),
   }
+  removeUnstartedHelpers(docker, Date.now()).catch((error: unknown) =>
+    log.warn({ error: describeError(error) }, 'could not remove the helpers of an earlier copy'),
+  )
   return createCustodian({ self, table, driver, local: () => state.local, now, wake, signal })
 }
 

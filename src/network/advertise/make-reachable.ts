@@ -3,7 +3,7 @@
  * needed, and returns what the node then advertises.
  */
 
-import { describeError, SerfnodeError } from '../../lib/errors.ts'
+import { describeError, isRetryable } from '../../lib/errors.ts'
 import type { Logger } from '../../lib/log.ts'
 import { pause } from '../../lib/time.ts'
 import { NetworkError } from '../errors.ts'
@@ -137,8 +137,7 @@ const retryBriefly = async <T>(call: () => Promise<T>, signal: AbortSignal): Pro
     try {
       return await call()
     } catch (error) {
-      const isRetryable = error instanceof SerfnodeError && error.retryable
-      if (signal.aborted || !isRetryable || performance.now() > deadline) throw error
+      if (signal.aborted || !isRetryable(error) || performance.now() > deadline) throw error
       await pause(500 * attempt, signal)
     }
   }

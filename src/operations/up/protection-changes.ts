@@ -1,6 +1,7 @@
 // What `up` says when it has changed the protection of volumes. Pure.
-import type { ProtectionView } from '../../views/custody-view.ts'
+
 import { formatGoDuration } from '../../spec/units.ts'
+import type { ProtectionView } from '../../views/custody-view.ts'
 
 const formatMs = (ms: number): string =>
   formatGoDuration(ms * 1e6).replace(/(?<=h)0m0s$|(?<=m)0s$/, '')

@@ -20,7 +20,9 @@ const listRenewed = ({ custody }: PlacementView): StandbyView[] =>
     ({ from, volumes }, index, all) =>
       !all
         .slice(index + 1)
-        .some((later) => later.from === from && later.volumes.some((name) => volumes.includes(name))),
+        .some(
+          (later) => later.from === from && later.volumes.some((name) => volumes.includes(name)),
+        ),
   )
 
 /** Resolves once the other host has all that was written before the call. */

@@ -6,7 +6,7 @@ import { type DataMove, isUnfinished, volumeNames } from '../../scheduler/custod
 import { SchedulerError } from '../../scheduler/desired-state.ts'
 import { resolveHostId } from '../../scheduler/host-spec.ts'
 import { hostName, volumeKey } from '../../scheduler/state.ts'
-import type { ClusterView } from '../../scheduler/view.ts'
+import { type ClusterView, isWorking } from '../../scheduler/view.ts'
 import { describeLoss, isLost } from '../../scheduler/volumes/lost-volumes.ts'
 import { checkMovable, checkTarget, chooseTarget } from './check-target.ts'
 import type { CustodyContext } from './custody-context.ts'
@@ -81,6 +81,8 @@ export const findMoveObstacle = (
   const services = listUsers(state, volumes)
   if (`${volumeNames(listVolumesOn(state, services, self))}` !== `${volumeNames(volumes)}`)
     return 'its services or their volumes were changed meanwhile'
-  const unfit = checkTarget(view, services, self, to)
+  // The move itself waits a while for a host that is only away.
+  const isAway = !isWorking(view, to) && (view.liveness.get(to) ?? 'left') !== 'left'
+  const unfit = !isAway && checkTarget(view, services, self, to)
   return unfit ? `${hostName(state, to)} ${unfit}` : checkMovable(state, services)
 }

@@ -21,6 +21,7 @@ import {
   trackOutdatedCopies,
 } from './kept-copies.ts'
 import { commitMove, updateMove } from './move.ts'
+import { planOwedHooks } from './owed-hooks.ts'
 import { listObsoleteProtections, planCommitments } from './plan-commitments.ts'
 import { type Absence, findFailoverTime, trackAbsences } from './plan-failover.ts'
 import { planSeries } from './plan-standby.ts'
@@ -147,6 +148,8 @@ export const createCustodian = (options: CustodyOptions) => {
         ...offerDuties(view),
         ...offerFailovers(view),
         now() + findNextExpiry(view, table.now()),
+        // If one fails, the next copy runs it too, and reports that.
+        ...planOwedHooks(context, view).map((task) => tasks.offer(task, () => {})),
         ...standbys.map((series) => offerCopy(context, tasks, view, series)),
         ...offerCleanup(view),
         // Until it can be read, the age of such a copy shows as unknown.

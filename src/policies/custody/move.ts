@@ -6,13 +6,17 @@ import { type DataMove, volumeNames } from '../../scheduler/custody/records.ts'
 import { updateRecord } from '../../scheduler/records/define-record.ts'
 import { handoverCodec } from '../../scheduler/records/kinds.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
+import type { ServiceSpec } from '../../spec/service/service-spec.ts'
 import { type CustodyContext, untilJobsEnd, untilStopped } from './custody-context.ts'
+import { withResumption } from './resumption.ts'
 import type { MoveSession } from './volume-driver.ts'
 
+const MAX_ATTEMPTS = 10
 const MAX_LIVE_PASSES = 5
 /** The last pass would not get noticeably shorter than this. */
 const SHORT_PASS_MS = 2_000
 const PROGRESS_INTERVAL_MS = 1_000
+
 export const updateMove = (
   { edit }: CustodyContext,
   id: string,
@@ -29,21 +33,18 @@ export const runMove = async (
   signal: AbortSignal,
 ): Promise<void> => {
   const { id, to, volumes } = move
-  let session: MoveSession | undefined
+  const specs = listSpecs(view.state, listUsers(view.state, volumes))
+  // The phase starts the services again, if they were stopped.
+  const onInterrupted = (reason: string): void =>
+    updateMove(context, id, { phase: 'copying', error: `interrupted, and resuming: ${reason}` })
   try {
     // After a power cut, only this record has the half copy deleted.
     await context.table.save()
-    const specs = listSpecs(view.state, listUsers(view.state, volumes))
-    session = await context.driver.openMove(
-      { id, to, volumes: volumeNames(volumes), specs },
-      signal,
+    await withResumption(
+      context,
+      { to, maxAttempts: MAX_ATTEMPTS, onInterrupted, signal },
+      (stop) => copyVolumes(context, move, specs, stop),
     )
-    await copyLive(context, id, session)
-    await untilJobsEnd(context, volumes, signal)
-    updateMove(context, id, { phase: 'stopping' })
-    await context.table.save()
-    await untilStopped(context, volumes, signal)
-    await session.pass({ isLast: true, onProgress: () => {} })
     signal.throwIfAborted()
     updateMove(context, id, { phase: 'committing' })
   } catch (error) {
@@ -52,8 +53,29 @@ export const runMove = async (
     if (!context.signal.aborted)
       updateMove(context, id, { phase: 'failed', error: describeError(reason) })
   }
-  // The services must not wait for a host that may be dead.
-  void session?.close()
+}
+
+/** Resolves when the services are stopped, and the incoming volumes are complete. */
+const copyVolumes = async (
+  context: CustodyContext,
+  { id, to, volumes }: DataMove,
+  specs: readonly ServiceSpec[],
+  signal: AbortSignal,
+): Promise<void> => {
+  const request = { id, to, volumes: volumeNames(volumes), specs }
+  const session = await context.driver.openMove(request, signal)
+  try {
+    await copyLive(context, id, session)
+    await untilJobsEnd(context, volumes, signal)
+    updateMove(context, id, { phase: 'stopping' })
+    await context.table.save()
+    await untilStopped(context, volumes, signal)
+    await session.pass({ isLast: true, onProgress: () => {} })
+    signal.throwIfAborted()
+  } finally {
+    // The services must not wait for a host that may be dead.
+    void session.close()
+  }
 }
 
 /** Repeats while the passes get clearly shorter. */
@@ -71,7 +93,7 @@ const copyLive = async (
       reportedAt = now()
       updateMove(context, id, { sentBytes })
     }
-    updateMove(context, id, { phase: 'copying', pass, totalBytes, sentBytes: 0 })
+    updateMove(context, id, { phase: 'copying', pass, totalBytes, sentBytes: 0, error: undefined })
     await send({ isLast: false, onProgress })
     const elapsedMs = now() - startedAt
     if (elapsedMs < SHORT_PASS_MS || elapsedMs > 0.7 * previousMs) return

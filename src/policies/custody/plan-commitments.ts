@@ -1,10 +1,6 @@
 // The protection that this host is committed to for its volumes. A stricter one applies at once, and a
 // weaker one when the hosts that might act on the old one have heard of it. Pure.
-import {
-  findStandbyPolicy,
-  hostSupports,
-  listUsers,
-} from '../../scheduler/custody/data-unit.ts'
+import { findStandbyPolicy, hostSupports, listUsers } from '../../scheduler/custody/data-unit.ts'
 import { findHolder } from '../../scheduler/custody/handovers.ts'
 import { hasHeardFrom } from '../../scheduler/custody/holds.ts'
 import { protectionLevel, usesProtectionRecords } from '../../scheduler/custody/protection.ts'

@@ -26,6 +26,9 @@ import { checkMovable, chooseTarget, mayKeepCopy } from './check-target.ts'
 /** Until the host of a new copy has listed its volumes. */
 const LISTING_DELAY_MS = 10_000
 
+const MIN_REST_MS = 60_000
+const MAX_REST_MS = 3_600_000
+
 type SeriesOrigin = { newId(): string; clock: number }
 
 export const overlap = (a: readonly DataVolume[], b: readonly DataVolume[]): boolean =>
@@ -95,15 +98,29 @@ const isBehind = (takenAt: number, lastStopAt: number, clock: number): boolean =
 export const findCopyDelay = (
   view: ClusterView,
   series: StandbySeries,
-  { every }: StandbyPolicy,
+  policy: StandbyPolicy,
   clock: number,
 ): number => {
   const { copy, volumes } = series
   const { isIdle, lastStopAt } = findActivity(view, view.self, volumes)
+  const [{ every }, restMs] = [policy, isIdle ? 0 : findRestAfterOverrun(series, policy, clock)]
+  if (restMs > 0) return restMs
   if (!copy || (isIdle && !copy.isFinal) || isBehind(copy.takenAt, lastStopAt, clock)) return 0
   const intervalMs = isUnlisted(view, series) ? Math.min(every, LISTING_DELAY_MS) : every
   // A copy from the future means that the clock was set back.
   return copy.takenAt > clock ? 0 : Math.max(0, copy.takenAt + intervalMs - clock)
+}
+
+/** The same pause would fail again, so the services first run for ten times as long, and longer each time. */
+const findRestAfterOverrun = (
+  { overrun }: StandbySeries,
+  { consistency, max_pause }: StandbyPolicy,
+  clock: number,
+): number => {
+  if (consistency !== 'pause' || overrun?.maxPause !== max_pause || overrun.at > clock) return 0
+  const firstMs = Math.max(MIN_REST_MS, 10 * max_pause)
+  const restMs = Math.min(Math.max(firstMs, MAX_REST_MS), firstMs * 2 ** (overrun.count - 1))
+  return overrun.at + restMs - clock
 }
 
 /** A series outlasts `down` for as long as its volumes do. */

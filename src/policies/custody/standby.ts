@@ -1,5 +1,6 @@
 // Makes consistent copies of this host's volumes.
 
+import { PauseOverrunError } from '../../runtime/volumes/copies/quiesce.ts'
 import { findActivity } from '../../scheduler/custody/activity.ts'
 import { findStandbyPolicy } from '../../scheduler/custody/data-unit.ts'
 import { usesVolume } from '../../scheduler/custody/handovers.ts'
@@ -15,7 +16,9 @@ import { hostName } from '../../scheduler/state.ts'
 import { type ClusterView, isWorking } from '../../scheduler/view.ts'
 import { type Consistency, DEFAULT_CONSISTENCY } from '../../spec/service/standby.ts'
 import { type CustodyContext, untilJobsEnd, untilStopped } from './custody-context.ts'
+import { createHookJournal } from './owed-hooks.ts'
 import { findCopyDelay, listSuccessors, overlap } from './plan-standby.ts'
+import { withResumption } from './resumption.ts'
 import type { SnapshotRequest } from './volume-driver.ts'
 import type { createVolumeTasks } from './volume-tasks.ts'
 
@@ -36,7 +39,8 @@ export const toSnapshotRequest = (
       context.edit(({ stopped }) => ({ stopped: stopped.filter((name) => !names.includes(name)) }))
     }
   }
-  return { id, volumes: names, method, whileStopped }
+  const hookJournal = createHookJournal(context, volumes)
+  return { id, volumes: names, method, whileStopped, hookJournal }
 }
 
 const updateSeries = (
@@ -58,6 +62,8 @@ type CopyOptions = {
 }
 
 const VIEW_TIMEOUT_MS = 60_000
+/** Of a copy on request. Each pauses the services, and a command waits. */
+const MAX_ATTEMPTS = 3
 
 const findSeries = ({ own }: CustodyContext, id: string): StandbySeries | undefined =>
   own().standbys.find((each) => each.id === id)
@@ -75,8 +81,17 @@ const sendCopy = async (
   const isFinal = findActivity(view, view.self, volumes).isIdle
   const method = findStandbyPolicy(view.state, volumes) ?? DEFAULT_CONSISTENCY
   const request = toSnapshotRequest(context, series, method, signal)
-  const copy = await context.driver.sendCopy({ ...request, to, isForced }, signal)
-  updateSeries(context, id, { copy: { ...copy, isFinal }, error: undefined })
+  try {
+    const copy = await context.driver.sendCopy({ ...request, to, isForced }, signal)
+    updateSeries(context, id, { copy: { ...copy, isFinal }, error: undefined, overrun: undefined })
+  } catch (error) {
+    if (error instanceof PauseOverrunError && !signal.aborted) {
+      const [at, count] = [context.table.now(), (series.overrun?.count ?? 0) + 1]
+      const overrun = { at, count, maxPause: method.max_pause }
+      updateSeries(context, id, { overrun, error: error.message })
+    }
+    throw error
+  }
 }
 
 /** Why a copy cannot begin, or must be given up. */
@@ -168,7 +183,10 @@ export const copyOnRequest = async (
         'conflict',
         `${unready}, and its data may be broken; to copy it anyway: serfnode volume copy --force ${volumes[0]?.service}`,
       )
-    await sendCopy(context, current, series, options, signal)
+    const resumption = { to: series.to ?? '', maxAttempts: MAX_ATTEMPTS, signal }
+    await withResumption(context, resumption, (stop) =>
+      sendCopy(context, current, series, options, stop),
+    )
   }
   await tasks.enqueue({ key: id, volumes: volumeNames(volumes), run, findObstacle })
 }

@@ -1,6 +1,6 @@
 import type { Handover, StandbyCopy } from '../../scheduler/custody/records.ts'
 import type { ServiceSpec } from '../../spec/service/service-spec.ts'
-import type { Consistency } from '../../spec/service/standby.ts'
+import type { Consistency, CopyHook } from '../../spec/service/standby.ts'
 
 export type MoveSession = {
   totalBytes: number
@@ -15,6 +15,8 @@ export type SnapshotRequest = {
   method: Consistency
   /** For the method `stop`. */
   whileStopped(work: () => Promise<void>): Promise<void>
+  /** For the method `hook`: keeps on disk that `after` has yet to run. */
+  hookJournal: { open(): Promise<void>; close(): void }
   /** For a copy of one moment with others: waits before the writers are held, and while they are. */
   rendezvous?:
     | { beforeStill(): Promise<void>; whileStill(work: () => Promise<void>): Promise<void> }
@@ -23,7 +25,10 @@ export type SnapshotRequest = {
 
 /** What touches the data on this host and on others. Each step may be repeated after a crash. */
 export type VolumeDriver = {
-  /** Checks the volumes, the room and the images, and creates the incoming volumes on `to`. */
+  /**
+   * Checks the volumes, the room and the images, and creates the incoming volumes on `to`. This and
+   * `sendCopy` keep what an earlier call has sent, if its error was `retryable`.
+   */
   openMove(
     move: { id: string; volumes: readonly string[]; to: string; specs: readonly ServiceSpec[] },
     signal: AbortSignal,
@@ -35,6 +40,7 @@ export type VolumeDriver = {
   ): Promise<StandbyCopy>
   /** Fills the export volumes of `id`. */
   snapshot(request: SnapshotRequest, signal: AbortSignal): Promise<void>
+  runAfterHook(volumes: readonly string[], hook: CopyHook): Promise<void>
   /** The name of an image that these services need, and that this host lacks. */
   findMissingImage(specs: readonly ServiceSpec[]): Promise<string | undefined>
   /** Rejects if `install` could not exchange the volumes for these copies, or the disk is full. */

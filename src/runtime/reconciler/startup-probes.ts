@@ -1,13 +1,11 @@
-import type { ContainerInspect } from '../../drivers/docker/container-types.ts'
 import { createKeyedJobs } from '../../lib/keyed-jobs.ts'
 import { backoffMs, pause } from '../../lib/time.ts'
 import type { RuntimeDocker } from '../docker.ts'
+import { readHealthCheck } from '../health/health-check.ts'
 import { type ObservedContainer, runKey } from '../observed-container.ts'
 import type { PlannedTask } from './plan-types.ts'
 
 const PROBE_BACKOFF = { firstMs: 200, maxMs: 5_000 }
-/** The engine's default timeout for a health check. */
-const DEFAULT_TIMEOUT_MS = 30_000
 
 /**
  * Runs the health check of each newly started container until it succeeds. The engine first waits a
@@ -24,9 +22,9 @@ export const createStartupProbes = ({
 }) => {
   const probe = async (container: ObservedContainer, stop: AbortSignal): Promise<void> => {
     const { Config } = await docker.inspectContainer(container.id)
-    const cmd = healthCommand(Config)
-    if (cmd === undefined) return
-    const timeoutMs = (Config.Healthcheck?.Timeout ?? 0) / 1e6 || DEFAULT_TIMEOUT_MS
+    const check = readHealthCheck(Config)
+    if (!check) return
+    const { cmd, timeoutMs } = check
     for (let attempt = 0; !stop.aborted; attempt++) {
       await pause(backoffMs(attempt, PROBE_BACKOFF), stop)
       if (stop.aborted) return
@@ -57,13 +55,4 @@ export const createStartupProbes = ({
       jobs.sync(new Map(pending.map((container) => [runKey(container), container])))
     },
   }
-}
-
-const healthCommand = ({
-  Healthcheck,
-  Shell,
-}: ContainerInspect['Config']): string[] | undefined => {
-  const [kind, ...args] = Healthcheck?.Test ?? []
-  if (kind === 'CMD') return args
-  return kind === 'CMD-SHELL' ? [...(Shell ?? ['/bin/sh', '-c']), ...args] : undefined
 }

@@ -109,6 +109,10 @@ const StandbySeriesSchema = v.object({
   /** The latest complete one. */
   copy: v.optional(CopySchema),
   error: v.optional(v.string()),
+  /** The last `count` attempts needed a longer pause than `maxPause`, the latest at `at`. */
+  overrun: v.optional(
+    v.object({ at: UnixTimeSchema, count: IntegerSchema, maxPause: FiniteNumberSchema }),
+  ),
   /** A volume was lost, so one of its name must not overwrite the copy. */
   isEnded: v.optional(v.boolean()),
 })
@@ -158,6 +162,8 @@ export const HostCustodySchema = v.object({
   relaxedAt: v.optional(UnixTimeSchema),
   /** The volumes whose replicas are stopped for a copy. */
   stopped: StringListSchema,
+  /** The sets of volumes for whose copy the hook `before` has run, and `after` not yet. */
+  owedHooks: v.optional(readonlyArray(readonlyArray(DataVolumeSchema))),
   cutOffs: IntegerSchema,
   isCutOff: v.boolean(),
   /** By host id. Whoever reads its own session here also has all handovers that this host had then. */

@@ -31,3 +31,5 @@ export type StandbyPolicy = v.InferOutput<typeof StandbySchema>
 export type Consistency = Pick<StandbyPolicy, 'consistency' | 'max_pause' | 'hook'>
 
 export const DEFAULT_CONSISTENCY: Consistency = { consistency: 'pause', max_pause: 30_000 }
+
+export type CopyHook = NonNullable<StandbyPolicy['hook']>

@@ -206,6 +206,7 @@ export const simulateCustody = async (
       if (fault === 'power cut') host.kill()
       if (fault === 'partition') sim.partition({ side: [id] })
       if (fault === 'full disk') disk(id).isFull = true
+      if (fault === 'reset of connections') disk(id).resetsUntil = sim.time.now + 500
       if (fault === 'restart of the agent' && host.isOn) {
         boot(id)
         Object.assign(host, { member, members })
@@ -236,6 +237,12 @@ export const simulateCustody = async (
   }
 }
 
-export const FAULTS = ['power cut', 'partition', 'full disk', 'restart of the agent'] as const
+export const FAULTS = [
+  'power cut',
+  'partition',
+  'full disk',
+  'restart of the agent',
+  'reset of connections',
+] as const
 
 type Fault = (typeof FAULTS)[number]

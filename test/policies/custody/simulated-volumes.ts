@@ -1,5 +1,8 @@
 // The volumes of simulated hosts, and a driver whose steps take time and fail like the real ones.
+import assert from 'node:assert/strict'
 import type { SnapshotRequest, VolumeDriver } from '../../../src/policies/custody/volume-driver.ts'
+import { VolumeCopyError } from '../../../src/runtime/volumes/copies/copy-volumes.ts'
+import { PauseOverrunError } from '../../../src/runtime/volumes/copies/quiesce.ts'
 import { locateSource } from '../../../src/scheduler/custody/handovers.ts'
 import { copyName } from '../../../src/spec/service/volume-copies.ts'
 import { isUp, type SimulatedHost } from '../../scheduler/simulated-host.ts'
@@ -20,6 +23,13 @@ export const createDisk = (host: SimulatedHost) => {
     holdDelayMs: 0,
     holds: [] as { from: number; until: number }[],
     lacksImages: false,
+    /** Until when connections to this host are reset. */
+    resetsUntil: 0,
+    /** How long a copy has to pause the writers, and when it began to. */
+    pauseMs: 0,
+    pauses: [] as number[],
+    /** By the hook `before`, until `after`. It outlasts a power cut. */
+    isLocked: false,
     get: (name: string): SimulatedVolume => {
       if (!host.data.has(name)) throw new Error(`volume ${name} is gone from ${host.id}`)
       if (!volumes.has(name)) volumes.set(name, { rows: 0n })
@@ -64,11 +74,15 @@ export const createSimulatedDriver = ({
     for (const end = sim.time.now + ms; sim.time.now < end; ) {
       await sleep(1)
       signal?.throwIfAborted()
-      if (!sim.canReach(host, sim.host(id))) throw new Error(`${id} does not answer`)
+      if (!sim.canReach(host, sim.host(id)))
+        throw new VolumeCopyError(`${id} does not answer`, { retryable: true })
+      if (id !== host.id && sim.time.now < diskOf(id).resetsUntil)
+        throw new VolumeCopyError('connection reset', { retryable: true })
       if (diskOf(id).isFull) throw new Error(`no space left on ${id}`)
     }
   }
-  const readStill = async ({ volumes, method, whileStopped, rendezvous }: SnapshotRequest) => {
+  const readStill = async (request: SnapshotRequest) => {
+    const { volumes, method, whileStopped, rendezvous, hookJournal } = request
     let copies: [string, SimulatedVolume][] = []
     const read = async (): Promise<void> => {
       await writeTo(host.id, 200)
@@ -84,7 +98,19 @@ export const createSimulatedDriver = ({
       disk.holds.push({ from, until: sim.time.now })
     }
     if (rendezvous) await rendezvous.beforeStill().then(() => sleep(disk.holdDelayMs))
+    if (method.hook) {
+      await hookJournal.open()
+      disk.isLocked = true
+    }
+    if (method.consistency === 'pause' && listServedMounts(host, sim.time.now).length > 0) {
+      disk.pauses.push(sim.time.now)
+      if (disk.pauseMs > method.max_pause) throw new PauseOverrunError('longer than max_pause')
+    }
     await (method.consistency === 'stop' ? whileStopped(hold) : hold())
+    if (method.hook) {
+      disk.isLocked = false
+      hookJournal.close()
+    }
     return copies
   }
   const findCopy: VolumeDriver['findCopy'] = async (series, volumes) => {
@@ -132,6 +158,11 @@ export const createSimulatedDriver = ({
     snapshot: async (request) => {
       for (const [name, copy] of await readStill(request))
         disk.put(copyName(name, 'export', request.id), copy)
+    },
+    runAfterHook: async () => {
+      await sleep(100)
+      assert.notEqual(listServedMounts(host, sim.time.now).length, 0, 'no container for the hook')
+      disk.isLocked = false
     },
     findMissingImage: async (specs) => (disk.lacksImages ? specs[0]?.image : undefined),
     assertInstallable: async (_, copies) => void copies.map(disk.get),

@@ -69,7 +69,7 @@ describe('a standby copy', () => {
     const db = await startWriter(t, 'mkdir base; echo row >base/table')
     await db.copy()
     await db.write('rm base/table')
-    await assert.rejects(db.copy(), /is empty, so its last copy is kept/)
+    await assert.rejects(db.copy(), /is empty, so the last copy is kept/)
     await db.write('echo torn >base/table')
     await assert.rejects(db.copy({ consistency: 'stop' }), /uses the volume/)
     assert.equal(await inVolume(db.standby, 'cat */base/table'), 'row')
@@ -139,7 +139,7 @@ describe('a pause', () => {
     }
     await assert.rejects(
       quiesce(engine, db.request({ max_pause: 3_600_000 }), work, node.signal),
-      /max_pause/,
+      /was unpaused during the copy/,
     )
   })
 })

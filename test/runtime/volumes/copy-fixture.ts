@@ -47,7 +47,7 @@ export const inVolume = (volume: string, script: string): Promise<string> =>
     script,
   )
 
-export const startWriter = async (t: TestContext, script: string) => {
+export const startWriter = async (t: TestContext, script: string, options: string[] = []) => {
   const name = `${TEST_PREFIX}copies-${randomBytes(3).toString('hex')}`
   t.after(() => sweep(name))
   const labels = ['-l', `${TEST_LABEL}=${name}`, '-l', `${LABEL.replica}=${name}/db/1`]
@@ -57,6 +57,7 @@ export const startWriter = async (t: TestContext, script: string) => {
     '--name',
     name,
     ...labels,
+    ...options,
     '--network',
     'none',
     '-v',

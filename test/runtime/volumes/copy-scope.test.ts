@@ -7,16 +7,19 @@ import {
   removeHelpers,
   setAsideVolume,
 } from '../../../src/runtime/volumes/copies/copy-volumes.ts'
+import { removeUnstartedHelpers } from '../../../src/runtime/volumes/copies/leftover-helpers.ts'
 import {
   findStandbyCopy,
   sendStandbyCopy,
 } from '../../../src/runtime/volumes/copies/standby-copies.ts'
+import { openWorkspace } from '../../../src/runtime/volumes/copies/workspace.ts'
 import { DEFAULT_CONSISTENCY } from '../../../src/spec/service/standby.ts'
 import { createStockedEngine, printing } from '../stocked-engine.ts'
 
 const ID = '20270115-020011-ab12'
 const [INCOMING, SUPERSEDED] = [`data.incoming-${ID}`, `data.superseded-${ID}`]
 const mounts = ['data:/data']
+const { signal } = new AbortController()
 
 /** `answer` gives the output of a step of the copy script. */
 const stockData = async (answer: (step: string, path: string) => string | undefined = () => '') => {
@@ -111,19 +114,52 @@ describe('among the containers of a volume', () => {
   })
 })
 
+describe('the helpers of an interrupted transfer', () => {
+  const copy = { [LABEL.helper]: 'copy' }
+
+  test('are removed before the next one writes, unless they only read', async () => {
+    const engine = await stockData()
+    await engine.run('writing', copy, { mounts })
+    await engine.run('reading', copy, { mounts: ['data:/data:ro', 'data2:/out'] })
+    await engine.run('anchor', { [LABEL.helper]: 'anchor' }, { mounts })
+    await engine.run('user', {}, { mounts })
+    const open = async () => (await openWorkspace(engine, { write: ['data'] }, signal)).close()
+    assert.deepEqual(await engine.removedBy(open), ['writing'])
+  })
+
+  test('keep the next one from beginning while they run', async () => {
+    const engine = await stockData()
+    await engine.run('writing', copy, { mounts })
+    Object.assign(engine.docker, { removeContainer: async () => {} })
+    await assert.rejects(openWorkspace(engine, { write: ['data'] }, signal), { retryable: true })
+  })
+
+  test('are removed at the start of a node if they never ran', async () => {
+    const { docker, run, removedBy } = await stockData()
+    await run('running', copy)
+    await docker.createContainer('unstarted', { Image: 'serfnode', Labels: copy })
+    await docker.createContainer('of-a-user', { Image: 'app' })
+    const removeBefore = (time: number) => removedBy(() => removeUnstartedHelpers(docker, time))
+    assert.deepEqual(await removeBefore(0), [])
+    assert.deepEqual(await removeBefore(Number.POSITIVE_INFINITY), ['unstarted'])
+  })
+})
+
 describe('the last standby copy', () => {
-  type Copying = { copies?: string; filled: string[]; failing?: string }
-  const send = async (t: TestContext, { copies = '100', filled, failing }: Copying) => {
+  type Copying = { copies?: string; filled: string[]; failing?: string; isForced?: boolean }
+  const send = async (t: TestContext, { copies = '100', filled, failing, isForced }: Copying) => {
     t.mock.timers.enable({ apis: ['Date'], now: 200 })
     const engine = await stockData((step, path) => {
       if (step === failing) throw new Error('connection lost')
       if (step === 'has-files') return filled.find((role) => path.includes(role))
       return step === 'copies' ? copies : ''
     })
+    await engine.docker.createVolume('logs')
     const method = { ...DEFAULT_CONSISTENCY, consistency: 'stop' } as const
     const request = {
       id: ID,
-      volumes: ['data'],
+      volumes: ['data', 'logs'],
+      isForced,
       method,
       whileStopped: (work: () => Promise<void>) => work(),
     }
@@ -131,27 +167,32 @@ describe('the last standby copy', () => {
       () => 'sent',
       (error: Error) => error.message,
     )
-    return [...engine.steps.filter((step) => /^(keep|commit)/.test(step)), outcome].join(', ')
+    // Each step is made for both volumes in turn.
+    const steps = engine.steps.filter((step) => /^(keep|commit)/.test(step))
+    return [...steps.filter((_, index) => index % 2 === 0), outcome].join(', ')
   }
-  const REPLACED = 'keep 100, commit 200, keep 200, sent'
+  const REPLACED = 'commit 200, keep 200, sent'
   const cases: [string, Copying, string][] = [
     ['goes only once the next is complete', { filled: ['stage', 'standby'] }, REPLACED],
     [
-      'stays if the transfer fails',
+      'stays if the connection breaks, and so does what has arrived',
       { filled: ['stage', 'standby'], failing: 'send' },
-      'keep 100, keep 100, on h1: connection lost',
+      'on h1: connection lost',
     ],
     [
-      'stays if the volume has become empty',
+      'is the only one left before the next is sent',
+      { copies: '50\n100', filled: ['stage', 'standby'] },
+      `keep 100, ${REPLACED}`,
+    ],
+    [
+      'stays if all volumes have become empty',
       { filled: ['standby'] },
-      'keep 100, keep 100, volume data is empty, so its last copy is kept',
+      'keep 100, all volumes are empty, so the last copy is kept; if that is intended: serfnode volume copy --force SERVICE',
     ],
+    ['is replaced by force if they have', { filled: ['standby'], isForced: true }, REPLACED],
+    ['is replaced if only one volume has', { filled: ['logs.stage', 'standby'] }, REPLACED],
     ['is replaced if it is empty too', { filled: [] }, REPLACED],
-    [
-      'is not the half of a first transfer',
-      { copies: '', filled: ['standby'] },
-      'keep , commit 200, keep 200, sent',
-    ],
+    ['is not the half of a first transfer', { copies: '', filled: ['standby'] }, REPLACED],
   ]
   for (const [title, copying, steps] of cases) {
     test(title, async (t) => assert.equal(await send(t, copying), steps))

@@ -8,7 +8,7 @@ const health = (Status: string, FailingStreak = 0) => ({ Health: { Status, Faili
 const container = (changes = {}, Id = 'db') =>
   ({
     Id,
-    Config: { Healthcheck: { Retries: 5 } },
+    Config: { Healthcheck: { Test: ['CMD', 'true'], Retries: 5 } },
     State: { Running: true, Paused: false, StartedAt: '1', ...health('healthy'), ...changes },
   }) as ContainerInspect
 

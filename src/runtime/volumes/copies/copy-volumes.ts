@@ -14,10 +14,10 @@ import { LABEL } from '../../labels.ts'
 import { ignoreNotFound } from '../../remove-container.ts'
 import { anchorVolume, removeAnchors } from '../anchors/anchor-container.ts'
 
-/** The code is that of the HTTP API. */
+/** The code is that of the HTTP API. It is `retryable` if only a connection has broken. */
 export class VolumeCopyError extends SerfnodeError<'conflict'> {
-  constructor(message: string) {
-    super('conflict', message)
+  constructor(message: string, options?: { retryable: boolean }) {
+    super('conflict', message, options)
   }
 }
 
@@ -93,7 +93,7 @@ export const listWriters = async (
       container.Mounts.some(({ Name = '', RW }) => RW && volumes.includes(Name)),
   )
 
-const hasProcess = ({ State }: ContainerSummary): boolean =>
+export const hasProcess = ({ State }: ContainerSummary): boolean =>
   ['running', 'paused', 'restarting'].includes(State)
 
 export const inUseError = ({ Names }: ContainerSummary, host: string): VolumeCopyError =>

@@ -1,4 +1,5 @@
-// The passes of a move: rsync from the volumes on this host into incoming volumes on another.
+// The passes of a move: rsync from the volumes on this host into incoming volumes on another. A move
+// that is opened again keeps what has arrived.
 
 import { pollUntil } from '../../../lib/time.ts'
 import type { ServiceSpec } from '../../../spec/service/service-spec.ts'
@@ -42,8 +43,11 @@ export const openVolumeMove = async (
     const target = await openWorkspace(remote, { write: volumes.map(incoming) }, signal)
     opened.push(target)
     const totalBytes = await source.size(volumes)
-    await target.assertRoom(incoming(volumes[0] ?? ''), totalBytes)
+    const arrivedBytes = await target.size(volumes.map(incoming))
+    await target.assertRoom(incoming(volumes[0] ?? ''), totalBytes - arrivedBytes)
     await awaitImages(remote, move.specs, signal)
+    // What an interrupted session has left may be old or half written, whatever its size and time.
+    let comparison = ['--ignore-times']
 
     const pass = async ({
       isLast,
@@ -61,7 +65,7 @@ export const openVolumeMove = async (
         await transfer(
           source,
           target,
-          [mode, from, to, ...(option ? ['--inplace'] : [])],
+          [mode, from, to, ...comparison, ...(option ? ['--inplace'] : [])],
           (count) => {
             sentBytes += count
             onProgress(sentBytes)
@@ -69,6 +73,7 @@ export const openVolumeMove = async (
         )
         await target.run('flush', to)
       }
+      comparison = []
       if (isLast) await assertNoWriter(local, volumes)
     }
     return { totalBytes, pass, close }

@@ -1,9 +1,7 @@
 // Hides from the reconciler that this host pauses containers for a copy. It would withdraw them, and the
 // engine also reports a container as unhealthy from its pause until a health check succeeds.
 import type { ContainerInspect, ContainerState } from '../../../drivers/docker/container-types.ts'
-
-/** Of the engine's health checks. */
-const DEFAULT_RETRIES = 3
+import { readHealthCheck } from '../../health/health-check.ts'
 
 export type OwnPauses = ReturnType<typeof createOwnPauses>
 
@@ -16,7 +14,7 @@ export const createOwnPauses = () => {
     const { State } = inspect
     if (before?.StartedAt !== State.StartedAt || !State.Running) return inspect
     if (readAt <= endedAt) return { ...inspect, State: before }
-    const retries = inspect.Config.Healthcheck?.Retries || DEFAULT_RETRIES
+    const retries = readHealthCheck(inspect.Config)?.retries ?? 0
     const isDueToPause =
       State.Health?.Status === 'unhealthy' && State.Health.FailingStreak < retries
     return isDueToPause && !State.Paused ? { ...inspect, State: before } : inspect

@@ -1,4 +1,5 @@
 // Takes consistent copies for an export or a standby, and sends the latter to another host.
+import { isRetryable } from '../../../lib/errors.ts'
 import { deadlineSignal } from '../../../lib/time.ts'
 import { copyName } from '../../../spec/service/volume-copies.ts'
 import {
@@ -19,6 +20,7 @@ import {
   volumePath,
   type Workspace,
 } from './workspace.ts'
+import { areWritersHealthy, runSuspendedChecks } from './writer-health.ts'
 
 type CopyRequest = QuiesceRequest & { id: string }
 
@@ -65,65 +67,110 @@ export const snapshotVolumes = async (
   }
 }
 
+/** After a broken connection, the next call keeps what has arrived. */
 export const sendStandbyCopy = async (
   local: LocalVolumeEngine,
   remote: VolumeEngine,
-  request: CopyRequest,
+  request: CopyRequest & { isForced?: boolean | undefined },
   signal: AbortSignal,
 ) => {
+  const { volumes, method, isForced } = request
+  if (!isForced && method.consistency === 'pause') await runSuspendedChecks(local, volumes, signal)
   const stages = await createCopies(local, local, request, 'stage')
   const standbys = await createCopies(local, remote, request, 'standby')
-  return inWorkspace(local, { read: request.volumes, write: stages }, signal, (source) =>
+  return inWorkspace(local, { read: volumes, write: stages }, signal, (source) =>
     inWorkspace(remote, { write: standbys }, signal, async (target) => {
-      const keepOnly = async (copy: number | undefined): Promise<void> => {
-        for (const name of standbys) await target.run('keep', volumePath(name), `${copy ?? ''}`)
-      }
-      const previous = await findLatestCopy(target, standbys)
-      await keepOnly(previous)
+      const previous = await prepareNextCopy(target, standbys)
       const { bytes, pauseMs, ...staged } = await fillStages(local, source, request, stages, signal)
       const takenAt = Math.max(staged.takenAt, (previous ?? 0) + 1)
       let sentBytes = 0
       try {
+        if (previous && !isForced) {
+          const copies = standbys.map((name) => `${name}/${previous}`)
+          const isEmptied = !(await hasFiles(source, stages)) && (await hasFiles(target, copies))
+          // A service may empty its volumes, as a queue does. So may an accident.
+          if (isEmptied && !(await areWritersHealthy(local, volumes, signal)))
+            throw emptiedError(volumes)
+        }
         // A file that has changed at all is written anew beside its old version.
-        await target.assertRoom(standbys[0] ?? '', bytes)
-        for (const [index, name] of request.volumes.entries()) {
-          const [from, to] = [volumePath(stages[index] ?? ''), volumePath(standbys[index] ?? '')]
-          if (
-            previous &&
-            !(await source.run('has-files', from)) &&
-            (await target.run('has-files', `${to}/${previous}`))
-          )
-            throw new VolumeCopyError(`volume ${name} is empty, so its last copy is kept`)
-          const options = previous ? ['--checksum', `--link-dest=${to}/${previous}`] : []
+        const arrivedBytes = await target.size(standbys.map((name) => `${name}/next`))
+        await target.assertRoom(standbys[0] ?? '', bytes - arrivedBytes)
+        for (const [index, stage] of stages.entries()) {
+          const [from, to] = [volumePath(stage), volumePath(standbys[index] ?? '')]
+          const options = previous
+            ? ['--checksum', `--link-dest=${to}/${previous}`]
+            : ['--ignore-times', '--inplace']
           await transfer(source, target, ['last', from, `${to}/next`, ...options], (count) => {
             sentBytes += count
           })
         }
       } catch (error) {
         // Half a copy may have filled the disk.
-        await keepOnly(previous).catch(() => {})
+        if (!isRetryable(error)) await keepOnly(target, standbys, previous).catch(() => {})
         throw error
       }
       for (const name of standbys) await target.run('commit', volumePath(name), `${takenAt}`)
-      await keepOnly(takenAt)
+      await keepOnly(target, standbys, takenAt)
       return { takenAt, pauseMs, sentBytes }
     }),
   )
 }
 
-/** The time of the latest copy that all the standby volumes have. */
-const findLatestCopy = async (
+const keepOnly = async (
+  workspace: Workspace,
+  standbys: readonly string[],
+  copy: number | undefined,
+): Promise<void> => {
+  for (const name of standbys) await workspace.run('keep', volumePath(name), `${copy ?? ''}`)
+}
+
+/** A change to a file that is shared with the complete copy would change that too. */
+const REMOVE_SHARED_FILES =
+  'for folder; do [ ! -d "$folder" ] || find "$folder" ! -type d -links +1 -delete; done'
+
+/** Leaves the latest complete copy, whose time it resolves to, and what has arrived of the next. */
+const prepareNextCopy = async (
   workspace: Workspace,
   standbys: readonly string[],
 ): Promise<number | undefined> => {
-  const lists = await Promise.all(
+  const lists = await listCopies(workspace, standbys)
+  const latest = findLatestCopy(lists)
+  if (lists.flat().some((time) => time !== latest)) await keepOnly(workspace, standbys, latest)
+  else
+    await workspace.runShell(
+      REMOVE_SHARED_FILES,
+      ...standbys.map((name) => `${volumePath(name)}/next`),
+    )
+  return latest
+}
+
+const hasFiles = async (workspace: Workspace, folders: readonly string[]): Promise<boolean> => {
+  for (const folder of folders)
+    if (await workspace.run('has-files', volumePath(folder))) return true
+  return false
+}
+
+const emptiedError = (volumes: readonly string[]): VolumeCopyError => {
+  const subject = volumes.length > 1 ? 'all volumes are' : `volume ${volumes[0]} is`
+  return new VolumeCopyError(
+    `${subject} empty, so the last copy is kept; if that is intended: serfnode volume copy --force SERVICE`,
+  )
+}
+
+/** The times of the complete copies in each volume. */
+const listCopies = (workspace: Workspace, standbys: readonly string[]): Promise<number[][]> =>
+  Promise.all(
     standbys.map(async (name) =>
-      (await workspace.run('copies', volumePath(name))).split('\n').map(Number),
+      (await workspace.run('copies', volumePath(name)))
+        .split('\n')
+        .map(Number)
+        .filter((time) => time > 0),
     ),
   )
-  const common = lists
-    .flat()
-    .filter((time) => time > 0 && lists.every((list) => list.includes(time)))
+
+/** The time of the latest copy that all the standby volumes have. */
+const findLatestCopy = (lists: readonly number[][]): number | undefined => {
+  const common = lists.flat().filter((time) => lists.every((list) => list.includes(time)))
   return common.length > 0 ? Math.max(...common) : undefined
 }
 
@@ -132,8 +179,11 @@ export const findStandbyCopy = async (
   standbys: readonly string[],
 ): Promise<number | undefined> => {
   for (const name of standbys) if (!(await findVolume(engine.docker, name))) return undefined
-  return inWorkspace(engine, { read: standbys }, deadlineSignal(LIST_TIMEOUT_MS), (workspace) =>
-    findLatestCopy(workspace, standbys),
+  return inWorkspace(
+    engine,
+    { read: standbys },
+    deadlineSignal(LIST_TIMEOUT_MS),
+    async (workspace) => findLatestCopy(await listCopies(workspace, standbys)),
   )
 }
 

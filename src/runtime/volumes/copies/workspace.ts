@@ -8,6 +8,7 @@ import { describeError } from '../../../lib/errors.ts'
 import { formatSize } from '../../../spec/units.ts'
 import { HelperError, readStdout, startAttachedHelper } from '../../attached-helper.ts'
 import { VolumeCopyError, type VolumeEngine } from './copy-volumes.ts'
+import { endEarlierWriters } from './leftover-helpers.ts'
 
 export const COPY_SCRIPT = '/usr/lib/serfnode/volume/copy'
 const KEEP_ALIVE_MS = 20_000
@@ -34,10 +35,15 @@ export const toVolumeAccess = ({ read = [], write = [] }: MountedVolumes): HostC
 export type Workspace = Awaited<ReturnType<typeof openWorkspace>>
 
 export const openWorkspace = async (
-  { docker, image, name }: VolumeEngine,
+  engine: VolumeEngine,
   volumes: MountedVolumes,
-  signal: AbortSignal,
+  stop: AbortSignal,
 ) => {
+  const { docker, image, name } = engine
+  // The engine cannot remove a container while the output of one of its steps is unread.
+  const closed = new AbortController()
+  const signal = AbortSignal.any([stop, closed.signal])
+  if (volumes.write) await endEarlierWriters(engine, volumes.write)
   const spec = {
     purpose: 'copy',
     image,
@@ -47,10 +53,14 @@ export const openWorkspace = async (
   const helper = await startAttachedHelper(docker, spec, signal)
   const keepAlive = setInterval(() => helper.input.write('\n'), KEEP_ALIVE_MS)
 
-  async function* stream(args: readonly string[], stdin?: PassThrough): AsyncGenerator<Buffer> {
+  async function* stream(
+    args: readonly string[],
+    stdin?: PassThrough,
+    program = COPY_SCRIPT,
+  ): AsyncGenerator<Buffer> {
     try {
       const { output, exitCode } = await docker.execStream(helper.id, {
-        cmd: [COPY_SCRIPT, ...args],
+        cmd: [program, ...args],
         signal,
         ...(stdin && { stdin }),
       })
@@ -59,7 +69,9 @@ export const openWorkspace = async (
         `${args[0]}`,
       )
     } catch (error) {
-      throw new VolumeCopyError(`on ${name}: ${describeError(error)}`)
+      throw new VolumeCopyError(`on ${name}: ${describeError(error)}`, {
+        retryable: !hasOwnReason(error),
+      })
     }
   }
   const run = async (...args: string[]): Promise<string> => (await text(stream(args))).trim()
@@ -67,6 +79,9 @@ export const openWorkspace = async (
   return {
     stream,
     run,
+    /** For what the script of another host's older image has no step. */
+    runShell: (script: string, ...args: string[]): Promise<string> =>
+      text(stream(['-ec', script, 'sh', ...args], undefined, 'sh')),
     size: async (names: readonly string[]): Promise<number> =>
       Number(await run('size', ...names.map(volumePath))),
     assertRoom: async (volume: string, bytes: number): Promise<void> => {
@@ -78,6 +93,7 @@ export const openWorkspace = async (
     },
     close: (): Promise<void> => {
       clearInterval(keepAlive)
+      closed.abort()
       return helper.close()
     },
   }
@@ -106,7 +122,7 @@ export const transfer = async (
   onBytes: (count: number) => void,
 ): Promise<void> => {
   const [forth, back] = [new PassThrough(), new PassThrough()]
-  const errors: unknown[] = []
+  const errors: VolumeCopyError[] = []
   const relay = async (
     output: AsyncIterable<Buffer>,
     own: PassThrough,
@@ -118,7 +134,7 @@ export const transfer = async (
         await new Promise((resolve) => peer.write(data, resolve))
       }
     } catch (error) {
-      errors.push(error)
+      errors.push(error as VolumeCopyError)
     }
     peer.end()
     // The other end must not block on writing to this one.
@@ -128,10 +144,13 @@ export const transfer = async (
     relay(source.stream(['send', ...args], back), back, forth),
     relay(target.stream(['receive'], forth), forth, back),
   ])
-  if (errors.length > 0) throw errors.find((error) => !isSecondary(error)) ?? errors[0]
+  if (errors.length > 0) throw errors.find(({ retryable }) => !retryable) ?? errors[0]
 }
 
-/** The end that fails second says nothing, or in the words of rsync that the first is gone. */
-const isSecondary = (error: unknown): boolean =>
-  (error instanceof HelperError && error.code === 'silent') ||
-  /unexpectedly closed|Broken pipe|EPIPE/.test(`${error}`)
+/** How rsync says that the other end is gone. A file that has vanished is only a warning before that. */
+const LOST_PEER =
+  /unexpectedly closed|Broken pipe|Connection reset|io timeout|protocol data stream|has vanished/
+
+/** A step whose connection or other end has failed says nothing, or only that. */
+const hasOwnReason = (error: unknown): boolean =>
+  error instanceof HelperError && error.code === 'helper' && !LOST_PEER.test(error.message)
