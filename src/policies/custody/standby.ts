@@ -1,6 +1,5 @@
 // Makes consistent copies of this host's volumes.
 
-import { PauseOverrunError } from '../../runtime/volumes/copies/quiesce.ts'
 import { findActivity } from '../../scheduler/custody/activity.ts'
 import { findStandbyPolicy } from '../../scheduler/custody/data-unit.ts'
 import { usesVolume } from '../../scheduler/custody/handovers.ts'
@@ -14,7 +13,11 @@ import {
 import { SchedulerError } from '../../scheduler/desired-state.ts'
 import { hostName } from '../../scheduler/state.ts'
 import { type ClusterView, isWorking } from '../../scheduler/view.ts'
-import { type Consistency, DEFAULT_CONSISTENCY } from '../../spec/service/standby.ts'
+import {
+  type Consistency,
+  DEFAULT_CONSISTENCY,
+  PauseOverrunError,
+} from '../../spec/service/standby.ts'
 import { type CustodyContext, untilJobsEnd, untilStopped } from './custody-context.ts'
 import { createHookJournal } from './owed-hooks.ts'
 import { findCopyDelay, listSuccessors, overlap } from './plan-standby.ts'

@@ -1,5 +1,6 @@
 // A volume's `x-serfnode.standby`, in the form that hosts store. Durations are in milliseconds.
 import * as v from 'valibot'
+import { SerfnodeError } from '../../lib/errors.ts'
 import { FiniteNumberSchema, StringListSchema } from '../../lib/json-schemas.ts'
 
 export const CONSISTENCY_METHODS = ['pause', 'stop', 'hook'] as const
@@ -33,3 +34,10 @@ export type Consistency = Pick<StandbyPolicy, 'consistency' | 'max_pause' | 'hoo
 export const DEFAULT_CONSISTENCY: Consistency = { consistency: 'pause', max_pause: 30_000 }
 
 export type CopyHook = NonNullable<StandbyPolicy['hook']>
+
+/** A copy needed a longer pause than `max_pause`, and so would the next one. */
+export class PauseOverrunError extends SerfnodeError<'conflict'> {
+  constructor(message: string) {
+    super('conflict', message)
+  }
+}

@@ -1,6 +1,6 @@
 // The three ways to keep the writers of volumes still while a copy is completed.
 
-import type { Consistency } from '../../../spec/service/standby.ts'
+import { type Consistency, PauseOverrunError } from '../../../spec/service/standby.ts'
 import { formatGoDuration } from '../../../spec/units.ts'
 import { betweenHooks, type HookJournal } from './between-hooks.ts'
 import { listVolumeUsers, VolumeCopyError, type VolumeEngine } from './copy-volumes.ts'
@@ -27,9 +27,6 @@ type Quiesced = { takenAt: number; pauseMs: number }
 
 /** It is `live` if files may still change. */
 type Work = (mode: 'live' | 'last') => Promise<void>
-
-/** The copy needed a longer pause than `max_pause`, and so would the next one. */
-export class PauseOverrunError extends VolumeCopyError {}
 
 export const quiesce = async (
   engine: LocalVolumeEngine,
