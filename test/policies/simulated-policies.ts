@@ -13,12 +13,12 @@ import { toServiceViews } from '../../src/views/service-view.ts'
 import type { SimulatedHost } from '../scheduler/simulated-host.ts'
 import { createSimulation, type Simulation } from '../scheduler/simulation.ts'
 
-export const diagnoseView = (view: ClusterView) =>
+export const diagnoseView = (view: ClusterView, clock = 0) =>
   diagnoseCluster({
     placement: toPlacementView(view, 0),
     services: toServiceViews(view, new Map()),
     members: [],
-    clock: 0,
+    clock,
   })
 
 export const titlesOn = (sim: Simulation, host: string): string[] =>
