@@ -8,6 +8,7 @@ import {
 import { SAMPLE_INTERVAL_MS } from '../../src/policies/autoscale/plan-scaling.ts'
 import type { Autoscale } from '../../src/spec/service/policies.ts'
 import type { ServiceSpec } from '../../src/spec/service/service-spec.ts'
+import type { TaskStatus } from '../../src/spec/task/status.ts'
 import { toAutoscalerViews } from '../../src/views/policy-views.ts'
 import { placed, spec } from '../runtime/replicas/fixtures.ts'
 import { isUp, type SimulatedHost } from '../scheduler/simulated-host.ts'
@@ -27,10 +28,12 @@ const POLICY: Autoscale = { min: 2, max: 12, metric: 'cpu', target: 50, scale_do
 const web = (policy: Partial<Autoscale> = {}, changes: Partial<ServiceSpec> = {}) =>
   spec({ ...changes, replicas: policy.min ?? 2, autoscale: { ...POLICY, ...policy } })
 
-/** The ready replicas share the load. The hosts in `silent` give no figures. */
+const UNHEALTHY = { health: { status: 'unhealthy', since: '2027-01-15T08:00:00Z' } } as const
+
+/** The replicas share the load, except those in `idle`. The hosts in `silent` give no figures. */
 const simulateLoad = (service = web(), seed = 1) => {
   const used = new WeakMap<object, { cpuMs: number; connections: number }>()
-  const silent = new Set<string>()
+  const [silent, idle] = [new Set<string>(), new Set<string>()]
   const read = ({ id, isOn, containers }: SimulatedHost, at: number): LoadReadings =>
     Object.fromEntries(
       (isOn && !silent.has(id) ? [...containers] : []).map(([key, each]) => [
@@ -58,8 +61,8 @@ const simulateLoad = (service = web(), seed = 1) => {
   const load = (total: number, seconds: number): void =>
     sim.run(seconds * 1000, () => {
       const ready = sim.hosts
-        .flatMap(({ containers }) => [...containers.values()])
-        .filter((each) => isUp(each, sim.time.now))
+        .flatMap(({ containers }) => [...containers])
+        .flatMap(([key, each]) => (isUp(each, sim.time.now) && !idle.has(key) ? each : []))
       const share = total / ready.length
       // In a tick of 100 ms, one percent is one millisecond.
       for (const each of ready)
@@ -68,7 +71,7 @@ const simulateLoad = (service = web(), seed = 1) => {
   const explain = (id = 'h3') => toAutoscalerViews(sim.host(id).view!)[0]!
   sim.up('h1', { web: service })
   load(100, 15)
-  return { ...sim, load, silent, explain, steps: () => explain().steps.map(({ to }) => to) }
+  return { ...sim, load, silent, idle, explain, steps: () => explain().steps.map(({ to }) => to) }
 }
 
 describe('an autoscaled service', () => {
@@ -150,6 +153,66 @@ describe('an autoscaled service', () => {
       assert.deepEqual(sim.steps(), [])
       assert.match(sim.explain().hold!, reason)
     })
+
+  const report = (
+    sim: ReturnType<typeof simulateLoad>,
+    numbers: number[],
+    status: Partial<TaskStatus>,
+  ) => {
+    for (const number of numbers) reportStatus(sim, `web/${number}`, status)
+  }
+
+  for (const metric of ['cpu', 'connections'] as const)
+    test(`grows by ${metric} while overload fails the health check of every replica`, () => {
+      const sim = simulateLoad(web({ metric }))
+      report(sim, [1, 2], UNHEALTHY)
+      sim.load(390, 25)
+      assert.deepEqual(sim.steps(), [4])
+      report(sim, [3, 4], UNHEALTHY)
+      sim.load(390, 90)
+      assert.deepEqual(sim.steps(), [4, 8])
+    })
+
+  const outOfService: Record<string, Partial<TaskStatus>> = {
+    'is unhealthy': UNHEALTHY,
+    'is restarted': { state: 'starting', restarts: 1 },
+  }
+  for (const [how, status] of Object.entries(outOfService)) {
+    test(`makes up for a replica that ${how} if the others are overloaded`, () => {
+      const sim = simulateLoad()
+      report(sim, [2], status)
+      sim.idle.add('shop/web/2')
+      sim.load(50, 40)
+      assert.deepEqual(sim.steps(), [])
+      sim.load(100, 120)
+      assert.deepEqual(sim.steps(), [3])
+    })
+
+    test(`does not shrink while a replica ${how}`, () => {
+      const sim = simulateLoad()
+      scale(sim, { web: 4 })
+      sim.load(200, 10)
+      report(sim, [2], status)
+      sim.load(0, 150)
+      assert.deepEqual(sim.steps(), [])
+      assert.match(sim.explain().hold!, /does not shrink while replica 2/)
+    })
+  }
+
+  test('does not grow if its replicas are unhealthy without load', () => {
+    const sim = simulateLoad()
+    report(sim, [1, 2], UNHEALTHY)
+    sim.load(20, 120)
+    assert.deepEqual(sim.steps(), [])
+  })
+
+  test('grows only once if it is busy and no new replica ever passes its health check', () => {
+    const sim = simulateLoad()
+    report(sim, seeds(12), UNHEALTHY)
+    sim.load(900, 150)
+    assert.deepEqual(sim.steps(), [4])
+    assert.match(sim.explain().hold!, /none of the new replicas has become ready/)
+  })
 
   test('does not grow while a replica has no host, but shrinks', () => {
     const sim = simulateLoad(web({}, placed({ memory: 6e8 })))

@@ -28,25 +28,27 @@ export const createHostAutoscaling = (context: PolicyContext) => {
   /** Waits for the next pass, so that it never writes over a record that it has not seen. */
   let decision: ((view: ClusterView) => void) | undefined
 
-  const listReady = (metric: LoadMetric) => {
+  /** Overload may be why a replica is unhealthy. */
+  const listMeasured = (metric: LoadMetric) => {
     const { observed } = context.state
     return (observed?.rollout.replicas ?? []).flatMap((replica) => {
-      const { container, isReady } = observed?.replicas.get(replica.id) ?? {}
+      const { container, isReady, status } = observed?.replicas.get(replica.id) ?? {}
       const isMeasured = replica.intent === 'run' && replica.spec.autoscale?.metric === metric
-      return isMeasured && isReady && container?.State.Running
+      const hasStarted = isReady || status?.health?.status === 'unhealthy'
+      return isMeasured && hasStarted && container?.State.Running
         ? { key: replicaKey(replica), container: container.Id, pid: container.State.Pid }
         : []
     })
   }
 
   const readCpu = () =>
-    listReady('cpu').map(async ({ key, container }): Promise<LoadReadings> => {
+    listMeasured('cpu').map(async ({ key, container }): Promise<LoadReadings> => {
       const { cpuMs } = await engine.docker.stats(container)
       return { [key]: { container, cpuMs, at: now() } }
     })
 
   const readConnections = async (): Promise<LoadReadings> => {
-    const replicas = listReady('connections')
+    const replicas = listMeasured('connections')
     const counts = replicas.length > 0 ? await countConnections(replicas.map(({ pid }) => pid)) : []
     return Object.fromEntries(
       replicas.map(({ key, container }, index) => [

@@ -7,13 +7,14 @@ import { withNetworks } from '../../scheduler/addresses/plan-edits.ts'
 import type { AutoscaleRecord } from '../../scheduler/policy-records.ts'
 import { updateRecord } from '../../scheduler/records/define-record.ts'
 import { autoscaleCodec, serviceCodec } from '../../scheduler/records/kinds.ts'
-import { currentReport, isUpToDate, type Slot } from '../../scheduler/slots.ts'
+import { isUpToDate, type Slot } from '../../scheduler/slots.ts'
 import { hostName, type ServiceEdit, type ServiceRecord } from '../../scheduler/state.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
 import { AUTOSCALE_CAPABILITY } from '../../spec/service/capabilities.ts'
 import type { Autoscale } from '../../spec/service/policies.ts'
 import { rankHosts } from '../rank-hosts.ts'
 import { addSample, type LoadSample, planScaling } from './plan-scaling.ts'
+import { findHold, isImpaired, sumLoads } from './replica-load.ts'
 
 /** What a host measures, by replica key. `cpuMs` counts since the start of `container`. */
 export const LoadReadingsSchema = dictionary(
@@ -46,6 +47,8 @@ export const createAutoscaler = (table: Table) => {
   let previous: ClusterReadings = new Map()
   // Any change of a service gives it a new record, and so starts its samples over.
   const histories = new WeakMap<ServiceRecord, readonly LoadSample[]>()
+  /** By service key: the number before its last growth, until a replica above that has been ready. */
+  const grownFrom = new Map<string, number>()
 
   return (view: ClusterView, readings: ClusterReadings, now: number): void => {
     const decide = (
@@ -57,26 +60,36 @@ export const createAutoscaler = (table: Table) => {
       const slots = view.slots.filter((slot) => slot.serviceKey === serviceKey)
       const unplaced = slots.find(isUnplaced)
       const placed = slots.filter((slot) => !isUnplaced(slot))
-      const loads = placed.map((slot) => findLoad(slot, policy, readings, previous))
-      const hold =
-        findHold(service, placed) ?? explainMissingFigures(placed[loads.indexOf(undefined)], view)
-      const total = loads.reduce((sum: number, load = 0) => sum + load, 0)
-      const samples = hold
-        ? []
-        : addSample(histories.get(service) ?? [], { at: now, total }, policy)
+      const { replicas } = service.spec
+      const from = grownFrom.get(serviceKey) ?? replicas
+      if (replicas <= from || placed.some((slot) => slot.number > from && isUpToDate(slot)))
+        grownFrom.delete(serviceKey)
+      const loads = placed.map((slot) => ({
+        slot,
+        load: findLoad(slot, policy, readings, previous),
+      }))
+      // A restart interrupts the figures, and a host before 1.4.0 measures only ready replicas.
+      const unmeasured = loads.find(({ slot, load }) => load === undefined && !isImpaired(slot))
+      const hold = findHold(service, placed) ?? explainMissingFigures(unmeasured?.slot, view)
+      const impaired = placed.find(isImpaired)
+      const sample = { at: now, total: sumLoads(loads, policy), isLowerBound: Boolean(impaired) }
+      const samples = hold ? [] : addSample(histories.get(service) ?? [], sample, policy)
       histories.set(service, samples)
       if (hold) return { steps, hold, isAtMax: wasAtMax }
-      const { replicas } = service.spec
+      const noGrowth = explainNoGrowth(unplaced, grownFrom.has(serviceKey))
       const { step, isAtMax } = planScaling({
         policy,
         replicas,
         samples,
-        canGrow: !unplaced,
+        canGrow: !noGrowth,
         wasAtMax,
       })
-      if (!step) return { steps, isAtMax, hold: unplaced && `it cannot grow: ${unplaced.blocked}` }
+      const noShrinking =
+        impaired && `it does not shrink while replica ${impaired.number} is not healthy`
+      if (!step) return { steps, isAtMax, hold: noGrowth ?? noShrinking }
       const refusal = setReplicas(table, view, [serviceKey, service], step.to)
       if (refusal) return { steps, hold: refusal, isAtMax: wasAtMax }
+      if (step.to > replicas) grownFrom.set(serviceKey, replicas)
       return {
         steps: [...steps, { at: table.now(), from: replicas, ...step }].slice(-MAX_STEPS),
         isAtMax,
@@ -93,18 +106,10 @@ export const createAutoscaler = (table: Table) => {
 
 const isUnplaced = ({ owner, blocked }: Slot): boolean => !owner && blocked !== undefined
 
-/** In these states the load says nothing about how many replicas are needed. */
-const findHold = (
-  { spec, rollbackTarget }: ServiceRecord,
-  slots: readonly Slot[],
-): string | undefined => {
-  if (spec.replicas === 0) return 'it is scaled to 0'
-  if (slots.length === 0) return 'no replica has a host'
-  if (rollbackTarget) return 'it is being updated'
-  const looping = slots.find((slot) => currentReport(slot)?.status.crash_loop)
-  if (looping) return `replica ${looping.number} is in a crash loop`
-  const unready = slots.find((slot) => !isUpToDate(slot) || slot.target)
-  return unready && `replica ${unready.number} is not ready`
+/** Further replicas are no cure if those of the last step have never worked. */
+const explainNoGrowth = (unplaced: Slot | undefined, hasUntried: boolean): string | undefined => {
+  if (unplaced) return `it cannot grow: ${unplaced.blocked}`
+  return hasUntried ? 'it cannot grow: none of the new replicas has become ready' : undefined
 }
 
 const explainMissingFigures = (

@@ -3,14 +3,19 @@ import { type Autoscale, clampReplicas } from '../../spec/service/policies.ts'
 import { formatGoDuration } from '../../spec/units.ts'
 
 /** The load of all replicas together. `at` is in milliseconds of a monotonic clock. */
-export type LoadSample = { at: number; total: number }
+export type LoadSample = {
+  at: number
+  total: number
+  /** Not all replicas worked, so the demand may have been higher. */
+  isLowerBound: boolean
+}
 
 export type ScalingInput = {
   policy: Autoscale
   replicas: number
   /** Without a gap, and all at this number of replicas. The latest comes last. */
   samples: readonly LoadSample[]
-  /** False while a replica has no host. */
+  /** False while a replica has no host, or none from the last step has been ready. */
   canGrow: boolean
   wasAtMax: boolean
 }
@@ -55,7 +60,8 @@ const findSustainedLoad = (samples: readonly LoadSample[]): number =>
 
 /** Infinite until the samples cover the window, so a host that takes over waits for a whole one. */
 const findPeakLoad = (samples: readonly LoadSample[], windowMs: number): number =>
-  (samples.at(-1)?.at ?? 0) - (samples[0]?.at ?? 0) < windowMs
+  (samples.at(-1)?.at ?? 0) - (samples[0]?.at ?? 0) < windowMs ||
+  samples.some(({ isLowerBound }) => isLowerBound)
     ? Number.POSITIVE_INFINITY
     : Math.max(...samples.map(({ total }) => total))
 

@@ -107,6 +107,22 @@ describe('autoscaling on three hosts', { skip: noLab() }, () => {
     assert.match(await run(h2, 'alerts'), /no alert is open/)
   })
 
+  test('grows while the load fails the health check', async () => {
+    const fifthConnection = "cat /proc/net/tcp* | grep ':0050 [0-9A-F:]* 01 ' | tail -n +5 | grep ."
+    const healthcheck = { test: `! ${fifthConnection}`, interval: '1s', retries: 1 }
+    await up(h1, { services: { ...SHOP.services, chat: { ...SHOP.services.chat, healthcheck } } })
+    await h3.exec(['rm', '/run/calm'])
+    const underLoad = async () => {
+      await untilMatch(() => run(h2, 'ps'), /chat\S* .* unhealthy /)
+      await untilMatch(() => run(h2, 'explain', 'chat'), /2 -> 1: .*\n.* 1 -> 2: at least 8 conn/)
+      await untilMatch(() => run(h2, 'explain', 'chat'), /does not shrink while replica 1/)
+    }
+    await Promise.all([
+      h3.exec(['node', '-e', LOAD, h1.address]),
+      underLoad().finally(() => h3.exec(['touch', '/run/calm'])),
+    ])
+  })
+
   test('is refused for a service with data', async () => {
     const services = { chat: { ...SHOP.services.chat, volumes: ['/cache'] } }
     await assert.rejects(
