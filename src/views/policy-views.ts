@@ -2,6 +2,7 @@
 
 import type { InferReadonly } from '../lib/described-schemas.ts'
 import { splitServiceKey, toServiceKey } from '../lib/replica-key.ts'
+import { explainFailingSlot } from '../scheduler/jobs/failing-run.ts'
 import {
   type LoggedRun,
   listLoggedRuns,
@@ -55,6 +56,7 @@ const toRunView = (run: LoggedRun, serviceKey: string, view: ClusterView): JobRu
   const { id, host, startedAt, endedAt, exitCode, reason, scheduled } = run
   const { plannedAt, isManual = false, skippedSince, beganAt, output } = scheduled
   const start = startedAt || beganAt
+  const slot = view.slots.find((each) => each.run?.id === id && each.run.host === host)
   return {
     id,
     host: hostName(view.state, host),
@@ -65,7 +67,7 @@ const toRunView = (run: LoggedRun, serviceKey: string, view: ClusterView): JobRu
     started: toIso(start),
     duration_ms: endedAt === undefined ? undefined : Math.max(0, Math.round(endedAt - start)),
     exit_code: exitCode,
-    reason,
+    reason: reason ?? explainFailingSlot(slot),
     output,
   }
 }

@@ -30,7 +30,7 @@ export const simulateSchedule = (report: ServiceSpec, { hosts = 3, seed = 1 } = 
     ({ table }) =>
       (view) => {
         const wakeTimes = [advanceSchedules(table, view)]
-        for (const ending of listRunEndings(view)) {
+        for (const ending of listRunEndings(table, view)) {
           if (ending.at > table.now()) wakeTimes.push(ending.at)
           else recordRunEnding(table, view.self, ending, { output: ['done'] })
         }

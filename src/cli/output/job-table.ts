@@ -2,7 +2,7 @@ import type { Screen, Style } from '../../lib/terminal/screen.ts'
 import { formatAge } from '../../spec/units.ts'
 import type { JobRunView, JobView } from '../../views/policy-views.ts'
 import { formatUtc } from '../../views/text/format.ts'
-import { jobName } from '../../views/text/replica-labels.ts'
+import { jobName, runState } from '../../views/text/replica-labels.ts'
 import { type Column, renderTable } from './table.ts'
 
 const NONE = '-'
@@ -54,10 +54,11 @@ export const listRunRemarks = ({
   ...(reason && reason !== `exited with code ${exit_code}` ? [reason] : []),
 ]
 
-const RUN_STYLES: Partial<Record<JobRunView['state'], Style>> = {
+const RUN_STYLES: Partial<Record<string, Style>> = {
   succeeded: 'green',
   failed: 'red',
   interrupted: 'red',
+  retrying: 'red',
   unknown: 'yellow',
 }
 
@@ -68,8 +69,8 @@ const RUN_COLUMNS: readonly Column<RunRow>[] = [
   { title: 'STARTED', value: ({ started }) => formatUtc(started), rank: 2, overflow: 'never' },
   {
     title: 'STATE',
-    value: ({ state }) => state,
-    style: ({ state }) => RUN_STYLES[state],
+    value: runState,
+    style: (run) => RUN_STYLES[runState(run)],
     rank: 1,
     overflow: 'never',
   },

@@ -49,7 +49,7 @@ export const createHostSchedules = ({ table, readLogLines, state, signal }: Poli
     update: (view: ClusterView): number => {
       const clock = table.now()
       const wakeTimes = [advanceSchedules(table, view)]
-      for (const run of listRunEndings(view)) {
+      for (const run of listRunEndings(table, view)) {
         if (run.at > clock) wakeTimes.push(run.at)
         else if (!ending.has(run.id)) void end(run, view.self)
       }

@@ -5,7 +5,7 @@ import { printable } from '../../lib/terminal/printable.ts'
 import type { Progress } from '../../lib/terminal/progress.ts'
 import { SCHEDULES_CAPABILITY } from '../../spec/service/capabilities.ts'
 import type { JobHistoryView, JobRunView } from '../../views/policy-views.ts'
-import { jobName } from '../../views/text/replica-labels.ts'
+import { jobName, runState } from '../../views/text/replica-labels.ts'
 import { currentProjectName, matchReplicas } from '../containers/replicas.ts'
 import type { OperationContext } from '../context.ts'
 import { requireOwnCapability } from '../hosts/check-capabilities.ts'
@@ -54,13 +54,16 @@ export const awaitRun = async (
     const obstacle = !run && explainNoRun(job, planned)
     if (obstacle) throw new CommandError('failed', `${name} was not run: ${obstacle}`)
     const line = printable(
-      `${name}: ${run ? `running on ${run.host}` : (job?.obstacle ?? 'starting')}`,
+      `${name}: ${run ? describeProgress(run) : (job?.obstacle ?? 'starting')}`,
     )
     if (line !== shown) progress.update(line)
     shown = line
     return undefined
   })
 }
+
+const describeProgress = (run: JobRunView): string =>
+  `${runState(run)} on ${run.host}${run.reason ? `: ${run.reason}` : ''}`
 
 const explainNoRun = (job: JobHistoryView | undefined, planned: string): string | undefined => {
   if (!job?.next_run) return 'it was removed or suspended'

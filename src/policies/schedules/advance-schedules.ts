@@ -7,6 +7,7 @@ import { memoizeByKey } from '../../lib/memoize.ts'
 import { createDependencyChecker, formatDependency } from '../../scheduler/dependencies.ts'
 import { SchedulerError } from '../../scheduler/desired-state.ts'
 import { placeScheduledRun } from '../../scheduler/jobs/bind-runs.ts'
+import { explainFailingSlot } from '../../scheduler/jobs/failing-run.ts'
 import { isInProgress } from '../../scheduler/jobs/run-status.ts'
 import { listLoggedRuns } from '../../scheduler/jobs/scheduled-runs.ts'
 import type { ScheduleRecord } from '../../scheduler/policy-records.ts'
@@ -70,7 +71,11 @@ const advanceSchedule = (
         needsVotes: needsQuorum(spec),
         hasVotes: voteOnRun(table, view, serviceKey),
         record: stored,
-        status: slot?.run && { ...slot.run, delay: explainDelay(slot, view) },
+        status: slot?.run && {
+          ...slot.run,
+          delay: explainDelay(slot, view),
+          failing: explainFailingSlot(slot),
+        },
         logged: listLoggedRuns(view.state, serviceKey),
         requestedAt: getRecord(table, runRequestCodec, serviceKey)?.at,
         place: () => placeRun(serviceKey, view),

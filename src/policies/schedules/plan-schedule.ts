@@ -25,8 +25,8 @@ export type ScheduleInput = {
   /** Enough hosts have agreed to the record's run. */
   hasVotes: boolean
   record: ScheduleRecord | undefined
-  /** Of the record's run. `delay` says why it has not begun or ended. */
-  status: (RunStatus & { delay: string }) | undefined
+  /** Of the record's run. `delay` says why it has not begun or ended, `failing` why it is retried. */
+  status: (RunStatus & { delay: string; failing?: string | undefined }) | undefined
   logged: readonly LoggedRun[]
   /** When a user last asked for a run. */
   requestedAt: number | undefined
@@ -103,11 +103,13 @@ const recordOutcome: ScheduleRule = (record, input) => {
   const { status, needsVotes } = input
   if (!record.run || !status) return record
   const { plannedAt } = record.run.trigger
-  const { state, host, delay, record: logged } = status
+  const { state, host, delay, failing, record: logged } = status
   if (hasFailed(state)) {
     const reason = withLastLine(logged?.reason, logged?.lines)
     return withFailure(record, { type: 'failed', plannedAt, reason })
   }
+  if (failing)
+    return withFailure(record, { type: 'failed', plannedAt, reason: `${failing}; it is retried` })
   const isLost = state === 'unknown' && (logged || needsVotes || isExpired(plannedAt, input))
   if (isLost)
     return withFailure(record, {
@@ -116,8 +118,8 @@ const recordOutcome: ScheduleRule = (record, input) => {
       reason: delay,
       host,
     })
-  // Its host was only cut off.
-  return record.failure?.plannedAt === plannedAt ? { ...record, failure: undefined } : record
+  const wasOnlyCutOff = record.failure?.plannedAt === plannedAt && record.failure.host !== undefined
+  return wasOnlyCutOff ? { ...record, failure: undefined } : record
 }
 
 const giveUpPendingRun: ScheduleRule = (record, input) => {

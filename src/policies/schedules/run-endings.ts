@@ -1,10 +1,11 @@
-// The end of a scheduled run on this host: its time limit, and the output that is kept of it.
+// The end of a scheduled run on this host: when it is stopped, and the output that is kept of it.
 import type { Table } from '../../cluster/store/table.ts'
+import { explainFailingSlot } from '../../scheduler/jobs/failing-run.ts'
 import { MAX_LISTED_RUNS } from '../../scheduler/jobs/scheduled-runs.ts'
 import { quorumMargin } from '../../scheduler/liveness.ts'
 import { getRecord, putRecord } from '../../scheduler/records/define-record.ts'
-import { runLogCodec } from '../../scheduler/records/kinds.ts'
-import type { Slot } from '../../scheduler/slots.ts'
+import { runLogCodec, runRequestCodec } from '../../scheduler/records/kinds.ts'
+import { currentReport, type Slot } from '../../scheduler/slots.ts'
 import { type RunRecord, runLogKey } from '../../scheduler/state.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
 import { needsQuorum } from '../../spec/service/service-spec.ts'
@@ -13,7 +14,7 @@ import { formatGoDuration } from '../../spec/units.ts'
 /** From the time `at`, the output of this run is to be read. With `stopReason` it is then stopped. */
 export type RunEnding = { replicaKey: string; id: string; at: number; stopReason?: string }
 
-export const listRunEndings = (view: ClusterView): RunEnding[] =>
+export const listRunEndings = (table: Table, view: ClusterView): RunEnding[] =>
   view.slots.flatMap((slot): RunEnding | [] => {
     const {
       key: replicaKey,
@@ -27,11 +28,33 @@ export const listRunEndings = (view: ClusterView): RunEnding[] =>
     // The majority starts the next run elsewhere, unless the job's data is here.
     if (needsQuorum(spec) && !spec.placement.has_data && quorumMargin(view.liveness) < 0)
       return { ...ending, stopReason: 'its host was cut off from the majority' }
-    const timeout = spec.schedule?.timeout
-    if (timeout === undefined) return []
-    const stopReason = `exceeded its time limit of ${formatGoDuration(timeout * 1e6)}`
-    return { ...ending, at: details.beganAt + timeout, stopReason }
+    const [first] = [findTimeout(slot, details.beganAt), findReplacement(slot, table, view)]
+      .flatMap((stop) => stop ?? [])
+      .sort((a, b) => a.at - b.at)
+    return first ? { ...ending, ...first } : []
   })
+
+type RunStop = Required<Pick<RunEnding, 'at' | 'stopReason'>>
+
+const findTimeout = ({ service }: Slot, beganAt: number): RunStop | undefined => {
+  const timeout = service.spec.schedule?.timeout
+  if (timeout === undefined) return undefined
+  const stopReason = `exceeded its time limit of ${formatGoDuration(timeout * 1e6)}`
+  return { at: beganAt + timeout, stopReason }
+}
+
+/** Endless retries would hold up every later run, and only that gets a corrected container. */
+const findReplacement = (slot: Slot, table: Table, { state }: ClusterView): RunStop | undefined => {
+  const status = currentReport(slot)?.status
+  if (!status || !explainFailingSlot(slot)) return undefined
+  const { nextAt, handledRequest } = state.schedules.get(slot.serviceKey) ?? {}
+  const requestedAt = getRecord(table, runRequestCodec, slot.serviceKey)?.at
+  const at = requestedAt === undefined || requestedAt === handledRequest ? nextAt : requestedAt
+  // The try that was under way at that time may yet succeed.
+  if (at === undefined || (status.state === 'running' && Date.parse(status.since) < at))
+    return undefined
+  return { at, stopReason: `${status.last_reason}; retried until the next run was due` }
+}
 
 export const awaitsOutput = ({ run }: Slot, { self }: ClusterView): boolean =>
   run?.host === self &&

@@ -1,5 +1,6 @@
 import { serviceKeyOf, toServiceKey } from '../../lib/replica-key.ts'
 import { withLastLine } from '../../lib/strings.ts'
+import { explainFailingRun } from '../../scheduler/jobs/failing-run.ts'
 import type { TaskStatus } from '../../spec/task/status.ts'
 import { CRASH_LOOP, UNKNOWN } from '../../spec/task/task-state.ts'
 import type { HostView, ReplicaView } from '../placement-view.ts'
@@ -22,11 +23,12 @@ export const findServiceFaults = (input: DiagnosisInput): LinkedFault[] => {
   for (const replica of input.placement.replicas)
     replicas.get(toServiceKey(replica.project, replica.service))?.push(replica)
   const services = input.services.filter(({ state, schedule }) => state !== 'stopping' && !schedule)
-  const faults = services.map((service) =>
-    service.run
-      ? findFailedJob(service)
-      : findOutage(service, replicas.get(serviceKeyOf(service)) ?? [], input),
-  )
+  const faults = services.map((service) => {
+    const own = replicas.get(serviceKeyOf(service)) ?? []
+    return service.run
+      ? (findFailedJob(service) ?? findRetriedJob(service, own))
+      : findOutage(service, own, input)
+  })
   const isOut = (id: string): boolean =>
     faults.some(
       (each) => each?.id === id && (each.severity === 'critical' || each.kind === 'job-failed'),
@@ -124,6 +126,23 @@ const findFailedJob = (service: ServiceView): LinkedFault | undefined => {
     summary: `the job ${serviceKeyOf(service)} has failed`,
     detail: withLastLine(trouble?.reason, trouble?.lines),
     advice: 'correct the cause, then run it again: serfnode up',
+  }
+}
+
+const findRetriedJob = (
+  service: ServiceView,
+  replicas: readonly ReplicaView[],
+): LinkedFault | undefined => {
+  const key = serviceKeyOf(service)
+  const detail = replicas.map(({ run, status }) => explainFailingRun(run, status)).find(Boolean)
+  if (!detail) return undefined
+  return {
+    ...about(service),
+    kind: 'job-failed',
+    severity: 'warning',
+    summary: `the job ${key} keeps failing`,
+    detail,
+    advice: `read its log: serfnode logs ${key}`,
   }
 }
 

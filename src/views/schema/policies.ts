@@ -40,7 +40,7 @@ export const JobRunSchema = v.strictObject({
   started: TimestampSchema,
   duration_ms: v.optional(CountSchema),
   exit_code: v.optional(v.number()),
-  reason: v.optional(v.string()),
+  reason: v.optional(describedString('Why it has ended, or while it runs, why it keeps failing.')),
   output: v.optional(described(v.array(v.string()), 'Its last lines, once it has ended.')),
 })
 

@@ -12,4 +12,8 @@ export const replicaHostName = ({ hosts }: PlacementView, { host }: ReplicaView)
 export const replicaReason = ({ status, stuck }: ReplicaView): string =>
   [stuck, status && formatChildReason(status, Date.now())].filter(Boolean).join('; ')
 
+/** In the API, a run that keeps failing is still `running`. */
+export const runState = ({ state, reason }: { state: string; reason?: string | undefined }) =>
+  state === 'running' && reason ? 'retrying' : state
+
 export const jobName = ({ project, service }: JobView): string => toServiceKey(project, service)

@@ -158,6 +158,28 @@ describe('three hosts with alerts and scheduled jobs', { skip: noLab() }, () => 
     await untilEqual(() => statuses(/shop\/broken/), ['firing', 'resolved'])
   })
 
+  test('a job that keeps failing under a restart policy is an alert until a corrected run succeeds', async () => {
+    const backup = (text: string) => ({
+      ...script(text),
+      restart: 'unless-stopped',
+      'x-serfnode': { schedule: '0 0 29 2 *' },
+    })
+    await deploy({ backup: backup('echo wrong password; exit 1') })
+    await untilMatch(() => run(second, 'jobs', 'backup'), /\(in /)
+    await run(second, 'jobs', 'run', '--detach', 'backup')
+    await untilEqual(() => statuses(/shop\/backup/), ['firing'])
+    await untilMatch(() => run(third, 'jobs'), /shop\/backup .* retrying .*wrong password/s)
+    await untilMatch(() => run(third, 'ps'), /crash-loop.*the job shop\/backup has failed/s)
+
+    await deploy({ backup: backup('echo saved') })
+    assert.match(await run(second, 'jobs', 'run', 'backup'), /saved/)
+    await untilEqual(() => statuses(/shop\/backup/), ['firing', 'resolved'])
+    await untilMatch(
+      () => run(third, 'jobs', 'backup'),
+      /succeeded on .* failed on .*until the next run was due.*wrong password/s,
+    )
+  })
+
   test('alerts test names the receiver that fails, and nothing shows a URL', async () => {
     const { code, stdout } = await commandOn(second, ['alerts', 'test'])
     assert.equal(code, 1)

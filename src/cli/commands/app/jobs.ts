@@ -5,7 +5,7 @@ import type { ProjectOptions } from '../../../operations/project/find-project.ts
 import { awaitRun, findJobs, SETUP_HINT } from '../../../operations/project/scheduled-jobs.ts'
 import type { JobRunView } from '../../../views/policy-views.ts'
 import { formatUtc } from '../../../views/text/format.ts'
-import { jobName } from '../../../views/text/replica-labels.ts'
+import { jobName, runState } from '../../../views/text/replica-labels.ts'
 import { argument, defineCommand, jsonOption, option } from '../../command.ts'
 import { projectOptions } from '../../options/project.ts'
 import {
@@ -17,10 +17,10 @@ import {
 
 const RUNS_IN_OVERVIEW = 3
 const describeRun = (run: JobRunView): string => {
-  const { state, host, duration_ms, exit_code } = run
+  const { host, duration_ms, exit_code } = run
   const duration = duration_ms === undefined ? '' : ` after ${formatRunDuration(run)}`
   const exit = exit_code === undefined ? [] : [`exit code ${exit_code}`]
-  return [`${state} on ${host}${duration}`, ...exit, ...listRunRemarks(run)].join('; ')
+  return [`${runState(run)} on ${host}${duration}`, ...exit, ...listRunRemarks(run)].join('; ')
 }
 
 export const jobsLs = defineCommand<ProjectOptions & { job?: string; json?: boolean }>({
@@ -58,7 +58,7 @@ export const jobsLs = defineCommand<ProjectOptions & { job?: string; json?: bool
 export const jobsRun = defineCommand<ProjectOptions & { job: string; detach?: boolean }>({
   summary: 'run a scheduled job now',
   description:
-    'A run that is in progress ends first. Waits for the job, prints the last 20 lines of its output, and exits with its exit code. The run goes on if you close the command, and the schedule stays as it is.',
+    'A run that is in progress ends first; one that keeps failing is not retried further. Waits for the job, prints the last 20 lines of its output, and exits with its exit code. The run goes on if you close the command, and the schedule stays as it is.',
   arguments: [argument('<job>', 'SERVICE or PROJECT/SERVICE')],
   options: [option('-d, --detach', 'do not wait for it'), ...projectOptions()],
   examples: [['serfnode jobs run backup', 'a backup before a risky update']],
