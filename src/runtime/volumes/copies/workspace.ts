@@ -21,7 +21,7 @@ export const volumePath = (volume: string): string => `/volumes/${volume}`
 /** With the capabilities to keep owners, modes, devices and attributes. `trusted.*` needs SYS_ADMIN. */
 export const toVolumeAccess = ({ read = [], write = [] }: MountedVolumes): HostConfig => ({
   CapAdd: ['CHOWN', 'DAC_OVERRIDE', 'FOWNER', 'FSETID', 'MKNOD', 'SETFCAP', 'SYS_ADMIN'],
-  Tmpfs: { '/tmp': 'size=1m' },
+  Tmpfs: { '/tmp': 'size=256m' },
   Mounts: [...read, ...write].map((name) => ({
     Type: 'volume',
     Source: name,
