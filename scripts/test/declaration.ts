@@ -30,6 +30,7 @@ export type Need =
   | 'prometheus'
   | 'traefik'
   | 'restic'
+  | 'rsync'
   | 'ansible'
   | 'arm64'
   | 'newest-engine'
@@ -44,6 +45,7 @@ const NEEDS: readonly Need[] = [
   'prometheus',
   'traefik',
   'restic',
+  'rsync',
   'ansible',
   'arm64',
   'newest-engine',

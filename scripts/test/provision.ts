@@ -15,7 +15,7 @@ export const provide = async (
   signal: AbortSignal,
 ): Promise<void> => {
   if (need === 'chromium') await ensureChromium(context.steps, signal)
-  if (need === 'restic') await ensureAptProgram(need, context.steps, signal)
+  if (need === 'restic' || need === 'rsync') await ensureAptProgram(need, context.steps, signal)
   if (isCondaProgram(need)) await ensureProgram(need, context.steps, signal)
   if (need === 'compose') await ensureCompose(context.steps, signal)
   if (need === 'newest-engine') await ensureNewestEngine(context, signal)

@@ -2,6 +2,16 @@
 import { type LocalVolumeEngine, type QuiesceRequest, quiesce } from './quiesce.ts'
 import { volumePath, type Workspace } from './workspace.ts'
 
+const MAX_CATCH_UPS = 3
+/** Another round would not leave noticeably less for the pause. */
+const SHORT_ROUND_MS = 2_000
+
+/** The pause copies what was written during the last live round. `durationsMs` has all rounds so far. */
+export const shouldCatchUp = (durationsMs: readonly number[]): boolean => {
+  const [last = 0, previous = Number.POSITIVE_INFINITY] = durationsMs.toReversed()
+  return durationsMs.length <= MAX_CATCH_UPS && last >= SHORT_ROUND_MS && last <= 0.7 * previous
+}
+
 /** Makes `stages` a consistent copy of the request's volumes. */
 export const fillStages = async (
   engine: LocalVolumeEngine,
@@ -13,7 +23,12 @@ export const fillStages = async (
   const pairs = request.volumes.map((name, index) => [name, stages[index] ?? ''].map(volumePath))
   const bytes = await workspace.size(request.volumes)
   await workspace.assertRoom(stages[0] ?? '', bytes - (await workspace.size(stages)))
-  for (const pair of pairs) await workspace.run('stage', ...pair)
+  const durationsMs: number[] = []
+  do {
+    const [step, start] = [durationsMs.length === 0 ? 'stage' : 'catch-up', performance.now()]
+    for (const pair of pairs) await workspace.run(step, ...pair)
+    durationsMs.push(performance.now() - start)
+  } while (shouldCatchUp(durationsMs))
   const restage = async (mode: string): Promise<void> => {
     await Promise.all(pairs.map((pair) => workspace.run('restage', ...pair, mode)))
   }
