@@ -80,9 +80,9 @@ export const SECTIONS: readonly FigureSection[] = [
   { title: 'Alerts and autoscaling', scenarios: ['alerts', 'autoscaling'] },
   {
     title: 'Moves and standby copies',
-    scenarios: ['data'],
+    scenarios: ['data', 'data-files', 'data-scattered'],
     about:
-      'PostgreSQL has 1 GB of tables and indexes, and gets two rows a second in a small table. Writes all over its large files would lengthen both downtime and pause. Both hosts share the CPUs and the disk of one machine, and their link has no limit.',
+      'PostgreSQL has 1 GB of tables and indexes, and gets two rows a second in a small table. With scattered writes, `pgbench` also updates 200 random rows a second. Of the small files, up to 50 a second are replaced by new ones. Both hosts share the CPUs and the disk of one machine, and their link has no limit.',
   },
   {
     title: 'Traffic between nodes on different hosts',

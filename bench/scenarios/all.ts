@@ -8,6 +8,8 @@ import { consul } from './consul.ts'
 import { crowd } from './crowd.ts'
 import { dashboard } from './dashboard.ts'
 import { data } from './data.ts'
+import { dataFiles } from './data-files.ts'
+import { dataScattered } from './data-scattered.ts'
 import { deploy } from './deploy.ts'
 import { dns } from './dns.ts'
 import { events } from './events.ts'
@@ -81,6 +83,8 @@ export const SCENARIOS: readonly Scenario[] = [
   alerts,
   autoscaling,
   data,
+  dataFiles,
+  dataScattered,
   imageUpdate,
   hostCost,
   hundredHosts,

@@ -1,105 +1,24 @@
-import { buildDatabases, DATABASES } from '../../test/support/databases.ts'
-import { eventually } from '../../test/support/eventually.ts'
-import { IMAGE } from '../../test/support/images.ts'
-import {
-  createDatabaseApp,
-  type DatabaseApp,
-  ENGINES,
-} from '../../test/support/lab/database-app.ts'
-import type { LabHost } from '../../test/support/lab/host.ts'
-import type { Lab } from '../../test/support/lab/lab.ts'
-import { run } from '../../test/support/lab/shop.ts'
-import { openSsh } from '../../test/support/lab/ssh.ts'
+import type { DatabaseApp } from '../../test/support/lab/database-app.ts'
 import type { Scenario, ScenarioContext } from '../kit/scenario.ts'
+import { measureMoves } from '../lab/data/measure-moves.ts'
+import { sql, startPostgres } from '../lab/data/postgres.ts'
+import { type WrittenService, withDatabaseApp } from '../lab/data/written-service.ts'
 import { runSeries } from '../lab/run-series.ts'
-import { withLab } from '../lab/with-lab.ts'
 import { type Figure, withRatio } from '../report/figure.ts'
 
-/** Of pgbench, for 1 GB. */
-const SCALE = 66
 const ROWS_PER_PAGE = 61
-const folder = (volume: string): string => `/var/lib/docker/volumes/${volume}/_data`
 
-const sql = (host: LabHost, ...statements: string[]): Promise<string> =>
-  host.docker(
-    'exec',
-    'shop-pg-1',
-    'psql',
-    '-U',
-    'postgres',
-    '-qAt',
-    ...statements.flatMap((each) => ['-c', each]),
-  )
-
-/** When PostgreSQL in that container last began to accept connections. */
-const untilAccepting = (host: LabHost, container: string): Promise<number> =>
-  eventually(async () => {
-    const lines = await host.exec([
-      'sh',
-      '-c',
-      `docker logs -t ${container} 2>&1 | grep 'ready to accept'`,
-    ])
-    return Date.parse(lines.split('\n').at(-1)?.split(' ')[0] ?? '')
-  })
-
-/** Leaves the service where it was, and resolves to the downtime in seconds. */
-const moveByHand = async (
-  app: DatabaseApp,
-  from: LabHost,
-  to: LabHost,
-  ssh: string,
-): Promise<number> => {
-  await to.docker('volume', 'create', 'plain')
-  await from.exec(['sync'])
-  await run(from, 'stop', 'pg')
-  const [stop] = (await app.receiver.requests('/pg/')).slice(-1)
-  const unpack = `tar -C ${folder('plain')} --numeric-owner -xp && sync -f ${folder('plain')}`
-  await from.exec([
-    'sh',
-    '-ec',
-    `tar -C ${folder('shop_pg')} -c . | ${ssh} root@${to.address} '${unpack}'`,
-  ])
-  await to.docker(
-    'run',
-    '-d',
-    '--name',
-    'plain',
-    '-v',
-    'plain:/data',
-    DATABASES,
-    'bash',
-    '-c',
-    ENGINES.pg.serve,
-  )
-  const acceptsAt = await untilAccepting(to, 'plain')
-  await to.exec(['sh', '-ec', 'docker rm -f plain; docker volume rm plain'])
-  await run(from, 'start', 'pg')
-  await app.untilWritten('pg')
-  return (acceptsAt - (stop?.at ?? Number.NaN)) / 1000
-}
-
-const measureMoves = async (app: DatabaseApp, context: ScenarioContext): Promise<Figure[]> => {
-  const { key, knownHosts } = await openSsh(app.lab)
-  let [from, to] = [app.lab.host('h1'), app.lab.host('h2')]
-  const [ours, plain, gaps]: [number[], number[], number[]] = [[], [], []]
-  const remark = await runSeries(context, 'moves', context.runs(3), async () => {
-    plain.push(await moveByHand(app, from, to, `ssh -i ${key} -o UserKnownHostsFile=${knownHosts}`))
-    const [old = ''] = /shop_pg\.superseded\S+/.exec(await run(from, 'move', 'pg', to.name)) ?? []
-    await app.untilWritten('pg')
-    const acceptsAt = await untilAccepting(to, 'shop-pg-1')
-    const times = (await app.receiver.requests('/pg/')).map(({ at }) => at)
-    const stoppedAt = Math.max(...times.filter((at) => at < acceptsAt))
-    ours.push((acceptsAt - stoppedAt) / 1000)
-    gaps.push((Math.min(...times.filter((at) => at > stoppedAt)) - stoppedAt) / 1000)
-    await run(from, 'volume', 'rm', old, '--yes')
-    ;[from, to] = [to, from]
-  })
+const measureDowntime = async (
+  written: WrittenService,
+  context: ScenarioContext,
+): Promise<Figure[]> => {
+  const { samples, plain, gaps, remark } = await measureMoves(written, context)
   const downtime: Figure = {
     name: 'downtime of a move',
     measured: `from the last acknowledged row until PostgreSQL on the new host accepts connections${remark}`,
     unit: 's',
-    samples: ours,
-    plain: { what: 'stop, `tar` over ssh, `sync` and `docker run`', samples: plain },
+    samples,
+    plain,
   }
   const gap: Figure = {
     name: 'the same until a client writes again',
@@ -151,31 +70,12 @@ const measureCopies = async (app: DatabaseApp, context: ScenarioContext): Promis
   ]
 }
 
-const measure = async (lab: Lab, context: ScenarioContext): Promise<Figure[]> => {
-  const [app, h1] = [await createDatabaseApp(lab, ['pg']), lab.host('h1')]
-  await app.start()
-  context.note('filling the database')
-  // Otherwise the log of the bulk load would double the volume.
-  await sql(h1, "alter system set max_wal_size = '128MB'", 'select pg_reload_conf()')
-  await h1.docker(
-    'exec',
-    'shop-pg-1',
-    'pgbench',
-    '-U',
-    'postgres',
-    '-iqs',
-    `${context.amount(SCALE, 2)}`,
-    'postgres',
-  )
-  await sql(h1, 'vacuum analyze', 'checkpoint')
-  return [...(await measureMoves(app, context)), ...(await measureCopies(app, context))]
-}
-
 export const data: Scenario = {
   name: 'data',
   title: 'moves and standby copies of PostgreSQL',
-  run: async (context) => {
-    await buildDatabases()
-    return withLab(context, 3, (lab) => measure(lab, context), [IMAGE, DATABASES])
-  },
+  run: (context) =>
+    withDatabaseApp(context, ['pg'], async (app) => {
+      const written = await startPostgres(app, context)
+      return [...(await measureDowntime(written, context)), ...(await measureCopies(app, context))]
+    }),
 }
