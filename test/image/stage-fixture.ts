@@ -39,6 +39,10 @@ export const openStage = async (t: TestContext) => {
     /** Writes beyond that many KB of a file fail. */
     copyWithin: (limitKb: number, ...args: string[]) =>
       exec('bash', ['-c', `trap '' XFSZ; ulimit -f ${limitKb}; "$@"`, '-', COPY, ...args]),
+    /** Runs `send` against `receive` through a command, and resolves to their exit codes. */
+    transfer: (mode: string, filter: string) =>
+      sh(`cd ..; rm -f back; mkfifo back; set +e
+        '${COPY}' send ${mode} '${source}' '${stage}' <back | ${filter} | '${COPY}' receive >back; echo \${PIPESTATUS[0]} \${PIPESTATUS[2]}`),
     step: (name: string, ...args: string[]) => exec(COPY, [name, source, stage, ...args]),
     /** As if all writes so far were older than the margin of the mark. */
     age: () =>

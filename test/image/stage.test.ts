@@ -163,3 +163,13 @@ test('a pass of a move lists the files of folders that have swapped names, and n
   const names = (await copy('changed', source, 'last')).split('\0').filter(Boolean)
   assert.deepEqual(new Set(names.map((name) => normalize(name))), new Set(['a/x/f', 'b/x/f']))
 })
+
+test('a file that vanishes during a transfer fails only the last pass', async (t) => {
+  const { sh, transfer } = await openStage(t)
+  // Deletes the file when its name passes on the way to the receiver.
+  const filter = `perl -e 'while (sysread STDIN, $_, 65536) { unlink "source/doomed" if /doomed/; syswrite STDOUT, $_ }'`
+  await sh('echo one >doomed')
+  assert.equal(await transfer('live', filter), '0 0\n')
+  await sh('echo one >doomed')
+  assert.match(await transfer('last', filter), /^24 /)
+})
