@@ -2,11 +2,7 @@
 // a command that is repeated finishes what a killed one has left.
 
 import { createHostClient, type HostClient } from '../../connect/api/host-client.ts'
-import {
-  connectOtherEngines,
-  describeUnreachable,
-  isHostReachable,
-} from '../../connect/engine/host-engines.ts'
+import { connectHostEngine, isHostReachable } from '../../connect/engine/host-engines.ts'
 import { findHostNode } from '../../connect/nodes/find-host.ts'
 import type { Docker, DockerNetwork } from '../../drivers/docker/client.ts'
 import { splitServiceKey } from '../../lib/replica-key.ts'
@@ -17,6 +13,7 @@ import { LABEL } from '../../runtime/labels.ts'
 import { listAnchors } from '../../runtime/volumes/anchors/anchor-container.ts'
 import { findHostRemoval } from '../../runtime/volumes/removal-marker.ts'
 import type { ComposeProject } from '../../spec/compose/model.ts'
+import type { PlacementView } from '../../views/placement-view.ts'
 import { listReplicas } from '../containers/replicas.ts'
 import type { OperationContext } from '../context.ts'
 import { needsHostNetworking, removeHostNetworking } from '../hosts/host-networking.ts'
@@ -29,7 +26,9 @@ import {
   isInVolumeScope,
   removeProjectVolumes,
   type VolumeScope,
+  withRecordedVolumes,
 } from '../volumes/project-volumes.ts'
+import { assertDeletable, describeAbsentHosts } from './absent-hosts.ts'
 import { awaitNetworkRemoval, listClusterNetworks } from './project-networks.ts'
 import { type ImageRemoval, removeImages, selectImages } from './remove-images.ts'
 import { removeServices } from './remove-services.ts'
@@ -68,16 +67,17 @@ export const downProject = async (
       select &&
         listExistingServices(docker, host, name).then((all) => selectServices(all, select, flags)),
       listClusterNetworks(name, { docker, host }),
-      volumes ? undefined : host?.hosts(),
+      host?.hosts(),
     ])
   // A stopped node would bring the services back at its next start.
   const [names, networks, placement] = await (host ? withStartedNode(node, host, survey) : survey())
+  if (placement && volumes) assertDeletable(placement, volumes)
   if (host) {
     const progress = createProgress(context.err)
     await removeServices(name, names, { host, progress, context, timeoutS: flags.timeout })
     const isRemoved = ([project, service]: readonly [string, string]): boolean =>
       project === name && (names?.includes(service) ?? true)
-    if (placement)
+    if (placement && !volumes)
       await takeLastCopies(
         { local: host, placement },
         ({ services }) => services.map(splitServiceKey).some(isRemoved),
@@ -85,16 +85,21 @@ export const downProject = async (
       )
   }
   await removeStrayAnchors(name, names, { docker, host })
-  if (host) {
-    if (volumes) await forgetVolumes(host, (volume) => isInVolumeScope(volume, volumes))
-    await reportUnreachableHosts(host, flags, context)
-  }
+  // A host may have been lost while the services stopped.
+  const current = await host?.hosts()
+  if (current && volumes) assertDeletable(current, volumes)
+  const engines =
+    flags.removeOrphans || flags.volumes || flags.rmi
+      ? [docker, ...connectReachableEngines(host, current)]
+      : []
+  if (host && volumes) await forgetVolumes(host, (volume) => isInVolumeScope(volume, volumes))
+  for (const line of current ? describeAbsentHosts(current, volumes) : [])
+    context.err.line(printable(line))
   // Remove containers that no node knows about any more.
   await removeReplicas(docker, name, names)
-  if (flags.removeOrphans || flags.volumes || flags.rmi) {
-    for (const engine of [docker, ...(await connectOtherEngines(host))])
-      await cleanEngine(engine, target, flags, context)
-  }
+  const scope = volumes && withRecordedVolumes(volumes, current?.volumes)
+  for (const engine of engines)
+    await cleanEngine(engine, { ...target, volumes: scope }, flags, context)
   const data = host && node.Config.Labels[LABEL.byUp] ? await listIdleHostData(host) : undefined
   const isIdle = node
     ? data?.length === 0
@@ -107,6 +112,17 @@ export const downProject = async (
     context.err.line(`${HOST_NODE} stays until you delete its ${data.join(' and ')}`)
   }
 }
+
+/** By the view that was checked, so that a host which is lost since then fails the command. */
+const connectReachableEngines = (
+  host: HostClient | undefined,
+  placement: PlacementView | undefined,
+): Docker[] =>
+  (placement?.hosts ?? []).flatMap((other) =>
+    host && other.id !== placement?.self && isHostReachable(other)
+      ? connectHostEngine(host, other)
+      : [],
+  )
 
 /** Resolves to whether an earlier command began to remove the host, which is still unused. */
 const cleanUpWithoutNode = async (
@@ -174,19 +190,4 @@ const cleanEngine = async (
   if (!project || !rmi) return
   const owners = services.length > 0 ? services : Object.keys(project.services)
   await removeImages(docker, selectImages(project, owners, rmi), context)
-}
-
-const reportUnreachableHosts = async (
-  host: HostClient,
-  { volumes }: DownFlags,
-  { err }: OperationContext,
-): Promise<void> => {
-  const { hosts } = await host.hosts()
-  const hint = volumes ? '; run this command again then to delete its volumes' : ''
-  for (const away of hosts.filter((other) => !isHostReachable(other) && !other.left))
-    err.line(
-      printable(
-        `${away.name} ${describeUnreachable(away)} and will remove its containers when it is back${hint}`,
-      ),
-    )
 }

@@ -20,6 +20,8 @@ export type VolumeScope = {
   external: readonly string[]
   /** What the file declares. Absent when the project is given by its name alone. */
   declared?: { volumes: readonly string[]; services: readonly string[] }
+  /** Anonymous volumes by the cluster's records. One that came without its service has no marker. */
+  recorded?: readonly string[]
 }
 
 /** `marker` is the empty volume that records the owner of an anonymous one. */
@@ -59,7 +61,7 @@ export const toVolumeScope = (
 
 export const selectVolumes = (
   volumes: readonly DockerVolume[],
-  { project, external, declared }: VolumeScope,
+  { project, external, declared, recorded = [] }: VolumeScope,
 ): VolumeDeletion[] => {
   // A standby copy goes with its volume. Superseded data stays until `volume rm`.
   const named = volumes.flatMap((volume) => {
@@ -76,7 +78,12 @@ export const selectVolumes = (
     const isInScope = owner === project && (declared?.services.includes(service) ?? true)
     return isInScope ? [{ name, marker }] : []
   })
-  return [...named, ...anonymous].filter(({ name }) => !external.includes(name))
+  const unmarked = volumes.flatMap(({ Name: name }) =>
+    recorded.includes(name) && ![...named, ...anonymous].some((each) => each.name === name)
+      ? { name }
+      : [],
+  )
+  return [...named, ...anonymous, ...unmarked].filter(({ name }) => !external.includes(name))
 }
 
 /** Like `selectVolumes`, for a volume that the cluster has a record of, and that may be gone. */
@@ -88,6 +95,16 @@ export const isInVolumeScope = (
   !external.includes(name) &&
   (!declared ||
     (number === undefined ? declared.volumes.includes(name) : declared.services.includes(service)))
+
+export const withRecordedVolumes = (
+  scope: VolumeScope,
+  volumes: readonly VolumeView[] = [],
+): VolumeScope => ({
+  ...scope,
+  recorded: volumes.flatMap((volume) =>
+    volume.number !== undefined && isInVolumeScope(volume, scope) ? volume.name : [],
+  ),
+})
 
 /** Deletes the volumes of `scope` from one engine, and prints a line for each. */
 export const removeProjectVolumes = async (
