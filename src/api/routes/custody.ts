@@ -32,7 +32,7 @@ export const custodyRoutes: readonly Route[] = [
   routeWithBody({
     ...describeAction(
       'move',
-      'Begins to move a service with its volumes from this host. `/v1/hosts` shows the progress.',
+      'Begins to move a service with its volumes from this host, or after `down` the unused volumes of its project. `/v1/hosts` shows the progress.',
     ),
     body: { schema: VolumeMoveBodySchema },
     handle: (request, body) => respond(requireProjects(request).custody.move(body)),

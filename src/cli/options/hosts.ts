@@ -3,7 +3,7 @@ import { option } from '../command.ts'
 export const withDataOption = () =>
   option(
     '--with-data',
-    'for a host: also move the services that have volumes, as serfnode move does',
+    'for a host: also move its volumes, as serfnode move does, even of projects that are down',
   )
 
 export const sshLoginOptions = () => [

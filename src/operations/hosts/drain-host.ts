@@ -1,9 +1,12 @@
 import type { HostClient } from '../../connect/api/host-client.ts'
 import { toServiceKey } from '../../lib/replica-key.ts'
 import { printable } from '../../lib/terminal/printable.ts'
-import type { StandbyView } from '../../views/custody-view.ts'
+import { listCopies } from '../../views/diagnosis/copy-notes.ts'
+import { listVolumes } from '../../views/diagnosis/custody-notes.ts'
+import type { PlacementView } from '../../views/placement-view.ts'
 import type { StreamingContext } from '../context.ts'
 import { takeLastCopies } from '../volumes/copy-now.ts'
+import { listCurrentVolumes } from '../volumes/current-volumes.ts'
 import { findHostView } from '../volumes/host-access.ts'
 import { moveAllData } from '../volumes/move-service.ts'
 import { setHostDrained } from './follow-moves.ts'
@@ -21,6 +24,16 @@ export const drainHost = async (
   return isComplete ? 0 : 1
 }
 
+const listUncopied = (placement: PlacementView, hostId: string): string[] => {
+  const copied = [
+    ...(placement.custody?.standbys ?? []),
+    ...listCopies(placement).filter(({ state }) => state === 'standby'),
+  ].flatMap(({ from, volumes }) => (from === hostId ? volumes : []))
+  return listCurrentVolumes(placement).flatMap(({ host, name }) =>
+    host === hostId && !copied.includes(name) ? name : [],
+  )
+}
+
 const copyRemainingData = async (
   local: HostClient,
   name: string,
@@ -28,8 +41,13 @@ const copyRemainingData = async (
 ): Promise<void> => {
   const placement = await local.hosts()
   const host = findHostView(placement, name)
-  const isOnHost = ({ from }: StandbyView): boolean => from === host.id
+  const isOnHost = ({ from }: { from: string }): boolean => from === host.id
   await takeLastCopies({ local, placement }, isOnHost, context)
+  const volumes = listUncopied(placement, host.id)
+  if (volumes.length > 0) {
+    const note = `only on ${host.name}, without a standby copy: ${listVolumes({ volumes })}; the drain has taken no last copy`
+    context.err.line(printable(note))
+  }
   const copied = placement.custody?.standbys.filter(isOnHost).flatMap(({ services }) => services)
   const running = placement.replicas
     .filter((each) => each.host === host.id && each.status?.state === 'running' && !each.run)

@@ -20,13 +20,23 @@ const listRenewed = ({ custody }: PlacementView): StandbyView[] =>
     ({ from, volumes }, index, all) =>
       !all
         .slice(index + 1)
-        .some((later) => later.from === from && later.volumes.some((name) => volumes.includes(name))),
+        .some(
+          (later) => later.from === from && later.volumes.some((name) => volumes.includes(name)),
+        ),
+  )
+
+type CopySeries = Pick<StandbyView, 'id' | 'from' | 'to' | 'volumes' | 'services' | 'error'>
+
+/** Those of projects that are down, and whose `down` could not take a last copy. */
+const listUnfinished = ({ custody }: PlacementView): CopySeries[] =>
+  (custody?.copies ?? []).filter(
+    ({ state, services, final }) => state === 'standby' && services.length === 0 && !final,
   )
 
 /** Resolves once the other host has all that was written before the call. */
 const requestCopy = async (
   cluster: VolumeCluster,
-  standby: StandbyView,
+  standby: CopySeries,
   force: boolean | undefined,
   { err }: OperationContext,
 ): Promise<void> => {
@@ -64,10 +74,11 @@ export const copyNow = async (
 /** A failure is only a warning: the command has done its work, and the data is still on its host. */
 export const takeLastCopies = async (
   cluster: VolumeCluster,
-  isSelected: (standby: StandbyView) => boolean,
+  isSelected: (standby: CopySeries) => boolean,
   context: OperationContext,
 ): Promise<void> => {
-  for (const standby of listRenewed(cluster.placement).filter(isSelected)) {
+  const all = [...listRenewed(cluster.placement), ...listUnfinished(cluster.placement)]
+  for (const standby of all.filter(isSelected)) {
     await requestCopy(cluster, standby, undefined, context).catch((error: unknown) => {
       context.signal.throwIfAborted()
       const host = nameOfHost(cluster.placement, standby.from)

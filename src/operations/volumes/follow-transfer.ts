@@ -7,7 +7,7 @@ import { toServiceKey } from '../../lib/replica-key.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
 import { pause } from '../../lib/time.ts'
-import type { HandoverView } from '../../views/custody-view.ts'
+import type { HandoverView, MoveView } from '../../views/custody-view.ts'
 import {
   describeHandover,
   describeMove,
@@ -60,16 +60,18 @@ const assertReachable = (view: PlacementView, hostId: string): void => {
   throw new CommandError('failed', `${nameOfHost(view, hostId)} has become unreachable`, GOES_ON)
 }
 
+const nameMove = (move: MoveView): string => move.services.join(', ') || listVolumes(move)
+
 const describeCopying = (view: PlacementView, id: string): string | undefined => {
   const move = view.custody?.moves.find((each) => each.id === id)
   if (move?.phase === 'failed') {
-    throw new CommandError('failed', `could not move ${move.services.join(', ')}: ${move.error}`, {
+    throw new CommandError('failed', `could not move ${nameMove(move)}: ${move.error}`, {
       hint: `the data stays on ${nameOfHost(view, move.from)}`,
     })
   }
   if (!move || !isUnderWay(move)) return undefined
   assertReachable(view, move.from)
-  return `${move.services.join(', ')}: ${describeMove(move, view)}`
+  return `${nameMove(move)}: ${describeMove(move, view)}`
 }
 
 /** Undefined once the services run on the new data, and the old data is set aside. */

@@ -1,9 +1,13 @@
 import type { HostClient } from '../../connect/api/host-client.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { toServiceKey } from '../../lib/replica-key.ts'
-import type { ReplicaView } from '../../views/placement-view.ts'
+import { printable } from '../../lib/terminal/printable.ts'
+import { listVolumes } from '../../views/diagnosis/custody-notes.ts'
+import type { PlacementView, ReplicaView } from '../../views/placement-view.ts'
+import type { VolumeView } from '../../views/volume-view.ts'
 import type { StreamingContext } from '../context.ts'
 import { formatError } from '../format-error.ts'
+import { listCurrentVolumes } from './current-volumes.ts'
 import { followTransfer } from './follow-transfer.ts'
 import { findHostView, openHostAccess, type VolumeCluster } from './host-access.ts'
 
@@ -25,7 +29,32 @@ export const moveService = async (
 const keyOf = ({ project, service }: Pick<ReplicaView, 'project' | 'service'>): string =>
   toServiceKey(project, service)
 
-/** Moves the services with data off a host, one after the other. Resolves to whether all could go. */
+/** The volumes that a drain takes along. Those of a global service belong to their host. */
+const listMovableVolumes = (placement: PlacementView, from: string): VolumeView[] => {
+  const globals = placement.replicas.filter(({ only }) => only).map(keyOf)
+  return listCurrentVolumes(placement).filter(
+    (volume) => volume.host === from && !globals.includes(keyOf(volume)),
+  )
+}
+
+/** Unused volumes come last, so that they can follow their project. A service may be in both parts. */
+const listMoves = (placement: PlacementView, from: string) => {
+  const volumes = listMovableVolumes(placement, from)
+  const deployed = [
+    ...volumes.filter(({ state }) => state !== 'unused'),
+    ...placement.replicas.filter(
+      ({ host, stuck, status, only }) =>
+        host === from && stuck && !only && status?.state === 'running',
+    ),
+  ].map(keyOf)
+  const unused = volumes.filter(({ state }) => state === 'unused').map(keyOf)
+  return [
+    ...deployed.map((service) => ({ service, key: service })),
+    ...unused.map((service) => ({ service, key: `${service} unused` })),
+  ]
+}
+
+/** Moves all volumes off a host, also those of projects that are down. Resolves to whether all could go. */
 export const moveAllData = async (
   local: HostClient,
   hostName: string,
@@ -35,21 +64,17 @@ export const moveAllData = async (
   let isComplete = true
   for (;;) {
     const placement = await local.hosts()
-    const { id: from } = findHostView(placement, hostName)
-    const { volumes = [], replicas } = placement
-    const globals = replicas.filter(({ only }) => only).map(keyOf)
-    const service = [
-      ...volumes.filter(({ host, state }) => host === from && state === 'used'),
-      ...replicas.filter(
-        ({ host, stuck, status }) => host === from && stuck && status?.state === 'running',
-      ),
-    ]
-      .map(keyOf)
-      .find((key) => !tried.has(key) && !globals.includes(key))
-    if (service === undefined) return isComplete
-    tried.add(service)
+    const { id: from, name } = findHostView(placement, hostName)
+    const next = listMoves(placement, from).find(({ key }) => !tried.has(key))
+    if (!next) {
+      const volumes = listMovableVolumes(placement, from).map((volume) => volume.name)
+      if (volumes.length > 0)
+        context.err.line(printable(`still on ${name}: ${listVolumes({ volumes })}`))
+      return isComplete && volumes.length === 0
+    }
+    tried.add(next.key)
     try {
-      await moveService({ local, placement }, { service, from }, context)
+      await moveService({ local, placement }, { service: next.service, from }, context)
     } catch (error) {
       if (context.signal.aborted || !(error instanceof CommandError)) throw error
       for (const line of formatError(error, context.err)) context.err.line(line)

@@ -8,32 +8,35 @@ import { resolveHostId } from '../../scheduler/host-spec.ts'
 import { hostName, volumeKey } from '../../scheduler/state.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
 import { describeLoss, isLost } from '../../scheduler/volumes/lost-volumes.ts'
+import { listVolumes } from '../../views/diagnosis/custody-notes.ts'
 import { checkMovable, checkTarget, chooseTarget } from './check-target.ts'
 import type { CustodyContext } from './custody-context.ts'
+import { chooseUnusedTarget, listOwnVolumes, planUnusedMove } from './plan-unused-move.ts'
 
 const MAX_FINISHED_MOVES = 10
 
-/** Records a move of the service from this host. Without `host`, it chooses one. Throws SchedulerError. */
+/**
+ * Records a move of the service from this host, or else of the unused volumes of its project. Without
+ * `host`, it chooses one. Throws SchedulerError.
+ */
 export const beginMove = (
   context: CustodyContext,
   view: ClusterView,
   serviceKey: string,
   host: string | undefined,
 ): DataMove => {
-  const { self, state } = view
+  const { state } = view
+  const { subject, services, volumes, obstacle } = findMoveSubject(view, serviceKey)
   const refuse = (reason: string) =>
-    new SchedulerError('conflict', `cannot move ${serviceKey}: ${reason}`)
-  if (!state.services.has(serviceKey))
-    throw new SchedulerError('not-found', `there is no service ${serviceKey}`)
-  const services = listLinkedServices(state, [serviceKey])
-  const volumes = listVolumesOn(state, services, self)
-  const obstacle = checkMovable(state, services) ?? checkSource(view, volumeNames(volumes))
-  if (obstacle) throw refuse(obstacle)
-  const { to, error } = chooseTarget(
-    view,
-    services,
-    host === undefined ? [...state.hosts.keys()] : [resolveHostId(view, host)],
-  )
+    new SchedulerError('conflict', `cannot move ${subject}: ${reason}`)
+  const reason =
+    checkMovable(state, services) ?? obstacle ?? checkSource(view, volumeNames(volumes))
+  if (reason) throw refuse(reason)
+  const candidates = host === undefined ? [...state.hosts.keys()] : [resolveHostId(view, host)]
+  const { to, error } =
+    services.length > 0
+      ? chooseTarget(view, services, candidates)
+      : chooseUnusedTarget(view, serviceKey, candidates)
   if (to === undefined) throw refuse(error)
   const generation = currentGeneration(state, volumes) + 1
   const move: DataMove = {
@@ -55,6 +58,24 @@ export const beginMove = (
   return move
 }
 
+const findMoveSubject = (view: ClusterView, serviceKey: string) => {
+  const { self, state } = view
+  // The record of a volume names the service that used it first, which may have been renamed since.
+  const recorded = listOwnVolumes(view).filter(({ service }) => service === serviceKey)
+  const services = state.services.has(serviceKey)
+    ? listLinkedServices(state, [serviceKey])
+    : listUsers(state, recorded)
+  const volumes = listVolumesOn(state, services, self)
+  const unused = volumes.length === 0 ? planUnusedMove(view, serviceKey) : undefined
+  if (unused) {
+    const subject = listVolumes({ volumes: volumeNames(unused.volumes) })
+    return { ...unused, subject, services: [] }
+  }
+  if (services.length === 0)
+    throw new SchedulerError('not-found', `there is no service ${serviceKey}`)
+  return { subject: serviceKey, services, volumes, obstacle: undefined }
+}
+
 const checkSource = (view: ClusterView, names: readonly string[]): string | undefined => {
   const { self, state } = view
   const records = names.flatMap((name) => state.volumes.get(volumeKey(self, name)) ?? [])
@@ -71,15 +92,20 @@ const checkSource = (view: ClusterView, names: readonly string[]): string | unde
   return unheard?.to && `${hostName(state, unheard.to)} may have newer data; see: serfnode ps`
 }
 
-/** Why a move that is under way must be given up. */
+/** Why a move that is under way must be given up. `wasUnused`: no service used its volumes when it began. */
 export const findMoveObstacle = (
   view: ClusterView,
   { volumes, to, generation }: DataMove,
+  wasUnused: boolean,
 ): string | undefined => {
   const { self, state } = view
   if (currentGeneration(state, volumes) >= generation) return 'its volumes were replaced meanwhile'
   const services = listUsers(state, volumes)
-  if (`${volumeNames(listVolumesOn(state, services, self))}` !== `${volumeNames(volumes)}`)
+  const current =
+    wasUnused && services.length === 0
+      ? listOwnVolumes(view).filter(({ name }) => volumeNames(volumes).includes(name))
+      : listVolumesOn(state, services, self)
+  if (`${volumeNames(current)}` !== `${volumeNames(volumes)}`)
     return 'its services or their volumes were changed meanwhile'
   const unfit = checkTarget(view, services, self, to)
   return unfit ? `${hostName(state, to)} ${unfit}` : checkMovable(state, services)

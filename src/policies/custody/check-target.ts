@@ -81,15 +81,17 @@ export const checkTarget = (
   )
 }
 
-/** The best of the candidates for data from this host, or why none will do. */
+/** The best of the candidates for data from this host, or why none will do. `checkMore` follows a name. */
 export const chooseTarget = (
   view: ClusterView,
   services: readonly string[],
   candidates: readonly string[],
+  checkMore?: (id: string) => string | undefined,
 ): { to: string; error?: undefined } | { to?: undefined; error: string } => {
   const { self, state } = view
   const others = candidates.filter((id) => id !== self)
-  const check = (id: string): string | undefined => checkTarget(view, services, self, id)
+  const check = (id: string): string | undefined =>
+    checkTarget(view, services, self, id) ?? checkMore?.(id)
   const loads = computeLoads(view.slots)
   const [to] = others
     .filter((id) => !check(id))

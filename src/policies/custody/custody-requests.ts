@@ -1,3 +1,4 @@
+import { listUsers } from '../../scheduler/custody/data-unit.ts'
 import { currentSession } from '../../scheduler/custody/holds.ts'
 import { volumeNames } from '../../scheduler/custody/records.ts'
 import { SchedulerError } from '../../scheduler/desired-state.ts'
@@ -19,12 +20,15 @@ export const createCustodyRequests = (
   return {
     move: (view: ClusterView, serviceKey: string, host: string | undefined): string => {
       const move = beginMove(context, view, serviceKey, host)
+      const wasUnused = listUsers(view.state, move.volumes).length === 0
       void tasks.enqueue({
         key: move.id,
         volumes: volumeNames(move.volumes),
         run: (signal) => runMove(context, view, move, signal),
         findObstacle: (next) =>
-          cancelled.delete(move.id) ? 'a user has cancelled it' : findMoveObstacle(next, move),
+          cancelled.delete(move.id)
+            ? 'a user has cancelled it'
+            : findMoveObstacle(next, move, wasUnused),
       })
       return move.id
     },
