@@ -8,7 +8,14 @@ import type { LabHost } from '../../support/lab/host.ts'
 import { type Lab, openLab } from '../../support/lab/lab.ts'
 import { type LabReceiver, startReceiver } from '../../support/lab/receiver.ts'
 import { noLab } from '../../support/lab/requirements.ts'
-import { joinHosts, run, serving, up } from '../../support/lab/shop.ts'
+import {
+  joinHosts,
+  run,
+  runForMessages,
+  serving,
+  untilSettled,
+  up,
+} from '../../support/lab/shop.ts'
 
 /** The hook fails while `busy` exists, which stands in for a first copy that takes long. */
 const STANDBY = { every: '1h', host: 'h3', hook: { service: 'db', before: 'test ! -e /data/busy' } }
@@ -43,6 +50,59 @@ describe('a service with a named and an anonymous volume', { skip: noLab() }, ()
     await untilPs(/standby copy on h3, \d+[sm] old$/m)
   })
   after(() => lab?.close())
+
+  describe('beside a second project, one of whose volumes is empty', () => {
+    const FILE = '/srv/blog/compose.yaml'
+    const blog = (host: LabHost, ...argv: string[]) => runForMessages(host, ...argv, '-f', FILE)
+    const inBlog = (host: LabHost, script: string) =>
+      host.docker('exec', 'blog-db-1', 'sh', '-ec', script)
+    const listFiles = (host: LabHost) =>
+      inBlog(host, 'find /data /queue /anonymous -type f | xargs')
+
+    test('an export and an import keep a volume empty that the app has emptied', async () => {
+      const db = { ...serving('db'), volumes: ['data:/data', 'queue:/queue', '/anonymous'] }
+      const file = { services: { db }, volumes: { data: {}, queue: {} } }
+      for (const host of lab.hosts) await host.write(FILE, JSON.stringify(file))
+      await blog(h2, 'up')
+      await inBlog(h2, 'touch /data/row /queue/job /anonymous/row; rm /queue/job')
+      await run(h2, 'volume', 'export', 'blog', '-o', '/srv/blog.tar')
+      await inBlog(h2, 'rm /data/row /anonymous/row; touch /queue/later')
+      await run(h2, 'volume', 'import', 'blog', '/srv/blog.tar', '--yes')
+      assert.equal(await listFiles(h2), '/data/row /anonymous/row')
+    })
+
+    test('down -v refuses while the host is off, and host rm names the volumes', async () => {
+      await blog(h1, 'down')
+      await lab.kill('h2')
+      await untilPs(/^h2 +unreachable/m)
+      await assert.rejects(blog(h1, 'down', '-v'), /cannot delete .*blog_data.*: h2 is unreachable/)
+      await assert.rejects(
+        run(h1, 'host', 'rm', 'h2'),
+        /blog_data \(blog\/db, no copy\).*blog_queue\.superseded/,
+      )
+      await lab.boot('h2')
+      await untilSettled(h1, 3)
+    })
+
+    test('a drain takes the volumes along while it is down, and up finds them', async () => {
+      assert.match(await runForMessages(h1, 'host', 'drain', 'h2'), /only on h2.*blog_data/)
+      const moved = await run(h1, 'host', 'drain', 'h2', '--with-data')
+      const [, name = ''] = /blog_queue.*: moved to (h[13])/.exec(moved) ?? assert.fail(moved)
+      await run(h1, 'host', 'undrain', 'h2')
+      await blog(h2, 'up')
+      assert.equal(await listFiles(lab.host(name)), '/data/row /anonymous/row')
+    })
+
+    test('down -v then deletes them, and up starts empty', async () => {
+      assert.equal((await blog(h1, 'down', '-v')).match(/^deleted volume/gm)?.length, 3)
+      await blog(h2, 'up')
+      assert.equal(await listFiles(h2), '')
+      await blog(h1, 'down', '-v')
+      const listed: { name: string }[] = JSON.parse(await run(h1, 'volume', 'ls', '--json'))
+      for (const { name } of listed.filter((each) => each.name.includes('.superseded')))
+        await run(h1, 'volume', 'rm', name, '--yes')
+    })
+  })
 
   test('starts on its superseded volumes if its new host dies just after a move, and an alert says what is lost', async () => {
     await write(h1, 'moved')
