@@ -29,6 +29,8 @@ export type AttachedHelper = {
   input: Duplex
   /** Must be consumed. At its end it throws HelperError, unless the helper has exited with 0. */
   output: AsyncIterable<Buffer>
+  /** Ends its input, and leaves it to exit by itself. */
+  detach(): void
   /** Kills and removes the helper, if it still runs. */
   close(): Promise<void>
 }
@@ -75,7 +77,8 @@ export const startAttachedHelper = async (
     input.on('error', () => {})
     const exit = await docker.watchExit(id, { ...options, condition: 'removed' })
     await docker.startContainer(id)
-    return { id, input, output: readStdout({ output, ...exit }, purpose), close }
+    const detach = (): void => closed.abort()
+    return { id, input, output: readStdout({ output, ...exit }, purpose), detach, close }
   } catch (error) {
     await close()
     throw error

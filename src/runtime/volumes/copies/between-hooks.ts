@@ -55,7 +55,7 @@ export const betweenHooks = async (
     await work()
   } finally {
     // The engine cannot end `before`, so the guard waits for it.
-    if (mayStillRun) guard.input.destroy()
+    if (mayStillRun) guard.detach()
     else {
       await runHook(engine, { container, name: 'after', cmd: hook.after }).finally(guard.close)
       hookJournal?.close()

@@ -110,6 +110,6 @@ const whilePaused = async (
   } finally {
     for (const end of endPauses) end()
     if (isUnpaused) await guard.close()
-    else guard.input.destroy()
+    else guard.detach()
   }
 }
