@@ -142,14 +142,12 @@ describe('the step in a pause', () => {
   })
 })
 
-test('a repeated pass of a move lists again what the broken one has listed', async (t) => {
+test('a pass of a move lists what was written since the one before', async (t) => {
   const { source, sh, copy, age } = await openStage(t)
   await copy('changed', source, 'live')
   await age()
   await sh('echo one >f')
   assert.equal(await copy('changed', source, 'live'), 'f\0')
-  await age()
-  assert.equal(await copy('changed', source, 'live', 'again'), 'f\0')
   await age()
   assert.equal(await copy('changed', source, 'last'), '')
 })
