@@ -31,14 +31,6 @@ describe("the soak test's invariants over a run", () => {
     ])
   })
 
-  test('let a promotion lose only the rows between its copy and the power cut', () => {
-    const lost = findLostRows([write(5), write(15), write(25)], [], [{ from: 10, to: 20 }])
-    assert.deepEqual(
-      lost.map((line) => line.split(',')[0]),
-      ['r5', 'r25'],
-    )
-  })
-
   test('find a database that serves on two hosts', () => {
     const lives = [life('db', 'h1', 0, 9), life('db', 'h2', 10, 20), life('db', 'h1', 15)]
     assert.match(`${findDoubledSingletons(lives, [], 'db')}`, /^it ran on h2 and on h1 [^,]*$/)

@@ -7,6 +7,7 @@ import { run } from '../lab/shop.ts'
 import { PROJECT } from './app/compose-file.ts'
 import { WATCHER } from './app/install.ts'
 import type { ContainerLogs } from './evidence/container-logs.ts'
+import type { DataEvent } from './evidence/data-events.ts'
 import { listRunning, readRows } from './evidence/engines.ts'
 import { readHandledMarks, readLives } from './evidence/journal.ts'
 import { readListing } from './evidence/listing.ts'
@@ -37,8 +38,7 @@ export type History = {
   writes: Write[]
   calm: Period[]
   freezes: Freeze[]
-  /** From a promoted copy to the loss of the database's host. */
-  acceptedLosses: Period[]
+  dataEvents: DataEvent[]
   succeededReleases: number[]
 }
 
@@ -140,7 +140,7 @@ export const checkRows = async ({ lab, hosts, history, signal }: Observed): Prom
   // The engine runs nothing in a container that is paused for a copy.
   const rows = db ? await waitFor(() => readRows(lab.host(db.host), db.container), signal) : []
   assertHolds({
-    'no acknowledged row is lost': findLostRows(answered, rows, history.acceptedLosses),
+    'every acknowledged row is served': findLostRows(answered, rows, history.dataEvents),
     'no request is repeated': findDoubledRows(rows),
   })
 }

@@ -5,6 +5,7 @@ import { commandOn } from '../lab/command.ts'
 import type { LabHost } from '../lab/host.ts'
 import { createRandom } from '../random.ts'
 import { writeRelease } from './app/install.ts'
+import { type Exit, readDataEvents } from './evidence/data-events.ts'
 import { listRunning } from './evidence/engines.ts'
 import { expectAfter, findWrongExit, type Knowledge, learn } from './expectation.ts'
 import type { Expectation } from './invariants/replicas.ts'
@@ -25,16 +26,20 @@ import type { StepRecord } from './report.ts'
 /** `note` writes a line of the run's timeline. */
 export type Stage = Observed & { spare: LabHost; hasStandby: boolean; note(text: string): void }
 
-type Exit = { code: number | null; stdout: string; stderr: string }
-
 const CLI_ENV = { HOME: '/srv/home/root', TMPDIR: '/srv' }
 
-const command = async ({ note }: Stage, host: LabHost, argv: readonly string[]): Promise<Exit> => {
+const command = async (
+  { note, history }: Stage,
+  host: LabHost,
+  argv: readonly string[],
+): Promise<Exit> => {
   note(`${host.name}$ serfnode ${argv.join(' ')}`)
+  const beganAt = Date.now()
   const exit = await commandOn(host, argv, CLI_ENV).catch(({ message }) => {
     return { code: null, stdout: '', stderr: message } // the host is off
   })
   note(`${host.name}: ${argv[0]} exited with ${exit.code}\n${exit.stderr}${exit.stdout}`.trim())
+  history.dataEvents.push(...readDataEvents(argv, exit, beganAt))
   return exit
 }
 
@@ -63,8 +68,12 @@ const createScene = (stage: Stage, step: Step, target: LabHost): Omit<Scene, 'un
     })
     return exit.stdout.trim()
   },
+  attempt: (host, ...argv) => command(stage, host, argv),
   until: (find) => waitFor(async () => assertHolds(await find()), stage.signal),
-  acceptLoss: (period) => stage.history.acceptedLosses.push(period),
+  record: (event) => {
+    stage.note(`ledger: ${JSON.stringify(event)}`)
+    stage.history.dataEvents.push(event)
+  },
   hold: async (ms) => {
     await pause(ms, stage.signal)
     stage.signal.throwIfAborted()

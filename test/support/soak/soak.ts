@@ -112,7 +112,7 @@ export const soak = async (options: SoakOptions): Promise<Report> => {
       writes: [],
       calm: [],
       freezes: [],
-      acceptedLosses: [],
+      dataEvents: [],
       succeededReleases: [FIRST_RELEASE.release],
     },
     signal: AbortSignal.any([signal, ended.signal]),

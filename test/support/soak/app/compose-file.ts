@@ -3,6 +3,7 @@ import { IMAGE } from '../../images.ts'
 import { NETWORK_PROGRAMS } from '../../network-programs.ts'
 
 export const PROJECT = 'soak'
+export const VOLUME = `${PROJECT}_data`
 export const WEB_REPLICAS = 3
 export const JOB = 'migrate'
 export const APP_IMAGE = 'serfnode-test-soak-app'
@@ -18,6 +19,9 @@ export type Release = {
   migration?: string
   /** The web server exits as it starts. */
   isBroken?: boolean
+  /** Gives the database a new container. */
+  databaseRelease?: number
+  failover?: { max_loss: string; after: string }
 }
 
 // The lab's power cuts spare the page cache, so fsync would only cost time.
@@ -54,12 +58,12 @@ const program = (name: string, environment: Record<string, string | number>) => 
 })
 
 export const composeFile = (
-  { release, build, migration = '', isBroken }: Release,
+  { release, build, migration = '', isBroken, databaseRelease, failover }: Release,
   hasStandby: boolean,
 ): object => ({
   name: PROJECT,
   services: {
-    db,
+    db: { ...db, ...(databaseRelease && { environment: { RELEASE: databaseRelease } }) },
     [JOB]: {
       ...program('migrate', { RELEASE: release, MIGRATION: migration }),
       depends_on: { db: { condition: 'service_healthy' } },
@@ -81,5 +85,5 @@ export const composeFile = (
       'x-serfnode': { on_cut: 'majority' },
     },
   },
-  volumes: { data: hasStandby ? { 'x-serfnode': { standby: '30s' } } : {} },
+  volumes: { data: hasStandby ? { 'x-serfnode': { standby: { every: '30s', failover } } } : {} },
 })

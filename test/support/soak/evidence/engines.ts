@@ -24,8 +24,9 @@ export const listRunning = async (hosts: readonly LabHost[]): Promise<RunningRep
   return (await Promise.all(lists)).flat()
 }
 
+export const executeSql = (host: LabHost, container: string, statement: string): Promise<string> =>
+  host.docker('exec', container, 'psql', '-U', 'postgres', '-Atc', statement)
+
 /** The ids in the table, read in the database's own container. */
-export const readRows = async (host: LabHost, container: string): Promise<string[]> => {
-  const psql = ['psql', '-U', 'postgres', '-Atc', 'SELECT id FROM rows']
-  return (await host.docker('exec', container, ...psql)).split('\n')
-}
+export const readRows = async (host: LabHost, container: string): Promise<string[]> =>
+  (await executeSql(host, container, 'SELECT id FROM rows')).split('\n')

@@ -3,9 +3,9 @@ import type { HostView } from '../../../../src/views/placement-view.ts'
 import type { LabHost } from '../../lab/host.ts'
 import type { Lab } from '../../lab/lab.ts'
 import type { Release } from '../app/compose-file.ts'
+import type { DataEvent, Exit } from '../evidence/data-events.ts'
 import { readListing } from '../evidence/listing.ts'
 import type { Deployment, Expectation } from '../invariants/replicas.ts'
-import type { Period } from '../invariants/requests.ts'
 import type { Findings } from '../invariants/violation.ts'
 
 /** A plan names a host by what it runs, because placement depends on ids that differ in each run. */
@@ -27,12 +27,14 @@ export type Scene = {
   pick<T>(choices: readonly T[]): T
   /** Runs the CLI, which must succeed, and returns its output. */
   serfnode(host: LabHost, ...argv: string[]): Promise<string>
+  /** Runs the CLI, which may fail. */
+  attempt(host: LabHost, ...argv: string[]): Promise<Exit>
   /** Waits until `find` finds nothing. */
   until(find: () => Promise<Findings>): Promise<void>
   /** Waits until the other hosts run all that the target can no longer run. */
   untilTakenOver(): Promise<void>
-  /** Rows that were written in this period may be lost. */
-  acceptLoss(period: Period): void
+  /** Tells the ledger. What commands confirm or accept is recorded without this. */
+  record(event: DataEvent): void
   /** Lets a fault last. */
   hold(ms: number): Promise<void>
 }
@@ -96,6 +98,7 @@ export const PAST_FENCING_MS = 40_000
 
 export const isAway = ({ state }: HostView): boolean => state === 'missing' || state === 'gone'
 export const isGone = ({ state }: HostView): boolean => state === 'gone'
+export const isDrained = ({ state }: HostView): boolean => state === 'drained'
 
 /** Waits until `ps` on `observer` shows the target in that way. */
 export const untilShown = (

@@ -1,10 +1,9 @@
 import { HOST_NODE } from '../../../../src/operations/hosts/host-node.ts'
-import { PROJECT } from '../app/compose-file.ts'
+import { PROJECT, VOLUME } from '../app/compose-file.ts'
 import { COMPOSE_FILE } from '../app/install.ts'
 import { readListing } from '../evidence/listing.ts'
 import { type Fault, notOnTarget } from './kind.ts'
 
-const VOLUME = `${PROJECT}_data`
 const [FILES, BACKUP] = [`/var/lib/docker/volumes/${VOLUME}/_data`, '/var/lib/docker/backup']
 
 // The node is stopped meanwhile, or it would start the database again before its volume is removed.
