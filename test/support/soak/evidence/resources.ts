@@ -3,7 +3,7 @@ import { HOST_NODE } from '../../../../src/operations/hosts/host-node.ts'
 import { listDescendants } from '../../lab/freeze.ts'
 import type { LabHost } from '../../lab/host.ts'
 import { PROJECT } from '../app/compose-file.ts'
-import { engineOf } from './engines.ts'
+import { engineOf, listRunning } from './engines.ts'
 
 /** What Serfnode uses on one host. */
 export type Resources = {
@@ -12,7 +12,7 @@ export type Resources = {
   descriptors: number
   /** Volumes other than the database's and its copies, and the engine's files of containers, such as logs. */
   diskMb: number
-  /** The number of containers, volumes and networks. */
+  /** The number of containers, volumes and networks, without the running replicas, which change hosts. */
   objects: number
   images: number
 }
@@ -40,13 +40,15 @@ export const measureResources = async (host: LabHost): Promise<Resources> => {
   }
   const processes = await Promise.all(pids.map((pid) => measureProcess(`${proc}/${pid}`)))
   const lists = [engine.listContainers({ all: true }), engine.listVolumes(), engine.listNetworks()]
+  const objects = sum((await Promise.all(lists)).map(({ length }) => length))
+  const replicas = await listRunning([host])
   // du fails if a file goes while it reads, but still prints the total.
   const { stdout } = await host.tryExec(DISK_USAGE.split(' '))
   return {
     memoryMb: Math.round(sum(processes.map(({ kilobytes }) => kilobytes)) / 1024),
     descriptors: sum(processes.map(({ open }) => open)),
     diskMb: Number(/(\d+)\ttotal/.exec(stdout)?.[1]),
-    objects: sum((await Promise.all(lists)).map(({ length }) => length)),
+    objects: objects - replicas.length,
     images: (await engine.listImages()).length,
   }
 }
