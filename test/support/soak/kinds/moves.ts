@@ -1,5 +1,6 @@
-import { HOST_NODE } from '../../../../src/operations/hosts/host-node.ts'
 import { commandOn } from '../../lab/command.ts'
+import type { LabHost } from '../../lab/host.ts'
+import { resetPeerConnections } from '../../lab/reset-connections.ts'
 import { VOLUME } from '../app/compose-file.ts'
 import {
   ALONE,
@@ -10,11 +11,16 @@ import {
 } from './custody-steps.ts'
 import type { Fault } from './kind.ts'
 
-/** Runs on the move's new host. Once a part of the data has arrived, it resets the node's connections with `$1`. */
-const RESET_DURING_MOVE = `node=$(docker inspect -f '{{.State.Pid}}' ${HOST_NODE})
-arrived() { du -skc /var/lib/docker/volumes/${VOLUME}.incoming* 2>/dev/null | tail -1 | cut -f1; }
-until [ "$(arrived)" -gt 2000 ]; do sleep 0.05; done
-until nsenter -t "$node" -n ss -HKtn state established dst "$1" | grep .; do sleep 0.05; done`
+const UNTIL_PART_HAS_ARRIVED = `arrived() {
+  du -skc /var/lib/docker/volumes/${VOLUME}.incoming* 2>/dev/null | tail -1 | cut -f1
+}
+until [ "$(arrived)" -gt 2000 ]; do sleep 0.05; done`
+
+const resetDuringMove = async (to: LabHost): Promise<void> => {
+  await to.exec(['sh', '-c', UNTIL_PART_HAS_ARRIVED])
+  if ((await resetPeerConnections(to)) === 0)
+    throw new Error(`${to.name} had no connection to reset`)
+}
 
 export const MOVE_FAULTS: Fault[] = [
   {
@@ -49,12 +55,9 @@ export const MOVE_FAULTS: Fault[] = [
     name: 'reset-move',
     isInstant: true,
     inject: async (scene) => {
-      const { target, others, serfnode } = scene
+      const { others, serfnode } = scene
       const [caller, to] = others
-      await Promise.all([
-        to.exec(['sh', '-ec', RESET_DURING_MOVE, 'reset', target.address]),
-        serfnode(caller, 'move', 'db', to.name),
-      ])
+      await Promise.all([resetDuringMove(to), serfnode(caller, 'move', 'db', to.name)])
       return () => deleteOldData(scene)
     },
   },
