@@ -7,9 +7,10 @@ import { type Fault, notOnTarget } from './kind.ts'
 const [FILES, BACKUP] = [`/var/lib/docker/volumes/${VOLUME}/_data`, '/var/lib/docker/backup']
 
 // The node is stopped meanwhile, or it would start the database again before its volume is removed.
+// Besides the database and its anchor, the helper of a standby copy may have the volume.
 const REMOVE = `docker stop ${HOST_NODE}
 docker stop ${PROJECT}-db-1
-docker rm -f ${PROJECT}-db-1 serfnode-anchor-${VOLUME}
+while users=$(docker ps -aqf volume=${VOLUME}); [ -n "$users" ]; do docker rm -f $users || sleep 1; done
 mv ${FILES} ${BACKUP}
 mkdir ${FILES}
 docker volume rm ${VOLUME}
