@@ -67,7 +67,8 @@ const copyVolumes = async (
   try {
     await copyLive(context, id, session)
     await untilJobsEnd(context, volumes, signal)
-    updateMove(context, id, { phase: 'stopping' })
+    // The old volume has all that was written before this time, and is dated by it.
+    updateMove(context, id, { phase: 'stopping', at: context.table.now() })
     await context.table.save()
     await untilStopped(context, volumes, signal)
     await session.pass({ isLast: true, onProgress: () => {} })

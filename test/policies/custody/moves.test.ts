@@ -38,6 +38,13 @@ describe('a move', () => {
     assert.deepEqual([sim.having('superseded'), startsOf(sim, 'web').length], [['h1'], 1])
   })
 
+  test('is dated by the stop, since the old volume has all rows until then', async () => {
+    const sim = await movingUntil('copying')
+    const copyingAt = sim.host('h1').table.now()
+    await sim.settle()
+    assert.ok(sim.host('h3').view!.state.custody.handovers[0]!.at > copyingAt)
+  })
+
   test('can be followed at once by a move back', async () => {
     const sim = await movingUntil('done')
     await sim.servesOn('h2')
