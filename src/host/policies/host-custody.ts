@@ -64,7 +64,7 @@ export const createHostCustody = (context: PolicyContext): Custodian => {
     setAside: ({ id }, name) => setAsideVolume(local(), name, id),
     remove: (name) => removeWithHelpers(docker, name),
   }
-  removeUnstartedHelpers(docker, Date.now()).catch((error: unknown) =>
+  removeUnstartedHelpers(docker, table.now()).catch((error: unknown) =>
     log.warn({ error: describeError(error) }, 'could not remove the helpers of an earlier copy'),
   )
   return createCustodian({ self, table, driver, local: () => state.local, now, wake, signal })
