@@ -83,7 +83,10 @@ const sendCopy = async (
   if (!series.copy) await context.table.save()
   const isFinal = findActivity(view, view.self, volumes).isIdle
   const method = findStandbyPolicy(view.state, volumes) ?? DEFAULT_CONSISTENCY
-  const request = toSnapshotRequest(context, series, method, signal)
+  const request = {
+    ...toSnapshotRequest(context, series, method, signal),
+    service: volumes[0]?.service,
+  }
   try {
     const copy = await context.driver.sendCopy({ ...request, to, isForced }, signal)
     updateSeries(context, id, { copy: { ...copy, isFinal }, error: undefined, overrun: undefined })

@@ -35,7 +35,11 @@ export type VolumeDriver = {
   ): Promise<MoveSession>
   /** Adds a copy to the series `id` on `to`. The one before stays until it is whole. */
   sendCopy(
-    request: SnapshotRequest & { to: string; isForced?: boolean | undefined },
+    request: SnapshotRequest & {
+      to: string
+      service?: string | undefined
+      isForced?: boolean | undefined
+    },
     signal: AbortSignal,
   ): Promise<StandbyCopy>
   /** Fills the export volumes of `id`. */

@@ -87,6 +87,35 @@ describe('host rm', () => {
     assert.match(await host.succeed('host rm h1 --yes'), /^gone with h1: shop_data /m)
   })
 
+  for (const [title, abilities, question] of [
+    [
+      'says that a service with a copy will wait',
+      capabilities,
+      /h1 will be removed; .*shop\/db has a copy, and will wait/,
+    ],
+    [
+      'says to promote first beside an older host',
+      [],
+      /db\.1 will start elsewhere with empty volumes; .*first run: serfnode promote shop\/db/,
+    ],
+  ] as const)
+    test(title, async (t) => {
+      const host = await stockLostHost(t, [data], { copies: [{ ...copy, services: ['shop/db'] }] })
+      Object.assign(host.placement, {
+        hosts: [hostView('h1', { state: 'gone' }), hostView('h2', { capabilities: abilities })],
+        replicas: [
+          { project: 'shop', service: 'db', number: 1, host: 'h1', stuck: 'waits for h1' },
+        ],
+      })
+      await host.refuses('host rm h1', question)
+    })
+
+  test('tells replaced data that still has its name from the current data', async (t) => {
+    const handovers = [{ ...transfer, installed: true, kept: [{ host: 'h1', name: 'shop_data' }] }]
+    const host = await stockLostHost(t, [data], { handovers })
+    await host.refuses('host rm h1', /go: shop_data \(its data from before it was replaced\)/)
+  })
+
   test('says which have a copy, and names the copies that the host has itself', async (t) => {
     const host = await stockLostHost(t, [data], {
       copies: [

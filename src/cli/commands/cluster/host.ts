@@ -32,7 +32,7 @@ export const hostLs = defineCommand<{ json?: boolean }>({
 export const hostRm = defineCommand<{ name: string; yes?: boolean }>({
   summary: 'remove a host that will not come back',
   description:
-    'Services whose data is on that host start on another one, with empty volumes. If the machine comes back, it stays out until it is added again. A host that is still up is refused: first run serfnode leave there.',
+    'Services whose data is on that host start on another one, with empty volumes. One that has a copy waits for serfnode promote. If the machine comes back, it stays out until it is added again. A host that is still up is refused: first run serfnode leave there.',
   arguments: [argument('<name>', 'the host')],
   options: [option('-y, --yes', 'do not ask for confirmation')],
   examples: [['serfnode host rm h2', 'after its disk has died']],

@@ -71,7 +71,7 @@ export const snapshotVolumes = async (
 export const sendStandbyCopy = async (
   local: LocalVolumeEngine,
   remote: VolumeEngine,
-  request: CopyRequest & { isForced?: boolean | undefined },
+  request: CopyRequest & { service?: string | undefined; isForced?: boolean | undefined },
   signal: AbortSignal,
 ) => {
   const { volumes, method, isForced } = request
@@ -90,7 +90,7 @@ export const sendStandbyCopy = async (
           const isEmptied = !(await hasFiles(source, stages)) && (await hasFiles(target, copies))
           // A service may empty its volumes, as a queue does. So may an accident.
           if (isEmptied && !(await areWritersHealthy(local, volumes, signal)))
-            throw emptiedError(volumes)
+            throw emptiedError(volumes, request.service)
         }
         // A file that has changed at all is written anew beside its old version.
         const arrivedBytes = await target.size(standbys.map((name) => `${name}/next`))
@@ -150,10 +150,10 @@ const hasFiles = async (workspace: Workspace, folders: readonly string[]): Promi
   return false
 }
 
-const emptiedError = (volumes: readonly string[]): VolumeCopyError => {
+const emptiedError = (volumes: readonly string[], service = 'SERVICE'): VolumeCopyError => {
   const subject = volumes.length > 1 ? 'all volumes are' : `volume ${volumes[0]} is`
   return new VolumeCopyError(
-    `${subject} empty, so the last copy is kept; if that is intended: serfnode volume copy --force SERVICE`,
+    `${subject} empty, so the last copy is kept; if that is intended: serfnode volume copy --force ${service}`,
   )
 }
 
