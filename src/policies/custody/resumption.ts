@@ -1,5 +1,6 @@
 // Repeats a transfer whose connection has broken, or whose other host is away for a moment.
 import { describeError, isRetryable } from '../../lib/errors.ts'
+import { backoffMs } from '../../lib/time.ts'
 import { SchedulerError } from '../../scheduler/desired-state.ts'
 import { hostName } from '../../scheduler/state.ts'
 import { isWorking } from '../../scheduler/view.ts'
@@ -13,8 +14,9 @@ type Resumption = {
   signal: AbortSignal
 }
 
-const FIRST_DELAY_MS = 1_000
-const MAX_DELAY_MS = 30_000
+const BACKOFF = { firstMs: 1_000, maxMs: 30_000 }
+/** The simulation must be repeatable. */
+const NO_JITTER = (): number => 0.5
 const MAX_ABSENCE_MS = 120_000
 
 /** An attempt must keep what the ones before have sent. Its signal aborts when the other host goes away. */
@@ -30,7 +32,7 @@ export const withResumption = async (
     if (count === maxAttempts)
       throw new SchedulerError('conflict', `it was interrupted ${count} times: ${interruption}`)
     onInterrupted?.(interruption)
-    const delayMs = Math.min(MAX_DELAY_MS, FIRST_DELAY_MS * 2 ** (count - 1))
+    const delayMs = backoffMs(count - 1, BACKOFF, NO_JITTER)
     const retryAt = now() + delayMs
     const view = await until(() => now() >= retryAt, {
       what: 'a retry',

@@ -4,7 +4,7 @@ import { posix } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { PRUNE_EXEMPTION } from '../../../drivers/docker/api/volumes.ts'
 import type { Docker, DockerVolume } from '../../../drivers/docker/client.ts'
-import type { ContainerSummary } from '../../../drivers/docker/container-types.ts'
+import type { ContainerInspect, ContainerSummary } from '../../../drivers/docker/container-types.ts'
 import { isDockerError } from '../../../drivers/docker/errors.ts'
 import { SerfnodeError } from '../../../lib/errors.ts'
 import { deadlineSignal, pause } from '../../../lib/time.ts'
@@ -83,15 +83,25 @@ export const listVolumeUsers = async (
       !Labels[LABEL.helper] && Mounts.some(({ Name = '' }) => volumes.includes(Name)),
   )
 
+export const mayWrite = ({ Mounts }: ContainerSummary, volumes: readonly string[]): boolean =>
+  Mounts.some(({ Name = '', RW }) => RW && volumes.includes(Name))
+
 export const listWriters = async (
   docker: Docker,
   volumes: readonly string[],
 ): Promise<ContainerSummary[]> =>
   (await listVolumeUsers(docker, volumes)).filter(
-    (container) =>
-      hasProcess(container) &&
-      container.Mounts.some(({ Name = '', RW }) => RW && volumes.includes(Name)),
+    (container) => hasProcess(container) && mayWrite(container, volumes),
   )
+
+/** The containers that mount one of the volumes for writing, whether or not they run. */
+export const inspectWriters = async (
+  docker: Docker,
+  volumes: readonly string[],
+): Promise<ContainerInspect[]> => {
+  const users = (await listVolumeUsers(docker, volumes)).filter((each) => mayWrite(each, volumes))
+  return Promise.all(users.map(({ Id }) => docker.inspectContainer(Id)))
+}
 
 export const hasProcess = ({ State }: ContainerSummary): boolean =>
   ['running', 'paused', 'restarting'].includes(State)

@@ -4,7 +4,7 @@ import type { Docker } from '../../../drivers/docker/client.ts'
 import type { ContainerSummary } from '../../../drivers/docker/container-types.ts'
 import { removeHelper } from '../../../drivers/docker/helpers/lifecycle.ts'
 import { LABEL } from '../../labels.ts'
-import { hasProcess, VolumeCopyError, type VolumeEngine } from './copy-volumes.ts'
+import { hasProcess, mayWrite, VolumeCopyError, type VolumeEngine } from './copy-volumes.ts'
 
 const listCopyHelpers = (docker: Docker): Promise<ContainerSummary[]> =>
   docker.listContainers({ all: true, labels: [`${LABEL.helper}=copy`] })
@@ -15,9 +15,7 @@ export const endEarlierWriters = async (
   volumes: readonly string[],
 ): Promise<void> => {
   const listWriters = async (): Promise<ContainerSummary[]> =>
-    (await listCopyHelpers(docker)).filter(({ Mounts }) =>
-      Mounts.some(({ Name = '', RW }) => RW && volumes.includes(Name)),
-    )
+    (await listCopyHelpers(docker)).filter((helper) => mayWrite(helper, volumes))
   const earlier = await listWriters()
   if (earlier.length === 0) return
   await Promise.all(earlier.map(({ Id }) => removeHelper(docker, Id)))

@@ -3,7 +3,7 @@
 import { type Consistency, PauseOverrunError } from '../../../spec/service/standby.ts'
 import { formatGoDuration } from '../../../spec/units.ts'
 import { betweenHooks, type HookJournal } from './between-hooks.ts'
-import { listVolumeUsers, VolumeCopyError, type VolumeEngine } from './copy-volumes.ts'
+import { inspectWriters, VolumeCopyError, type VolumeEngine } from './copy-volumes.ts'
 import { startGuard } from './guard.ts'
 import { assertNoWriter } from './move-volumes.ts'
 import type { OwnPauses } from './own-pauses.ts'
@@ -58,14 +58,6 @@ const timed = async (work: () => Promise<void>): Promise<Quiesced> => {
   return { takenAt, pauseMs: Math.round(performance.now() - start) }
 }
 
-/** The containers that mount one of the volumes for writing, whether or not they run. */
-const readWriters = async ({ docker }: VolumeEngine, volumes: readonly string[]) => {
-  const users = (await listVolumeUsers(docker, volumes)).filter(({ Mounts }) =>
-    Mounts.some(({ Name = '', RW }) => RW && volumes.includes(Name)),
-  )
-  return Promise.all(users.map(({ Id }) => docker.inspectContainer(Id)))
-}
-
 const whilePaused = async (
   engine: LocalVolumeEngine,
   { volumes, method }: QuiesceRequest,
@@ -73,7 +65,7 @@ const whilePaused = async (
   signal: AbortSignal,
 ): Promise<Quiesced> => {
   const { docker, pauses } = engine
-  const before = await readWriters(engine, volumes)
+  const before = await inspectWriters(docker, volumes)
   const running = before.filter(({ State }) => State.Status === 'running')
   const ids = running.map(({ Id }) => Id)
   const command = ['/usr/lib/serfnode/volume/unpause-guard', `${method.max_pause / 1000}`, ...ids]
@@ -82,7 +74,7 @@ const whilePaused = async (
   const guard = await startGuard(engine, { purpose: 'unpause', command }, signal)
   const endPauses = running.map(pauses.begin)
   const assertStill = async (): Promise<void> => {
-    const isStill = (await readWriters(engine, volumes)).every(
+    const isStill = (await inspectWriters(docker, volumes)).every(
       ({ Id, State }) =>
         (ids.includes(Id) ? State.Paused : State.Status !== 'running') &&
         before.some((each) => each.Id === Id && each.State.StartedAt === State.StartedAt),
