@@ -50,11 +50,18 @@ export const findSides = async (app: DatabaseApp): Promise<Record<Side, LabHost>
   return { source: app.lab.host(name!), target: app.hosts.find((host) => host.name !== name)! }
 }
 
-/** Why a database that has its volume does not serve. The lab is gone when the failure is read. */
-const describeHost = async (host: LabHost): Promise<string> => {
-  const script = `exec 2>&1; docker exec serfnode-host serfnode ps; docker ps -a
-    for name in shop-pg-1 serfnode-host; do docker logs --tail 20 $name; done`
-  return `--- ${host.name}\n${(await host.tryExec(['sh', '-c', script])).stdout}`
+/** Why a database does not serve. The lab is gone when the failure is read, and CI keeps only its first lines. */
+const describeHosts = async (hosts: readonly LabHost[]): Promise<string> => {
+  const scripts = [
+    "docker ps -a --filter name=shop-pg-1 --format '{{.Status}}'; docker logs --tail 3 shop-pg-1",
+    'docker exec serfnode-host serfnode ps | grep shop/pg.1',
+    'docker exec serfnode-host serfnode ps; docker ps -a; docker logs --tail 40 serfnode-host',
+  ]
+  const run = async (host: LabHost, script: string): Promise<string> =>
+    `${host.name}: ${(await host.tryExec(['sh', '-c', `exec 2>&1; ${script}`])).stdout.trim()}`
+  return (await Promise.all(scripts.flatMap((each) => hosts.map((host) => run(host, each))))).join(
+    '\n',
+  )
 }
 
 /** No move is under way, and exactly one host has the volume and serves all acknowledged rows. */
@@ -84,8 +91,7 @@ export const untilOneServes = async (app: DatabaseApp): Promise<LabHost> => {
   }
   await untilEqual(listVolumes, ['shop_pg'])
   await app.untilWritten('pg').catch(async (cause) => {
-    const hosts = await Promise.all(app.hosts.map(describeHost))
-    throw new Error(`${cause.message}\n${hosts.join('\n')}`, { cause })
+    throw new Error(`${cause.message}\n${await describeHosts(app.hosts)}`, { cause })
   })
   assert.equal((await app.where('pg')).length, 1)
   const { source } = await findSides(app)
