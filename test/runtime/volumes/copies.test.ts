@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
+import { pause } from '../../../src/lib/time.ts'
 import { anchorVolume } from '../../../src/runtime/volumes/anchors/anchor-container.ts'
 import { installVolume } from '../../../src/runtime/volumes/copies/copy-volumes.ts'
 import { openVolumeMove } from '../../../src/runtime/volumes/copies/move-volumes.ts'
@@ -127,6 +128,31 @@ describe('a pause', () => {
       quiesce(engine, db.request({ max_pause: 3_000 }), work, signal),
       /longer than max_pause \(3s\)/,
     )
+  })
+
+  // Docker 20.10 then waits for the frozen process for good, and holds a lock that an unpause needs.
+  test('ends although it has caught an exec that was starting, such as a health check', async (t) => {
+    const db = await startWriter(t, 'true')
+    let isOver = false
+    const repeatExec = async () => {
+      while (!isOver) await engine.docker.exec(db.name, { cmd: ['true'] }).catch(() => pause(10))
+    }
+    const execs = [repeatExec(), repeatExec()]
+    t.after(() => {
+      isOver = true
+    })
+    for (let count = 0; count < 10 && !isOver; count++)
+      await quiesce(engine, db.request({ max_pause: 3_600_000 }), async () => {}, signal).catch(
+        () => {
+          isOver = true
+        },
+      )
+    isOver = true
+    const status = async () => (await engine.docker.inspectContainer(db.name)).State.Status
+    await untilEqual(status, 'running')
+    await Promise.all(execs)
+    assert.equal(await db.write('echo answers'), 'answers')
+    await db.copy()
   })
 
   test('ends when the connection of its node does', async (t) => {

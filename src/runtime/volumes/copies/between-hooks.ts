@@ -6,7 +6,7 @@ import type { CopyHook } from '../../../spec/service/standby.ts'
 import { readOutputTail } from '../../hooks/hook-error.ts'
 import { LABEL } from '../../labels.ts'
 import { listVolumeUsers, listWriters, VolumeCopyError, type VolumeEngine } from './copy-volumes.ts'
-import { startGuard } from './guard.ts'
+import { hasGuard, startGuard } from './guard.ts'
 import { assertNoWriter } from './move-volumes.ts'
 
 /** Keeps on disk that `after` has yet to run. */
@@ -87,8 +87,7 @@ const findHookContainer = async (
     ({ State, Labels }) =>
       State === 'running' && parseReplicaId(Labels[LABEL.replica] ?? '').service === service,
   )?.Id
-  const guards = await docker.listContainers({ labels: [`${LABEL.helper}=hook`] })
-  if (id && guards.some(({ Command }) => Command.includes(id)))
+  if (id && (await hasGuard(docker, 'hook', [id])))
     throw new VolumeCopyError('the hooks of an earlier copy are still running')
   return id
 }

@@ -4,9 +4,9 @@ import { type Consistency, PauseOverrunError } from '../../../spec/service/stand
 import { formatGoDuration } from '../../../spec/units.ts'
 import { betweenHooks, type HookJournal } from './between-hooks.ts'
 import { inspectWriters, VolumeCopyError, type VolumeEngine } from './copy-volumes.ts'
-import { startGuard } from './guard.ts'
 import { assertNoWriter } from './move-volumes.ts'
 import type { OwnPauses } from './own-pauses.ts'
+import { startPauseGuard } from './pause-guard.ts'
 
 /** `socket` is the engine's, as a path on its host. */
 export type LocalVolumeEngine = VolumeEngine & { socket: string; pauses: OwnPauses }
@@ -68,26 +68,24 @@ const whilePaused = async (
   const before = await inspectWriters(docker, volumes)
   const running = before.filter(({ State }) => State.Status === 'running')
   const ids = running.map(({ Id }) => Id)
-  const command = ['/usr/lib/serfnode/volume/unpause-guard', `${method.max_pause / 1000}`, ...ids]
-  // The guard's own time begins later.
-  const overrunAt = performance.now() + method.max_pause
-  const guard = await startGuard(engine, { purpose: 'unpause', command }, signal)
+  const guard = await startPauseGuard(engine, ids, method.max_pause, signal)
   const endPauses = running.map(pauses.begin)
   const assertStill = async (): Promise<void> => {
-    const isStill = (await inspectWriters(docker, volumes)).every(
-      ({ Id, State }) =>
-        (ids.includes(Id) ? State.Paused : State.Status !== 'running') &&
-        before.some((each) => each.Id === Id && each.State.StartedAt === State.StartedAt),
-    )
+    const isStill =
+      !guard.mayHaveThawed() &&
+      (await inspectWriters(docker, volumes)).every(
+        ({ Id, State }) =>
+          (ids.includes(Id) ? State.Paused : State.Status !== 'running') &&
+          before.some((each) => each.Id === Id && each.State.StartedAt === State.StartedAt),
+      )
     if (isStill) return
-    if (performance.now() < overrunAt)
+    if (!guard.isOverrun())
       throw new VolumeCopyError('a container has started or was unpaused during the copy')
     const limit = formatGoDuration(method.max_pause * 1e6)
     throw new PauseOverrunError(
       `the copy took longer than max_pause (${limit}); raise that, or choose another consistency`,
     )
   }
-  let isUnpaused = false
   try {
     return await timed(async () => {
       try {
@@ -95,13 +93,11 @@ const whilePaused = async (
         await work('last')
         await assertStill()
       } finally {
-        const results = await Promise.allSettled(ids.map((id) => docker.unpauseContainer(id)))
-        isUnpaused = results.every(({ status }) => status === 'fulfilled')
+        await guard.unpause()
       }
     })
   } finally {
     for (const end of endPauses) end()
-    if (isUnpaused) await guard.close()
-    else guard.detach()
+    await guard.close()
   }
 }

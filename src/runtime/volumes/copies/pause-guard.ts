@@ -1,0 +1,47 @@
+// Ends a pause: by this node, and through a guard if the node dies, the pause is too long, or the engine hangs.
+import { pollUntil } from '../../../lib/time.ts'
+import { VolumeCopyError, type VolumeEngine } from './copy-volumes.ts'
+import { hasGuard, startGuard } from './guard.ts'
+
+const GUARD_SCRIPT = '/usr/lib/serfnode/volume/unpause-guard'
+/** After this long without an answer to an unpause, the node leaves it to the guard, and the guard thaws. */
+const PATIENCE_MS = 2_000
+const EARLIER_GUARD = { timeoutMs: 30_000, intervalMs: 200 }
+
+export const startPauseGuard = async (
+  engine: VolumeEngine & { socket: string },
+  ids: readonly string[],
+  maxPauseMs: number,
+  signal: AbortSignal,
+) => {
+  const { docker } = engine
+  // The engine would not show that such a guard has thawed this pause.
+  const isAlone = async (): Promise<boolean> => !(await hasGuard(docker, 'unpause', ids))
+  if (!(await pollUntil(isAlone, { ...EARLIER_GUARD, signal })))
+    throw new VolumeCopyError('the pause of an earlier copy is still being ended')
+  // The guard's own time begins later.
+  const overrunAt = performance.now() + maxPauseMs
+  const command = [GUARD_SCRIPT, `${maxPauseMs / 1000}`, `${PATIENCE_MS / 1000}`, ...ids]
+  const binds = ['/sys/fs/cgroup:/cgroup']
+  const guard = await startGuard(engine, { purpose: 'unpause', command, binds }, signal)
+  let isLeftToGuard = false
+  const leaveToGuard = (): void => {
+    isLeftToGuard = true
+    guard.detach()
+  }
+
+  return {
+    isOverrun: (): boolean => performance.now() >= overrunAt,
+    /** The containers may then have run, although the engine reports them as paused. */
+    mayHaveThawed: (): boolean => performance.now() >= overrunAt + PATIENCE_MS,
+    unpause: async (): Promise<void> => {
+      const timer = setTimeout(leaveToGuard, PATIENCE_MS)
+      const results = await Promise.allSettled(ids.map((id) => docker.unpauseContainer(id)))
+      clearTimeout(timer)
+      if (results.some(({ status }) => status === 'rejected')) leaveToGuard()
+    },
+    close: async (): Promise<void> => {
+      if (!isLeftToGuard) await guard.close()
+    },
+  }
+}
