@@ -31,7 +31,7 @@ const assertBalanced = async (host: LabHost, folder: string): Promise<void> => {
 
 export const dataScattered: Scenario = {
   name: 'data-scattered',
-  title: 'moves and standby copies of PostgreSQL under scattered writes',
+  title: 'PostgreSQL under scattered writes',
   run: (context) =>
     withDatabaseApp(context, ['pg'], async (app) => {
       const written = await startPostgres(app, context)
