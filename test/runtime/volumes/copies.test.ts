@@ -2,10 +2,13 @@
 
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
+import { connectDocker } from '../../../src/drivers/docker/client.ts'
 import { pause } from '../../../src/lib/time.ts'
 import { anchorVolume } from '../../../src/runtime/volumes/anchors/anchor-container.ts'
 import { installVolume } from '../../../src/runtime/volumes/copies/copy-volumes.ts'
+import { hasGuard } from '../../../src/runtime/volumes/copies/guard.ts'
 import { openVolumeMove } from '../../../src/runtime/volumes/copies/move-volumes.ts'
+import { startPauseGuard } from '../../../src/runtime/volumes/copies/pause-guard.ts'
 import { quiesce } from '../../../src/runtime/volumes/copies/quiesce.ts'
 import { claimStandbyCopy } from '../../../src/runtime/volumes/copies/standby-copies.ts'
 import { copyName } from '../../../src/spec/service/volume-copies.ts'
@@ -141,18 +144,48 @@ describe('a pause', () => {
     t.after(() => {
       isOver = true
     })
-    for (let count = 0; count < 10 && !isOver; count++)
-      await quiesce(engine, db.request({ max_pause: 3_600_000 }), async () => {}, signal).catch(
-        () => {
-          isOver = true
-        },
-      )
+    const request = db.request({ max_pause: 3_600_000 })
+    // With the deadlines of a node, which are shorter than those of the tests.
+    const node = { ...engine, docker: connectDocker({ socketPath: engine.socket }) }
+    const pauseOnce = () => quiesce(node, request, async () => {}, signal).catch(() => undefined)
+    // A long or failed pause is one that has met the deadlock.
+    for (let count = 0; count < 10; count++) {
+      const { pauseMs = Number.POSITIVE_INFINITY } = (await pauseOnce()) ?? {}
+      if (pauseMs > 2_000) break
+    }
     isOver = true
     const status = async () => (await engine.docker.inspectContainer(db.name)).State.Status
     await untilEqual(status, 'running')
     await Promise.all(execs)
     assert.equal(await db.write('echo answers'), 'answers')
     await db.copy()
+  })
+
+  test('fails the copy if its guard may have thawed it, whatever the engine reports', async (t) => {
+    const db = await startWriter(t, 'true')
+    const inspectContainer = async (id: string) => {
+      const inspect = await engine.docker.inspectContainer(id)
+      return { ...inspect, State: { ...inspect.State, Paused: true } }
+    }
+    const unaware = { ...engine, docker: { ...engine.docker, inspectContainer } }
+    const { Id } = await inspectContainer(db.name)
+    const work = () => untilEqual(() => hasGuard(engine.docker, 'unpause', [Id]), false)
+    await assert.rejects(
+      quiesce(unaware, db.request({ max_pause: 1_000 }), work, signal),
+      /longer than max_pause \(1s\)/,
+    )
+  })
+
+  test('does not begin while the guard of an earlier one runs', async (t) => {
+    const db = await startWriter(t, 'true')
+    const { Id } = await engine.docker.inspectContainer(db.name)
+    const earlier = await startPauseGuard(engine, [Id], 3_600_000, signal)
+    t.after(earlier.close)
+    await docker('pause', db.name)
+    await assert.rejects(
+      quiesce(engine, db.request(), assert.fail, AbortSignal.timeout(1_000)),
+      /the pause of an earlier copy is still being ended/,
+    )
   })
 
   test('ends when the connection of its node does', async (t) => {

@@ -1,12 +1,24 @@
 // Ends a pause: by this node, and through a guard if the node dies, the pause is too long, or the engine hangs.
 import { pollUntil } from '../../../lib/time.ts'
-import { VolumeCopyError, type VolumeEngine } from './copy-volumes.ts'
+import { listWriters, VolumeCopyError, type VolumeEngine } from './copy-volumes.ts'
 import { hasGuard, startGuard } from './guard.ts'
 
 const GUARD_SCRIPT = '/usr/lib/serfnode/volume/unpause-guard'
 /** After this long without an answer to an unpause, the node leaves it to the guard, and the guard thaws. */
 const PATIENCE_MS = 2_000
 const EARLIER_GUARD = { timeoutMs: 30_000, intervalMs: 200 }
+
+/** While such a guard runs, a writer that the engine reports as paused may be thawed. */
+export const awaitEarlierGuards = async (
+  { docker }: VolumeEngine,
+  volumes: readonly string[],
+  signal: AbortSignal,
+): Promise<void> => {
+  const ids = (await listWriters(docker, volumes)).map(({ Id }) => Id)
+  const haveEnded = async (): Promise<boolean> => !(await hasGuard(docker, 'unpause', ids))
+  if (!(await pollUntil(haveEnded, { ...EARLIER_GUARD, signal })))
+    throw new VolumeCopyError('the pause of an earlier copy is still being ended')
+}
 
 export const startPauseGuard = async (
   engine: VolumeEngine & { socket: string },
@@ -15,10 +27,6 @@ export const startPauseGuard = async (
   signal: AbortSignal,
 ) => {
   const { docker } = engine
-  // The engine would not show that such a guard has thawed this pause.
-  const isAlone = async (): Promise<boolean> => !(await hasGuard(docker, 'unpause', ids))
-  if (!(await pollUntil(isAlone, { ...EARLIER_GUARD, signal })))
-    throw new VolumeCopyError('the pause of an earlier copy is still being ended')
   // The guard's own time begins later.
   const overrunAt = performance.now() + maxPauseMs
   const command = [GUARD_SCRIPT, `${maxPauseMs / 1000}`, `${PATIENCE_MS / 1000}`, ...ids]

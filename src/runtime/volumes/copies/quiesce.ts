@@ -6,7 +6,7 @@ import { betweenHooks, type HookJournal } from './between-hooks.ts'
 import { inspectWriters, VolumeCopyError, type VolumeEngine } from './copy-volumes.ts'
 import { assertNoWriter } from './move-volumes.ts'
 import type { OwnPauses } from './own-pauses.ts'
-import { startPauseGuard } from './pause-guard.ts'
+import { awaitEarlierGuards, startPauseGuard } from './pause-guard.ts'
 
 /** `socket` is the engine's, as a path on its host. */
 export type LocalVolumeEngine = VolumeEngine & { socket: string; pauses: OwnPauses }
@@ -65,6 +65,7 @@ const whilePaused = async (
   signal: AbortSignal,
 ): Promise<Quiesced> => {
   const { docker, pauses } = engine
+  await awaitEarlierGuards(engine, volumes, signal)
   const before = await inspectWriters(docker, volumes)
   const running = before.filter(({ State }) => State.Status === 'running')
   const ids = running.map(({ Id }) => Id)
