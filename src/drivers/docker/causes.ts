@@ -19,6 +19,7 @@ const CAUSES = {
   'sysctl-refused': /sysctl|tcp_mtu_probing/i,
   'already-connected': /already exists in network|is already connected/,
   'not-connected': /is not connected/,
+  'subnet-in-use': /networks have overlapping IPv[46]/,
   'network-in-use': /active endpoints/,
 
   'no-such-image': /No such image|pull access denied|repository does not exist|manifest.* unknown/i,

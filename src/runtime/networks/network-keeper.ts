@@ -1,6 +1,7 @@
 // Keeps this host's Docker networks as `planNetworks` decides. Each step runs in the background, so
 // that it overlaps the work on containers.
 
+import { hasCause } from '../../drivers/docker/causes.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
 import { wakeOnDockerEvent } from '../../drivers/docker/wake-on-event.ts'
@@ -158,11 +159,17 @@ const usesNetworks = (assignments: HostAssignments): boolean =>
 const stepKey = (step: NetworkStep): string =>
   step.type === 'create' ? `${step.name} ${step.desired.configHash}` : step.id
 
-const explainCreate = (error: unknown, desired: DesiredNetwork, engine: EngineNetworks): string => {
+export const explainCreate = (
+  error: unknown,
+  desired: DesiredNetwork,
+  engine: EngineNetworks,
+): string => {
   const reason = describeError(error)
   if (!isDockerError(error) || error.facts['status'] === undefined) return reason
   const other = engine.networks.find((network) => sharesAddresses(network, desired))
-  return other
-    ? `${reason}; the network ${other.Name} has these addresses: remove it, or choose another subnet under ipam`
+  if (other)
+    return `${reason}; the network ${other.Name} has these addresses: remove it, or choose another subnet under ipam`
+  return hasCause(error, 'subnet-in-use')
+    ? `Docker holds the subnet of ${desired.name} for a network that it does not list, as after a power cut while it created one; choose other addresses with x-serfnode.subnet_pool or ipam, and run serfnode up`
     : `${reason}; check the network's driver, driver_opts and ipam in the Compose file`
 }

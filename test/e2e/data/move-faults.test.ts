@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { untilMatch } from '../../support/eventually.ts'
 import { signalCommand, spawnCommand } from '../../support/lab/command.ts'
-import { type DatabaseApp, openDatabaseApp } from '../../support/lab/database-app.ts'
+import { bash, type DatabaseApp, openDatabaseApp } from '../../support/lab/database-app.ts'
 import { noLab } from '../../support/lab/requirements.ts'
 import { run } from '../../support/lab/shop.ts'
 import { findSides, MOVE_STEPS, untilOneServes, untilStep } from './steps.ts'
@@ -15,6 +15,10 @@ describe('a move leaves one complete database', { skip: noLab() }, () => {
   before(async () => {
     app = await openDatabaseApp(2, ['pg'])
     await app.start()
+    // This keeps the project's network on both hosts. Otherwise the target creates it at the installation, and
+    // Docker loses a subnet for good if the power is cut just then: see docs/reference/engines.md.
+    const resident = { ...bash('sleep infinity'), deploy: { mode: 'global' } }
+    await app.deploy(app.lab.host('h1'), { services: { resident } })
   })
   after(() => app?.lab.close())
 
