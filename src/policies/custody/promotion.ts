@@ -89,7 +89,7 @@ const checkCurrentHost = (
 
 type CurrentData = Pick<Handover, 'from' | 'volumes'>
 
-const findMove = ({ custody }: ClusterState, { from, volumes }: CurrentData) =>
+export const findMove = ({ custody }: ClusterState, { from, volumes }: CurrentData) =>
   custody.hosts
     .get(from)
     ?.moves.find((each) => isUnfinished(each) && overlap(each.volumes, volumes))

@@ -167,3 +167,15 @@ describe('an import before the first up', () => {
     await assertRestored(sim, names)
   })
 })
+
+for (const host of ['h1', 'h3'])
+  test(`an import on ${host} is refused while the volume is being moved`, async () => {
+    const sim = await simulateCustody({ db: withData() })
+    sim.move('h1', 'h2')
+    await sim.run(500)
+    const refused = assert.rejects(importSet(sim, host, ['data']), /it is being moved/)
+    await sim.run(30_000)
+    await refused
+    await sim.servesOn('h2')
+    assert.equal(listHandovers(sim).length, 1)
+  })

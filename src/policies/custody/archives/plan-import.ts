@@ -25,7 +25,7 @@ import type { SetVolume } from '../../../spec/service/volume-sets.ts'
 import { listVolumes } from '../../../views/diagnosis/custody-notes.ts'
 import { checkMovable, checkTarget } from '../check-target.ts'
 import { overlap } from '../plan-standby.ts'
-import { chooseGeneration } from '../promotion.ts'
+import { chooseGeneration, findMove } from '../promotion.ts'
 import { findCurrentHost } from './volume-sets.ts'
 
 export type SetImport = {
@@ -60,6 +60,7 @@ export const planImport = (view: ClusterView, request: SetImport, clock: number)
   )
   const obstacle =
     checkRivals(view, given, request) ??
+    checkMove(view, from, [...given, ...others]) ??
     checkHost(view, services, holder, request) ??
     checkOthers(view, others, from, request)
   if (obstacle)
@@ -115,6 +116,16 @@ const checkRivals = (
     .get(self)
     ?.promotions?.some((each) => each.id !== id && overlap(each.volumes, volumes))
     ? 'it is already being replaced; see: serfnode ps'
+    : undefined
+
+/** The move would end in the same generation, and win. */
+const checkMove = (
+  { state, liveness }: ClusterView,
+  from: string,
+  volumes: readonly DataVolume[],
+): string | undefined =>
+  !isDown(liveness.get(from)) && findMove(state, { from, volumes })
+    ? 'it is being moved; repeat this afterwards, or first give that up with serfnode move --cancel'
     : undefined
 
 const checkHost = (
