@@ -29,6 +29,7 @@ import {
   withRecordedVolumes,
 } from '../volumes/project-volumes.ts'
 import { assertDeletable, describeAbsentHosts } from './absent-hosts.ts'
+import { needsLastCopy } from './last-copies.ts'
 import { awaitNetworkRemoval, listClusterNetworks } from './project-networks.ts'
 import { type ImageRemoval, removeImages, selectImages } from './remove-images.ts'
 import { removeServices } from './remove-services.ts'
@@ -75,12 +76,11 @@ export const downProject = async (
   if (host) {
     const progress = createProgress(context.err)
     await removeServices(name, names, { host, progress, context, timeoutS: flags.timeout })
-    const isRemoved = ([project, service]: readonly [string, string]): boolean =>
-      project === name && (names?.includes(service) ?? true)
-    if (placement && !volumes)
+    const removal = { project: name, services: names, deleted: volumes }
+    if (placement)
       await takeLastCopies(
         { local: host, placement },
-        ({ services }) => services.map(splitServiceKey).some(isRemoved),
+        (copy) => needsLastCopy(copy, placement, removal),
         context,
       )
   }
