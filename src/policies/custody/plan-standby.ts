@@ -22,6 +22,7 @@ import { type ClusterView, isWorking } from '../../scheduler/view.ts'
 import { isLost } from '../../scheduler/volumes/lost-volumes.ts'
 import type { StandbyPolicy } from '../../spec/service/standby.ts'
 import { checkMovable, chooseTarget, mayKeepCopy } from './check-target.ts'
+import { trackFailing } from './suspect-data.ts'
 
 /** Until the host of a new copy has listed its volumes. */
 const LISTING_DELAY_MS = 10_000
@@ -65,10 +66,11 @@ export const planSeries = (
     }
     const { id, at } =
       isSame && latest.to === undefined ? latest : { id: origin.newId(), at: origin.clock }
-    const next = { id, at, volumes, generation: currentGeneration(view.state, volumes), ...choice }
+    const generation = currentGeneration(view.state, volumes)
+    const next = { id, at, volumes, generation, failing: latest?.failing, ...choice }
     planned = [...planned.filter((series) => series !== latest || series.to !== undefined), next]
   }
-  return planned
+  return planned.map((series) => ({ ...series, failing: trackFailing(view, series) }))
 }
 
 /** Forgets a copy that has vanished, and that one is final once a service has run again. */

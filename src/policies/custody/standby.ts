@@ -2,7 +2,6 @@
 
 import { findActivity } from '../../scheduler/custody/activity.ts'
 import { findStandbyPolicy } from '../../scheduler/custody/data-unit.ts'
-import { usesVolume } from '../../scheduler/custody/handovers.ts'
 import { hasHeardFrom } from '../../scheduler/custody/holds.ts'
 import {
   type DataVolume,
@@ -22,6 +21,7 @@ import { type CustodyContext, untilJobsEnd, untilStopped } from './custody-conte
 import { createHookJournal } from './owed-hooks.ts'
 import { findCopyDelay, listSuccessors, overlap } from './plan-standby.ts'
 import { withResumption } from './resumption.ts'
+import { findSuspicion } from './suspect-data.ts'
 import type { SnapshotRequest } from './volume-driver.ts'
 import type { createVolumeTasks } from './volume-tasks.ts'
 
@@ -89,7 +89,12 @@ const sendCopy = async (
   }
   try {
     const copy = await context.driver.sendCopy({ ...request, to, isForced }, signal)
-    updateSeries(context, id, { copy: { ...copy, isFinal }, error: undefined, overrun: undefined })
+    updateSeries(context, id, {
+      copy: { ...copy, isFinal },
+      error: undefined,
+      overrun: undefined,
+      ...(isForced && { failing: undefined }),
+    })
   } catch (error) {
     if (error instanceof PauseOverrunError && !signal.aborted) {
       const [at, count] = [context.table.now(), (series.overrun?.count ?? 0) + 1]
@@ -121,22 +126,6 @@ const findCopyObstacle = (
     : `${hostName(view.state, series.to)} does not answer`
 }
 
-/** A database that is being initialized, or cannot open its files, must not replace a good copy. */
-const findUnreadyUser = (
-  { slots }: ClusterView,
-  { volumes }: StandbySeries,
-): string | undefined => {
-  const users = slots.filter(
-    (slot) =>
-      !slot.run && slot.service.spec.standby && volumes.some((volume) => usesVolume(slot, volume)),
-  )
-  const unready = users.find(({ owner }) => {
-    const { serves, status } = owner?.claim.report ?? {}
-    return serves !== 'ready' && !['done', 'stopped', 'paused'].includes(status?.state ?? '')
-  })
-  return unready && `${unready.serviceKey} is not ready`
-}
-
 /** Begins the next copy of the series if it is due. Returns when to ask again. */
 export const offerCopy = (
   context: CustodyContext,
@@ -152,7 +141,7 @@ export const offerCopy = (
   const onError = (error: string): void => updateSeries(context, id, { error })
   const findObstacle = (next: ClusterView) => findCopyObstacle(context, next, id)
   const obstacle =
-    findObstacle(view) ?? (tasks.isActive(id) ? undefined : findUnreadyUser(view, series))
+    findObstacle(view) ?? (tasks.isActive(id) ? undefined : findSuspicion(view, series))
   if (obstacle) {
     onError(obstacle)
     return Number.POSITIVE_INFINITY
@@ -183,12 +172,13 @@ export const copyOnRequest = async (
     // The stop that this request follows has usually begun a copy already.
     const { takenAt = 0, isFinal } = series.copy ?? {}
     if (isFinal && takenAt !== previous?.takenAt && takenAt >= requestedAt) return
-    const unready = !isForced && findUnreadyUser(current, series)
-    if (unready)
-      throw new SchedulerError(
-        'conflict',
-        `${unready}, and its data may be broken; to copy it anyway: serfnode volume copy --force ${volumes[0]?.service}`,
-      )
+    const suspicion = !isForced && findSuspicion(current, series)
+    if (suspicion) {
+      const advice = findStandbyPolicy(current.state, volumes)
+        ? `to copy it anyway: serfnode volume copy --force ${volumes[0]?.service}`
+        : 'it is copied again once it is up and ready'
+      throw new SchedulerError('conflict', `${suspicion}, and its data may be broken; ${advice}`)
+    }
     const resumption = { to: series.to ?? '', maxAttempts: MAX_ATTEMPTS, signal }
     await withResumption(context, resumption, (stop) =>
       sendCopy(context, current, series, options, stop),

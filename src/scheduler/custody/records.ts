@@ -113,6 +113,8 @@ const StandbySeriesSchema = v.object({
   overrun: v.optional(
     v.object({ at: UnixTimeSchema, count: IntegerSchema, maxPause: FiniteNumberSchema }),
   ),
+  /** A service was failing when it last ran, so its data must not replace the copy unasked. */
+  failing: v.optional(v.object({ service: v.string(), isCrashLoop: v.boolean() })),
   /** A volume was lost, so one of its name must not overwrite the copy. */
   isEnded: v.optional(v.boolean()),
 })

@@ -141,3 +141,55 @@ describe('a copy that has vanished', () => {
     await sim.until(() => !copyOf(sim), 12_000)
   })
 })
+
+describe('the data of a service that was failing', () => {
+  const DAMAGE = 1n << 9_000n
+  const damage = async (status: Parameters<typeof reportStatus>[2]) => {
+    const sim = await simulateCustody({ db })
+    const observers = sim.hosts.map(({ engine }) => engine.observe)
+    reportStatus(sim, 'db/1', status)
+    await sim.run(1_000)
+    sim.disk('h1').get('data')!.rows |= DAMAGE
+    const recover = async () => {
+      for (const [index, host] of sim.hosts.entries()) {
+        host.engine.observe = observers[index]!
+        host.wakeAt = 0
+      }
+      await sim.run(5_000)
+    }
+    return { sim, recover }
+  }
+
+  for (const status of [CRASH_LOOP, { state: 'failed' as const }])
+    test(`does not replace the copy after down, from the state ${status.state}`, async () => {
+      const { sim } = await damage(status)
+      await takeDown(sim)
+      assert.match(`${await copyNow(sim)}`, /shop\/db was failing when it last ran.*once it is up/)
+      assert.ok(!hasAllRows(sim))
+    })
+
+  test('replaces the copy after a stop in a crash loop only by force', async () => {
+    const { sim, recover } = await damage(CRASH_LOOP)
+    await stopContainer(sim)
+    await recover()
+    assert.match(`${await copyNow(sim)}`, /was failing when it last ran.*volume copy --force/)
+    assert.ok(!hasAllRows(sim))
+    assert.equal(await copyNow(sim, 'h1', true), undefined)
+    assert.ok(hasAllRows(sim))
+  })
+
+  test('is copied after a stop that only looked like a failure at first', async () => {
+    const { sim, recover } = await damage({ state: 'failed' })
+    await stopContainer(sim)
+    await recover()
+    assert.ok(copyOf(sim)?.isFinal && hasAllRows(sim))
+  })
+
+  test('is copied again once the service has been ready', async () => {
+    const { sim, recover } = await damage(CRASH_LOOP)
+    await recover()
+    await takeDown(sim)
+    assert.equal(await copyNow(sim), undefined)
+    assert.ok(hasAllRows(sim))
+  })
+})
