@@ -23,8 +23,6 @@ test('the guard of a pause outlasts an engine that hangs, and thaws no other con
   }
   let [unansweredAfterThaw, isPaused] = [12, true]
   const engine = createServer(({ method }, response) => {
-    // The kernel ends the line.
-    if (!isFrozen(ID) && unansweredAfterThaw > 1) writeFileSync(freezer(ID), '0\n')
     if (unansweredAfterThaw > 0) {
       if (!isFrozen(ID)) unansweredAfterThaw--
     } else if (method === 'GET') response.end(JSON.stringify({ State: { Paused: isPaused } }))

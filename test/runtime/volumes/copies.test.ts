@@ -135,7 +135,8 @@ describe('a pause', () => {
 
   // Docker 20.10 then waits for the frozen process for good, and holds a lock that an unpause needs.
   test('ends although it has caught an exec that was starting, such as a health check', async (t) => {
-    const db = await startWriter(t, 'true')
+    // A process that is in a vfork escapes the first attempt to freeze it.
+    const db = await startWriter(t, "sh -c 'while /bin/true; do :; done' >/dev/null 2>&1 &")
     let isOver = false
     const repeatExec = async () => {
       while (!isOver) await engine.docker.exec(db.name, { cmd: ['true'] }).catch(() => pause(10))
