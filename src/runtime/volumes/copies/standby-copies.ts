@@ -85,13 +85,13 @@ export const sendStandbyCopy = async (
       const takenAt = Math.max(staged.takenAt, (previous ?? 0) + 1)
       let sentBytes = 0
       try {
-        const copies = previous && !isForced ? standbys.map((name) => `${name}/${previous}`) : []
-        // A service may empty its volumes, as a queue does. So may an accident.
-        if (
-          (await wouldEmpty([source, stages], [target, copies])) &&
-          !(await areWritersHealthy(local, volumes, signal))
-        )
-          throw emptiedError(volumes, request.service)
+        if (previous && !isForced) {
+          const copies = standbys.map((name) => `${name}/${previous}`)
+          const isEmptied = !(await hasFiles(source, stages)) && (await hasFiles(target, copies))
+          // A service may empty its volumes, as a queue does. So may an accident.
+          if (isEmptied && !(await areWritersHealthy(local, volumes, signal)))
+            throw emptiedError(volumes, request.service)
+        }
         // A file that has changed at all is written anew beside its old version.
         const arrivedBytes = await target.size(standbys.map((name) => `${name}/next`))
         await target.assertRoom(standbys[0] ?? '', bytes - arrivedBytes)
@@ -144,13 +144,7 @@ const prepareNextCopy = async (
   return latest
 }
 
-type Folders = readonly [workspace: Workspace, paths: readonly string[]]
-
-/** Whether a copy without files would replace one that has some. */
-const wouldEmpty = async (stages: Folders, copies: Folders): Promise<boolean> =>
-  copies[1].length > 0 && !(await hasFiles(stages)) && (await hasFiles(copies))
-
-const hasFiles = async ([workspace, folders]: Folders): Promise<boolean> => {
+const hasFiles = async (workspace: Workspace, folders: readonly string[]): Promise<boolean> => {
   for (const folder of folders)
     if (await workspace.run('has-files', volumePath(folder))) return true
   return false

@@ -4,7 +4,7 @@
 import type { ContainerInspect } from '../../../drivers/docker/container-types.ts'
 import { readHealthCheck } from '../../health/health-check.ts'
 import { parseEngineTime } from '../../observed-container.ts'
-import { inspectWriters, VolumeCopyError, type VolumeEngine } from './copy-volumes.ts'
+import { listWriters, VolumeCopyError, type VolumeEngine } from './copy-volumes.ts'
 
 /** The engine has not run the check for an interval, or is counting its failures. `now` is in Unix ms. */
 export const isCheckDue = ({ Config, State }: ContainerInspect, now: number): boolean => {
@@ -16,8 +16,10 @@ export const isCheckDue = ({ Config, State }: ContainerInspect, now: number): bo
   return FailingStreak < check.retries && (FailingStreak > 0 || isOverdue)
 }
 
-const inspectRunningWriters = async ({ docker }: VolumeEngine, volumes: readonly string[]) =>
-  (await inspectWriters(docker, volumes)).filter(({ State }) => State.Status === 'running')
+const inspectRunningWriters = async ({ docker }: VolumeEngine, volumes: readonly string[]) => {
+  const running = (await listWriters(docker, volumes)).filter(({ State }) => State === 'running')
+  return Promise.all(running.map(({ Id }) => docker.inspectContainer(Id)))
+}
 
 const passesCheck = async (
   { docker }: VolumeEngine,
