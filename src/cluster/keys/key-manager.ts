@@ -57,7 +57,7 @@ export const createKeyManager = (options: KeyManagerOptions) => {
   const { secret, log, signal } = options
   const commands = createKeyCommands(options.serf, secret)
   const wake = createWaker()
-  const { refresh, addCandidates, save, keyring } = createKeyringTracker(options)
+  const { refresh, addCandidates, save, adopt, keyring } = createKeyringTracker(options)
   const serialize = createSerialQueue()
   let peersAsked = 0
   let rounds = 0
@@ -81,9 +81,12 @@ export const createKeyManager = (options: KeyManagerOptions) => {
 
   const advance = async (epoch: number, others: readonly number[] = []): Promise<void> => {
     for (const keyEpoch of new Set([...others, epoch])) await commands.install(keyEpoch)
+    const held = [...keyring().epochs, ...others, epoch]
     // Save before switching, so that a node that dies in between can still rejoin its cluster.
-    await save(toKeyEpochs(keyring().epoch, [...keyring().epochs, ...others, epoch]))
+    await save(toKeyEpochs(keyring().epoch, held))
     await commands.use(epoch)
+    // Serf empties its keyring file for each key command, and the oldest node may just be sending one.
+    await adopt(toKeyEpochs(epoch, held))
     await refresh()
   }
 

@@ -53,6 +53,12 @@ export const createKeyringTracker = (options: KeyringTrackerOptions) => {
   return {
     keyring: (): KeyEpochs => keyring,
     save,
+    /** Takes and saves key epochs that Serf has confirmed, without reading its keys. */
+    adopt: async (epochs: KeyEpochs): Promise<void> => {
+      keyring = epochs
+      identifiedInput = ''
+      await save(epochs)
+    },
     /** Sets further key epochs, however distant, that `refresh` tries when it identifies keys. */
     addCandidates: (epochs: readonly number[]): void => {
       candidates = epochs

@@ -36,6 +36,16 @@ describe('the gossip keys of a cluster', () => {
     await eventually(() => assert.deepEqual(savedEpochs.at(-1), { epoch: 1, epochs: [1] }))
   })
 
+  test('are reported and saved as rotated although Serf is just rewriting its keyring file', async () => {
+    const serfs = fakeSerfs({ a: keyringAt(0), b: keyringAt(0) })
+    const { keys, savedEpochs } = createTestKeyManager(serfs, stop.signal, {
+      readKeys: async () => (serfs.done.includes('use 1') ? undefined : keyringAt(0)),
+    })
+    const { epoch, epochs } = await keys.rotate(stop.signal)
+    assert.deepEqual({ epoch, epochs }, { epoch: 1, epochs: [0, 1] })
+    assert.deepEqual(savedEpochs.at(-1), { epoch: 1, epochs: [0, 1] })
+  })
+
   test('include old keys while a member is absent, with a warning that names it', async () => {
     const serfs = fakeSerfs({ a: keyringAt(1, [0]), b: keyringAt(1, [0]) })
     let absent = [DB]
