@@ -1,6 +1,6 @@
 import type { InferReadonly } from '../lib/described-schemas.ts'
 import { splitServiceKey } from '../lib/replica-key.ts'
-import { isOrphaned } from '../scheduler/custody/orphaned-volumes.ts'
+import { findSubstituteHost, isOrphaned } from '../scheduler/custody/orphaned-volumes.ts'
 import type { ClusterState } from '../scheduler/state.ts'
 import type { PlacementSchema } from './schema/placement.ts'
 
@@ -10,7 +10,17 @@ export type VolumeView = NonNullable<InferReadonly<typeof PlacementSchema>['volu
 export const toVolumeViews = (cluster: ClusterState): VolumeView[] =>
   [...cluster.volumes.values()]
     .filter((volume) => cluster.hosts.has(volume.host) || isOrphaned(cluster, volume))
-    .map(({ name, host, state, service: serviceKey, anonymous }) => {
-      const [project, service] = splitServiceKey(serviceKey)
-      return { name, host, state, project, service, ...(anonymous && { number: anonymous.number }) }
+    .map((volume) => {
+      const { name, host, state, anonymous } = volume
+      const [project, service] = splitServiceKey(volume.service)
+      const substitute = findSubstituteHost(cluster, volume)
+      return {
+        name,
+        host,
+        state,
+        project,
+        service,
+        ...(anonymous && { number: anonymous.number }),
+        ...(substitute && { substitute_host: substitute }),
+      }
     })

@@ -13,7 +13,7 @@ import { forgetVolumes } from './forget-volumes.ts'
 /** The length to which `ps` abbreviates the name of an anonymous volume. */
 const MIN_PREFIX_LENGTH = 12
 
-/** Lets the replicas that wait for a lost volume start with an empty one. */
+/** Lets the replicas that wait for a lost volume start without it. */
 export const forgetLostVolume = async (
   name: string,
   consent: Consent,
@@ -34,8 +34,7 @@ export const forgetLostVolume = async (
           : 'see what the replicas wait for with: serfnode ps',
     })
   }
-  const consequence = describeConsequence(name, lost, placement)
-  await consent(consequence)
+  await consent(describeForgetting(name, lost, placement))
   await forgetVolumes(host, isSelected)
 }
 
@@ -43,7 +42,8 @@ const hasName = ({ name, number }: VolumeView, text: string): boolean =>
   name === text ||
   (number !== undefined && text.length >= MIN_PREFIX_LENGTH && name.startsWith(text))
 
-const describeConsequence = (
+/** The question of `volume forget`. */
+export const describeForgetting = (
   name: string,
   lost: readonly VolumeView[],
   placement: PlacementView,
@@ -56,5 +56,7 @@ const describeConsequence = (
   const alternative = copy
     ? `; it has the copy ${describeCopy(copy, placement)}; to start on that instead: serfnode promote ${copy.services[0] ?? [...services][0]}`
     : ''
-  return `${[...services].join(', ')} will start with an empty volume in place of ${name}, which was on ${names.join(', ')}${alternative}`
+  const other = lost.find((each) => each.substitute_host)?.substitute_host
+  const substitute = other ? `the volume on ${nameOfHost(placement, other)}` : 'an empty volume'
+  return `${[...services].join(', ')} will start with ${substitute} in place of ${name}, which was on ${names.join(', ')}${alternative}`
 }

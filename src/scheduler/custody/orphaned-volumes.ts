@@ -7,7 +7,7 @@ import { listCompleteCopies } from './stored-copies.ts'
 
 /** Whether its record is to stay when its host is removed. */
 export const outlivesHost = (state: ClusterState, volume: VolumeRecord): boolean =>
-  hasCopyElsewhere(state, volume) && !isReplaced(state, volume) && !isOnRejoinedHost(state, volume)
+  hasCopyElsewhere(state, volume) && !isReplaced(state, volume)
 
 /** It has outlived its host, and nothing has taken its place or is about to. */
 export const isOrphaned = (state: ClusterState, volume: VolumeRecord): boolean =>
@@ -41,12 +41,15 @@ const hasCopyElsewhere = (state: ClusterState, volume: VolumeRecord): boolean =>
   listCompleteCopies(state, volume.name).some(({ to }) => to !== volume.host) ||
   listNamesakes(state, volume).some(({ name, host }) => findOpenHandover(state, name, host))
 
-/** The machine has joined again with a new id, and still has the volume itself. */
-const isOnRejoinedHost = ({ hosts }: ClusterState, volume: VolumeRecord): boolean => {
-  const { name, host, service, anonymous } = volume
+/**
+ * For the volume of a removed host: the id of a host that has one of the same name, such as the same
+ * machine with a new id. Nothing tells how old that data is, so only a user may prefer it to a copy.
+ */
+export const findSubstituteHost = (
+  { hosts }: ClusterState,
+  { name, host, service, anonymous }: VolumeRecord,
+): string | undefined => {
+  if (hosts.has(host)) return undefined
   const dataKey = anonymous ? toReplicaKey(service, anonymous.number) : name
-  return [...hosts].some(
-    ([id, each]) =>
-      id !== host && each.name === hosts.get(host)?.name && each.data.includes(dataKey),
-  )
+  return [...hosts].find(([, { data }]) => data.includes(dataKey))?.[0]
 }

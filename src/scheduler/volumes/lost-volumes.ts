@@ -4,7 +4,7 @@ import { toReplicaKey } from '../../lib/replica-key.ts'
 import type { ServiceAssignment } from '../../runtime/replicas/assignments.ts'
 import type { ServiceSpec } from '../../spec/service/service-spec.ts'
 import { findHolder } from '../custody/handovers.ts'
-import { isOrphaned } from '../custody/orphaned-volumes.ts'
+import { findSubstituteHost, isOrphaned } from '../custody/orphaned-volumes.ts'
 import { listCompleteCopies } from '../custody/stored-copies.ts'
 import { isDown, type LivenessMap } from '../liveness.ts'
 import type { Slot } from '../slots.ts'
@@ -56,7 +56,8 @@ export const explainLostVolumes = (
   if (orphans) return orphans
   const stranded = blocked && volumes.find(({ host }) => hasRejoined(host, state, liveness))
   if (!stranded) return blocked && explainDeparture(volumes, state, liveness)
-  return `${describeVolume(stranded)} was on ${hostName(state, stranded.host)}, which has joined again as a new host; restore it there if it is gone, or accept an empty one, and then run: serfnode host rm ${stranded.host}`
+  const promotion = adviseCopy(stranded, state)
+  return `${describeVolume(stranded)} was on ${hostName(state, stranded.host)}, which has joined again as a new host; ${promotion ? `${promotion}; or ` : ''}restore it there if it is gone, or accept an empty one, and then run: serfnode host rm ${stranded.host}`
 }
 
 const explainDeparture = (
@@ -80,9 +81,8 @@ export const describeLoss = (volume: VolumeRecord, state: ClusterState): string 
   const [loss, restore] = state.hosts.has(volume.host)
     ? [`is gone from ${host}`, 'restore it there and run serfnode up']
     : ['was on a removed host', 'import a backup']
-  const [namesake] = [...state.hosts.values()].filter(({ data }) => data.includes(volume.name))
-  const substitute =
-    namesake && !state.hosts.has(volume.host) ? `the one on ${namesake.name}` : 'an empty one'
+  const other = findSubstituteHost(state, volume)
+  const substitute = other ? `the one on ${hostName(state, other)}` : 'an empty one'
   const promotion = adviseCopy(volume, state)
   return `${subject} ${loss}; ${promotion ? `${promotion}; or ` : ''}${restore}, or accept ${substitute}: serfnode volume forget ${shortName(volume)}`
 }

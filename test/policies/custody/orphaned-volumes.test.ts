@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
+import { describeForgetting } from '../../../src/operations/volumes/forget-lost-volume.ts'
 import { updateHostSpec } from '../../../src/scheduler/host-spec.ts'
 import { placeOneOff } from '../../../src/scheduler/place-one-off.ts'
 import { forgetVolumes } from '../../../src/scheduler/volumes/volume-edits.ts'
@@ -119,13 +120,48 @@ describe('after the host of its data is removed, a service', () => {
     await remove(sim)
     assert.deepEqual([sim.where('db'), recordedHosts(sim)], [['h2'], ['h2']])
   })
+})
 
-  test('starts on its own volume if the machine has joined again with a new id', async () => {
-    const sim = await simulateCustody({ db })
+describe('if the machine has joined again with a new id and a volume of that name, a service', () => {
+  const OLD_ROWS = 1n
+  const rejoin = async (spec: typeof db): Promise<CustodySimulation> => {
+    const sim = await simulateCustody({ db: spec })
     Object.assign(sim.host('h1'), { name: 'h3', wakeAt: 0 })
-    await sim.run(1_000)
-    sim.host('h1').kill()
-    sim.disk('h3').put('data', sim.disk('h1').get('data'))
+    await sim.run(30_000)
+    sim.disk('h3').put('data', { rows: OLD_ROWS })
+    await lose(sim, 'h1')
+    return sim
+  }
+
+  test('waits for the choice of its copy, since that volume may be from an old snapshot', async () => {
+    const sim = await rejoin(db)
+    assertWaits(
+      sim,
+      /joined again as a new host; use its copy on h2: serfnode promote shop\/db; or /,
+    )
+    await remove(sim)
+    assertWaits(sim, /serfnode promote shop\/db;.*accept the one on h3: serfnode volume forget/)
+    await promoteDb(sim)
+    await sim.servesOn('h2')
+  })
+
+  test('starts on that volume once the user has accepted it', async () => {
+    const sim = await rejoin(db)
+    await remove(sim)
+    const placement = placementOf(sim)
+    assert.match(
+      describeForgetting('data', placement.volumes ?? [], placement),
+      /shop\/db will start with the volume on h3 in place of data.*serfnode promote shop\/db/,
+    )
+    sim.ledger.acknowledged.clear()
+    sim.on('h3', (table, view) => forgetVolumes(table, view, () => true))
+    await sim.servesOn('h3')
+    assert.equal(sim.rows('h3') & OLD_ROWS, OLD_ROWS)
+  })
+
+  test('starts on that volume at once if it has no copy', async () => {
+    const sim = await rejoin(withData())
+    sim.ledger.acknowledged.clear()
     await remove(sim)
     assert.deepEqual(sim.where('db'), ['h3'])
   })
