@@ -108,6 +108,18 @@ export const locateSource = (
     : { source: copyName(name, 'standby', copy.series), folder: `${copy.takenAt}` }
 }
 
+/** A host that has missed several handovers completes only the latest. */
+const hasCaughtUp = (
+  state: ClusterState,
+  hostId: string,
+  volume: string,
+  handover: Handover,
+): boolean =>
+  listHandovers(state, volume).some(
+    (each) =>
+      (each === handover || each.generation > handover.generation) && isDoneOn(state, each, hostId),
+  )
+
 /**
  * A claim ends when its data is handed over, even if its host has not heard of that. One at rest
  * outlasts a move. After a promotion or an import only a finished one does: its host may be dead, and
@@ -124,8 +136,9 @@ export const endsClaim = (
     (each) =>
       each.via !== 'move' &&
       each.from === host &&
-      !isDoneOn(state, each, host) &&
-      each.volumes.some((volume) => usesVolume(replica, volume)),
+      each.volumes.some(
+        (volume) => usesVolume(replica, volume) && !hasCaughtUp(state, host, volume.name, each),
+      ),
   )
   return !isAtRest || (wasTaken && claim.report?.status.state !== 'done')
 }

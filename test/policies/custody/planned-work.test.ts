@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
+import type { TaskStatus } from '../../../src/spec/task/status.ts'
 import { CRASH_LOOP, reportStatus, scale } from '../simulated-policies.ts'
+import { lose, promoteDb } from './promoting.ts'
 import {
   type CustodySimulation,
   FAILOVER,
@@ -142,9 +144,30 @@ describe('a copy that has vanished', () => {
   })
 })
 
+test('a stopped service stays stopped in a move from a host that once missed a promotion', async () => {
+  const sim = await simulateCustody({ db: withStandby({ host: undefined }) })
+  const move = async (from: string, to: string): Promise<void> => {
+    sim.move(from, to)
+    await sim.until(() => sim.having().includes(to))
+    await sim.run(15_000)
+  }
+  await lose(sim, 'h1')
+  await promoteDb(sim)
+  await sim.run(15_000)
+  const [promoted, other] = sim.where('db').includes('h2') ? ['h2', 'h3'] : ['h3', 'h2']
+  await move(promoted, other)
+  sim.boot('h1')
+  await sim.run(30_000)
+  await move(other, 'h1')
+  assert.deepEqual(sim.where('db'), ['h1'])
+  await stopContainer(sim)
+  await move('h1', promoted)
+  assert.deepEqual(sim.where('db'), [])
+})
+
 describe('the data of a service that was failing', () => {
   const DAMAGE = 1n << 9_000n
-  const damage = async (status: Parameters<typeof reportStatus>[2]) => {
+  const damage = async (status: Partial<TaskStatus>) => {
     const sim = await simulateCustody({ db })
     const observers = sim.hosts.map(({ engine }) => engine.observe)
     reportStatus(sim, 'db/1', status)
@@ -160,8 +183,13 @@ describe('the data of a service that was failing', () => {
     return { sim, recover }
   }
 
-  for (const status of [CRASH_LOOP, { state: 'failed' as const }])
-    test(`does not replace the copy after down, from the state ${status.state}`, async () => {
+  const failures: Partial<TaskStatus>[] = [
+    CRASH_LOOP,
+    { state: 'failed' },
+    { state: 'running', health: { status: 'unhealthy', since: '2027-01-15T08:00:00Z' } },
+  ]
+  for (const status of failures)
+    test(`does not replace the copy after down, from the state ${status.health?.status ?? status.state}`, async () => {
       const { sim } = await damage(status)
       await takeDown(sim)
       assert.match(`${await copyNow(sim)}`, /shop\/db was failing when it last ran.*once it is up/)
