@@ -15,7 +15,11 @@ import {
   type ServiceSpec,
 } from '../spec/service/service-spec.ts'
 import { canRollBack, withNetworks } from './addresses/plan-edits.ts'
-import { recordProtection, withStandbyOf } from './custody/protection.ts'
+import {
+  recordProtection,
+  withStandbyInEarlierVersions,
+  withStandbyOf,
+} from './custody/protection.ts'
 import { checkDataLoss } from './data-locality.ts'
 import { isServingFirstVersion } from './held-update.ts'
 import { bindRuns } from './jobs/bind-runs.ts'
@@ -199,8 +203,9 @@ const hasRunningEndpoint = (serviceKey: string, { hosts }: ClusterState): boolea
 export const writeEdits = (table: Table, self: string, edits: readonly ServiceEdit[]): void => {
   for (const [serviceKey, service] of edits) {
     const counts = readVersionVector(table, serviceKey)
+    const stored = withStandbyInEarlierVersions(service)
     const versionVector = { ...counts, [self]: (counts[self] ?? 0) + 1 }
-    putRecord(table, serviceCodec, serviceKey, { ...service, versionVector })
+    putRecord(table, serviceCodec, serviceKey, { ...stored, versionVector })
     const { schedule, autoscale }: Partial<ServiceSpec> = service.deleting ? {} : service.spec
     if (!schedule) updateRecord(table, scheduleCodec, serviceKey, undefined)
     if (!autoscale) updateRecord(table, autoscaleCodec, serviceKey, undefined)

@@ -136,6 +136,7 @@ const listProtections = (state: ClusterState): ProtectionView[] => {
       host,
       failover: failover && { after_ms: failover.after, max_loss_ms: failover.max_loss },
       hash: stableHash(policy),
+      ...(!findProtection(state, name)?.standby && { inherited: true }),
     }
   })
 }

@@ -22,8 +22,10 @@ export const describeProtectionChanges = (
 ): string[] =>
   [...new Set(volumes)].flatMap((name) => {
     const [old, current] = [before, after].map((list) => list.find(({ volume }) => volume === name))
-    if (old?.hash === current?.hash) return []
     const [was, now] = [describeProtection(old), describeProtection(current)]
+    if (old && !old.inherited && current?.inherited)
+      return `volume ${name} still has ${now}, since a service uses it together with a protected volume; to end that, run up for all services`
+    if (old?.hash === current?.hash) return []
     if (was === now) return `volume ${name} has new settings for its standby copy`
     return `volume ${name} now has ${now}${old ? `; before: ${was}` : ''}`
   })

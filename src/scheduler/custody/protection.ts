@@ -6,7 +6,7 @@ import type { ServiceSpec } from '../../spec/service/service-spec.ts'
 import type { StandbyPolicy } from '../../spec/service/standby.ts'
 import { updateRecord } from '../records/define-record.ts'
 import { protectionCodec } from '../records/kinds.ts'
-import type { ClusterState } from '../state.ts'
+import type { ClusterState, DesiredService } from '../state.ts'
 import { findProtection, findStandbyPolicy, hostSupports, listLinkedVolumes } from './data-unit.ts'
 import type { DataVolume, Protection } from './records.ts'
 
@@ -55,6 +55,18 @@ export const withStandbyOf = (current: ServiceSpec, target: ServiceSpec): Servic
   const { standby, placement } = current
   const sharesVolume = placement.volumes.some((name) => spec.placement.volumes.includes(name))
   return sharesVolume ? { ...spec, ...(standby && { standby }) } : target
+}
+
+/** An older host rolls back to the stored versions as they are, so they get the new `standby` too. */
+export const withStandbyInEarlierVersions = (service: DesiredService): DesiredService => {
+  const { spec, rollbackTarget, lastStable } = service
+  return {
+    ...service,
+    ...(rollbackTarget && { rollbackTarget: withStandbyOf(spec, rollbackTarget) }),
+    ...(lastStable && {
+      lastStable: { ...lastStable, spec: withStandbyOf(spec, lastStable.spec) },
+    }),
+  }
 }
 
 /** The number of ways in which another host may take over: by `promote`, and by itself. */

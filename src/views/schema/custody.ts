@@ -28,6 +28,9 @@ export const CustodySchema = v.strictObject({
         host: v.optional(describedString('The name of the host for the copy.')),
         failover: v.optional(v.strictObject({ after_ms: v.number(), max_loss_ms: v.number() })),
         hash: describedString('Changes with any key of its `standby`.'),
+        inherited: v.optional(
+          described(v.boolean(), 'Only another volume of the same services asks for it.'),
+        ),
       }),
     ),
   ),

@@ -53,6 +53,16 @@ describe('the protection of a volume', () => {
           assert.equal(sim.record('h1').standbys.length, after.standby ? 1 : 0)
         })
 
+  test('is in every version to which an older host may roll back', async () => {
+    const sim = await simulateCustody({ db: failing })
+    const stored = () => sim.host('h1').view!.state.services.get('shop/db')!
+    sim.up('h1', { db: updated(copied) })
+    assert.deepEqual(stored().rollbackTarget?.standby, copied.standby)
+    await sim.run(5_000)
+    await up(sim, { db: updated(failing) })
+    assert.deepEqual(stored().lastStable?.spec.standby, failing.standby)
+  })
+
   test('is that of the last up, whatever a service under its old name asked for', async () => {
     const sim = await simulateCustody({ db: failing })
     for (const postgres of [copied, plain]) {
@@ -89,6 +99,18 @@ describe('the protection of a volume', () => {
     assert.deepEqual(policyOf(sim), failing.standby)
     await up(sim, { cdn })
     assert.deepEqual(policyOf(sim, 'files'), failing.standby)
+  })
+
+  test('stays while another volume of the set has one, and that up says so', async () => {
+    const sim = await simulateCustody({ app: withStandby({}, ['files', 'data']), db: copied })
+    const read = () => toCustodyView(sim.host('h1').view!.state).protections ?? []
+    const [first, second] = [1, 2].map(() => {
+      const before = read()
+      sim.up('h1', { db: plain })
+      return describeProtectionChanges(['data'], before, read())
+    })
+    assert.match(`${first}`, /data still has a standby copy .* run up for all services/)
+    assert.deepEqual([second, policyOf(sim)], [[], copied.standby])
   })
 
   test('ends with the volume', async () => {
