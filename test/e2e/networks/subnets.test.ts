@@ -87,6 +87,21 @@ describe('the subnets of Compose networks', { skip: noLab() }, () => {
     assert.match(await addresses('blog'), /^10\.66\.0\.\d+$/)
   })
 
+  test('move to another subnet_pool with up, which keeps the data', async () => {
+    const services = { app: { ...idle, volumes: ['data:/data', '/anonymous'] } }
+    const deploy = async (subnet_pool: string): Promise<string> => {
+      const file = { services, volumes: { data: {} }, 'x-serfnode': { subnet_pool } }
+      await h1.write('/srv/keep/compose.yaml', JSON.stringify(file))
+      await run(h1, 'up', '-f', '/srv/keep/compose.yaml')
+      return h1.docker('exec', 'keep-app-1', 'hostname', '-i')
+    }
+    assert.match(await deploy('10.99.0.0/16'), /^10\.99\./)
+    await h1.docker('exec', 'keep-app-1', 'sh', '-c', 'echo row | tee /data/a /anonymous/b')
+    assert.match(await deploy('10.98.0.0/16'), /^10\.98\./)
+    const files = await h1.docker('exec', 'keep-app-1', 'cat', '/data/a', '/anonymous/b')
+    assert.equal(files, 'row\nrow')
+  })
+
   test('stay off a host that joins with a colliding LAN, and status says so', async () => {
     await addLan(h2, `${addressAt(SMALL, 1)}/24`)
     await joinHosts(h1, [h2])
