@@ -44,6 +44,6 @@ const describeLoss = (command: string): string | undefined => {
   if (command.startsWith('serfnode promote '))
     return `Gives up what ${name} has written since its last copy.`
   if (command.startsWith('serfnode volume accept '))
-    return 'If the other host has taken over, what is written here from now on is set aside later.'
+    return 'Its copy may be newer. If the other host has taken over, what is written here from now on is set aside later.'
   return undefined
 }

@@ -70,7 +70,7 @@ export const createScheduler = ({ self, table, hasPeer }: SchedulerOptions) => {
   const trackFencing = createFencingTracker()
   const settleTimers = createSettleTimers()
   let lastState = decodeState()
-  const trackVolumes = createVolumeTracker(lastState.volumes.values(), self)
+  const trackVolumes = createVolumeTracker(lastState, self)
   const savedClaims = lastState.hosts.get(self)?.claims ?? {}
   let dataUsedAt = lastState.hosts.get(self)?.dataUsedAt ?? {}
   let slices = lastState.hosts.get(self)?.slices ?? {}

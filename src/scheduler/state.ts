@@ -195,6 +195,8 @@ export type VolumeRecord = {
   host: string
   name: string
   state: 'used' | 'unused' | 'lost' | 'restored'
+  /** With `restored`: its standby copy may be newer, so only `volume accept` ends the wait. */
+  isRewound?: boolean | undefined
   /** The key of the service that mounted it first. */
   service: string
   /** `number` is that of its replica. */

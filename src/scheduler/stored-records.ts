@@ -114,6 +114,7 @@ export const StoredVolumeSchema = v.object({
   host: v.string(),
   name: v.string(),
   state: v.picklist(['used', 'unused', 'lost', 'restored']),
+  isRewound: v.optional(v.boolean()),
   service: v.string(),
   anonymous: v.optional(
     v.object({ number: IntegerSchema, target: v.string(), byImage: v.boolean() }),

@@ -21,6 +21,14 @@ export const toVolumeViews = (cluster: ClusterState): VolumeView[] =>
         project,
         service,
         ...(anonymous && { number: anonymous.number }),
+        ...(state === 'restored' && volume.isRewound && { rewound: true }),
         ...(substitute && { substitute_host: substitute }),
       }
     })
+
+/** The length to which `ps` abbreviates the name of an anonymous volume. */
+const MIN_PREFIX_LENGTH = 12
+
+export const hasVolumeName = ({ name, number }: VolumeView, text: string): boolean =>
+  name === text ||
+  (number !== undefined && text.length >= MIN_PREFIX_LENGTH && name.startsWith(text))

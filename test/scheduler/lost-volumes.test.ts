@@ -177,10 +177,11 @@ describe('the record of an anonymous volume', () => {
       replicaKey,
       anonymous,
     }))
-    const changes = createVolumeTracker(records, 'h1')(
-      { ...view, state: { ...view.state, volumes } },
+    const state = { ...view.state, volumes }
+    const changes = createVolumeTracker(state, 'h1')(
+      { ...view, state },
       { names: new Set(names), mounts },
-      new Map(Object.entries(mounted)),
+      new Map(Object.keys(mounted).map((key) => [key, { isRunning: true }])),
     )
     return [...changes].map(([key, each]) => `${key} ${each?.state}`)
   }

@@ -81,7 +81,7 @@ export const createSimulatedHost = (
     })
     return {
       table,
-      schedule: createScheduler({ self: id, table, hasPeer: false }),
+      schedule: createScheduler({ self: id, table, hasPeer: records.length === 0 && starts > 1 }),
       pass: createPass(table),
       member: `${id}.${starts}`,
       /** Differs from `member` after a restart of only the agent. */

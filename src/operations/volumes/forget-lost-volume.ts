@@ -4,14 +4,11 @@ import { toServiceKey } from '../../lib/replica-key.ts'
 import { describeCopy, listCopies } from '../../views/diagnosis/copy-notes.ts'
 import { nameOfHost } from '../../views/diagnosis/custody-notes.ts'
 import type { PlacementView } from '../../views/placement-view.ts'
-import type { VolumeView } from '../../views/volume-view.ts'
+import { hasVolumeName, type VolumeView } from '../../views/volume-view.ts'
 import type { OperationContext } from '../context.ts'
 import { awaitCluster } from '../hosts/await-cluster.ts'
 import type { Consent } from '../streams/confirm.ts'
 import { forgetVolumes } from './forget-volumes.ts'
-
-/** The length to which `ps` abbreviates the name of an anonymous volume. */
-const MIN_PREFIX_LENGTH = 12
 
 /** Lets the replicas that wait for a lost volume start without it. */
 export const forgetLostVolume = async (
@@ -22,7 +19,7 @@ export const forgetLostVolume = async (
   const host = await requireHost(context)
   const placement = await awaitCluster(host)
   const isSelected = (volume: VolumeView): boolean =>
-    volume.state === 'lost' && hasName(volume, name)
+    volume.state === 'lost' && hasVolumeName(volume, name)
   const { volumes = [] } = placement
   const lost = volumes.filter(isSelected)
   if (lost.length === 0) {
@@ -37,10 +34,6 @@ export const forgetLostVolume = async (
   await consent(describeForgetting(name, lost, placement))
   await forgetVolumes(host, isSelected)
 }
-
-const hasName = ({ name, number }: VolumeView, text: string): boolean =>
-  name === text ||
-  (number !== undefined && text.length >= MIN_PREFIX_LENGTH && name.startsWith(text))
 
 /** The question of `volume forget`. */
 export const describeForgetting = (

@@ -3,6 +3,7 @@ import { currentSession } from '../../scheduler/custody/holds.ts'
 import { volumeNames } from '../../scheduler/custody/records.ts'
 import { SchedulerError } from '../../scheduler/desired-state.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
+import { acceptRewoundVolumes } from '../../scheduler/volumes/volume-edits.ts'
 import { beginMove, findMoveObstacle } from './begin-move.ts'
 import type { CustodyContext } from './custody-context.ts'
 import { runMove } from './move.ts'
@@ -53,10 +54,11 @@ export const createCustodyRequests = (
       const run = (signal: AbortSignal) => promote(context, view, request, signal)
       return tasks.enqueue({ key: `promote ${id}`, volumes: volumeNames(volumes), run })
     },
-    /** Lets the volume's services start without word of the other host. */
-    accept: ({ state }: ClusterView, name: string): undefined => {
+    /** Lets the volume's services start although its copy is newer, or without word of the other host. */
+    accept: (view: ClusterView, name: string): undefined => {
+      if (acceptRewoundVolumes(context.table, view, name)) return
       context.edit(({ accepted }) => ({
-        accepted: { ...accepted, [name]: currentSession(state, self) },
+        accepted: { ...accepted, [name]: currentSession(view.state, self) },
       }))
     },
   }

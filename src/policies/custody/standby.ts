@@ -71,6 +71,20 @@ const MAX_ATTEMPTS = 3
 const findSeries = ({ own }: CustodyContext, id: string): StandbySeries | undefined =>
   own().standbys.find((each) => each.id === id)
 
+/** A disk that knows of fewer attempts than the copy has taken is from before that copy. */
+const saveAttempt = async (context: CustodyContext, id: string): Promise<number | undefined> => {
+  const { attempts = 0, copy } = findSeries(context, id) ?? {}
+  updateSeries(context, id, { attempts: attempts + 1 })
+  try {
+    await context.table.save()
+    return attempts + 1
+  } catch (error) {
+    // After a power cut, this host must know that the other one has a copy and may have taken over.
+    if (!copy) throw error
+    return copy.attempt
+  }
+}
+
 const sendCopy = async (
   context: CustodyContext,
   view: ClusterView,
@@ -79,8 +93,7 @@ const sendCopy = async (
   signal: AbortSignal,
 ): Promise<void> => {
   const { id, to = '', volumes } = series
-  // After a power cut, this host must know that the other one may have taken over.
-  if (!series.copy) await context.table.save()
+  const attempt = await saveAttempt(context, id)
   const isFinal = findActivity(view, view.self, volumes).isIdle
   const method = findStandbyPolicy(view.state, volumes) ?? DEFAULT_CONSISTENCY
   const request = {
@@ -90,7 +103,7 @@ const sendCopy = async (
   try {
     const copy = await context.driver.sendCopy({ ...request, to, isForced }, signal)
     updateSeries(context, id, {
-      copy: { ...copy, isFinal },
+      copy: { ...copy, isFinal, attempt },
       error: undefined,
       overrun: undefined,
       ...(isForced && { failing: undefined }),

@@ -98,6 +98,8 @@ const CopySchema = v.object({
   pauseMs: FiniteNumberSchema,
   /** It was taken after the services had stopped, and none has run since. */
   isFinal: v.optional(v.boolean()),
+  /** The `attempts` of its series, as they were on the disk when it was taken. */
+  attempt: v.optional(IntegerSchema),
 })
 
 export type StandbyCopy = v.InferOutput<typeof CopySchema>
@@ -108,6 +110,8 @@ const StandbySeriesSchema = v.object({
   to: v.optional(v.string()),
   /** The latest complete one. */
   copy: v.optional(CopySchema),
+  /** How many copies were begun. */
+  attempts: v.optional(IntegerSchema),
   error: v.optional(v.string()),
   /** The last `count` attempts needed a longer pause than `maxPause`, the latest at `at`. */
   overrun: v.optional(

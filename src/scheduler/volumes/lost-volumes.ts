@@ -76,6 +76,10 @@ const explainDeparture = (
 
 export const describeLoss = (volume: VolumeRecord, state: ClusterState): string => {
   const [subject, host] = [describeVolume(volume), hostName(state, volume.host)]
+  const promotion = adviseCopy(volume, state)
+  const alternative = promotion ? `${promotion}; or ` : ''
+  if (volume.state === 'restored' && volume.isRewound)
+    return `${subject} on ${host} may be older than its standby copy, as after restoring a snapshot of ${host}; ${alternative}keep it as it is: serfnode volume accept ${shortName(volume)}`
   if (volume.state === 'restored')
     return `${subject} was gone from ${host} and is back; when its data is complete, run: serfnode up`
   const [loss, restore] = state.hosts.has(volume.host)
@@ -83,8 +87,7 @@ export const describeLoss = (volume: VolumeRecord, state: ClusterState): string 
     : ['was on a removed host', 'import a backup']
   const other = findSubstituteHost(state, volume)
   const substitute = other ? `the one on ${hostName(state, other)}` : 'an empty one'
-  const promotion = adviseCopy(volume, state)
-  return `${subject} ${loss}; ${promotion ? `${promotion}; or ` : ''}${restore}, or accept ${substitute}: serfnode volume forget ${shortName(volume)}`
+  return `${subject} ${loss}; ${alternative}${restore}, or accept ${substitute}: serfnode volume forget ${shortName(volume)}`
 }
 
 const adviseCopy = ({ name, service }: VolumeRecord, state: ClusterState): string | undefined => {

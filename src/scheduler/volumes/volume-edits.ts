@@ -1,6 +1,8 @@
-// A user's edits of the records of volumes: the two ways out when one is gone.
+// A user's edits of the records of volumes: the ways out when one is gone or out of date.
 import type { Table } from '../../cluster/store/table.ts'
 import { projectOfKey } from '../../lib/replica-key.ts'
+import { listUsers, listVolumesOn } from '../custody/data-unit.ts'
+import { volumeNames } from '../custody/records.ts'
 import { putRecord } from '../records/define-record.ts'
 import { volumeCodec } from '../records/kinds.ts'
 import { type VolumeRecord, volumeKey } from '../state.ts'
@@ -25,13 +27,32 @@ export const findRestoredVolumes = ({ state }: ClusterView, project: string): Vo
   )
   return [...state.volumes.values()].filter(
     (volume) =>
-      volume.state === 'restored' && (isOfProject(volume.service) || named.includes(volume.name)),
+      volume.state === 'restored' &&
+      !volume.isRewound &&
+      (isOfProject(volume.service) || named.includes(volume.name)),
   )
 }
 
 /** With `up`, a user says that their data is complete. */
-export const acceptRestoredVolumes = (table: Table, view: ClusterView, project: string): void => {
-  for (const volume of findRestoredVolumes(view, project)) {
+export const acceptRestoredVolumes = (table: Table, view: ClusterView, project: string): void =>
+  takeIntoUse(table, findRestoredVolumes(view, project))
+
+/** Prefers this host's volume, with the rest of its set, to a newer copy. Returns whether it had one. */
+export const acceptRewoundVolumes = (
+  table: Table,
+  { self, state }: ClusterView,
+  name: string,
+): boolean => {
+  const isRewound = (each?: VolumeRecord): boolean =>
+    each?.state === 'restored' && each.isRewound === true
+  if (!isRewound(state.volumes.get(volumeKey(self, name)))) return false
+  const names = volumeNames(listVolumesOn(state, listUsers(state, [{ name }]), self))
+  const set = [name, ...names].flatMap((each) => state.volumes.get(volumeKey(self, each)) ?? [])
+  takeIntoUse(table, set.filter(isRewound))
+  return true
+}
+
+const takeIntoUse = (table: Table, volumes: readonly VolumeRecord[]): void => {
+  for (const { isRewound: _, ...volume } of volumes)
     putRecord(table, volumeCodec, volumeKey(volume.host, volume.name), { ...volume, state: 'used' })
-  }
 }

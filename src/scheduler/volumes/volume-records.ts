@@ -5,8 +5,10 @@
 import { replicaService, toReplicaKey } from '../../lib/replica-key.ts'
 import { isJob, type ServiceSpec } from '../../spec/service/service-spec.ts'
 import { findOpenHandover } from '../custody/handovers.ts'
-import { type ServiceRecord, type VolumeRecord, volumeKey } from '../state.ts'
+import { isOrphaned } from '../custody/orphaned-volumes.ts'
+import { type ClusterState, type ServiceRecord, type VolumeRecord, volumeKey } from '../state.ts'
 import { type ClusterView, isSyncing } from '../view.ts'
+import { createRewindDetector } from './rewound-volumes.ts'
 
 /** A volume in a container of a replica. */
 export type VolumeMount = Pick<VolumeRecord, 'name' | 'anonymous'> & { replicaKey: string }
@@ -28,25 +30,34 @@ type VolumeFacts = {
   isSuperseded: boolean
 }
 
-/** `saved` are the records that this node had at its start. Returns the changes, by `volumeKey`. */
-export const createVolumeTracker = (saved: Iterable<VolumeRecord>, self: string) => {
-  let seen = new Set([...saved].flatMap(({ host, name }) => (host === self ? name : [])))
+/** `saved` is the state that this node had at its start. Returns the changes, by `volumeKey`. */
+export const createVolumeTracker = (saved: ClusterState, self: string) => {
+  let seen = new Set(
+    [...saved.volumes.values()].flatMap(({ host, name }) => (host === self ? name : [])),
+  )
+  const detectRewind = createRewindDetector(saved, self)
 
   return (
     view: ClusterView,
     local: LocalVolumes,
-    containers: ReadonlyMap<string, unknown>,
+    containers: ReadonlyMap<string, { isRunning: boolean }>,
   ): Map<string, VolumeRecord | undefined> => {
     const changes = new Map<string, VolumeRecord | undefined>()
     const mounted = new Set(local.mounts.map(({ name }) => name))
     // Such a volume is about to be renamed, and the handover then sets its record.
     const isInHandover = (name: string): boolean =>
       findOpenHandover(view.state, name, self) !== undefined
+    const rewound = detectRewind(view.state)
     for (const [key, record] of view.state.volumes) {
       if (record.host !== self || isInHandover(record.name)) continue
+      // A driver that has not started yet lists nothing, but a mounted volume cannot be removed.
+      const exists = local.names.has(record.name) || mounted.has(record.name)
+      if (exists && rewound.includes(record.name)) {
+        changes.set(key, { ...record, state: 'restored', isRewound: true })
+        continue
+      }
       const state = nextState(record, {
-        // A driver that has not started yet lists nothing, but a mounted volume cannot be removed.
-        exists: local.names.has(record.name) || mounted.has(record.name),
+        exists,
         isMounted: mounted.has(record.name),
         isWanted: isSyncing(view) ? record.state !== 'unused' : isWanted(record, view),
         wasSeen: seen.has(record.name),
@@ -56,14 +67,20 @@ export const createVolumeTracker = (saved: Iterable<VolumeRecord>, self: string)
     }
     for (const mount of local.mounts) {
       const key = volumeKey(self, mount.name)
-      const record =
-        view.state.volumes.has(key) || isInHandover(mount.name) ? undefined : toRecord(mount, view)
+      if (view.state.volumes.has(key) || isInHandover(mount.name)) continue
+      // A container from before `host rm` must not make its volume count instead of the copy.
+      if (!containers.get(mount.replicaKey)?.isRunning && hasOrphan(view.state, mount.name))
+        continue
+      const record = toRecord(mount, view)
       if (record) changes.set(key, record)
     }
     seen = new Set([...local.names, ...mounted])
     return changes
   }
 }
+
+const hasOrphan = (state: ClusterState, name: string): boolean =>
+  [...state.volumes.values()].some((each) => each.name === name && isOrphaned(state, each))
 
 /** Undefined ends the record. Only a user ends `lost` and `restored`. */
 const nextState = (

@@ -123,6 +123,9 @@ export const PlacementSchema = v.strictObject({
           project: v.string(),
           service: describedString('The service that mounted it first.'),
           number: v.optional(described(CountSchema, 'For an anonymous volume: its replica.')),
+          rewound: v.optional(
+            described(v.boolean(), 'Its standby copy may be newer, so `up` does not end the wait.'),
+          ),
           substitute_host: v.optional(
             describedString('If its host was removed: the id of one with a volume of this name.'),
           ),

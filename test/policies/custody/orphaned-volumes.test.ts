@@ -145,6 +145,16 @@ describe('if the machine has joined again with a new id and a volume of that nam
     await sim.servesOn('h2')
   })
 
+  test('waits although the stopped container of its former life has that volume mounted', async () => {
+    const sim = await rejoin(db)
+    await remove(sim)
+    const leftover = sim.host('h1').containers.get('shop/db/1')!
+    sim.host('h3').containers.set('shop/db/1', { ...leftover })
+    sim.host('h3').wakeAt = 0
+    await sim.run(20_000)
+    assertWaits(sim)
+  })
+
   test('starts on that volume once the user has accepted it', async () => {
     const sim = await rejoin(db)
     await remove(sim)

@@ -101,9 +101,9 @@ export const volumeRm = defineCommand<{ name: string; on?: string; yes?: boolean
 })
 
 export const volumeAccept = defineCommand<{ name: string; yes?: boolean }>({
-  summary: 'start on a volume although the host of its copy does not answer',
+  summary: 'start on a volume although its copy may be newer',
   description:
-    'After a boot, a service with a standby copy or an unfinished move waits for the other host, which may have taken over. With failover, it also waits while its host is in a minority. This ends such a wait once. See docs/guides/standby.md.',
+    'After a boot, a service with a standby copy or an unfinished move waits for the other host, which may have taken over. With failover, it also waits while its host is in a minority. It also waits if its host was restored from a snapshot that is older than the copy. This ends such a wait once. See docs/guides/standby.md.',
   arguments: [argument('<name>', 'the volume, as serfnode ps names it')],
   options: [option('-y, --yes', 'do not ask for confirmation')],
   examples: [
