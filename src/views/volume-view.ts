@@ -21,7 +21,7 @@ export const toVolumeViews = (cluster: ClusterState): VolumeView[] =>
         project,
         service,
         ...(anonymous && { number: anonymous.number }),
-        ...(state === 'restored' && volume.isRewound && { rewound: true }),
+        ...(volume.isRewound && { rewound: true }),
         ...(substitute && { substitute_host: substitute }),
       }
     })

@@ -56,7 +56,15 @@ export const createCustodyRequests = (
     },
     /** Lets the volume's services start although its copy is newer, or without word of the other host. */
     accept: (view: ClusterView, name: string): undefined => {
-      if (acceptRewoundVolumes(context.table, view, name)) return
+      if (acceptRewoundVolumes(context.table, view, name)) {
+        // A host that is still syncing has not ended the series yet.
+        context.edit(({ standbys }) => ({
+          standbys: standbys.map((each) =>
+            volumeNames(each.volumes).includes(name) ? { ...each, isEnded: true } : each,
+          ),
+        }))
+        return
+      }
       context.edit(({ accepted }) => ({
         accepted: { ...accepted, [name]: currentSession(view.state, self) },
       }))

@@ -78,7 +78,7 @@ export const describeLoss = (volume: VolumeRecord, state: ClusterState): string 
   const [subject, host] = [describeVolume(volume), hostName(state, volume.host)]
   const promotion = adviseCopy(volume, state)
   const alternative = promotion ? `${promotion}; or ` : ''
-  if (volume.state === 'restored' && volume.isRewound)
+  if (volume.isRewound)
     return `${subject} on ${host} may be older than its standby copy, as after restoring a snapshot of ${host}; ${alternative}keep it as it is: serfnode volume accept ${shortName(volume)}`
   if (volume.state === 'restored')
     return `${subject} was gone from ${host} and is back; when its data is complete, run: serfnode up`

@@ -43,12 +43,13 @@ export const acceptRewoundVolumes = (
   { self, state }: ClusterView,
   name: string,
 ): boolean => {
-  const isRewound = (each?: VolumeRecord): boolean =>
-    each?.state === 'restored' && each.isRewound === true
-  if (!isRewound(state.volumes.get(volumeKey(self, name)))) return false
+  if (!state.volumes.get(volumeKey(self, name))?.isRewound) return false
   const names = volumeNames(listVolumesOn(state, listUsers(state, [{ name }]), self))
   const set = [name, ...names].flatMap((each) => state.volumes.get(volumeKey(self, each)) ?? [])
-  takeIntoUse(table, set.filter(isRewound))
+  takeIntoUse(
+    table,
+    set.filter(({ isRewound }) => isRewound),
+  )
   return true
 }
 

@@ -63,7 +63,8 @@ export const createVolumeTracker = (saved: ClusterState, self: string) => {
         wasSeen: seen.has(record.name),
         isSuperseded: !mounted.has(record.name) && isSuperseded(record, view, containers),
       })
-      if (state !== record.state) changes.set(key, state && { ...record, state })
+      const { isRewound: _, ...rest } = record
+      if (state !== record.state) changes.set(key, state && { ...rest, state })
     }
     for (const mount of local.mounts) {
       const key = volumeKey(self, mount.name)

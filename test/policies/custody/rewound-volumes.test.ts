@@ -13,7 +13,10 @@ const copyName = (sim: CustodySimulation): string =>
   `data.standby-${sim.record('h1').standbys[0]?.id}`
 
 /** Starts h1 from an earlier state of its disk, and resolves to the copy on h2 and its rows. */
-const restoreSnapshot = async (sim: CustodySimulation, { hasState = true } = {}) => {
+const restoreSnapshot = async (
+  sim: CustodySimulation,
+  { hasState = true, waitMs = 60_000 } = {},
+) => {
   const [records, rows] = [sim.host('h1').table.all(), sim.rows('h1')]
   await sim.run(30_000)
   await lose(sim, 'h1')
@@ -22,7 +25,7 @@ const restoreSnapshot = async (sim: CustodySimulation, { hasState = true } = {})
   sim.disk('h1').put('data', { rows })
   sim.ledger.acknowledged.clear()
   sim.host('h1').boot(hasState ? records : [])
-  await sim.run(60_000)
+  await sim.run(waitMs)
   return copy
 }
 
@@ -60,6 +63,28 @@ describe('a service whose host comes back with a disk that is older than its sta
     await sim.run(60_000)
     assert.deepEqual(sim.having('standby'), ['h2', 'h2'])
     assert.equal(sim.rows('h2', copy.name), copy.rows)
+  })
+
+  test('keeps the copy also if it is accepted while the host still waits for a third one', async () => {
+    const sim = await simulateCustody({ db })
+    sim.host('h3').kill()
+    const copy = await restoreSnapshot(sim, { waitMs: 5_000 })
+    sim.ask('h1', (custodian, view) => custodian.accept(view, 'data'))
+    await sim.servesOn('h1')
+    await sim.run(60_000)
+    assert.equal(sim.rows('h2', copy.name), copy.rows)
+  })
+
+  test('starts after up on a volume that the user has put in its place', async () => {
+    const sim = await simulateCustody({ db })
+    const { rows } = await restoreSnapshot(sim)
+    sim.host('h1').containers.clear()
+    sim.disk('h1').remove('data')
+    await sim.run(2_000)
+    sim.disk('h1').put('data', { rows })
+    await sim.run(2_000)
+    sim.on('h3', (table, view) => acceptRestoredVolumes(table, view, 'shop'))
+    await sim.servesOn('h1')
   })
 })
 
