@@ -15,19 +15,12 @@ import {
   type ServiceSpec,
 } from '../spec/service/service-spec.ts'
 import { canRollBack, withNetworks } from './addresses/plan-edits.ts'
-import {
-  recordProtection,
-  withStandbyInEarlierVersions,
-  withStandbyOf,
-} from './custody/protection.ts'
+import { recordProtection, withStandbyOf } from './custody/protection.ts'
 import { checkDataLoss } from './data-locality.ts'
 import { isServingFirstVersion } from './held-update.ts'
 import { bindRuns } from './jobs/bind-runs.ts'
 import { withPendingRestarts } from './pending-restarts.ts'
 import { findPortConflict } from './port-conflicts.ts'
-import { putRecord, updateRecord } from './records/define-record.ts'
-import { autoscaleCodec, scheduleCodec, serviceCodec } from './records/kinds.ts'
-import { readVersionVector } from './records/state-reader.ts'
 import { resolveSpec, type UpdateOptions } from './recreate.ts'
 import { type FileContent, type RefreshedFiles, refreshFiles } from './refresh-files.ts'
 import { type NewRelease, recordReleases } from './releases/new-release.ts'
@@ -41,6 +34,7 @@ import {
   type ServiceRecord,
 } from './state.ts'
 import type { ClusterView } from './view.ts'
+import { writeEdits } from './write-edits.ts'
 
 /** The codes are those of the HTTP API. */
 export class SchedulerError extends SerfnodeError<'not-found' | 'conflict' | 'payload'> {}
@@ -199,18 +193,6 @@ const hasRunningEndpoint = (serviceKey: string, { hosts }: ClusterState): boolea
   [...hosts.values()].some(({ network }) =>
     network?.endpoints.some(({ service, state }) => service === serviceKey && state !== 'reserved'),
   )
-
-export const writeEdits = (table: Table, self: string, edits: readonly ServiceEdit[]): void => {
-  for (const [serviceKey, service] of edits) {
-    const counts = readVersionVector(table, serviceKey)
-    const stored = withStandbyInEarlierVersions(service)
-    const versionVector = { ...counts, [self]: (counts[self] ?? 0) + 1 }
-    putRecord(table, serviceCodec, serviceKey, { ...stored, versionVector })
-    const { schedule, autoscale }: Partial<ServiceSpec> = service.deleting ? {} : service.spec
-    if (!schedule) updateRecord(table, scheduleCodec, serviceKey, undefined)
-    if (!autoscale) updateRecord(table, autoscaleCodec, serviceKey, undefined)
-  }
-}
 
 /** The service after `serfnode up` with `requested` on the host `origin`. */
 const planUpdate = (

@@ -8,9 +8,10 @@ import type { NetworkAttachment } from '../spec/service/networking.ts'
 import { DEFAULT_PLACEMENT, isOneOffSpec, type ServiceSpec } from '../spec/service/service-spec.ts'
 import { clusterNetworks } from './addresses/cluster-networks.ts'
 import { withNetworks } from './addresses/plan-edits.ts'
-import { SchedulerError, writeEdits } from './desired-state.ts'
+import { SchedulerError } from './desired-state.ts'
 import type { ServiceEdit } from './state.ts'
 import type { ClusterView } from './view.ts'
+import { writeEdits } from './write-edits.ts'
 
 export type OneOffSettings = {
   project: string

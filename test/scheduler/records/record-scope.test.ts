@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { createTable } from '../../../src/cluster/store/table.ts'
 import { advanceSchedules } from '../../../src/policies/schedules/advance-schedules.ts'
-import { deleteServices, writeEdits } from '../../../src/scheduler/desired-state.ts'
+import { deleteServices } from '../../../src/scheduler/desired-state.ts'
 import { recordDeployedImages } from '../../../src/scheduler/images/deployed-images.ts'
 import { dropOneOffRecords } from '../../../src/scheduler/one-off-records.ts'
 import { getRecord, putRecord } from '../../../src/scheduler/records/define-record.ts'
@@ -15,6 +15,7 @@ import {
 } from '../../../src/scheduler/releases/retention.ts'
 import type { ServiceRecord } from '../../../src/scheduler/state.ts'
 import type { ClusterView } from '../../../src/scheduler/view.ts'
+import { writeEdits } from '../../../src/scheduler/write-edits.ts'
 import { spec } from '../../runtime/replicas/fixtures.ts'
 
 const service = (changes: object = {}, record: object = {}): ServiceRecord => ({

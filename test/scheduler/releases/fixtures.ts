@@ -1,4 +1,5 @@
-import { planProject, writeEdits } from '../../../src/scheduler/desired-state.ts'
+import { planProject } from '../../../src/scheduler/desired-state.ts'
+import { writeEdits } from '../../../src/scheduler/write-edits.ts'
 import type { ServiceSpec } from '../../../src/spec/service/service-spec.ts'
 import { type ReleaseView, toReleaseViews } from '../../../src/views/release-view.ts'
 import { toServiceViews } from '../../../src/views/service-view.ts'
