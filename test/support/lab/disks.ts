@@ -9,6 +9,8 @@ import { runLocally } from './programs.ts'
 
 /** A file with two links after `cp -al` is not part of an image, and may change. */
 const UNSHARE = `find "$1" -type f -links 2 -exec sh -ec 'for f; do cp -a "$f" "$f.copy"; mv "$f.copy" "$f"; done' sh {} +`
+/** It starts two programs for each of the thousands of files of a database. */
+const UNSHARE_TIMEOUT_MS = 300_000
 
 /** Shuts `from` down, and replaces the engine's data on `to` with a copy of its own. Both are then off. */
 export const cloneDisk = async (lab: Lab, from: string, to: string): Promise<void> => {
@@ -16,7 +18,7 @@ export const cloneDisk = async (lab: Lab, from: string, to: string): Promise<voi
   await Promise.all([lab.stop(from), lab.kill(to)])
   await rm(join(data, to), { recursive: true })
   await runLocally('cp', ['-al', join(data, from), join(data, to)])
-  await runLocally('sh', ['-ec', UNSHARE, 'sh', join(data, to)])
+  await runLocally('sh', ['-ec', UNSHARE, 'sh', join(data, to)], { timeoutMs: UNSHARE_TIMEOUT_MS })
 }
 
 /** Shell commands that damage the file `$f`. */
