@@ -124,7 +124,7 @@ const listSlots = (
 const updateSlot = (state: SlotState, input: RolloutInput): RolloutDecision[] => {
   const {
     slot,
-    assignment: { spec },
+    assignment: { spec, waitingFor },
     containers,
   } = state
   const id = replicaId(slot, spec)
@@ -141,6 +141,10 @@ const updateSlot = (state: SlotState, input: RolloutInput): RolloutDecision[] =>
 
   if (!successor && mustWaitForTurn(state)) return containers.map(keepUntilReplaced)
   const predecessors = containers.filter(({ taskId }) => taskId !== id)
+  // The reconciler stops only a container of the same task first, and a start-first version is another.
+  const isDue = !successor && !waitingFor?.[slot.number]?.length
+  if (isDue && updateOrder(spec) === 'stop-first' && predecessors.length > 0)
+    return predecessors.map((container) => drain(state, container, input.drainMs, input))
   return [{ replica: { ...slot, id, spec, intent: 'run' } }, ...predecessors.map(keepUntilReplaced)]
 }
 

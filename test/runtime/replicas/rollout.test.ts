@@ -130,6 +130,16 @@ describe('the replicas of a service', () => {
     ])
   })
 
+  test('stop first when they get their first volume, once nothing else keeps the new one waiting', () => {
+    const web = { spec: spec({ version: 'bbbbbbbb', in_place: true }) }
+    const waiting = decide({ ...web, waitingFor: { 1: ['db'] } }, [one])
+    assert.deepEqual(waiting.summary, ['shop/web/1 run', 'shop/web/1/aaaaaaaa keep'])
+    const { summary, draining } = decide(web, [one])
+    assert.deepEqual(summary, ['shop/web/1/aaaaaaaa drain'])
+    assert.deepEqual(decide(web, [one], { draining, now: DRAIN_MS }).summary, [])
+    assert.deepEqual(decide(web, []).summary, ['shop/web/1 run'])
+  })
+
   test('drain from the highest number down when the service is scaled down', () => {
     const { summary } = decide({ spec: spec() }, [one, two], { ready: [one, two] })
     assert.deepEqual(summary, ['shop/web/1/aaaaaaaa run', 'shop/web/2/aaaaaaaa drain'])
