@@ -87,19 +87,27 @@ describe('the subnets of Compose networks', { skip: noLab() }, () => {
     assert.match(await addresses('blog'), /^10\.66\.0\.\d+$/)
   })
 
-  test('move to another subnet_pool with up, which keeps the data', async () => {
-    const services = { app: { ...idle, volumes: ['data:/data', '/anonymous'] } }
-    const deploy = async (subnet_pool: string): Promise<string> => {
+  describe('of a running service', () => {
+    const inApp = (...command: string[]) => h1.docker('exec', 'keep-app-1', ...command)
+    const deployWithVolumes = async (subnet_pool: string): Promise<void> => {
+      const services = { app: { ...idle, volumes: ['data:/data', '/anonymous'] } }
       const file = { services, volumes: { data: {} }, 'x-serfnode': { subnet_pool } }
       await h1.write('/srv/keep/compose.yaml', JSON.stringify(file))
       await run(h1, 'up', '-f', '/srv/keep/compose.yaml')
-      return h1.docker('exec', 'keep-app-1', 'hostname', '-i')
     }
-    assert.match(await deploy('10.99.0.0/16'), /^10\.99\./)
-    await h1.docker('exec', 'keep-app-1', 'sh', '-c', 'echo row | tee /data/a /anonymous/b')
-    assert.match(await deploy('10.98.0.0/16'), /^10\.98\./)
-    const files = await h1.docker('exec', 'keep-app-1', 'cat', '/data/a', '/anonymous/b')
-    assert.equal(files, 'row\nrow')
+
+    test('stay when it gets its first volumes', async () => {
+      await deployWithVolumes('10.99.0.0/16')
+      assert.match(await inApp('hostname', '-i'), /^10\.99\./)
+      await inApp('sh', '-ec', 'echo row | tee /data/a /anonymous/b')
+    })
+
+    test('move to another subnet_pool, which keeps its data', async () => {
+      await deployWithVolumes('10.98.0.0/16')
+      // The service's version is unchanged, so `up` may end before its container is recreated.
+      await untilMatch(() => inApp('hostname', '-i'), /^10\.98\./)
+      assert.equal(await inApp('cat', '/data/a', '/anonymous/b'), 'row\nrow')
+    })
   })
 
   test('stay off a host that joins with a colliding LAN, and status says so', async () => {
