@@ -1,10 +1,8 @@
-import { createHostClient, type HostClient } from '../../connect/api/host-client.ts'
-import { isHostReachable } from '../../connect/engine/host-engines.ts'
+import { createHostClient } from '../../connect/api/host-client.ts'
 import { findHost, findHostNode, requireHost } from '../../connect/nodes/find-host.ts'
 import { findNodes, listNodes } from '../../connect/nodes/nodes.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
 import { CommandError } from '../../lib/command-error.ts'
-import { printable } from '../../lib/terminal/printable.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
 import { isHostReporting } from '../../views/diagnosis/replica-diagnosis.ts'
 import { SERFNODE_IMAGE } from '../base-image/base-image.ts'
@@ -15,11 +13,12 @@ import { HOST_ENV, HOST_NODE, HOST_VOLUME } from '../hosts/host-node.ts'
 import { drainAndRemoveHost, removeDeadHost, removeHost } from '../hosts/remove-host.ts'
 import { listLeftovers } from '../replace-node/leftovers.ts'
 import { assertRunsRemoteNodes } from '../run-node/security-modes.ts'
+import { awaitJoined } from './await-joined.ts'
 import { requestToken } from './cluster-token.ts'
 import { type DeployNodeOptions, deploy } from './deploy.ts'
 import { planHostImage } from './host-image.ts'
 
-const JOIN_TIMEOUT_MS = 60_000
+const LEAVE_TIMEOUT_MS = 60_000
 
 /**
  * Adds another machine as a host that runs this cluster's services. Resolves to its node's
@@ -65,7 +64,7 @@ export const deployHost = async (
     address = await deploy(target, local, nodeOptions, context)
   }
   const added = createHostClient(target.docker, HOST_NODE, context.signal)
-  if (localHost) await waitUntilReady(localHost, (await added.hosts()).self, context)
+  if (localHost) await awaitJoined(localHost, (await added.hosts()).self, context)
   return address
 }
 
@@ -98,48 +97,6 @@ export const clearExcludedHost = async (
 }
 
 /**
- * Waits until this host sees the new one, and the new one has fetched the images it needs to take
- * over.
- */
-const waitUntilReady = async (
-  localHost: HostClient,
-  id: string,
-  { err }: OperationContext,
-): Promise<void> => {
-  const progress = createProgress(err)
-  let [deadline, lastFetching] = [performance.now() + JOIN_TIMEOUT_MS, '']
-  for await (const snapshot of localHost.watch('/v1/hosts')) {
-    const host = snapshot.hosts.find(
-      (candidate) =>
-        candidate.id === id && isHostReachable(candidate) && candidate.state !== 'starting',
-    )
-    const fetching = host?.fetching.join(', ') ?? ''
-    if (fetching !== lastFetching)
-      [deadline, lastFetching] = [performance.now() + JOIN_TIMEOUT_MS, fetching]
-    if ((!host || fetching) && performance.now() < deadline) {
-      progress.update(
-        host ? printable(`${host.name} is fetching ${fetching}`) : 'waiting for it to join',
-      )
-      continue
-    }
-    progress.done()
-    if (host)
-      return err.line(
-        printable(
-          `${host.name} has joined the cluster; to move replicas to it: serfnode rebalance`,
-        ),
-      )
-    throw new CommandError(
-      'failed',
-      'the node is running there, but this host does not see it in the cluster',
-      {
-        hint: 'open the ports 7946 and 7840 (TCP and UDP) and 7947 (TCP) between the hosts',
-      },
-    )
-  }
-}
-
-/**
  * Drains a host and removes it from the cluster. Resolves to false if the machine is not a host.
  */
 export const removeDeployedHost = async (
@@ -149,7 +106,7 @@ export const removeDeployedHost = async (
   const hostId = await drainAndRemoveHost(remote, context)
   if (hostId === undefined) return removeDeadHost(remote, undefined, context)
   const localHost = await findHost(context)
-  const deadline = performance.now() + JOIN_TIMEOUT_MS
+  const deadline = performance.now() + LEAVE_TIMEOUT_MS
   if (!localHost) return true
   for await (const snapshot of localHost.watch('/v1/hosts')) {
     const host = snapshot.hosts.find(({ id }) => id === hostId)
