@@ -6,6 +6,7 @@ import { OPEN_TO_HOSTS_FILE } from '../cluster/secret/secret-file.ts'
 import { decodeToken } from '../cluster/secret/token.ts'
 import { describeError } from '../lib/errors.ts'
 import { createLog } from '../lib/log.ts'
+import { readAddressChoice } from '../network/advertise/host-address/address-files.ts'
 import { loadSettings } from '../spec/node-file/load-settings.ts'
 import { SHARED_TOKEN_FILE } from '../spec/settings/host-settings.ts'
 import type { Environment } from '../spec/types.ts'
@@ -58,6 +59,10 @@ const main = async (): Promise<number> => {
   for (const token of configuredTokens(loaded.settings)) decodeToken(token)
   if (existsSync('/handler')) loaded.warnings.push(LEGACY_HANDLER_WARNING)
   if (loaded.settings.host && existsSync(OPEN_TO_HOSTS_FILE)) loaded.settings.reach ??= 'hosts'
+  if (loaded.settings.host && (await readAddressChoice(loaded.settings.serf_ip))) {
+    delete loaded.settings.serf_ip
+    loaded.settings.reach ??= 'hosts'
+  }
   const log = createLog(loaded.settings.log_level)
   // A shared setting changes without a restart of Serf, so it does not apply to Serf's own log.
   loaded.settings.log_level = own.settings.log_level

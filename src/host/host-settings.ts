@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from 'node:util'
 import type { PersistedTable } from '../cluster/store/table-file.ts'
 import { runOnEachChange, runTogether } from '../lib/async.ts'
 import type { Logger } from '../lib/log.ts'
-import { pause } from '../lib/time.ts'
+import { pause, untilAborted } from '../lib/time.ts'
 import { readHostSettings, settingsHash } from '../scheduler/host-settings.ts'
 import type { HostFacts } from '../scheduler/state.ts'
 import type { HostSettings } from '../spec/settings/host-settings.ts'
@@ -26,6 +26,8 @@ type HostSettingsOptions = {
     onRelay: (api: string, problem: string | undefined) => void,
     signal: AbortSignal,
   ): Promise<void>
+  /** Reports whether the cluster's ports listen where `cluster_bind` says. */
+  confirmBinding(report: (problem: string | undefined) => void, signal: AbortSignal): Promise<void>
   onChange(): void
   onProblem: ProblemReporter
   /** Exits the agent, so that its supervisor restarts it. */
@@ -41,14 +43,20 @@ export const createHostSettings = (options: HostSettingsOptions) => {
   const { shared, table, onProblem, log } = options
   const ports = listHostPorts(shared.effective)
   const hash = settingsHash(shared.stored)
-  /** By API: why it is not published. Without an entry, its relay is still starting. */
+  const hasBinding = shared.effective.cluster_bind !== undefined
+  /** By setting: why it has no effect. Without an entry, its relay is still starting. */
   const relays = new Map<string, string | undefined>()
 
-  const setRelay = (api: string, problem: string | undefined): void => {
-    if (relays.has(api) && relays.get(api) === problem) return
-    relays.set(api, problem)
-    onProblem(`${api}_publish`, problem)
+  const setRelay = (setting: string, problem: string | undefined): void => {
+    if (relays.has(setting) && relays.get(setting) === problem) return
+    relays.set(setting, problem)
+    onProblem(setting, problem)
     options.onChange()
+  }
+
+  const confirmBinding = async (signal: AbortSignal): Promise<void> => {
+    await options.confirmBinding((problem) => setRelay('cluster_bind', problem), signal)
+    await untilAborted(signal)
   }
 
   const restartIfChanged = async (signal: AbortSignal): Promise<void> => {
@@ -64,7 +72,7 @@ export const createHostSettings = (options: HostSettingsOptions) => {
 
   return {
     facts: (): Pick<HostFacts, 'appliedSettings'> => {
-      if (hash === undefined || relays.size < ports.length) return {}
+      if (hash === undefined || relays.size < ports.length + Number(hasBinding)) return {}
       const problems = [...shared.problems, ...relays.values()].filter((text) => text !== undefined)
       return { appliedSettings: { hash, problems } }
     },
@@ -72,7 +80,13 @@ export const createHostSettings = (options: HostSettingsOptions) => {
       onProblem('host settings', shared.problems.join('; ') || undefined)
       await runTogether(options.signal, [
         (signal) => runOnEachChange(table.changes(signal), () => restartIfChanged(signal)),
-        (signal) => options.publishPorts(ports, setRelay, signal),
+        (signal) =>
+          options.publishPorts(
+            ports,
+            (api, problem) => setRelay(`${api}_publish`, problem),
+            signal,
+          ),
+        ...(hasBinding ? [confirmBinding] : []),
       ])
     },
   }

@@ -49,6 +49,12 @@ export const overlaps = (a: string, b: string): boolean => {
 export const contains = (cidr: string, inner: string): boolean =>
   overlaps(cidr, inner) && parseRange(inner).size <= parseRange(cidr).size
 
+const PRIVATE_RANGES = ['10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16', '100.64.0.0/10']
+
+/** Of RFC 1918, or of the shared range that VPNs such as Tailscale use. False for any other text. */
+export const isPrivateIpv4 = (text: string): boolean =>
+  isAddress(text, 4) && PRIVATE_RANGES.some((range) => contains(range, text))
+
 /** Finds the first item whose range contains an address or a range. It parses each item only once. */
 export const createRangeLookup = <T>(
   items: readonly T[],

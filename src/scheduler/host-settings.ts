@@ -5,7 +5,11 @@ import { randomBytes } from 'node:crypto'
 import type { Table } from '../cluster/store/table.ts'
 import { stableHash } from '../lib/hash.ts'
 import { loadSettings } from '../spec/node-file/load-settings.ts'
-import { advertisedCapabilities, SETTINGS_CAPABILITY } from '../spec/service/capabilities.ts'
+import {
+  ADDRESS_CAPABILITY,
+  advertisedCapabilities,
+  SETTINGS_CAPABILITY,
+} from '../spec/service/capabilities.ts'
 import { portsOnEveryHost } from '../spec/service/host-ports.ts'
 import { CONSUL_DNS_PORT } from '../spec/settings/api-ports.ts'
 import { isApiToken } from '../spec/settings/api-settings.ts'
@@ -116,7 +120,8 @@ export const toSettingsStatuses = (
     .filter(([id]) => liveness.get(id) !== 'left')
     .map(([id, { name, engineLabels, appliedSettings }]): HostSettingsStatus => {
       const status = { name, problems: [] }
-      if (!advertisedCapabilities(engineLabels).includes(SETTINGS_CAPABILITY))
+      const needed = settings.cluster_bind ? ADDRESS_CAPABILITY : SETTINGS_CAPABILITY
+      if (!advertisedCapabilities(engineLabels).includes(needed))
         return { ...status, state: 'too-old' }
       if (appliedSettings?.hash === settingsHash(settings))
         return { name, state: 'applied', problems: appliedSettings?.problems ?? [] }

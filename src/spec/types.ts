@@ -199,6 +199,8 @@ export type Settings = {
   given_ports: ('serf_port' | 'rpc_port' | 'peer_port')[]
   /** From where the node must be reachable; detected if absent. */
   reach?: 'engine' | 'hosts'
+  /** Where the cluster's ports listen on the host; depends on the host if absent. */
+  cluster_bind?: 'address' | 'all'
   /** Milliseconds between withdrawing the node's names and stopping its children. */
   drain: number
   /** Whether the node runs Compose services for its host. */

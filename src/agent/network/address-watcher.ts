@@ -5,22 +5,18 @@ import type { Logger } from '../../lib/log.ts'
 import { untilAborted } from '../../lib/time.ts'
 import { decideReachability } from '../../network/advertise/decide-reachability.ts'
 import { localAddresses, watchLocalAddresses } from '../../network/advertise/local-address.ts'
-import { makeReachable, probeHostAddressWithRetry } from '../../network/advertise/make-reachable.ts'
+import { makeReachable } from '../../network/advertise/make-reachable.ts'
 import { isGossipBoundToAddress } from '../../network/advertise/published-ports.ts'
 import { retryUntilReachable } from '../../network/advertise/retry-until-reachable.ts'
 import { watchAdvertiseAddress } from '../../network/advertise/watch-address.ts'
 import { watchReachability } from '../../network/advertise/watch-reachability.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import type { Settings } from '../../spec/types.ts'
-import { type BootRecord, saveBoot, withNewAddress } from '../node/boot.ts'
+import { type BootRecord, saveBoot, withHostAddress, withNewAddress } from '../node/boot.ts'
 import { type LocalEngine, refreshLocalEngine } from '../node/local-node.ts'
 import { stopSerf } from '../serf/serf-service.ts'
-import {
-  createEngineNeighborFinder,
-  findRemoteAddresses,
-  toAdvertiseOptions,
-  toHelperEngine,
-} from './advertise-context.ts'
+import { createEngineNeighborFinder, toAdvertiseOptions } from './advertise-context.ts'
+import { readAddressInputs } from './host-address.ts'
 
 type AddressWatcherOptions = {
   settings: Settings
@@ -30,7 +26,11 @@ type AddressWatcherOptions = {
   members(): number
   /** Whether a TCP connection to this `ip:port` succeeds. */
   answers(address: string): Promise<boolean>
-  onProblem(problem: string): void
+  /** A number that changes whenever another node sends something to this one's peer channel. */
+  received(): number
+  /** Whether a member that this node reaches has just failed to reach it. */
+  isUnreached(): boolean
+  onProblem(problem: string | undefined): void
   /** Called when others may be unable to reach the node on its networks, else with undefined. */
   onWarning(warning: string | undefined): void
   /** Exits the agent, so that its supervisor restarts it. */
@@ -38,6 +38,8 @@ type AddressWatcherOptions = {
   log: Logger
   signal: AbortSignal
 }
+
+const NOT_APPLIED = 'the new address or cluster_bind of this host is not applied yet'
 
 /** Makes the node leave and rejoin when its advertise address changes. Runs until the signal aborts. */
 export const rejoinOnAddressChange = async (options: AddressWatcherOptions): Promise<void> => {
@@ -48,7 +50,7 @@ export const rejoinOnAddressChange = async (options: AddressWatcherOptions): Pro
     const isOnHostNetwork = currentEngine?.inspect.HostConfig.NetworkMode === 'host'
     const pinnedSettings = { ...settings, ...(isOnHostNetwork && pinCurrentPorts(boot)) }
     const { name, serf_ip, problem } = boot
-    const advertised = problem === undefined ? serf_ip : undefined
+    const advertised = problem === undefined && !options.isUnreached() ? serf_ip : undefined
     return toAdvertiseOptions({
       settings: pinnedSettings,
       engine: currentEngine,
@@ -59,39 +61,51 @@ export const rejoinOnAddressChange = async (options: AddressWatcherOptions): Pro
       signal,
     })
   }
-  const resolveAddress = async () => (await makeReachable(await advertiseOptions())).advertisement
-  const serialize = createSerialQueue()
-  const rejoinIfMoved = () =>
-    serialize(
-      async () =>
-        !signal.aborted &&
-        rejoin({
-          name: boot.name,
-          advertised: boot,
-          hasProblem: boot.problem !== undefined,
-          stopSerf,
-          save: (next) => saveBoot(withNewAddress(boot, next)),
-          resolveAddress,
-          restart,
-          log,
-        }),
-    )
-  if (boot.problem !== undefined) {
-    return retryUntilReachable({
-      problem: boot.problem,
-      tryAgain: rejoinIfMoved,
-      onProblem,
+  // If the user chose the address, by SERF_IP or by publishing ports at it, only the user changes it.
+  const isBoundByUser = isGossipBoundToAddress(boot, engine?.inspect.NetworkSettings.Ports)
+  const configured = settings.serf_ip ?? (isBoundByUser ? boot.serf_ip : undefined)
+  const isPublished = boot.ports_at === 'host' && boot.problem === undefined
+  let isAway = false
+  const reportAway = (problem: string | undefined): void => {
+    if (isAway || problem !== undefined) onProblem(problem)
+    isAway = problem !== undefined
+  }
+  const probeHost = async () => {
+    const { hostAddress } = await advertiseOptions()
+    const { away, ...host } = await hostAddress(configured)
+    reportAway(away)
+    return host
+  }
+  /** A node that has its ports keeps them. The next agent binds them anew if it has to. */
+  const readvertise = async (): Promise<boolean> => {
+    const next = isPublished
+      ? withHostAddress(boot, await probeHost())
+      : (await makeReachable(await advertiseOptions())).advertisement
+    const isRebound = next.bind_ip !== boot.bind_ip || next.address_inputs !== boot.address_inputs
+    if (isPublished && isRebound && next.serf_ip === boot.serf_ip) {
+      await saveBoot(withHostAddress(boot, { ...next, serf_ip: boot.serf_ip }))
+      restart()
+      return true
+    }
+    return rejoin({
+      name: boot.name,
+      advertised: boot,
+      hasProblem: boot.problem !== undefined,
+      stopSerf,
+      save: (moved) => saveBoot(withNewAddress(boot, moved)),
+      resolveAddress: async () => next,
+      restart,
       log,
-      signal,
     })
   }
-  // If the user chose the address, by SERF_IP or by publishing ports at it, only the user changes it.
-  if (
-    settings.serf_ip !== undefined ||
-    isGossipBoundToAddress(boot, engine?.inspect.NetworkSettings.Ports)
-  ) {
-    return untilAborted(signal)
-  }
+  const serialize = createSerialQueue()
+  const rejoinIfMoved = () => serialize(async () => !signal.aborted && readvertise())
+  const isOutdated = isPublished && boot.address_inputs !== (await readAddressInputs(settings))
+  if (isOutdated && (await rejoinIfMoved().catch(() => false))) return untilAborted(signal)
+  const problem = boot.problem ?? (isOutdated ? NOT_APPLIED : undefined)
+  if (problem !== undefined)
+    return retryUntilReachable({ problem, tryAgain: rejoinIfMoved, onProblem, log, signal })
+  if (configured !== undefined) return untilAborted(signal)
   const wake = createWaker()
   const watchOwnEngine = (engine: LocalEngine, signal: AbortSignal) =>
     runTogether(signal, [
@@ -115,11 +129,10 @@ export const rejoinOnAddressChange = async (options: AddressWatcherOptions): Pro
     (signal) =>
       watchAdvertiseAddress({
         advertised: { ...boot, at: boot.ports_at },
-        hostAddress: async () => {
-          if (!engine) return boot.serf_ip
-          const towards = await findRemoteAddresses(settings, engine)
-          return probeHostAddressWithRetry(toHelperEngine(engine, boot), { towards, signal })
-        },
+        hostAddress: async () => (await serialize(probeHost)).serf_ip,
+        received: options.received,
+        onReached: () => reportAway(undefined),
+        isUnreached: () => boot.reach === 'hosts' && options.isUnreached(),
         onMoved: rejoinIfMoved,
         localAddresses,
         answers,

@@ -13,6 +13,7 @@ import type { ChildPort, Settings } from '../../spec/types.ts'
 import { createClusterFilter } from '../cluster/engine-nodes.ts'
 import { readContainerBoot } from '../node/boot.ts'
 import type { LocalEngine } from '../node/local-node.ts'
+import { mayBind, resolveHostAddress } from './host-address.ts'
 
 /** The engine as the network code uses it: its helper containers get the labels of this node. */
 export const toHelperEngine = (
@@ -42,7 +43,7 @@ export const toHelperEngine = (
  * The addresses of remote nodes that this node must reach and be reached from. These are the seeds
  * and the last known members, except for containers on this engine and its bridges.
  */
-export const findRemoteAddresses = async (
+const findRemoteAddresses = async (
   settings: Pick<Settings, 'peers' | 'token'>,
   engine: LocalEngine | undefined,
 ): Promise<string[]> => {
@@ -93,6 +94,14 @@ export const toAdvertiseOptions = ({
       advertised,
     }),
   engine: engine && toHelperEngine(engine, { name, cluster: settings.cluster }),
+  hostAddress: (configured) => {
+    if (!engine) throw new TypeError('only a node with an engine has the address of its host')
+    const helpers = toHelperEngine(engine, { name, cluster: settings.cluster })
+    const towards = () => findRemoteAddresses(settings, engine)
+    const { docker } = engine
+    return resolveHostAddress({ settings, name, docker, helpers, towards, log, signal }, configured)
+  },
+  mayBind: mayBind(settings),
   log,
   signal,
 })

@@ -6,6 +6,7 @@ import type { SerfQuerier } from '../../cluster/membership/query-member.ts'
 import type { Logger } from '../../lib/log.ts'
 import { canConnectTcp } from '../../lib/net.ts'
 import type { Settings } from '../../spec/types.ts'
+import type { PeerChannel } from '../cluster/peer-channel.ts'
 import type { BootRecord } from '../node/boot.ts'
 import type { LocalEngine } from '../node/local-node.ts'
 import { rejoinOnAddressChange } from './address-watcher.ts'
@@ -21,6 +22,7 @@ type NodeReachabilityOptions = {
     commands(): SerfQuerier
     respond(queryId: number, payload: Uint8Array): Promise<void>
   }
+  channel: Pick<PeerChannel, 'received'>
   onProblem(topic: string, problem: string | undefined): void
   /** Called when the ports that the relay publishes for the children change. */
   onPublished(): void
@@ -38,6 +40,7 @@ export const createNodeReachability = (options: NodeReachabilityOptions) => {
   const { boot, catalog, session, onProblem, log, signal } = options
   const answers = (address: string) => canConnectTcp(address, CONNECT_TIMEOUT_MS, signal)
   const members = () => catalog.snapshot().members
+  let isUnreached = false
   const relay = createNodeRelay({
     settings,
     boot,
@@ -76,6 +79,8 @@ export const createNodeReachability = (options: NodeReachabilityOptions) => {
           log,
           signal,
           answers,
+          received: options.channel.received,
+          isUnreached: () => isUnreached,
           members: () => catalog.snapshot().counts.alive,
           onProblem: (problem) => onProblem('address', problem),
           onWarning: (warning) => onProblem('networks', warning),
@@ -86,7 +91,10 @@ export const createNodeReachability = (options: NodeReachabilityOptions) => {
           reach: boot.reach,
           catalog,
           serf: () => session().commands(),
-          onProblem: (problem) => onProblem('reach', problem),
+          onProblem: (problem) => {
+            isUnreached = problem !== undefined
+            onProblem('reach', problem)
+          },
           log,
           signal,
         }),

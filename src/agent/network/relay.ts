@@ -33,7 +33,7 @@ export const createNodeRelay = (options: NodeRelayOptions) => {
     const target = relay && inspect.NetworkSettings.Networks[relay.network]?.IPAddress
     if (!relay || !target) return undefined
     const { node, labels } = toHelperEngine(localEngine, boot)
-    return { node, labels: labels.relay, ...relay, target }
+    return { node, labels: labels.relay, ...relay, target, bindAddress: boot.bind_ip }
   }
   const onRelay = (ports: PortMap): void => {
     const { bind_port, peer_bind } = boot

@@ -6,7 +6,7 @@ import type { Docker } from '../../drivers/docker/client.ts'
 import { saveJson } from '../../lib/files.ts'
 import { partlyChecked } from '../../lib/json-schemas.ts'
 import { readStateFile, type StateFile, salvageWhole } from '../../lib/state-file.ts'
-import type { Advertisement } from '../../network/advertise/advertisement.ts'
+import type { Advertisement, HostAdvertisement } from '../../network/advertise/advertisement.ts'
 import type { Settings } from '../../spec/types.ts'
 import { BOOT_FILE } from './paths.ts'
 
@@ -67,7 +67,15 @@ export const formatTimestamp = (unixMs: number): string => (unixMs / 1000).toFix
 export const withNewAddress = (
   { relay: _, problem: __, ...unchanged }: BootRecord,
   next: Advertisement & Pick<BootRecord, 'id'>,
-): BootRecord => ({ ...unchanged, ...next, isRenamed: true })
+): BootRecord => ({ ...withoutBinding(unchanged), ...next, isRenamed: true })
+
+/** The boot record with the same ports at another address of the host. */
+export const withHostAddress = (boot: BootRecord, host: HostAdvertisement): BootRecord => ({
+  ...withoutBinding(boot),
+  ...host,
+})
+
+const withoutBinding = ({ bind_ip: _, address_inputs: __, ...rest }: BootRecord): BootRecord => rest
 
 export const saveBoot = (boot: BootRecord): Promise<void> => saveJson(BOOT_FILE, boot)
 

@@ -101,6 +101,7 @@ export const openClusterParts = async (context: NodeContext, options: ClusterPar
 
   const reachability = createNodeReachability({
     ...context,
+    channel,
     session: () => membership.session,
     onPublished: options.onPublished,
     restart: options.restart,

@@ -50,6 +50,7 @@ export const createChannel = ({
   let peerClient: PeerClient | undefined
   let closedReason = NO_SECRET_REASON
   let refused = 0
+  let closedBytes = 0
 
   const onRefused = (code: string, address: string): void => {
     refused++
@@ -64,7 +65,10 @@ export const createChannel = ({
   }
   const track = (socket: Socket, cluster: string): void => {
     incoming.set(socket, cluster)
-    socket.once('close', () => incoming.delete(socket))
+    socket.once('close', () => {
+      incoming.delete(socket)
+      closedBytes += socket.bytesRead
+    })
   }
   const waitForListenerTls = async (): Promise<PeerListenerTls | undefined> => {
     const first = await acquired.promise
@@ -127,6 +131,9 @@ export const createChannel = ({
       if (status === 200) return body
       throw new PeerError('peer-answer', `request to ${member.name} for ${path}: status ${status}`)
     },
+    /** The number of bytes that other nodes have sent to the listener. */
+    received: (): number =>
+      [...incoming.keys()].reduce((sum, { bytesRead }) => sum + bytesRead, closedBytes),
     /** The number of connections that failed to prove that they are from this cluster. */
     refused: (): number => refused,
   }

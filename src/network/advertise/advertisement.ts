@@ -21,11 +21,17 @@ export type Advertisement = {
   forwarder_port?: number
   /** Whether the advertised ports are those of the container or those published on its host. */
   ports_at: 'own' | 'host'
+  /** The only address of the host on which the cluster's ports listen; absent for all. */
+  bind_ip?: string
+  /** Identifies the settings from which the host's addresses were chosen. */
+  address_inputs?: string
   /** The ports that the node's relay publishes, and the relay's network. */
   relay?: { network: string; ports: RelayPort[] }
   /** Why the node is less reachable than it should be. It keeps retrying. */
   problem?: string
 }
+
+export type HostAdvertisement = Pick<Advertisement, 'serf_ip' | 'bind_ip' | 'address_inputs'>
 
 /** `serf_ip` is absent when the node has no network at all. */
 export type AdvertiseResult = {
@@ -39,10 +45,9 @@ export type AdvertiseResult = {
 export const toAdvertisement = (
   { listen, rpc_port, release }: LocalNetworkFacts,
   { reach, at, relay, warnings, ...decided }: ReachabilityDecision,
-  { serf_ip, published = {} }: { serf_ip?: string; published?: PortMap } = {},
+  { host, published = {} }: { host?: HostAdvertisement; published?: PortMap } = {},
 ): AdvertiseResult => {
   const peer_bind = listen.peer ?? 0
-  const ip = serf_ip ?? decided.serf_ip
   const serf_port =
     decided.serf_port ?? findGossipBinding(published, listen.gossip)?.port ?? listen.gossip
   const peer_port =
@@ -58,7 +63,8 @@ export const toAdvertisement = (
   return {
     advertisement: {
       reach,
-      ...(ip !== undefined && { serf_ip: ip }),
+      ...(decided.serf_ip !== undefined && { serf_ip: decided.serf_ip }),
+      ...host,
       serf_port,
       bind_port: listen.gossip,
       rpc_port,

@@ -22,7 +22,8 @@ const defaultRouteAddress = (interfaces: Interfaces, routes: string): string | u
 }
 
 /** Docker's bridges, whose addresses work only from this host's own containers. */
-const BRIDGE = /^(docker\d+|docker_gwbridge|br-[0-9a-f]{12})$/
+export const isDockerBridge = (name: string): boolean =>
+  /^(docker\d+|docker_gwbridge|br-[0-9a-f]{12})$/.test(name)
 
 /**
  * The address at which other hosts reach this one: the first of `towards` that belongs to this host
@@ -33,7 +34,7 @@ export const chooseHostAddress = (
   routes: string,
   towards: readonly (string | undefined)[],
 ): string | undefined => {
-  const names = Object.keys(interfaces).filter((name) => !BRIDGE.test(name))
+  const names = Object.keys(interfaces).filter((name) => !isDockerBridge(name))
   const local = localAddresses(Object.fromEntries(names.map((name) => [name, interfaces[name]])))
   return (
     towards.find((address) => local.includes(address ?? '')) ??

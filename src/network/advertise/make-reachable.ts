@@ -7,10 +7,9 @@ import { describeError, isRetryable } from '../../lib/errors.ts'
 import type { Logger } from '../../lib/log.ts'
 import { pause } from '../../lib/time.ts'
 import { NetworkError } from '../errors.ts'
-import { type AdvertiseResult, toAdvertisement } from './advertisement.ts'
+import { type AdvertiseResult, type HostAdvertisement, toAdvertisement } from './advertisement.ts'
 import type { LocalNetworkFacts } from './collect-facts.ts'
 import { decideReachability, type ReachabilityDecision } from './decide-reachability.ts'
-import { probeHostAddress } from './host-address.ts'
 import { ensureRelay, type RelayDocker } from './relay/relay.ts'
 import type { RelaySpec } from './relay/relay-container.ts'
 import { changeSourcePort } from './source-port.ts'
@@ -22,10 +21,17 @@ export type AdvertiseEngine = {
   labels: Record<'relay' | 'hostAddress' | 'sourcePort' | 'redirect', Record<string, string>>
 }
 
+/** `away` says why other hosts cannot reach the address at the moment. */
+export type ResolvedHostAddress = HostAdvertisement & { away?: string }
+
 export type MakeReachableOptions = {
   /** Collects the current inputs of the decision. */
   facts(): Promise<LocalNetworkFacts>
   engine: AdvertiseEngine | undefined
+  /** `configured` is the address that the user has set, if any. */
+  hostAddress(configured: string | undefined): Promise<ResolvedHostAddress>
+  /** Whether the result of `hostAddress` may have a `bind_ip`. */
+  mayBind: boolean
   log: Logger
   signal: AbortSignal
 }
@@ -61,28 +67,18 @@ export const makeReachableAtStartup = async (
   }
 }
 
-/** Retries while the engine is busy. */
-export const probeHostAddressWithRetry = (
-  { docker, node, labels }: AdvertiseEngine,
-  { towards, signal }: { towards: readonly string[]; signal: AbortSignal },
-): Promise<string> =>
-  retryBriefly(
-    () => probeHostAddress({ docker, node, labels: labels.hostAddress, towards, signal }),
-    signal,
-  )
-
 const applyDecision = async (
   options: MakeReachableOptions,
   facts: LocalNetworkFacts,
   decision: ReachabilityDecision,
 ): Promise<AdvertiseResult> => {
-  const { signal, engine, log } = options
+  const { engine, log } = options
   const usesContainerAddress = decision.at === 'own' || !engine
   if (usesContainerAddress && facts.hasNoRoute && facts.configured.serf_ip === undefined)
     throw noAddressError()
   const result = usesContainerAddress
     ? toAdvertisement(facts, decision)
-    : await publishOnHost({ facts: options.facts, log, signal, engine }, facts, decision)
+    : await publishOnHost({ ...options, engine }, facts, decision)
   const { reach, serf_ip, serf_port, peer_port, relay } = result.advertisement
   const relayed = relay?.ports.map(({ container, protocol }) => `${container}/${protocol}`)
   log.info({ peer_port, relayed }, `reach: ${reach}, ${serf_ip}:${serf_port}; ${decision.why}`)
@@ -97,7 +93,7 @@ const noAddressError = (): NetworkError =>
   )
 
 const publishOnHost = async (
-  { engine, log, signal }: MakeReachableOptions & { engine: AdvertiseEngine },
+  { engine, hostAddress, mayBind, log, signal }: MakeReachableOptions & { engine: AdvertiseEngine },
   facts: LocalNetworkFacts,
   decision: ReachabilityDecision,
 ): Promise<AdvertiseResult> => {
@@ -105,14 +101,21 @@ const publishOnHost = async (
   const { relay } = decision
   const target = facts.container?.networks.find(({ name }) => name === relay?.network)?.ip ?? ''
   const sourcePort = { docker, node, labels: labels.sourcePort, signal }
+  const resolving = hostAddress(decision.serf_ip).then(({ away, ...host }) => {
+    // Docker cannot bind a port to it, and a clone that advertised it would pass for the original.
+    if (away !== undefined && (host.bind_ip !== undefined || decision.serf_ip === undefined))
+      throw new NetworkError('host-address', away, { retryable: true })
+    return host
+  })
+  const startRelay = async (ports: NonNullable<typeof relay>) => {
+    const bindAddress = mayBind ? (await resolving).bind_ip : undefined
+    const spec = { node, labels: labels.relay, ...ports, target, bindAddress }
+    return retryBriefly(() => ensureRelay(docker, spec, signal), signal)
+  }
   // Each step starts a container, so they run in parallel.
   const [address, relayResult] = await Promise.allSettled([
-    decision.serf_ip ?? probeHostAddressWithRetry(engine, { towards: facts.seeds, signal }),
-    relay &&
-      retryBriefly(
-        () => ensureRelay(docker, { node, labels: labels.relay, ...relay, target }, signal),
-        signal,
-      ),
+    resolving,
+    relay && startRelay(relay),
     retryBriefly(() => changeSourcePort(sourcePort, facts.listen.gossip), signal).catch((error) => {
       // Not fatal: gossip falls back to TCP where it matters.
       log.warn({ error: describeError(error) }, 'UDP from other hosts may be lost after a restart')
@@ -120,18 +123,18 @@ const publishOnHost = async (
   ])
   // A relay that did start is reused by the next attempt.
   if (address.status === 'rejected') throw address.reason
-  const serf_ip = address.value
+  const host = address.value
   if (relayResult.status === 'fulfilled')
-    return toAdvertisement(facts, decision, { serf_ip, ...relayResult.value })
+    return toAdvertisement(facts, decision, { host, ...relayResult.value })
   if (decision.serf_port === undefined) throw relayResult.reason
   // Gossip works without the relay, which `superviseRelay` retries and reports.
-  return toAdvertisement(facts, decision, { serf_ip })
+  return toAdvertisement(facts, decision, { host })
 }
 
 const RETRY_WINDOW_MS = 6_000
 
 /** Retries a call on retryable errors, for up to six seconds. */
-const retryBriefly = async <T>(call: () => Promise<T>, signal: AbortSignal): Promise<T> => {
+export const retryBriefly = async <T>(call: () => Promise<T>, signal: AbortSignal): Promise<T> => {
   const deadline = performance.now() + RETRY_WINDOW_MS
   for (let attempt = 1; ; attempt++) {
     try {

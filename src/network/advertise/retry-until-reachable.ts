@@ -13,7 +13,9 @@ type RetryUntilReachableOptions = {
   waitMs?: (failures: number) => number
 }
 
-const defaultWaitMs = (failures: number) => backoffMs(failures, { firstMs: 2_000, maxMs: 60_000 })
+/** Often for the first minutes, in which a VPN that starts after Docker comes up. */
+const defaultWaitMs = (failures: number) =>
+  backoffMs(failures, { firstMs: 2_000, maxMs: failures < 30 ? 10_000 : 60_000 })
 
 /**
  * Retries until other hosts can reach the node, or until the signal aborts. Used when that failed at

@@ -37,6 +37,8 @@ export type PortForwarderSpec = {
   image: string
   /** The host's UDP port. */
   port: number
+  /** The only address of the host on which the port listens. */
+  bindAddress?: string | undefined
   /** The router's uplink. */
   network: string
   /**
@@ -98,11 +100,11 @@ export const describeForwarderFailure = (port: number, error: unknown): string =
     ? `port ${port}/udp is taken, so traffic from other hosts takes a slower way over TCP; stop the program that uses it`
     : `cannot open port ${port}/udp for traffic from other hosts: ${describeError(error)}`
 
-const specHash = ({ port, network, addresses }: PortForwarderSpec): string =>
-  stableHash([VERSION, port, network, addresses])
+const specHash = ({ port, network, addresses, bindAddress }: PortForwarderSpec): string =>
+  stableHash([VERSION, port, network, addresses, ...(bindAddress ? [bindAddress] : [])])
 
 const toContainerConfig = (spec: PortForwarderSpec): ContainerCreate => {
-  const { image, port, network, addresses } = spec
+  const { image, port, network, addresses, bindAddress = '0.0.0.0' } = spec
   const innerPort = `${WIREGUARD_PORT}/udp`
   return forwardingHelperConfig({
     Image: image,
@@ -113,7 +115,7 @@ const toContainerConfig = (spec: PortForwarderSpec): ContainerCreate => {
     StopSignal: 'SIGKILL',
     HostConfig: {
       NetworkMode: network,
-      PortBindings: { [innerPort]: [{ HostIp: '0.0.0.0', HostPort: String(port) }] },
+      PortBindings: { [innerPort]: [{ HostIp: bindAddress, HostPort: String(port) }] },
       RestartPolicy: { Name: 'always' },
     },
     NetworkingConfig: {

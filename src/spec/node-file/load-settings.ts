@@ -92,6 +92,7 @@ export const loadSettings = async (options: LoadSettingsOptions): Promise<Loaded
     ),
     ...(values.founders === undefined ? {} : { founders: values.founders }),
     ...(values.reach === undefined ? {} : { reach: values.reach }),
+    ...(values.cluster_bind === undefined ? {} : { cluster_bind: values.cluster_bind }),
     ...(values.service_ip === undefined ? {} : { service_ip: values.service_ip }),
     service_port: values.service_port,
     api,
@@ -116,6 +117,7 @@ type OptionalSetting =
   | 'service_ip'
   | 'peer_port'
   | 'reach'
+  | 'cluster_bind'
   | 'founders'
   | 'docker_socket'
   | 'docker_run'

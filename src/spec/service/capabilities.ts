@@ -52,6 +52,9 @@ export const RECOVERY_CAPABILITY = 'recovery'
 /** The host stops and restarts its replicas on request, and records the queue of a rollback. */
 export const LIFECYCLE_CAPABILITY = 'lifecycle'
 
+/** The host takes the address that `serfnode host address` chooses, and applies `cluster_bind`. */
+export const ADDRESS_CAPABILITY = 'address'
+
 /** The names are stored and sent to other hosts. Add an entry for each feature that hosts must understand. */
 const CAPABILITIES: Readonly<Record<string, Capability>> = {
   [OUTCOMES_CAPABILITY]: {
@@ -83,6 +86,7 @@ const CAPABILITIES: Readonly<Record<string, Capability>> = {
   },
   [RECOVERY_CAPABILITY]: { feature: 'copying or restoring on request', isNeededBy: () => false },
   [LIFECYCLE_CAPABILITY]: { feature: 'stops and restarts by the host', isNeededBy: () => false },
+  [ADDRESS_CAPABILITY]: { feature: 'choosing the address of a host', isNeededBy: () => false },
   templates: {
     feature: 'x-serfnode.templates',
     isNeededBy: (spec) => spec.templates !== undefined,

@@ -11,6 +11,7 @@ export const HOST_SETTING_NAMES = [
   'consul_publish',
   'metrics_publish',
   'log_level',
+  'cluster_bind',
 ] as const
 
 /** `api_token` is generated when a port first needs it. */

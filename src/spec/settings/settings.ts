@@ -10,52 +10,38 @@ import {
 } from '../container/raw-child.ts'
 import { volume } from '../container/volumes.ts'
 import type { ChildMount, ChildPort, PeerSetting } from '../types.ts'
-import {
-  absolutePath,
-  address,
-  boolean,
-  count,
-  duration,
-  matching,
-  oneOf,
-  portNumber,
-} from '../yaml/scalars.ts'
+import { absolutePath, boolean, count, duration, matching, oneOf } from '../yaml/scalars.ts'
 import { type Located, listOf, located } from '../yaml/value-parser.ts'
+import { type AddressValues, addressSettings } from './address-settings.ts'
 import { type ApiValues, apiSettings } from './api-settings.ts'
 import { peers, peersWithoutTokens } from './peers.ts'
 import { nodeName, plainName, type Setting, socketPath, token } from './setting.ts'
 
 /** The values of a node's settings, before its children are resolved. */
-export type NodeValues = ApiValues & {
-  role: string
-  peer: PeerSetting[]
-  cluster: string
-  node_name: string
-  token: string
-  token_file: string
-  insecure: boolean
-  serf_ip: string
-  serf_port: number
-  rpc_port: number
-  service_ip: string
-  service_port: number
-  peer_port: number
-  reach: 'engine' | 'hosts'
-  founders: number
-  drain: number
-  host: boolean
-  ports: Located<ChildPort[]>[]
-  volumes: Located<ChildMount>[]
-  volumes_from: Located<string>[]
-  environment: KeyValueEntry[]
-  docker_run: Located<Partial<RawChild>>
-  docker_name: string
-  host_prefix: string
-  docker_socket: string
-  dns: boolean
-  reconnect_timeout: number
-  log_level: 'debug' | 'info' | 'warn' | 'error'
-}
+export type NodeValues = ApiValues &
+  AddressValues & {
+    role: string
+    peer: PeerSetting[]
+    cluster: string
+    node_name: string
+    token: string
+    token_file: string
+    insecure: boolean
+    founders: number
+    drain: number
+    host: boolean
+    ports: Located<ChildPort[]>[]
+    volumes: Located<ChildMount>[]
+    volumes_from: Located<string>[]
+    environment: KeyValueEntry[]
+    docker_run: Located<Partial<RawChild>>
+    docker_name: string
+    host_prefix: string
+    docker_socket: string
+    dns: boolean
+    reconnect_timeout: number
+    log_level: 'debug' | 'info' | 'warn' | 'error'
+  }
 
 /**
  * Every setting of a node. Parsing, the help, the JSON Schema and docs/reference/serfnode-yml.md
@@ -116,58 +102,7 @@ const settings: { readonly [K in keyof NodeValues]: Setting<NodeValues[K]> } = {
     description: '`1` disables encryption. Anybody who can reach the gossip port can then join.',
     parser: boolean,
   },
-  serf_ip: {
-    variables: ['SERF_IP', 'IP'],
-    key: true,
-    defaultText: "the container's address",
-    description:
-      'The address that the node advertises to other members. They must be able to reach it.',
-    parser: address,
-  },
-  serf_port: {
-    variables: ['SERF_PORT'],
-    key: true,
-    default: 7946,
-    description: 'The gossip port, TCP and UDP.',
-    parser: portNumber(1),
-  },
-  rpc_port: {
-    variables: ['RPC_PORT'],
-    key: true,
-    default: 7373,
-    description: "Serf's RPC port, on loopback only.",
-    parser: portNumber(1),
-  },
-  service_ip: {
-    variables: ['SERVICE_IP'],
-    key: true,
-    defaultText: 'same as SERF_IP',
-    description: "The address that other nodes use to reach this node's services.",
-    parser: address,
-  },
-  service_port: {
-    variables: ['SERVICE_PORT'],
-    key: true,
-    default: 0,
-    description: 'A port to advertise with the service; 0 means none.',
-    parser: portNumber(0),
-  },
-  peer_port: {
-    variables: ['SERFNODE_PEER_PORT'],
-    key: true,
-    defaultText: '7947, or the next port that no child uses',
-    description:
-      'The TCP port of the encrypted channel between agents. See docs/internals/peer-channel.md.',
-    parser: portNumber(1),
-  },
-  reach: {
-    variables: ['SERFNODE_REACH'],
-    key: true,
-    defaultText: 'automatic',
-    description:
-      'From where the node must be reachable: `engine` (its own Docker engine only) or `hosts` (every host of the cluster). See docs/operate/networking.md.',
-    parser: oneOf(['engine', 'hosts']),
-  },
+  ...addressSettings,
   founders: {
     variables: ['SERFNODE_FOUNDERS'],
     key: true,

@@ -178,7 +178,7 @@ describe('the tunnel between two hosts', { skip: noLab() }, () => {
     )
     assert.deepEqual(await transfer(), over('udp'))
     await Promise.all([h1, h2].map((host) => host.docker('start', 'serfnode-host')))
-    await untilMatch(() => h1.docker('port', 'serfnode-host_relay'), /7840\/tcp -> 0\.0\.0\.0:7840/)
+    await untilMatch(() => h1.docker('port', 'serfnode-host_relay'), /7840\/tcp -> [\d.]+:7840/)
     assert.equal(await startOf(h1, PORT_FORWARDER_NAME), forwarder)
   })
 

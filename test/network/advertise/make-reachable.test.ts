@@ -36,10 +36,24 @@ const onBadEngine = (published: PortMap = {}) => {
       node: { id: 'a'.repeat(64), name: 'web', image: 'sha256:0' },
       labels: { relay: {}, hostAddress: {}, sourcePort: {}, redirect: {} },
     },
+    hostAddress: async (serf_ip = '10.0.0.5') => ({ serf_ip }),
+    mayBind: false,
     log: recordingLogger(),
     signal: new AbortController().signal,
   }
 }
+
+describe('when the address of the host is away', () => {
+  test('a node whose ports are bound to it waits, and publishes them nowhere else', async () => {
+    const away = { serf_ip: '10.8.0.2', bind_ip: '10.8.0.2', away: 'the VPN is down' }
+    const options = { ...onBadEngine(), mayBind: true, hostAddress: async () => away }
+    const { advertisement } = await makeReachableAtStartup(options)
+    assert.deepEqual(
+      [advertisement.reach, advertisement.problem],
+      ['engine', 'other hosts cannot reach this node: the VPN is down'],
+    )
+  })
+})
 
 describe('when the engine cannot start the relay or the helpers', () => {
   test('a starting node is reachable on its engine only, and reports why', async () => {

@@ -94,6 +94,29 @@ describe('watching the advertised address', () => {
     assert.equal(probes, 1)
   })
 
+  test('behind a firewall probes the host once, and again only when other nodes fall silent', async () => {
+    const probedAt: number[] = []
+    let time = 0
+    await watch('host', {
+      now: () => time,
+      answers: async () => {
+        time += 4_000
+        return false
+      },
+      received: () => Math.min(time, 120_000),
+      hostAddress: async () => {
+        probedAt.push(time)
+        return ADVERTISED.serf_ip
+      },
+    })
+    assert.equal(probedAt.filter((at) => at <= 120_000).length, 1)
+    assert.ok(probedAt[1]! < 150_000, `${probedAt}`)
+  })
+
+  test('looks again at an address that works from here, if other nodes do not reach it', async () => {
+    assert.deepEqual(await watch('host', { isUnreached: () => true }), [ADVERTISED.serf_ip])
+  })
+
   test('backs off while a move has no effect, and logs the failure once', async () => {
     const waits: number[] = []
     const log = recordingLogger()

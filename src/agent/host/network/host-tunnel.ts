@@ -34,7 +34,7 @@ import {
 type HostTunnelOptions = {
   /** This host's id. */
   self: string
-  boot: Pick<BootRecord, 'id' | 'forwarder_port'>
+  boot: Pick<BootRecord, 'id' | 'forwarder_port' | 'bind_ip' | 'problem'>
   engine: Pick<LocalEngine, 'docker' | 'inspect'>
   net: HostSubnet
   /** The router's WireGuard key, once it has one. */
@@ -73,7 +73,12 @@ export const createHostTunnel = async (options: HostTunnelOptions) => {
   const port = createTunnelPort({
     docker: engine.docker,
     listen,
-    forwarder: { image: engine.inspect.Image, network: REPLICA_NETWORK, addresses },
+    forwarder: {
+      image: engine.inspect.Image,
+      network: REPLICA_NETWORK,
+      addresses,
+      bindAddress: boot.bind_ip,
+    },
     mayHaveForwarder: Object.keys(known).length > 0,
     onChange,
     log,
@@ -102,8 +107,9 @@ export const createHostTunnel = async (options: HostTunnelOptions) => {
       const pathMtuOf = (id: string) => measured.get(id)?.pathMtu
       remember(rememberPeers(known, peers, { memberAddresses, pathMtuOf }))
       links.update(peers.flatMap(toTarget))
-      // The UDP port has the number of the proxy's TCP port.
-      port.want(peers.length > 0 ? (boot.forwarder_port ?? WIREGUARD_PORT) : undefined)
+      // The UDP port has the number of the proxy's TCP port. Without an address, it stays as it is.
+      if (boot.problem === undefined)
+        port.want(peers.length > 0 ? (boot.forwarder_port ?? WIREGUARD_PORT) : undefined)
       const { config, problems } = planTunnel({
         peers,
         known,

@@ -30,6 +30,8 @@ export const createHostExtensions = (context: HostContext) => {
     table,
     saveSettings: saveHostSettings,
     publishPorts: (ports, onRelay, stop) => publishApiPorts(context, ports, onRelay, stop),
+    confirmBinding: async (report, stop) =>
+      (await import('../settings/confirm-binding.ts')).confirmBinding(context, report, stop),
     onChange: wake,
     onProblem,
     restart,

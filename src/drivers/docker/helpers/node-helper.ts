@@ -15,6 +15,8 @@ export type HelperContext = {
   node: { id: string; image: string }
   labels: Record<string, string>
   signal: AbortSignal
+  /** How long to wait for its first line. */
+  timeoutMs?: number
 }
 
 const TIMEOUT_MS = 10_000
@@ -40,7 +42,7 @@ export const runNodeHelper: typeof runOnce = (...args) => {
 }
 
 const runOnce = async (
-  { docker, node, labels, signal }: HelperContext,
+  { docker, node, labels, signal, timeoutMs = TIMEOUT_MS }: HelperContext,
   purpose: string,
   body: Pick<ContainerCreate, 'Entrypoint' | 'Cmd' | 'HostConfig'>,
 ): Promise<string | undefined> => {
@@ -56,7 +58,7 @@ const runOnce = async (
     },
   }
   return runHelper(docker, helper, (id) =>
-    readFirstLogLine(docker, id, deadlineSignal(TIMEOUT_MS, signal)),
+    readFirstLogLine(docker, id, deadlineSignal(timeoutMs, signal)),
   )
 }
 

@@ -1,13 +1,15 @@
-import { findHostAddress } from '../local-address.ts'
+// The program of the helper containers in `helper.ts`. It prints one line.
 
-/**
- * Runs in a helper container on the host's network, and prints the host's address: the source address
- * for the first argument that it has a route to, or else that of the default route.
- */
-const main = async (): Promise<string> =>
-  (await findHostAddress(process.argv.slice(2))) ?? 'the host has no default route: set SERF_IP'
+import { dial, listen } from './dial.ts'
+import { readHostNetwork } from './host-network.ts'
 
-main().then(
-  (line) => process.stdout.write(`${line}\n`),
+const main = async ([command, argument = '']: readonly string[]): Promise<unknown> => {
+  const request = JSON.parse(argument)
+  if (command === 'listen') return listen(request)
+  return command === 'dial' ? dial(request) : readHostNetwork(request)
+}
+
+main(process.argv.slice(2)).then(
+  (result) => process.stdout.write(`${JSON.stringify(result)}\n`),
   (error: unknown) => process.stdout.write(`${error}\n`),
 )

@@ -25,15 +25,18 @@ export type RelaySpec = {
   network: string
   target: string
   ports: readonly RelayPort[]
+  /** The only address of the host on which the cluster's own ports listen. */
+  bindAddress?: string | undefined
 }
 
 export const relayName = ({ node, purpose }: Pick<RelaySpec, 'node' | 'purpose'>): string =>
   `${node.name}_${purpose ?? 'relay'}`
 
 /** Leaves out the host ports, which are chosen when the relay starts, except those of the API. */
-const specHash = ({ purpose, network, target, ports }: RelaySpec): string =>
+const specHash = ({ purpose, network, target, ports, bindAddress }: RelaySpec): string =>
   createHash('sha256')
     .update(JSON.stringify([network, target, ...ports.map(portKey), ...(purpose ? ports : [])]))
+    .update(bindAddress ?? '')
     .digest('hex')
     .slice(0, 16)
 
@@ -50,7 +53,7 @@ export const relayContainerConfig = (spec: RelaySpec): ContainerCreate => {
   const { node, network, target, ports, labels } = spec
   const bindings: PortMap = {}
   for (const port of ports) {
-    const { host, address } = port
+    const { host, address = port.use === 'service' ? undefined : spec.bindAddress } = port
     bindings[portKey(port)] = [
       { HostPort: String(host ?? ''), ...(address && { HostIp: address }) },
     ]

@@ -1,0 +1,42 @@
+import { pollUntil } from '../../../lib/time.ts'
+import { findClusterListeners } from '../../../network/advertise/cluster-listeners.ts'
+import { readAddressInputs } from '../../network/host-address.ts'
+import type { HostContext } from '../host-context.ts'
+
+const PATIENCE = { timeoutMs: 60_000, intervalMs: 500 }
+const RECHECK_MS = 10_000
+
+/**
+ * Reports when the engine shows the cluster's ports where `cluster_bind` wants them, or why it does
+ * not. Resolves once that is settled.
+ */
+export const confirmBinding = async (
+  { node: { settings, boot }, engine }: HostContext,
+  report: (problem: string | undefined) => void,
+  signal: AbortSignal,
+): Promise<void> => {
+  if (boot.ports_at === 'own') return report(boot.problem)
+  const wanted = settings.cluster_bind === 'address' ? boot.bind_ip : 'all'
+  // Otherwise this agent is about to be replaced by one that binds them anew.
+  const isCurrent = boot.address_inputs === (await readAddressInputs(settings))
+  const check = async (): Promise<{ problem?: string } | undefined> => {
+    const running = await engine.docker.listContainers().catch(() => [])
+    const { addresses, isFixed } = findClusterListeners(running, engine.inspect.Id, boot.serf_port)
+    if (!isCurrent) return undefined
+    if (addresses.join() === wanted) return {}
+    if (isFixed) return { problem: describeFixed(boot.serf_ip) }
+    return wanted === undefined ? { problem: describeForeign(boot) } : undefined
+  }
+  let result = await pollUntil(check, { ...PATIENCE, signal })
+  while (!result && !signal.aborted) {
+    report('cluster_bind is not applied yet; see why with: serfnode status')
+    result = await pollUntil(check, { ...PATIENCE, intervalMs: RECHECK_MS, signal })
+  }
+  if (result) report(result.problem)
+}
+
+const describeFixed = (address: string): string =>
+  `cluster_bind does not apply, because the node's own container publishes the ports; replace it with: serfnode host add ${address}, or start it again without -p`
+
+const describeForeign = ({ serf_ip, name }: HostContext['node']['boot']): string =>
+  `cluster_bind does not apply, because no interface of this host has its SERF_IP; behind NAT, run: serfnode host address ${name} ${serf_ip}`

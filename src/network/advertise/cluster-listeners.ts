@@ -1,0 +1,33 @@
+import type { ContainerSummary } from '../../drivers/docker/client.ts'
+import { isPortForwarder } from '../tunnel/port-forwarder.ts'
+import { RELAY_OF } from './relay/relay-container.ts'
+
+/** Where the engine says that the cluster's ports of a host listen. */
+export type ClusterListeners = {
+  /** `all`, or addresses of the host. Empty while gossip is not published. */
+  addresses: string[]
+  /** The node's own container publishes gossip, so only a new container can change that. */
+  isFixed: boolean
+}
+
+type Container = Pick<ContainerSummary, 'Id' | 'Labels' | 'Ports'>
+
+export const findClusterListeners = (
+  running: readonly Container[],
+  nodeId: string,
+  gossipPort: number,
+): ClusterListeners => {
+  const published = (matches: (container: Container) => boolean) =>
+    running.filter(matches).flatMap(({ Ports }) => Ports.filter(({ PublicPort }) => PublicPort))
+  const isGossip = ({ PublicPort }: Container['Ports'][number]) => PublicPort === gossipPort
+  const own = published(({ Id }) => Id === nodeId).filter(isGossip)
+  const gossip = [
+    ...own,
+    ...published(({ Labels }) => Labels[RELAY_OF] === nodeId).filter(isGossip),
+  ]
+  const tunnel = gossip.length > 0 ? published(({ Labels }) => isPortForwarder(Labels)) : []
+  const addresses = [...gossip, ...tunnel].map(({ IP }) =>
+    !IP || IP === '0.0.0.0' || IP === '::' ? 'all' : IP,
+  )
+  return { addresses: [...new Set(addresses)], isFixed: own.length > 0 }
+}

@@ -1,0 +1,58 @@
+// What a node keeps about the address of its host. The field names are fixed.
+
+import * as v from 'valibot'
+import { STATE_DIR } from '../../../cluster/secret/secret-file.ts'
+import { readStateFile, salvageWhole, writeStateFile } from '../../../lib/state-file.ts'
+import { Ipv4RangeSchema, Ipv4Schema } from './helper.ts'
+
+/** Written by `host add` and `host address`. It holds `{}` for the automatic choice. */
+export const ADDRESS_CHOICE_FILE = `${STATE_DIR}/address-choice.json`
+/** Written by the agent. */
+const ADDRESS_MEMORY_FILE = `${STATE_DIR}/address.json`
+
+const PREFERRED = { address: Ipv4Schema, local: v.optional(Ipv4Schema), network: Ipv4RangeSchema }
+
+const ChoiceSchema = v.object({
+  ...PREFERRED,
+  /** The node's SERF_IP at that time. A container with another one has the later word. */
+  overrides: v.optional(v.string()),
+  /** The user has not named it, so `host add` may choose again for the only host of a cluster. */
+  isByTrial: v.optional(v.boolean()),
+})
+
+const ChoiceFileSchema = v.object({ choice: v.optional(ChoiceSchema) })
+
+const MemorySchema = v.object({
+  /** False on a host whose ports listened on all addresses under an earlier release. */
+  bindsByDefault: v.boolean(),
+  /** The last address that was not a choice. */
+  last: v.optional(v.object({ ...PREFERRED, isDefaultRoute: v.boolean() })),
+})
+
+export type AddressChoice = v.InferOutput<typeof ChoiceSchema>
+export type AddressMemory = v.InferOutput<typeof MemorySchema>
+
+export const formatAddressChoice = (choice: AddressChoice | undefined): string =>
+  `${JSON.stringify(choice ? { choice } : {})}\n`
+
+/** Whether the content of the file is a choice of the user. */
+export const isUserChoice = (text: string | undefined): boolean => {
+  const result = v.safeParse(v.pipe(v.string(), v.parseJson(), ChoiceFileSchema), text)
+  const choice = result.success ? result.output.choice : undefined
+  return choice !== undefined && !choice.isByTrial
+}
+
+/** Undefined also if the node's SERF_IP takes precedence. */
+export const readAddressChoice = async (
+  serfIp: string | undefined,
+  path = ADDRESS_CHOICE_FILE,
+): Promise<AddressChoice | undefined> => {
+  const choice = (await readStateFile(path, salvageWhole(ChoiceFileSchema))).content?.choice
+  return serfIp === undefined || serfIp === choice?.overrides ? choice : undefined
+}
+
+export const readAddressMemory = async (): Promise<AddressMemory | undefined> =>
+  (await readStateFile(ADDRESS_MEMORY_FILE, salvageWhole(MemorySchema))).content
+
+export const saveAddressMemory = (memory: AddressMemory): Promise<void> =>
+  writeStateFile(ADDRESS_MEMORY_FILE, memory)
