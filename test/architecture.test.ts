@@ -28,7 +28,7 @@ const LAYERS = {
     'lib drivers spec cluster network events runtime scheduler views policies history api host',
   connect: 'lib drivers spec cluster events:types runtime scheduler:types views api api/client',
   operations:
-    'lib drivers spec cluster events runtime scheduler:types views api api/client connect',
+    'lib drivers spec cluster network events runtime scheduler:types views api api/client connect',
   dashboard:
     'lib drivers spec cluster scheduler:types views history api api/client connect operations',
   cli: 'lib drivers spec cluster events runtime scheduler:types views api api/client connect operations dashboard',

@@ -27,6 +27,7 @@ const CURRENT_COMMANDS = {
   'host drain': async () => (await hostCommands()).hostDrain,
   'host undrain': async () => (await hostCommands()).hostUndrain,
   'host label': async () => (await hostCommands()).hostLabel,
+  'host address': async () => (await import('./commands/cluster/host-address.ts')).hostAddress,
   'host set': async () => (await import('./commands/cluster/host-settings.ts')).hostSet,
   'host settings': async () => (await import('./commands/cluster/host-settings.ts')).hostSettings,
   'host reset': async () => (await identityCommands()).hostReset,

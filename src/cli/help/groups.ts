@@ -21,14 +21,14 @@ export const HELP_GROUPS: readonly HelpGroup[] = [
   {
     title: 'Hosts',
     rows: [
-      [['host ls', 'host label'], 'list the hosts; set their labels'],
+      [['host ls', 'host address'], 'list the hosts; show or change addresses'],
       [['host add', 'host rm', 'leave'], 'add a machine; remove a lost one, or this one'],
       [['host drain', 'host undrain'], 'move the replicas off a host; use it again'],
-      [['host set', 'host settings'], 'API, metrics and log level of all hosts'],
+      [['host set', 'host settings'], 'API, ports and log level of all hosts'],
       [['host reset', 'host takeover'], 'make a clone a new host, or the old one'],
       [['rebalance', 'what-if'], 'spread the replicas; simulate a dead host'],
       [['token', 'keys', 'kv'], 'the join token, gossip keys and shared values'],
-      [['context ls'], 'list the Docker contexts'],
+      [['host label', 'context ls'], 'label a host; list the Docker contexts'],
       [['move', 'promote', 'volume copy'], 'move data; use or renew its standby copy'],
       [['volume ls', 'volume rm'], 'list volumes and copies; delete an old one'],
       [['volume export', 'volume import'], 'write or read a tar archive'],

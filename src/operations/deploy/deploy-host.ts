@@ -1,9 +1,15 @@
-import { createHostClient } from '../../connect/api/host-client.ts'
+import { OPEN_TO_HOSTS_FILE } from '../../cluster/secret/secret-file.ts'
+import { createHostClient, type HostClient } from '../../connect/api/host-client.ts'
 import { findHost, findHostNode, requireHost } from '../../connect/nodes/find-host.ts'
 import { findNodes, listNodes } from '../../connect/nodes/nodes.ts'
-import type { Docker } from '../../drivers/docker/client.ts'
+import type { FileToWrite } from '../../drivers/docker/api/archive.ts'
+import type { ContainerInspect, Docker } from '../../drivers/docker/client.ts'
 import { CommandError } from '../../lib/command-error.ts'
-import { createProgress } from '../../lib/terminal/progress.ts'
+import { createProgress, type Progress } from '../../lib/terminal/progress.ts'
+import {
+  ADDRESS_CHOICE_FILE,
+  formatAddressChoice,
+} from '../../network/advertise/host-address/address-files.ts'
 import { isHostReporting } from '../../views/diagnosis/replica-diagnosis.ts'
 import { SERFNODE_IMAGE } from '../base-image/base-image.ts'
 import type { OperationContext, StreamingContext } from '../context.ts'
@@ -12,11 +18,15 @@ import { hostPath } from '../hosts/follow-moves.ts'
 import { HOST_ENV, HOST_NODE, HOST_VOLUME } from '../hosts/host-node.ts'
 import { drainAndRemoveHost, removeDeadHost, removeHost } from '../hosts/remove-host.ts'
 import { listLeftovers } from '../replace-node/leftovers.ts'
+import { GOSSIP_PORT } from '../run-node/gossip-port.ts'
 import { assertRunsRemoteNodes } from '../run-node/security-modes.ts'
 import { awaitJoined } from './await-joined.ts'
+import { chooseAddresses } from './choose-addresses.ts'
 import { requestToken } from './cluster-token.ts'
 import { type DeployNodeOptions, deploy } from './deploy.ts'
-import { planHostImage } from './host-image.ts'
+import { planHostImage, sendImage } from './host-image.ts'
+import { checkLogin } from './login-facts.ts'
+import { withUndoLog } from './undo-log.ts'
 
 const LEAVE_TIMEOUT_MS = 60_000
 
@@ -34,38 +44,83 @@ export const deployHost = async (
   const localHost = hasExplicitCluster ? undefined : await requireHost(context)
   if (localHost) assertRunsRemoteNodes(await local.info())
   assertRunsRemoteNodes(await target.docker.info())
+  const login = await checkLogin(target.host, context.signal)
   const provideImage = await planHostImage(target, context)
   await clearExcludedHost(target.docker, context)
   await assertNoOtherHostNode(target.docker, target.host.at)
   const imageEngine = await provideImage()
   const progress = createProgress(context.err)
+  const address = await withUndoLog(target.host.at, { ...context, progress }, async (undo) => {
+    const old = await findHostNode(target.docker)
+    // A killed command may have left a node that has never run.
+    const isNew = old === undefined || old.State.Status === 'created'
+    const isAddressOpen = localHost && isNew && !options.env?.some(isAddressVariable)
+    const files: FileToWrite[] = [{ name: OPEN_TO_HOSTS_FILE.slice(1), content: '', mode: 0o600 }]
+    if (isAddressOpen) {
+      // The trial runs in containers of this image.
+      await sendImage({ local: imageEngine, name: SERFNODE_IMAGE, progress, undo }, target, context)
+      const choice = await chooseAddresses({ client: localHost, target, login, progress })
+      const content = formatAddressChoice(choice)
+      files.push({ name: ADDRESS_CHOICE_FILE.slice(1), content, mode: 0o600 })
+    }
+    const nodeOptions = {
+      name: HOST_NODE,
+      ...options,
+      ...(localHost && (await readCluster(localHost, options, progress))),
+      image: SERFNODE_IMAGE,
+      imageEngine,
+      env: [...HOST_ENV, ...(options.env ?? [])],
+      volume: [HOST_VOLUME, ...(options.volume ?? [])],
+      files,
+      isRelayed: await isRelayed(old, options, localHost),
+    }
+    const deployed = await deploy(target, local, nodeOptions, context)
+    // The new node may have found the state of a removed host in its volume.
+    const wasExcluded = await clearExcludedHost(target.docker, context)
+    return wasExcluded ? deploy(target, local, nodeOptions, context) : deployed
+  })
+  const added = createHostClient(target.docker, HOST_NODE, context.signal)
+  if (localHost) await awaitJoined(localHost, (await added.hosts()).self, context)
+  return address
+}
+
+/** With one of these the user has said how the node is reached. */
+const isAddressVariable = (entry: string): boolean =>
+  /^(SERF_IP|IP|SERF_PORT|SERFNODE_REACH)(=|$)/.test(entry)
+
+const readCluster = async (
+  { docker, id }: HostClient,
+  options: Pick<DeployNodeOptions, 'cluster'>,
+  progress: Progress,
+): Promise<{ peer: string; cluster?: string }> => {
   progress.update('getting the token of this cluster')
-  const peer = localHost && (await requestToken(local, localHost.id)).stdout.trim()
+  const peer = (await requestToken(docker, id)).stdout.trim()
   progress.done()
   if (peer === '')
     throw new CommandError('failed', 'the node of this host has no token', {
       hint: 'see why with: serfnode token',
     })
-  const cluster = (await findNodes(local)).find(({ containerId }) => containerId === localHost?.id)
-    ?.boot?.cluster
-  const nodeOptions = {
-    name: HOST_NODE,
-    ...(cluster && { cluster }),
-    ...options,
-    ...(peer && { peer }),
-    image: SERFNODE_IMAGE,
-    imageEngine,
-    env: [...HOST_ENV, ...(options.env ?? [])],
-    volume: [HOST_VOLUME, ...(options.volume ?? [])],
-  }
-  let address = await deploy(target, local, nodeOptions, context)
-  // The new node may have found the state of a removed host in its volume.
-  if (await clearExcludedHost(target.docker, context)) {
-    address = await deploy(target, local, nodeOptions, context)
-  }
-  const added = createHostClient(target.docker, HOST_NODE, context.signal)
-  if (localHost) await awaitJoined(localHost, (await added.hosts()).self, context)
-  return address
+  const own = (await findNodes(docker)).find(({ containerId }) => containerId === id)
+  const cluster = options.cluster ?? own?.boot?.cluster
+  return { peer, ...(cluster && { cluster }) }
+}
+
+/**
+ * A relay can bind the cluster's ports to an address. A node that publishes them itself goes on doing
+ * so until that is wanted, since the relay needs Docker's `icc`.
+ */
+const isRelayed = async (
+  old: ContainerInspect | undefined,
+  { env = [] }: DeployNodeOptions,
+  localHost: HostClient | undefined,
+): Promise<boolean> => {
+  const gossip = old?.Config.Env.map((entry) => /^SERF_PORT=(\d+)$/.exec(entry)?.[1]).find(Boolean)
+  if (!old?.HostConfig.PortBindings?.[`${gossip ?? GOSSIP_PORT}/udp`]) return true
+  // A node of an earlier release has no shared settings.
+  const shared = await localHost?.get('/v1/settings').catch(() => undefined)
+  return (
+    shared?.settings.cluster_bind === 'address' || env.includes('SERFNODE_CLUSTER_BIND=address')
+  )
 }
 
 const assertNoOtherHostNode = async (docker: Docker, machine: string): Promise<void> => {

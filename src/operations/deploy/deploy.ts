@@ -13,6 +13,7 @@ import { assertNoDowngrade } from '../replace-node/assert-no-downgrade.ts'
 import { createNodeSession } from '../replace-node/session.ts'
 import { checkNode } from '../run-node/check-node.ts'
 import { desiredNode, type NodeRunOptions } from '../run-node/desired-node.ts'
+import type { NodeRunSpec } from '../run-node/docker-run-line.ts'
 import { DEFAULT_DOCKER_SOCKET } from '../run-node/host-path.ts'
 import { withoutLocalPaths } from '../run-node/local-paths.ts'
 import { assertRunsRemoteNodes, nodeSecurityOptions } from '../run-node/security-modes.ts'
@@ -30,7 +31,7 @@ export type DeployNodeOptions = Omit<NodeRunOptions, 'image' | 'peer' | 'yaml'> 
   peer?: string
   tokenFile?: string
   timeout: number
-}
+} & Pick<NodeRunSpec, 'files' | 'isRelayed'>
 
 const assertSameArchitecture = async (
   { name, image }: LocalImage,
@@ -61,6 +62,8 @@ export const deploy = async (
     peer,
     tokenFile,
     timeout,
+    files = [],
+    isRelayed,
     ...options
   }: DeployNodeOptions,
   context: OperationContext,
@@ -107,7 +110,8 @@ export const deploy = async (
     const volumes = [`${DEFAULT_DOCKER_SOCKET}:${DEFAULT_DOCKER_SOCKET}`, ...node.volumes]
     const images = await imageFingerprints(nodeImage, settings.children, local)
     const deployment = {
-      node: { ...node, volumes, ...nodeSecurityOptions(engine) },
+      node: { ...node, volumes, ...nodeSecurityOptions(engine), ...(isRelayed && { isRelayed }) },
+      files,
       settings,
       images,
       cluster,

@@ -17,6 +17,8 @@ import type { ClusterToJoin } from './cluster-token.ts'
 
 type NodeDeployment = {
   node: NodeRunSpec & { name: string }
+  /** For a new container. They are not part of the hash. */
+  files?: NodeRunSpec['files']
   settings: Settings
   /** The fingerprints of the node's image and its children's images. */
   images: readonly string[]
@@ -106,13 +108,13 @@ export const ensureNode = async (
   // Refuse before the recovery, which would take a user's node for a successor.
   await findDeployedNode(session.docker, deployment.node.name)
   return withRecoveredNode(deployment.node, session, async () => {
-    const { node, settings, cluster } = deployment
+    const { node, files = [], settings, cluster } = deployment
     const old = await findDeployedNode(session.docker, node.name)
     if (old && (await isDeployedAs(session.docker, old, deployment)))
       return startExisting(old.Id, node.name, session)
     const token = { name: TOKEN_FILE, content: `${cluster.token}\n`, mode: 0o400 }
     const labels = [...node.labels, `${LABEL.deployed}=${hashDeployment(deployment)}`]
-    const labelled = { ...node, labels, files: cluster.token ? [token] : [] }
+    const labelled = { ...node, labels, files: cluster.token ? [token, ...files] : files }
     return (await runSuccessor({ node: labelled, settings, old }, session)).address
   })
 }

@@ -1,6 +1,6 @@
 import type { Docker } from '../../drivers/docker/client.ts'
 import type { SshHost } from '../../drivers/docker/endpoint/ssh.ts'
-import { createProgress } from '../../lib/terminal/progress.ts'
+import { createProgress, type Progress } from '../../lib/terminal/progress.ts'
 import { VERSION } from '../../lib/version.ts'
 import {
   buildSerfnodeImage,
@@ -19,9 +19,10 @@ import {
   variantName,
 } from './choose-host-image.ts'
 import { findImageToDeploy } from './local-image.ts'
+import { checkLogin } from './login-facts.ts'
 import { findMissingImages } from './missing-images.ts'
 import { transferImages } from './transfer-images.ts'
-import { withUndoLog } from './undo-log.ts'
+import { type UndoLog, withUndoLog } from './undo-log.ts'
 
 type HostMachine = { docker: Docker; host: SshHost }
 
@@ -55,8 +56,9 @@ export const planHostImage = async (
 const ARCH_WITHOUT_DOCKER =
   'command -v docker >/dev/null || echo "arch=$(dpkg --print-architecture)"'
 
-/** Throws CommandError if a machine without Docker would get no image after Docker is installed. */
+/** Throws CommandError if a machine without Docker would be refused after Docker is installed. */
 export const checkBareMachine = async (host: SshHost, context: OperationContext): Promise<void> => {
+  await checkLogin(host, context.signal)
   const lines: string[] = []
   await host.run(`${ARCH_WITHOUT_DOCKER}\n`, (line) => lines.push(line), context.signal)
   const arch = /^arch=(\w+)$/m.exec(lines.join('\n'))?.[1]
@@ -83,15 +85,29 @@ const findBuild = async (docker: Docker, name: string): Promise<ImageBuild | und
 }
 
 const copyVariant = async (
-  { docker: remote, host }: HostMachine,
+  machine: HostMachine,
   name: string,
   context: OperationContext,
 ): Promise<void> => {
-  const local = await context.docker()
-  const engines = { local, remote, progress: createProgress(context.err), signal: context.signal }
-  const missing = await findMissingImages(await findImageToDeploy(local, name), [], engines)
-  await withUndoLog(host.at, { err: context.err, progress: engines.progress }, async (undo) => {
-    await transferImages(missing, { ...engines, hostName: host.at, undo }, context)
-    await remote.tagImage(name, SERFNODE_IMAGE)
+  const [local, progress] = [await context.docker(), createProgress(context.err)]
+  await withUndoLog(machine.host.at, { err: context.err, progress }, async (undo) => {
+    await sendImage({ local, name, progress, undo }, machine, context)
+    await machine.docker.tagImage(name, SERFNODE_IMAGE)
   })
+}
+
+/** Sends the image `name` of the engine `local`, unless the machine has it. */
+export const sendImage = async (
+  {
+    local,
+    name,
+    progress,
+    undo,
+  }: { local: Docker; name: string; progress: Progress; undo: UndoLog },
+  { docker: remote, host }: HostMachine,
+  context: OperationContext,
+): Promise<void> => {
+  const engines = { local, remote, progress, signal: context.signal }
+  const missing = await findMissingImages(await findImageToDeploy(local, name), [], engines)
+  await transferImages(missing, { ...engines, hostName: host.at, undo }, context)
 }

@@ -56,8 +56,10 @@ export const ensureHostNode = async (
   const node = upgrade ? await upgradeHostNode(upgrade, session, context) : found
   if (node?.State.Running) {
     assertNoOutage(node)
+    await warnOfIgnoredSerfIp(docker, node, context)
     return node
   }
+  if (node) await warnOfIgnoredSerfIp(docker, node, context)
   const { id, isOwn } = node
     ? { id: node.Id, isOwn: false }
     : await createHostNode(docker, image, context)
@@ -65,6 +67,19 @@ export const ensureHostNode = async (
   // The node would create the network itself, but a second later.
   await Promise.all([docker.startContainer(id), isOwn && ensureHostNetwork(docker)])
   return docker.inspectContainer(id)
+}
+
+/** SERF_IP is passed on only to a node that is being created. */
+const warnOfIgnoredSerfIp = async (
+  docker: Docker,
+  node: ContainerInspect,
+  { env: { SERF_IP: wanted }, err }: OperationContext,
+): Promise<void> => {
+  if (!wanted) return
+  const status = await fetchNodeStatus(docker, node.Id)
+  if (status ? status.serf_ip === wanted : node.Config.Env.includes(`SERF_IP=${wanted}`)) return
+  const command = `serfnode host address ${status?.name ?? 'HOST'} ${wanted}`
+  warn(err, printable(`SERF_IP is ignored, because this host has a node already; run: ${command}`))
 }
 
 /** Takes one round trip if the node runs under its usual name, or if the engine has no node. */

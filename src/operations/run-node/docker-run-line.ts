@@ -12,6 +12,8 @@ export type NodeRunSpec = {
   /** In the syntax of `-v`. */
   volumes: string[]
   publish: PortPublication[]
+  /** The node publishes the cluster's ports through its relay, and not by `-p`. */
+  isRelayed?: boolean
   /** `NAME=VALUE` or `NAME`. */
   labels: string[]
   network?: string

@@ -52,7 +52,7 @@ export const startNode = async (
       ...(hasPorts && !insecure ? [peerPublication(forwarder_port, proxy)] : []),
     ]
     // Nodes on the same engine reach it without host ports.
-    const agentPorts = reach === 'engine' ? [] : clusterPorts
+    const agentPorts = reach === 'engine' || desired.isRelayed ? [] : clusterPorts
     const node: NodeRunSpec = {
       ...desired,
       env: gossip === serf_port ? desired.env : [...desired.env, `SERF_PORT=${gossip}`],

@@ -55,6 +55,7 @@ describe('bash completion', () => {
       'drain',
       'undrain',
       'label',
+      'address',
       'set',
       'settings',
       'reset',

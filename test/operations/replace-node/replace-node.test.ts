@@ -23,7 +23,11 @@ const OPTIONS = { restart: 'no', timeout: 60_000 }
 const up: Command = (docker, context) =>
   ensureHostNode(docker, context, createProgress(context.err))
 const hostAdd: Command = (docker, context) =>
-  deployHost({ docker, host: { at: 'ssh://h2' } as never }, { ...OPTIONS, peer }, context)
+  deployHost(
+    { docker, host: { at: 'ssh://h2', run: async () => 0 } as never },
+    { ...OPTIONS, peer },
+    context,
+  )
 const runReplace: Command = (_, context) =>
   launchNode(
     { ...OPTIONS, image: 'web', name: 'web', volume: ['/data'], replace: true },

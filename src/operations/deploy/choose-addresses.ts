@@ -1,0 +1,169 @@
+// Finds addresses at which a new host and the cluster reach each other, by trying them.
+
+import type { HostClient } from '../../connect/api/host-client.ts'
+import { isHostReachable } from '../../connect/engine/host-engines.ts'
+import type { Docker } from '../../drivers/docker/client.ts'
+import type { SshHost } from '../../drivers/docker/endpoint/ssh.ts'
+import { CommandError } from '../../lib/command-error.ts'
+import { joinHostPort } from '../../lib/net.ts'
+import { printable } from '../../lib/terminal/printable.ts'
+import type { Progress } from '../../lib/terminal/progress.ts'
+import {
+  ADDRESS_CHOICE_FILE,
+  type AddressChoice,
+  isUserChoice,
+} from '../../network/advertise/host-address/address-files.ts'
+import { describeHostNetwork, dialFromHost } from '../../network/advertise/host-address/helper.ts'
+import type { HostNetwork } from '../../network/advertise/host-address/host-network.ts'
+import { ADDRESS_CAPABILITY } from '../../spec/service/capabilities.ts'
+import { SERFNODE_IMAGE } from '../base-image/base-image.ts'
+import { awaitAddress, findSerfIp, saveAddressChoice } from '../hosts/address/apply-address.ts'
+import {
+  type AddressCandidate,
+  listFirstHostCandidates,
+  listNewHostCandidates,
+  toChoice,
+  toTrialChoice,
+} from '../hosts/address/candidates.ts'
+import {
+  type AddressedHost,
+  listAddressedHosts,
+  readListeners,
+} from '../hosts/address/host-addresses.ts'
+import {
+  membersUnreachableError,
+  noIpv4Error,
+  unreachableError,
+} from '../hosts/address/refusals.ts'
+import {
+  openHostMachine,
+  type TrialMachine,
+  toTrialMachine,
+  tryCandidate,
+} from '../hosts/address/trial.ts'
+import { awaitCluster } from '../hosts/await-cluster.ts'
+import { hasCapability } from '../hosts/check-capabilities.ts'
+import { findUsedHostPorts, firstFreePort, GOSSIP_PORT } from '../run-node/gossip-port.ts'
+import { requestToken } from './cluster-token.ts'
+import { type LoginFacts, resolveGivenAddress } from './login-facts.ts'
+
+type Trial = {
+  client: HostClient
+  target: { docker: Docker; host: SshHost }
+  login: LoginFacts
+  progress: Progress
+}
+
+const THIS_HOST = 'this host'
+
+/**
+ * Resolves to the choice for the new host's node, if it needs one. The only host of a cluster gets
+ * an address too. Throws CommandError before that if the machines do not reach each other.
+ */
+export const chooseAddresses = async (trial: Trial): Promise<AddressChoice | undefined> => {
+  const { client, target, login, progress } = trial
+  const local = toTrialMachine(THIS_HOST, client.docker, SERFNODE_IMAGE, client.signal)
+  const added = toTrialMachine(target.host.at, target.docker, SERFNODE_IMAGE, client.signal)
+  progress.update('trying at which addresses the hosts reach each other')
+  const first = await findMovableHost(client)
+  const hosts = first ? [] : await listLiveHosts(client)
+  const members = hosts.flatMap(({ gossip }) => gossip ?? [])
+  const towards = members.map(({ addr }) => addr)
+  const others = hosts.filter((host) => !host.isSelf && hasCapability(host, ADDRESS_CAPABILITY))
+  const [host, given, used, dialers] = await Promise.all([
+    describeHostNetwork(added, { towards }),
+    resolveGivenAddress(target.host),
+    findUsedHostPorts(target.docker),
+    // A host whose engine does not answer must not prevent adding its replacement.
+    Promise.all(others.map((other) => openHostMachine(client, other).catch(() => []))),
+  ])
+  const candidates = listNewHostCandidates({ host, given, ...login, members: towards })
+  const port = firstFreePort(used)
+  const chosen = await findReachable(added, [local, ...dialers.flat()], candidates, port)
+  if (first) await moveFirstHost(trial, first, { local, added }, { ...chosen, host })
+  else await assertReachesMembers(added, members)
+  return toTrialChoice(host, chosen.candidate)
+}
+
+/** This host, if its address may still change: no other node knows it, and the user has not set it. */
+const findMovableHost = async (client: HostClient): Promise<AddressedHost | undefined> => {
+  await awaitCluster(client)
+  const [[self, ...others], { members }, node, choice] = await Promise.all([
+    listAddressedHosts(client).then((hosts) => hosts.filter(({ left }) => !left)),
+    client.get('/v1/members'),
+    client.docker.inspectContainer(client.id),
+    client.docker.readText(client.id, ADDRESS_CHOICE_FILE),
+  ])
+  if (!self || others.length > 0 || !hasCapability(self, ADDRESS_CAPABILITY)) return undefined
+  const { addresses, isFixed } = await readListeners(client.docker, node.Id, self)
+  const hasRemoteMember = members.some(
+    ({ addr, status }) => status === 'alive' && addr !== self.gossip?.addr,
+  )
+  const isSet = isFixed || findSerfIp(node) !== undefined || isUserChoice(choice)
+  if (isSet || (addresses.length > 0 && hasRemoteMember)) return undefined
+  const { gossip: _, ...closed } = self
+  return addresses.length > 0 ? self : closed
+}
+
+const listLiveHosts = async (client: HostClient): Promise<AddressedHost[]> => {
+  // A host has its address only once it has opened its ports.
+  await requestToken(client.docker, client.id)
+  await awaitCluster(client)
+  return (await listAddressedHosts(client)).filter(isHostReachable)
+}
+
+/** The first candidate to which all `dialers` can connect. */
+const findReachable = async (
+  machine: TrialMachine,
+  dialers: readonly [TrialMachine, ...TrialMachine[]],
+  candidates: readonly AddressCandidate[],
+  port: number,
+): Promise<{ candidate: AddressCandidate; seenAs: string | undefined }> => {
+  if (candidates.length === 0) throw noIpv4Error(machine.name)
+  const failures = new Set<string>()
+  for (const candidate of candidates) {
+    const { failed, seenAs } = await tryCandidate(machine, { ...candidate, port }, dialers)
+    if (failed.length === 0) return { candidate, seenAs }
+    for (const name of failed) failures.add(name)
+    machine.signal.throwIfAborted()
+  }
+  const own = await describeHostNetwork(dialers[0], { towards: [] })
+  if (own.interfaces.length === 0) throw noIpv4Error(dialers[0].name)
+  const from = [...failures].join(' or ')
+  throw unreachableError({ machine: machine.name, from: printable(from) }, candidates, port)
+}
+
+const assertReachesMembers = async (
+  machine: TrialMachine,
+  members: readonly { addr: string; port: number }[],
+): Promise<void> => {
+  const targets = members.map(({ addr, port }) => joinHostPort(addr, port))
+  if ((await dialFromHost(machine, { targets })).source !== undefined) return
+  throw membersUnreachableError(machine.name, targets, members[0]?.port ?? GOSSIP_PORT)
+}
+
+const moveFirstHost = async (
+  { client, progress }: Trial,
+  { id, gossip }: AddressedHost,
+  { local, added }: Record<'local' | 'added', TrialMachine>,
+  newHost: { host: HostNetwork; candidate: AddressCandidate; seenAs: string | undefined },
+): Promise<void> => {
+  const host = await describeHostNetwork(local, { towards: [newHost.candidate.address] })
+  const candidates = listFirstHostCandidates(host, newHost.seenAs, newHost.host)
+  const port = gossip?.port ?? firstFreePort(await findUsedHostPorts(client.docker))
+  const { candidate } = await findReachable(local, [added], candidates, port)
+  const { address } = candidate
+  const choice = toTrialChoice(host, candidate)
+  if (!choice && address === (gossip?.addr ?? address)) return
+  progress.update(`opening the ports of this host at ${address}`)
+  const node = await client.docker.inspectContainer(client.id)
+  await saveAddressChoice(
+    client.docker,
+    node,
+    choice ?? { ...toChoice(candidate), isByTrial: true },
+  )
+  if (await awaitAddress(client, { id, address, others: [] })) return
+  throw new CommandError('failed', `the node of this host has not taken the address ${address}`, {
+    hint: 'see why with: serfnode status',
+  })
+}

@@ -1,0 +1,49 @@
+import { lookup } from 'node:dns/promises'
+import { parseEngineAddress } from '../../drivers/docker/endpoint/address.ts'
+import type { SshHost } from '../../drivers/docker/endpoint/ssh.ts'
+import { deadlineSignal, pause } from '../../lib/time.ts'
+import { isDockerBridge } from '../../network/advertise/local-address.ts'
+import { noIpv4Error } from '../hosts/address/refusals.ts'
+
+/** What an ssh login tells about a machine's network, even if it has no Docker. */
+export type LoginFacts = {
+  /** The machine's own address at which the login arrived. */
+  loggedInAt: string | undefined
+  /** False only if that is certain. */
+  mayHaveIpv4: boolean
+}
+
+const SCRIPT = `echo "login $SSH_CONNECTION"; PATH=$PATH:/sbin:/usr/sbin; ip -o -4 address && echo listed\n`
+const TIMEOUT_MS = 60_000
+const LOOKUP_TIMEOUT_MS = 5_000
+
+export const parseLoginFacts = (lines: readonly string[]): LoginFacts => {
+  const text = lines.join('\n')
+  const addresses = [...text.matchAll(/^\d+: (\S+)\s+inet ([\d.]+)/gm)].filter(
+    ([, name = '', address = '']) => !isDockerBridge(name) && !/^(127|169\.254)\./.test(address),
+  )
+  return {
+    loggedInAt: /^login \S+ \d+ (\S+) /m.exec(text)?.[1],
+    mayHaveIpv4: addresses.length > 0 || !lines.includes('listed'),
+  }
+}
+
+/** Throws CommandError if the machine has only IPv6. */
+export const checkLogin = async (host: SshHost, signal: AbortSignal): Promise<LoginFacts> => {
+  const lines: string[] = []
+  await host.run(SCRIPT, (line) => lines.push(line), deadlineSignal(TIMEOUT_MS, signal))
+  const facts = parseLoginFacts(lines)
+  if (!facts.mayHaveIpv4) throw noIpv4Error(host.at)
+  return facts
+}
+
+/** The IPv4 address by which the user named the machine. Undefined for a name that only ssh knows. */
+export const resolveGivenAddress = async ({ at }: SshHost): Promise<string | undefined> => {
+  const address = parseEngineAddress(at)
+  if (address.type !== 'ssh') return undefined
+  const done = new AbortController()
+  const found = lookup(address.host, 4).catch(() => undefined)
+  const result = await Promise.race([found, pause(LOOKUP_TIMEOUT_MS, done.signal)])
+  done.abort()
+  return result?.address
+}

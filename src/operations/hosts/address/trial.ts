@@ -1,0 +1,93 @@
+// Tries whether an address of a machine works for the cluster. The trial uses a published port with the
+// number of gossip, because firewalls treat those unlike any other.
+
+import { randomUUID } from 'node:crypto'
+import type { HostClient } from '../../../connect/api/host-client.ts'
+import { requireHostNode } from '../../../connect/nodes/find-host.ts'
+import type { Docker } from '../../../drivers/docker/client.ts'
+import { parsePortConflict } from '../../../drivers/docker/diagnose.ts'
+import { helperConfig } from '../../../drivers/docker/helpers/helper-config.ts'
+import { readFirstLogLine, runHelper } from '../../../drivers/docker/helpers/lifecycle.ts'
+import type { HelperContext } from '../../../drivers/docker/helpers/node-helper.ts'
+import { CommandError } from '../../../lib/command-error.ts'
+import { joinHostPort } from '../../../lib/net.ts'
+import { deadlineSignal } from '../../../lib/time.ts'
+import type { DialRequest } from '../../../network/advertise/host-address/dial.ts'
+import { dialFromHost, HELPER_PROGRAM } from '../../../network/advertise/host-address/helper.ts'
+import { LABEL } from '../../../runtime/labels.ts'
+import type { AddressCandidate } from './candidates.ts'
+import { type AddressedHost, engineOf } from './host-addresses.ts'
+
+/** Enough to start Node.js on an overloaded machine. */
+const START_TIMEOUT_MS = 60_000
+
+/** A machine on which a command runs helpers, from an image of this release. */
+export type TrialMachine = HelperContext & { name: string }
+
+export const toTrialMachine = (
+  name: string,
+  docker: Docker,
+  image: string,
+  signal: AbortSignal,
+): TrialMachine => ({
+  name,
+  docker,
+  node: { id: 'trial', image },
+  labels: { [LABEL.helper]: 'address-trial' },
+  timeoutMs: START_TIMEOUT_MS,
+  signal,
+})
+
+/** The machine of a host that is up, with the image of its node. */
+export const openHostMachine = async (
+  client: HostClient,
+  host: AddressedHost,
+): Promise<TrialMachine> => {
+  const docker = engineOf(client, host)
+  const { Image } = await requireHostNode(docker, host.name)
+  return toTrialMachine(host.name, docker, Image, client.signal)
+}
+
+/** `failed` names the dialers that cannot connect. `seenAs` is the source of the first one. */
+export const tryCandidate = (
+  machine: TrialMachine,
+  candidate: AddressCandidate & { port: number },
+  dialers: readonly TrialMachine[],
+): Promise<{ failed: string[]; seenAs: string | undefined }> =>
+  withListener(machine, candidate, async (request) => {
+    const results = await Promise.all(dialers.map((dialer) => dialFromHost(dialer, request)))
+    const failed = dialers.filter((_, index) => results[index]?.source === undefined)
+    return { failed: failed.map(({ name }) => name), seenAs: results[0]?.seenAs }
+  })
+
+const withListener = async <Result>(
+  { docker, node, labels, signal }: HelperContext,
+  { address, local, port }: AddressCandidate & { port: number },
+  dial: (request: DialRequest) => Promise<Result>,
+): Promise<Result> => {
+  const [password, targets] = [randomUUID(), [joinHostPort(address, port)]]
+  const config = helperConfig({
+    Image: node.image,
+    Entrypoint: HELPER_PROGRAM,
+    Cmd: ['listen', JSON.stringify({ port, password })],
+    Labels: labels,
+    ExposedPorts: { [`${port}/tcp`]: {} },
+    HostConfig: {
+      PortBindings: { [`${port}/tcp`]: [{ HostIp: local, HostPort: String(port) }] },
+      AutoRemove: true,
+    },
+  })
+  const helper = { name: 'serfnode-listen-trial', config, onConflict: 'replace' as const }
+  try {
+    return await runHelper(docker, { ...helper, removesVolumes: true }, async (id) => {
+      const line = await readFirstLogLine(docker, id, deadlineSignal(START_TIMEOUT_MS, signal))
+      signal.throwIfAborted()
+      if (line === String(port)) return dial({ targets, password })
+      throw new CommandError('failed', `listen at ${local}:${port}: ${line ?? 'no answer'}`)
+    })
+  } catch (error) {
+    // The machine's node listens there already, which serves as well.
+    if (parsePortConflict(error)) return dial({ targets })
+    throw error
+  }
+}
