@@ -31,6 +31,7 @@ export type Need =
   | 'traefik'
   | 'restic'
   | 'rsync'
+  | 'wireguard'
   | 'ansible'
   | 'arm64'
   | 'newest-engine'
@@ -46,6 +47,7 @@ const NEEDS: readonly Need[] = [
   'traefik',
   'restic',
   'rsync',
+  'wireguard',
   'ansible',
   'arm64',
   'newest-engine',

@@ -16,6 +16,8 @@ export const provide = async (
 ): Promise<void> => {
   if (need === 'chromium') await ensureChromium(context.steps, signal)
   if (need === 'restic' || need === 'rsync') await ensureAptProgram(need, context.steps, signal)
+  if (need === 'wireguard')
+    await ensureAptProgram('wireguard-go', context.steps, signal, ['wireguard-tools'])
   if (isCondaProgram(need)) await ensureProgram(need, context.steps, signal)
   if (need === 'compose') await ensureCompose(context.steps, signal)
   if (need === 'newest-engine') await ensureNewestEngine(context, signal)

@@ -27,6 +27,9 @@ const runOnSwitch = async (
 export const ipOnSwitch = (switchFolder: string, lines: string[]): Promise<string> =>
   runOnSwitch(switchFolder, ['ip', '-batch', '-'], `${lines.join('\n')}\n`)
 
+export const shellOnSwitch = (switchFolder: string, script: string): Promise<string> =>
+  runOnSwitch(switchFolder, ['sh', '-ec', script])
+
 /** Enters the mount namespace too, which has the lock that iptables shares with the host's Docker. */
 const runInHostNetwork = (pid: number, script: string, input = ''): Promise<string> =>
   runLocally('nsenter', ['--target', `${pid}`, '--net', '--mount', 'sh', '-ec', script], { input })
