@@ -32,6 +32,7 @@ export type Need =
   | 'restic'
   | 'rsync'
   | 'wireguard'
+  | 'python3'
   | 'ansible'
   | 'arm64'
   | 'newest-engine'
@@ -48,6 +49,7 @@ const NEEDS: readonly Need[] = [
   'restic',
   'rsync',
   'wireguard',
+  'python3',
   'ansible',
   'arm64',
   'newest-engine',

@@ -18,6 +18,7 @@ export const provide = async (
   if (need === 'restic' || need === 'rsync') await ensureAptProgram(need, context.steps, signal)
   if (need === 'wireguard')
     await ensureAptProgram('wireguard-go', context.steps, signal, ['wireguard-tools'])
+  if (need === 'python3') await ensureAptProgram(need, context.steps, signal)
   if (isCondaProgram(need)) await ensureProgram(need, context.steps, signal)
   if (need === 'compose') await ensureCompose(context.steps, signal)
   if (need === 'newest-engine') await ensureNewestEngine(context, signal)
