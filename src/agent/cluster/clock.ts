@@ -7,11 +7,14 @@ import type { PeerClient } from '../../cluster/rpc/peer-client.ts'
 import type { Probe } from '../../cluster/rpc/probe.ts'
 import type { Seed } from '../../cluster/secret/token.ts'
 import type { Logger } from '../../lib/log.ts'
+import { canConnectTcp, joinHostPort } from '../../lib/net.ts'
 import { wallClockOffsetMs } from '../../lib/time.ts'
 import { type BootRecord, formatTimestamp } from '../node/boot.ts'
 
-/** How long startup may wait for a seed that does not answer. */
-const SEED_TIMEOUT_MS = 500
+/** How long startup may wait for a seed that is down. */
+const CONNECT_TIMEOUT_MS = 500
+/** A first request takes four round trips: one for TCP, two for TLS, and its own. */
+const SEED_TIMEOUT_MS = 4 * CONNECT_TIMEOUT_MS
 const MAX_BYTES = 4_096
 
 type NodeClockOptions = {
@@ -54,12 +57,12 @@ export const createNodeClock = ({
     },
   })
   const fetchSeedTime = async (seed: Seed): Promise<number> => {
-    const request = { path: '/healthz', timeoutMs: SEED_TIMEOUT_MS, maxBytes: MAX_BYTES }
-    const response = await getClient()?.read(seedPeerAddress(seed), {
-      ...request,
-      signal: options.signal,
-    })
-    const time = Date.parse(response?.headers.date ?? '')
+    const [client, address, { signal }] = [getClient(), seedPeerAddress(seed), options]
+    const hostPort = joinHostPort(address.host, address.port)
+    if (!client || !(await canConnectTcp(hostPort, CONNECT_TIMEOUT_MS, signal)))
+      throw new Error(`no peer channel to ${hostPort}`)
+    const request = { path: '/healthz', timeoutMs: SEED_TIMEOUT_MS, maxBytes: MAX_BYTES, signal }
+    const time = Date.parse((await client.read(address, request)).headers.date ?? '')
     if (Number.isNaN(time)) throw new Error('the response has no valid Date header')
     return time
   }

@@ -7,11 +7,12 @@ import { createTestClient, startPeerServer } from '../../cluster/rpc/peer-fixtur
 import { freePort } from '../../support/free-port.ts'
 import { recordingLogger } from '../../support/recording-logger.ts'
 
-test('a node whose clock is behind corrects its start time from a seed before it joins', async () => {
-  const hour = 3_600_000
+const hour = 3_600_000
+
+const assertCorrectedBySeed = async (answerMs: number): Promise<void> => {
   using seed = await startPeerServer((_request, response) => {
     response.setHeader('date', new Date(Date.now() + 5 * hour).toUTCString())
-    response.end('{}')
+    setTimeout(() => response.end('{}'), answerMs)
   })
   using client = createTestClient()
   const timestamps: string[] = []
@@ -32,4 +33,10 @@ test('a node whose clock is behind corrects its start time from a seed before it
   await clock.syncWithSeeds([deadSeed, { address: '127.0.0.1:7946', peer_port: seed.address.port }])
   const errorMs = 1000 * Number(timestamps[0]) - started - 5 * hour
   assert.ok(Math.abs(errorMs) < 60_000, `${errorMs} ms off`)
-})
+}
+
+test('a node whose clock is behind corrects its start time from a seed before it joins', () =>
+  assertCorrectedBySeed(0))
+
+test('it does so too if the first request takes four round trips of 150 ms', () =>
+  assertCorrectedBySeed(600))
