@@ -8,6 +8,8 @@ const MIN_QUIET_MS = 20_000
 const QUIET_MS_PER_MEMBER = 3_000
 /** Fewer failed probes are ignored, because a busy machine sometimes answers too late. */
 const MIN_FAILURES = 3
+/** Without a third member to repeat the probe, each lost packet is logged. Only a run means a block. */
+const PAIR = { minFailures: 8, maxGapMs: 3_000 }
 const MAX_TRACKED_MEMBERS = 64
 
 type BlockedUdpOptions = {
@@ -23,7 +25,10 @@ type BlockedUdpOptions = {
  * cluster still works, but events and failures spread more slowly.
  */
 export const createBlockedUdpDetector = ({ members, onProblem, quietMs }: BlockedUdpOptions) => {
-  const tracked = new Map<string, { failures: number; timer: NodeJS.Timeout }>()
+  const tracked = new Map<
+    string,
+    { failures: number; isReported: boolean; timer: NodeJS.Timeout }
+  >()
   return {
     onSerfLine: (line: SerfLogLine): void => {
       if (line.type !== 'udp-blocked') return
@@ -33,16 +38,21 @@ export const createBlockedUdpDetector = ({ members, onProblem, quietMs }: Blocke
       const previous = tracked.get(id)
       if (!member || (!previous && tracked.size >= MAX_TRACKED_MEMBERS)) return
       const failures = (previous?.failures ?? 0) + 1
+      const isPair = allMembers.filter(({ status }) => status === 'alive').length === 2
+      const isReported =
+        previous?.isReported || failures >= (isPair ? PAIR.minFailures : MIN_FAILURES)
+      const gapMs = isPair && !isReported ? PAIR.maxGapMs : quietPeriodMs(allMembers)
       clearTimeout(previous?.timer)
       const resolve = () => {
         tracked.delete(id)
-        if (failures >= MIN_FAILURES) onProblem(id, undefined)
+        if (isReported) onProblem(id, undefined)
       }
       tracked.set(id, {
         failures,
-        timer: setTimeout(resolve, quietMs ?? quietPeriodMs(allMembers)).unref(),
+        isReported,
+        timer: setTimeout(resolve, quietMs ?? gapMs).unref(),
       })
-      if (failures === MIN_FAILURES) onProblem(id, describeBlockedUdp(member))
+      if (isReported && !previous?.isReported) onProblem(id, describeBlockedUdp(member))
     },
   }
 }

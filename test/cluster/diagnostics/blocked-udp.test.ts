@@ -69,3 +69,34 @@ for (const [others, seconds] of [
     assert.equal(reports.length, 2)
   })
 }
+
+test('between two members, lost packets are not reported, and a block is', (context) => {
+  context.mock.timers.enable({ apis: ['setTimeout'] })
+  const catalog = createCatalog({ self: 'db-0.bbbbbb' })
+  catalog.apply(
+    [0, 1].map((index) => {
+      const [name, addr] = [`db-${index}.bbbbbb`, `10.0.0.${index + 1}`]
+      return { name, addr, port: 7946, status: 'alive' as const, tags: { name: `db-${index}` } }
+    }),
+  )
+  const reports: boolean[] = []
+  const detector = createBlockedUdpDetector({
+    members: () => catalog.snapshot().members,
+    onProblem: (_, problem) => reports.push(problem !== undefined),
+  })
+  const failProbes = (count: number, everyMs: number): void => {
+    for (let index = 0; index < count; index++) {
+      detector.onSerfLine(line('db-1.bbbbbb'))
+      context.mock.timers.tick(everyMs)
+    }
+  }
+  failProbes(100, 5_000)
+  assert.deepEqual(reports, [])
+  failProbes(8, 1_000)
+  assert.deepEqual(reports, [true])
+  // Once reported, a pause of Serf does not resolve it.
+  failProbes(2, 19_000)
+  assert.deepEqual(reports, [true])
+  context.mock.timers.tick(1_000)
+  assert.deepEqual(reports, [true, false])
+})
