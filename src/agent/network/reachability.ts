@@ -33,6 +33,8 @@ type NodeReachabilityOptions = {
 }
 
 const CONNECT_TIMEOUT_MS = 1_000
+/** Allows for one lost SYN, which is repeated after a second, and ends before Serf's query does. */
+const MEMBER_TIMEOUT_MS = 2_000
 
 /** Keeps the node reachable while it runs, and verifies that with other nodes. */
 export const createNodeReachability = (options: NodeReachabilityOptions) => {
@@ -53,7 +55,7 @@ export const createNodeReachability = (options: NodeReachabilityOptions) => {
   const handleMessage = createReachabilityResponder({
     members,
     respond: (id, payload) => session().respond(id, payload),
-    canConnect: answers,
+    canConnect: (address) => canConnectTcp(address, MEMBER_TIMEOUT_MS, signal),
     log,
   })
   const udp = createBlockedUdpDetector({
