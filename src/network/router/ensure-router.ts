@@ -7,6 +7,7 @@ import {
   type HostFeatures,
   ROUTER_VERSION,
   ROUTER_VERSION_LABEL,
+  ROUTER_VERSIONS_KEPT_RUNNING,
   type RouterSpec,
   routerContainerConfig,
 } from './router-container.ts'
@@ -34,15 +35,18 @@ export const ensureRouter = (
     start: () => create(docker, name, spec, { tun: true, ipv6: true }),
   })
 
-const isCurrent = ({ Config, NetworkSettings }: ContainerInspect, { uplink }: RouterSpec) => {
-  const endpoint = NetworkSettings.Networks[uplink.network]
+const hasUsableVersion = ({ Config, State }: ContainerInspect): boolean => {
+  const version = Config.Labels[ROUTER_VERSION_LABEL] ?? ''
+  return (
+    version === ROUTER_VERSION || (State.Running && ROUTER_VERSIONS_KEPT_RUNNING.includes(version))
+  )
+}
+
+const isCurrent = (router: ContainerInspect, { uplink }: RouterSpec) => {
+  const endpoint = router.NetworkSettings.Networks[uplink.network]
   // Podman does not report the requested address, and a stopped container has no other.
   const address = endpoint?.IPAMConfig?.IPv4Address || endpoint?.IPAddress || uplink.address
-  return (
-    Config.Labels[ROUTER_VERSION_LABEL] === ROUTER_VERSION &&
-    endpoint !== undefined &&
-    address === uplink.address
-  )
+  return hasUsableVersion(router) && endpoint !== undefined && address === uplink.address
 }
 
 /** False if the engine refuses, for example because one of the router's networks is gone. */

@@ -10,7 +10,10 @@ export const ROUTER_VERSION_LABEL = 'io.serfnode.router-version'
  * Raise this with any change of the router's scripts or of its container's settings. A router of
  * another version is replaced, which cuts the connections through it; a new image alone does not.
  */
-export const ROUTER_VERSION = '1'
+export const ROUTER_VERSION = '2'
+
+/** Earlier versions that can read today's files, and lack nothing that is worth a cut connection. */
+export const ROUTER_VERSIONS_KEPT_RUNNING: readonly string[] = ['1']
 
 export type RouterSpec = {
   image: string

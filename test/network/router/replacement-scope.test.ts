@@ -37,4 +37,9 @@ describe('an existing router', () => {
     assert.deepEqual(await actions({ Running: false, canStart: false }), ['remove'])
     assert.deepEqual(await actions({ version: 'old' }), ['remove'])
   })
+
+  test('of version 1 is kept while it runs', async () => {
+    assert.deepEqual(await actions({ version: '1' }), [])
+    assert.deepEqual(await actions({ version: '1', Running: false }), ['remove'])
+  })
 })
