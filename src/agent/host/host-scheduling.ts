@@ -104,7 +104,11 @@ export const openHostScheduling = async (identified: IdentifiedHost) => {
     openEngine: parts.engines.open,
     refreshRoutes: network.refreshRoutes,
     requestReplica: replicas.request,
-    reserveOneOff: network.oneOffs.reserve,
+    reserveOneOff: async (view, request) => {
+      const reservation = await network.oneOffs.reserve(view, request)
+      await network.nameServers.beforeStart()
+      return reservation
+    },
   }
   return { host, loops }
 }
@@ -138,12 +142,12 @@ const openHostParts = async (context: HostContext) => {
 type HostParts = Awaited<ReturnType<typeof openHostParts>>
 
 const connectReplicas = (
-  { node, engine: { docker, inspect }, net, identity, saved, state, wake, signal }: HostContext,
+  { node, engine: { inspect }, net, identity, saved, state, wake, signal }: HostContext,
   { network, images, extensions, anchors, health }: HostParts,
   assignmentsFor: HostPass['assignmentsFor'],
 ) =>
   superviseReplicas({
-    docker,
+    docker: network.nameServers.docker,
     node: inspect,
     dns: net.node,
     gateway: net.gateway,

@@ -14,6 +14,7 @@ import { supervisePorts } from '../../../runtime/ports/supervise-ports.ts'
 import { REPLICA_NETWORK } from '../../../runtime/replicas/replica-container.ts'
 import { DNS_DIR } from '../../node/paths.ts'
 import type { HostContext } from '../host-context.ts'
+import { openHostNameServers } from './host-name-servers.ts'
 import { openHostRoutes } from './host-routes.ts'
 import { createHostTunnel } from './host-tunnel.ts'
 
@@ -30,12 +31,14 @@ export const openHostNetwork = async (context: HostContext) => {
     uplink: { network: REPLICA_NETWORK, address, gateway, subnet, node },
     labels: { [LABEL.helper]: 'router' },
     onChange: () => {
+      nameServers.onRouterChange()
       wakeReplicas()
       onChange()
     },
     log,
     signal,
   })
+  const nameServers = openHostNameServers(context, router)
   const routes = openHostRoutes({ engine, boot, onChange, log, signal })
   const publicKey = () => router.status().publicKey
   const tunnel = await createHostTunnel({
@@ -103,8 +106,9 @@ export const openHostNetwork = async (context: HostContext) => {
     ...network,
     legacy,
     oneOffs,
+    nameServers,
     waitForPorts: portSupervisor.waitForPorts,
     refreshRoutes: routes.refresh,
-    loops: [router.run, routes.run, tunnel.run, portSupervisor.run],
+    loops: [router.run, routes.run, nameServers.run, tunnel.run, portSupervisor.run],
   }
 }
