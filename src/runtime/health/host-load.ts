@@ -1,0 +1,94 @@
+// Reads the host's load from /proc, which a container shares with its host under any cgroup version.
+import { readFileSync } from 'node:fs'
+import { setTimeout as sleep } from 'node:timers/promises'
+import {
+  areCpusBusy,
+  type CpuTimes,
+  findCpuQueue,
+  findDiskQueue,
+  findMemoryShortage,
+  type LoadFigures,
+} from './overload.ts'
+
+/** Returns a file of /proc, or '' if the kernel has none. */
+type ReadProc = (path: string) => string
+
+const CPU_SAMPLE_MS = 250
+
+/** Undefined, or a short reason such as `CPU pressure 93 %`. Never rejects, and needs no engine. */
+export const measureOverload = (): Promise<string | undefined> =>
+  measureOverloadWith(readProc, () => sleep(CPU_SAMPLE_MS))
+
+/** `wait` separates two samples of the CPUs, which are taken only if tasks queue for them. */
+export const measureOverloadWith = async (
+  read: ReadProc,
+  wait: () => Promise<unknown>,
+): Promise<string | undefined> => {
+  const cpus = listAllowedCpus(read)
+  const figures = readFigures(read, cpus.size)
+  const shortage = findMemoryShortage(figures)
+  if (shortage) return shortage
+  const queue = cpus.size > 0 ? findCpuQueue(figures) : undefined
+  if (queue) {
+    const before = readCpuTimes(read, cpus)
+    await wait()
+    if (areCpusBusy(before, readCpuTimes(read, cpus))) return queue
+  }
+  return findDiskQueue(figures)
+}
+
+/** Synchronous, because these files are in memory, and the thread pool may be waiting for a disk. */
+const readProc: ReadProc = (path) => {
+  try {
+    return readFileSync(`/proc/${path}`, 'utf8')
+  } catch {
+    // Pressure needs Linux 4.20, and some distributions switch it off.
+    return ''
+  }
+}
+
+const findNumber = (text: string, pattern: RegExp): number | undefined => {
+  const found = pattern.exec(text)?.[1]
+  return found === undefined ? undefined : Number(found)
+}
+
+const readFigures = (read: ReadProc, cpus: number): LoadFigures => {
+  const memory = read('meminfo')
+  const total = findNumber(memory, /^MemTotal:\s+(\d+)/m)
+  const available = findNumber(memory, /^MemAvailable:\s+(\d+)/m)
+  return {
+    cpuPressure: findNumber(read('pressure/cpu'), /^some avg10=([\d.]+)/m),
+    memoryPressure: findNumber(read('pressure/memory'), /^full avg10=([\d.]+)/m),
+    diskPressure: findNumber(read('pressure/io'), /^full avg10=([\d.]+)/m),
+    loadAverage: findNumber(read('loadavg'), /^([\d.]+)/),
+    cpus,
+    memoryAvailablePercent:
+      total && available !== undefined ? (100 * available) / total : undefined,
+  }
+}
+
+/** The online CPUs of our cpuset, by their names in /proc/stat. A host may be a container itself. */
+const listAllowedCpus = (read: ReadProc): ReadonlySet<string> => {
+  const list = /^Cpus_allowed_list:\s+(\S+)/m.exec(read('self/status'))?.[1] ?? ''
+  const ranges = list.split(',').map((range) => range.split('-').map(Number))
+  const online = read('stat').match(/^cpu\d+/gm) ?? []
+  const allowed = online.filter((name) => {
+    const index = Number(name.slice('cpu'.length))
+    return ranges.some(([first = 0, last = first]) => index >= first && index <= last)
+  })
+  return new Set(list && allowed.length > 0 ? allowed : online)
+}
+
+/** Time that the hypervisor has taken away counts as busy. */
+const readCpuTimes = (read: ReadProc, cpus: ReadonlySet<string>): CpuTimes => {
+  const times = { idle: 0, total: 0 }
+  for (const line of read('stat').split('\n')) {
+    const [name = '', ...fields] = line.split(/\s+/)
+    if (!cpus.has(name)) continue
+    // user nice system idle iowait irq softirq steal
+    const ticks = fields.slice(0, 8).map(Number)
+    times.idle += (ticks[3] ?? 0) + (ticks[4] ?? 0)
+    times.total += ticks.reduce((sum, each) => sum + each, 0)
+  }
+  return times
+}
