@@ -22,6 +22,7 @@ import {
   explainEngineWait,
   hasLastingFault,
 } from './health/stalled-replicas.ts'
+import { delaysFailover } from './image-locality.ts'
 import { isDown, type LivenessMap, quorumMargin } from './liveness.ts'
 import {
   computeLoads,
@@ -116,7 +117,10 @@ const chooseHost = (unit: PlacementUnit, context: PlacementContext): HostChoice 
   const preferred = volumeHome ?? currentHost ?? findMoveDestination(slot, state)
   const finalists = preferred && eligible.includes(preferred) ? [preferred] : eligible
   const available = finalists.filter((hostId) => acceptsReplicas(hostId, context))
-  const [best, runnerUp] = rankHosts(available, slot, loads, (id) => isLowOnDisk(state, id))
+  const [best, runnerUp] = rankHosts(available, slot, loads, (id) => ({
+    isLowOnDisk: isLowOnDisk(state, id),
+    lacksImage: delaysFailover(members, id, context),
+  }))
   if (!best) return awaitHosts(finalists, context)
 
   const rule = explainChoice(slot, { best, runnerUp, dataHosts, volumeHome, preferred })

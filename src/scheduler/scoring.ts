@@ -34,6 +34,8 @@ export const computeLoads = (slots: readonly Slot[]) => {
 export type HostScore = {
   hostId: string
   isLowOnDisk?: boolean
+  /** Only for a failover. */
+  lacksImage?: boolean
   serviceReplicas: number
   totalReplicas: number
   /** A hash of replica and host: arbitrary, but the same on every host. */
@@ -59,18 +61,22 @@ export const rankHosts = (
   hostIds: readonly string[],
   slot: Slot,
   loads: HostLoads,
-  isLowOnDisk: (hostId: string) => boolean,
+  drawbacksOf: (hostId: string) => Required<Pick<HostScore, 'isLowOnDisk' | 'lacksImage'>>,
 ): HostScore[] =>
   hostIds
-    .map((hostId) => ({ ...scoreHost(hostId, slot, loads), isLowOnDisk: isLowOnDisk(hostId) }))
+    .map((hostId) => ({ ...scoreHost(hostId, slot, loads), ...drawbacksOf(hostId) }))
     .sort(
       (a, b) =>
-        Number(a.isLowOnDisk) - Number(b.isLowOnDisk) || bySpread(a, b) || a.tieBreak - b.tieBreak,
+        Number(a.isLowOnDisk) - Number(b.isLowOnDisk) ||
+        Number(a.lacksImage) - Number(b.lacksImage) ||
+        bySpread(a, b) ||
+        a.tieBreak - b.tieBreak,
     )
 
 /** Names the criterion by which `best` beat `runnerUp`. */
 export const explainRanking = (best: HostScore, runnerUp: HostScore): string => {
   if (runnerUp.isLowOnDisk && !best.isLowOnDisk) return 'the other hosts are low on disk space'
+  if (runnerUp.lacksImage && !best.lacksImage) return 'it has the image'
   if (best.serviceReplicas < runnerUp.serviceReplicas) return 'fewest replicas of this service'
   if (best.totalReplicas < runnerUp.totalReplicas) return 'fewest replicas in all'
   return 'tie-break among equal hosts'

@@ -30,6 +30,9 @@ export const IMAGES_CAPABILITY = 'images'
 /** The host heeds the rejections and the disk warnings of other hosts when it places replicas. */
 export const HEALTH_CAPABILITY = 'host-health'
 
+/** The host prefers, for a failover, the hosts that have the image. */
+export const IMAGE_LOCALITY_CAPABILITY = 'image-locality'
+
 /** The host runs the handlers of projects. */
 export const HANDLERS_CAPABILITY = 'handlers'
 
@@ -69,6 +72,7 @@ const CAPABILITIES: Readonly<Record<string, Capability>> = {
   [RELEASES_CAPABILITY]: { feature: 'the history of releases', isNeededBy: () => false },
   [IMAGES_CAPABILITY]: { feature: 'image names that all hosts share', isNeededBy: () => false },
   [HEALTH_CAPABILITY]: { feature: 'moving replicas off a failing host', isNeededBy: () => false },
+  [IMAGE_LOCALITY_CAPABILITY]: { feature: 'failing over to an image', isNeededBy: () => false },
   [HANDLERS_CAPABILITY]: { feature: 'x-serfnode.handlers', isNeededBy: () => false },
   [SETTINGS_CAPABILITY]: { feature: 'serfnode host set', isNeededBy: () => false },
   [ALERTS_CAPABILITY]: { feature: 'x-serfnode.alerts', isNeededBy: () => false },
