@@ -119,6 +119,10 @@ export const createComponents = (
         await removeOrphanedHelpers(engine.docker, { cluster: boot.cluster }, log)
         await untilAborted(signal)
       },
+      protection: async () => {
+        await (await import('./node/protect-node.ts')).protectNode(engine, { log, signal })
+        await untilAborted(signal)
+      },
       deaths: () =>
         watchNodeDeaths({
           docker: engine.docker,

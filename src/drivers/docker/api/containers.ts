@@ -1,5 +1,10 @@
 import * as v from 'valibot'
-import type { ContainerCreate, ContainerInspect, ContainerSummary } from '../container-types.ts'
+import type {
+  ContainerCreate,
+  ContainerInspect,
+  ContainerSummary,
+  HostConfig,
+} from '../container-types.ts'
 import { prepareEndpoint } from '../endpoint-settings.ts'
 import type { EngineCall, EngineConnection } from '../transport/connection.ts'
 import {
@@ -40,6 +45,11 @@ export type ContainerApi = {
   /** `force` kills first; `volumes` removes its anonymous volumes too. */
   removeContainer(id: string, options?: { force?: boolean; volumes?: boolean }): Promise<void>
   renameContainer(id: string, name: string): Promise<void>
+  /** Takes effect while it runs. Older releases of Podman reject with `not-found`. */
+  updateContainer(
+    id: string,
+    changes: Pick<HostConfig, 'CpuShares' | 'RestartPolicy'>,
+  ): Promise<void>
   /** The output of `ps` on the engine's host. Rejects with `conflict` if the container is not running. */
   listProcesses(id: string): Promise<ProcessTable>
 }
@@ -144,6 +154,14 @@ export const createContainerApi = (engine: EngineConnection): ContainerApi => {
     pauseContainer: (id) => postAction(id, 'pause'),
     unpauseContainer: (id) => postAction(id, 'unpause'),
     renameContainer: (id, name) => postAction(id, 'rename', { name }),
+
+    async updateContainer(id, changes) {
+      const call = {
+        operation: `update container ${id}`,
+        path: apiPath('containers', id, 'update'),
+      }
+      await json({ ...call, method: 'POST', json: changes, timeoutMs: writeTimeoutMs })
+    },
 
     async listProcesses(id) {
       const operation = `list the processes of container ${id}`
