@@ -1,4 +1,5 @@
 import { duringOutage, findSilentKeys } from '../runtime/health/during-outage.ts'
+import { underStrain } from '../runtime/health/under-strain.ts'
 import type { EngineOutage } from '../runtime/health/watch-engine.ts'
 import type { ObservedReplicas } from '../runtime/replicas/observed-replicas.ts'
 import { toReplicaReports } from '../runtime/replicas/replica-report.ts'
@@ -11,12 +12,17 @@ export type HealthAssessment = Pick<LocalReplicas, 'reports'> & {
   replicas: ObservedReplicas | undefined
 }
 
+/** `now` is in Unix ms. */
+type CurrentLoad = { isStrained: boolean; overload: string | undefined; now: number }
+
 export const assessHealth = (
   observed: ObservedReplicas | undefined,
   outage: EngineOutage | undefined,
   diskWarnings: readonly string[],
+  load?: CurrentLoad,
 ): HealthAssessment => {
-  const replicas = observed && outage ? duringOutage(observed, outage.verdicts) : observed
+  const excused = observed && load?.isStrained ? underStrain(observed, load.now) : observed
+  const replicas = excused && outage ? duringOutage(excused, outage.verdicts) : excused
   const engineFault = outage && {
     reason: outage.reason,
     isLasting: outage.isLasting,
@@ -26,6 +32,7 @@ export const assessHealth = (
     facts: {
       ...(diskWarnings.length > 0 && { diskWarnings }),
       ...(engineFault && { engineFault }),
+      ...(load?.overload !== undefined && { overload: load.overload }),
     },
     replicas,
     reports: replicas && toReplicaReports(replicas),

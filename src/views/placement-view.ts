@@ -78,6 +78,7 @@ const toHostView = (id: string, host: HostRecord, view: ClusterView): HostView =
     state,
     ...(state !== 'drained' && view.state.hostSpecs.get(id)?.isDrained && { drained: true }),
     ...(isUp && host.diskWarnings && { disk_warnings: host.diskWarnings }),
+    ...(isUp && host.overload !== undefined && { overload: host.overload }),
     ...(isUp && host.unreachedHosts && { unreached: host.unreachedHosts }),
     ...(!isUp && hasAnnouncedLeave(view.state, id) && { left: true }),
     replicas: isUp ? Object.keys(host.claims).length : 0,

@@ -67,6 +67,19 @@ describe('the problems of the dashboard', () => {
     )
   })
 
+  test('leave out a host that is only overloaded', () => {
+    const { titles, state, items } = build(({ h3 }) =>
+      Object.assign(h3, { overload: 'CPU pressure 93 %' }),
+    )
+    const { id, reason } = [...items.values()].find(
+      ({ kind, name }) => kind === 'host' && name === 'h3',
+    )!
+    assert.deepEqual(
+      [titles, state(id), reason],
+      [[], 'ok: is up, but overloaded', 'CPU pressure 93 %'],
+    )
+  })
+
   test('have a stopped service as a warning', () => {
     const { titles, state } = build(({ db, dbReplica }) => {
       Object.assign(db, { state: 'stopped' })

@@ -190,6 +190,8 @@ export const createSimulatedHost = (
     ...startNode([]),
     containers: new Map<string, SimulatedContainer>(),
     engine: createSimulatedEngine(time),
+    /** Only reported: its containers start all the same. */
+    fetching: [] as string[],
     data: new Set<string>(),
     routes: [] as string[],
     /** The result of its probes of other routers. */
@@ -215,6 +217,7 @@ export const createSimulatedHost = (
         volumes: { names: host.data, mounts: listMounts(containers) },
         data: [...host.data],
       }
+      state.observed = { ...NOTHING_OBSERVED, fetching: host.fetching }
       host.local = state.local
       // A part may ask for another pass during this one.
       host.wakeAt = NEVER

@@ -1,5 +1,7 @@
 import type { Catalog } from '../../cluster/catalog/catalog.ts'
 import type { Member } from '../../cluster/catalog/member.ts'
+import { STATE_TABLE } from '../../cluster/catalog/tags.ts'
+import type { BlameOverload } from '../../cluster/diagnostics/overload-advice.ts'
 import type { TableEntry } from '../../cluster/store/entry.ts'
 import { filterTable, type PeerFilter } from '../../cluster/store/filter-table.ts'
 import { createKv } from '../../cluster/store/kv.ts'
@@ -84,6 +86,12 @@ export const createSharedTables = async (options: SharedTablesOptions) => {
     return answers.length > 0 ? answers.flatMap(({ records }) => records) : undefined
   }
 
+  const blameOverload: BlameOverload = async (memberIds) =>
+    (await import('./blame-overload.ts')).blameOverload(
+      memberIds,
+      tables.get(STATE_TABLE)?.records(),
+    )
+
   /** Replicates a table with all members that have the tag `name`, and saves it, until the signal aborts. */
   const share = async (
     name: string,
@@ -100,9 +108,13 @@ export const createSharedTables = async (options: SharedTablesOptions) => {
           if (!member) throw new Error('it is no longer a live member')
           return fetchChanges(name, member, index, peerSignal)
         },
+        advise: async (peer) => {
+          const member = peers().find(({ id }) => id === peer)
+          const { adviseOnChannel } = await import('../../cluster/diagnostics/overload-advice.ts')
+          return member && adviseOnChannel(member, { blameOverload, signal })
+        },
         onProblem: (peer, problem) => {
-          const message =
-            problem && `cannot sync records from ${peer}: ${problem}; open that TCP port`
+          const message = problem && `cannot sync records from ${peer}: ${problem}`
           if (message) syncProblems.set(`${name} ${peer}`, message)
           else syncProblems.delete(`${name} ${peer}`)
           onProblem(`${name} ${peer}`, message)
@@ -159,6 +171,7 @@ export const createSharedTables = async (options: SharedTablesOptions) => {
     },
     /** The entries of a table that is shared now, without its tombstones. */
     entries: (name: string): TableEntry[] | undefined => tables.get(name)?.records(),
+    blameOverload,
     share,
     setTags,
     fetchRecords,

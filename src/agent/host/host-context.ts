@@ -8,6 +8,8 @@ import type { HostState } from '../../host/host-state.ts'
 import type { HostIdentity, IdentityCluster } from '../../host/identity/open-identity.ts'
 import type { Logger } from '../../lib/log.ts'
 import { monotonicNow } from '../../lib/time.ts'
+import type { RouterStatus } from '../../network/router/router-config.ts'
+import type { HostLoadWatch } from '../../runtime/health/watch-load.ts'
 import type { HostSubnet } from '../../runtime/replicas/service-addresses.ts'
 import type { ClusterState } from '../../scheduler/state.ts'
 import type { SharedSettings } from '../../spec/settings/host-settings.ts'
@@ -64,6 +66,8 @@ export type HostContext = IdentifiedHost & {
   wake(): void
   /** Requests a pass of the reconciler. */
   wakeReplicas(): void
+  load: HostLoadWatch
+  protectRouter(status: RouterStatus): Promise<void>
 }
 
 export const SYSTEM_CLOCK: HostClock = { now: monotonicNow, wall: Date.now }

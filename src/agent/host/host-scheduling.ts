@@ -40,6 +40,7 @@ import { createHostEngines } from './host-engines.ts'
 import { openHostHealth } from './host-health.ts'
 import { openHostImages } from './images/host-images.ts'
 import { openHostNetwork } from './network/open-network.ts'
+import { prepareForLoad } from './prepare-for-load.ts'
 import { createHostExtensions } from './projects/host-extensions.ts'
 
 /** A pass runs at least this often, even if nothing changes. */
@@ -47,22 +48,20 @@ const MAX_IDLE_MS = 60_000
 
 /** Nothing is scheduled until the caller runs the loops. */
 export const openHostScheduling = async (identified: IdentifiedHost) => {
-  const {
-    node,
-    engine: { docker },
-    identity: { self, table },
-    signal,
-  } = identified
+  const { node, signal } = identified
+  const { self, table } = identified.identity
   const { catalog, probes, proxy, records, log } = node
   const waker = createWaker()
   const state: HostState = {}
   const context: HostContext = {
     ...identified,
+    ...prepareForLoad(identified),
     saved: createStateDecoder()(table.records()),
     state,
     wake: waker.now,
     wakeReplicas: () => replicas.wake(),
   }
+  const { docker } = context.engine
   const parts = await openHostParts(context)
   const { network, guard, health } = parts
   const replicas = connectReplicas(context, parts, (local) => pass.assignmentsFor(local))

@@ -1,5 +1,6 @@
 import type { Catalog } from '../../cluster/catalog/catalog.ts'
 import { createBlockedUdpDetector } from '../../cluster/diagnostics/blocked-udp.ts'
+import type { BlameOverload } from '../../cluster/diagnostics/overload-advice.ts'
 import { checkReachability } from '../../cluster/diagnostics/reachability-check.ts'
 import { createReachabilityResponder } from '../../cluster/diagnostics/reachability-responder.ts'
 import type { SerfQuerier } from '../../cluster/membership/query-member.ts'
@@ -23,6 +24,7 @@ type NodeReachabilityOptions = {
     respond(queryId: number, payload: Uint8Array): Promise<void>
   }
   channel: Pick<PeerChannel, 'received'>
+  blameOverload: BlameOverload
   onProblem(topic: string, problem: string | undefined): void
   /** Called when the ports that the relay publishes for the children change. */
   onPublished(): void
@@ -38,7 +40,7 @@ const MEMBER_TIMEOUT_MS = 2_000
 
 /** Keeps the node reachable while it runs, and verifies that with other nodes. */
 export const createNodeReachability = (options: NodeReachabilityOptions) => {
-  const { settings, engine, onPublished, restart } = options
+  const { settings, engine, blameOverload, onPublished, restart } = options
   const { boot, catalog, session, onProblem, log, signal } = options
   const answers = (address: string) => canConnectTcp(address, CONNECT_TIMEOUT_MS, signal)
   const members = () => catalog.snapshot().members
@@ -60,6 +62,7 @@ export const createNodeReachability = (options: NodeReachabilityOptions) => {
   })
   const udp = createBlockedUdpDetector({
     members,
+    blameOverload,
     onProblem: (id, problem) => {
       if (problem !== undefined) log.warn({}, problem)
       onProblem(`udp ${id}`, problem)
@@ -92,6 +95,7 @@ export const createNodeReachability = (options: NodeReachabilityOptions) => {
           self: boot.id,
           reach: boot.reach,
           catalog,
+          blameOverload,
           serf: () => session().commands(),
           onProblem: (problem) => {
             isUnreached = problem !== undefined

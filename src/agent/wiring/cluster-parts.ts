@@ -103,6 +103,7 @@ export const openClusterParts = async (context: NodeContext, options: ClusterPar
     ...context,
     channel,
     session: () => membership.session,
+    blameOverload: (memberIds) => records.blameOverload(memberIds),
     onPublished: options.onPublished,
     restart: options.restart,
   })

@@ -7,7 +7,13 @@ import { taskState } from '../../spec/task/task-state.ts'
 import { formatAge } from '../../spec/units.ts'
 import type { ReportedChild } from '../../views/node-status.ts'
 import { formatList, formatPorts } from '../../views/text/format.ts'
-import { asMachine, displayName, type Machines, NO_MACHINES } from '../../views/text/machines.ts'
+import {
+  asMachine,
+  displayName,
+  listOverloads,
+  type Machines,
+  NO_MACHINES,
+} from '../../views/text/machines.ts'
 import { formatChildReason } from '../../views/text/task-reason.ts'
 import { formatImage, stateStyle } from './node-table.ts'
 import { severityStyle } from './problems.ts'
@@ -148,6 +154,9 @@ export const renderReport = (
     ...serviceLines(report),
     ...processLines('agent', report.agent, nowMs),
     ...processLines('serf', report.serf, nowMs),
+    ...listOverloads(machines.hosts).map(
+      (text): ReportLine => ({ label: 'load', text, style: 'yellow' }),
+    ),
     ...(machines.problems ?? []).map(({ title, severity }) => ({
       label: 'problem',
       text: title,

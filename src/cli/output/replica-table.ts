@@ -11,7 +11,7 @@ import {
 import type { DiagnosedPlacement } from '../../views/diagnosis/problem.ts'
 import type { HostView, PlacementView } from '../../views/placement-view.ts'
 import { formatUtc } from '../../views/text/format.ts'
-import { hostState, type Machines } from '../../views/text/machines.ts'
+import { hostState, listOverloads, type Machines } from '../../views/text/machines.ts'
 import { renderJobs } from './job-table.ts'
 import { formatImage, stateStyle } from './node-table.ts'
 import { formatProblemLine } from './problems.ts'
@@ -86,7 +86,10 @@ const replicaColumns = (nowMs: number): Column<ReplicaRow>[] => [
 ]
 
 export const renderHosts = (machines: Machines, screen: Screen): string =>
-  renderTable(hostColumns(machines), machines.hosts, screen)
+  renderTable(hostColumns(machines), machines.hosts, screen) +
+  listOverloads(machines.hosts)
+    .map((line) => `${screen.paint('yellow', printable(line))}\n`)
+    .join('')
 
 const listCustodyNotes = (placement: PlacementView, nowMs: number): string[] => {
   const { moves = [], standbys = [], handovers = [] } = placement.custody ?? {}

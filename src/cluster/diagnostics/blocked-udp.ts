@@ -1,6 +1,7 @@
 import type { SerfLogLine } from '../../drivers/serf/log-line.ts'
 import { joinHostPort } from '../../lib/net.ts'
 import type { Member } from '../catalog/member.ts'
+import type { BlameOverload } from './overload-advice.ts'
 
 /** Serf logs the problem at each probe, so it is resolved after this long without a log line. */
 const MIN_QUIET_MS = 20_000
@@ -16,6 +17,7 @@ type BlockedUdpOptions = {
   members(): readonly Member[]
   /** Called with undefined when the problem with the member `id` is resolved. */
   onProblem(id: string, problem: string | undefined): void
+  blameOverload: BlameOverload
   /** For tests. */
   quietMs?: number
 }
@@ -24,11 +26,22 @@ type BlockedUdpOptions = {
  * Reports members for which Serf falls back to TCP because UDP is blocked in either direction. The
  * cluster still works, but events and failures spread more slowly.
  */
-export const createBlockedUdpDetector = ({ members, onProblem, quietMs }: BlockedUdpOptions) => {
+export const createBlockedUdpDetector = (options: BlockedUdpOptions) => {
+  const { members, onProblem, blameOverload, quietMs } = options
   const tracked = new Map<
     string,
     { failures: number; isReported: boolean; timer: NodeJS.Timeout }
   >()
+  const reported = new Map<string, string>()
+
+  /** At each failure, because the advice changes when an overload ends. */
+  const report = async (member: Member): Promise<void> => {
+    const problem = describeBlockedUdp(member, await blameOverload([member.id]))
+    if (!tracked.has(member.id) || reported.get(member.id) === problem) return
+    reported.set(member.id, problem)
+    onProblem(member.id, problem)
+  }
+
   return {
     onSerfLine: (line: SerfLogLine): void => {
       if (line.type !== 'udp-blocked') return
@@ -45,14 +58,14 @@ export const createBlockedUdpDetector = ({ members, onProblem, quietMs }: Blocke
       clearTimeout(previous?.timer)
       const resolve = () => {
         tracked.delete(id)
-        if (isReported) onProblem(id, undefined)
+        if (reported.delete(id)) onProblem(id, undefined)
       }
       tracked.set(id, {
         failures,
         isReported,
         timer: setTimeout(resolve, quietMs ?? gapMs).unref(),
       })
-      if (isReported && !previous?.isReported) onProblem(id, describeBlockedUdp(member))
+      if (isReported) void report(member)
     },
   }
 }
@@ -63,5 +76,11 @@ const quietPeriodMs = (members: readonly Member[]): number =>
     members.filter(({ status }) => status === 'alive').length * QUIET_MS_PER_MEMBER,
   )
 
-const describeBlockedUdp = ({ name, addr, port }: Member): string =>
-  `UDP is blocked between this node and ${name} (${joinHostPort(addr, port)}): gossip uses TCP instead and is slower; open UDP port ${port} in both directions`
+const describeBlockedUdp = (
+  { name, addr, port }: Member,
+  overloaded: string | undefined,
+): string => {
+  const state = overloaded === undefined ? 'blocked' : 'late or blocked'
+  const advice = overloaded ?? `open UDP port ${port} in both directions`
+  return `UDP is ${state} between this node and ${name} (${joinHostPort(addr, port)}): gossip uses TCP instead and is slower; ${advice}`
+}

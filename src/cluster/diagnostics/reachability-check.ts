@@ -4,6 +4,7 @@ import { joinHostPort } from '../../lib/net.ts'
 import { pause, untilAborted } from '../../lib/time.ts'
 import type { Member } from '../catalog/member.ts'
 import type { SerfQuerier } from '../membership/query-member.ts'
+import type { BlameOverload } from './overload-advice.ts'
 
 /** The query with which a node that has joined asks members whether they can reach it. */
 export const REACHABILITY_QUERY = 'serfnode-reach'
@@ -17,6 +18,7 @@ type ReachabilityCheckOptions = {
     snapshot(): { members: readonly Member[]; stale: boolean }
     changes(signal: AbortSignal): AsyncIterable<unknown>
   }
+  blameOverload: BlameOverload
   /** Throws when there is no connection. */
   serf(): SerfQuerier
   /** Called with the reason why others cannot reach this node, or undefined once they can. */
@@ -39,12 +41,14 @@ const NO_REPLIES: ReachabilityReplies = { reached: [], unreached: [], silent: []
 
 /**
  * Describes the problem, if any. A member that is silent twice counts as unable to reach this node,
- * because Serf sends the reply directly to the advertised address.
+ * because Serf sends the reply directly to the advertised address. Unlike a failed connection, that
+ * silence may also be due to an `overloaded` host.
  */
 export const describeUnreachable = (
   { addr, port, reach }: Pick<Member, 'addr' | 'port'> & Pick<ReachabilityCheckOptions, 'reach'>,
   { unreached, silent }: Pick<ReachabilityReplies, 'unreached' | 'silent'>,
   isRetry: boolean,
+  overloaded?: string,
 ): string | undefined => {
   const address = joinHostPort(addr, port)
   const hint =
@@ -55,8 +59,8 @@ export const describeUnreachable = (
     return `${address} is not reachable from ${unreached.join(', ')}: ${hint}`
   }
   if (silent.length === 0 || !isRetry) return undefined
-  const udpHint = reach === 'hosts' ? '' : '; or allow UDP traffic'
-  return `${address} is not reachable from ${silent.join(', ')}, which did not answer: ${hint}${udpHint}`
+  const advice = reach === 'hosts' ? (overloaded ?? hint) : `${hint}; or allow UDP traffic`
+  return `${address} is not reachable from ${silent.join(', ')}, which did not answer: ${advice}`
 }
 
 /** Plain Serf agents and refused members do not answer the query. */
@@ -106,11 +110,16 @@ export const checkReachability = async (options: ReachabilityCheckOptions): Prom
     return replies
   }
 
-  const report = (replies: ReachabilityReplies, isRetry: boolean): void => {
+  const report = (replies: ReachabilityReplies, isRetry: boolean, overloaded?: string): void => {
     const local = catalog.snapshot().members.find(({ id }) => id === self)
     if (!local) return
     const address = joinHostPort(local.addr, local.port)
-    const next = describeUnreachable({ ...local, reach: options.reach }, replies, isRetry)
+    const next = describeUnreachable(
+      { ...local, reach: options.reach },
+      replies,
+      isRetry,
+      overloaded,
+    )
     const from = replies.reached.join(', ')
     if (next === undefined && from !== '') log.info({}, `${address} is reachable from ${from}`)
     if (next === problem) return
@@ -131,8 +140,10 @@ export const checkReachability = async (options: ReachabilityCheckOptions): Prom
     if (signal.aborted || batch.length === 0) continue
     try {
       const replies = await queryBatch(batch)
+      const overloaded =
+        replies.silent.length > 0 ? await options.blameOverload([...failedLastTime]) : undefined
       if (signal.aborted) return
-      report(replies, misses > 0)
+      report(replies, misses > 0, overloaded)
       misses = replies.unreached.length + replies.silent.length === 0 ? 0 : misses + 1
     } catch (error) {
       log.debug(

@@ -34,13 +34,15 @@ type ReplicationOptions = {
   table: Pick<Table, 'merge'>
   /** Resolves with the peer's response once it has changes after `index`, or after a timeout. */
   poll(peer: string, index: string | undefined, signal: AbortSignal): Promise<unknown>
+  /** The next step for a peer that has sent nothing for long. */
+  advise?(peer: string): Promise<string | undefined>
   /** Reports why a peer sends nothing, and undefined once it recovers or is no longer followed. */
   onProblem(peer: string, problem: string | undefined): void
   signal: AbortSignal
 }
 
 /** Keeps a table in sync with those of peers. Call the result whenever the list of peers changes. */
-export const followPeers = ({ table, poll, onProblem, signal }: ReplicationOptions) => {
+export const followPeers = ({ table, poll, advise, onProblem, signal }: ReplicationOptions) => {
   const following = new Map<string, AbortController>()
 
   const follow = async (peer: string, peerSignal: AbortSignal): Promise<void> => {
@@ -55,8 +57,8 @@ export const followPeers = ({ table, poll, onProblem, signal }: ReplicationOptio
         failures = 0
       } catch (error) {
         if (failures === 0) firstFailureAt = performance.now()
-        if (performance.now() - firstFailureAt > REPORT_AFTER_MS)
-          onProblem(peer, describeError(error))
+        if (performance.now() - firstFailureAt > REPORT_AFTER_MS && !peerSignal.aborted)
+          onProblem(peer, [describeError(error), await advise?.(peer)].filter(Boolean).join('; '))
         await pause(backoffMs(failures++, RETRY), peerSignal)
       }
     }

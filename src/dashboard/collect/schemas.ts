@@ -115,6 +115,7 @@ const HostsResponseSchema = watchable({
       'left',
       'drained',
       'disk_warnings',
+      'overload',
       'unreached',
     ]),
   ),

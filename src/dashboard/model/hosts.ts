@@ -86,7 +86,8 @@ const hostStatus = (
   if (!fault) {
     if (host.drained) return { level: 'off', state: `is drained and ${state}` }
     const level = state === 'up' ? 'ok' : state === 'drained' ? 'off' : 'busy'
-    return undiagnosedWarning(host, context) ?? { level, state: `is ${state}` }
+    const load = host.overload && { state: `is ${state}, but overloaded`, reason: host.overload }
+    return undiagnosedWarning(host, context) ?? { level, state: `is ${state}`, ...load }
   }
   const status = faultStatus(fault, host.name)
   if (!isUnreachable(host)) return state === 'degraded' ? { ...status, level: 'down' } : status

@@ -6,6 +6,7 @@ import { missingKind } from '../../cluster/catalog/missing-dependency.ts'
 import { isProblem, type StatusLevel } from '../../history/timeline.ts'
 import { joinHostPort } from '../../lib/net.ts'
 import { CRASH_LOOP, taskState, UNKNOWN } from '../../spec/task/task-state.ts'
+import { listOverloads } from '../../views/text/machines.ts'
 import { type ClusterData, getPeerPort, hostToQuery, isAlive } from '../cluster-data.ts'
 import type { DashboardItem } from '../protocol.ts'
 
@@ -52,7 +53,7 @@ const CONTAINER_STATES = new Map<string, [StatusLevel, string, string?]>([
   ['done', ['off', 'has finished']],
   ['backoff', ['down', 'keeps failing', 'Read its log. It is retried automatically.']],
   [CRASH_LOOP, ['down', 'is in a crash loop', 'Read its log. It is restarted automatically.']],
-  [UNKNOWN, ['warn', 'is in an unknown state', 'Restart Docker on its host.']],
+  [UNKNOWN, ['warn', 'is in an unknown state', 'See what is wrong with its host.']],
   ['failed', ['down', 'has failed', 'Read its log, then restart it. It is not retried.']],
   ['stopped', ['warn', 'is stopped', 'Restart it, unless this is intended.']],
   ['paused', ['warn', 'is paused', 'On its host, run docker unpause.']],
@@ -141,7 +142,12 @@ export const memberProblem = (member: Member, data: ClusterData): ItemStatus | u
     }
   }
   if (state === 'no gossip') {
-    const advice = `Open port ${Number(member.port)} for UDP and TCP.`
+    const [overload] = listOverloads(
+      data.hosts?.hosts.filter((host) => host.member === member.id || host.member === self) ?? [],
+    )
+    const advice = overload
+      ? `Reduce the load first. ${overload}.`
+      : `Check that port ${Number(member.port)} is open for UDP and TCP.`
     return {
       ...UNREACHABLE_STATUS,
       reason: 'it is running, but no gossip reaches it',

@@ -8,7 +8,7 @@ import {
 } from '../../scheduler/custody/data-unit.ts'
 import type { StoredCopy } from '../../scheduler/custody/stored-copies.ts'
 import { isDrained } from '../../scheduler/filters.ts'
-import { isDegraded } from '../../scheduler/health/host-health.ts'
+import { adviseOnEngine, isDegraded } from '../../scheduler/health/host-health.ts'
 import { isDown, quorumMargin } from '../../scheduler/liveness.ts'
 import { hostName } from '../../scheduler/state.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
@@ -30,7 +30,8 @@ const fittingHost: TakeoverRule = (view, { services, from, to }) => {
   const { state } = view
   const name = hostName(state, to)
   const isGlobal = listSpecs(state, services).some(({ placement }) => placement.is_global)
-  if (isDegraded(state, to)) return `${name} is degraded; restart Docker there`
+  if (isDegraded(state, to))
+    return `${name} is degraded; ${adviseOnEngine(state.hosts.get(to)?.overload)}`
   if (from === to && !isGlobal && !findOutdatedHost(state)) return undefined
   if (isDrained(state, to)) return `${name} is drained; to end that: serfnode host undrain ${name}`
   const unfit = checkTarget(view, services, from, to)

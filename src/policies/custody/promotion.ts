@@ -6,7 +6,7 @@ import { currentGeneration, findOpenHandover } from '../../scheduler/custody/han
 import { type Handover, isUnfinished, volumeNames } from '../../scheduler/custody/records.ts'
 import { listStoredCopies, type StoredCopy } from '../../scheduler/custody/stored-copies.ts'
 import { SchedulerError } from '../../scheduler/desired-state.ts'
-import { isDegraded } from '../../scheduler/health/host-health.ts'
+import { adviseOnEngine, isDegraded } from '../../scheduler/health/host-health.ts'
 import { isDown, quorumMargin } from '../../scheduler/liveness.ts'
 import { updateRecord } from '../../scheduler/records/define-record.ts'
 import { handoverCodec } from '../../scheduler/records/kinds.ts'
@@ -76,7 +76,7 @@ const checkCurrentHost = (
   const records = volumes.flatMap((volume) => state.volumes.get(volumeKey(from, volume.name)) ?? [])
   if (isDown(liveness.get(from) ?? 'left') || records.some(isLost)) return undefined
   if (isDegraded(state, from))
-    return `the service may still run on ${name}, whose Docker engine does not answer; restart Docker there, or switch ${name} off`
+    return `the service may still run on ${name}, whose Docker engine does not answer; ${adviseOnEngine(state.hosts.get(from)?.overload)}, or switch ${name} off`
   if (replace) return undefined
   return [
     `${name} is not lost`,

@@ -6,7 +6,7 @@ import { ignoreNotFound } from '../remove-container.ts'
 import { findPossibleOwners } from './orphans.ts'
 
 /** These helpers run briefly. Their node removes them, unless it is killed in the meantime. */
-const SHORT_LIVED = ['host-address', 'source-port', 'redirect']
+const SHORT_LIVED = ['host-address', 'source-port', 'redirect', 'oom-score']
 
 /**
  * Removes the short-lived helpers of the nodes of `cluster` that will never run again. `exitedTask`

@@ -8,6 +8,7 @@ import {
   findDiskQueue,
   findMemoryShortage,
   type LoadFigures,
+  STRAIN,
 } from './overload.ts'
 
 /** Returns a file of /proc, or '' if the kernel has none. */
@@ -19,22 +20,27 @@ const CPU_SAMPLE_MS = 250
 export const measureOverload = (): Promise<string | undefined> =>
   measureOverloadWith(readProc, () => sleep(CPU_SAMPLE_MS))
 
+/** The kernel's averages lag, and reach these lower thresholds within 7 s of a sudden load. */
+export const measureStrain = (): Promise<string | undefined> =>
+  measureOverloadWith(readProc, () => sleep(CPU_SAMPLE_MS), STRAIN)
+
 /** `wait` separates two samples of the CPUs, which are taken only if tasks queue for them. */
 export const measureOverloadWith = async (
   read: ReadProc,
   wait: () => Promise<unknown>,
+  partOfThresholds = 1,
 ): Promise<string | undefined> => {
   const cpus = listAllowedCpus(read)
   const figures = readFigures(read, cpus.size)
-  const shortage = findMemoryShortage(figures)
+  const shortage = findMemoryShortage(figures, partOfThresholds)
   if (shortage) return shortage
-  const queue = cpus.size > 0 ? findCpuQueue(figures) : undefined
+  const queue = cpus.size > 0 ? findCpuQueue(figures, partOfThresholds) : undefined
   if (queue) {
     const before = readCpuTimes(read, cpus)
     await wait()
     if (areCpusBusy(before, readCpuTimes(read, cpus))) return queue
   }
-  return findDiskQueue(figures)
+  return findDiskQueue(figures, partOfThresholds)
 }
 
 /** Synchronous, because these files are in memory, and the thread pool may be waiting for a disk. */

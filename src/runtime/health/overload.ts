@@ -13,6 +13,9 @@ export type LoadFigures = {
   memoryAvailablePercent?: number | undefined
 }
 
+/** The part of each threshold from which a host is strained: not overloaded, but perhaps about to be. */
+export const STRAIN = 0.5
+
 const CPU_PRESSURE = 80
 const LOAD_PER_CPU = 4
 const MEMORY_PRESSURE = 20
@@ -24,9 +27,12 @@ const SPARE_PERCENT = 10
  * Holds only if `areCpusBusy` too: a container at its own `cpus` limit causes pressure on an idle
  * host, and the load average also counts tasks that wait for a dead mount.
  */
-export const findCpuQueue = ({ cpuPressure = 0, loadAverage = 0, cpus }: LoadFigures) => {
-  if (cpuPressure >= CPU_PRESSURE) return `CPU pressure ${Math.round(cpuPressure)} %`
-  if (loadAverage < LOAD_PER_CPU * cpus) return undefined
+export const findCpuQueue = (
+  { cpuPressure = 0, loadAverage = 0, cpus }: LoadFigures,
+  part: number,
+) => {
+  if (cpuPressure >= part * CPU_PRESSURE) return `CPU pressure ${Math.round(cpuPressure)} %`
+  if (loadAverage < part * LOAD_PER_CPU * cpus) return undefined
   return `load average ${Math.round(loadAverage)} on ${cpus} CPU${cpus === 1 ? '' : 's'}`
 }
 
@@ -37,13 +43,13 @@ export const areCpusBusy = (before: CpuTimes, after: CpuTimes): boolean =>
   (after.idle - before.idle) * 100 < (after.total - before.total) * SPARE_PERCENT
 
 /** A container at its own memory limit causes pressure on a host that has plenty. */
-export const findMemoryShortage = ({
-  memoryPressure = 0,
-  memoryAvailablePercent = 100,
-}: LoadFigures) =>
-  memoryPressure >= MEMORY_PRESSURE && memoryAvailablePercent < SPARE_PERCENT
+export const findMemoryShortage = (
+  { memoryPressure = 0, memoryAvailablePercent = 100 }: LoadFigures,
+  part: number,
+) =>
+  memoryPressure >= part * MEMORY_PRESSURE && memoryAvailablePercent < SPARE_PERCENT
     ? `memory pressure ${Math.round(memoryPressure)} %`
     : undefined
 
-export const findDiskQueue = ({ diskPressure = 0 }: LoadFigures) =>
-  diskPressure >= DISK_PRESSURE ? `disk pressure ${Math.round(diskPressure)} %` : undefined
+export const findDiskQueue = ({ diskPressure = 0 }: LoadFigures, part: number) =>
+  diskPressure >= part * DISK_PRESSURE ? `disk pressure ${Math.round(diskPressure)} %` : undefined

@@ -26,6 +26,8 @@ export type ObservedReplica = {
   failure?: string
   /** Present if the cause of `failure` is this host's. */
   hostFault?: HostFault | undefined
+  /** `failure` is only that it is unhealthy. */
+  failsHealthCheck?: boolean
   container?: ContainerInspect
 }
 
@@ -44,7 +46,7 @@ export type ObservedReplicas = {
   networkProblems: ReadonlyMap<string, string>
 }
 
-type Failure = Pick<ObservedReplica, 'failure' | 'hostFault'>
+type Failure = Pick<ObservedReplica, 'failure' | 'hostFault' | 'failsHealthCheck'>
 
 /** After this many consecutive failures a replica is not expected to recover by itself. */
 const MAX_FAILURES = 3
@@ -135,7 +137,7 @@ const findRunFailure = (planned: PlannedTask): Failure | undefined => {
   if (hookFailure) return { failure: hookFailure.reason }
   if (state !== 'running' || container?.health?.status !== 'unhealthy') return undefined
   const lastLine = container.health.output.split('\n').at(-1)
-  return { failure: `is unhealthy${lastLine ? `: ${lastLine}` : ''}` }
+  return { failure: `is unhealthy${lastLine ? `: ${lastLine}` : ''}`, failsHealthCheck: true }
 }
 
 const isCurrent = ({ task, decision }: PlannedTask): boolean =>

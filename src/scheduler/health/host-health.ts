@@ -20,12 +20,21 @@ export const isLowOnDisk = (state: ClusterState, hostId: string): boolean =>
 export const toPublishedRecord = (record: HostRecord): HostRecord =>
   record.engineFault ? { ...record, isSyncing: true } : record
 
+/** For a degraded host. A restart would add to the load, and stop what still serves. */
+export const adviseOnEngine = (overload: string | undefined, where = 'there'): string =>
+  overload === undefined
+    ? `restart Docker ${where}`
+    : `the host is overloaded (${overload}), so reduce its load first`
+
 export const listHealthWarnings = ({
   engineFault,
+  overload,
   diskWarnings = [],
 }: HostHealthFacts): string[] => [
   ...(engineFault
-    ? [`its Docker engine does not answer (${engineFault.reason}); restart Docker on that host`]
+    ? [
+        `its Docker engine does not answer (${engineFault.reason}); ${adviseOnEngine(overload, 'on that host')}`,
+      ]
     : []),
   ...diskWarnings,
 ]

@@ -16,6 +16,8 @@ export type HostHealthFacts = {
   engineFault?: EngineFault
   /** One for each disk that is nearly full. */
   diskWarnings?: readonly string[]
+  /** The measured reason, such as `CPU pressure 93 %`. No decision depends on it. */
+  overload?: string
   /** The ids of the hosts that Serf lists as alive, and that answer none of its probes. */
   unreachedHosts?: readonly string[]
 }
@@ -42,6 +44,7 @@ export const STORED_HEALTH_ENTRIES = {
     v.object({ reason: v.string(), isLasting: v.boolean(), silent: StringListSchema }),
   ),
   diskWarnings: v.optional(StringListSchema),
+  overload: v.optional(v.string()),
   unreachedHosts: v.optional(StringListSchema),
   rejections: v.optional(
     dictionary(

@@ -1,4 +1,5 @@
 import type { HostView } from '../placement-view.ts'
+import { listOverloads } from '../text/machines.ts'
 import { type DiagnosisInput, hostFaultId, joinWords, type LinkedFault } from './problem.ts'
 import { isHostReporting } from './replica-diagnosis.ts'
 
@@ -73,6 +74,13 @@ const toLowDisk = (host: HostView): LinkedFault => ({
   detail: host.disk_warnings?.join('; '),
 })
 
+const adviseOnLink = (ends: readonly HostView[]): string => {
+  const overloads = listOverloads(ends)
+  return overloads.length > 0
+    ? `reduce the load first; ${overloads.join('; ')}`
+    : 'check the routes and firewalls between them'
+}
+
 /** Both must say so: a host that has just died is unreached too, but reports nothing. */
 const findBrokenLinks = (hosts: readonly HostView[]): LinkedFault[] =>
   hosts.flatMap((host, index) =>
@@ -84,6 +92,6 @@ const findBrokenLinks = (hosts: readonly HostView[]): LinkedFault[] =>
         id: `partition/${host.id}/${other.id}`,
         kind: 'partition' as const,
         summary: `${host.name} and ${other.name} cannot reach each other`,
-        advice: 'check the routes and firewalls between them',
+        advice: adviseOnLink([host, other]),
       })),
   )

@@ -94,7 +94,7 @@ const findFailing = (
   const { ready, stuck, unfit } = replica
   const { state, host, status } = diagnoseReplica(replica, placement.hosts)
   if (status && FAILING_STATES.includes(state))
-    return { state, detail: describeStatus(status), hosts: [] }
+    return { state, detail: describeStatus(status, host), hosts: [] }
   if (ready || replica.status?.state === 'stopped') return undefined
   if (state === UNKNOWN) return { state, detail: stuck, hosts: host ? [host] : [] }
   if (!STARTING_STATES.includes(state)) return undefined
@@ -110,9 +110,15 @@ const findFailing = (
 
 const isImpaired = (host: HostView): boolean => !isHostReporting(host) || host.state === 'degraded'
 
-const describeStatus = ({ health, last_reason, last_lines }: TaskStatus): string =>
+const describeStatus = (
+  { health, last_reason, last_lines }: TaskStatus,
+  host?: HostView,
+): string =>
   health?.status === 'unhealthy'
-    ? withLastLine('it is unhealthy', health.output?.trim().split('\n'))
+    ? withLastLine(
+        `it is unhealthy${host?.overload ? ' on an overloaded host' : ''}`,
+        health.output?.trim().split('\n'),
+      )
     : withLastLine(last_reason, last_lines)
 
 /** For a job that runs at `up`. */

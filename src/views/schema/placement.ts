@@ -25,6 +25,7 @@ export const HostSchema = v.strictObject({
   ),
   drained: v.optional(described(v.boolean(), 'It is drained, although `state` is another.')),
   disk_warnings: v.optional(described(v.array(v.string()), 'Its warnings about disks.')),
+  overload: v.optional(describedString('Why it is overloaded, such as `CPU pressure 93 %`.')),
   unreached: v.optional(v.array(describedString('The id of a live host that it cannot reach.'))),
   labels: v.record(v.string(), v.string()),
   capabilities: v.optional(

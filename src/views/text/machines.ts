@@ -42,6 +42,10 @@ export const toMemberName = ({ hosts, members }: Machines, name: string): string
 export const hostState = ({ members }: Machines, host: HostView): string =>
   hostDisplayState(host, members.find(({ id }) => id === host.member)?.status)
 
+/** Neither a problem nor a warning: an overloaded host works, only slowly. */
+export const listOverloads = (hosts: readonly HostView[]): string[] =>
+  hosts.flatMap(({ name, overload }) => (overload ? `${name} is overloaded: ${overload}` : []))
+
 /** The name and phase to print for a node. The node of a drained or degraded host reports itself as `up`. */
 export const asMachine = (
   machines: Machines,

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import { createCatalog } from '../../../src/cluster/catalog/catalog.ts'
 import { createBlockedUdpDetector } from '../../../src/cluster/diagnostics/blocked-udp.ts'
 import { parseLogLine } from '../../../src/drivers/serf/log-line.ts'
@@ -18,6 +19,7 @@ test('blocked UDP is reported at the third failed probe, and resolved when Serf 
   const detector = createBlockedUdpDetector({
     members: () => catalog.snapshot().members,
     onProblem: (id, problem) => reports.push([id, problem]),
+    blameOverload: async () => undefined,
     quietMs: 30,
   })
   for (const unrelated of [
@@ -28,16 +30,17 @@ test('blocked UDP is reported at the third failed probe, and resolved when Serf 
     detector.onSerfLine(unrelated)
   }
   assert.deepEqual(reports, [])
-  const failProbes = (count: number) => {
+  const failProbes = async (count: number) => {
     for (let index = 0; index < count; index++) detector.onSerfLine(line('db-1.bbbbbb'))
+    await Promise.resolve()
   }
-  failProbes(2)
+  await failProbes(2)
   assert.deepEqual(reports, [])
-  failProbes(3)
+  await failProbes(3)
   assert.equal(reports.length, 1)
   assert.match(reports[0]?.[1] ?? '', /^UDP is blocked .* db-1 \(10\.0\.0\.6:7946\).*UDP port 7946/)
   await eventually(() => assert.deepEqual(reports[1], ['db-1.bbbbbb', undefined]))
-  failProbes(3)
+  await failProbes(3)
   assert.equal(reports.length, 3)
 })
 
@@ -45,7 +48,7 @@ for (const [others, seconds] of [
   [2, 20],
   [50, 153],
 ] as const) {
-  test(`with ${others} other members, it is resolved after ${seconds} s of silence`, (context) => {
+  test(`with ${others} other members, it is resolved after ${seconds} s of silence`, async (context) => {
     context.mock.timers.enable({ apis: ['setTimeout'] })
     const catalog = createCatalog({ self: 'a' })
     catalog.apply(
@@ -59,8 +62,10 @@ for (const [others, seconds] of [
     const detector = createBlockedUdpDetector({
       members: () => catalog.snapshot().members,
       onProblem: (_, problem) => reports.push(problem),
+      blameOverload: async () => undefined,
     })
     for (let index = 0; index < 3; index++) detector.onSerfLine(line('db-1.bbbbbb'))
+    await nextTurn()
     assert.equal(reports.length, 1)
     context.mock.timers.tick(seconds * 1000 - 1)
     assert.equal(reports.length, 1)
@@ -70,7 +75,7 @@ for (const [others, seconds] of [
   })
 }
 
-test('between two members, lost packets are not reported, and a block is', (context) => {
+test('between two members, lost packets are not reported, and a block is', async (context) => {
   context.mock.timers.enable({ apis: ['setTimeout'] })
   const catalog = createCatalog({ self: 'db-0.bbbbbb' })
   catalog.apply(
@@ -83,20 +88,44 @@ test('between two members, lost packets are not reported, and a block is', (cont
   const detector = createBlockedUdpDetector({
     members: () => catalog.snapshot().members,
     onProblem: (_, problem) => reports.push(problem !== undefined),
+    blameOverload: async () => undefined,
   })
-  const failProbes = (count: number, everyMs: number): void => {
+  const failProbes = async (count: number, everyMs: number) => {
     for (let index = 0; index < count; index++) {
       detector.onSerfLine(line('db-1.bbbbbb'))
+      await nextTurn()
       context.mock.timers.tick(everyMs)
     }
   }
-  failProbes(100, 5_000)
+  await failProbes(100, 5_000)
   assert.deepEqual(reports, [])
-  failProbes(8, 1_000)
+  await failProbes(8, 1_000)
   assert.deepEqual(reports, [true])
   // Once reported, a pause of Serf does not resolve it.
-  failProbes(2, 19_000)
+  await failProbes(2, 19_000)
   assert.deepEqual(reports, [true])
   context.mock.timers.tick(1_000)
   assert.deepEqual(reports, [true, false])
+})
+
+test('the advice to open the port waits until neither host is overloaded', async () => {
+  const catalog = createCatalog({ self: 'a' })
+  const tags = { name: 'db-1' }
+  catalog.apply([{ name: 'db-1.bbbbbb', addr: '10.0.0.6', port: 7946, status: 'alive', tags }])
+  const reports: (string | undefined)[] = []
+  let overloaded: string | undefined = 'h2 is overloaded, which can cause this'
+  const detector = createBlockedUdpDetector({
+    members: () => catalog.snapshot().members,
+    onProblem: (_, problem) => reports.push(problem),
+    blameOverload: async () => overloaded,
+  })
+  for (let index = 0; index < 3; index++) detector.onSerfLine(line('db-1.bbbbbb'))
+  overloaded = undefined
+  detector.onSerfLine(line('db-1.bbbbbb'))
+  await nextTurn()
+  assert.match(
+    reports[0] ?? '',
+    /^UDP is late or blocked .*; h2 is overloaded, which can cause this$/,
+  )
+  assert.match(reports[1] ?? '', /^UDP is blocked .*; open UDP port 7946/)
 })

@@ -42,6 +42,7 @@ const createChecker = (t: TestContext, answers: Answers) => {
       self: SELF,
       reach: 'engine',
       catalog,
+      blameOverload: async () => undefined,
       serf: () => ({
         async *query({ payload, filterNodes = [] }: QueryRequest) {
           asked.push(Buffer.from(payload ?? '').toString())
@@ -162,6 +163,22 @@ describe('the reachability check', () => {
       describeProblem([], ['db-1']),
       `10.0.0.5:7950 is not reachable from db-1, which did not answer: ${hint}`,
     )
+  })
+
+  test('blames overload for silence, but not for a connection that has failed', () => {
+    const local = { addr: '10.0.0.5', port: 7950, reach: 'hosts' as const }
+    const describeProblem = (unreached: string[], silent: string[]) =>
+      describeUnreachable(
+        local,
+        { unreached, silent },
+        true,
+        'h2 is overloaded, which can cause this',
+      ) ?? ''
+    assert.match(
+      describeProblem([], ['db-1']),
+      /did not answer: h2 is overloaded, which can cause this$/,
+    )
+    assert.match(describeProblem(['db-1'], []), /open TCP and UDP port 7950/)
   })
 
   test('reports a silent member even if others answer', async (t) => {

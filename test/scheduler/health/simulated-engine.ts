@@ -56,6 +56,7 @@ export const createSimulatedEngine = (time: { now: number }) => {
     /** It creates no container. */
     isFull: false,
     diskWarnings: [] as string[],
+    overload: undefined as string | undefined,
     /** How often it has refused a replica that it had not refused just before. */
     refusals: 0,
     isHung: (): boolean => hungAt !== undefined,
@@ -81,13 +82,20 @@ export const createSimulatedEngine = (time: { now: number }) => {
       for (const [key, version] of refused) if (versions.get(key) !== version) refused.delete(key)
     },
     observe: (actual: Observation): { local: Observation; facts: HostHealthFacts } => {
-      if (hungAt !== undefined) return observeHung(actual, time.now - hungAt)
+      const load = engine.overload && { overload: engine.overload }
+      if (hungAt !== undefined) {
+        const { local, facts } = observeHung(actual, time.now - hungAt)
+        return { local, facts: { ...facts, ...load } }
+      }
       const reports = new Map(actual.reports)
       for (const [key, version] of refused)
         reports.set(key, withFullDisk(version, reports.get(key)))
       lastSeen = { ...actual, reports }
       const { diskWarnings } = engine
-      return { local: lastSeen, facts: diskWarnings.length > 0 ? { diskWarnings } : {} }
+      return {
+        local: lastSeen,
+        facts: { ...(diskWarnings.length > 0 && { diskWarnings }), ...load },
+      }
     },
   }
   return engine

@@ -108,6 +108,17 @@ describe('the diagnosis of hosts', () => {
 describe('the diagnosis of services', () => {
   const UNHEALTHY = { health: { status: 'unhealthy', since: '2027-01-15T08:00:00Z' } } as const
 
+  test('says that the host of an unhealthy replica is overloaded', () => {
+    const sim = deploy({ web: spec(pinnedTo('h2')) })
+    sim.host('h2').engine.overload = 'CPU pressure 93 %'
+    reportStatus(sim, 'web/1', UNHEALTHY)
+    sim.run(2_000)
+    assert.equal(
+      diagnoseView(sim.host('h1').view!)[0]?.detail,
+      'it is unhealthy on an overloaded host',
+    )
+  })
+
   test('traces a crash loop through its dependency to a lost host, but not an unrelated one', () => {
     const sim = deploy({
       db: spec(pinnedTo('h1')),

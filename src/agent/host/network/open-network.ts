@@ -34,6 +34,7 @@ export const openHostNetwork = async (context: HostContext) => {
       nameServers.onRouterChange()
       wakeReplicas()
       onChange()
+      void context.protectRouter(router.status())
     },
     log,
     signal,

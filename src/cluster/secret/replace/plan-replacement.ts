@@ -142,7 +142,7 @@ const assertReady = (
   )
   if (silent.length > 0) {
     throw notReady(
-      `these members are alive, but do not answer on the peer channel: ${listNames(silent.map(nameOf))}; open its TCP port, or leave them out with --exclude`,
+      `these members are alive, but do not answer on the peer channel: ${listNames(silent.map(nameOf))}; check its TCP port and the load of their hosts, or leave them out with --exclude`,
     )
   }
   const switching = staying.filter((member) => replyOf(member)?.is_switching)

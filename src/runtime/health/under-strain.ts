@@ -1,0 +1,33 @@
+// On a strained host a good release starts slowly, and its health checks time out. So an unhealthy
+// replica gets more time before it fails its update. It gets no connections meanwhile. Pure.
+import type { ObservedReplica, ObservedReplicas } from '../replicas/observed-replicas.ts'
+
+/** Times the time that it took to become unhealthy, which is what its check allows on an idle host. */
+const GRACE_FACTOR = 4
+const MIN_GRACE_MS = 20_000
+/** A check that has not ended says less about the program than one that has failed. */
+const MIN_GRACE_AFTER_TIMEOUT_MS = 120_000
+const MAX_GRACE_MS = 300_000
+
+/** The engine's words in place of the check's output. */
+const CHECK_TIMED_OUT = /exceeded timeout/
+
+/** `now` is in Unix ms. */
+export const underStrain = (observed: ObservedReplicas, now: number): ObservedReplicas => ({
+  ...observed,
+  replicas: new Map(
+    [...observed.replicas].map(([id, replica]) => {
+      const { failure: _, ...excused } = replica
+      return [id, isExcused(replica, now) ? excused : replica]
+    }),
+  ),
+})
+
+const isExcused = ({ failsHealthCheck, status }: ObservedReplica, now: number): boolean => {
+  if (!failsHealthCheck || !status.health) return false
+  const { since, output = '' } = status.health
+  const unhealthyAt = Date.parse(since)
+  const minMs = CHECK_TIMED_OUT.test(output) ? MIN_GRACE_AFTER_TIMEOUT_MS : MIN_GRACE_MS
+  const graceMs = Math.max(minMs, GRACE_FACTOR * (unhealthyAt - Date.parse(status.since)))
+  return now < unhealthyAt + Math.min(MAX_GRACE_MS, graceMs)
+}
