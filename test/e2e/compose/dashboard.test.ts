@@ -70,7 +70,10 @@ describe('the dashboard of two hosts, in a browser on a third machine', { skip: 
   test('shows a healthy cluster at once, loading at most 150 KB from one origin', async () => {
     await untilRegion('Summary', /^All is well 2 hosts · 3 services · 4 replicas/)
     await untilRegion('Services', /shop\/db has 1 of 1 ready db\.1 on h2/)
-    await untilRegion('Hosts', /h2 is up · [\d.]+ CPU \d+ % of \d+ cores? Memory .* Disk [\d.]+ /)
+    await untilRegion(
+      'Hosts',
+      /h2 is up(, but overloaded)? · [\d.]+ CPU \d+ % of \d+ cores? Memory .* Disk [\d.]+ /,
+    )
     await untilRegion('Releases', /shop\/\w+ release \d+: deployed, current/)
     const files = responses.filter((response) => response.request().method() === 'GET')
     const { length } = Buffer.concat(await Promise.all(files.map((response) => response.body())))

@@ -48,9 +48,12 @@ const succeed = async (host: LabHost, argv: string[]) => {
   return { stdout, stderr }
 }
 
-/** Runs `serfnode` on a host, asserts that it succeeds, and returns its output. */
+/** Every host of a lab measures the load of this machine, so these lines may appear at any time. */
+const OVERLOAD_LINES = /^(load +)?\S+ is overloaded: .*\n/gm
+
+/** Runs `serfnode` on a host, asserts that it succeeds, and returns its output without the load. */
 export const run = async (host: LabHost, ...argv: string[]): Promise<string> =>
-  (await succeed(host, argv)).stdout.trim()
+  (await succeed(host, argv)).stdout.replace(OVERLOAD_LINES, '').trim()
 
 /** Like `run`, for what the command writes to standard error. */
 export const runForMessages = async (host: LabHost, ...argv: string[]): Promise<string> =>
