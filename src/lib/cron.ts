@@ -8,6 +8,12 @@ export type CronTimes = {
   lastBetween(first: number, until: number): number
 }
 
+/** As in Debian's cron, either day field is enough only if neither begins with `*`. */
+const needsBothDays = (expression: string): boolean => {
+  const [day, , weekday] = expression.trim().split(/\s+/).slice(-3)
+  return [day, weekday].some((field) => field?.startsWith('*'))
+}
+
 /** Throws if the expression is invalid. Without a zone, it is in UTC. */
 export const parseCron = (expression: string, timezone?: string): CronTimes => {
   // The library would take this for a date, and `?` for the time at which it parses.
@@ -15,6 +21,7 @@ export const parseCron = (expression: string, timezone?: string): CronTimes => {
   if (/@reboot/i.test(expression)) throw new Error('it names no time')
   const cron = new Cron(expression, {
     mode: '5-or-6-parts',
+    domAndDow: needsBothDays(expression),
     // So `0 1,2 * * *` also runs once for each of its times when the clocks change.
     fixedTimeRule: 'no-wildcard',
     // An offset spares the agent the memory of the time zone database.

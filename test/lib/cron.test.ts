@@ -69,6 +69,24 @@ describe('a cron expression', () => {
       }
   })
 
+  test('needs both day fields if one begins with *, and otherwise either', () => {
+    const cases: Record<string, (day: number, weekday: number) => boolean> = {
+      '0 0 1-7 * */7': (day, weekday) => day <= 7 && weekday === 0,
+      '0 0 */2 * 1': (day, weekday) => day % 2 === 1 && weekday === 1,
+      '0 0 0 */10 * */2': (day, weekday) => day % 10 === 1 && weekday % 2 === 0,
+      '0 0 */2 * *': (day) => day % 2 === 1,
+      '0 0 1-31/2 * 1': (day, weekday) => day % 2 === 1 || weekday === 1,
+      '0 0 1,15 * 5': (day, weekday) => day === 1 || day === 15 || weekday === 5,
+    }
+    const days = Array.from({ length: 800 }, (_, at) => new Date(SPRING + at * 24 * HOUR_MS))
+    for (const [expression, matches] of Object.entries(cases)) {
+      const expected = days.filter((day) => matches(day.getUTCDate(), day.getUTCDay())).map(Number)
+      assert.deepEqual(listTimes(expression, undefined, SPRING - 1, expected.length), expected)
+      const last = parseCron(expression).lastBetween(expected[0]!, Number(days.at(-1)))
+      assert.equal(last, expected.at(-1))
+    }
+  })
+
   test('finds the last of a billion times', () => {
     assert.equal(parseCron('* * * * * *').lastBetween(0, SPRING + 999), SPRING)
   })
