@@ -68,6 +68,19 @@ test('the name of a receiver has only its kind and domain', () => {
   )
 })
 
+test("Slack's format goes to /slack below a hook of Discord, and elsewhere to the URL as given", () => {
+  const sentTo = (format: 'slack' | 'webhook', url: string) => {
+    const settings = { heartbeats: [], heartbeat_interval: 1_000, resolve_after: 1 }
+    return listReceivers([['shop', { ...settings, destinations: [{ format, url }] }]])[0]?.url
+  }
+  const hook = 'https://discord.com/api/webhooks/12/a-B_c'
+  assert.equal(sentTo('slack', hook), `${hook}/slack`)
+  assert.equal(sentTo('slack', `${hook}/?thread_id=3`), `${hook}/slack?thread_id=3`)
+  assert.equal(sentTo('webhook', hook), hook)
+  for (const url of [`${hook}/slack`, hook.replace('discord.com', 'chat.example')])
+    assert.equal(sentTo('slack', url), url)
+})
+
 describe('sendAlert', () => {
   const REQUEST = formatAlert('ntfy', toTestPayload({ cluster: 'büro', sender: 'h1' }, 0))
   const limits = { timeoutMs: 10_000, signal: new AbortController().signal }

@@ -30,7 +30,7 @@ export const listReceivers = (
       receivers.set(id, {
         id,
         format,
-        url,
+        url: format === 'slack' ? toSlackUrl(url) : url,
         name: `${format} at ${toPublicHost(url)}`,
         projects: [...new Set([...projects, project])],
         periodMs: Math.min(periodMs, own),
@@ -38,6 +38,17 @@ export const listReceivers = (
     }
   }
   return [...receivers.values()]
+}
+
+const DISCORD_HOST = /^(?:(?:ptb|canary)\.)?discord(?:app)?\.com$/
+const DISCORD_HOOK = /^(\/api(?:\/v\d+)?\/webhooks\/\d+\/[\w-]+)\/?$/
+
+/** Discord hands out a URL for its own format, and takes Slack's one level below it. */
+const toSlackUrl = (text: string): string => {
+  const url = new URL(text)
+  if (!DISCORD_HOST.test(url.hostname) || !DISCORD_HOOK.test(url.pathname)) return text
+  url.pathname = url.pathname.replace(DISCORD_HOOK, '$1/slack')
+  return url.href
 }
 
 /** Some services put the secret into a subdomain. */
