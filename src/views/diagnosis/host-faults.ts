@@ -1,3 +1,4 @@
+import { START_NODE_ADVICE } from '../../scheduler/fencing.ts'
 import type { HostView } from '../placement-view.ts'
 import { listOverloads } from '../text/machines.ts'
 import { type DiagnosisInput, hostFaultId, joinWords, type LinkedFault } from './problem.ts'
@@ -56,7 +57,7 @@ const toStoppedNode = (host: HostView): LinkedFault => ({
   ...about(host),
   kind: 'node-stopped',
   summary: `the node of ${host.name} is stopped`,
-  advice: `switch ${host.name} on, or run there: docker start serfnode-host`,
+  advice: `switch ${host.name} on, or run there: ${START_NODE_ADVICE}`,
 })
 
 const toDegraded = (host: HostView): LinkedFault => ({
