@@ -30,6 +30,14 @@ describe('a BuildKit build', () => {
     }
   })
 
+  test('says what to do if a recent engine has neither sessions nor gRPC on its socket', () =>
+    withFakeEngine(
+      noSessions(404),
+      ({ docker }) =>
+        assert.rejects(docker.buildImage(Readable.from([]), options), /with docker build/),
+      { apiVersion: () => '1.60' },
+    ))
+
   test('is the fallback when the classic builder is not available', () =>
     withFakeEngine(
       (socket, request) => {

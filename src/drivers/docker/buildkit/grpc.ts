@@ -1,6 +1,7 @@
-// As much of gRPC as BuildKit needs, on connections that the engine has upgraded to HTTP/2.
+// As much of gRPC as BuildKit needs, on HTTP/2 connections to the engine.
 import {
   type ClientHttp2Session,
+  type ClientHttp2Stream,
   createServer,
   type IncomingHttpHeaders,
   type ServerHttp2Stream,
@@ -35,14 +36,14 @@ const MAX_MESSAGE_BYTES = 16 << 20
 const CONTENT_TYPE = { 'content-type': 'application/grpc' }
 
 /** Prefixes a message with a compression flag (0) and its length. */
-const frameMessage = (message: Buffer): Buffer => {
+export const frameMessage = (message: Buffer): Buffer => {
   const prefix = Buffer.alloc(PREFIX_BYTES)
   prefix.writeUInt32BE(message.length, 1)
   return Buffer.concat([prefix, message])
 }
 
 /** Leaves the stream open when the reader stops early, since its other direction is still in use. */
-async function* readMessages(stream: Readable): AsyncGenerator<Buffer> {
+export async function* readMessages(stream: Readable): AsyncGenerator<Buffer> {
   let pending = Buffer.alloc(0)
   for await (const chunk of stream.iterator({ destroyOnReturn: false })) {
     pending = Buffer.concat([pending, chunk])
@@ -103,18 +104,20 @@ export const serveGrpc = (socket: Duplex, methods: Readonly<Record<string, GrpcM
   server.emit('connection', Object.assign(socket, { alpnProtocol: 'h2' }))
 }
 
+export const openCall = (
+  client: ClientHttp2Session,
+  path: string,
+  metadata: Record<string, string> = {},
+): ClientHttp2Stream =>
+  client.request({ ':method': 'POST', ':path': path, te: 'trailers', ...CONTENT_TYPE, ...metadata })
+
 /** Calls a method with one request, and yields its responses. Throws GrpcError if the server refuses. */
 export async function* callGrpc(
   client: ClientHttp2Session,
   path: string,
   request: Buffer,
 ): AsyncGenerator<Buffer> {
-  const stream = client.request({
-    ':method': 'POST',
-    ':path': path,
-    te: 'trailers',
-    ...CONTENT_TYPE,
-  })
+  const stream = openCall(client, path)
   // A call that fails at once has its status in the headers.
   const result: IncomingHttpHeaders = {}
   for (const event of ['response', 'trailers'])

@@ -1,9 +1,9 @@
 import { randomUUID } from 'node:crypto'
 import { Readable } from 'node:stream'
 import type { CredentialStore } from '../credentials.ts'
-import { DockerError, isDockerError } from '../errors.ts'
 import type { EngineConnection } from '../transport/connection.ts'
 import { toConnectionError } from '../transport/wire-errors.ts'
+import { connectSession } from './control.ts'
 import { createFileSync, FILE_SYNC_METHOD, type SharedFolder } from './file-sync.ts'
 import { GRPC_STATUS, GrpcError, type GrpcMethod, readRequest, serveGrpc } from './grpc.ts'
 import { getString, writeBytes } from './protobuf.ts'
@@ -38,8 +38,6 @@ type SessionOptions = SessionResources & {
 
 const MAX_MESSAGE_BYTES = 1 << 20
 const SERVING = Buffer.from([8, 1])
-/** The statuses from engines without BuildKit, and from proxies that filter the API. */
-const UNSUPPORTED_STATUSES = [403, 404, 501]
 
 /** Docker Hub's registry host differs from the name in image references. No credentials give an empty message. */
 const encodeCredentials = async (
@@ -88,33 +86,18 @@ const createMethods = (
 
 /** Undefined if the engine has no sessions, like Podman. It then builds without BuildKit. */
 export const openSession = async (
-  { upgrade }: EngineConnection,
+  engine: EngineConnection,
   options: SessionOptions,
 ): Promise<BuildKitSession | undefined> => {
   const { operation, signal } = options
   const id = randomUUID()
   const headers = {
-    Upgrade: 'h2c',
     'X-Docker-Expose-Session-Uuid': id,
     // The only method that BuildKit calls just if it is announced.
     'X-Docker-Expose-Session-Grpc-Method': FILE_SYNC_METHOD,
   }
-  const call = {
-    operation,
-    method: 'POST' as const,
-    path: '/session',
-    headers,
-    isLongLived: true,
-    signal,
-  }
-  const opened = await upgrade(call).catch((error: unknown) => {
-    if (isDockerError(error) && UNSUPPORTED_STATUSES.includes(Number(error.facts['status'])))
-      return undefined
-    throw error
-  })
-  if (!opened) return undefined
-  const { socket } = opened
-  if (!socket) throw new DockerError('malformed', `${operation}: the engine opened no session`)
+  const socket = await connectSession(engine, { operation, signal }, headers)
+  if (!socket) return undefined
   const contextFailed = new AbortController()
   serveGrpc(socket, createMethods(options, contextFailed))
   return {

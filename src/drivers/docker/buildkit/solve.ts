@@ -1,15 +1,17 @@
-// Builds through BuildKit's own API, which the engine serves at /grpc. Unlike /build, it takes named
+// Builds through BuildKit's own API. Unlike /build, it takes named
 // contexts, entitlements, cache exports, attestations and several platforms.
 //
 //   SolveRequest { 1: ref, 3: exporter, 4: its attributes, 5: session, 6: frontend,
 //                  7: its attributes, 8: { 4: cache exports, 5: cache imports }, 9: entitlements }
 import { randomUUID } from 'node:crypto'
-import { type ClientHttp2Session, connect } from 'node:http2'
+import type { ClientHttp2Session } from 'node:http2'
 import { pause } from '../../../lib/time.ts'
 import type { BuildCache, ImageBuildOptions } from '../api/build-options.ts'
-import { DockerError } from '../errors.ts'
 import type { EngineConnection } from '../transport/connection.ts'
+import { createDeadline } from '../transport/deadline.ts'
+import { timeoutError } from '../transport/request.ts'
 import { toConnectionError } from '../transport/wire-errors.ts'
+import { CONTROL, connectControl } from './control.ts'
 import { callGrpc, GrpcError } from './grpc.ts'
 import {
   getMap,
@@ -31,7 +33,6 @@ type SolveControl = {
   signal: AbortSignal | undefined
 }
 
-const CONTROL = '/moby.buildkit.v1.Control'
 const HOST_GATEWAY_LABEL = 'org.mobyproject.buildkit.worker.moby.host-gateway-ip'
 /** The last status messages may follow the result. A build that never began has none. */
 const STATUS_GRACE_MS = 2_000
@@ -125,21 +126,12 @@ const findHostGateway = async (client: ClientHttp2Session): Promise<string> => {
 
 /** Resolves to the id of the image. Closing the connection, as an abort does, cancels the build. */
 export const solve = async (
-  { upgrade }: EngineConnection,
+  engine: EngineConnection,
   options: ImageBuildOptions,
   { operation, sessionId, onStatus, toError, idleTimeoutMs, signal }: SolveControl,
 ): Promise<string | undefined> => {
-  const { socket, deadline } = await upgrade({
-    operation,
-    method: 'POST',
-    path: '/grpc',
-    headers: { Upgrade: 'h2c' },
-    isLongLived: true,
-    signal,
-  })
-  if (!socket) throw new DockerError('malformed', `${operation}: the engine has no BuildKit API`)
-  // Each call reports the errors of the connection.
-  const client = connect('http://docker', { createConnection: () => socket }).on('error', () => {})
+  const { client, close } = await connectControl(engine, { operation, signal })
+  const deadline = createDeadline(client, (ms) => timeoutError(operation, ms), signal)
   const ref = randomUUID()
   const followStatus = async (): Promise<void> => {
     for await (const message of callGrpc(client, `${CONTROL}/Status`, writeBytes(1, ref))) {
@@ -166,7 +158,7 @@ export const solve = async (
     throw toConnectionError(operation, error, { at: 'BuildKit', signal })
   } finally {
     finished.abort()
-    client.destroy()
-    socket.destroy()
+    deadline.end()
+    close()
   }
 }

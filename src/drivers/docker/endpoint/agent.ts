@@ -5,8 +5,10 @@ import { Duplex } from 'node:stream'
  * An HTTP agent that gets its connections from `open`. Without `keepAlive` it closes each after its
  * response; with no agent at all, `node:http` would leave them open.
  */
-export const createHttpAgent = (open: () => Duplex, options: AgentOptions = {}): Agent =>
-  Object.assign(new Agent(options), { createConnection: open })
+export const createHttpAgent = (
+  open: (options: { ALPNProtocols?: string[] }) => Duplex,
+  options: AgentOptions = {},
+): Agent => Object.assign(new Agent(options), { createConnection: open })
 
 /** The same for connections that are opened asynchronously. */
 export const createAsyncHttpAgent = (

@@ -23,5 +23,6 @@ export const tcpEndpoint = async (address: TcpAddress): Promise<EngineEndpoint> 
   if (!tls) return { at, target: { host, port, agent: false } }
   const files = await readTlsFiles(tls)
   const options = { ...files, host, port, rejectUnauthorized: tls.verify }
-  return { at, target: { agent: createHttpAgent(() => connectTls(options)) } }
+  const agent = createHttpAgent(({ ALPNProtocols }) => connectTls({ ...options, ALPNProtocols }))
+  return { at, target: { agent } }
 }

@@ -54,6 +54,8 @@ export type EngineConnection = {
   apiVersion(): Promise<string>
   /** Known from the same negotiation. */
   isPodman(): Promise<boolean>
+  /** The newest version that the engine has, which may exceed the negotiated one. */
+  newestApiVersion(): Promise<string>
   /** Negotiates the version again. */
   ping(): Promise<string>
   /** The parsed response; undefined if it has no body (204, 304). */
@@ -61,11 +63,14 @@ export type EngineConnection = {
   open(call: EngineCall): Promise<EngineStream>
   /** Like `open`, but upgrades to a bidirectional connection. */
   upgrade(call: EngineCall): Promise<EngineStream>
+  /** A connection on which nothing has been sent, for HTTP/2. The caller sets its deadlines. */
+  dial(): Promise<Duplex>
 }
 
 export const createConnection = (endpoint: EngineEndpoint, timeoutMs: number): EngineConnection => {
   let negotiated: Promise<string> | undefined
   let isPodman = false
+  let newest = ''
 
   const bytes = (result: EngineResponse, call: EngineCall) =>
     readResponseBytes(result, { operation: call.operation, at: endpoint.at, signal: call.signal })
@@ -99,8 +104,10 @@ export const createConnection = (endpoint: EngineEndpoint, timeoutMs: number): E
     await readAll(bytes(result, call), call.operation, MAX_ERROR_BYTES)
     isPodman = result.response.headers['libpod-api-version'] !== undefined
     const engineVersion = result.response.headers['api-version']
-    if (typeof engineVersion === 'string' && /^\d+\.\d+$/.test(engineVersion))
+    if (typeof engineVersion === 'string' && /^\d+\.\d+$/.test(engineVersion)) {
+      newest = engineVersion
       return minVersion(engineVersion, MAX_API_VERSION)
+    }
     throw new DockerError(
       'malformed',
       `${call.operation}: the server at ${endpoint.at} is not a Docker engine`,
@@ -148,7 +155,9 @@ export const createConnection = (endpoint: EngineEndpoint, timeoutMs: number): E
     writeTimeoutMs: 6 * timeoutMs,
     apiVersion,
     isPodman: () => apiVersion().then(() => isPodman),
+    newestApiVersion: () => apiVersion().then(() => newest),
     ping,
+    dial: async () => (await import('./dial.ts')).dial(endpoint),
     open: (call) => open(call),
     upgrade: (call) => open(call, true),
     async json(call) {

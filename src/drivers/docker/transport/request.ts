@@ -87,7 +87,7 @@ const upload = (
   body.pipe(request)
 }
 
-const timeoutError = (operation: string, ms: number): DockerError =>
+export const timeoutError = (operation: string, ms: number): DockerError =>
   new DockerError('timeout', `${operation}: no answer within ${ms} ms`, {
     facts: { timeoutMs: ms },
   })
