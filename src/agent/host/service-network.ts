@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs'
 import { mkdir, writeFile } from 'node:fs/promises'
 import { describeError } from '../../lib/errors.ts'
 import { writeAtomic } from '../../lib/files.ts'
+import { contains, isAddress } from '../../lib/ip.ts'
 import { canConnectTcp, joinHostPort } from '../../lib/net.ts'
 import { backoffMs, pause, pollUntil } from '../../lib/time.ts'
 import { claimServiceSubnet, type Route, routeServiceSubnet } from '../../network/proxy/redirect.ts'
@@ -98,7 +99,11 @@ export const createServiceNetwork = (options: ServiceNetworkOptions) => {
     // This comes last, because a node that this one replaces holds the address until then.
     await joinHostNetwork(engine.docker, engine.inspect.Id, net)
     await startService('dns-services')
-    const route = { net: LINK_RANGE, via: net.router }
+    const { addresses } = (await openHostStore(SERVICES_FILE)).current()
+    const announced = [net.node, ...Object.values(addresses)].filter(
+      (address) => isAddress(address) && contains(net.upper, address),
+    )
+    const route = { net: LINK_RANGE, via: net.router, announced }
     const routesSet = existsSync(SUBNET_CLAIMED_FILE)
       ? routeServiceSubnet(helper, route)
       : claimSubnet(net, route)

@@ -11,14 +11,14 @@ export type EndpointOptions = {
   aliases?: readonly string[] | undefined
   /** `CONTAINER:ALIAS`. */
   links?: readonly string[] | undefined
-  /** Before API 1.44 it is possible only on the network with which the container is created. */
+  /** Only for a create request. Before API 1.54, Docker drops it from a later connect without a word. */
   macAddress?: string | undefined
   driverOptions?: Readonly<Record<string, string>> | undefined
   /** The network with the highest one gets the default route. Ignored before API 1.48. */
   gatewayPriority?: number | undefined
 }
 
-/** Docker 25 moved the MAC address from the container to its endpoints. */
+/** Docker 25 moved the MAC address to a container's endpoints, and takes several of them at create. */
 const ENDPOINT_MAC_API_MINOR = 44
 const INTERFACE_NAME_API_MINOR = 48
 
@@ -42,36 +42,26 @@ export const toEndpointSettings = (options: EndpointOptions): EndpointSettings =
   }
 }
 
-/** Checks the first network's settings, and repeats its MAC address where an older engine looks. */
+/** Checks the networks of a create request, and repeats the MAC address where an older engine looks. */
 export const prepareEndpoint = async (
-  engine: Pick<EngineConnection, 'apiVersion'>,
+  engine: Pick<EngineConnection, 'apiVersion' | 'isPodman'>,
   operation: string,
   body: ContainerCreate,
 ): Promise<ContainerCreate> => {
-  const [{ MacAddress, DriverOpts } = {}] = Object.values(
-    body.NetworkingConfig?.EndpointsConfig ?? {},
-  )
-  await checkInterfaceName(engine, operation, DriverOpts)
-  const isOnContainer = MacAddress && (await apiMinor(engine)) < ENDPOINT_MAC_API_MINOR
-  return isOnContainer ? { ...body, MacAddress } : body
-}
-
-/** Rejects if the engine would ignore one of the settings for a further network. */
-export const checkConnection = async (
-  engine: Pick<EngineConnection, 'apiVersion' | 'isPodman'>,
-  operation: string,
-  { macAddress, driverOptions }: EndpointOptions,
-): Promise<void> => {
-  await checkInterfaceName(engine, operation, driverOptions)
-  if (!macAddress || (await engine.isPodman())) return
-  if ((await apiMinor(engine)) >= ENDPOINT_MAC_API_MINOR) return
+  const endpoints = Object.values(body.NetworkingConfig?.EndpointsConfig ?? {})
+  for (const { DriverOpts } of endpoints) await checkInterfaceName(engine, operation, DriverOpts)
+  const MacAddress = endpoints.find((endpoint) => endpoint.MacAddress)?.MacAddress
+  if (!MacAddress || (await apiMinor(engine)) >= ENDPOINT_MAC_API_MINOR) return body
+  if (endpoints.length === 1) return { ...body, MacAddress }
+  if (await engine.isPodman()) return body
   throw new DockerError(
     'bad-request',
-    `${operation}: before Docker 25, only the first network of a container can have a mac_address; give this network the highest priority`,
+    `${operation}: before Docker 25, only the first network of a container can have a mac_address; give that network the highest priority`,
   )
 }
 
-const checkInterfaceName = async (
+/** Rejects if the engine would ignore the name. */
+export const checkInterfaceName = async (
   engine: Pick<EngineConnection, 'apiVersion'>,
   operation: string,
   driverOptions: EndpointOptions['driverOptions'] | null,

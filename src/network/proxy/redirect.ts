@@ -3,7 +3,14 @@ import { type HelperContext, runNodeHelper } from '../../drivers/docker/helpers/
 import { NetworkError } from '../errors.ts'
 
 /** Sends the node's traffic for `net` through the container at `via`. */
-export type Route = { net: string; via: string }
+export type Route = {
+  net: string
+  via: string
+  /** The node's addresses on the network of `via`, whose other containers learn its MAC address. */
+  announced?: readonly string[]
+}
+
+const routeArgs = ({ net, via, announced = [] }: Route): string[] => [net, via, ...announced]
 
 /**
  * TCP starts with small segments and tries larger ones, so it needs no ICMP on a link with a small
@@ -31,7 +38,7 @@ export const claimServiceSubnet = (
   { net, address, port }: { net: string; address: string; port: number },
   route?: Route,
 ): Promise<void> => {
-  const args = [net, address, String(port), ...(route ? [route.net, route.via] : [])]
+  const args = [net, address, String(port), ...(route ? routeArgs(route) : [])]
   const claim = (sysctls?: Record<string, string>): Promise<void> =>
     runNetworkScript(helper, 'take-services', args, sysctls)
   return claim(MTU_PROBING).catch((error) => {
@@ -40,8 +47,8 @@ export const claimServiceSubnet = (
   })
 }
 
-export const routeServiceSubnet = (helper: HelperContext, { net, via }: Route): Promise<void> =>
-  runNetworkScript(helper, 'route-services', [net, via])
+export const routeServiceSubnet = (helper: HelperContext, route: Route): Promise<void> =>
+  runNetworkScript(helper, 'route-services', routeArgs(route))
 
 const runNetworkScript = async (
   helper: HelperContext,

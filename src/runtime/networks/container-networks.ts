@@ -59,10 +59,13 @@ export const planContainerNetworks = (
   return { connections, addresses, dns: assigned?.layout.router }
 }
 
-/** Puts the container on its primary network. It must be connected to `networks` before it starts. */
+/**
+ * Puts the container on its primary network, and on those with a MAC address, which only a create
+ * request can set. It must be connected to `networks` before it starts.
+ */
 export const withNetworks = (
   body: ContainerCreate,
-  { connections: [primary, ...networks], addresses, dns, hostDnsOptions }: ContainerNetworks,
+  { connections: [primary, ...further], addresses, dns, hostDnsOptions }: ContainerNetworks,
 ): { body: ContainerCreate; networks: NetworkConnection[] } => ({
   body: {
     ...body,
@@ -73,10 +76,19 @@ export const withNetworks = (
       ...(dns !== undefined && askRouterFirst(dns, body.HostConfig, hostDnsOptions)),
     },
     ...(primary && {
-      NetworkingConfig: { EndpointsConfig: { [primary.name]: toEndpointSettings(primary) } },
+      NetworkingConfig: toNetworkingConfig([
+        primary,
+        ...further.filter(({ macAddress }) => macAddress),
+      ]),
     }),
   },
-  networks,
+  networks: further.filter(({ macAddress }) => !macAddress),
+})
+
+const toNetworkingConfig = (connections: readonly NetworkConnection[]) => ({
+  EndpointsConfig: Object.fromEntries(
+    connections.map((connection) => [connection.name, toEndpointSettings(connection)]),
+  ),
 })
 
 /** The default of all resolvers. Any option keeps Docker from copying those of the host. */

@@ -61,27 +61,13 @@ export const joinHostNetwork = async (
   nodeId: string,
   { node }: HostSubnet,
 ): Promise<void> => {
-  const connect = (macAddress?: string) =>
-    docker.connectNetwork(REPLICA_NETWORK, nodeId, { address: node, macAddress })
   try {
-    // An engine that is too old for the option derives the same MAC address by itself.
-    await connect(toMacAddress(node)).catch((error) =>
-      isDockerError(error, 'bad-request') ? connect() : Promise.reject(error),
-    )
+    await docker.connectNetwork(REPLICA_NETWORK, nodeId, { address: node })
   } catch (error) {
     // A restarted container is already connected. Docker and Podman word that differently.
     if (!hasCause(error, 'already-connected')) throw error
   }
 }
-
-/**
- * The node answers for many addresses. With the random MAC address of Docker 28, their clients
- * would send to its predecessor for half a minute.
- */
-const toMacAddress = (ipv4: string): string =>
-  `02:42:${Buffer.from(ipv4.split('.').map(Number))
-    .toString('hex')
-    .replace(/..(?!$)/g, '$&:')}`
 
 /**
  * An engine before API 1.44 lets concurrent requests create two networks of one name, and then

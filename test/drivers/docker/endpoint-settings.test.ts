@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import {
-  checkConnection,
+  checkInterfaceName,
   type EndpointOptions,
   INTERFACE_NAME_OPTION,
   prepareEndpoint,
@@ -28,13 +28,18 @@ test("the first network's MAC address is the container's before Docker 25", asyn
 })
 
 test('a MAC address on a further network is refused where the engine would ignore it', async () => {
-  await assert.rejects(checkConnection(engine('1.43'), 'connect', MAC), /highest priority/)
-  await checkConnection(engine('1.44'), 'connect', MAC)
-  await checkConnection(engine('1.41', true), 'connect', MAC)
+  const EndpointsConfig = { front: {}, back: toEndpointSettings(MAC) }
+  const body = { Image: 'app', NetworkingConfig: { EndpointsConfig } }
+  await assert.rejects(prepareEndpoint(engine('1.43'), 'create', body), /highest priority/)
+  assert.deepEqual(await prepareEndpoint(engine('1.44'), 'create', body), body)
+  assert.deepEqual(await prepareEndpoint(engine('1.41', true), 'create', body), body)
 })
 
 test('an interface name is refused before Docker 28', async () => {
   await assert.rejects(create('1.47', NAMED), /needs Docker 28/)
-  await assert.rejects(checkConnection(engine('1.47'), 'connect', NAMED), /needs Docker 28/)
+  await assert.rejects(
+    checkInterfaceName(engine('1.47'), 'connect', NAMED.driverOptions),
+    /needs Docker 28/,
+  )
   await create('1.48', NAMED)
 })

@@ -76,6 +76,14 @@ describe('the network settings of a container', () => {
     )
   })
 
+  test('go into the create request if they have a MAC address', () => {
+    const attachments = [attachment(), { ...LAN, mac_address: '02:00:00:00:00:02' }]
+    const { body, networks } = settingsOf(assignment({ attachments }))
+    assert.equal(body.HostConfig?.NetworkMode, NAME)
+    assert.equal(body.NetworkingConfig?.EndpointsConfig['lan']?.MacAddress, '02:00:00:00:00:02')
+    assert.deepEqual(networks, [])
+  })
+
   test('have Docker aliases only for names that stand for this container alone', () => {
     const attachments = [attachment({ aliases: ['www', 'pool'] })]
     const other = assignment({ attachments: [attachment({ aliases: ['Pool'] })] })

@@ -1,5 +1,9 @@
 import * as v from 'valibot'
-import { checkConnection, type EndpointOptions, toEndpointSettings } from '../endpoint-settings.ts'
+import {
+  checkInterfaceName,
+  type EndpointOptions,
+  toEndpointSettings,
+} from '../endpoint-settings.ts'
 import type { EngineConnection } from '../transport/connection.ts'
 import {
   CreatedSchema,
@@ -22,6 +26,7 @@ export type IpamConfig = {
 export type DockerNetwork = {
   Id: string
   Name: string
+  Created?: string
   Driver: string
   Scope: string
   Internal: boolean
@@ -132,7 +137,7 @@ export const createNetworkApi = ({
     const body = { Container: container, EndpointConfig: toEndpointSettings(options) }
     const path = apiPath('networks', id, 'connect')
     const operation = `connect container ${container} to network ${id}`
-    await checkConnection({ apiVersion, isPodman }, operation, options)
+    await checkInterfaceName({ apiVersion }, operation, options.driverOptions)
     await json({ operation, method: 'POST', path, json: body, timeoutMs })
   },
 
