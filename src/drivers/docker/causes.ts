@@ -13,6 +13,7 @@ const CAUSES = {
     /could not select device driver|unknown (or invalid )?runtime|range of CPUs is/i,
 
   'port-in-use': /port is already allocated|address already in use|ports are not available/i,
+  'port-allocated': /port is already allocated/i,
   'no-such-address': /cannot assign requested address/i,
   'no-tun-device': /\/dev\/net\/tun/,
   'no-ipv6': /net.ipv6.conf/,
@@ -30,6 +31,8 @@ const CAUSES = {
 
   'no-such-program': /executable file not found in/i,
   'no-bind-source': /bind source path does not exist/i,
+  'duplicate-mount': /duplicate mount point/i,
+  'mount-below-link': /path escapes from parent/,
   'being-removed': /removal .* already in progress/,
   'logs-unreadable': /does not support reading|cannot read logs/,
 

@@ -10,6 +10,7 @@ import { createEventApi, type EventApi } from './api/events.ts'
 import { createExecApi, type ExecApi } from './api/exec.ts'
 import { createImageArchiveApi, type ImageArchiveApi } from './api/image-archive.ts'
 import { createImageApi, type ImageApi } from './api/images.ts'
+import { createWithLinkedMounts } from './api/linked-mounts.ts'
 import { createLogApi, type LogApi } from './api/logs.ts'
 import { createNetworkApi, type NetworkApi } from './api/networks.ts'
 import { createPullApi, type PullApi } from './api/pull.ts'
@@ -73,6 +74,8 @@ export const connectDocker = ({
   return {
     ...createSystemApi(engine),
     ...containers,
+    createContainer: (name, body) =>
+      createWithLinkedMounts({ ...engine, ...containers, ...containerAccess }, name, body),
     ...createAttachApi(engine),
     ...createLogApi(engine),
     ...createStatsApi(engine),

@@ -16,6 +16,10 @@ const HINTS: [EngineCause, string][] = [
   ],
   ['no-such-program', 'the image has no such program: check command and entrypoint'],
   ['no-bind-source', 'create that folder on the host, or correct the volume'],
+  [
+    'mount-below-link',
+    "this Docker cannot reach the files of a container with a mount below a symbolic link: update Docker, or mount at the link's target, such as /run for /var/run",
+  ],
 ]
 
 /** A hint for the engine error in `error` or its causes; undefined if there is none. */

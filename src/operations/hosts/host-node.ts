@@ -179,7 +179,8 @@ const hostNodeConfig = async (
     Env: [...env],
     Labels: { [LABEL.byUp]: '1' },
     HostConfig: {
-      Binds: [socketMount, HOST_VOLUME],
+      // Below /var/run the container may be created twice, and its name would be no lock meanwhile.
+      Binds: [socketMount.replace(':/var/run/', ':/run/'), HOST_VOLUME],
       ...(securityOpt && { SecurityOpt: securityOpt }),
       RestartPolicy: { Name: 'unless-stopped' },
     },

@@ -1,5 +1,7 @@
 // The Docker calls behind each step. Every step is safe to repeat, because the next observation
 // decides what follows.
+import { hasCause } from '../../drivers/docker/causes.ts'
+import { findEngineHint } from '../../drivers/docker/diagnose.ts'
 import { describeError } from '../../lib/errors.ts'
 import type { RuntimeDocker } from '../docker.ts'
 import { updateContainerFiles } from '../files/container-files.ts'
@@ -34,7 +36,7 @@ export type StepContext = {
   onState: (state: ActiveStep['state']) => void
   onImageReady: () => void
   /** Replaces the warning of a topic, or clears it. */
-  onWarning: (topic: 'image' | 'create' | 'volumes' | 'me.json', warning?: string) => void
+  onWarning: (topic: 'image' | 'create' | 'volumes' | 'me.json' | 'files', warning?: string) => void
   /** Called before we stop a container, so that its events are not taken for manual actions. */
   onStopping: (containerId: string) => void
   /** Runs the container's `pre_stop` hooks. Rejects only on abort. */
@@ -137,13 +139,28 @@ const prepareStart = async (
   context: StepContext,
 ): Promise<void> => {
   await writeMeFile(task, container, context)
+  try {
+    await refreshFiles(task, container, context)
+    context.onWarning('files')
+  } catch (error) {
+    // A container that has run got its files before an update gave the engine this fault.
+    if (!hasCause(error, 'mount-below-link') || container.status === 'created') throw error
+    context.onWarning('files', `keeps its earlier files: ${findEngineHint(error)}`)
+  }
+  context.signal.throwIfAborted()
+}
+
+const refreshFiles = async (
+  task: Task,
+  container: ObservedContainer,
+  { docker }: StepContext,
+): Promise<void> => {
   // A container of an earlier version keeps the configs and secrets that it has.
   if (task.desired?.files && task.desired.specHash === container.specHash) {
-    await updateContainerFiles(context.docker, container.id, await task.desired.files())
+    await updateContainerFiles(docker, container.id, await task.desired.files())
   }
   const rendered = (await task.renderedFiles?.()) ?? []
-  if (rendered.length > 0) await context.docker.writeFiles(container.id, '/', [...rendered])
-  context.signal.throwIfAborted()
+  if (rendered.length > 0) await docker.writeFiles(container.id, '/', [...rendered])
 }
 
 /**

@@ -67,9 +67,15 @@ export const createArchiveApi = ({
   timeoutMs,
   writeTimeoutMs,
 }: EngineConnection): ArchiveApi => {
-  const openArchive = (operation: string, id: string, path: string): Promise<EngineStream> =>
+  const openArchive = (
+    operation: string,
+    id: string,
+    path: string,
+    method: 'GET' | 'HEAD' = 'GET',
+  ): Promise<EngineStream> =>
     open({
       operation,
+      method,
       path: apiPath('containers', id, 'archive'),
       query: { path },
       timeoutMs: writeTimeoutMs,
@@ -110,13 +116,12 @@ export const createArchiveApi = ({
 
     async statPath(id, path) {
       const operation = `find ${path} in container ${id}`
-      const opened = await open({
-        operation,
-        method: 'HEAD',
-        path: apiPath('containers', id, 'archive'),
-        query: { path },
-        timeoutMs: writeTimeoutMs,
-      }).catch(undefinedIfNoFile)
+      const opened = await openArchive(operation, id, path, 'HEAD')
+        // The response to HEAD has no body, and so does not say what is wrong.
+        .catch((error: unknown) =>
+          isDockerError(error, 'server') ? openArchive(operation, id, path) : Promise.reject(error),
+        )
+        .catch(undefinedIfNoFile)
       opened?.close()
       return opened && toContainerPath(parsePathStat(opened, operation))
     },
