@@ -1,7 +1,7 @@
 import { hasCause } from '../../drivers/docker/causes.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
 import type { ContainerSummary } from '../../drivers/docker/container-types.ts'
-import { isDockerError } from '../../drivers/docker/errors.ts'
+import { isUnanswered } from '../../drivers/docker/diagnose.ts'
 import {
   createHelper,
   readFirstLogLine,
@@ -20,7 +20,7 @@ export type ForwarderFailure = {
   port?: number
   /** The `host_ip`, if this host does not have it. */
   absentAddress?: string
-  /** The engine was too slow or unreachable. */
+  /** The engine was too slow, has restarted, or may be about to release the port. */
   isTransient?: boolean
 }
 
@@ -48,7 +48,7 @@ export const openForwarder = async (
   }
   const failure = await open().catch((error) => ({
     ...explainFailure(describeError(error), forwarder),
-    isTransient: isDockerError(error, 'timeout') || isDockerError(error, 'unreachable'),
+    ...(isUnanswered(error) && { isTransient: true }),
   }))
   if (failure) {
     // By name, because a create that has timed out may still have taken effect.
@@ -67,7 +67,12 @@ export const explainFailure = (message: string, forwarder: PortForwarder): Forwa
   const named = [...message.matchAll(/:(\d{1,5})\b/g)].map(([, port]) => Number(port))
   const port = heldPorts(forwarder).find((held) => named.includes(held.port))
   if (!port) return { reason: message }
-  return { reason: `port ${formatHostPort(port)} is taken by another program`, port: port.port }
+  const taken = `port ${formatHostPort(port)}`
+  if (!hasCause(message, 'port-allocated'))
+    return { reason: `${taken} is taken by another program`, port: port.port }
+  // The engine's own books: a container that is starting or going, or one whose start it never finished.
+  const reason = `${taken} is reserved by Docker for no running container; if it stays so, restart Docker`
+  return { reason, port: port.port, isTransient: true }
 }
 
 /** Undefined if the container has none of the forwarder's ports. */

@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import type { ContainerSummary } from '../../../src/drivers/docker/container-types.ts'
+import { DockerError } from '../../../src/drivers/docker/errors.ts'
 import { LABEL } from '../../../src/runtime/labels.ts'
 import type { DesiredPorts } from '../../../src/runtime/ports/desired-ports.ts'
 import type { PortForwarder } from '../../../src/runtime/ports/forwarder-container.ts'
-import { explainFailure } from '../../../src/runtime/ports/open-forwarder.ts'
+import { explainFailure, openForwarder } from '../../../src/runtime/ports/open-forwarder.ts'
 import { planForwarders } from '../../../src/runtime/ports/plan-forwarders.ts'
 import { listed } from '../networks/fixtures.ts'
 import { desired, forwarder, port, ROUTER, range, running } from './fixtures.ts'
@@ -88,6 +89,23 @@ describe('a forwarder that does not start', () => {
       reason: 'port 105 is taken by another program',
       port: 105,
     })
+  })
+
+  test('blames no other program for a port that the engine has reserved, and tries again', () => {
+    const message = 'Bind for 0.0.0.0:80 failed: port is already allocated'
+    const { reason, isTransient } = explainFailure(message, forwarder(port(80)))
+    assert.match(reason, /^port 80 is reserved by Docker/)
+    assert.equal(isTransient, true)
+  })
+
+  test('is tried again without a report if the engine restarts meanwhile', async () => {
+    const docker = {
+      createContainer: async () => ({ Id: 'a' }),
+      startContainer: () => Promise.reject(new DockerError('closed', 'the engine has gone')),
+      removeContainer: async () => {},
+    }
+    const failure = await openForwarder(docker as never, forwarder(port(80)), 'serfnode')
+    assert.equal(failure?.isTransient, true)
   })
 
   test('names the address that its host lacks', () => {
