@@ -1,6 +1,6 @@
 // Keeps the published ports of this host open: the forwarders, and the table that bypasses them. Both
-// stay when the signal aborts. The table names only ports that a forwarder has, so an engine without
-// forwarders has no table.
+// stay when the signal aborts. The table names only ports that a forwarder has, but it stays in the
+// kernel if the engine loses its containers.
 import { isDeepStrictEqual } from 'node:util'
 import type { Docker } from '../../drivers/docker/client.ts'
 import type { ContainerSummary } from '../../drivers/docker/container-types.ts'
@@ -25,6 +25,7 @@ import { createForwarderOpener } from './forwarder-opener.ts'
 import { type ForwarderPlan, heldPorts, planForwarders } from './plan-forwarders.ts'
 import { planRoutes } from './plan-routes.ts'
 import { type ForwarderState, type ServicePorts, toServicePorts } from './port-status.ts'
+import { isNetworkOlder } from './table-helper.ts'
 import { createTableKeeper, type TableKeeperOptions } from './table-keeper.ts'
 import { boundPorts, findCollision, isOutgoingReplica } from './taken-ports.ts'
 
@@ -32,6 +33,8 @@ export type SupervisePortsOptions = Omit<TableKeeperOptions, 'docker'> & {
   docker: Docker
   /** The router's address on the network `serfnode`. */
   router: string
+  /** When the node's container was created. */
+  createdAt: string
   /** The result of `statuses` or `tableProblem` may have changed. */
   onChange(): void
   log: Logger
@@ -55,6 +58,7 @@ export const supervisePorts = (options: SupervisePortsOptions) => {
   let states = new Map<string, ForwarderState>()
   /** Undefined before the first pass. */
   let hasForwarders: boolean | undefined
+  let hadEarlierNode: boolean | undefined
   /** By service key: the version for which the table's helper has been started. */
   const expected = new Map<string, string>()
   let watcher: Promise<unknown> | undefined
@@ -100,6 +104,7 @@ export const supervisePorts = (options: SupervisePortsOptions) => {
 
   /** Returns the time of the next pass. */
   const pass = async (services: readonly DesiredPorts[]): Promise<number> => {
+    hadEarlierNode ??= await isNetworkOlder(docker, options.createdAt)
     const containers = await observe()
     const projects = Object.keys(assignments)
     const plan = planForwarders(services, { containers, projects, router, refused: opener.refused })
@@ -109,7 +114,8 @@ export const supervisePorts = (options: SupervisePortsOptions) => {
     opener.keepOnly(plan.missing)
     const isBlocked = openMissing(plan, containers)
 
-    await table.sync(planRoutes(services, plan.kept), plan.kept.length + plan.obsolete.length > 0)
+    const mayHaveTable = hadEarlierNode || plan.kept.length + plan.obsolete.length > 0
+    await table.sync(planRoutes(services, plan.kept), mayHaveTable)
     await Promise.all([
       plan.kept.length + plan.missing.length === 0 && table.close(),
       ...plan.obsolete.map(({ container }) =>

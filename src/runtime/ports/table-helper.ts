@@ -116,3 +116,15 @@ export const findTableObstacle = async (
   if (Components?.some(({ Name }) => /podman/i.test(Name))) return 'the engine is Podman'
   return SecurityOptions?.includes('name=rootless') ? 'the engine is rootless' : undefined
 }
+
+/**
+ * Whether the network `serfnode` predates the node, so that an earlier node may have left its table.
+ * Networks survive when the engine switches its image store, and containers do not.
+ */
+export const isNetworkOlder = async (
+  docker: Pick<Docker, 'inspectNetwork'>,
+  nodeCreatedAt: string,
+): Promise<boolean> => {
+  const { Created = '' } = await docker.inspectNetwork(REPLICA_NETWORK)
+  return Date.parse(Created) < Date.parse(nodeCreatedAt)
+}

@@ -70,6 +70,7 @@ export const openHostNetwork = async (context: HostContext) => {
   const portSupervisor = supervisePorts({
     docker,
     image: inspect.Image,
+    createdAt: inspect.Created,
     router: net.router,
     renderTable: renderPortTable,
     onChange,
