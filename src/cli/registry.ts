@@ -66,6 +66,7 @@ const CURRENT_COMMANDS = {
   top: async () => (await import('./commands/inspect/top.ts')).top,
   logs: async () => (await import('./commands/inspect/logs.ts')).logs,
   status: async () => (await import('./commands/inspect/status.ts')).status,
+  doctor: async () => (await import('./commands/inspect/doctor.ts')).doctor,
   members: async () => (await import('./commands/inspect/members.ts')).members,
   explain: async () => (await import('./commands/inspect/explain.ts')).explain,
   events: async () => (await import('./commands/inspect/events.ts')).events,

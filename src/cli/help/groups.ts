@@ -48,8 +48,8 @@ export const HELP_GROUPS: readonly HelpGroup[] = [
   {
     title: 'Inspection',
     rows: [
-      [['ps', 'top', 'logs'], 'list what runs; watch it; print its logs'],
-      [['status', 'members', 'explain'], 'one node; all of them; why a replica runs there'],
+      [['ps', 'top', 'logs', 'explain'], 'list what runs; watch it; its logs; why there'],
+      [['doctor', 'status', 'members'], 'check all hosts; show one node; list them all'],
       [['alerts ls', 'alerts test'], 'list what is wrong; test who is told'],
       [['events', 'handlers', 'open'], "a node's events and handlers; the dashboard"],
       [['completion', 'version'], 'print the shell completion; print the versions'],

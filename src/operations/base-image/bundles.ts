@@ -7,6 +7,7 @@ export const BUNDLES = {
   cli: 'cli',
   'module-host': 'events/handlers/module-host',
   'host-address': 'network/advertise/host-address',
+  'host-probe': 'agent/host-probe',
 }
 
 /** For these, `NAME.cjs` is the launcher, and the program is in `NAME.bundle.cjs`. */

@@ -1,50 +1,87 @@
+import { isHostMember } from '../../cluster/catalog/display-state.ts'
+import { decodeToken } from '../../cluster/secret/token.ts'
 import type { HostClient } from '../../connect/api/host-client.ts'
 import { isHostReachable } from '../../connect/engine/host-engines.ts'
-import { CommandError } from '../../lib/command-error.ts'
 import { printable } from '../../lib/terminal/printable.ts'
-import { createProgress } from '../../lib/terminal/progress.ts'
+import { createProgress, type Progress } from '../../lib/terminal/progress.ts'
+import { warn } from '../../lib/terminal/screen.ts'
+import { pollUntil } from '../../lib/time.ts'
 import type { OperationContext } from '../context.ts'
+import { checkNewHost, explainAbsence } from '../doctor/check-new-host.ts'
+import { findClusterToJoin } from './cluster-token.ts'
+
+type NewHost = {
+  added: HostClient
+  /** Absent if the user has named the cluster, in `options`. */
+  localHost: HostClient | undefined
+  options: { peer?: string; tokenFile?: string; cluster?: string }
+}
 
 const JOIN_TIMEOUT_MS = 60_000
+const POLL_MS = 500
 
 /**
- * Waits until this host sees the new one, and the new one has fetched the images it needs to take
- * over.
+ * Waits until the new host is in the cluster, has fetched the images it needs to take over, and
+ * reaches another host through the tunnel. Throws with what `doctor` finds if it does not.
  */
 export const awaitJoined = async (
-  localHost: HostClient,
-  id: string,
-  { err }: OperationContext,
+  { added, localHost, options }: NewHost,
+  context: OperationContext,
 ): Promise<void> => {
+  const { err } = context
   const progress = createProgress(err)
+  const { self: id } = await added.hosts()
+  const nodes = localHost ? ([localHost, added] as const) : ([added] as const)
+  const state = await (localHost
+    ? awaitListed(localHost, id, progress)
+    : awaitOthers(added, options, progress, context)
+  ).finally(progress.done)
+  if (state === 'absent') throw await explainAbsence(nodes, id, context)
+  if (state === 'only-host')
+    return warn(err, 'no other host is up in that cluster, so the tunnel is not checked')
+  const name = await checkNewHost({ nodes, added, id }, context)
+  err.line(printable(`${name} has joined the cluster; to move replicas to it: serfnode rebalance`))
+}
+
+const awaitListed = async (localHost: HostClient, id: string, progress: Progress) => {
   let [deadline, lastFetching] = [performance.now() + JOIN_TIMEOUT_MS, '']
-  for await (const snapshot of localHost.watch('/v1/hosts')) {
-    const host = snapshot.hosts.find(
+  for (const snapshots = localHost.watch('/v1/hosts'); ; ) {
+    const host = (await snapshots.next()).value.hosts.find(
       (candidate) =>
         candidate.id === id && isHostReachable(candidate) && candidate.state !== 'starting',
     )
     const fetching = host?.fetching.join(', ') ?? ''
     if (fetching !== lastFetching)
       [deadline, lastFetching] = [performance.now() + JOIN_TIMEOUT_MS, fetching]
-    if ((!host || fetching) && performance.now() < deadline) {
-      progress.update(
-        host ? printable(`${host.name} is fetching ${fetching}`) : 'waiting for it to join',
-      )
-      continue
-    }
-    progress.done()
-    if (host)
-      return err.line(
-        printable(
-          `${host.name} has joined the cluster; to move replicas to it: serfnode rebalance`,
-        ),
-      )
-    throw new CommandError(
-      'failed',
-      'the node is running there, but this host does not see it in the cluster',
-      {
-        hint: 'open the ports 7946 and 7840 (TCP and UDP) and 7947 (TCP) between the hosts',
-      },
+    if ((host && !fetching) || performance.now() >= deadline) return host ? 'joined' : 'absent'
+    progress.update(
+      host ? printable(`${host.name} is fetching ${fetching}`) : 'waiting for it to join',
     )
   }
+}
+
+/** Without a host here, only the new one can tell. Its cluster may be new, or have no other host. */
+const awaitOthers = async (
+  added: HostClient,
+  options: NewHost['options'],
+  progress: Progress,
+  context: OperationContext,
+) => {
+  const { token, peer } = await findClusterToJoin(await context.docker(), options)
+  const seeds = token === undefined ? [] : decodeToken(token).seeds.map(({ address }) => address)
+  const check = async () => {
+    const { self, members } = await added.get('/v1/members')
+    const own = members.filter(({ id }) => id === self).map(({ addr, port }) => `${addr}:${port}`)
+    const others = members.filter(({ id, status }) => id !== self && status === 'alive')
+    const isFirst = [...seeds, ...(peer ? [peer] : [])].every((seed) => own.includes(seed))
+    if (others.length === 0) return isFirst && 'only-host'
+    if (!others.some(isHostMember)) return 'only-host'
+    const view = await added.hosts()
+    return view.hosts.some((host) => host.id !== view.self && isHostReachable(host)) && 'joined'
+  }
+  progress.update('waiting for it to join')
+  const { signal } = context
+  const state = await pollUntil(check, { timeoutMs: JOIN_TIMEOUT_MS, intervalMs: POLL_MS, signal })
+  signal.throwIfAborted()
+  return state ?? 'absent'
 }

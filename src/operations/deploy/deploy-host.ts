@@ -80,7 +80,7 @@ export const deployHost = async (
     return wasExcluded ? deploy(target, local, nodeOptions, context) : deployed
   })
   const added = createHostClient(target.docker, HOST_NODE, context.signal)
-  if (localHost) await awaitJoined(localHost, (await added.hosts()).self, context)
+  await awaitJoined({ added, localHost, options }, context)
   return address
 }
 

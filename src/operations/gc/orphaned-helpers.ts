@@ -6,7 +6,7 @@ import { ignoreNotFound } from '../../runtime/remove-container.ts'
 
 type OrphanedHelper = { id: string; container: string; cluster: string; state: string }
 
-/** `serfnode run` keeps a `reading` helper for less than this. */
+/** `serfnode run` keeps a `reading` helper for less than this, and `serfnode doctor` its own. */
 const MAX_READER_AGE_S = 60
 
 /** Finds helper containers whose node, or whose `serfnode run`, is gone. */
@@ -19,7 +19,8 @@ export const findOrphanedHelpers = async (
   return containers.flatMap((summary) => {
     const { Id, Labels, State, Created } = summary
     const { [LABEL.helper]: helper, [LABEL.owner]: owner } = Labels
-    const isStale = helper === 'reading' && nowS - Created > MAX_READER_AGE_S
+    const isBrief = helper === 'reading' || helper === 'doctor'
+    const isStale = isBrief && nowS - Created > MAX_READER_AGE_S
     const isOrphaned = helper !== undefined && owner !== undefined && !ids.has(owner)
     if (!isStale && !isOrphaned) return []
     const container = primaryContainerName(summary)

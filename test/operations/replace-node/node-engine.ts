@@ -43,6 +43,8 @@ export const createNodeEngine = (reach: 'engine' | 'hosts') => {
   const answer = async (id: string, path: string): Promise<object> => {
     if (!(await isRunning(id))) throw new DockerError('conflict', `${id} is not running`)
     if (path === '/v1/projects') return { services: [] }
+    // A member that is no host, so the new host has no tunnel to check.
+    if (path === '/v1/members') return { members: [{ id: 'web', status: 'alive', tags: {} }] }
     const rivals = (await runningNodes()).filter(({ Id }) => Id !== id)
     if (nodes.get(id)?.build === 'mute' || rivals.length > 0)
       throw new DockerError('closed', 'no address')

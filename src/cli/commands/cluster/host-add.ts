@@ -25,7 +25,7 @@ export const parseSshAddress = (
 export const hostAdd = defineCommand<HostAddCommandOptions>({
   summary: 'add a machine as a host, over ssh',
   description:
-    'Copies the Serfnode image to the machine, starts its node, and waits until it has joined the cluster of this host. Needs no registry. Running replicas stay where they are; to spread them: serfnode rebalance. See docs/guides/adding-hosts.md.',
+    'Copies the Serfnode image to the machine, starts its node, and waits until it has joined the cluster of this host. Then runs the checks of serfnode doctor, and fails unless the machine reaches another host through the tunnel. Needs no registry. Running replicas stay where they are; to spread them: serfnode rebalance. See docs/guides/adding-hosts.md.',
   arguments: [argument('<address>', '[USER@]HOST[:PORT]')],
   options: [
     ...sshLoginOptions(),

@@ -1,0 +1,99 @@
+import { isHostReporting } from '../../views/diagnosis/replica-diagnosis.ts'
+import { isNewerVersion } from '../base-image/build-identity.ts'
+import { failed, ok, unchecked, type Verdict, warning } from './finding.ts'
+import { type Observation, predatesTunnels } from './observation.ts'
+
+const MAX_SKEW_MS = 5_000
+
+export const adviseStatus = ({ host }: Observation): string =>
+  `see what its node reports, on ${host.name}: serfnode status`
+
+/** A host is drained so that it can be switched off. */
+export const isAwayByPlan = ({ host }: Observation): boolean =>
+  host.drained === true && !isHostReporting(host)
+
+/** `portsFix` is that of the ports to this host, which tells more than the diagnosis can. */
+export const judgeNode = (observation: Observation, portsFix: string | undefined): Verdict => {
+  const { host, diagnosis, excluded, engine } = observation
+  const status = adviseStatus(observation)
+  if (excluded !== undefined) return failed('it is shut out of the cluster', excluded)
+  if (isAwayByPlan(observation))
+    return warning(
+      'it is drained and unreachable',
+      `switch it on, or: serfnode host rm ${host.name}`,
+    )
+  if (host.state === 'degraded')
+    return failed(diagnosis?.detail ?? 'it is degraded', `on ${host.name}, see: docker info`)
+  if (!isHostReporting(host)) {
+    const summary = diagnosis?.summary ?? `${host.name} is unreachable`
+    return failed(summary, portsFix ?? diagnosis?.advice ?? status)
+  }
+  if (!engine.value)
+    return failed(engine.problem, portsFix ?? `on ${host.name}, run: serfnode doctor`)
+  if (predatesTunnels(observation)) return ok('its node runs')
+  return engine.value.isRouterRunning
+    ? ok('its node and its router run')
+    : failed('its router does not run', status)
+}
+
+export const judgeVersion = (
+  { host, engine }: Observation,
+  all: readonly Observation[],
+): Verdict => {
+  if (!engine.value) return unchecked(engine.problem)
+  const { version } = engine.value
+  const newest = all.reduce((best, other) => {
+    const candidate = other.engine.value?.version ?? best
+    return isNewerVersion(candidate, best) ? candidate : best
+  }, version)
+  if (newest === version) return ok(version)
+  return warning(
+    `it runs Serfnode ${version}, and another host ${newest}`,
+    `on a host with ${newest}, run: serfnode host add ${host.address ?? host.name}`,
+  )
+}
+
+export const judgeDisk = ({ host, node }: Observation): Verdict => {
+  if (!node.value) return unchecked(node.problem)
+  const { freeBytes, isFull, warnings } = node.value.disk
+  const free = `${(freeBytes / 1e9).toFixed(1)} GB are free`
+  if (!isFull && warnings.length === 0) return ok(free)
+  const problems = warnings.map((text) => text.replace(/;.*/, ''))
+  return (isFull ? failed : warning)(
+    [...problems, free].join('; '),
+    `make room on ${host.name}; see what uses it with: docker system df`,
+  )
+}
+
+export const judgeLoad = ({ host, node }: Observation): Verdict => {
+  if (!node.value) return unchecked(node.problem)
+  const { overload } = node.value
+  if (overload === undefined) return ok('it is not overloaded')
+  return warning(
+    `it is overloaded: ${overload}`,
+    `see what is busy on ${host.name} with top and docker stats; limit those services, or add a host`,
+  )
+}
+
+/**
+ * As in the nodes, the cluster's clock is the median. Between two halves, the one that is closer to
+ * the command's clock is right. Only a difference that the request's duration cannot explain counts.
+ */
+export const judgeClock = ({ host, engine }: Observation, all: readonly Observation[]): Verdict => {
+  if (!engine.value) return unchecked(engine.problem)
+  const own = engine.value.clockAheadMs
+  if (!own) return unchecked('its engine does not tell the time')
+  const clocks = all.flatMap((each) => each.engine.value?.clockAheadMs ?? [])
+  if (clocks.length < 2) return unchecked('there is no other host to compare it with')
+  const sorted = clocks.toSorted((a, b) => a.min + a.max - (b.min + b.max))
+  const [reference = own] = sorted
+    .slice(Math.ceil(sorted.length / 2) - 1, Math.floor(sorted.length / 2) + 1)
+    .sort((a, b) => Math.abs(a.min + a.max) - Math.abs(b.min + b.max))
+  const [aheadMs, behindMs] = [own.min - reference.max, reference.min - own.max]
+  if (Math.max(aheadMs, behindMs) <= MAX_SKEW_MS) return ok('it agrees with the other hosts')
+  const seconds = Math.round(Math.max(aheadMs, behindMs) / 1000)
+  return warning(
+    `it is ${seconds} s ${aheadMs > 0 ? 'ahead of' : 'behind'} the other hosts`,
+    `on ${host.name}, and on any other host without NTP, run: timedatectl set-ntp true`,
+  )
+}
