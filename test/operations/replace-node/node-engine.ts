@@ -40,7 +40,8 @@ export const createNodeEngine = (reach: 'engine' | 'hosts') => {
   const runningNodes = async () => (await base.listContainers()).filter(({ Id }) => nodes.has(Id))
   const isRunning = async (id: string) => (await base.inspectContainer(id)).State.Running
 
-  const answer = async (id: string, path: string): Promise<object> => {
+  const answer = async (container: string, path: string): Promise<object> => {
+    const { Id: id } = await base.inspectContainer(container)
     if (!(await isRunning(id))) throw new DockerError('conflict', `${id} is not running`)
     if (path === '/v1/projects') return { services: [] }
     // A member that is no host, so the new host has no tunnel to check.

@@ -1,0 +1,44 @@
+import assert from 'node:assert/strict'
+import { createSocket } from 'node:dgram'
+import { once } from 'node:events'
+import { type AddressInfo, createServer } from 'node:net'
+import { describe, test } from 'node:test'
+import { hasSourceNat } from '../../../src/agent/host-probe/probe-host-network.ts'
+import { queryDns } from '../../../src/agent/host-probe/query-dns.ts'
+import { tryTcp } from '../../../src/agent/host-probe/try-port.ts'
+
+describe('the probes of doctor', () => {
+  test('tell an open TCP port from one that refuses', async () => {
+    const server = createServer().listen(0, '127.0.0.1')
+    await once(server, 'listening')
+    const { port } = server.address() as AddressInfo
+    assert.equal(await tryTcp('127.0.0.1', port), 'open')
+    await once(server.close(), 'close')
+    assert.equal(await tryTcp('127.0.0.1', port), 'refused')
+  })
+
+  test('tell the replies of a name server apart, and repeat a lost query', async (t) => {
+    const server = createSocket('udp4').bind(0, '127.0.0.1')
+    t.after(() => server.close())
+    await once(server, 'listening')
+    const replies = [undefined, [0, 1], [3, 0], [2, 0]]
+    server.on('message', (query, { port, address }) => {
+      const [code, answers = 0] = replies.shift() ?? []
+      if (code === undefined) return
+      query.writeUInt16BE(0x8180 | code, 2)
+      query.writeUInt16BE(answers, 6)
+      server.send(query, port, address)
+    })
+    for (const expected of ['address', 'no-address', 'error'])
+      assert.equal(await queryDns('127.0.0.1', 'web', server.address().port), expected)
+  })
+
+  test("find Docker's NAT in any notation, but not in Serfnode's own table", () => {
+    const table = (name: string, rule: string) => `table ${name} {\n chain a {\n  ${rule}\n }\n}\n`
+    assert.equal(hasSourceNat(table('ip nat', 'xt target "MASQUERADE"')), true)
+    assert.equal(hasSourceNat(table('ip docker-bridges', 'counter masquerade')), true)
+    assert.equal(hasSourceNat('*nat\n-A POSTROUTING -j MASQUERADE\n'), true)
+    assert.equal(hasSourceNat(table('inet serfnode_1', 'masquerade')), false)
+    assert.equal(hasSourceNat(''), false)
+  })
+})
