@@ -24,7 +24,7 @@ const FIRST_ANSWER_TIMEOUT_MS = 10_000
 const RETRY_MS = 500
 
 const NEXT_STEPS =
-  'its node keeps running, and may get replicas; after the fix, repeat this command\nto take the machine out instead, run there: serfnode leave'
+  'its node keeps running, and may get replicas; after the fix, repeat this command\nto take the machine out instead, run: serfnode -H ssh://USER@HOST leave'
 
 /** Prints the warnings, and resolves to the host's name. Throws if it reaches no other host. */
 export const checkNewHost = async (
@@ -40,7 +40,11 @@ export const checkNewHost = async (
   for (let round = 1; ; round++) {
     const isLast = round > 1 && performance.now() > deadline
     const options = { focus: id, isBrief: !isLast, progress, signal }
-    const observations = await examineCluster(nodes, options)
+    const observations = await examineCluster(nodes, options).catch((error: unknown) => {
+      // An overloaded node may miss one request. Without observations, the round is repeated.
+      if (isLast || signal.aborted) throw error
+      return []
+    })
     const { result, findings, isSettled } = judgeNewHost(observations, { id, isLocal })
     const name = observations.find(({ host }) => host.id === id)?.host.name ?? 'the host'
     if (result === 'unconnected' && isLast) {

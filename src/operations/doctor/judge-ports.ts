@@ -50,7 +50,7 @@ const advise = (from: Observation, to: Observation, path: PathReport): string =>
   if (!isRunning && closed.some(({ use, result }) => use === 'gossip' && result === 'refused'))
     return `the machine refuses connections: on ${target}, start Docker and then the node: docker start serfnode-host`
   // Its own settings could not be read from here.
-  const visit = 'run there: serfnode doctor; if that finds no cause,'
+  const visit = `run: serfnode -H ssh://USER@${path.address} doctor; if that finds no cause,`
   if (closed.length < path.ports.length)
     return isRunning || !isGossipClosed ? firewall : `${target} is on, so ${visit} ${firewall}`
   const address = `if ${path.address} is the wrong address: serfnode host address ${target} ADDRESS`
