@@ -96,10 +96,9 @@ type ListedHost = Awaited<ReturnType<typeof listKnownHosts>>[number]
 /** A node describes its own host best, and may be the only one to know it. */
 const listHosts = async (nodes: readonly HostClient[]): Promise<ListedHost[]> => {
   const known = (await Promise.all(nodes.map(listKnownHosts))).flat()
-  const preferred = [...known.filter(({ node }) => node), ...known]
-  return preferred
-    .filter((each) => each === preferred.find(({ host }) => host.id === each.host.id))
-    .sort((a, b) => a.host.name.localeCompare(b.host.name))
+  const byId = new Map<string, ListedHost>()
+  for (const each of known) if (each.node || !byId.has(each.host.id)) byId.set(each.host.id, each)
+  return [...byId.values()].sort((a, b) => a.host.name.localeCompare(b.host.name))
 }
 
 const listKnownHosts = async (node: HostClient) => {

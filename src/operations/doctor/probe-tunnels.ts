@@ -37,14 +37,7 @@ sub show { map { /^(\S+)\t(.*)/ } qx(wg show wg0 $_[0] 2>/dev/null) }
 sub set_peer { system(qw(wg set wg0 peer), @_) }
 
 sub shake_hands {
-  my %ranges = show('allowed-ips');
-  return () unless grep { $_ eq '(none)' } values %ranges;
-  # The script "tunnel" holds this lock while it changes the peers.
-  open(my $lock, '>>', '/run/tunnel/lock') or die "$!\n";
-  alarm 20;
-  flock($lock, $LOCK_EX);
-  alarm 0;
-  %ranges = show('allowed-ips');
+  my %ranges = @_;
   my %endpoints = show('endpoints');
   my %keepalives = show('persistent-keepalive');
   my @idle = grep { $ranges{$_} eq '(none)' && $endpoints{$_} ne '(none)' } keys %ranges;
@@ -109,10 +102,17 @@ sub ping {
   }
 }
 
-my %has_shaken = shake_hands();
-my $mtu = 0 + qx(cat /run/tunnel/mtu 2>/dev/null);
-my %largest = ping($mtu, show('allowed-ips'));
+# The script "tunnel" holds this lock while it changes the peers. A router without any has no lock.
+open(my $lock, '<', '/run/tunnel/lock');
+alarm 20;
+flock($lock, $LOCK_EX);
+alarm 0;
+my %ranges = show('allowed-ips');
+my %has_shaken = shake_hands(%ranges);
 my %endpoints = show('endpoints');
+close($lock);
+my $mtu = 0 + qx(cat /run/tunnel/mtu 2>/dev/null);
+my %largest = ping($mtu, %ranges);
 my @peers = map {
   sprintf '{"publicKey":"%s","endpoint":"%s","isAnswering":%s%s}', $_, $endpoints{$_},
     $has_shaken{$_} || $largest{$_} ? 'true' : 'false',
