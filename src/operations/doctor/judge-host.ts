@@ -84,7 +84,7 @@ export const judgeClock = ({ host, engine }: Observation, all: readonly Observat
   const own = engine.value.clockAheadMs
   if (!own) return unchecked('its engine does not tell the time')
   const clocks = all.flatMap((each) => each.engine.value?.clockAheadMs ?? [])
-  if (clocks.length < 2) return unchecked('there is no other host to compare it with')
+  if (clocks.length < 2) return unchecked('no other host tells its time')
   const sorted = clocks.toSorted((a, b) => a.min + a.max - (b.min + b.max))
   const [reference = own] = sorted
     .slice(Math.ceil(sorted.length / 2) - 1, Math.floor(sorted.length / 2) + 1)
