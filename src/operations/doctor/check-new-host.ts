@@ -23,8 +23,10 @@ const TUNNEL_TIMEOUT_MS = 45_000
 const FIRST_ANSWER_TIMEOUT_MS = 10_000
 const RETRY_MS = 500
 
-const NEXT_STEPS =
-  'its node keeps running, and may get replicas; after the fix, repeat this command\nto take the machine out instead, run: serfnode -H ssh://USER@HOST leave'
+const REPEAT = 'its node keeps running; after the fix, repeat this command'
+/** Only a host that has joined can leave. */
+const LEAVE =
+  'meanwhile it may get replicas; to take it out instead, run: serfnode -H ssh://USER@HOST leave'
 
 /** Prints the warnings, and resolves to the host's name. Throws if it reaches no other host. */
 export const checkNewHost = async (
@@ -49,7 +51,7 @@ export const checkNewHost = async (
     const name = observations.find(({ host }) => host.id === id)?.host.name ?? 'the host'
     if (result === 'unconnected' && isLast) {
       const message = printable(`${name} has joined, but cannot work with any other host`)
-      throw toFailure(message, listCauses(judgeCluster(observations), id))
+      throw toFailure(message, [...listCauses(judgeCluster(observations), id), REPEAT, LEAVE])
     }
     // What one round finds on a way may be due to a host that has not caught up yet.
     if (result === 'unconnected' || (!isSettled && round === 1)) {
@@ -81,13 +83,12 @@ export const explainAbsence = async (
     ({ check }) => check !== 'tunnel' && check !== 'packet-size',
   )
   const { warnings } = await (nodes.at(-1) ?? nodes[0]).get('/v1/node')
-  const causes = listCauses(findings, id)
-  return toFailure(
-    'the node is running there, but has not joined the cluster',
-    findings.some(isFailed)
-      ? causes
-      : [...causes, ...warnings.map((text) => `its node says: ${printable(text)}`)],
-  )
+  const reported = findings.some(isFailed) ? [] : warnings
+  return toFailure('the node is running there, but has not joined the cluster', [
+    ...listCauses(findings, id),
+    ...reported.map((text) => `its node says: ${printable(text)}`),
+    REPEAT,
+  ])
 }
 
 /** A failure of another host, such as a setting of its engine, may be the cause too. */
@@ -104,8 +105,8 @@ const listCauses = (all: readonly Finding[], id: string): string[] => {
   ]
 }
 
-const toFailure = (message: string, causes: readonly string[]): CommandError =>
-  new CommandError('failed', message, { hint: [...causes, NEXT_STEPS].join('\n') })
+const toFailure = (message: string, lines: readonly string[]): CommandError =>
+  new CommandError('failed', message, { hint: lines.join('\n') })
 
 /** The command succeeds, so nothing that it prints is a failure. */
 const asWarning = (finding: Finding): Finding =>
