@@ -222,6 +222,7 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
   if (stop.aborted) {
     const drainMs = role.drainMs()
     await stopNode({ events, handlers, membership, localNode, status, supervision, drainMs, log })
+    await services.untilStopped()
   }
   await status.flushed()
   if (signal.aborted) await Promise.all(running)

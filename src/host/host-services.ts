@@ -6,7 +6,7 @@ import { createTimeline } from '../history/timeline.ts'
 import { runTogether } from '../lib/async.ts'
 import { createFeed } from '../lib/feed.ts'
 import { isInProject } from '../lib/replica-key.ts'
-import { pollUntil, untilAborted } from '../lib/time.ts'
+import { pause, pollUntil, untilAborted } from '../lib/time.ts'
 import type { ChildRequest } from '../runtime/children/child-control.ts'
 import { HostStoreError } from '../runtime/replicas/host-store.ts'
 import { SchedulerError } from '../scheduler/desired-state.ts'
@@ -57,6 +57,10 @@ type HostServicesOptions = {
 
 /** How long an API call waits for the host to be ready. */
 const READY_WAIT = { timeoutMs: 60_000, intervalMs: 20 }
+/** How long a node that stops goes on for its router. Docker kills it after 10 s. */
+const TUNNEL_WAIT = { timeoutMs: 5_000, intervalMs: 50 }
+/** For the peers to fetch the record that has this host's key. */
+const LAST_RECORD_MS = 500
 
 /** Runs this node as a host, and provides the projects API. */
 export const createHostServices = (options: HostServicesOptions) => {
@@ -145,6 +149,18 @@ export const createHostServices = (options: HostServicesOptions) => {
     }
   }
 
+  /** The router outlives the node and learns nothing without it, so it first gets a host that is joining. */
+  const finishTunnel = async (): Promise<void> => {
+    const { signal } = options
+    await pollUntil(() => !host?.isTunnelPending(), { ...TUNNEL_WAIT, signal, now: clock.now })
+    await pause(LAST_RECORD_MS, signal)
+  }
+  const stopped = new AbortController()
+  void untilAborted(options.stop).then(async () => {
+    if (host?.isTunnelPending()) await finishTunnel()
+    stopped.abort()
+  })
+
   const awaitHost = async (
     mustBeSynced = false,
   ): Promise<{ host: RunningHost; view: ClusterView }> => {
@@ -178,11 +194,13 @@ export const createHostServices = (options: HostServicesOptions) => {
   return {
     /** After a failure it rejects only once all loops have ended, so it may be called again. */
     run: async (): Promise<void> => {
-      const stop = AbortSignal.any([options.signal, options.stop])
+      const stop = AbortSignal.any([options.signal, stopped.signal])
       if (open) while (!stop.aborted) await runSession(stop)
       else onUnavailable('its node has no Docker socket')
       await untilAborted(options.signal)
     },
+    /** Resolves once the node has been told to stop, and nothing holds up the host. */
+    untilStopped: (): Promise<void> => untilAborted(stopped.signal),
     api: open && api,
     /** Whether the child with this name is a replica of the project on this host. */
     isReplicaOf: (project: string, child: string): boolean =>

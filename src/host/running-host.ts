@@ -18,6 +18,8 @@ export type RunningHost = {
   /** Runs a pass now. */
   step(): void
   anchorsSettled(): Promise<void>
+  /** Whether the router would lack a peer, or its route, if the node stopped now. */
+  isTunnelPending(): boolean
   health(): HostMeasurements
   openEngine(view: ClusterView, hostId: string): Promise<Duplex>
   /** Call it before these networks get their subnets. */

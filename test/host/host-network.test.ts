@@ -5,6 +5,7 @@ import { createHostNames } from '../../src/host/network/host-names.ts'
 import type { HostNetwork, HostNetworkOptions } from '../../src/host/network/host-network.ts'
 import { createHostNetwork } from '../../src/host/network/host-network.ts'
 import type { RouterConfig, RouterStatus } from '../../src/network/router/router-config.ts'
+import type { TunnelIdentity } from '../../src/network/topology/topology.ts'
 import { splitSubnet } from '../../src/runtime/replicas/service-addresses.ts'
 import { NET } from '../scheduler/addresses/fixtures.ts'
 import { createMemoryStore, runHost, syncingView } from './fixtures.ts'
@@ -43,7 +44,7 @@ const setUp = (changes: Partial<HostNetworkOptions> = {}) => {
     },
     routes: { facts: () => ({}), dnsOptions: () => [], follow: () => {} },
     tunnel: { update: () => undefined, identity: () => undefined, problems: () => [] },
-    absentPeers: { update: () => {}, unattended: () => [] },
+    absentPeers: { update: () => {}, unattended: () => [], silent: () => [] },
     names,
     portSupervisor: {
       update: () => {},
@@ -108,6 +109,23 @@ describe('the network of a host', () => {
     })
     assert.deepEqual(network.facts(undefined), { endpoints, problems: [] })
     assert.deepEqual(network.facts(NOTHING_OBSERVED).endpoints, [])
+  })
+
+  test('has its tunnel pending until the router has it and the key is known, unless that is broken', () => {
+    const own: { identity?: TunnelIdentity } = {}
+    const { network, update, configs, status } = setUp({
+      tunnel: { update: () => ({ peers: [] }), identity: () => own.identity, problems: () => [] },
+    })
+    assert.equal(network.isTunnelPending(), false)
+    update()
+    status.applied = configs[0]!
+    assert.equal(network.isTunnelPending(), true)
+    own.identity = { publicKey: 'key', port: 7840 }
+    assert.equal(network.isTunnelPending(), false)
+    delete status.applied
+    assert.equal(network.isTunnelPending(), true)
+    status.problem = 'it does not start'
+    assert.equal(network.isTunnelPending(), false)
   })
 
   test('counts the connections of published ports while the router is down', async () => {

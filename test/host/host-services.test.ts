@@ -26,6 +26,7 @@ const setUp = (
       const host = {
         table: createMemoryTable(),
         step: () => {},
+        isTunnelPending: () => false,
         anchorsSettled: async () => {},
       } as RunningHost
       hosts.push(host)
@@ -67,6 +68,30 @@ describe('a host', () => {
     stop.abort()
     await setImmediate()
     assert.deepEqual(ended(), [true, true])
+  })
+
+  test('goes on after its node is told to stop, until its router has a joining host', async (t) => {
+    const { services, sessions, hosts, stop } = setUp(
+      t,
+      ({ signal }) => [() => untilAborted(signal)],
+      { clockStepMs: 0 },
+    )
+    void services.run()
+    await setImmediate()
+    let asked = 0
+    hosts[0]!.isTunnelPending = () => !sessions[0]!.signal.aborted && ++asked < 4
+    stop.abort()
+    await services.untilStopped()
+    assert.deepEqual([asked, sessions[0]!.signal.aborted], [4, true])
+  })
+
+  test('stops although its router never gets that host', async (t) => {
+    const { services, hosts, stop } = setUp(t, ({ signal }) => [() => untilAborted(signal)])
+    void services.run()
+    await setImmediate()
+    hosts[0]!.isTunnelPending = () => true
+    stop.abort()
+    await services.untilStopped()
   })
 
   test('answers the API only once it has a view', async (t) => {

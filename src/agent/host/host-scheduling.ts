@@ -99,6 +99,7 @@ export const openHostScheduling = async (identified: IdentifiedHost) => {
     images: parts.images.api,
     step: pass.step,
     anchorsSettled: parts.anchors.settled,
+    isTunnelPending: network.isTunnelPending,
     health: health.measurements,
     openEngine: parts.engines.open,
     refreshRoutes: network.refreshRoutes,

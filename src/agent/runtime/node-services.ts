@@ -9,6 +9,7 @@ export const openNodeServices = async (options: NodeHostOptions): Promise<HostSe
     ? (await import('../host/open-host.ts')).createNodeHost(options)
     : {
         run: () => untilAborted(options.signal),
+        untilStopped: async () => {},
         api: undefined,
         isReplicaOf: () => false,
         controlChild: async () => false,

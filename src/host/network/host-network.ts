@@ -1,6 +1,7 @@
 // Keeps a host's Compose networks in step with the scheduler: each view becomes a topology, and the
 // topology the configuration of the router, the tunnel and the node's own proxy and DNS.
 
+import { isDeepStrictEqual } from 'node:util'
 import type { Router } from '../../network/router/router.ts'
 import type { RouterConfig, TunnelConfig } from '../../network/router/router-config.ts'
 import type { LinkAddresses } from '../../network/topology/link-addresses.ts'
@@ -18,6 +19,12 @@ import type { ObservedReplicas } from '../../runtime/replicas/observed-replicas.
 import type { HostSubnet } from '../../runtime/replicas/service-addresses.ts'
 import { findAddressProblems } from '../../scheduler/addresses/problems.ts'
 import type { HostNetworkFacts } from '../../scheduler/addresses/records.ts'
+import {
+  awaitsJoiningPeer,
+  describeStaleRouters,
+  findAnsweringTransits,
+  findUnroutedPeers,
+} from '../../scheduler/addresses/router-peers.ts'
 import { toTopology } from '../../scheduler/addresses/topology.ts'
 import { findAbsentPeers } from '../../scheduler/fencing.ts'
 import { type ClusterView, lacksRecords } from '../../scheduler/view.ts'
@@ -38,6 +45,7 @@ export type HostNetworkOptions = {
     update(
       peers: readonly TopologyPeer[],
       memberAddresses: ReadonlyMap<string, string>,
+      transitsOf: (hostId: string) => readonly string[] | undefined,
     ): TunnelConfig | undefined
     identity(): TunnelIdentity | undefined
     problems(): readonly string[]
@@ -74,6 +82,9 @@ export const createHostNetwork = (options: HostNetworkOptions) => {
   let planned: RouterConfig | undefined
   let links: LinkAddresses | undefined
   let problems: readonly string[] = []
+  let unroutedPeers = options.savedFacts?.unroutedPeers ?? []
+  let tunnelConfig: TunnelConfig | undefined
+  let hasJoiningPeer = false
 
   const update = (input: HostNetworkInput): void => {
     const { view, assignments, observed, memberAddresses, legacyServices } = input
@@ -89,7 +100,11 @@ export const createHostNetwork = (options: HostNetworkOptions) => {
     links = context.links
     // A router that outlived the previous node keeps its configuration until this one knows as much.
     if (!observed || lacksRecords(view)) return
-    const tunnelConfig = tunnel.update(topology.peers, memberAddresses)
+    const { applied } = router.status()
+    tunnelConfig = tunnel.update(topology.peers, memberAddresses, (id) =>
+      findAnsweringTransits(view, id, applied),
+    )
+    hasJoiningPeer = awaitsJoiningPeer(view)
     planned = planRouter(topology, context)
     router.apply({ ...planned, ...(tunnelConfig && { tunnel: tunnelConfig }) })
     ports.update({ view, topology, assignments, observed, linkOf: context.links.ofService })
@@ -100,16 +115,29 @@ export const createHostNetwork = (options: HostNetworkOptions) => {
       ...(net.problem ? [net.problem] : []),
       ...nameProblems,
       ...tunnel.problems(),
+      ...describeStaleRouters(view, {
+        answered: absentPeers.unattended(),
+        silent: absentPeers.silent(),
+      }),
       ...ports.problems(),
     ]
-    if (current.join() !== problems.join()) onChange()
+    const unrouted = applied ? findUnroutedPeers(view, applied) : unroutedPeers
+    if (`${current} ${unrouted}` !== `${problems} ${unroutedPeers}`) onChange()
     problems = current
+    unroutedPeers = unrouted
+  }
+
+  /** Whether the router is about to learn of a peer, or its peers of it. Nobody waits for a broken one. */
+  const isTunnelPending = (): boolean => {
+    const { applied, problem } = router.status()
+    if (!tunnelConfig || problem !== undefined) return false
+    return hasJoiningPeer || !tunnel.identity() || !isDeepStrictEqual(applied?.tunnel, tunnelConfig)
   }
 
   /** Other hosts route by these facts, so a saved one is kept until there is a current one. */
   const facts = (observed: ObservedReplicas | undefined): HostNetworkFacts => {
     const identity = tunnel.identity()
-    const { unattendedPeers: _, ...saved } = options.savedFacts ?? {}
+    const { unattendedPeers: _, unroutedPeers: __, ...saved } = options.savedFacts ?? {}
     const unattendedPeers = absentPeers.unattended()
     return {
       endpoints: [],
@@ -118,6 +146,7 @@ export const createHostNetwork = (options: HostNetworkOptions) => {
       ...(observed && { endpoints: observed.endpoints }),
       ...(identity && { tunnel: identity }),
       ...(unattendedPeers.length > 0 && { unattendedPeers }),
+      ...(unroutedPeers.length > 0 && { unroutedPeers }),
       problems: [
         ...new Set(
           [
@@ -146,7 +175,7 @@ export const createHostNetwork = (options: HostNetworkOptions) => {
     },
   }
 
-  return { update, facts, routing, ports }
+  return { update, facts, routing, ports, isTunnelPending }
 }
 
 export type HostNetwork = ReturnType<typeof createHostNetwork>

@@ -10,11 +10,13 @@ type AbsentPeerWatchOptions = {
   ping(addresses: readonly string[]): Promise<boolean>
   /** A node that answers has only lost its gossip, and gives up its replicas by itself. */
   isNodeAnswering(hostId: string): Promise<boolean>
-  /** Called when `unattended` would return something else. */
+  /** Called when `unattended` or `silent` would return something else. */
   onChange(): void
   intervalMs?: number
   signal: AbortSignal
 }
+
+type Finding = { id: string; isUnattended: boolean; isSilent: boolean }
 
 /** Several times within the 30 s after which a silent host is fenced. */
 const INTERVAL_MS = 4_000
@@ -24,25 +26,27 @@ export const createAbsentPeerWatch = (options: AbsentPeerWatchOptions) => {
   const { ping, isNodeAnswering, onChange, intervalMs = INTERVAL_MS, signal } = options
   let absent: readonly AbsentPeer[] = []
   let unattended: readonly string[] = []
+  let silent: readonly string[] = []
   let isWatching = false
 
-  const isUnattended = async ({ id, addresses }: AbsentPeer): Promise<boolean> => {
+  const examine = async ({ id, addresses }: AbsentPeer): Promise<Finding> => {
     // Without a router of its own this host learns nothing, and relies on the others.
-    const hasRouter = await ping(addresses).catch(() => false)
-    return hasRouter && !(await isNodeAnswering(id))
+    const hasRouter = await ping(addresses).catch(() => undefined)
+    const isUnattended = hasRouter === true && !(await isNodeAnswering(id))
+    return { id, isUnattended, isSilent: hasRouter === false }
   }
 
-  const publish = (ids: readonly string[]): void => {
-    if (ids.join() === unattended.join()) return
-    unattended = ids
-    onChange()
+  const publish = (findings: readonly Finding[]): void => {
+    const before = `${unattended} ${silent}`
+    unattended = findings.flatMap(({ id, isUnattended }) => (isUnattended ? id : []))
+    silent = findings.flatMap(({ id, isSilent }) => (isSilent ? id : []))
+    if (`${unattended} ${silent}` !== before) onChange()
   }
 
   const watch = async (): Promise<void> => {
     isWatching = true
     while (absent.length > 0 && !signal.aborted) {
-      const found = absent.map(async (peer) => ((await isUnattended(peer)) ? [peer.id] : []))
-      publish((await Promise.all(found)).flat())
+      publish(await Promise.all(absent.map(examine)))
       await pause(intervalMs, signal)
     }
     isWatching = false
@@ -56,5 +60,7 @@ export const createAbsentPeerWatch = (options: AbsentPeerWatchOptions) => {
     },
     /** The ids of the hosts whose router answered the last probe, while their node did not. */
     unattended: (): readonly string[] => unattended,
+    /** The ids of the hosts whose router did not answer it. */
+    silent: (): readonly string[] => silent,
   }
 }

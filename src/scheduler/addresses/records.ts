@@ -28,6 +28,8 @@ export type HostNetworkFacts = {
   tunnel?: TunnelIdentity
   /** The ids of the hosts whose router answers this one, while their node does not. */
   unattendedPeers?: readonly string[]
+  /** The ids of the hosts whose key or route this host's router does not have yet. */
+  unroutedPeers?: readonly string[]
   /** For `status`: what does not work on this host, each with the next step. */
   problems: readonly string[]
 }

@@ -71,7 +71,8 @@ export const withValidHostNetwork = ({ network, slices, ...host }: Fields): Fiel
 })
 
 const toNetworkFacts = (facts: Fields): Fields => {
-  const { routes, dockerNetworks, endpoints, tunnel, unattendedPeers, problems, ...rest } = facts
+  const { routes, dockerNetworks, endpoints, tunnel, problems, ...others } = facts
+  const { unattendedPeers, unroutedPeers, ...rest } = others
   return {
     ...rest,
     ...(Array.isArray(routes) && { routes: validItems(routes, CidrSchema) }),
@@ -86,6 +87,7 @@ const toNetworkFacts = (facts: Fields): Fields => {
     ...(Array.isArray(unattendedPeers) && {
       unattendedPeers: validItems(unattendedPeers, v.string()),
     }),
+    ...(Array.isArray(unroutedPeers) && { unroutedPeers: validItems(unroutedPeers, v.string()) }),
     problems: validItems(problems, PrintableSchema),
   }
 }

@@ -23,6 +23,7 @@ test('a host counts as unattended while its router answers and its node does not
   assert.equal(pings, 0)
   watch.update([...routers, 'dead', 'unknown'].map((id) => ({ id, addresses: [id] })))
   await untilEqual(watch.unattended, ['stopped'])
+  assert.deepEqual(watch.silent(), ['dead'])
   routers.add('dead').delete('stopped')
   await untilEqual(watch.unattended, ['dead'])
   watch.update([])
