@@ -1,15 +1,32 @@
-// Watches the UDP path to one other host: measures its MTU, and opens the TCP fallback while it is blocked.
+// Watches the UDP path to one other host: measures its MTU, and opens the TCP fallback while the peer's
+// port is closed or the tunnel carries nothing.
 
-import { type Duplex, pipeline } from 'node:stream'
+import type { Duplex } from 'node:stream'
 import { createWaker } from '../../lib/async.ts'
-import { alignedDelayMs, backoffMs } from '../../lib/time.ts'
-import type { Fallback, FallbackOptions } from './tcp-fallback.ts'
+import { alignedDelayMs, backoffMs, monotonicNow } from '../../lib/time.ts'
+import { createLinkFallbacks } from './link-fallbacks.ts'
+import type { FallbackOptions } from './tcp-fallback.ts'
+import type { TunnelChecks } from './tunnel-checks.ts'
+import {
+  afterDrop,
+  afterEcho,
+  afterFallback,
+  afterReturn,
+  type Echo,
+  findTunnelFault,
+  HEALTHY,
+  isHeld,
+  needsEndpointReset,
+  needsFallback,
+  type TunnelFault,
+} from './tunnel-health.ts'
 
 export type PeerLinkOptions = FallbackOptions & {
   /** Whether the peer's node runs, without which no probe is answered. */
   isUp(): boolean
   /** Returns the largest of the packet sizes that reaches the peer. */
   probe(sizes: readonly number[]): Promise<number | undefined>
+  tunnel: TunnelChecks
   /** Opens a connection to the peer's node, which passes it to its link's `accept`. */
   connect(): Promise<Duplex>
   onChange(): void
@@ -20,10 +37,13 @@ export type LinkState = {
   pathMtu?: number | undefined
   /** The endpoint of the TCP fallback, while either side needs it. */
   fallback?: string | undefined
-  /** What does not get through from this host, although the peer's node runs. */
-  blocked?: 'udp' | 'udp-and-tcp' | undefined
-  /** The number of fallbacks that have ended. WireGuard may still send to one of them. */
-  endedFallbacks: number
+  /**
+   * What does not get through from this host, although the peer's node runs. `unknown`: a fallback
+   * lasts, and this side has found no cause.
+   */
+  blocked?: 'udp' | 'udp-and-tcp' | TunnelFault | 'unknown' | undefined
+  /** How often WireGuard may have been left with a wrong endpoint, such as a fallback that has ended. */
+  endpointResets: number
 }
 
 /** The MTUs of Ethernet, PPPoE, clouds, overlays and VPNs, and the smallest that IPv4 promises. */
@@ -35,22 +55,42 @@ const CHECKS_PER_SEARCH = 60
 const RETRY = { firstMs: 250, maxMs: CHECK_INTERVAL_MS }
 /** About half a minute, which is longer than a node takes to start or to be marked as down. */
 const FAILURES_UNTIL_REPORT = 8
+/** While the tunnel works, a node that misses fewer probes in a row counts as busy. */
+const LOST_PROBES_UNTIL_CLOSED = 5
 
 export const createPeerLink = (options: PeerLinkOptions) => {
-  const { isUp, probe, connect, onChange } = options
+  const { nodeAddress, router, isUp, probe, tunnel, connect, onChange } = options
   const wake = createWaker()
-  const open = new Set<Fallback>()
-  const active = new Set<Fallback>()
-  /** The fallback that this side has asked for. Each side ends only its own. */
-  let own: Fallback | undefined
+  let health = HEALTHY
+  /** Why this side has asked for its fallback. */
+  let cause: 'port' | 'tunnel' = 'port'
   let pathMtu: number | undefined
   let checks = 0
   let failures = 0
-  let endedFallbacks = 0
-  let isStopped = false
+  let lostProbes = 0
+  let checksOnFallback = 0
+  let endpointResets = 0
+  let reported: LinkState['blocked']
+
+  const resetEndpoint = (): void => {
+    endpointResets++
+    onChange()
+  }
+  const fallbacks = createLinkFallbacks({
+    nodeAddress,
+    router,
+    onStart: onChange,
+    onEnd: () => {
+      // The router needs a moment to return to UDP.
+      health = afterEcho(health, undefined)
+      wake.now()
+      resetEndpoint()
+    },
+  })
 
   const isReachable = async (): Promise<boolean> => {
     const answered = await probe([pathMtu ?? MIN_MTU, MIN_MTU])
+    lostProbes = answered === undefined ? lostProbes + 1 : 0
     if (answered === undefined) return false
     if (answered === pathMtu && ++checks % CHECKS_PER_SEARCH !== 0) return true
     const previous = pathMtu
@@ -59,82 +99,85 @@ export const createPeerLink = (options: PeerLinkOptions) => {
     return true
   }
 
-  const addFallback = async (): Promise<Fallback> => {
-    const { openFallback } = await import('./tcp-fallback.ts')
-    const fallback = await openFallback(options)
-    open.add(fallback)
-    fallback.stream.once('active', () => {
-      active.add(fallback)
-      onChange()
-    })
-    fallback.stream.once('close', () => {
-      open.delete(fallback)
-      if (own === fallback) own = undefined
-      if (!active.delete(fallback)) return
-      endedFallbacks++
-      wake.now()
-      onChange()
-    })
-    if (isStopped) fallback.stream.destroy()
-    return fallback
-  }
-
-  const fallBack = async (): Promise<void> => {
-    const connection = await connect()
-    const close = (): void => void connection.destroy()
-    try {
-      // The probes may have been lost only because the peer's node was still starting.
-      if (await isReachable()) return close()
-      own = await addFallback()
-    } catch (error) {
-      close()
-      throw error
+  /** Returns false if the peer's node does not answer over TCP. */
+  const fallBack = async (reason: typeof cause): Promise<boolean> => {
+    const connection = await connect().catch(() => undefined)
+    if (!connection) return false
+    // The probes may have been lost only because the peer's node was still starting.
+    if (reason === 'port' && (await isReachable())) connection.destroy()
+    else {
+      cause = reason
+      if (reason === 'tunnel') health = afterFallback(health, monotonicNow())
+      await fallbacks.startOwn(connection).catch(() => connection.destroy())
     }
-    pipeline(connection, own.stream, connection, close)
-    own.sendHeartbeat()
+    return true
   }
 
-  /** Returns whether there is a path. */
+  const worksOverUdp = async (echo: Echo | undefined): Promise<boolean> => {
+    if (echo === 'unrouted' || (echo === undefined && cause === 'port')) return true
+    if (echo !== 'answered' || isHeld(health, monotonicNow())) return false
+    const trial = await tunnel.tryUdp(fallbacks.divert)
+    if (trial === 'dropped') health = afterDrop(health)
+    return trial === 'passed'
+  }
+
+  /** Returns whether there is a path, as far as the probes tell. */
   const check = async (): Promise<boolean> => {
-    if (await isReachable()) own?.stream.destroy()
-    // If the peer's node does not answer over TCP either, nothing is known about the UDP path.
-    else if (!own)
-      return fallBack().then(
-        () => true,
-        () => false,
-      )
+    const [isOpen, echo] = await Promise.all([isReachable(), tunnel.echo()])
+    health = afterEcho(health, echo)
+    if (fallbacks.endpoint() && needsEndpointReset(health)) resetEndpoint()
+    if (fallbacks.hasOwn()) {
+      if (!(isOpen && (await worksOverUdp(echo)))) return true
+      health = afterReturn(health, monotonicNow())
+      fallbacks.endOwn()
+    } else if (!isOpen) {
+      const works = echo === 'answered'
+      if (works && lostProbes < LOST_PROBES_UNTIL_CLOSED) return true
+      // If the peer's node does not answer over TCP either, nothing is known about the UDP path.
+      return (await fallBack('port')) || works
+    } else if (needsFallback(health)) await fallBack('tunnel')
+    else if (echo === 'silent') wake.now()
     return true
   }
 
   const findBlocked = (): LinkState['blocked'] => {
-    if (own && active.has(own)) return 'udp'
-    return failures >= FAILURES_UNTIL_REPORT && active.size === 0 ? 'udp-and-tcp' : undefined
+    const hasFallback = fallbacks.endpoint() !== undefined
+    const probesUntilClosed = cause === 'port' ? 1 : LOST_PROBES_UNTIL_CLOSED
+    if (fallbacks.isOwnActive() && lostProbes >= probesUntilClosed) return 'udp'
+    if (failures >= FAILURES_UNTIL_REPORT && !hasFallback) return 'udp-and-tcp'
+    // A host that answers nothing at all is about to be reported as lost.
+    const fault = failures === 0 ? findTunnelFault(health, hasFallback, monotonicNow()) : undefined
+    const isLasting = hasFallback && checksOnFallback >= FAILURES_UNTIL_REPORT
+    return fault ?? (isLasting ? 'unknown' : undefined)
   }
 
   return {
     state: (): LinkState => ({
       pathMtu,
-      fallback: [...active].at(-1)?.endpoint,
+      fallback: fallbacks.endpoint(),
       blocked: findBlocked(),
-      endedFallbacks,
+      endpointResets,
     }),
     /** Checks the path now. */
     wake: wake.now,
     /** This side of a fallback that the peer asks for. */
-    accept: async (): Promise<Duplex> => (await addFallback()).stream,
+    accept: fallbacks.accept,
     run: async (signal: AbortSignal): Promise<void> => {
       while (!signal.aborted) {
-        const isSettled = !(isUp() || own) || (await check())
-        const wasBlocked = findBlocked()
+        const isWatched = isUp() || fallbacks.hasOwn()
+        if (!isWatched) [health, lostProbes] = [HEALTHY, 0]
+        const isSettled = !isWatched || (await check())
         failures = isSettled ? 0 : failures + 1
-        if (findBlocked() !== wasBlocked) onChange()
+        checksOnFallback = fallbacks.endpoint() ? checksOnFallback + 1 : 0
+        const blocked = findBlocked()
+        if (blocked !== reported) onChange()
+        reported = blocked
         await wake.next(
           isSettled ? alignedDelayMs(CHECK_INTERVAL_MS) : backoffMs(failures, RETRY),
           signal,
         )
       }
-      isStopped = true
-      for (const { stream } of open) stream.destroy()
+      fallbacks.stop()
     },
   }
 }

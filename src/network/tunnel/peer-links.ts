@@ -1,13 +1,18 @@
 import type { Duplex } from 'node:stream'
 import { isDeepStrictEqual } from 'node:util'
-import { probePath, type UdpAddress } from './path-probe.ts'
+import type { RunCheck } from './check-session.ts'
+import { probePath } from './path-probe.ts'
 import { createPeerLink, type LinkState, type PeerLink } from './peer-link.ts'
 import type { FallbackOptions } from './tcp-fallback.ts'
+import { type CheckTarget, createTunnelChecks } from './tunnel-checks.ts'
 
 /** Another host. `port` is that of its tunnel for UDP, and that of its proxy for TCP. */
-export type LinkTarget = UdpAddress & { hostId: string; member: string; isUp: boolean }
+export type LinkTarget = CheckTarget & { member: string; isUp: boolean }
 
 type PeerLinksOptions = FallbackOptions & {
+  /** This host's id. */
+  self: string
+  runCheck: RunCheck
   connect(target: LinkTarget): Promise<Duplex>
   onChange(): void
   signal: AbortSignal
@@ -16,7 +21,8 @@ type PeerLinksOptions = FallbackOptions & {
 type Entry = { target: LinkTarget; link: PeerLink; stop: AbortController }
 
 /** Runs one link for each other host, until the signal aborts. */
-export const createPeerLinks = ({ connect, signal, ...shared }: PeerLinksOptions) => {
+export const createPeerLinks = (options: PeerLinksOptions) => {
+  const { self, runCheck, connect, signal, ...shared } = options
   const entries = new Map<string, Entry>()
 
   const start = (target: LinkTarget): void => {
@@ -24,6 +30,7 @@ export const createPeerLinks = ({ connect, signal, ...shared }: PeerLinksOptions
       ...shared,
       isUp: () => entry.target.isUp,
       probe: (sizes) => probePath(entry.target, sizes),
+      tunnel: createTunnelChecks(runCheck, self, () => entry.target),
       connect: () => connect(entry.target),
     })
     const entry: Entry = { target, link, stop: new AbortController() }

@@ -55,13 +55,13 @@ const toTunnelPeer = (
   { id, identity, address, addresses }: KeyedPeer,
   { links, natRevision }: TunnelFacts,
 ): TunnelPeer => {
-  const { fallback, endedFallbacks = 0 } = links.get(id) ?? {}
+  const { fallback, endpointResets = 0 } = links.get(id) ?? {}
   const endpoint = fallback ?? (address && joinHostPort(address, identity.port))
   return {
     publicKey: identity.publicKey,
     ...(endpoint && { endpoint }),
     addresses,
-    revision: `${natRevision} ${endedFallbacks}`,
+    revision: `${natRevision} ${endpointResets}`,
   }
 }
 
@@ -73,9 +73,17 @@ const describeBlocked = (
   blocked: LinkState['blocked'],
 ): string[] => {
   if (!blocked) return []
-  const effect =
-    blocked === 'udp'
-      ? `UDP does not reach ${name}, so traffic takes a slower way over TCP, which stops with either node`
-      : `neither UDP nor TCP reaches port ${port} of ${name}, so its services may be unreachable`
-  return [`${effect}; open ${port}/udp on ${name} (${address}) for this host`]
+  const slower = 'takes a slower way over TCP, which stops with either node'
+  const open = `open ${port}/udp on ${name} (${address}) for this host`
+  const look = `run on ${name}: serfnode status`
+  const texts = {
+    udp: `UDP does not reach ${name}, so traffic ${slower}; ${open}`,
+    'udp-and-tcp': `neither UDP nor TCP reaches port ${port} of ${name}, so its services may be unreachable; ${open}`,
+    wireguard: `WireGuard's packets to or from ${name} are dropped, although other UDP reaches its port, so traffic ${slower}; let the firewalls of both hosts, and any between them, pass WireGuard on ${port}/udp (${address}) in both directions, from the Docker network serfnode`,
+    unstable: `the tunnel to ${name} has failed again soon after its return to ${port}/udp, so for up to an hour traffic ${slower}; if this recurs, look for a firewall that drops WireGuard or its handshakes`,
+    silent: `the tunnel to ${name} carries nothing over UDP or TCP, although its node answers, so its services are unreachable; ${look}`,
+    'silent-without-tcp': `the tunnel to ${name} carries nothing although UDP reaches its port, and its fallback cannot connect to ${port}/tcp (${address}), so its services are unreachable; ${look}`,
+    unknown: `traffic to ${name} ${slower}; for the cause, ${look}`,
+  }
+  return [texts[blocked]]
 }

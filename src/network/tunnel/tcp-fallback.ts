@@ -31,8 +31,11 @@ export const MAX_QUEUED_BYTES = 256 * 1024
 const HEARTBEAT_MS = 3_000
 const MAX_SILENT_HEARTBEATS = 4
 
-/** The socket is closed when the stream is destroyed. */
-export const openFallback = async ({ nodeAddress, router }: FallbackOptions): Promise<Fallback> => {
+/** The socket is closed when the stream is destroyed. A datagram that `intercept` takes is not sent. */
+export const openFallback = async (
+  { nodeAddress, router }: FallbackOptions,
+  intercept: (datagram: Buffer) => boolean = () => false,
+): Promise<Fallback> => {
   const socket = await connectToRouter(nodeAddress, router)
   const decode = createFrameDecoder()
   let isActive = false
@@ -69,7 +72,7 @@ export const openFallback = async ({ nodeAddress, router }: FallbackOptions): Pr
     if (++silentHeartbeats > MAX_SILENT_HEARTBEATS) stream.destroy()
     else if (isActive) sendHeartbeat()
   }, HEARTBEAT_MS)
-  socket.on('message', send)
+  socket.on('message', (datagram) => intercept(datagram) || send(datagram))
   return { stream, endpoint: joinHostPort(nodeAddress, socket.address().port), sendHeartbeat }
 }
 

@@ -13,7 +13,12 @@ import {
   dialFallback,
   listenForFallbacks,
 } from '../../../src/network/tunnel/fallback-connection.ts'
-import { createPeerLink, type PeerLinkOptions } from '../../../src/network/tunnel/peer-link.ts'
+import {
+  createPeerLink,
+  type PeerLink,
+  type PeerLinkOptions,
+} from '../../../src/network/tunnel/peer-link.ts'
+import type { Echo, Trial } from '../../../src/network/tunnel/tunnel-health.ts'
 import { eventually, untilEqual } from '../../support/eventually.ts'
 import { LOOPBACK, openUdp, untilTestEnds } from './fixtures.ts'
 
@@ -21,13 +26,19 @@ import { LOOPBACK, openUdp, untilTestEnds } from './fixtures.ts'
 const startLink = async (t: TestContext, mtu: number, connect: PeerLinkOptions['connect']) => {
   const router = await openUdp(t)
   const path = { mtu, probes: 0, changes: 0 }
-  const link = createPeerLink({
+  /** What the checks of the tunnel find, on UDP and on the fallback. */
+  const tunnel: { udp?: Echo; tcp?: Echo; trial?: Trial } = {}
+  const link: PeerLink = createPeerLink({
     nodeAddress: LOOPBACK,
     router,
     isUp: () => true,
     probe: async (sizes) => {
       path.probes++
       return Math.max(0, ...sizes.filter((size) => size <= path.mtu)) || undefined
+    },
+    tunnel: {
+      echo: async () => (link.state().fallback ? tunnel.tcp : tunnel.udp),
+      tryUdp: async () => tunnel.trial,
     },
     connect,
     onChange: () => path.changes++,
@@ -39,7 +50,16 @@ const startLink = async (t: TestContext, mtu: number, connect: PeerLinkOptions['
     )
     router.socket.send(text, port, LOOPBACK)
   }
-  return { ...link, path, send, received: () => router.received.map(String) }
+  /** Checks the path again and again, until the condition holds. */
+  const checkUntil = (condition: () => unknown) =>
+    eventually(
+      () => {
+        link.wake()
+        assert.ok(condition(), JSON.stringify(link.state()))
+      },
+      { every: 1 },
+    )
+  return { ...link, path, tunnel, checkUntil, send, received: () => router.received.map(String) }
 }
 
 const refuse = () => Promise.reject(new Error('refused'))
@@ -87,7 +107,7 @@ describe('the link to a peer', () => {
 
     h1.path.mtu = 1500
     h1.wake()
-    const direct = { pathMtu: 1500, fallback: undefined, blocked: undefined, endedFallbacks: 1 }
+    const direct = { pathMtu: 1500, fallback: undefined, blocked: undefined, endpointResets: 1 }
     await untilEqual(() => [h1.state(), h2.state()], [direct, direct])
   })
 
@@ -100,7 +120,7 @@ describe('the link to a peer', () => {
       return h2.dial()
     })
     await untilEqual(() => h1.state().pathMtu, 1500)
-    const direct = { pathMtu: 1500, fallback: undefined, blocked: undefined, endedFallbacks: 0 }
+    const direct = { pathMtu: 1500, fallback: undefined, blocked: undefined, endpointResets: 0 }
     assert.deepEqual([h1.state(), h2.state()], [direct, direct])
   })
 
@@ -114,6 +134,53 @@ describe('the link to a peer', () => {
       { every: 1 },
     )
     assert.deepEqual([link.path.probes >= 8, link.path.changes], [true, 1])
+  })
+
+  test('falls back although its probes pass, stays while UDP drops a trial, and then returns', async (t) => {
+    const h2 = await startPeer(t)
+    const h1 = await startLink(t, 1500, h2.dial)
+    Object.assign(h1.tunnel, { udp: 'silent', tcp: 'answered', trial: 'dropped' })
+    await h1.checkUntil(() => h1.state().blocked === 'wireguard')
+    await h2.checkUntil(() => h2.state().blocked === 'unknown')
+    assert.equal(h1.state().endpointResets, 0)
+
+    Object.assign(h1.tunnel, { udp: 'answered', trial: 'passed' })
+    await h1.checkUntil(() => !h1.state().fallback)
+    assert.equal(h1.state().blocked, undefined)
+
+    h1.tunnel.udp = 'no-handshake'
+    await h1.checkUntil(() => h1.state().blocked === 'unstable')
+    const { probes } = h1.path
+    await h1.checkUntil(() => h1.path.probes > probes + 10)
+    assert.deepEqual([h1.state().blocked, h1.state().endpointResets], ['unstable', 1])
+  })
+
+  test('blames no path for a router that answers on none', async (t) => {
+    const h1 = await startLink(t, 1500, (await startPeer(t)).dial)
+    const alone = await startLink(t, 1500, refuse)
+    for (const { tunnel } of [h1, alone]) Object.assign(tunnel, { udp: 'silent', tcp: 'silent' })
+    await h1.checkUntil(() => h1.state().blocked === 'silent')
+    await alone.checkUntil(() => alone.state().blocked === 'silent-without-tcp')
+  })
+
+  test('does not judge a tunnel that has nothing to carry, or that could not be checked', async (t) => {
+    const link = await startLink(t, 1500, (await startPeer(t)).dial)
+    await link.checkUntil(() => link.path.probes > 15)
+    link.tunnel.udp = 'unrouted'
+    await link.checkUntil(() => link.path.probes > 30)
+    assert.deepEqual(link.state(), {
+      pathMtu: 1500,
+      fallback: undefined,
+      blocked: undefined,
+      endpointResets: 0,
+    })
+  })
+
+  test('does not call a port closed while the tunnel works and the node answers nothing', async (t) => {
+    const link = await startLink(t, 0, refuse)
+    link.tunnel.udp = 'answered'
+    await link.checkUntil(() => link.path.probes > 20)
+    assert.equal(link.state().blocked, undefined)
   })
 
   test('gets no fallback from another host, another cluster, or a host that does not know it', async (t) => {

@@ -51,7 +51,7 @@ const plan = (peers: TopologyPeer[], facts: Partial<TunnelFacts> = {}) =>
   })
 
 const linkToH2 = (state: Partial<LinkState>) => ({
-  links: new Map([['id2', { endedFallbacks: 0, ...state }]]),
+  links: new Map([['id2', { endpointResets: 0, ...state }]]),
 })
 
 describe('what a host remembers of its peers', () => {
@@ -126,8 +126,18 @@ describe('the plan of the tunnel', () => {
     )
   })
 
+  test('names a firewall only where the same traffic has passed over TCP', () => {
+    const problem = (blocked: LinkState['blocked']) =>
+      `${plan([host(2)], linkToH2({ blocked })).problems}`
+    assert.match(problem('wireguard'), /firewalls .* 7840\/udp \(10\.0\.0\.2\) in both directions/)
+    for (const blocked of ['silent', 'silent-without-tcp', 'unknown'] as const) {
+      assert.doesNotMatch(problem(blocked), /firewall|open /)
+      assert.match(problem(blocked), /run on h2: serfnode status$/)
+    }
+  })
+
   test('resets the endpoint after a fallback that the router was never told of', () => {
-    assert.notDeepEqual(plan([host(2)], linkToH2({ endedFallbacks: 1 })), plan([host(2)]))
+    assert.notDeepEqual(plan([host(2)], linkToH2({ endpointResets: 1 })), plan([host(2)]))
   })
 
   test('gives a key that two hosts share to the one that is up', () => {

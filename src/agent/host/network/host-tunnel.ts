@@ -8,7 +8,9 @@ import { addressAt } from '../../../lib/ip.ts'
 import type { Logger } from '../../../lib/log.ts'
 import { writeStateFile } from '../../../lib/state-file.ts'
 import type { TunnelConfig } from '../../../network/router/router-config.ts'
+import { ROUTER_NAME } from '../../../network/router/router-container.ts'
 import type { TopologyPeer, TunnelIdentity } from '../../../network/topology/topology.ts'
+import { createCheckSession } from '../../../network/tunnel/check-session.ts'
 import { dialFallback, listenForFallbacks } from '../../../network/tunnel/fallback-connection.ts'
 import {
   type KnownPeers,
@@ -69,7 +71,15 @@ export const createHostTunnel = async (options: HostTunnelOptions) => {
   }
 
   const router = { address: addresses.router, port: WIREGUARD_PORT }
-  const links = createPeerLinks({ nodeAddress: net.node, router, connect, onChange, signal })
+  const links = createPeerLinks({
+    self,
+    nodeAddress: net.node,
+    router,
+    runCheck: createCheckSession(engine.docker, ROUTER_NAME, signal),
+    connect,
+    onChange,
+    signal,
+  })
   const port = createTunnelPort({
     docker: engine.docker,
     listen,
@@ -92,9 +102,12 @@ export const createHostTunnel = async (options: HostTunnelOptions) => {
     )
   }
 
-  const toTarget = ({ id, member, isUp }: TopologyPeer): LinkTarget[] => {
+  const toTarget = (
+    { id, member, isUp }: TopologyPeer,
+    transits: LinkTarget['transits'],
+  ): LinkTarget[] => {
     const { address, identity } = known[id] ?? {}
-    return address && identity ? [{ hostId: id, member, isUp, address, port: identity.port }] : []
+    return address && identity ? [{ hostId: id, member, isUp, address, ...identity, transits }] : []
   }
 
   return {
@@ -102,11 +115,12 @@ export const createHostTunnel = async (options: HostTunnelOptions) => {
     update: (
       peers: readonly TopologyPeer[],
       memberAddresses: ReadonlyMap<string, string>,
+      transitsOf: (hostId: string) => LinkTarget['transits'],
     ): TunnelConfig | undefined => {
       const measured = links.states()
       const pathMtuOf = (id: string) => measured.get(id)?.pathMtu
       remember(rememberPeers(known, peers, { memberAddresses, pathMtuOf }))
-      links.update(peers.flatMap(toTarget))
+      links.update(peers.flatMap((peer) => toTarget(peer, transitsOf(peer.id))))
       // The UDP port has the number of the proxy's TCP port. Without an address, it stays as it is.
       if (boot.problem === undefined)
         port.want(peers.length > 0 ? (boot.forwarder_port ?? WIREGUARD_PORT) : undefined)
