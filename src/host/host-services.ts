@@ -58,7 +58,7 @@ type HostServicesOptions = {
 /** How long an API call waits for the host to be ready. */
 const READY_WAIT = { timeoutMs: 60_000, intervalMs: 20 }
 /** How long a node that stops goes on for its router. Docker kills it after 10 s. */
-const TUNNEL_WAIT = { timeoutMs: 5_000, intervalMs: 50 }
+const TUNNEL_WAIT = { timeoutMs: 6_500, intervalMs: 50 }
 /** For the peers to fetch the record that has this host's key. */
 const LAST_RECORD_MS = 500
 

@@ -124,7 +124,9 @@ export const createPeerLink = (options: PeerLinkOptions) => {
   /** Returns whether there is a path, as far as the probes tell. */
   const check = async (): Promise<boolean> => {
     const [isOpen, echo] = await Promise.all([isReachable(), tunnel.echo()])
-    health = afterEcho(health, echo)
+    // Silence while the whole path is down says nothing about WireGuard's packets.
+    health = afterEcho(health, isOpen ? echo : undefined)
+    if (echo === 'answered' && !fallbacks.endpoint()) health = afterReturn(health, monotonicNow())
     if (fallbacks.endpoint() && needsEndpointReset(health)) resetEndpoint()
     if (fallbacks.hasOwn()) {
       if (!(isOpen && (await worksOverUdp(echo)))) return true

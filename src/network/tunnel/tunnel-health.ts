@@ -20,7 +20,7 @@ export type TunnelHealth = {
   misses: number
   /** Trials that were dropped since the tunnel was last on UDP. */
   drops: number
-  /** Since then, something has shown that the fault is on the UDP path. */
+  /** Since then, something has pointed to a fault on the UDP path. */
   isUdpAtFault: boolean
   /** How many such faults have followed each other closely, and when the last one ended. */
   faults: number
@@ -48,8 +48,10 @@ const HOLD = { firstMs: 60_000, factor: 4, maxMs: 3_600_000 }
 
 export const afterEcho = (health: TunnelHealth, echo: Echo | undefined): TunnelHealth => {
   const misses = echo === 'silent' || echo === 'no-handshake' ? health.misses + 1 : 0
-  const lacksHandshakes = echo === 'no-handshake' && misses >= MISSES_UNTIL_FALLBACK
-  return { ...health, misses, isUdpAtFault: health.isUdpAtFault || lacksHandshakes }
+  // The fallback has helped at once.
+  const isCured =
+    echo === 'answered' && needsFallback(health) && health.misses < 2 * MISSES_UNTIL_FALLBACK
+  return { ...health, misses, isUdpAtFault: health.isUdpAtFault || isCured }
 }
 
 export const afterDrop = (health: TunnelHealth): TunnelHealth => {
@@ -87,5 +89,5 @@ export const findTunnelFault = (
   if (health.misses >= MISSES_UNTIL_REPORT) return hasFallback ? 'silent' : 'silent-without-tcp'
   if (!hasFallback) return undefined
   if (health.drops >= DROPS_UNTIL_REPORT) return 'wireguard'
-  return isHeld(health, now) ? 'unstable' : undefined
+  return health.misses === 0 && isHeld(health, now) ? 'unstable' : undefined
 }

@@ -15,14 +15,14 @@ const after = (health: TunnelHealth, ...echoes: (Echo | undefined)[]) =>
   echoes.reduce(afterEcho, health)
 
 /** The minutes for which each fallback is held, if the tunnel fails that long after each return. */
-const holds = (echo: Echo, minutesOnUdp: number): number[] => {
+const holds = (echo: Echo, minutesOnUdp: number, missesOnTcp = 0): number[] => {
   let [health, now] = [HEALTHY, 0]
   return Array.from({ length: 6 }, () => {
     now += minutesOnUdp * MINUTE_MS
     health = afterFallback(after(health, echo, echo, echo), now)
     const minutes = (health.heldUntil - now) / MINUTE_MS
     now = health.heldUntil
-    health = afterReturn(health, now)
+    health = afterReturn(after(health, ...Array(missesOnTcp).fill(echo), 'answered'), now)
     return minutes
   })
 }
@@ -34,11 +34,12 @@ describe('the health of a tunnel', () => {
       assert.equal(needsFallback(after(HEALTHY, 'silent', 'silent', between, 'silent')), false)
   })
 
-  test('waits ever longer for a path that drops only handshakes', () => {
-    assert.deepEqual(holds('no-handshake', 2.5), [0, 1, 4, 16, 60, 60])
+  test('waits ever longer for a path that passes a trial and then fails', () => {
+    for (const echo of ['no-handshake', 'silent'] as const)
+      assert.deepEqual(holds(echo, 2.5), [0, 1, 4, 16, 60, 60])
   })
 
-  test('does not wait after rare faults, or after those that were not shown to be of the path', () => {
-    assert.deepEqual([...holds('no-handshake', 11), ...holds('silent', 1)], Array(12).fill(0))
+  test('does not wait after rare faults, or after those that the fallback did not help with', () => {
+    assert.deepEqual([...holds('no-handshake', 11), ...holds('silent', 1, 6)], Array(12).fill(0))
   })
 })

@@ -29,7 +29,13 @@ const withPeer = (
     { ...slice, transit: TRANSIT },
   ])
   const network = { ...own.network!, ...facts }
-  const peer = { ...own, name: 'h2', network, slices: Object.fromEntries(slices), ...changes }
+  const peer: HostRecord = {
+    ...own,
+    name: 'h2',
+    network,
+    slices: Object.fromEntries(slices),
+    ...changes,
+  }
   const hosts = new Map([...alone.state.hosts, ['h2', peer]])
   return {
     ...alone,
