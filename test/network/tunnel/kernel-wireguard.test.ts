@@ -9,6 +9,7 @@ import { tryRun } from '../../../scripts/setup/run.ts'
 import type { TunnelPeer } from '../../../src/network/router/router-config.ts'
 import { routerContainerConfig } from '../../../src/network/router/router-container.ts'
 import { packChangedFiles, renderRouterFiles } from '../../../src/network/router/router-files.ts'
+import { CHECK_PROGRAM } from '../../../src/network/tunnel/check-program.ts'
 import { tunnelMtu } from '../../../src/network/tunnel/wireguard-config.ts'
 import { sweep, TEST_LABEL, TEST_PREFIX } from '../../support/docker.ts'
 import { IMAGE } from '../../support/images.ts'
@@ -29,7 +30,7 @@ const uplink = (host: number) => ({
 const peer = (host: number): TunnelPeer => ({
   publicKey: key(host),
   endpoint: `${uplink(host).address}:7840`,
-  addresses: [`10.210.0.1${host}`, `fd00::1${host}`],
+  addresses: [`10.210.0.1${host}`, `fd00::1${host}`, `10.210.0.2${host}`],
 })
 
 const NETWORK = {
@@ -44,7 +45,8 @@ const NETWORK = {
 /** The input of the router's `apply` script, without DNS. */
 const routerInput = (host: number, peers?: number[]): string => {
   const tunnel = peers && { tunnel: { peers: peers.map(peer), mtu: tunnelMtu(1280) } }
-  const config = { networks: [NETWORK], virtualAddresses: [], views: [], ...tunnel }
+  const network = { ...NETWORK, transit: { ipv4: `10.210.0.2${host}` } }
+  const config = { networks: [network], virtualAddresses: [], views: [], ...tunnel }
   const { 'views.conf': _, ...files } = renderRouterFiles(config, uplink(host))
   return packChangedFiles(files, {})
 }
@@ -56,6 +58,7 @@ const guestFiles = (): Record<string, string> => {
     sysctls: Object.entries(Sysctls ?? {})
       .map(([name, value]) => `${name}=${value}\n`)
       .join(''),
+    'checks.pl': CHECK_PROGRAM,
     placeholder1: key(1),
     placeholder2: key(2),
     alone1: routerInput(1, []),
@@ -133,6 +136,16 @@ describe("the router with the kernel's WireGuard", { skip: process.arch !== 'x64
       '10.210.0.11 1472',
       '10.210.0.11 9000',
       'fd00::11 9000',
+    ])
+  })
+
+  test('is checked by its own traffic, and tries UDP with a datagram from the fallback', () => {
+    assert.match(observed('age'), /^1 \d+$/)
+    assert.deepEqual(['ping', 'ping-unknown', 'trial-blocked', 'trial-open'].map(observed), [
+      '1 yes',
+      '1 no',
+      '1 no',
+      '1 udp',
     ])
   })
 

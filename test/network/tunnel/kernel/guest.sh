@@ -58,6 +58,17 @@ fragments() { awk '/^Ip: [0-9]/ { print $20 }' /proc/net/snmp; }
 bytes_sent() { in_router 1 wg show wg0 transfer | awk '{ sum += $3 } END { print sum }'; }
 count_peers() { in_router 1 wg show wg0 peers | wc -l; }
 
+check() { echo 1 "$@" | in_router 1 perl /test/checks.pl | cat; }
+
+# Turns router 1 to a fallback that passes nothing on, and sends one datagram from there over UDP.
+try_udp() {
+  in_router 1 wg set wg0 peer "$(in_router 1 wg show wg0 peers)" endpoint 172.21.0.1:9000
+  perl /test/traffic.pl capture 172.21.0.1 496 >/tmp/datagram &
+  until [ -s /tmp/datagram ]; do check ping 464 1 10.210.0.22 >/dev/null; done
+  check send 172.22.0.2 7840 "$(</tmp/datagram)" 512 10.210.0.22
+  rm /tmp/datagram
+}
+
 echo '#' >/tmp/keys.sed
 create_host 1
 create_host 2
@@ -84,6 +95,14 @@ report udp-9000 send udp 10.210.0.12 9000
 report fragments fragments
 report udp-1472 send udp 10.210.0.12 1472
 report udp6-9000 send udp fd00::12 9000
+
+report ping check ping 28 6 10.210.0.22
+report ping-unknown check ping 28 6 10.210.0.23
+report age check age "$(in_router 1 wg show wg0 peers)"
+nft 'table ip wall { chain forward { type filter hook forward priority 0; ip saddr 172.22.0.2 drop; }; }'
+report trial-blocked try_udp
+nft delete table ip wall
+report trial-open try_udp
 
 apply 1 with-third
 report peers-with-third count_peers

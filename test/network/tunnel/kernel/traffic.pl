@@ -1,5 +1,6 @@
 # `serve` answers TCP and UDP in the background, with the sender's address and the number of bytes.
 # `tcp ADDRESS BYTES` and `udp ADDRESS BYTES` print that answer. A datagram is sent only once.
+# `capture ADDRESS BYTES` prints the first datagram of that size to port 9000, in hex.
 use strict;
 use IO::Socket::IP;
 
@@ -17,6 +18,14 @@ if ($mode eq 'serve') {
 }
 
 alarm 60;
+if ($mode eq 'capture') {
+  my $udp = IO::Socket::IP->new(LocalHost => $address, LocalPort => 9000, Proto => 'udp') or die $@;
+  my $datagram;
+  $udp->recv($datagram, 2000) until length $datagram == $bytes;
+  print unpack 'H*', $datagram;
+  exit;
+}
+
 my $socket = IO::Socket::IP->new(PeerHost => $address, PeerPort => 7, Proto => $mode) or die $@;
 syswrite($socket, 'x' x $bytes);
 $socket->shutdown(1) if $mode eq 'tcp';
