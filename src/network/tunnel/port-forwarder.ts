@@ -97,7 +97,7 @@ export const isPortForwarder = (labels: Readonly<Record<string, string>>): boole
 /** For `status`. */
 export const describeForwarderFailure = (port: number, error: unknown): string =>
   parsePortConflict(error)
-    ? `port ${port}/udp is taken, so traffic from other hosts takes a slower way over TCP; stop the program that uses it`
+    ? `port ${port}/udp is taken, so traffic from other hosts takes a slower way over TCP; stop the program that uses it, or reboot this host if that is a docker-proxy without a container, which a power cut can leave`
     : `cannot open port ${port}/udp for traffic from other hosts: ${describeError(error)}`
 
 const specHash = ({ port, network, addresses, bindAddress }: PortForwarderSpec): string =>
