@@ -8,6 +8,8 @@ const MIN_GRACE_MS = 20_000
 /** A check that has not ended says less about the program than one that has failed. */
 const MIN_GRACE_AFTER_TIMEOUT_MS = 120_000
 const MAX_GRACE_MS = 300_000
+/** `restart_unhealthy` begins the grace anew, so the age of the container limits it too. */
+const MAX_AGE_MS = 600_000
 
 /** The engine's words in place of the check's output. */
 const CHECK_TIMED_OUT = /exceeded timeout/
@@ -23,8 +25,12 @@ export const underStrain = (observed: ObservedReplicas, now: number): ObservedRe
   ),
 })
 
-const isExcused = ({ failsHealthCheck, status }: ObservedReplica, now: number): boolean => {
+const isExcused = (
+  { failsHealthCheck, status, container }: ObservedReplica,
+  now: number,
+): boolean => {
   if (!failsHealthCheck || !status.health) return false
+  if (now - Date.parse(container?.Created ?? '') > MAX_AGE_MS) return false
   const { since, output = '' } = status.health
   const unhealthyAt = Date.parse(since)
   const minMs = CHECK_TIMED_OUT.test(output) ? MIN_GRACE_AFTER_TIMEOUT_MS : MIN_GRACE_MS

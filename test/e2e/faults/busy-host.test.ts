@@ -54,7 +54,8 @@ describe('a host whose only core is saturated', { skip: noLab() }, () => {
     return commandOn(h1, ['up', '-f', file], { HOME: '/srv/home/root', TMPDIR: '/srv' })
   }
   const oomScores = async (host: LabHost, container: string): Promise<string[]> => {
-    const script = `docker top "$0" -o pid | sed 1d | while read -r pid; do cat /proc/$pid/oom_score_adj; done`
+    // The node starts the tunnel's check (`perl -e`) anew if that is killed.
+    const script = `docker top "$0" -o pid,args | awk 'NR > 1 && $3 != "-e" { print $1 }' | while read -r pid; do cat /proc/$pid/oom_score_adj; done`
     return [...new Set((await host.exec(['sh', '-c', script, container])).split('\n'))].sort()
   }
 

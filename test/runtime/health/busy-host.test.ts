@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import type { Docker } from '../../../src/drivers/docker/client.ts'
+import type { ContainerInspect } from '../../../src/drivers/docker/container-types.ts'
 import { DockerError, type DockerErrorCode } from '../../../src/drivers/docker/errors.ts'
 import { assessHealth } from '../../../src/host/assess-health.ts'
 import { parseReplicaId } from '../../../src/lib/replica-key.ts'
@@ -63,7 +64,12 @@ describe('an unhealthy replica fails its update', () => {
   /** How many seconds after it has become unhealthy. It has started at 0. */
   const failsAfter = (
     unhealthyAt: number,
-    { output = 'refused', isStrained = true, failsHealthCheck = true } = {},
+    {
+      output = 'refused',
+      isStrained = true,
+      failsHealthCheck = true,
+      createdAt = unhealthyAt,
+    } = {},
   ): number | undefined => {
     const id = 'shop/web/1'
     const health = { status: 'unhealthy', since: iso(unhealthyAt), output }
@@ -74,6 +80,7 @@ describe('an unhealthy replica fails its update', () => {
       hasRun: true,
       failure: 'no',
       failsHealthCheck,
+      container: { Created: iso(createdAt), Config: { Labels: {} }, State: {} } as ContainerInspect,
     }
     const planned = { ...parseReplicaId(id), id, spec: spec(), intent: 'run' as const }
     const observed = {
@@ -98,5 +105,9 @@ describe('an unhealthy replica fails its update', () => {
       [20, 120, 300],
     )
     assert.equal(failsAfter(2, { output: 'Health check exceeded timeout (1s)' }), 120)
+  })
+
+  test('when its container is ten minutes old, however often it was restarted', () => {
+    assert.equal(failsAfter(90, { createdAt: -450 }), 61)
   })
 })
