@@ -39,6 +39,7 @@ export const createNameServerFollower = (options: NameServerFollowerOptions) => 
   let applied: { start: string; servers: string } | undefined
   /** If a restart does not bring these servers, another one would not either. */
   let restartedFor: string | undefined
+  let isPodman = false
 
   const findRouter = async (): Promise<ContainerInspect | undefined> => {
     const container = await inspectIfExists(docker, ROUTER_NAME)
@@ -83,6 +84,7 @@ export const createNameServerFollower = (options: NameServerFollowerOptions) => 
     if (applied?.start === start && applied.servers === servers) return
     if (restartedFor !== servers) restartedFor = undefined
     const facts = await readFacts(container, hostServers)
+    isPodman = facts === undefined
     const plan = facts && planUpstreams(facts)
     if (facts && plan?.type === 'restart' && restartedFor === undefined)
       return restart(container, facts)
@@ -92,7 +94,7 @@ export const createNameServerFollower = (options: NameServerFollowerOptions) => 
   }
 
   const update = async (): Promise<void> => {
-    const container = await findRouter()
+    const container = isPodman ? undefined : await findRouter()
     if (!container) return
     await apply(container, parseServers(await options.readHostServers()))
   }

@@ -26,7 +26,7 @@ export const openHostNameServers = ({ engine, node, signal }: HostContext, route
     const line = await runNodeHelper(helper, 'name-servers', {
       Entrypoint: ['awk', PRINT_SERVERS, '/etc/resolv.conf'],
       Cmd: [],
-      HostConfig: { NetworkMode: 'host' },
+      HostConfig: { NetworkMode: 'host', LogConfig: { Type: 'json-file' } },
     })
     if (line?.startsWith('servers')) return line
     throw new Error(line ?? 'the helper container printed nothing')
