@@ -1,5 +1,6 @@
 // Makes the parts of a real host, and connects them to its pass.
 
+import { getHostId } from '../../cluster/catalog/host-id.ts'
 import { STATE_TABLE } from '../../cluster/catalog/tags.ts'
 import { logLines } from '../../drivers/docker/log-lines.ts'
 import { wakeOnDockerEvent } from '../../drivers/docker/wake-on-event.ts'
@@ -99,7 +100,10 @@ export const openHostScheduling = async (identified: IdentifiedHost) => {
     images: parts.images.api,
     step: pass.step,
     anchorsSettled: parts.anchors.settled,
-    isTunnelPending: network.isTunnelPending,
+    isTunnelPending: () => {
+      const alive = node.catalog.snapshot().members.filter(({ status }) => status === 'alive')
+      return network.isTunnelPending(alive.flatMap((member) => getHostId(member) ?? []))
+    },
     health: health.measurements,
     openEngine: parts.engines.open,
     refreshRoutes: network.refreshRoutes,

@@ -84,7 +84,7 @@ export const createHostNetwork = (options: HostNetworkOptions) => {
   let problems: readonly string[] = []
   let unroutedPeers = options.savedFacts?.unroutedPeers ?? []
   let tunnelConfig: TunnelConfig | undefined
-  let hasJoiningPeer = false
+  let lastView: ClusterView | undefined
 
   const update = (input: HostNetworkInput): void => {
     const { view, assignments, observed, memberAddresses, legacyServices } = input
@@ -104,7 +104,7 @@ export const createHostNetwork = (options: HostNetworkOptions) => {
     tunnelConfig = tunnel.update(topology.peers, memberAddresses, (id) =>
       findAnsweringTransits(view, id, applied),
     )
-    hasJoiningPeer = awaitsJoiningPeer(view)
+    lastView = view
     planned = planRouter(topology, context)
     router.apply({ ...planned, ...(tunnelConfig && { tunnel: tunnelConfig }) })
     ports.update({ view, topology, assignments, observed, linkOf: context.links.ofService })
@@ -128,10 +128,12 @@ export const createHostNetwork = (options: HostNetworkOptions) => {
   }
 
   /** Whether the router is about to learn of a peer, or its peers of it. Nobody waits for a broken one. */
-  const isTunnelPending = (): boolean => {
+  const isTunnelPending = (memberHosts: readonly string[]): boolean => {
     const { applied, problem } = router.status()
-    if (!tunnelConfig || problem !== undefined) return false
-    return hasJoiningPeer || !tunnel.identity() || !isDeepStrictEqual(applied?.tunnel, tunnelConfig)
+    if (!lastView || problem !== undefined) return false
+    if (awaitsJoiningPeer(lastView, memberHosts)) return true
+    if (!tunnelConfig) return false
+    return !tunnel.identity() || !isDeepStrictEqual(applied?.tunnel, tunnelConfig)
   }
 
   /** Other hosts route by these facts, so a saved one is kept until there is a current one. */

@@ -17,8 +17,12 @@ export const findUnroutedPeers = (view: ClusterView, applied: RouterConfig): str
     return !routed || (needsRoute && routed.length === 0) ? id : []
   })
 
-/** Whether a host is about to publish its key or its first addresses. */
-export const awaitsJoiningPeer = (view: ClusterView): boolean =>
+/**
+ * Whether a host is about to publish its record, its key or its first addresses. `memberHosts` has the
+ * ids of the hosts whose nodes are alive in gossip.
+ */
+export const awaitsJoiningPeer = (view: ClusterView, memberHosts: readonly string[]): boolean =>
+  memberHosts.some((id) => !view.state.hosts.has(id)) ||
   listPeers(view).some(
     ([id, host]) => isWorking(view, id) && isJoining(host) && !host.network?.problems.length,
   )

@@ -18,6 +18,8 @@ const own = alone.state.hosts.get('h1')!
 const TRANSIT = '10.0.0.2'
 const TUNNEL = { tunnel: { publicKey: 'key', port: 7840 } }
 
+const isAwaited = (view: ClusterView): boolean => awaitsJoiningPeer(view, ['h1', 'h2'])
+
 /** The view of h1, in which h2 is a copy of it with another transit address. */
 const withPeer = (
   facts: Partial<HostNetworkFacts>,
@@ -72,9 +74,14 @@ describe('the routers of two hosts', () => {
 
   test('a host without a key or addresses is awaited, unless it is down or has a problem', () => {
     const starting = withPeer(TUNNEL, 'up', { slices: {}, isSyncing: true })
-    assert.deepEqual([withPeer({}), starting].map(awaitsJoiningPeer), [true, true])
+    assert.deepEqual([withPeer({}), starting].map(isAwaited), [true, true])
     const others = [withPeer(TUNNEL), withPeer({}, 'down'), withPeer({ problems: ['no tun'] })]
-    assert.deepEqual(others.map(awaitsJoiningPeer), [false, false, false])
+    assert.deepEqual(others.map(isAwaited), [false, false, false])
+  })
+
+  test('a member whose record has not arrived yet is awaited too', () => {
+    assert.equal(awaitsJoiningPeer(alone, ['h1', 'h2']), true)
+    assert.equal(awaitsJoiningPeer(alone, ['h1']), false)
   })
 
   test('a router that was left without this host is reported, and a host that is just lost is not', () => {
