@@ -46,6 +46,10 @@ const advise = (from: Observation, to: Observation, path: PathReport): string =>
   if (isGossipClosed && from.hostNetwork.value?.reached.includes(to.host.id))
     return `${source} itself gets through, but not its containers: on ${source}, allow ${numbers} to ${path.address} in the chain DOCKER-USER`
   const firewall = `allow ${numbers} from ${source} to ${target} in the provider's firewall, and in the chain DOCKER-USER of both hosts (ufw's input rules do not apply)`
+  // A kernel accepts TCP connections under any load, but a UDP probe needs the node to answer.
+  const busy = [to, from].find(({ host, node }) => host.overload ?? node.value?.overload)
+  if (busy && closed.every(({ port }) => port.endsWith('/udp')))
+    return `${busy.host.name} is overloaded, which can cause this: reduce its load; if it stays, ${firewall}`
   const isRunning = to.engine.value !== undefined
   if (!isRunning && closed.some(({ use, result }) => use === 'gossip' && result === 'refused'))
     return `the machine refuses connections: on ${target}, start Docker and then the node: docker start serfnode-host`

@@ -119,6 +119,15 @@ describe('the judgement of the ways between hosts', () => {
     })
   })
 
+  test('names an overload before a firewall if only UDP probes go unanswered', () => {
+    const { host, close, judge } = healthyCluster(2)
+    host('h1').node.value!.overload = 'CPU pressure 93 %'
+    close('h2', 'h1', ['7840/udp'])
+    assert.match(judge()['h2>h1 ports'] ?? '', /; h1 is overloaded, which can cause this/)
+    close('h2', 'h1', ['7840/udp', '7947/tcp'])
+    assert.doesNotMatch(judge()['h2>h1 ports'] ?? '', /overloaded/)
+  })
+
   test('suggests another address if no port answers, and a start if the machine refuses', () => {
     const { close, kill, judge } = healthyCluster(2)
     kill('h2')
