@@ -8,13 +8,13 @@ import { warn } from '../../lib/terminal/screen.ts'
 import { pollUntil } from '../../lib/time.ts'
 import type { OperationContext } from '../context.ts'
 import { checkNewHost, explainAbsence } from '../doctor/check-new-host.ts'
-import { findClusterToJoin } from './cluster-token.ts'
+import type { ClusterToJoin } from './cluster-token.ts'
 
 type NewHost = {
   added: HostClient
-  /** Absent if the user has named the cluster, in `options`. */
+  /** Absent if the user has named the cluster. */
   localHost: HostClient | undefined
-  options: { peer?: string; tokenFile?: string; cluster?: string }
+  joins: ClusterToJoin | undefined
 }
 
 const JOIN_TIMEOUT_MS = 60_000
@@ -25,7 +25,7 @@ const POLL_MS = 500
  * reaches another host through the tunnel. Throws with what `doctor` finds if it does not.
  */
 export const awaitJoined = async (
-  { added, localHost, options }: NewHost,
+  { added, localHost, joins = {} }: NewHost,
   context: OperationContext,
 ): Promise<void> => {
   const { err } = context
@@ -34,7 +34,7 @@ export const awaitJoined = async (
   const nodes = localHost ? ([localHost, added] as const) : ([added] as const)
   const state = await (localHost
     ? awaitListed(localHost, id, progress)
-    : awaitOthers(added, options, progress, context)
+    : awaitOthers(added, joins, progress, context)
   ).finally(progress.done)
   if (state === 'absent') throw await explainAbsence(nodes, id, context)
   if (state === 'only-host')
@@ -63,16 +63,20 @@ const awaitListed = async (localHost: HostClient, id: string, progress: Progress
 /** Without a host here, only the new one can tell. Its cluster may be new, or have no other host. */
 const awaitOthers = async (
   added: HostClient,
-  options: NewHost['options'],
+  { token, peer }: ClusterToJoin,
   progress: Progress,
   context: OperationContext,
 ) => {
-  const { token, peer } = await findClusterToJoin(await context.docker(), options)
   const seeds = token === undefined ? [] : decodeToken(token).seeds.map(({ address }) => address)
   const check = async () => {
     const { self, members } = await added.get('/v1/members')
-    const own = members.filter(({ id }) => id === self).map(({ addr, port }) => `${addr}:${port}`)
-    const others = members.filter(({ id, status }) => id !== self && status === 'alive')
+    const alive = members.filter(({ status }) => status === 'alive')
+    const address = members.find(({ id }) => id === self)?.addr
+    // Other nodes on its own machine prove nothing about the network.
+    const own = alive
+      .filter(({ addr }) => addr === address)
+      .map((each) => `${address}:${each.port}`)
+    const others = alive.filter(({ addr }) => addr !== address)
     const isFirst = [...seeds, ...(peer ? [peer] : [])].every((seed) => own.includes(seed))
     if (others.length === 0) return isFirst && 'only-host'
     if (!others.some(isHostMember)) return 'only-host'

@@ -22,7 +22,7 @@ import { GOSSIP_PORT } from '../run-node/gossip-port.ts'
 import { assertRunsRemoteNodes } from '../run-node/security-modes.ts'
 import { awaitJoined } from './await-joined.ts'
 import { chooseAddresses } from './choose-addresses.ts'
-import { requestToken } from './cluster-token.ts'
+import { findClusterToJoin, requestToken } from './cluster-token.ts'
 import { type DeployNodeOptions, deploy } from './deploy.ts'
 import { planHostImage, sendImage } from './host-image.ts'
 import { checkLogin } from './login-facts.ts'
@@ -44,6 +44,8 @@ export const deployHost = async (
   const localHost = hasExplicitCluster ? undefined : await requireHost(context)
   if (localHost) assertRunsRemoteNodes(await local.info())
   assertRunsRemoteNodes(await target.docker.info())
+  // Only once, because the token file may be a pipe.
+  const joins = localHost ? undefined : await findClusterToJoin(local, options)
   const login = await checkLogin(target.host, context.signal)
   const provideImage = await planHostImage(target, context)
   await clearExcludedHost(target.docker, context)
@@ -72,6 +74,7 @@ export const deployHost = async (
       env: [...HOST_ENV, ...(options.env ?? [])],
       volume: [HOST_VOLUME, ...(options.volume ?? [])],
       files,
+      ...(joins && { joins }),
       isRelayed: await isRelayed(old, options, localHost),
     }
     const deployed = await deploy(target, local, nodeOptions, context)
@@ -80,7 +83,7 @@ export const deployHost = async (
     return wasExcluded ? deploy(target, local, nodeOptions, context) : deployed
   })
   const added = createHostClient(target.docker, HOST_NODE, context.signal)
-  await awaitJoined({ added, localHost, options }, context)
+  await awaitJoined({ added, localHost, joins }, context)
   return address
 }
 

@@ -17,7 +17,7 @@ import type { NodeRunSpec } from '../run-node/docker-run-line.ts'
 import { DEFAULT_DOCKER_SOCKET } from '../run-node/host-path.ts'
 import { withoutLocalPaths } from '../run-node/local-paths.ts'
 import { assertRunsRemoteNodes, nodeSecurityOptions } from '../run-node/security-modes.ts'
-import { findClusterToJoin } from './cluster-token.ts'
+import { type ClusterToJoin, findClusterToJoin } from './cluster-token.ts'
 import { ensureNode } from './ensure-node.ts'
 import { findImageToDeploy, type LocalImage } from './local-image.ts'
 import { findMissingImages, imageFingerprints } from './missing-images.ts'
@@ -28,6 +28,8 @@ export type DeployNodeOptions = Omit<NodeRunOptions, 'image' | 'peer' | 'yaml'> 
   image?: string
   /** The engine that has `image`, if not the local one. */
   imageEngine?: Docker
+  /** What `peer` and `tokenFile` stand for, if the caller has found that out. */
+  joins?: ClusterToJoin
   peer?: string
   tokenFile?: string
   timeout: number
@@ -59,6 +61,7 @@ export const deploy = async (
   {
     image: requestedImage,
     imageEngine = local,
+    joins,
     peer,
     tokenFile,
     timeout,
@@ -74,11 +77,13 @@ export const deploy = async (
   if (isSerfnodeImage(nodeImage.name)) {
     await assertNoDowngrade(remote, host.at, buildIdentityOf(nodeImage.image).version)
   }
-  const cluster = await findClusterToJoin(local, {
-    ...(peer !== undefined && { peer }),
-    ...(tokenFile !== undefined && { tokenFile }),
-    ...(options.cluster !== undefined && { cluster: options.cluster }),
-  })
+  const cluster =
+    joins ??
+    (await findClusterToJoin(local, {
+      ...(peer !== undefined && { peer }),
+      ...(tokenFile !== undefined && { tokenFile }),
+      ...(options.cluster !== undefined && { cluster: options.cluster }),
+    }))
   const name = options.name ?? projectName(nodeImage.name)
   const runOptions = {
     ...(cluster.name && cluster.name !== 'default' && { cluster: cluster.name }),

@@ -38,7 +38,7 @@ describe("a host's node", () => {
       const lines: string[] = []
       const err = createScreen({ write: (text: string) => lines.push(text) } as never, {})
       const docker = engineWith({ node: '99.0.0', ...images })
-      const node = await ensureHostNode(docker, { err } as never, createProgress(err))
+      const node = await ensureHostNode(docker, { err, env: {} } as never, createProgress(err))
       assert.equal(node.Image, '99.0.0')
       assert.match(lines.join(''), /^warning: .*the host stays at 99\.0\.0/)
     }
