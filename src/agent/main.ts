@@ -6,7 +6,6 @@ import { OPEN_TO_HOSTS_FILE } from '../cluster/secret/secret-file.ts'
 import { decodeToken } from '../cluster/secret/token.ts'
 import { describeError } from '../lib/errors.ts'
 import { createLog } from '../lib/log.ts'
-import { readAddressChoice } from '../network/advertise/host-address/address-files.ts'
 import { loadSettings } from '../spec/node-file/load-settings.ts'
 import { SHARED_TOKEN_FILE } from '../spec/settings/host-settings.ts'
 import type { Environment } from '../spec/types.ts'
@@ -29,6 +28,11 @@ const readProjectText = async (): Promise<string | undefined> => {
       : message
     throw new ConfigError([{ file: PROJECT_FILE, message: `cannot be read: ${reason}` }])
   }
+}
+
+const hasAddressChoice = async (serfIp: string | undefined): Promise<boolean> => {
+  const { readAddressChoice } = await import('../network/advertise/host-address/address-files.ts')
+  return (await readAddressChoice(serfIp)) !== undefined
 }
 
 const LEGACY_HANDLER_WARNING =
@@ -59,7 +63,7 @@ const main = async (): Promise<number> => {
   for (const token of configuredTokens(loaded.settings)) decodeToken(token)
   if (existsSync('/handler')) loaded.warnings.push(LEGACY_HANDLER_WARNING)
   if (loaded.settings.host && existsSync(OPEN_TO_HOSTS_FILE)) loaded.settings.reach ??= 'hosts'
-  if (loaded.settings.host && (await readAddressChoice(loaded.settings.serf_ip))) {
+  if (loaded.settings.host && (await hasAddressChoice(loaded.settings.serf_ip))) {
     delete loaded.settings.serf_ip
     loaded.settings.reach ??= 'hosts'
   }

@@ -7,7 +7,6 @@ import { decideReachability } from '../../network/advertise/decide-reachability.
 import { localAddresses, watchLocalAddresses } from '../../network/advertise/local-address.ts'
 import { makeReachable } from '../../network/advertise/make-reachable.ts'
 import { isGossipBoundToAddress } from '../../network/advertise/published-ports.ts'
-import { retryUntilReachable } from '../../network/advertise/retry-until-reachable.ts'
 import { watchAdvertiseAddress } from '../../network/advertise/watch-address.ts'
 import { watchReachability } from '../../network/advertise/watch-reachability.ts'
 import { LABEL } from '../../runtime/labels.ts'
@@ -16,7 +15,6 @@ import { type BootRecord, saveBoot, withHostAddress, withNewAddress } from '../n
 import { type LocalEngine, refreshLocalEngine } from '../node/local-node.ts'
 import { stopSerf } from '../serf/serf-service.ts'
 import { createEngineNeighborFinder, toAdvertiseOptions } from './advertise-context.ts'
-import { readAddressInputs } from './host-address.ts'
 
 type AddressWatcherOptions = {
   settings: Settings
@@ -100,11 +98,15 @@ export const rejoinOnAddressChange = async (options: AddressWatcherOptions): Pro
   }
   const serialize = createSerialQueue()
   const rejoinIfMoved = () => serialize(async () => !signal.aborted && readvertise())
-  const isOutdated = isPublished && boot.address_inputs !== (await readAddressInputs(settings))
+  // Only the inputs of a host change while its container runs.
+  const readInputs = async () => (await import('./host-address.ts')).readAddressInputs(settings)
+  const isOutdated = isPublished && settings.host && boot.address_inputs !== (await readInputs())
   if (isOutdated && (await rejoinIfMoved().catch(() => false))) return untilAborted(signal)
   const problem = boot.problem ?? (isOutdated ? NOT_APPLIED : undefined)
-  if (problem !== undefined)
+  if (problem !== undefined) {
+    const { retryUntilReachable } = await import('../../network/advertise/retry-until-reachable.ts')
     return retryUntilReachable({ problem, tryAgain: rejoinIfMoved, onProblem, log, signal })
+  }
   if (configured !== undefined) return untilAborted(signal)
   const wake = createWaker()
   const watchOwnEngine = (engine: LocalEngine, signal: AbortSignal) =>

@@ -13,7 +13,6 @@ import type { ChildPort, Settings } from '../../spec/types.ts'
 import { createClusterFilter } from '../cluster/engine-nodes.ts'
 import { readContainerBoot } from '../node/boot.ts'
 import type { LocalEngine } from '../node/local-node.ts'
-import { mayBind, resolveHostAddress } from './host-address.ts'
 
 /** The engine as the network code uses it: its helper containers get the labels of this node. */
 export const toHelperEngine = (
@@ -94,17 +93,22 @@ export const toAdvertiseOptions = ({
       advertised,
     }),
   engine: engine && toHelperEngine(engine, { name, cluster: settings.cluster }),
-  hostAddress: (configured) => {
+  hostAddress: async (configured) => {
     if (!engine) throw new TypeError('only a node with an engine has the address of its host')
     const helpers = toHelperEngine(engine, { name, cluster: settings.cluster })
     const towards = () => findRemoteAddresses(settings, engine)
     const { docker } = engine
-    return resolveHostAddress({ settings, name, docker, helpers, towards, log, signal }, configured)
+    const { resolveHostAddress } = await import('./host-address.ts')
+    const options = { settings, name, docker, helpers, towards, log, signal }
+    return resolveHostAddress({ ...options, mayBind: mayBind(settings) }, configured)
   },
   mayBind: mayBind(settings),
   log,
   signal,
 })
+
+const mayBind = ({ host, cluster_bind }: Settings): boolean =>
+  cluster_bind ? cluster_bind === 'address' : host
 
 const exposedPorts = async (
   children: Settings['children'],

@@ -33,6 +33,8 @@ type AddressSettings = Pick<Settings, 'host' | 'serf_ip' | 'cluster_bind'>
 
 type HostAddressOptions = {
   settings: AddressSettings
+  /** Whether the cluster's ports may be bound to the address. */
+  mayBind: boolean
   /** The node name. */
   name: string
   docker: LocalEngine['docker']
@@ -42,9 +44,6 @@ type HostAddressOptions = {
   log: Logger
   signal: AbortSignal
 }
-
-export const mayBind = ({ host, cluster_bind }: AddressSettings): boolean =>
-  cluster_bind ? cluster_bind === 'address' : host
 
 const toInputs = (choice: AddressChoice | undefined, { cluster_bind }: AddressSettings) =>
   choice || cluster_bind ? JSON.stringify([choice, cluster_bind]) : undefined
@@ -62,7 +61,7 @@ export const resolveHostAddress = async (
   const choice = await readAddressChoice(settings.serf_ip)
   const address_inputs = toInputs(choice, settings)
   const inputs = address_inputs === undefined ? {} : { address_inputs }
-  if (configured !== undefined && !mayBind(settings)) return { serf_ip: configured, ...inputs }
+  if (configured !== undefined && !options.mayBind) return { serf_ip: configured, ...inputs }
 
   const memory = (await readAddressMemory()) ?? (await createMemory(options))
   const { bindsByDefault, last } = memory
