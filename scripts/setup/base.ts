@@ -69,24 +69,18 @@ export type Suite = 'bookworm' | 'trixie' | 'sid'
 /** The name of a base image that is built locally instead of pulled. */
 export const baseImageName = (suite: Suite): string => `serfnode-base:${suite}`
 
-/** Builds the image `name` from Debian's archive. `refused` is the reason why it could not be pulled. */
-const bootstrap = async (
-  docker: DockerCli,
-  name: string,
-  options: { arch: Arch; suite: Suite; refused: string; note: ReportProgress; signal: AbortSignal },
+/** Writes a minimal Debian to `target`, a folder or a tar file. `extra` has more options of mmdebstrap. */
+export const bootstrapDebian = async (
+  target: string,
+  options: { arch: Arch; suite: Suite; extra: string[]; note: ReportProgress; signal: AbortSignal },
 ): Promise<void> => {
-  const { arch, suite, refused, note, signal } = options
-  if (process.getuid?.() !== 0 || !(await hasApt())) {
-    throw new SetupError('no_base', withBootstrapHint(refused))
-  }
+  const { arch, suite, extra, note, signal } = options
   const present = await tryRun('mmdebstrap', ['--version']).catch(() => undefined)
   if (present?.code !== 0) {
     await aptInstall(['mmdebstrap'], { optional: ['debian-archive-keyring'], note, signal })
   }
   await mkdir(CACHE, { recursive: true })
-  const tar = join(CACHE, `base-${suite}-${arch}.tar`)
   const { main, security } = await readMirrors()
-  const debian = debianArch(arch)
   const keyring = 'signed-by=/usr/share/keyrings/debian-archive-keyring.gpg'
   const excluded = ['doc', 'locale', 'man'].map((d) => `--dpkgopt=path-exclude=/usr/share/${d}/*`)
   // Debian unstable has no updates or security suite, and a mirror of it may be days old.
@@ -94,7 +88,7 @@ const bootstrap = async (
   const clearAptCache = 'rm -rf "$1"/var/lib/apt/lists/* "$1"/var/cache/apt/*'
   const args = [
     '--variant=minbase',
-    `--architectures=${debian}`,
+    `--architectures=${debianArch(arch)}`,
     // Its check needs arch-test and binfmt-support. `ensureEmulator` has done the same.
     ...(arch === process.arch ? [] : ['--skip=check/qemu']),
     ...excluded,
@@ -103,8 +97,9 @@ const bootstrap = async (
     '--aptopt=Acquire::Languages "none"',
     `--customize-hook=${clearAptCache}`,
     ...(isRelease ? [] : ['--aptopt=Acquire::Check-Valid-Until "false"']),
+    ...extra,
     suite,
-    tar,
+    target,
     // If this machine has no mirror configured, mmdebstrap uses Debian's default.
     ...(main ? [`deb [${keyring}] ${main} ${suite} main`] : []),
     ...(main && isRelease ? [`deb [${keyring}] ${main} ${suite}-updates main`] : []),
@@ -115,6 +110,21 @@ const bootstrap = async (
   // qemu's default processor has pointer authentication, which is slow to emulate.
   const env = { QEMU_CPU: 'cortex-a72' }
   await run('mmdebstrap', args, { env, timeoutMs: 900_000, onLine: note, signal })
+}
+
+/** Builds the image `name` from Debian's archive. `refused` is the reason why it could not be pulled. */
+const bootstrap = async (
+  docker: DockerCli,
+  name: string,
+  options: { arch: Arch; suite: Suite; refused: string; note: ReportProgress; signal: AbortSignal },
+): Promise<void> => {
+  const { arch, suite, refused, note, signal } = options
+  if (process.getuid?.() !== 0 || !(await hasApt())) {
+    throw new SetupError('no_base', withBootstrapHint(refused))
+  }
+  const tar = join(CACHE, `base-${suite}-${arch}.tar`)
+  const debian = debianArch(arch)
+  await bootstrapDebian(tar, { arch, suite, extra: [], note, signal })
   if (arch === process.arch) {
     await docker(
       ['import', '--platform', `linux/${debian}`, '--change', 'CMD ["bash"]', tar, name],

@@ -7,7 +7,7 @@ import { SetupError } from '../setup/errors.ts'
 import { EXAMPLES } from '../setup/example.ts'
 
 /** `npm test` runs `fast`. Every other tier has a script `test:TIER` in package.json. */
-export const TIERS = ['fast', 'slow', 'proof'] as const
+export const TIERS = ['fast', 'slow', 'proof', 'vm'] as const
 
 export type Tier = (typeof TIERS)[number]
 
@@ -19,6 +19,7 @@ export type Tier = (typeof TIERS)[number]
  * - `ansible`: the images of the control machine and of a bare host
  * - `arm64`: the image `serfnode:arm64` with its base, and an emulator for them
  * - `newest-engine`: Debian unstable's Docker, for hosts of the lab
+ * - `vm`: QEMU, and the disk of a Debian 13 for it
  * - `example:NAME`: the images of examples/NAME
  */
 export type Need =
@@ -36,6 +37,7 @@ export type Need =
   | 'ansible'
   | 'arm64'
   | 'newest-engine'
+  | 'vm'
   | `example:${string}`
 
 const NEEDS: readonly Need[] = [
@@ -53,6 +55,7 @@ const NEEDS: readonly Need[] = [
   'ansible',
   'arm64',
   'newest-engine',
+  'vm',
   ...EXAMPLES.map(({ folder }) => `example:${folder}` as const),
 ]
 
@@ -84,6 +87,7 @@ export const HELPER_MODULES: Partial<Record<Need, string[]>> = {
   chromium: ['test/support/browser.ts'],
   compose: ['test/support/real-compose.ts'],
   ansible: ['test/support/ansible/images.ts'],
+  vm: ['test/support/vm/vm.ts'],
 }
 
 const DECLARATION = /^\/\/ @test\b(.*)$/m

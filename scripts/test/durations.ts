@@ -19,7 +19,7 @@ export const UNIT_PROCESSES_PER_CORE = 3
 const CORES = 2
 
 /** A story without a recorded duration counts as somewhat longer than the average of its tier. */
-const UNRECORDED_SECONDS = { fast: 45, slow: 150, proof: 540 }
+const UNRECORDED_SECONDS = { fast: 45, slow: 150, proof: 540, vm: 1_200 }
 
 export const readDurations = (): Durations => JSON.parse(readSource(DURATIONS_FILE))
 

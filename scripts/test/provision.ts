@@ -6,6 +6,7 @@ import { ensureProgram, isCondaProgram } from '../setup/conda.ts'
 import { type BuildContext, EXAMPLES, ensureExample } from '../setup/example.ts'
 import { ensureImage } from '../setup/image.ts'
 import { ensureNewestEngine } from '../setup/newest-engine.ts'
+import { ensureVm } from '../setup/vm.ts'
 import type { Need } from './declaration.ts'
 
 /** Builds or installs what a need stands for. */
@@ -22,6 +23,7 @@ export const provide = async (
   if (isCondaProgram(need)) await ensureProgram(need, context.steps, signal)
   if (need === 'compose') await ensureCompose(context.steps, signal)
   if (need === 'newest-engine') await ensureNewestEngine(context, signal)
+  if (need === 'vm') await ensureVm(context.steps, signal)
   if (need === 'arm64') await ensureImage({ ...context, arch: 'arm64' }, signal)
   if (need === 'ansible') {
     await ensureAnsibleImage('control-machine', context, signal)

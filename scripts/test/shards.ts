@@ -1,4 +1,4 @@
-// The tests outside the fast tier are divided into shards, in test/shards.json. CI runs the shard
+// The tests of the slow and proof tiers are divided into shards, in test/shards.json. CI runs the shard
 // `fixed` and one of the numbered ones. The lists are stored instead of derived, so that neither a new
 // file nor a new duration moves a failing story out of the shard that is due.
 import { SetupError } from '../setup/errors.ts'
@@ -13,7 +13,10 @@ export type Shards = { fixed: string[]; rotating: string[][] }
 
 export const readShards = (): Shards => JSON.parse(readSource(SHARDS_FILE))
 
-/** Together they hold every test file once. */
+/** The tier `vm` is in no shard, and so outside CI and its budget. */
+export const isSharded = ({ tier }: TestFile): boolean => tier === 'slow' || tier === 'proof'
+
+/** Together they hold every test file once, except those of the tier `vm`. */
 export const listShardNames = ({ rotating }: Shards): string[] => [
   'fast',
   'fixed',
@@ -44,7 +47,7 @@ export const updateShards = (
   files: readonly TestFile[],
   durations: Durations,
 ): Shards => {
-  const sharded = files.filter(({ tier }) => tier !== 'fast')
+  const sharded = files.filter(isSharded)
   const fixed = sharded.filter(({ path }) => shards.fixed.includes(path))
   const others = sharded.filter((file) => !fixed.includes(file))
   const rotating = shards.rotating.map((paths) => others.filter(({ path }) => paths.includes(path)))

@@ -27,7 +27,7 @@ describe('the arguments of the runner', () => {
   })
 
   test('select every tier when part of a path is given', () => {
-    assert.deepEqual(select('dns'), { tiers: ['fast', 'slow', 'proof'], checks: false })
+    assert.deepEqual(select('dns'), { tiers: ['fast', 'slow', 'proof', 'vm'], checks: false })
   })
 
   test('are refused with an unknown tier or an invalid count', () => {

@@ -12,7 +12,7 @@ import { parseTestOptions } from '../../scripts/test/options.ts'
 import { planRun } from '../../scripts/test/plan-run.ts'
 import { formatSummary } from '../../scripts/test/report.ts'
 import type { FileResult } from '../../scripts/test/results.ts'
-import { findDueShard, readShards, updateShards } from '../../scripts/test/shards.ts'
+import { findDueShard, isSharded, readShards, updateShards } from '../../scripts/test/shards.ts'
 import { findUnmetRequirement, noLab } from '../support/lab/requirements.ts'
 
 const story = (path: string, fields = 'tier=slow') =>
@@ -39,7 +39,7 @@ describe('the tests of this project', () => {
 
   test('are each in exactly one shard (npm run test:record adds a new story)', async () => {
     const { fixed, rotating } = readShards()
-    const expected = (await readFiles()).filter(({ tier }) => tier !== 'fast')
+    const expected = (await readFiles()).filter(isSharded)
     assert.deepEqual(
       [...fixed, ...rotating.flat()].sort(),
       expected.map(({ path }) => path),
@@ -100,6 +100,12 @@ describe('the rotating shards', () => {
       fixed: ['data'],
       rotating: [['a', 'b'], ['new']],
     })
+  })
+})
+
+describe('a story of the tier vm', () => {
+  test('gets no shard, and so stays out of the budget and of a run by shards', () => {
+    assert.deepEqual(updateShards(shards, [...files, story('new', 'tier=vm')], {}), shards)
   })
 })
 

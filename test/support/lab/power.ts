@@ -39,7 +39,7 @@ export const powerOnSwitch = async (folder: string): Promise<void> => {
 }
 
 /** Starts a script as PID 1 of new namespaces, to outlive this process. Returns its pid on this machine. */
-const startInit = async (
+export const startInit = async (
   subject: string,
   folder: string,
   { namespaces, script, args }: { namespaces: string[]; script: string; args: string[] },

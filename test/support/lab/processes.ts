@@ -69,7 +69,7 @@ export const killInit = async (folder: string): Promise<void> => {
 }
 
 /**
- * Kills the switch and all hosts whose folders are under `folder`. It finds them by their arguments, because a host that was
+ * Kills the switch, the VM and all hosts whose folders are under `folder`. It finds them by their arguments, because a host that was
  * still starting when its creator was killed has no pid file.
  */
 export const killInitsBelow = async (folder: string): Promise<void> => {
@@ -80,7 +80,7 @@ export const killInitsBelow = async (folder: string): Promise<void> => {
       const args = await Promise.all(pids.map(readArgs))
       const hosts = pids.filter((_, index) => {
         const line = args[index] ?? []
-        const isInit = line.some((arg) => /\/(host|switch)-init\.sh$/.test(arg))
+        const isInit = line.some((arg) => /\/(host|switch|vm)-init\.sh$/.test(arg))
         return isInit && line.some((arg) => arg.startsWith(`${folder}/`))
       })
       for (const pid of hosts) {

@@ -1,0 +1,124 @@
+// A whole Debian 13 under QEMU, on the switch of a lab. Its files are in the lab's folders, so it is
+// removed and swept with the lab.
+import { appendFile, mkdir, readFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { type ProcessOptions, type ProcessResult, tryRun } from '../../../scripts/setup/run.ts'
+import { SSH } from '../../../scripts/setup/ssh.ts'
+import { VM_FILES } from '../../../scripts/setup/vm.ts'
+import { eventually, PATIENCE_MS } from '../eventually.ts'
+import { LabError } from '../lab/errors.ts'
+import type { Lab } from '../lab/lab.ts'
+import { GATEWAY, labNames, SUBNET } from '../lab/names.ts'
+import { ipOnSwitch } from '../lab/network.ts'
+import { startInit } from '../lab/power.ts'
+import { initPid, killInit } from '../lab/processes.ts'
+import { orThrow, runLocally } from '../lab/programs.ts'
+import type { SshAccess } from '../lab/ssh.ts'
+import { readTail } from '../lab/state.ts'
+import { qemuCommand } from './qemu.ts'
+
+/** An emulated processor is many times slower. */
+export const VM_PATIENCE_MS = Math.max(PATIENCE_MS, 300_000)
+
+const NAME = 'vm'
+const ADDRESS = `${SUBNET}.250`
+
+export type Vm = {
+  name: string
+  address: string
+  /** Runs a script as root over ssh, for tests that inspect failures. */
+  tryShell(script: string, options?: ProcessOptions): Promise<ProcessResult>
+  /** Runs a script as root over ssh, and returns its trimmed output. */
+  shell(script: string): Promise<string>
+  /** Starts QEMU, and waits until systemd has started all units. */
+  boot(): Promise<void>
+  /** Runs `systemctl reboot`, and waits in the same way. */
+  reboot(): Promise<void>
+  /** Cuts the power: QEMU gets SIGKILL, and the guest's page cache is lost. */
+  kill(): Promise<void>
+  /** The last lines on its console. */
+  readConsole(): Promise<string>
+}
+
+const networkUnit = (nameServer: string): string => `[Match]
+Name=eth0
+[Network]
+Address=${ADDRESS}/24
+Gateway=${GATEWAY}
+DNS=${nameServer}
+`
+
+/** Adds a VM that is switched off, and its key to the known hosts. Declare `needs=vm`. */
+export const addVm = async (lab: Lab, ssh: SshAccess, nameServer: string): Promise<Vm> => {
+  const names = labNames(lab.id)
+  const [folder, disk] = [join(names.folder, NAME), join(names.data, `${NAME}.qcow2`)]
+  const consoleLog = join(folder, 'console.log')
+  await mkdir(folder)
+  const backing = ['-b', join(VM_FILES, 'disk'), '-F', 'raw']
+  await runLocally('qemu-img', ['create', '-f', 'qcow2', ...backing, disk])
+  await appendFile(ssh.knownHosts, `${ADDRESS} ${await readFile(join(VM_FILES, 'host-key.pub'))}`)
+  await ipOnSwitch(names.switchFolder, [
+    `tuntap add ${NAME} mode tap`,
+    `link set ${NAME} master br0 up`,
+  ])
+  const onSwitch = [`--net=/proc/${await initPid(names.switchFolder)}/ns/net`]
+  const credentials = {
+    'system.hostname': NAME,
+    'network.network.lan': networkUnit(nameServer),
+    'ssh.authorized_keys.root': await readFile(`${ssh.key}.pub`, 'utf8'),
+  }
+  const login = [
+    ...[join(SSH, 'usr/bin/ssh'), '-F', 'none', '-i', ssh.key, '-o', 'BatchMode=yes'],
+    ...['-o', `UserKnownHostsFile=${ssh.knownHosts}`, '-o', 'ConnectTimeout=60'],
+    ...['-o', 'ServerAliveInterval=30', '-o', 'KexAlgorithms=curve25519-sha256', `root@${ADDRESS}`],
+  ]
+
+  const tryShell: Vm['tryShell'] = (script, options) =>
+    tryRun('nsenter', [...onSwitch, ...login, `set -e; ${script}`], {
+      timeoutMs: VM_PATIENCE_MS,
+      ...options,
+    })
+  const shell: Vm['shell'] = async (script) =>
+    orThrow(`${NAME}: ${script}`, await tryShell(script)).trim()
+  const readConsole = () => readTail(consoleLog, 30)
+  const readBootId = () => shell('cat /proc/sys/kernel/random/boot_id')
+
+  const untilBooted = async (previousId?: string): Promise<void> => {
+    const probe = async () => {
+      if ((await readBootId()) === previousId) throw new Error('it has not shut down')
+      // A unit that has failed is for the test to find.
+      await shell('state=$(systemctl is-system-running --wait) || [ "$state" = degraded ]')
+    }
+    await eventually(probe, { within: VM_PATIENCE_MS, every: 3_000 }).catch(async (cause) => {
+      const logs = [await readTail(join(folder, 'init.log')), await readConsole()].join('\n')
+      throw new LabError('not_ready', `boot the VM: ${cause.message}\n${logs}`, { cause })
+    })
+  }
+
+  return {
+    name: NAME,
+    address: ADDRESS,
+    tryShell,
+    shell,
+    readConsole,
+    boot: async () => {
+      await startInit('the VM', folder, {
+        namespaces: [],
+        script: '../vm/vm-init.sh',
+        args: [
+          'nsenter',
+          ...onSwitch,
+          ...qemuCommand({ disk, tap: NAME, consoleLog, credentials }),
+        ],
+      })
+      await untilBooted()
+    },
+    reboot: async () => {
+      const id = await readBootId()
+      // The connection may end first.
+      await tryShell('systemctl reboot')
+      await untilBooted(id)
+    },
+    kill: () => killInit(folder),
+  }
+}
