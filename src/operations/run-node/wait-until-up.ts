@@ -2,10 +2,13 @@ import type { Docker } from '../../drivers/docker/client.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
 import { inspectIfExists } from '../../drivers/docker/inspect.ts'
 import type { Progress } from '../../lib/terminal/progress.ts'
-import { pollUntil } from '../../lib/time.ts'
+import { pause, pollUntil } from '../../lib/time.ts'
 import { parseStatus } from '../../views/node-status.ts'
 
 const POLL_MS = 200
+/** Each check starts processes, which on a slow machine would take the CPU from the node. */
+const SLOW_CHECK_MS = 2_000
+const PAUSE_PER_SLOW_CHECK = 3
 
 /** The outcome of starting a node. `address` is its `ip:port`. */
 export type NodeStartResult =
@@ -47,7 +50,20 @@ export const waitUntilUp = async (
     }
     return undefined
   }
-  const result = await pollUntil(check, { timeoutMs, intervalMs: POLL_MS, signal })
+  const deadline = performance.now() + timeoutMs
+  let checkMs = 0
+  const checkSparingly = async (): Promise<NodeStartResult | undefined> => {
+    if (checkMs > SLOW_CHECK_MS) {
+      const remainingMs = Math.max(0, deadline - performance.now())
+      await pause(Math.min(PAUSE_PER_SLOW_CHECK * checkMs, remainingMs), signal)
+      if (signal.aborted) return undefined
+    }
+    const start = performance.now()
+    const result = await check()
+    checkMs = performance.now() - start
+    return result
+  }
+  const result = await pollUntil(checkSparingly, { timeoutMs, intervalMs: POLL_MS, signal })
   if (result) return result
   if (signal.aborted) return { type: 'interrupted' }
   if (readError !== undefined) throw readError

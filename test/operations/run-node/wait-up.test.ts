@@ -52,3 +52,21 @@ describe('a node that exits at startup', () => {
     }
   })
 })
+
+describe('a node on a slow machine', () => {
+  test('is left alone after a slow check, and checked once more at the deadline', async (t) => {
+    let now = 0
+    t.mock.method(performance, 'now', () => now)
+    const docker = fakeEngine([{ Running: true, Restarting: false, ExitCode: 0 }])
+    const checkedAt: number[] = []
+    docker.readText = async (_, path) => {
+      if (path !== '/agent_up') return path.endsWith('/me') ? '10.0.0.5:7946' : undefined
+      now += 5_000
+      return checkedAt.push(Date.now()) > 1 ? 'serf up' : undefined
+    }
+    const { signal } = new AbortController()
+    const result = await waitUntilUp(docker, 'node', { timeoutMs: 6_000, progress: quiet, signal })
+    assert.deepEqual(result, { type: 'up', address: '10.0.0.5:7946' })
+    assert.ok(checkedAt[1]! - checkedAt[0]! >= 1_000, `checked at ${checkedAt}`)
+  })
+})
