@@ -81,6 +81,8 @@ export const sendStandbyCopy = async (
   return inWorkspace(local, { read: volumes, write: stages }, signal, (source) =>
     inWorkspace(remote, { write: standbys }, signal, async (target) => {
       const previous = await prepareNextCopy(target, standbys)
+      // Docker does not start if a power cut has emptied the options of a new volume.
+      if (!previous) await target.run('flush', volumePath(standbys[0] ?? ''))
       const { bytes, pauseMs, ...staged } = await fillStages(local, source, request, stages, signal)
       const takenAt = Math.max(staged.takenAt, (previous ?? 0) + 1)
       let sentBytes = 0
