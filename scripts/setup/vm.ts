@@ -10,31 +10,35 @@ import { CACHE } from './paths.ts'
 import { run, tryRun } from './run.ts'
 import type { Steps } from './steps.ts'
 
-/** Has `disk`, `kernel`, `initrd` and `host-key.pub`. A VM writes only to an overlay of the disk. */
+/** Has `disk`, `kernel` and `host-key.pub`. A VM writes only to an overlay of the disk. */
 export const VM_FILES = join(CACHE, 'vm')
 
 const PACKAGES = [
-  ...['linux-image-cloud-amd64', 'initramfs-tools', 'e2fsprogs', 'kmod', 'udev'],
+  ...['linux-image-cloud-amd64', 'tiny-initramfs', 'e2fsprogs', 'kmod', 'udev'],
   ...['systemd-sysv', 'systemd-resolved', 'dbus', 'apparmor', 'ufw', 'openssh-server'],
   ...['docker.io', 'docker-cli', 'iproute2', 'procps', 'curl', 'wireguard-tools'],
 ]
 
 /** Runs inside the new system. Its address, hostname and root's key are given at each boot. */
 const CONFIGURE = `
-echo '/dev/vda / ext4 defaults 0 1' >/etc/fstab
+echo '/dev/nvme0n1 / ext4 defaults
+/dev/nvme0n2 /var/lib/docker ext4 defaults' >/etc/fstab
 rm -f /etc/hostname
 ln -sf ../run/systemd/resolve/stub-resolv.conf /etc/resolv.conf
 systemctl enable systemd-networkd systemd-network-generator systemd-resolved ufw
 ufw allow 22/tcp
 sed -i s/^ENABLED=no/ENABLED=yes/ /etc/ufw/ufw.conf
-# These would take the emulated processor at a random moment.
-systemctl mask apt-daily.timer apt-daily-upgrade.timer dpkg-db-backup.timer e2scrub_all.timer fstrim.timer`
+# The rest spares the emulated processor: profiles of programs that are not installed, and chores.
+find /etc/apparmor.d -maxdepth 1 -type f ! -name runc -delete
+systemctl mask apt-daily.timer apt-daily-upgrade.timer dpkg-db-backup.timer fstrim.timer \\
+  e2scrub_all.timer e2scrub_reap.service systemd-tmpfiles-clean.timer getty.target modprobe@.service
+journalctl --update-catalog
+/usr/lib/systemd/systemd-update-done`
 
 const EXTRACT = `
 cp root/boot/vmlinuz-* kernel
-cp root/boot/initrd.img-* initrd
 cp root/etc/ssh/ssh_host_ed25519_key.pub host-key.pub
-mke2fs -q -t ext4 -d root disk 8G`
+mke2fs -q -t ext4 -E lazy_itable_init=0 -d root disk 2G`
 
 const isInstalled = async (program: string): Promise<boolean> =>
   (await tryRun('sh', ['-c', `command -v ${program}`])).code === 0

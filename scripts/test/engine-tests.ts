@@ -11,6 +11,7 @@ import { setUp, type TestEngine, tearDown } from './set-up.ts'
 
 /** Only meant to end a file that hangs. The longest stories take nearly 20 minutes beside others. */
 const TIMEOUT_MS = 30 * 60_000
+const VM_TIMEOUT_MS = 90 * 60_000
 
 type EngineRunOptions = JobControl & {
   compiled: CompiledTests
@@ -34,13 +35,14 @@ export const runEngineTests = async (
     const needs = ordered.flatMap((file) => file.needs)
     const provisioning = startProvisioning(needs, (need) => provide(need, context, signal))
     await after
-    const toJob = ({ path, shares, needs }: TestFile): TestJob => ({
+    const toJob = ({ path, shares, needs, tier }: TestFile): TestJob => ({
       // With --repeat a file must not run beside itself: its container names are the same.
       shares: shares ?? path,
       ready: provisioning.ready(needs),
       run: () => {
         const program = compiled.program(path)
-        return runTestFiles([{ file: path, program }], { timeoutMs: TIMEOUT_MS, signal })
+        const timeoutMs = tier === 'vm' ? VM_TIMEOUT_MS : TIMEOUT_MS
+        return runTestFiles([{ file: path, program }], { timeoutMs, signal })
       },
     })
     const parallel = ordered.filter(({ alone }) => !alone).map(toJob)

@@ -5,20 +5,15 @@ import type { Vm } from './vm.ts'
 const STOP_WRITEBACK =
   'sysctl -q vm.dirty_writeback_centisecs=0 vm.dirty_background_ratio=50 vm.dirty_ratio=60'
 
-const LINES = '/var/tmp/unflushed'
-const WRITE_LINES = `: >${LINES}; while echo line >>${LINES}; do echo line; sleep 0.5; done`
+const LINES = '/var/lib/docker/unflushed'
+const WRITE_LINES = `: >${LINES}; while echo line >>${LINES}; do echo line; sleep 2; done`
 
 /** Cuts the power as soon as `work` has succeeded, boots the VM, and checks that the page cache was lost. */
 export const cutPowerAfter = async (vm: Vm, work: () => Promise<unknown>): Promise<void> => {
   await vm.shell(STOP_WRITEBACK)
-  const stop = new AbortController()
-  const writer = vm.tryShell(WRITE_LINES, { signal: stop.signal, timeoutMs: 3_600_000 })
-  try {
-    await work()
-    await vm.kill()
-  } finally {
-    stop.abort()
-  }
+  const writer = vm.tryShell(WRITE_LINES, 3_600_000)
+  await work()
+  await vm.kill()
   const written = (await writer).stdout.split('\n').length - 1
   await vm.boot()
   const kept = Number(await vm.shell(`cat ${LINES} | grep -c line || true`))

@@ -2,7 +2,7 @@
 // removed and swept with the lab.
 import { appendFile, mkdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { type ProcessOptions, type ProcessResult, tryRun } from '../../../scripts/setup/run.ts'
+import type { ProcessResult } from '../../../scripts/setup/run.ts'
 import { SSH } from '../../../scripts/setup/ssh.ts'
 import { VM_FILES } from '../../../scripts/setup/vm.ts'
 import { eventually, PATIENCE_MS } from '../eventually.ts'
@@ -12,22 +12,34 @@ import { GATEWAY, labNames, SUBNET } from '../lab/names.ts'
 import { ipOnSwitch } from '../lab/network.ts'
 import { startInit } from '../lab/power.ts'
 import { initPid, killInit } from '../lab/processes.ts'
-import { orThrow, runLocally } from '../lab/programs.ts'
+import { orThrow } from '../lab/programs.ts'
 import type { SshAccess } from '../lab/ssh.ts'
 import { readTail } from '../lab/state.ts'
+import { createDisks } from './disks.ts'
 import { qemuCommand } from './qemu.ts'
 
 /** An emulated processor is many times slower. */
-export const VM_PATIENCE_MS = Math.max(PATIENCE_MS, 300_000)
+export const VM_PATIENCE_MS = Math.max(PATIENCE_MS, 720_000)
 
 const NAME = 'vm'
 const ADDRESS = `${SUBNET}.250`
+
+const SSH_OPTIONS = [
+  ...[
+    'BatchMode=yes',
+    'KexAlgorithms=curve25519-sha256',
+    'ConnectTimeout=60',
+    'ServerAliveInterval=10',
+    'ServerAliveCountMax=12',
+  ],
+  ...['ControlMaster=auto', 'ControlPath=/run/vm-login', 'ControlPersist=yes'],
+]
 
 export type Vm = {
   name: string
   address: string
   /** Runs a script as root over ssh, for tests that inspect failures. */
-  tryShell(script: string, options?: ProcessOptions): Promise<ProcessResult>
+  tryShell(script: string, timeoutMs?: number): Promise<ProcessResult>
   /** Runs a script as root over ssh, and returns its trimmed output. */
   shell(script: string): Promise<string>
   /** Starts QEMU, and waits until systemd has started all units. */
@@ -51,33 +63,31 @@ DNS=${nameServer}
 /** Adds a VM that is switched off, and its key to the known hosts. Declare `needs=vm`. */
 export const addVm = async (lab: Lab, ssh: SshAccess, nameServer: string): Promise<Vm> => {
   const names = labNames(lab.id)
-  const [folder, disk] = [join(names.folder, NAME), join(names.data, `${NAME}.qcow2`)]
+  const folder = join(names.folder, NAME)
   const consoleLog = join(folder, 'console.log')
   await mkdir(folder)
-  const backing = ['-b', join(VM_FILES, 'disk'), '-F', 'raw']
-  await runLocally('qemu-img', ['create', '-f', 'qcow2', ...backing, disk])
+  const disks = await createDisks(lab.id, NAME)
   await appendFile(ssh.knownHosts, `${ADDRESS} ${await readFile(join(VM_FILES, 'host-key.pub'))}`)
   await ipOnSwitch(names.switchFolder, [
     `tuntap add ${NAME} mode tap`,
     `link set ${NAME} master br0 up`,
   ])
-  const onSwitch = [`--net=/proc/${await initPid(names.switchFolder)}/ns/net`]
+  const onSwitch = `--net=/proc/${await initPid(names.switchFolder)}/ns/net`
   const credentials = {
     'system.hostname': NAME,
     'network.network.lan': networkUnit(nameServer),
     'ssh.authorized_keys.root': await readFile(`${ssh.key}.pub`, 'utf8'),
   }
+  // A login takes seconds, so all scripts share one. It is made from a host, with which it ends.
+  const client = lab.host('h1')
   const login = [
-    ...[join(SSH, 'usr/bin/ssh'), '-F', 'none', '-i', ssh.key, '-o', 'BatchMode=yes'],
-    ...['-o', `UserKnownHostsFile=${ssh.knownHosts}`, '-o', 'ConnectTimeout=60'],
-    ...['-o', 'ServerAliveInterval=30', '-o', 'KexAlgorithms=curve25519-sha256', `root@${ADDRESS}`],
+    ...[join(SSH, 'usr/bin/ssh'), '-F', 'none', '-i', ssh.key, `root@${ADDRESS}`],
+    ...[...SSH_OPTIONS, `UserKnownHostsFile=${ssh.knownHosts}`].flatMap((each) => ['-o', each]),
   ]
+  const logOut = () => client.tryExec([...login, '-O', 'exit'])
 
-  const tryShell: Vm['tryShell'] = (script, options) =>
-    tryRun('nsenter', [...onSwitch, ...login, `set -e; ${script}`], {
-      timeoutMs: VM_PATIENCE_MS,
-      ...options,
-    })
+  const tryShell: Vm['tryShell'] = (script, timeoutMs = VM_PATIENCE_MS) =>
+    client.tryExec([...login, `set -e; ${script}`], { timeoutMs })
   const shell: Vm['shell'] = async (script) =>
     orThrow(`${NAME}: ${script}`, await tryShell(script)).trim()
   const readConsole = () => readTail(consoleLog, 30)
@@ -105,11 +115,7 @@ export const addVm = async (lab: Lab, ssh: SshAccess, nameServer: string): Promi
       await startInit('the VM', folder, {
         namespaces: [],
         script: '../vm/vm-init.sh',
-        args: [
-          'nsenter',
-          ...onSwitch,
-          ...qemuCommand({ disk, tap: NAME, consoleLog, credentials }),
-        ],
+        args: ['nsenter', onSwitch, ...qemuCommand({ disks, tap: NAME, consoleLog, credentials })],
       })
       await untilBooted()
     },
@@ -119,6 +125,9 @@ export const addVm = async (lab: Lab, ssh: SshAccess, nameServer: string): Promi
       await tryShell('systemctl reboot')
       await untilBooted(id)
     },
-    kill: () => killInit(folder),
+    kill: async () => {
+      await killInit(folder)
+      await logOut()
+    },
   }
 }
