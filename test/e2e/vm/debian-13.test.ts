@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { ROUTER_NAME } from '../../../src/network/router/router-container.ts'
+import { OOM_SCORE_ADJ } from '../../../src/runtime/health/protect-container.ts'
 import type { PlacementView } from '../../../src/views/placement-view.ts'
 import { eventually } from '../../support/eventually.ts'
 import { printOnFailure } from '../../support/failure-logs.ts'
@@ -145,6 +146,19 @@ describe('a Debian 13 under QEMU, beside a host of the lab', { skip: noLab() }, 
     const pids = `docker inspect -f '{{.State.Pid}}' shop-web-1 serfnode-host ${ROUTER_NAME}`
     const profiles = await vm.shell(`for pid in $(${pids}); do cat /proc/$pid/attr/current; done`)
     assert.deepEqual(profiles.split('\n'), Array(3).fill('docker-default (enforce)'))
+  })
+
+  test('gives node and router more CPU weight and a lower OOM score than the service', async () => {
+    const read = (name: string) =>
+      vm.shell(`pid=$(docker inspect -f '{{.State.Pid}}' ${name})
+        cat /proc/$pid/oom_score_adj /sys/fs/cgroup$(cut -d: -f3 /proc/$pid/cgroup)/cpu.weight`)
+    assert.equal(await read('shop-web-1'), '0\n100')
+    for (const name of ['serfnode-host', ROUTER_NAME]) {
+      await until(async () => {
+        const [score, weight] = (await read(name)).split('\n').map(Number)
+        assert.ok(score === OOM_SCORE_ADJ && weight! >= 600, `${name}: ${score}, ${weight}`)
+      })
+    }
   })
 
   test('limits the service by cgroup v2, and reports its usage', async () => {
