@@ -54,7 +54,9 @@ describe('three hosts that share a Compose file', { skip: noLab() }, () => {
       await untilEqual(async () => answers.add(await fetchShop(host)).size, 3)
       for (const _ of answers) assert.match(await fetchShop(host, '/db'), /^data /)
     }
-    const ports = (await h2.docker('ps', '--format', '{{.Ports}}')).match(/(?<=\d:)[\d-]+(?=->)/g)
+    const ports = (await h2.docker('ps', '--format', '{{.Ports}}')).match(
+      /(?<=(?:0\.0\.0\.0|10\.77\.0\.12):)[\d-]+(?=->)/g,
+    )
     assert.deepEqual(
       new Set(ports?.flatMap((range) => range.split('-'))),
       new Set(['7840', '7946', '7947', '8080']),
