@@ -1,6 +1,6 @@
 /** Every word that may follow `serfnode`. A test compares it with the registry of commands. */
 export const COMMAND_NAMES: readonly string[] = `
-  alerts build completion compose config context deploy down drain event events exec explain
+  alerts build completion compose config context deploy doctor down drain event events exec explain
   forget gc handlers history host hosts init jobs keys kv label lead leave logs members move open
   promote ps query rebalance restart rm rollback run scale start status stop token top undrain up
   validate version volume what-if`
