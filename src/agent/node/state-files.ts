@@ -30,6 +30,8 @@ const REFILLED = 'other nodes fill it again'
 export const STATE_FILES: Readonly<Record<string, string>> = {
   [`${STATE_DIR}/${SECRET_FILE}`]: 'the secret came from the token or from another node',
   [`${STATE_DIR}/${PEERS_FILE}`]: 'if this node finds no member, give it a PEER',
+  [`${STATE_DIR}/address.json`]: 'the node looks up the address of its host again',
+  [`${STATE_DIR}/address-choice.json`]: 'check the address of this host: serfnode host address',
   [KV_FILE]: `${REFILLED}; keys that only this node had are lost`,
   [CLUSTER_STATE_FILE]:
     'other hosts fill it again; without one, run serfnode up for each project that serfnode ps lacks',

@@ -23,6 +23,10 @@ import {
 } from '../../../src/cluster/secret/secret-file.ts'
 import { readTableFile } from '../../../src/cluster/store/table-file.ts'
 import { listDamagedFiles } from '../../../src/lib/state-file.ts'
+import {
+  readAddressChoice,
+  readAddressMemory,
+} from '../../../src/network/advertise/host-address/address-files.ts'
 import { loadKnownPeers } from '../../../src/network/tunnel/known-peers.ts'
 import { createHookJournal } from '../../../src/runtime/hooks/hook-journal.ts'
 import { readNameNotes } from '../../../src/runtime/images/image-names.ts'
@@ -37,6 +41,8 @@ const READERS: Record<string, (path: string) => Promise<unknown>> = {
   'secret.json': (path) =>
     readSecret(dirname(path)).catch(() => backUpDamagedSecret(dirname(path))),
   'peers.json': (path) => readPeers(dirname(path)),
+  'address.json': readAddressMemory,
+  'address-choice.json': (path) => readAddressChoice(undefined, path),
   'kv.json': readTableFile,
   'work.json': readTableFile,
   'services.json': openHostStore,

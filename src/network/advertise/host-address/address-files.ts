@@ -5,7 +5,7 @@ import { STATE_DIR } from '../../../cluster/secret/secret-file.ts'
 import { readStateFile, salvageWhole, writeStateFile } from '../../../lib/state-file.ts'
 import { Ipv4RangeSchema, Ipv4Schema } from './helper.ts'
 
-/** Written by `host add` and `host address`. It holds `{}` for the automatic choice. */
+/** Written by `host add` and `host address`. Its `choice` is null for the automatic one. */
 export const ADDRESS_CHOICE_FILE = `${STATE_DIR}/address-choice.json`
 /** Written by the agent. */
 const ADDRESS_MEMORY_FILE = `${STATE_DIR}/address.json`
@@ -20,7 +20,7 @@ const ChoiceSchema = v.object({
   isByTrial: v.optional(v.boolean()),
 })
 
-const ChoiceFileSchema = v.object({ choice: v.optional(ChoiceSchema) })
+const ChoiceFileSchema = v.object({ choice: v.nullable(ChoiceSchema) })
 
 const MemorySchema = v.object({
   /** False on a host whose ports listened on all addresses under an earlier release. */
@@ -33,13 +33,13 @@ export type AddressChoice = v.InferOutput<typeof ChoiceSchema>
 export type AddressMemory = v.InferOutput<typeof MemorySchema>
 
 export const formatAddressChoice = (choice: AddressChoice | undefined): string =>
-  `${JSON.stringify(choice ? { choice } : {})}\n`
+  `${JSON.stringify({ choice: choice ?? null })}\n`
 
 /** Whether the content of the file is a choice of the user. */
 export const isUserChoice = (text: string | undefined): boolean => {
   const result = v.safeParse(v.pipe(v.string(), v.parseJson(), ChoiceFileSchema), text)
-  const choice = result.success ? result.output.choice : undefined
-  return choice !== undefined && !choice.isByTrial
+  const choice = result.success ? result.output.choice : null
+  return choice !== null && !choice.isByTrial
 }
 
 /** Undefined also if the node's SERF_IP takes precedence. */
@@ -47,12 +47,15 @@ export const readAddressChoice = async (
   serfIp: string | undefined,
   path = ADDRESS_CHOICE_FILE,
 ): Promise<AddressChoice | undefined> => {
-  const choice = (await readStateFile(path, salvageWhole(ChoiceFileSchema))).content?.choice
+  const choice =
+    (await readStateFile(path, salvageWhole(ChoiceFileSchema))).content?.choice ?? undefined
   return serfIp === undefined || serfIp === choice?.overrides ? choice : undefined
 }
 
-export const readAddressMemory = async (): Promise<AddressMemory | undefined> =>
-  (await readStateFile(ADDRESS_MEMORY_FILE, salvageWhole(MemorySchema))).content
+export const readAddressMemory = async (
+  path = ADDRESS_MEMORY_FILE,
+): Promise<AddressMemory | undefined> =>
+  (await readStateFile(path, salvageWhole(MemorySchema))).content
 
 export const saveAddressMemory = (memory: AddressMemory): Promise<void> =>
   writeStateFile(ADDRESS_MEMORY_FILE, memory)
