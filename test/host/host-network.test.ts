@@ -116,16 +116,16 @@ describe('the network of a host', () => {
     const { network, update, configs, status } = setUp({
       tunnel: { update: () => ({ peers: [] }), identity: () => own.identity, problems: () => [] },
     })
-    assert.equal(network.isTunnelPending(), false)
+    assert.equal(network.isTunnelPending([]), false)
     update()
     status.applied = configs[0]!
-    assert.equal(network.isTunnelPending(), true)
+    assert.equal(network.isTunnelPending([]), true)
     own.identity = { publicKey: 'key', port: 7840 }
-    assert.equal(network.isTunnelPending(), false)
+    assert.equal(network.isTunnelPending([]), false)
     delete status.applied
-    assert.equal(network.isTunnelPending(), true)
+    assert.equal(network.isTunnelPending([]), true)
     status.problem = 'it does not start'
-    assert.equal(network.isTunnelPending(), false)
+    assert.equal(network.isTunnelPending([]), false)
   })
 
   test('counts the connections of published ports while the router is down', async () => {

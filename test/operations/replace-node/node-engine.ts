@@ -23,6 +23,12 @@ export type Command = (docker: Docker, context: OperationContext) => Promise<unk
 /** Newer than the command, which therefore builds no image. */
 const NEW_VERSION = '99.0.0'
 
+/** The other machine is no host, so a new host has no tunnel to check. */
+const MEMBERS = [
+  { id: 'h1', addr: '192.0.2.1', status: 'alive', tags: {} },
+  { id: 'web', addr: '192.0.2.2', status: 'alive', tags: {} },
+]
+
 export const createNodeEngine = (reach: 'engine' | 'hosts') => {
   const engine = createStockedEngine()
   const base = engine.docker
@@ -44,8 +50,7 @@ export const createNodeEngine = (reach: 'engine' | 'hosts') => {
     const { Id: id } = await base.inspectContainer(container)
     if (!(await isRunning(id))) throw new DockerError('conflict', `${id} is not running`)
     if (path === '/v1/projects') return { services: [] }
-    // A member that is no host, so the new host has no tunnel to check.
-    if (path === '/v1/members') return { members: [{ id: 'web', status: 'alive', tags: {} }] }
+    if (path === '/v1/members') return { self: 'h1', members: MEMBERS }
     const rivals = (await runningNodes()).filter(({ Id }) => Id !== id)
     if (nodes.get(id)?.build === 'mute' || rivals.length > 0)
       throw new DockerError('closed', 'no address')
