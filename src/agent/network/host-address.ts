@@ -45,6 +45,9 @@ type HostAddressOptions = {
   signal: AbortSignal
 }
 
+/** The helper starts Node.js, on a host that may be busy, and may wait 5 s for other hosts. */
+const HELPER_MS = 30_000
+
 const toInputs = (choice: AddressChoice | undefined, { cluster_bind }: AddressSettings) =>
   choice || cluster_bind ? JSON.stringify([choice, cluster_bind]) : undefined
 
@@ -71,7 +74,7 @@ export const resolveHostAddress = async (
     .map(({ addr, port }) => joinHostPort(addr, port))
   const fallback = preferred && { address: preferred.local ?? preferred.address, peers }
   const request = { towards: await options.towards(), fallback }
-  const helper = { ...helpers, labels: helpers.labels.hostAddress, signal }
+  const helper = { ...helpers, labels: helpers.labels.hostAddress, timeoutMs: HELPER_MS, signal }
   const host = await retryBriefly(() => describeHostNetwork(helper, request), signal)
   const found =
     configured === undefined
