@@ -3,7 +3,7 @@ import { parseKeyring } from '../../cluster/membership/serf-config.ts'
 import { STATE_DIR } from '../../cluster/secret/secret-file.ts'
 import { readFileIfExists } from '../../lib/files.ts'
 import type { KnownPeers } from '../../network/tunnel/known-peers.ts'
-import { probePath } from '../../network/tunnel/path-probe.ts'
+import { MTUS, probePath } from '../../network/tunnel/path-probe.ts'
 import { assessDisk, listDiskWarnings } from '../../runtime/health/disk-space.ts'
 import { measureOverload } from '../../runtime/health/host-load.ts'
 import type {
@@ -17,7 +17,6 @@ import { SERF_KEYRING_FILE, TUNNEL_PEERS_FILE } from '../node/paths.ts'
 import { encodeGossipPing } from './gossip-ping.ts'
 import { tryTcp, tryUdp } from './try-port.ts'
 
-const PACKET_SIZES = [1500, 1492, 1480, 1460, 1450, 1420, 1400, 1380, 1340, 1280, 1200, 1000, 576]
 const PATH_ATTEMPTS = 3
 /** Too little to create a container or to save the records. */
 const FULL_DISK_BYTES = 10e6
@@ -81,7 +80,7 @@ const probeTarget = async (
 
 const measurePath = async (target: Parameters<typeof probePath>[0]) => {
   for (let attempt = 0; attempt < PATH_ATTEMPTS; attempt++) {
-    const size = await probePath(target, PACKET_SIZES)
+    const size = await probePath(target, MTUS)
     if (size !== undefined) return size
   }
   return undefined

@@ -11,6 +11,9 @@ import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { untilAborted } from '../../lib/time.ts'
 
+/** The MTUs of Ethernet, PPPoE, clouds, overlays and VPNs, and the smallest that IPv4 promises. */
+export const MTUS = [1500, 1492, 1480, 1460, 1450, 1420, 1400, 1380, 1340, 1280, 1200, 1000, 576]
+
 export type UdpAddress = { address: string; port: number }
 
 const PROBE = Buffer.from('SNp?')

@@ -5,6 +5,7 @@ import type { Duplex } from 'node:stream'
 import { createWaker } from '../../lib/async.ts'
 import { alignedDelayMs, backoffMs, monotonicNow } from '../../lib/time.ts'
 import { createLinkFallbacks } from './link-fallbacks.ts'
+import { MTUS } from './path-probe.ts'
 import type { FallbackOptions } from './tcp-fallback.ts'
 import type { TunnelChecks } from './tunnel-checks.ts'
 import {
@@ -46,8 +47,6 @@ export type LinkState = {
   endpointResets: number
 }
 
-/** The MTUs of Ethernet, PPPoE, clouds, overlays and VPNs, and the smallest that IPv4 promises. */
-const MTUS = [1500, 1492, 1480, 1460, 1450, 1420, 1400, 1380, 1340, 1280, 1200, 1000, 576]
 const MIN_MTU = 576
 const CHECK_INTERVAL_MS = 5_000
 /** A path whose MTU has grown is noticed after this many checks. */

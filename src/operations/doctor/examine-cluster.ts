@@ -10,6 +10,7 @@ import type { Progress } from '../../lib/terminal/progress.ts'
 import { hostFaultId, joinWords } from '../../views/diagnosis/problem.ts'
 import { isHostReporting } from '../../views/diagnosis/replica-diagnosis.ts'
 import type { ProbeTarget } from '../../views/schema/host-probe.ts'
+import { GOSSIP_PORT } from '../run-node/gossip-port.ts'
 import type { Attempt, Observation } from './observation.ts'
 import { attempt, observeHost, withoutProbes } from './observe-host.ts'
 import { readEngine } from './read-engine.ts'
@@ -24,7 +25,6 @@ type ExamineOptions = {
 }
 
 const RESPONSE_TIMEOUT_MS = 20_000
-const GOSSIP_PORT = 7946
 
 /** `nodes` are those that the command reaches directly. Other hosts are reached through the first. */
 export const examineCluster = async (

@@ -1,6 +1,6 @@
 import { printable } from '../../lib/terminal/printable.ts'
 import type { Screen, Style } from '../../lib/terminal/screen.ts'
-import type { Finding } from './finding.ts'
+import { type Finding, isFailed, needsFix } from './finding.ts'
 
 type Paint = Screen['paint']
 
@@ -30,11 +30,8 @@ const formatLine = (group: readonly [Finding, ...Finding[]], paint: Paint): stri
 
 /** The warnings and failures, the worst last. Those with one cause share their fix. */
 export const formatProblems = (findings: readonly Finding[], paint: Paint): string[] => {
-  const isBad = (group: readonly Finding[]) => Number(group.some((f) => f.status === 'failed'))
-  return groupBy(
-    findings.filter(({ fix }) => fix !== undefined),
-    ({ fix }) => fix,
-  )
+  const isBad = (group: readonly Finding[]) => Number(group.some(isFailed))
+  return groupBy(findings.filter(needsFix), ({ fix }) => fix)
     .sort((a, b) => isBad(a) - isBad(b))
     .flatMap((group) => [
       ...group.map((finding) => formatLine([finding], paint)),

@@ -3,6 +3,7 @@ import { findHostNode } from '../../connect/nodes/find-host.ts'
 import type { ContainerInspect, Docker } from '../../drivers/docker/client.ts'
 import { inspectIfExists } from '../../drivers/docker/inspect.ts'
 import { CommandError } from '../../lib/command-error.ts'
+import { RELAY_OF } from '../../network/advertise/relay/relay-container.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import { buildIdentityOf } from '../base-image/build-identity.ts'
 import type { EngineFacts } from './observation.ts'
@@ -15,7 +16,6 @@ export type EngineState = {
   relay: { address: string; port: number } | undefined
 }
 
-const RELAY_LABEL = 'io.serfnode.relay-of'
 const ICC_OPTION = 'com.docker.network.bridge.enable_icc'
 
 const InfoSchema = v.object({
@@ -35,7 +35,7 @@ export const readEngine = async (docker: Docker): Promise<EngineState> => {
   const time = Date.parse(SystemTime)
   const [router, relay, networks] = await Promise.all([
     findRouter(docker),
-    findRunning(docker, `${RELAY_LABEL}=${node.Id}`),
+    findRunning(docker, `${RELAY_OF}=${node.Id}`),
     docker.listNetworks({ names: Object.keys(node.NetworkSettings.Networks) }),
   ])
   const facts = {
