@@ -74,7 +74,7 @@ export const rejoinOnAddressChange = async (options: AddressWatcherOptions): Pro
     reportAway(away)
     return host
   }
-  /** A node that has its ports keeps them. The next agent binds them anew if it has to. */
+  /** A node keeps its published port numbers. The restarted agent rebinds them if `bind_ip` has changed. */
   const readvertise = async (): Promise<boolean> => {
     const next = isPublished
       ? withHostAddress(boot, await probeHost())

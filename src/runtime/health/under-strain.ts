@@ -8,7 +8,7 @@ const MIN_GRACE_MS = 20_000
 /** A check that has not ended says less about the program than one that has failed. */
 const MIN_GRACE_AFTER_TIMEOUT_MS = 120_000
 const MAX_GRACE_MS = 300_000
-/** `restart_unhealthy` begins the grace anew, so the age of the container limits it too. */
+/** Each restart by `restart_unhealthy` resets the grace period, so the container's age limits it too. */
 const MAX_AGE_MS = 600_000
 
 /** The engine's words in place of the check's output. */

@@ -54,7 +54,7 @@ describe('a host whose only core is saturated', { skip: noLab() }, () => {
     return commandOn(h1, ['up', '-f', file], { HOME: '/srv/home/root', TMPDIR: '/srv' })
   }
   const oomScores = async (host: LabHost, container: string): Promise<string[]> => {
-    // The node starts the tunnel's check (`perl -e`) anew if that is killed.
+    // Leaves out the tunnel's check process (`perl -e`), which the node restarts if it is killed.
     const script = `docker top "$0" -o pid,args | awk 'NR > 1 && $3 != "-e" { print $1 }' | while read -r pid; do cat /proc/$pid/oom_score_adj; done`
     return [...new Set((await host.exec(['sh', '-c', script, container])).split('\n'))].sort()
   }

@@ -17,7 +17,7 @@ export const confirmBinding = async (
 ): Promise<void> => {
   if (boot.ports_at === 'own') return report(boot.problem)
   const wanted = settings.cluster_bind === 'address' ? boot.bind_ip : 'all'
-  // Otherwise this agent is about to be replaced by one that binds them anew.
+  // If the inputs have changed, this agent is about to restart, and the next one rebinds the ports.
   const isCurrent = boot.address_inputs === (await readAddressInputs(settings))
   const check = async (): Promise<{ problem?: string } | undefined> => {
     const running = await engine.docker.listContainers().catch(() => [])
