@@ -22,7 +22,7 @@ const PACKAGES = [
 /** Runs inside the new system. Its address, hostname and root's key are given at each boot. */
 const CONFIGURE = `
 echo '/dev/nvme0n1 / ext4 defaults
-/dev/nvme0n2 /var/lib/docker ext4 defaults' >/etc/fstab
+/dev/vda /var/lib/docker ext4 defaults' >/etc/fstab
 rm -f /etc/hostname
 ln -sf ../run/systemd/resolve/stub-resolv.conf /etc/resolv.conf
 systemctl enable systemd-networkd systemd-network-generator systemd-resolved ufw

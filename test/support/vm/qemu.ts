@@ -30,13 +30,13 @@ export const qemuCommand = ({ disks, tap, consoleLog, credentials }: QemuOptions
   ...['-nodefaults', '-display', 'none'],
   ...['-kernel', join(VM_FILES, 'kernel'), '-append', KERNEL_ARGS.join(' ')],
   ...['-chardev', `file,id=console,path=${consoleLog},append=on`, '-serial', 'chardev:console'],
-  // The kernel has this driver built in, and so needs no initrd.
-  ...['-device', 'nvme,serial=vm'],
   // Disks with a volatile cache: what the guest has flushed survives a kill, and the rest may not.
   ...disks.flatMap((file, index) => [
-    ...['-drive', `id=disk${index},file=${file},format=qcow2,if=none,cache=writeback`],
-    ...['-device', `nvme-ns,drive=disk${index},nsid=${index + 1}`],
+    '-drive',
+    `id=disk${index},file=${file},format=qcow2,if=none,cache=writeback`,
   ]),
+  // The kernel has NVMe built in, and so needs no initrd. It would number two such disks at random.
+  ...['-device', 'nvme,serial=vm,drive=disk0', '-device', 'virtio-blk-pci,drive=disk1'],
   ...['-netdev', `tap,id=lan,ifname=${tap},script=no,downscript=no`],
   ...['-device', 'virtio-net-pci,netdev=lan,romfile=', '-device', 'virtio-rng-pci'],
   ...Object.entries(credentials).flatMap(([name, text]) => [
