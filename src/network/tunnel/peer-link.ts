@@ -25,6 +25,8 @@ import {
 export type PeerLinkOptions = FallbackOptions & {
   /** Whether the peer's node runs, without which no probe is answered. */
   isUp(): boolean
+  /** Whether either host is overloaded, so that its node may miss any number of probes. */
+  isOverloaded(): boolean
   /** Returns the largest of the packet sizes that reaches the peer. */
   probe(sizes: readonly number[]): Promise<number | undefined>
   tunnel: TunnelChecks
@@ -133,7 +135,7 @@ export const createPeerLink = (options: PeerLinkOptions) => {
       fallbacks.endOwn()
     } else if (!isOpen) {
       const works = echo === 'answered'
-      if (works && lostProbes < LOST_PROBES_UNTIL_CLOSED) return true
+      if (works && (lostProbes < LOST_PROBES_UNTIL_CLOSED || options.isOverloaded())) return true
       // If the peer's node does not answer over TCP either, nothing is known about the UDP path.
       return (await fallBack('port')) || works
     } else if (needsFallback(health)) await fallBack('tunnel')

@@ -13,6 +13,7 @@ type PeerLinksOptions = FallbackOptions & {
   /** This host's id. */
   self: string
   runCheck: RunCheck
+  isOverloaded(hostId: string): boolean
   connect(target: LinkTarget): Promise<Duplex>
   onChange(): void
   signal: AbortSignal
@@ -22,13 +23,14 @@ type Entry = { target: LinkTarget; link: PeerLink; stop: AbortController }
 
 /** Runs one link for each other host, until the signal aborts. */
 export const createPeerLinks = (options: PeerLinksOptions) => {
-  const { self, runCheck, connect, signal, ...shared } = options
+  const { self, runCheck, isOverloaded, connect, signal, ...shared } = options
   const entries = new Map<string, Entry>()
 
   const start = (target: LinkTarget): void => {
     const link = createPeerLink({
       ...shared,
       isUp: () => entry.target.isUp,
+      isOverloaded: () => [target.hostId, self].some(isOverloaded),
       probe: (sizes) => probePath(entry.target, sizes),
       tunnel: createTunnelChecks(runCheck, self, () => entry.target),
       connect: () => connect(entry.target),

@@ -15,6 +15,8 @@ export type TunnelFacts = {
   publicKey: string | undefined
   /** Changes whenever this host's NAT entries may have been lost. */
   natRevision: string
+  /** The name of the overloaded end of the way to this peer, if there is one. */
+  findOverloaded(peer: TopologyPeer): string | undefined
 }
 
 /** `config` is absent on a host without peers. Each problem names its next step. */
@@ -40,7 +42,9 @@ export const planTunnel = (facts: TunnelFacts): TunnelPlan => {
     },
     problems: [
       ...clones.filter(({ isUp }) => isUp).map(describeClone),
-      ...peers.flatMap((peer) => describeBlocked(peer, facts.links.get(peer.id)?.blocked)),
+      ...peers.flatMap((peer) =>
+        describeBlocked(peer, facts.links.get(peer.id)?.blocked, facts.findOverloaded(peer)),
+      ),
     ],
   }
 }
@@ -71,14 +75,18 @@ const describeClone = ({ name }: KeyedPeer): string =>
 const describeBlocked = (
   { name, address, identity: { port } }: KeyedPeer,
   blocked: LinkState['blocked'],
+  overloaded: string | undefined,
 ): string[] => {
   if (!blocked) return []
   const slower = 'takes a slower way over TCP, which stops with either node'
-  const open = `open ${port}/udp on ${name} (${address}) for this host`
+  // Both nodes take part in a probe.
+  const advice = overloaded
+    ? `${overloaded} is overloaded, which can cause this`
+    : `open ${port}/udp on ${name} (${address}) for this host`
   const look = `run on ${name}: serfnode status`
   const texts = {
-    udp: `UDP does not reach ${name}, so traffic ${slower}; ${open}`,
-    'udp-and-tcp': `neither UDP nor TCP reaches port ${port} of ${name}, so its services may be unreachable; ${open}`,
+    udp: `UDP does not reach ${name}, so traffic ${slower}; ${advice}`,
+    'udp-and-tcp': `neither UDP nor TCP reaches port ${port} of ${name}, so its services may be unreachable; ${advice}`,
     wireguard: `WireGuard's packets to or from ${name} are dropped, although other UDP reaches its port, so traffic ${slower}; let the firewalls of both hosts, and any between them, pass WireGuard on ${port}/udp (${address}) in both directions, from the Docker network serfnode`,
     unstable: `the tunnel to ${name} has failed again soon after its return to ${port}/udp, so for up to an hour traffic ${slower}; if this recurs, look for a firewall that drops WireGuard or its handshakes`,
     silent: `the tunnel to ${name} carries nothing over UDP or TCP, although its node answers, so its services are unreachable; ${look}`,

@@ -25,13 +25,14 @@ import { LOOPBACK, openUdp, untilTestEnds } from './fixtures.ts'
 /** A link whose probes cross a path with the MTU `path.mtu`, where 0 is a blocked one. */
 const startLink = async (t: TestContext, mtu: number, connect: PeerLinkOptions['connect']) => {
   const router = await openUdp(t)
-  const path = { mtu, probes: 0, changes: 0 }
+  const path = { mtu, probes: 0, changes: 0, isOverloaded: false }
   /** What the checks of the tunnel find, on UDP and on the fallback. */
   const tunnel: { udp?: Echo; tcp?: Echo; trial?: Trial } = {}
   const link: PeerLink = createPeerLink({
     nodeAddress: LOOPBACK,
     router,
     isUp: () => true,
+    isOverloaded: () => path.isOverloaded,
     probe: async (sizes) => {
       path.probes++
       return Math.max(0, ...sizes.filter((size) => size <= path.mtu)) || undefined
@@ -181,6 +182,17 @@ describe('the link to a peer', () => {
     link.tunnel.udp = 'answered'
     await link.checkUntil(() => link.path.probes > 20)
     assert.equal(link.state().blocked, undefined)
+  })
+
+  test('keeps a working tunnel on UDP while an overloaded node misses its probes', async (t) => {
+    const link = await startLink(t, 1500, (await startPeer(t)).dial)
+    link.tunnel.udp = 'answered'
+    await untilEqual(() => link.state().pathMtu, 1500)
+    Object.assign(link.path, { mtu: 0, isOverloaded: true })
+    await link.checkUntil(() => link.path.probes > 30 || link.state().fallback)
+    assert.equal(link.state().fallback, undefined)
+    link.path.isOverloaded = false
+    await link.checkUntil(() => link.state().blocked === 'udp')
   })
 
   test('gets no fallback from another host, another cluster, or a host that does not know it', async (t) => {

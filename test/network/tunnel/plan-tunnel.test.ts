@@ -47,6 +47,7 @@ const plan = (peers: TopologyPeer[], facts: Partial<TunnelFacts> = {}) =>
     links: new Map(),
     publicKey: key(1),
     natRevision: 'a',
+    findOverloaded: () => undefined,
     ...facts,
   })
 
@@ -124,6 +125,16 @@ describe('the plan of the tunnel', () => {
       `${plan([host(2)], linkToH2({ blocked: 'udp-and-tcp' })).problems}`,
       /^neither UDP nor TCP/,
     )
+  })
+
+  test('names an overloaded host instead of a port to open', () => {
+    for (const blocked of ['udp', 'udp-and-tcp'] as const) {
+      const facts = { ...linkToH2({ blocked }), findOverloaded: () => 'h2' }
+      assert.match(
+        `${plan([host(2)], facts).problems}`,
+        /; h2 is overloaded, which can cause this$/,
+      )
+    }
   })
 
   test('names a firewall only where the same traffic has passed over TCP', () => {

@@ -41,6 +41,7 @@ type HostTunnelOptions = {
   net: HostSubnet
   /** The router's WireGuard key, once it has one. */
   publicKey(): string | undefined
+  isOverloaded(hostId: string): boolean
   /** Called when `update`, `identity` or `problems` would return something else. */
   onChange(): void
   log: Logger
@@ -48,7 +49,7 @@ type HostTunnelOptions = {
 }
 
 export const createHostTunnel = async (options: HostTunnelOptions) => {
-  const { self, boot, engine, net, onChange, log, signal } = options
+  const { self, boot, engine, net, isOverloaded, onChange, log, signal } = options
   const addresses = {
     holder: addressAt(net.lower, -2),
     router: net.router,
@@ -76,6 +77,7 @@ export const createHostTunnel = async (options: HostTunnelOptions) => {
     nodeAddress: net.node,
     router,
     runCheck: createCheckSession(engine.docker, ROUTER_NAME, signal),
+    isOverloaded,
     connect,
     onChange,
     signal,
@@ -100,6 +102,11 @@ export const createHostTunnel = async (options: HostTunnelOptions) => {
     enqueue(() => writeStateFile(TUNNEL_PEERS_FILE, known)).catch((error) =>
       log.warn({ error: describeError(error) }, 'could not save the addresses of other hosts'),
     )
+  }
+
+  const findOverloaded = ({ id, name }: TopologyPeer): string | undefined => {
+    if (isOverloaded(id)) return name
+    return isOverloaded(self) ? 'this host' : undefined
   }
 
   const toTarget = (
@@ -130,6 +137,7 @@ export const createHostTunnel = async (options: HostTunnelOptions) => {
         links: links.states(),
         publicKey: options.publicKey(),
         natRevision: [instance, memberAddresses.get(boot.id), port.status()?.startedAt].join(' '),
+        findOverloaded,
       })
       peerProblems = problems
       return config

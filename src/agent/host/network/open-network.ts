@@ -48,6 +48,7 @@ export const openHostNetwork = async (context: HostContext) => {
     engine,
     net,
     publicKey,
+    isOverloaded: (hostId) => state.view?.state.hosts.get(hostId)?.overload !== undefined,
     onChange,
     log,
     signal,
