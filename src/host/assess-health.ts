@@ -1,5 +1,5 @@
 import { duringOutage, findSilentKeys } from '../runtime/health/during-outage.ts'
-import { underStrain } from '../runtime/health/under-strain.ts'
+import { type Clocks, underStrain } from '../runtime/health/under-strain.ts'
 import type { EngineOutage } from '../runtime/health/watch-engine.ts'
 import type { ObservedReplicas } from '../runtime/replicas/observed-replicas.ts'
 import { toReplicaReports } from '../runtime/replicas/replica-report.ts'
@@ -12,8 +12,7 @@ export type HealthAssessment = Pick<LocalReplicas, 'reports'> & {
   replicas: ObservedReplicas | undefined
 }
 
-/** `now` is in Unix ms. */
-type CurrentLoad = { isStrained: boolean; overload: string | undefined; now: number }
+type CurrentLoad = Clocks & { isStrained: boolean; overload: string | undefined }
 
 export const assessHealth = (
   observed: ObservedReplicas | undefined,
@@ -21,7 +20,7 @@ export const assessHealth = (
   diskWarnings: readonly string[],
   load?: CurrentLoad,
 ): HealthAssessment => {
-  const excused = observed && load?.isStrained ? underStrain(observed, load.now) : observed
+  const excused = observed && load?.isStrained ? underStrain(observed, load) : observed
   const replicas = excused && outage ? duringOutage(excused, outage.verdicts) : excused
   const engineFault = outage && {
     reason: outage.reason,

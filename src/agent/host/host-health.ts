@@ -79,6 +79,7 @@ export const openHostHealth = async (context: HostContext, routing: Routing) => 
         isStrained: load.isStrained(),
         overload: load.overload(),
         now: monotonicNow(),
+        systemNow: Date.now(),
       }),
     measurements: (): HostMeasurements => ({
       isEngineUp: engine.outage() === undefined,

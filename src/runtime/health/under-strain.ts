@@ -14,23 +14,25 @@ const MAX_AGE_MS = 600_000
 /** The engine's words in place of the check's output. */
 const CHECK_TIMED_OUT = /exceeded timeout/
 
-/** `now` is in Unix ms. */
-export const underStrain = (observed: ObservedReplicas, now: number): ObservedReplicas => ({
+/** Both in Unix ms. Statuses have the agent's monotonic time, and containers the system time. */
+export type Clocks = { now: number; systemNow: number }
+
+export const underStrain = (observed: ObservedReplicas, clocks: Clocks): ObservedReplicas => ({
   ...observed,
   replicas: new Map(
     [...observed.replicas].map(([id, replica]) => {
       const { failure: _, ...excused } = replica
-      return [id, isExcused(replica, now) ? excused : replica]
+      return [id, isExcused(replica, clocks) ? excused : replica]
     }),
   ),
 })
 
 const isExcused = (
   { failsHealthCheck, status, container }: ObservedReplica,
-  now: number,
+  { now, systemNow }: Clocks,
 ): boolean => {
   if (!failsHealthCheck || !status.health) return false
-  if (now - Date.parse(container?.Created ?? '') > MAX_AGE_MS) return false
+  if (systemNow - Date.parse(container?.Created ?? '') > MAX_AGE_MS) return false
   const { since, output = '' } = status.health
   const unhealthyAt = Date.parse(since)
   const minMs = CHECK_TIMED_OUT.test(output) ? MIN_GRACE_AFTER_TIMEOUT_MS : MIN_GRACE_MS

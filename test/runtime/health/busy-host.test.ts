@@ -69,6 +69,7 @@ describe('an unhealthy replica fails its update', () => {
       isStrained = true,
       failsHealthCheck = true,
       createdAt = unhealthyAt,
+      clockStep = 0,
     } = {},
   ): number | undefined => {
     const id = 'shop/web/1'
@@ -80,7 +81,11 @@ describe('an unhealthy replica fails its update', () => {
       hasRun: true,
       failure: 'no',
       failsHealthCheck,
-      container: { Created: iso(createdAt), Config: { Labels: {} }, State: {} } as ContainerInspect,
+      container: {
+        Created: iso(createdAt + clockStep),
+        Config: { Labels: {} },
+        State: {},
+      } as ContainerInspect,
     }
     const planned = { ...parseReplicaId(id), id, spec: spec(), intent: 'run' as const }
     const observed = {
@@ -89,7 +94,8 @@ describe('an unhealthy replica fails its update', () => {
       replicas: new Map([[id, replica]]),
     }
     return [...Array(1_000).keys()].find((seconds) => {
-      const load = { isStrained, overload: undefined, now: (unhealthyAt + seconds) * 1000 }
+      const now = (unhealthyAt + seconds) * 1000
+      const load = { isStrained, overload: undefined, now, systemNow: now + clockStep * 1000 }
       return assessHealth(observed, undefined, [], load).reports?.get(id)?.trouble
     })
   }
@@ -109,5 +115,9 @@ describe('an unhealthy replica fails its update', () => {
 
   test('when its container is ten minutes old, however often it was restarted', () => {
     assert.equal(failsAfter(90, { createdAt: -450 }), 61)
+  })
+
+  test('no sooner after the system time was set back', () => {
+    assert.equal(failsAfter(30, { clockStep: -3_600 }), 120)
   })
 })
