@@ -37,12 +37,15 @@ const findNat = async (): Promise<boolean | undefined> => {
     readRules('nft', '--terse', 'list', 'ruleset'),
     /^nat$/m.test(legacyTables) ? readRules('iptables-legacy-save', '-t', 'nat') : '',
   ])
-  if (rulesets.some((rules) => rules !== undefined && hasSourceNat(rules))) return true
+  if (rulesets.some((rules) => rules !== undefined && hasEngineNat(rules))) return true
   return rulesets.includes(undefined) ? undefined : false
 }
 
-/** Serfnode's own tables do not count: they come back by themselves after a flush. */
-export const hasSourceNat = (ruleset: string): boolean =>
+/** The names of the engines' tables and chains. */
+const ENGINE_NAMES = /\b(docker-bridges|netavark)\b|\b(DOCKER\b|CNI-|NETAVARK)/
+
+/** A flush may be followed by the NAT of a VPN gateway, and Serfnode's own tables come back by themselves. */
+export const hasEngineNat = (ruleset: string): boolean =>
   ruleset
     .split(/^table /m)
-    .some((table) => !table.startsWith('inet serfnode') && /\b(masquerade|snat)\b/i.test(table))
+    .some((table) => ENGINE_NAMES.test(table) && /\b(masquerade|snat)\b/i.test(table))

@@ -25,7 +25,7 @@ export const judgeEngine = ({ host, engine, node }: Observation): Verdict => {
 export const judgeNat = ({ host, hostNetwork, node }: Observation): Verdict => {
   if (!hostNetwork.value) return unchecked(hostNetwork.problem)
   const { hasNat } = hostNetwork.value
-  if (hasNat) return ok('the firewall has NAT rules')
+  if (hasNat) return ok("the firewall has Docker's NAT rules")
   const ports = node.value?.paths.flatMap((path) => path.ports) ?? []
   if (ports.some(({ result }) => result === 'open')) return ok('containers reach other hosts')
   if (hasNat === undefined) return unchecked("the rules of the host's firewall cannot be read")

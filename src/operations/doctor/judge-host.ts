@@ -1,12 +1,15 @@
 import { isHostReporting } from '../../views/diagnosis/replica-diagnosis.ts'
 import { isNewerVersion } from '../base-image/build-identity.ts'
 import { failed, ok, unchecked, type Verdict, warning } from './finding.ts'
-import { type Observation, predatesTunnels } from './observation.ts'
+import { findOverload, type Observation, predatesTunnels } from './observation.ts'
 
 const MAX_SKEW_MS = 5_000
 
 export const adviseStatus = ({ host }: Observation): string =>
   `see what its node reports, on ${host.name}: serfnode status`
+
+const adviseOnLoad = ({ host }: Observation): string =>
+  `see what is busy on ${host.name} with top and docker stats; limit those services, or add a host`
 
 /** A host is drained so that it can be switched off. */
 export const isAwayByPlan = ({ host }: Observation): boolean =>
@@ -14,7 +17,7 @@ export const isAwayByPlan = ({ host }: Observation): boolean =>
 
 /** `portsFix` is that of the ports to this host, which tells more than the diagnosis can. */
 export const judgeNode = (observation: Observation, portsFix: string | undefined): Verdict => {
-  const { host, diagnosis, excluded, engine } = observation
+  const { host, diagnosis, excluded, engine, node } = observation
   const status = adviseStatus(observation)
   if (excluded !== undefined) return failed('it is shut out of the cluster', excluded)
   if (isAwayByPlan(observation))
@@ -22,18 +25,22 @@ export const judgeNode = (observation: Observation, portsFix: string | undefined
       'it is drained and unreachable',
       `switch it on, or: serfnode host rm ${host.name}`,
     )
-  if (host.state === 'degraded')
-    return failed(diagnosis?.detail ?? 'it is degraded', `on ${host.name}, see: docker info`)
+  const loadFix = findOverload(observation) && adviseOnLoad(observation)
+  if (host.state === 'degraded') {
+    const detail = diagnosis?.detail ?? 'it is degraded'
+    return failed(detail, loadFix ?? `on ${host.name}, see: docker info`)
+  }
   if (!isHostReporting(host)) {
     const summary = diagnosis?.summary ?? `${host.name} is unreachable`
     return failed(summary, portsFix ?? diagnosis?.advice ?? status)
   }
   if (!engine.value)
     return failed(engine.problem, portsFix ?? `on ${host.name}, run: serfnode doctor`)
-  if (predatesTunnels(observation)) return ok('its node runs')
-  return engine.value.isRouterRunning
-    ? ok('its node and its router run')
-    : failed('its router does not run', status)
+  const needsRouter = !predatesTunnels(observation)
+  if (needsRouter && !engine.value.isRouterRunning) return failed('its router does not run', status)
+  if (!node.value)
+    return failed(`its node could not run the checks: ${node.problem}`, loadFix ?? status)
+  return ok(needsRouter ? 'its node and its router run' : 'its node runs')
 }
 
 export const judgeVersion = (
@@ -54,25 +61,23 @@ export const judgeVersion = (
 }
 
 export const judgeDisk = ({ host, node }: Observation): Verdict => {
-  if (!node.value) return unchecked(node.problem)
-  const { freeBytes, isFull, warnings } = node.value.disk
-  const free = `${(freeBytes / 1e9).toFixed(1)} GB are free`
-  if (!isFull && warnings.length === 0) return ok(free)
+  const fix = `make room on ${host.name}; see what uses it with: docker system df`
+  // A full disk can keep the probe from starting.
+  const warnings = node.value?.disk.warnings ?? host.disk_warnings ?? []
   const problems = warnings.map((text) => text.replace(/;.*/, ''))
-  return (isFull ? failed : warning)(
-    [...problems, free].join('; '),
-    `make room on ${host.name}; see what uses it with: docker system df`,
-  )
+  if (!node.value)
+    return problems.length > 0 ? warning(problems.join('; '), fix) : unchecked(node.problem)
+  const { freeBytes, isFull } = node.value.disk
+  const free = `${(freeBytes / 1e9).toFixed(1)} GB are free`
+  if (!isFull && problems.length === 0) return ok(free)
+  return (isFull ? failed : warning)([...problems, free].join('; '), fix)
 }
 
-export const judgeLoad = ({ host, node }: Observation): Verdict => {
-  if (!node.value) return unchecked(node.problem)
-  const { overload } = node.value
-  if (overload === undefined) return ok('it is not overloaded')
-  return warning(
-    `it is overloaded: ${overload}`,
-    `see what is busy on ${host.name} with top and docker stats; limit those services, or add a host`,
-  )
+export const judgeLoad = (observation: Observation): Verdict => {
+  const { problem } = observation.node
+  const overload = findOverload(observation)
+  if (overload) return warning(`it is overloaded: ${overload}`, adviseOnLoad(observation))
+  return problem === undefined ? ok('it is not overloaded') : unchecked(problem)
 }
 
 /**

@@ -2,7 +2,7 @@ import { isLoopback } from '../../lib/net.ts'
 import { failed, ok, unchecked, type Verdict, warning } from './finding.ts'
 import { judgeNat } from './judge-engine.ts'
 import { adviseStatus } from './judge-host.ts'
-import type { Observation } from './observation.ts'
+import { findOverload, type Observation } from './observation.ts'
 
 export const judgeServiceNames = (observation: Observation): Verdict => {
   const { host, serviceLookup } = observation
@@ -13,7 +13,9 @@ export const judgeServiceNames = (observation: Observation): Verdict => {
     return failed(`the router gives a replica no address for ${service}`, adviseStatus(observation))
   return failed(
     `the router does not answer a replica that asks for ${service}`,
-    `on ${host.name}, run: docker restart serfnode-router; that ends the connections through it`,
+    findOverload(observation)
+      ? `${host.name} is overloaded, which can cause this: reduce its load`
+      : `on ${host.name}, run: docker restart serfnode-router; that ends the connections through it`,
   )
 }
 

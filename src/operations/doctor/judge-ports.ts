@@ -2,7 +2,7 @@ import { joinWords } from '../../views/diagnosis/problem.ts'
 import type { PathReport, PortResult } from '../../views/schema/host-probe.ts'
 import { failed, isFailed, ok, unchecked, type Verdict, warning } from './finding.ts'
 import { judgeEngine, judgeNat } from './judge-engine.ts'
-import { findPath, type Observation } from './observation.ts'
+import { findOverload, findPath, type Observation } from './observation.ts'
 
 /** The cluster works without the others, if worse. */
 const VITAL: readonly PortResult['use'][] = ['gossip', 'peer-channel']
@@ -47,7 +47,7 @@ const advise = (from: Observation, to: Observation, path: PathReport): string =>
     return `${source} itself gets through, but not its containers: on ${source}, allow ${numbers} to ${path.address} in the chain DOCKER-USER`
   const firewall = `allow ${numbers} from ${source} to ${target} in the provider's firewall, and in the chain DOCKER-USER of both hosts (ufw's input rules do not apply)`
   // A kernel accepts TCP connections under any load, but a UDP probe needs the node to answer.
-  const busy = [to, from].find(({ host, node }) => host.overload ?? node.value?.overload)
+  const busy = [to, from].find(findOverload)
   if (busy && closed.every(({ port }) => port.endsWith('/udp')))
     return `${busy.host.name} is overloaded, which can cause this: reduce its load; if it stays, ${firewall}`
   const isRunning = to.engine.value !== undefined

@@ -41,6 +41,10 @@ export type Observation = {
 export const findPath = (from: Observation, to: Observation): PathReport | undefined =>
   from.node.value?.paths.find(({ id }) => id === to.host.id)
 
+/** The probe may be too slow on just such a host, so its record counts too. */
+export const findOverload = ({ host, node }: Observation): string | undefined =>
+  node.value?.overload ?? host.overload
+
 /** Routers and tunnels came with 1.1.0. */
 export const predatesTunnels = ({ engine }: Pick<Observation, 'engine'>): boolean =>
   /^\d/.test(engine.value?.version ?? '') && isNewerVersion('1.1.0', engine.value?.version ?? '')

@@ -51,6 +51,28 @@ describe('the judgement of hosts', () => {
     })
   })
 
+  test('fails a node that cannot run the checks, with the load and disk of its record', () => {
+    const { host, judge } = healthyCluster(1)
+    host('h1').node = { problem: 'no answer within 30 s' }
+    assert.match(judge()['h1 node'] ?? '', /^failed: .*within 30 s; .*serfnode status$/)
+    const record = { overload: 'CPU pressure 93 %', disk_warnings: ['the disk is nearly full'] }
+    Object.assign(host('h1').host, record)
+    assertFindings(judge(), {
+      'h1 node': /^failed: .*; see what is busy on h1/,
+      'h1 load': /^warning: it is overloaded/,
+      'h1 disk': /^warning: the disk is nearly full/,
+      'h1 clock': /^unchecked/,
+    })
+  })
+
+  test('advises a restart of a silent router only if its host is not overloaded', () => {
+    const { host, judge } = healthyCluster(2)
+    host('h1').serviceLookup = { value: { service: 'web', reply: 'silent' } }
+    assert.match(judge()['h1 service-names'] ?? '', /docker restart serfnode-router/)
+    host('h1').node.value!.overload = 'CPU pressure 93 %'
+    assert.match(judge()['h1 service-names'] ?? '', /; h1 is overloaded[^;]*$/)
+  })
+
   test('blames the clock that differs from most, or of two from that of the command', () => {
     const three = healthyCluster(3)
     for (const id of ['h1', 'h2'])
