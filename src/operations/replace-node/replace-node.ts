@@ -1,12 +1,13 @@
 // The one way to replace a node: set the old one aside as a backup, start the new one under its
 // name, and remove the backup once that works. The engine shows each step, so the undo needs no
 // memory, and `recover-node.ts` continues after a command that was killed.
+import { CommandError } from '../../lib/command-error.ts'
 import { describeError } from '../../lib/errors.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { ignoreNotFound } from '../../runtime/remove-container.ts'
 import { backUpNode, discardNode, restoreNode, stopNode } from './backup-node.ts'
 import type { NodeSession } from './session.ts'
-import { removeBackups, type Successor, takeOver } from './take-over.ts'
+import { REMOVED_HINT, removeBackups, type Successor, takeOver } from './take-over.ts'
 
 type NodeReplacement = Omit<Successor, 'id'> & {
   /** Undefined for the first node of this name. */
@@ -35,17 +36,21 @@ export const replaceNode = async (
     await removeBackups(backupIds, session)
     return { id, address }
   } catch (error) {
-    await undo(successor.name, { oldId, id }, session)
-    throw error
+    throw (await undo(successor.name, { oldId, id }, session)) ? error : withoutRemovedHint(error)
   }
 }
 
-/** Never rejects, so that the command fails with the cause. */
+const withoutRemovedHint = (error: unknown): unknown =>
+  error instanceof CommandError && `${error.facts['hint']}`.startsWith(REMOVED_HINT)
+    ? new CommandError(error.code, error.message, { cause: error.cause })
+    : error
+
+/** Resolves to whether it has worked. Never rejects, so that the command fails with the cause. */
 const undo = async (
   name: string,
   { oldId, id }: Record<'oldId' | 'id', string | undefined>,
   { docker, err, progress }: NodeSession,
-): Promise<void> => {
+): Promise<boolean> => {
   progress.done()
   try {
     if (oldId !== undefined) {
@@ -55,8 +60,10 @@ const undo = async (
     } else if (id !== undefined) {
       await ignoreNotFound(discardNode(docker, id))
     }
+    return true
   } catch (error) {
     const cause = printable(describeError(error))
     err.line(`could not undo the changes to node ${name}: ${cause}; run this command again`)
+    return false
   }
 }

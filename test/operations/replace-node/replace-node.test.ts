@@ -4,6 +4,7 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { newSecret } from '../../../src/cluster/secret/secret.ts'
 import { encodeToken } from '../../../src/cluster/secret/token.ts'
+import type { CommandError } from '../../../src/lib/command-error.ts'
 import { createProgress } from '../../../src/lib/terminal/progress.ts'
 import { deployHost } from '../../../src/operations/deploy/deploy-host.ts'
 import { ensureHostNode, HOST_ENV, HOST_NODE } from '../../../src/operations/hosts/host-node.ts'
@@ -197,6 +198,19 @@ describe('up', () => {
     t.mock.method(performance, 'now', () => (now += 20_000))
     assert.match(String((await engine.execute(up)).error), /does not take over the services/)
     await engine.assertRuns('old')
+  })
+
+  test('says that it has removed the new node only if it has', async (t) => {
+    let now = 0
+    t.mock.method(performance, 'now', () => (now += 20_000))
+    const removed = await (await outdated(UP, 'mute')).execute(up)
+    const refuse = () => Promise.reject(new Error('no answer'))
+    const kept = await (await outdated(UP, 'mute')).execute((docker, context) =>
+      up({ ...docker, removeContainer: refuse }, context),
+    )
+    assert.match(kept.stderr, /could not undo the changes/)
+    const hints = [removed, kept].map(({ error }) => (error as CommandError).facts['hint'])
+    assert.deepEqual(hints, ['the new node was removed', undefined])
   })
 
   test("does not remove a user's container that has the name of the lock", async () => {
