@@ -6,8 +6,8 @@ import { RELAY_OF } from './relay/relay-container.ts'
 export type ClusterListeners = {
   /** `all`, or addresses of the host. Empty while gossip is not published. */
   addresses: string[]
-  /** The node's own container publishes gossip, so only a new container can change that. */
-  isFixed: boolean
+  /** Those at which the node's own container publishes gossip. Only a new container can change them. */
+  fixed: string[]
 }
 
 type Container = Pick<ContainerSummary, 'Id' | 'Labels' | 'Ports'>
@@ -26,8 +26,9 @@ export const findClusterListeners = (
     ...published(({ Labels }) => Labels[RELAY_OF] === nodeId).filter(isGossip),
   ]
   const tunnel = gossip.length > 0 ? published(({ Labels }) => isPortForwarder(Labels)) : []
-  const addresses = [...gossip, ...tunnel].map(({ IP }) =>
-    !IP || IP === '0.0.0.0' || IP === '::' ? 'all' : IP,
-  )
-  return { addresses: [...new Set(addresses)], isFixed: own.length > 0 }
+  return { addresses: listAddresses([...gossip, ...tunnel]), fixed: listAddresses(own) }
 }
+
+const listAddresses = (ports: Container['Ports']): string[] => [
+  ...new Set(ports.map(({ IP }) => (!IP || IP === '0.0.0.0' || IP === '::' ? 'all' : IP))),
+]

@@ -2,12 +2,14 @@ import { isHostMember } from '../../cluster/catalog/display-state.ts'
 import { decodeToken } from '../../cluster/secret/token.ts'
 import type { HostClient } from '../../connect/api/host-client.ts'
 import { isHostReachable } from '../../connect/engine/host-engines.ts'
+import { joinHostPort } from '../../lib/net.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { createProgress, type Progress } from '../../lib/terminal/progress.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import { pollUntil } from '../../lib/time.ts'
 import type { OperationContext } from '../context.ts'
 import { checkNewHost, explainAbsence } from '../doctor/check-new-host.ts'
+import { listAddressedHosts } from '../hosts/address/host-addresses.ts'
 import type { ClusterToJoin } from './cluster-token.ts'
 
 type NewHost = {
@@ -32,6 +34,7 @@ export const awaitJoined = async (
   const progress = createProgress(err)
   const { self: id } = await added.hosts()
   const nodes = localHost ? ([localHost, added] as const) : ([added] as const)
+  if (localHost) await joinIfApart(added, id, localHost)
   const state = await (localHost
     ? awaitListed(localHost, id, progress)
     : awaitOthers(added, joins, progress, context)
@@ -41,6 +44,16 @@ export const awaitJoined = async (
     return warn(err, 'no other host is up in that cluster, so the tunnel is not checked')
   const name = await checkNewHost({ nodes, added, id }, context)
   err.line(printable(`${name} has joined the cluster; to move replicas to it: serfnode rebalance`))
+}
+
+/** A node that was kept has no new token, and so knows only the addresses that the hosts once had. */
+const joinIfApart = async (added: HostClient, id: string, localHost: HostClient): Promise<void> => {
+  const hosts = await listAddressedHosts(localHost)
+  const own = hosts.find(({ isSelf }) => isSelf)?.gossip
+  if (!own || !hosts.some((host) => host.id === id && !isHostReachable(host))) return
+  // If it fails, the checks that follow say why.
+  const cmd = ['/usr/local/bin/serf', 'join', joinHostPort(own.addr, own.port)]
+  await added.docker.exec(added.id, { cmd, timeoutMs: JOIN_TIMEOUT_MS })
 }
 
 const awaitListed = async (localHost: HostClient, id: string, progress: Progress) => {

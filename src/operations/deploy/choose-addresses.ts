@@ -8,6 +8,7 @@ import { CommandError } from '../../lib/command-error.ts'
 import { joinHostPort } from '../../lib/net.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import type { Progress } from '../../lib/terminal/progress.ts'
+import { warn } from '../../lib/terminal/screen.ts'
 import {
   ADDRESS_CHOICE_FILE,
   type AddressChoice,
@@ -17,6 +18,7 @@ import { describeHostNetwork, dialFromHost } from '../../network/advertise/host-
 import type { HostNetwork } from '../../network/advertise/host-address/host-network.ts'
 import { ADDRESS_CAPABILITY } from '../../spec/service/capabilities.ts'
 import { SERFNODE_IMAGE } from '../base-image/base-image.ts'
+import type { OperationContext } from '../context.ts'
 import { awaitAddress, findSerfIp, saveAddressChoice } from '../hosts/address/apply-address.ts'
 import {
   type AddressCandidate,
@@ -37,6 +39,7 @@ import {
 } from '../hosts/address/refusals.ts'
 import {
   openHostMachine,
+  THIS_HOST,
   type TrialMachine,
   toTrialMachine,
   tryCandidate,
@@ -52,9 +55,8 @@ type Trial = {
   target: { docker: Docker; host: SshHost }
   login: LoginFacts
   progress: Progress
+  err: OperationContext['err']
 }
-
-const THIS_HOST = 'this host'
 
 /**
  * Resolves to the choice for the new host's node, if it needs one. The only host of a cluster gets
@@ -62,8 +64,9 @@ const THIS_HOST = 'this host'
  */
 export const chooseAddresses = async (trial: Trial): Promise<AddressChoice | undefined> => {
   const { client, target, login, progress } = trial
-  const local = toTrialMachine(THIS_HOST, client.docker, SERFNODE_IMAGE, client.signal)
-  const added = toTrialMachine(target.host.at, target.docker, SERFNODE_IMAGE, client.signal)
+  const scope = { subject: target.host.at, signal: client.signal }
+  const local = toTrialMachine(THIS_HOST, client.docker, SERFNODE_IMAGE, scope)
+  const added = toTrialMachine(target.host.at, target.docker, SERFNODE_IMAGE, scope)
   progress.update('trying at which addresses the hosts reach each other')
   const first = await findMovableHost(client)
   const hosts = first ? [] : await listLiveHosts(client)
@@ -75,13 +78,20 @@ export const chooseAddresses = async (trial: Trial): Promise<AddressChoice | und
     resolveGivenAddress(target.host),
     findUsedHostPorts(target.docker),
     // A host whose engine does not answer must not prevent adding its replacement.
-    Promise.all(others.map((other) => openHostMachine(client, other).catch(() => []))),
+    Promise.all(others.map((other) => openHostMachine(client, other, scope).catch(() => []))),
   ])
   const candidates = listNewHostCandidates({ host, given, ...login, members: towards })
   const port = firstFreePort(used)
   const chosen = await findReachable(added, [local, ...dialers.flat()], candidates, port)
   if (first) await moveFirstHost(trial, first, { local, added }, { ...chosen, host })
   else await assertReachesMembers(added, members)
+  const [preferred = chosen.candidate] = candidates
+  if (preferred !== chosen.candidate) {
+    progress.done()
+    const [skipped, taken] = [preferred.address, chosen.candidate.address]
+    const problem = `not every host can connect to ${skipped}, TCP port ${port}, so the new host uses ${taken}`
+    warn(trial.err, `${problem}; once they can, change that with: serfnode host address`)
+  }
   return toTrialChoice(host, chosen.candidate)
 }
 
@@ -95,11 +105,11 @@ const findMovableHost = async (client: HostClient): Promise<AddressedHost | unde
     client.docker.readText(client.id, ADDRESS_CHOICE_FILE),
   ])
   if (!self || others.length > 0 || !hasCapability(self, ADDRESS_CAPABILITY)) return undefined
-  const { addresses, isFixed } = await readListeners(client.docker, node.Id, self)
+  const { addresses, fixed } = await readListeners(client.docker, node.Id, self)
   const hasRemoteMember = members.some(
     ({ addr, status }) => status === 'alive' && addr !== self.gossip?.addr,
   )
-  const isSet = isFixed || findSerfIp(node) !== undefined || isUserChoice(choice)
+  const isSet = fixed.length > 0 || findSerfIp(node) !== undefined || isUserChoice(choice)
   if (isSet || (addresses.length > 0 && hasRemoteMember)) return undefined
   const { gossip: _, ...closed } = self
   return addresses.length > 0 ? self : closed

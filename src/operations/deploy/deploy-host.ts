@@ -21,6 +21,7 @@ import { listLeftovers } from '../replace-node/leftovers.ts'
 import { GOSSIP_PORT } from '../run-node/gossip-port.ts'
 import { assertRunsRemoteNodes } from '../run-node/security-modes.ts'
 import { awaitJoined } from './await-joined.ts'
+import { checkInbound } from './check-inbound.ts'
 import { chooseAddresses } from './choose-addresses.ts'
 import { findClusterToJoin, requestToken } from './cluster-token.ts'
 import { type DeployNodeOptions, deploy } from './deploy.ts'
@@ -50,18 +51,25 @@ export const deployHost = async (
   const provideImage = await planHostImage(target, context)
   await clearExcludedHost(target.docker, context)
   await assertNoOtherHostNode(target.docker, target.host.at)
+  const old = await findHostNode(target.docker)
+  // A killed command may have left a node that has never run.
+  const isNew = old === undefined || old.State.Status === 'created'
+  const isAddressOpen = localHost && isNew && triesAddresses(options)
+  if (isAddressOpen) await checkInbound(target.host, login, context)
   const imageEngine = await provideImage()
   const progress = createProgress(context.err)
   const address = await withUndoLog(target.host.at, { ...context, progress }, async (undo) => {
-    const old = await findHostNode(target.docker)
-    // A killed command may have left a node that has never run.
-    const isNew = old === undefined || old.State.Status === 'created'
-    const isAddressOpen = localHost && isNew && !options.env?.some(isAddressVariable)
     const files: FileToWrite[] = [{ name: OPEN_TO_HOSTS_FILE.slice(1), content: '', mode: 0o600 }]
     if (isAddressOpen) {
       // The trial runs in containers of this image.
       await sendImage({ local: imageEngine, name: SERFNODE_IMAGE, progress, undo }, target, context)
-      const choice = await chooseAddresses({ client: localHost, target, login, progress })
+      const choice = await chooseAddresses({
+        client: localHost,
+        target,
+        login,
+        progress,
+        err: context.err,
+      })
       const content = formatAddressChoice(choice)
       files.push({ name: ADDRESS_CHOICE_FILE.slice(1), content, mode: 0o600 })
     }
@@ -87,9 +95,14 @@ export const deployHost = async (
   return address
 }
 
-/** With one of these the user has said how the node is reached. */
-const isAddressVariable = (entry: string): boolean =>
-  /^(SERF_IP|IP|SERF_PORT|SERFNODE_REACH)(=|$)/.test(entry)
+/** The trial needs a host here. With one of these variables the user has said how the node is reached. */
+export const triesAddresses = ({
+  peer,
+  tokenFile,
+  env = [],
+}: Pick<DeployNodeOptions, 'peer' | 'tokenFile' | 'env'>): boolean =>
+  (peer ?? tokenFile) === undefined &&
+  !env.some((entry) => /^(SERF_IP|IP|SERF_PORT|SERFNODE_REACH)(=|$)/.test(entry))
 
 const readCluster = async (
   { docker, id }: HostClient,

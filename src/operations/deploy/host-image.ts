@@ -11,6 +11,7 @@ import {
 import { buildIdentityOf } from '../base-image/build-identity.ts'
 import type { OperationContext } from '../context.ts'
 import { assertNoDowngrade } from '../replace-node/assert-no-downgrade.ts'
+import { checkInbound } from './check-inbound.ts'
 import {
   chooseHostImage,
   type HostImageFacts,
@@ -56,13 +57,22 @@ export const planHostImage = async (
 const ARCH_WITHOUT_DOCKER =
   'command -v docker >/dev/null || echo "arch=$(dpkg --print-architecture)"'
 
-/** Throws CommandError if a machine without Docker would be refused after Docker is installed. */
-export const checkBareMachine = async (host: SshHost, context: OperationContext): Promise<void> => {
-  await checkLogin(host, context.signal)
+/**
+ * Throws CommandError if a machine without Docker would be refused after Docker is installed.
+ * `triesAddresses`: whether `host add` is to find the machine's address.
+ */
+export const checkBareMachine = async (
+  host: SshHost,
+  { triesAddresses }: { triesAddresses: boolean },
+  context: OperationContext,
+): Promise<void> => {
+  const login = await checkLogin(host, context.signal)
   const lines: string[] = []
   await host.run(`${ARCH_WITHOUT_DOCKER}\n`, (line) => lines.push(line), context.signal)
   const arch = /^arch=(\w+)$/m.exec(lines.join('\n'))?.[1]
-  if (arch !== undefined) await findSource({ host: { name: host.at, arch } }, context)
+  if (arch === undefined) return
+  await findSource({ host: { name: host.at, arch } }, context)
+  if (triesAddresses) await checkInbound(host, login, context)
 }
 
 const findSource = async (

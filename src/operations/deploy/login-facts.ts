@@ -9,8 +9,8 @@ import { noIpv4Error } from '../hosts/address/refusals.ts'
 export type LoginFacts = {
   /** The machine's own address at which the login arrived. */
   loggedInAt: string | undefined
-  /** False only if that is certain. */
-  mayHaveIpv4: boolean
+  /** The IPv4 addresses at which others might reach it. Undefined if it cannot list them. */
+  addresses: string[] | undefined
 }
 
 const SCRIPT = `echo "login $SSH_CONNECTION"; PATH=$PATH:/sbin:/usr/sbin; ip -o -4 address && echo listed\n`
@@ -19,12 +19,14 @@ const LOOKUP_TIMEOUT_MS = 5_000
 
 export const parseLoginFacts = (lines: readonly string[]): LoginFacts => {
   const text = lines.join('\n')
-  const addresses = [...text.matchAll(/^\d+: (\S+)\s+inet ([\d.]+)/gm)].filter(
+  const matches = [...text.matchAll(/^\d+: (\S+)\s+inet ([\d.]+)/gm)].filter(
     ([, name = '', address = '']) => !isDockerBridge(name) && !/^(127|169\.254)\./.test(address),
   )
   return {
     loggedInAt: /^login \S+ \d+ (\S+) /m.exec(text)?.[1],
-    mayHaveIpv4: addresses.length > 0 || !lines.includes('listed'),
+    addresses: lines.includes('listed')
+      ? matches.flatMap(([, , address]) => address ?? [])
+      : undefined,
   }
 }
 
@@ -33,7 +35,7 @@ export const checkLogin = async (host: SshHost, signal: AbortSignal): Promise<Lo
   const lines: string[] = []
   await host.run(SCRIPT, (line) => lines.push(line), deadlineSignal(TIMEOUT_MS, signal))
   const facts = parseLoginFacts(lines)
-  if (!facts.mayHaveIpv4) throw noIpv4Error(host.at)
+  if (facts.addresses?.length === 0) throw noIpv4Error(host.at)
   return facts
 }
 

@@ -1,6 +1,7 @@
 // What `host add` and `deploy` do on a machine, from the login on.
 import { type SshLoginOptions, withSshEngine } from '../../connect/engine/ssh-engine.ts'
 import { findHostNode, requireHost } from '../../connect/nodes/find-host.ts'
+import type { SshHost } from '../../drivers/docker/endpoint/ssh.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
 import { isSerfnodeImage } from '../base-image/base-image.ts'
 import { projectName } from '../build/project-name.ts'
@@ -8,7 +9,7 @@ import type { OperationContext, StreamingContext } from '../context.ts'
 import { discardNode } from '../replace-node/backup-node.ts'
 import { assertRunsRemoteNodes } from '../run-node/security-modes.ts'
 import { type DeployNodeOptions, deploy } from './deploy.ts'
-import { deployHost, removeDeployedHost } from './deploy-host.ts'
+import { deployHost, removeDeployedHost, triesAddresses } from './deploy-host.ts'
 import { listDeployedVersions } from './ensure-node.ts'
 import { checkBareMachine } from './host-image.ts'
 import { installDocker } from './install-docker.ts'
@@ -32,7 +33,9 @@ export const addHost = async (
     const { docker } = await requireHost(context)
     assertRunsRemoteNodes(await docker.info())
   }
-  if (installsDocker) await provideDocker(login, context, checkBareMachine)
+  const check = (host: SshHost) =>
+    checkBareMachine(host, { triesAddresses: triesAddresses(options) }, context)
+  if (installsDocker) await provideDocker(login, context, check)
   const node = { ...options, restart: 'unless-stopped' }
   return withSshEngine(login, context, (target) => deployHost(target, node, context))
 }
@@ -41,10 +44,10 @@ export const addHost = async (
 export const provideDocker = (
   login: SshLoginOptions,
   context: OperationContext,
-  check?: typeof checkBareMachine,
+  check?: (host: SshHost) => Promise<void>,
 ): Promise<void> =>
   withSshEngine(login, context, async ({ host }) => {
-    await check?.(host, context)
+    await check?.(host)
     await installDocker(host, createProgress(context.err), context)
   })
 

@@ -7,12 +7,12 @@ import { BASE, IMAGE } from '../../support/images.ts'
 import type { LabHost } from '../../support/lab/host.ts'
 import { type Lab, openLab } from '../../support/lab/lab.ts'
 import { noLab } from '../../support/lab/requirements.ts'
-import { natAddress, putBehindNat } from '../../support/lab/server-networks.ts'
+import { denyIncoming, natAddress, putBehindNat } from '../../support/lab/server-networks.ts'
 import { run, untilSettled, up } from '../../support/lab/shop.ts'
 import { installSshKey, openSsh } from '../../support/lab/ssh.ts'
 import { listAddresses, refusal, untilServed, WEB_ON_H1 } from './address-steps.ts'
 
-describe('servers behind 1:1 NAT', { skip: noLab() }, () => {
+describe('servers behind 1:1 NAT, with a firewall', { skip: noLab() }, () => {
   let lab: Lab
   let h1: LabHost
   let h2: LabHost
@@ -23,7 +23,10 @@ describe('servers behind 1:1 NAT', { skip: noLab() }, () => {
     lab = await openLab({ hosts: 2, images: [IMAGE, BASE] })
     ;[h1, h2] = [lab.host('h1'), lab.host('h2')]
     await installSshKey(h1, await openSsh(lab))
-    for (const host of lab.hosts) await putBehindNat(lab, host, '1:1')
+    for (const host of lab.hosts) {
+      await putBehindNat(lab, host, '1:1')
+      await denyIncoming(host)
+    }
     await up(h1, WEB_ON_H1)
   })
   after(() => lab?.close())

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
-import { untilEqual } from '../../support/eventually.ts'
+import { untilEqual, untilMatch } from '../../support/eventually.ts'
 import { BASE, IMAGE } from '../../support/images.ts'
 import { commandOn } from '../../support/lab/command.ts'
 import type { LabHost } from '../../support/lab/host.ts'
@@ -122,5 +122,23 @@ describe('servers with a public and a private interface, and a firewall', { skip
     await run(h1, 'host', 'address', 'h2', 'auto')
     assert.match((await listAddresses(h1))[1] ?? '', new RegExp(`^h2 ${publicAddress(h2)} `))
     await untilServed(h2)
+  })
+
+  test('hosts that have lost the private network for good meet again by the advice', async () => {
+    for (const host of lab.hosts) await run(h1, 'host', 'address', host.name, host.address)
+    for (const host of lab.hosts) await host.exec(['ip', 'address', 'flush', 'dev', 'eth0'])
+    for (const host of lab.hosts) {
+      const status = () => host.tryExec(['docker', 'exec', 'serfnode-host', 'serfnode', 'status'])
+      const advice = new RegExp(`serfnode\\s+host\\s+address\\s+${host.name}\\s+ADDRESS`)
+      await untilMatch(async () => (await status()).stdout, advice)
+      await untilMatch(() => run(host, 'host', 'ls'), /unreachable/)
+      const argv = ['host', 'address', host.name, publicAddress(host)]
+      const { code, stderr } = await commandOn(host, argv, ENV)
+      assert.equal(code, 0, stderr)
+      assert.match(stderr, /connect it again with: serfnode host add/)
+    }
+    await run(h1, 'host', 'add', publicAddress(h2), '--accept-new')
+    await untilServed(h2)
+    await untilSettled(h1, 2)
   })
 })

@@ -22,6 +22,7 @@ import { describeVpn, makeVpnKey, startVpn, stopVpn } from '../../support/lab/vp
 import { listAddresses, memberName, refusal, untilServed, WEB_ON_H1 } from './address-steps.ts'
 
 const ON_VPN = ['h1 10.8.0.1 10.8.0.1', 'h2 10.8.0.2 10.8.0.2']
+const BEHIND_NAT = /is behind NAT.*masquerading NAT.*not supported.*docs\/guides\/vpn\.md/s
 const WAITING = /no interface of this host has 10\.8\.0\.2, so the node waits/
 
 describe('a machine that needs a VPN', { skip: noLab() }, () => {
@@ -57,11 +58,20 @@ describe('a machine that needs a VPN', { skip: noLab() }, () => {
     assert.doesNotMatch(messages, /undoing/)
   })
 
-  test('is refused behind masquerading NAT, and both machines are as before', async () => {
+  test('is refused behind masquerading NAT, before anything is sent to it', async () => {
     await putBehindNat(lab, h2, 'masquerade')
-    const before = await inventory()
     const messages = await refusal(h1, 'host', 'add', natAddress(h2))
-    assert.match(messages, /is behind NAT.*masquerading NAT.*not supported.*docs\/guides\/vpn\.md/s)
+    assert.match(messages, BEHIND_NAT)
+    assert.doesNotMatch(messages, /sent serfnode|undoing/)
+  })
+
+  test('is refused after the trial if it cannot watch its packets, and both machines are as before', async () => {
+    const before = await inventory()
+    await h2.exec(['mount', '--bind', '/bin/false', '/usr/bin/perl'])
+    const messages = await refusal(h1, 'host', 'add', natAddress(h2))
+    await h2.exec(['umount', '/usr/bin/perl'])
+    assert.match(messages, /sent serfnode/)
+    assert.match(messages, BEHIND_NAT)
     assert.equal(await inventory(), before)
     assert.deepEqual(await listAddresses(h1), ['h1 - -'])
   })

@@ -48,6 +48,14 @@ describe('the address of a host', () => {
     assert.equal(on('172.31.0.5/20')?.isAway, true)
   })
 
+  test('that was chosen while its VPN was down moves to the VPN when that is up', () => {
+    const preferred = { address: '10.8.0.2', local: '203.0.113.2', network: '203.0.113.0/24' }
+    const on = (...cidrs: string[]) =>
+      chooseAddress(hostWith(cidrs), { preferred, isAwaited: true })!
+    assert.equal(chooseBindAddress(on(PUBLIC), undefined, true), undefined)
+    assert.deepEqual(on(PUBLIC, '10.8.0.2/24'), at('10.8.0.2'))
+  })
+
   test('from SERF_IP is away only if the host has had it', () => {
     assert.deepEqual(
       locateAddress(hostWith(['10.8.0.2/24']), '10.8.0.2', undefined),

@@ -46,20 +46,21 @@ describe("where a host's cluster ports listen", () => {
     Ports: [{ IP, PublicPort: port, PrivatePort: port, Type: 'tcp' as const }],
   })
   const relay = container('r', { [RELAY_OF]: 'node' }, '10.0.0.2', 7946)
+  const tunnel = container('t', { 'io.serfnode.helper': 'tunnel' }, '::', 7840)
 
   test("includes the tunnel's port, and not the relay of another node", () => {
-    const tunnel = container('t', { 'io.serfnode.helper': 'tunnel' }, '0.0.0.0', 7840)
     assert.deepEqual(findClusterListeners([relay, tunnel], 'node', 7946), {
       addresses: ['10.0.0.2', 'all'],
-      isFixed: false,
+      fixed: [],
     })
     assert.deepEqual(findClusterListeners([relay], 'other', 7946).addresses, [])
   })
 
   test('is fixed if the node has published them itself', () => {
-    assert.deepEqual(findClusterListeners([container('node', {}, '::', 7946)], 'node', 7946), {
-      addresses: ['all'],
-      isFixed: true,
+    const node = container('node', {}, '10.0.0.2', 7946)
+    assert.deepEqual(findClusterListeners([node, tunnel], 'node', 7946), {
+      addresses: ['10.0.0.2', 'all'],
+      fixed: ['10.0.0.2'],
     })
   })
 })

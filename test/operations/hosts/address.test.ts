@@ -8,6 +8,7 @@ import {
 } from '../../../src/operations/hosts/address/candidates.ts'
 import {
   assertHostAddress,
+  assertNotFixed,
   assertUnused,
 } from '../../../src/operations/hosts/address/change-address.ts'
 import type { AddressedHost } from '../../../src/operations/hosts/address/host-addresses.ts'
@@ -62,11 +63,11 @@ describe('a login', () => {
   test('shows a machine without IPv4, unless it has a VPN or cannot list its addresses', () => {
     assert.deepEqual(parseLoginFacts([login, ...local, 'listed']), {
       loggedInAt: '2001:db8::2',
-      mayHaveIpv4: false,
+      addresses: [],
     })
     const vpn = '4: wg0    inet 10.8.0.2/24 scope global wg0'
-    assert.equal(parseLoginFacts([login, ...local, vpn, 'listed']).mayHaveIpv4, true)
-    assert.equal(parseLoginFacts([login, 'sh: ip: not found']).mayHaveIpv4, true)
+    assert.deepEqual(parseLoginFacts([login, ...local, vpn, 'listed']).addresses, ['10.8.0.2'])
+    assert.equal(parseLoginFacts([login, 'sh: ip: not found']).addresses, undefined)
   })
 })
 
@@ -77,6 +78,13 @@ describe('host address', () => {
     const hosts = [host('h1', '10.0.0.1'), host('h2', '10.0.0.2'), host('h3', '10.0.0.3', 'gone')]
     assert.throws(() => assertUnused('10.0.0.2', hosts[0]!, hosts), /is the address of h2/)
     for (const address of ['10.0.0.1', '10.0.0.3']) assertUnused(address, hosts[0]!, hosts)
+  })
+
+  test("refuses an address at which the node's own -p does not listen", () => {
+    const check = (...fixed: string[]) =>
+      assertNotFixed('10.0.0.1', { name: 'h1' } as AddressedHost, fixed)
+    assert.throws(() => check('203.0.113.1'), /h1 was started with -p at 203\.0\.113\.1/)
+    for (const fixed of [[], ['all'], ['10.0.0.1']]) check(...fixed)
   })
 
   test('refuses what no other host could reach', () => {

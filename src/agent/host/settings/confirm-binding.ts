@@ -21,10 +21,10 @@ export const confirmBinding = async (
   const isCurrent = boot.address_inputs === (await readAddressInputs(settings))
   const check = async (): Promise<{ problem?: string } | undefined> => {
     const running = await engine.docker.listContainers().catch(() => [])
-    const { addresses, isFixed } = findClusterListeners(running, engine.inspect.Id, boot.serf_port)
+    const { addresses, fixed } = findClusterListeners(running, engine.inspect.Id, boot.serf_port)
     if (!isCurrent) return undefined
     if (addresses.join() === wanted) return {}
-    if (isFixed) return { problem: describeFixed(boot.serf_ip) }
+    if (fixed.length > 0) return { problem: describeFixed(boot.serf_ip) }
     return wanted === undefined ? { problem: describeForeign(boot) } : undefined
   }
   let result = await pollUntil(check, { ...PATIENCE, signal })

@@ -34,6 +34,8 @@ export const chooseAddress = (
 ): HostAddress | undefined => {
   if (preferred === undefined) return direct(host.routed)
   const { address, local = address, network } = preferred
+  // What looked like NAT may have been a VPN that was down.
+  if (findInterface(host, address)) return direct(address)
   if (findInterface(host, local)) return { address, local }
   // Behind NAT too: this may be a clone, which must not pass for the original.
   const successor = findInNetwork(host, network)
@@ -74,6 +76,7 @@ export const chooseBindAddress = (
   setting: 'address' | 'all' | undefined,
   bindsByDefault: boolean,
 ): string | undefined => {
-  const binds = setting ? setting === 'address' : bindsByDefault && isPrivateIpv4(address)
+  const isPrivate = isPrivateIpv4(address) && isPrivateIpv4(local ?? '')
+  const binds = setting ? setting === 'address' : bindsByDefault && isPrivate
   return binds ? local : undefined
 }

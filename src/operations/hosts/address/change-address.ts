@@ -16,16 +16,30 @@ import type { OperationContext } from '../../context.ts'
 import { GOSSIP_PORT } from '../../run-node/gossip-port.ts'
 import { describeUpdates, hasCapability } from '../check-capabilities.ts'
 import { awaitAddress, findSerfIp, saveAddressChoice } from './apply-address.ts'
-import { toCandidate, toChoice, toTrialChoice } from './candidates.ts'
+import { type AddressCandidate, toCandidate, toChoice, toTrialChoice } from './candidates.ts'
 import {
   type AddressedHost,
   engineOf,
   listAddressedHosts,
   readListeners,
 } from './host-addresses.ts'
-import { openHostMachine, toTrialMachine, tryCandidate } from './trial.ts'
+import {
+  openHostMachine,
+  type TrialMachine,
+  type TrialScope,
+  toTrialMachine,
+  tryCandidate,
+} from './trial.ts'
 
 export const AUTOMATIC = 'auto'
+
+type AddressTrial = {
+  client: HostClient
+  scope: TrialScope
+  /** That of the host whose address is tried. */
+  machine: TrialMachine
+  others: readonly AddressedHost[]
+}
 
 /** Throws CommandError `usage`. */
 export const assertHostAddress = (text: string): void => {
@@ -57,7 +71,8 @@ export const changeHostAddress = async (
   const others = hosts.filter((other) => other !== host && isHostReachable(other))
   const docker = engineOf(client, host)
   const node = await requireHostNode(docker, host.name)
-  const machine = toTrialMachine(host.name, docker, node.Image, signal)
+  const scope = { subject: host.id, signal }
+  const machine = toTrialMachine(host.name, docker, node.Image, scope)
   const progress = createProgress(err)
   try {
     progress.update(printable(`looking at the interfaces of ${host.name}`))
@@ -68,21 +83,18 @@ export const changeHostAddress = async (
     const candidate = toCandidate(network, address)
     const own = network.interfaces.map((each) => `${each.address} (${each.name})`).join(', ')
     if (!candidate) throw new CommandError('failed', printable(`${name} has only ${own || 'IPv6'}`))
-    const { addresses, isFixed } = await readListeners(docker, node.Id, host)
-    if (isFixed && !addresses.some((each) => each === 'all' || each === address))
-      throw fixedPortsError(host, addresses)
+    const { addresses, fixed } = await readListeners(docker, node.Id, host)
+    assertNotFixed(address, host, fixed)
 
     progress.update(`trying ${address} from the other hosts`)
     const port = (addresses.length > 0 && host.gossip?.port) || GOSSIP_PORT
-    const dialers = others.filter((other) => hasCapability(other, ADDRESS_CAPABILITY))
-    const machines = force
-      ? []
-      : await Promise.all(dialers.map((each) => openHostMachine(client, each)))
-    const { failed = [] } =
-      machines.length > 0 ? await tryCandidate(machine, { ...candidate, port }, machines) : {}
-    const isUntried = dialers.length === 0 && (others.length > 0 || candidate.local !== address)
-    if (failed.length > 0 || (isUntried && !force))
-      throw notReachedError({ name, address, port, own }, failed)
+    const trial = { client, scope, machine, others }
+    const objection = force ? undefined : await findObjection({ ...candidate, port }, trial)
+    if (objection !== undefined) {
+      throw new CommandError('failed', printable(`${objection}, so ${name} keeps its address`), {
+        hint: printable(`its interfaces have ${own}; to take ${address} all the same, add --force`),
+      })
+    }
 
     progress.update(printable(`waiting until ${host.name} is at ${address}`))
     const automatic = findSerfIp(node) ? undefined : toTrialChoice(network, candidate)
@@ -91,12 +103,30 @@ export const changeHostAddress = async (
     if (!(await awaitAddress(client, expected))) throw notSeenError(host, address)
     progress.done()
     for (const other of hosts.filter((each) => !isHostReachable(each) && !each.left))
-      warn(err, printable(`${other.name} ${describeUnreachable(other)}, so it has not tried this`))
+      warn(err, printable(describeAbsent(other)))
     return address
   } finally {
     progress.done()
   }
 }
+
+/** Resolves to undefined if each of the other hosts has connected to the candidate. */
+const findObjection = async (
+  candidate: AddressCandidate & { port: number },
+  { client, scope, machine, others }: AddressTrial,
+): Promise<string | undefined> => {
+  const { address, local, port } = candidate
+  if (others.length === 0) return local === address ? undefined : `no other host can try ${address}`
+  const old = others.find((other) => !hasCapability(other, ADDRESS_CAPABILITY))
+  if (old) return `the Serfnode on ${old.name} is too old to try ${address}`
+  const dialers = await Promise.all(others.map((other) => openHostMachine(client, other, scope)))
+  const { failed, untried } = await tryCandidate(machine, candidate, dialers)
+  if (failed.length > 0) return `${failed.join(', ')} cannot connect to ${address}:${port}`
+  return untried.length > 0 ? `${untried.join(', ')} could not try ${address}` : undefined
+}
+
+const describeAbsent = (host: AddressedHost): string =>
+  `${host.name} ${describeUnreachable(host)}, so it has not tried this; if its own address changes too, connect it again with: serfnode host add ITS_ADDRESS`
 
 const assertChangeable = async (host: AddressedHost, address: string, client: HostClient) => {
   const { name } = host
@@ -126,23 +156,16 @@ export const assertUnused = (
     throw new CommandError('conflict', printable(`${address} is the address of ${owner.name}`))
 }
 
-const fixedPortsError = ({ name }: AddressedHost, addresses: readonly string[]): CommandError =>
-  new CommandError(
-    'conflict',
-    printable(`the node of ${name} was started with -p at ${addresses.join(', ')}`),
-    { hint: 'start it again with the same volume, and without -p for the ports of the cluster' },
-  )
-
-const notReachedError = (
-  { name, address, port, own }: { name: string; address: string; port: number; own: string },
-  failed: readonly string[],
-): CommandError => {
-  const reason =
-    failed.length > 0
-      ? `${failed.join(', ')} cannot connect to ${address}:${port}`
-      : `no other host can try ${address}`
-  return new CommandError('failed', printable(`${reason}, so ${name} keeps its address`), {
-    hint: printable(`its interfaces have ${own}; to take ${address} all the same, add --force`),
+/** `fixed`: the addresses at which the node's own container publishes gossip. */
+export const assertNotFixed = (
+  address: string,
+  { name }: AddressedHost,
+  fixed: readonly string[],
+): void => {
+  if (fixed.length === 0 || fixed.includes('all') || fixed.includes(address)) return
+  const message = printable(`the node of ${name} was started with -p at ${fixed.join(', ')}`)
+  throw new CommandError('conflict', message, {
+    hint: 'start it again with the same volume, and without -p for the ports of the cluster',
   })
 }
 

@@ -10,13 +10,16 @@ import { helperConfig } from '../../../drivers/docker/helpers/helper-config.ts'
 import { readFirstLogLine, runHelper } from '../../../drivers/docker/helpers/lifecycle.ts'
 import type { HelperContext } from '../../../drivers/docker/helpers/node-helper.ts'
 import { CommandError } from '../../../lib/command-error.ts'
+import { stableHash } from '../../../lib/hash.ts'
 import { joinHostPort } from '../../../lib/net.ts'
 import { deadlineSignal } from '../../../lib/time.ts'
-import type { DialRequest } from '../../../network/advertise/host-address/dial.ts'
+import type { DialRequest, DialResult } from '../../../network/advertise/host-address/dial.ts'
 import { dialFromHost, HELPER_PROGRAM } from '../../../network/advertise/host-address/helper.ts'
 import { LABEL } from '../../../runtime/labels.ts'
 import type { AddressCandidate } from './candidates.ts'
 import { type AddressedHost, engineOf } from './host-addresses.ts'
+
+export const THIS_HOST = 'this host'
 
 /** Enough to start Node.js on an overloaded machine. */
 const START_TIMEOUT_MS = 60_000
@@ -24,15 +27,21 @@ const START_TIMEOUT_MS = 60_000
 /** A machine on which a command runs helpers, from an image of this release. */
 export type TrialMachine = HelperContext & { name: string }
 
+/**
+ * `subject` is the machine whose address is sought. Helpers are named after it, so a repeated command
+ * replaces those of a killed one, and commands about different machines can run together.
+ */
+export type TrialScope = { subject: string; signal: AbortSignal }
+
 export const toTrialMachine = (
   name: string,
   docker: Docker,
   image: string,
-  signal: AbortSignal,
+  { subject, signal }: TrialScope,
 ): TrialMachine => ({
   name,
   docker,
-  node: { id: 'trial', image },
+  node: { id: stableHash(subject), image },
   labels: { [LABEL.helper]: 'address-trial' },
   timeoutMs: START_TIMEOUT_MS,
   signal,
@@ -42,22 +51,39 @@ export const toTrialMachine = (
 export const openHostMachine = async (
   client: HostClient,
   host: AddressedHost,
+  scope: TrialScope,
 ): Promise<TrialMachine> => {
   const docker = engineOf(client, host)
   const { Image } = await requireHostNode(docker, host.name)
-  return toTrialMachine(host.name, docker, Image, client.signal)
+  return toTrialMachine(host.name, docker, Image, scope)
 }
 
-/** `failed` names the dialers that cannot connect. `seenAs` is the source of the first one. */
+type TrialResult = {
+  /** The dialers that cannot connect. */
+  failed: string[]
+  /** Those that could not run the helper. If the first one cannot, the trial rejects. */
+  untried: string[]
+  /** Where the connection of the first one came from. */
+  seenAs: string | undefined
+}
+
 export const tryCandidate = (
   machine: TrialMachine,
   candidate: AddressCandidate & { port: number },
   dialers: readonly TrialMachine[],
-): Promise<{ failed: string[]; seenAs: string | undefined }> =>
+): Promise<TrialResult> =>
   withListener(machine, candidate, async (request) => {
-    const results = await Promise.all(dialers.map((dialer) => dialFromHost(dialer, request)))
-    const failed = dialers.filter((_, index) => results[index]?.source === undefined)
-    return { failed: failed.map(({ name }) => name), seenAs: results[0]?.seenAs }
+    const settled = await Promise.allSettled(dialers.map((each) => dialFromHost(each, request)))
+    machine.signal.throwIfAborted()
+    if (settled[0]?.status === 'rejected') throw settled[0].reason
+    const results = settled.map((each) => (each.status === 'fulfilled' ? each.value : undefined))
+    const listNames = (matches: (result: DialResult | undefined) => boolean): string[] =>
+      dialers.filter((_, index) => matches(results[index])).map(({ name }) => name)
+    return {
+      failed: listNames((result) => result !== undefined && result.source === undefined),
+      untried: listNames((result) => result === undefined),
+      seenAs: results[0]?.seenAs,
+    }
   })
 
 const withListener = async <Result>(
@@ -77,7 +103,11 @@ const withListener = async <Result>(
       AutoRemove: true,
     },
   })
-  const helper = { name: 'serfnode-listen-trial', config, onConflict: 'replace' as const }
+  const helper = {
+    name: `serfnode-listen-${node.id.slice(0, 12)}`,
+    config,
+    onConflict: 'replace' as const,
+  }
   try {
     return await runHelper(docker, { ...helper, removesVolumes: true }, async (id) => {
       const line = await readFirstLogLine(docker, id, deadlineSignal(START_TIMEOUT_MS, signal))

@@ -1,0 +1,88 @@
+// Finds a machine behind masquerading NAT before anything is sent to it. A listener would not do,
+// because ufw drops what Docker's ports later accept. So the machine watches packets as they arrive.
+
+import type { SshHost } from '../../drivers/docker/endpoint/ssh.ts'
+import { createWaker } from '../../lib/async.ts'
+import { isAddress } from '../../lib/ip.ts'
+import { isLoopback, joinHostPort } from '../../lib/net.ts'
+import { createProgress } from '../../lib/terminal/progress.ts'
+import { deadlineSignal } from '../../lib/time.ts'
+import { dialFromHost } from '../../network/advertise/host-address/helper.ts'
+import { SERFNODE_IMAGE } from '../base-image/base-image.ts'
+import type { OperationContext } from '../context.ts'
+import { unreachableError } from '../hosts/address/refusals.ts'
+import { THIS_HOST, toTrialMachine } from '../hosts/address/trial.ts'
+import { GOSSIP_PORT } from '../run-node/gossip-port.ts'
+import { type LoginFacts, resolveGivenAddress } from './login-facts.ts'
+
+const WATCH_SECONDS = 60
+/** For the machine's report of a packet, which may come later than its answer to it. */
+const REPORT_DELAY_MS = 2_000
+
+/** A packet socket gets what the firewall is about to drop. Debian and Ubuntu always have Perl. */
+const WATCH_SCRIPT = String.raw`[ "$(id -u)" = 0 ] || as_root='sudo -n'
+exec $as_root perl -e '
+my ($AF_PACKET, $SOCK_DGRAM, $IPV4, $TCP) = (17, 2, unpack("S", pack("n", 0x800)), 6);
+socket(my $socket, $AF_PACKET, $SOCK_DGRAM, $IPV4) or exit 1;
+$| = 1;
+alarm ${WATCH_SECONDS};
+print "watching\n";
+while (defined recv($socket, my $packet, 64, 0)) {
+  my ($first, $protocol) = unpack("C x8 C", $packet);
+  exit if $protocol == $TCP && vec($packet, ($first & 15) * 2 + 1, 16) == ${GOSSIP_PORT};
+}' </dev/null
+`
+
+/**
+ * Throws CommandError if no packet from this host reaches the machine at any of its addresses. Where
+ * that cannot be watched, as without root, the trial with containers finds it later.
+ */
+export const checkInbound = async (
+  host: SshHost,
+  { addresses, loggedInAt }: LoginFacts,
+  context: OperationContext,
+): Promise<void> => {
+  const given = await resolveGivenAddress(host)
+  if (!addresses?.[0] || addresses.includes(given ?? '')) return
+  const local = isAddress(loggedInAt ?? '', 4) ? (loggedInAt ?? '') : addresses[0]
+  const candidates = [
+    ...(given && !isLoopback(given) ? [{ address: given, local }] : []),
+    ...addresses.map((address) => ({ address, local: address })),
+  ]
+  const scope = { subject: host.at, signal: context.signal }
+  const dialer = toTrialMachine(THIS_HOST, await context.docker(), SERFNODE_IMAGE, scope)
+  const targets = candidates.map(({ address }) => joinHostPort(address, GOSSIP_PORT))
+  const dial = async () => (await dialFromHost(dialer, { targets })).source !== undefined
+  const progress = createProgress(context.err)
+  progress.update(`trying whether ${host.at} can be reached from this host`)
+  if (await isUnreachable(host, dial, context.signal).finally(progress.done))
+    throw unreachableError({ machine: host.at, from: THIS_HOST }, candidates, GOSSIP_PORT)
+}
+
+/** True only if the machine watched in vain for as long as `dial` ran. */
+const isUnreachable = async (
+  host: SshHost,
+  dial: () => Promise<boolean>,
+  signal: AbortSignal,
+): Promise<boolean> => {
+  const [stop, changed] = [new AbortController(), createWaker()]
+  let isWatching = false
+  const setWatching = (value: boolean): void => {
+    isWatching = value
+    changed.now()
+  }
+  const until = AbortSignal.any([stop.signal, deadlineSignal(WATCH_SECONDS * 1000, signal)])
+  const ended = () => setWatching(false)
+  host
+    .run(WATCH_SCRIPT, (line) => line === 'watching' && setWatching(true), until)
+    .then(ended, ended)
+  try {
+    await changed.next(WATCH_SECONDS * 1000, signal)
+    if (!isWatching || (await dial())) return false
+    await changed.next(REPORT_DELAY_MS, signal)
+    signal.throwIfAborted()
+    return isWatching
+  } finally {
+    stop.abort()
+  }
+}
