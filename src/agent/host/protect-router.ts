@@ -21,6 +21,9 @@ type RouterProtectionOptions = {
   signal: AbortSignal
 }
 
+/** Silence counts as a refusal, and the host may be busy. */
+const HELPER_TIMEOUT_MS = 120_000
+
 /** Returns a function to call with each new status of the router. It never rejects. */
 export const createRouterProtection = (options: RouterProtectionOptions) => {
   const { docker, inspect: node } = options.engine
@@ -40,6 +43,7 @@ export const createRouterProtection = (options: RouterProtectionOptions) => {
       docker,
       node: { id: node.Id, image: node.Image },
       labels,
+      timeoutMs: HELPER_TIMEOUT_MS,
       signal: options.signal,
     }
     const output = await runNodeHelper(context, 'oom-score', {

@@ -4,6 +4,7 @@
 // created, cut no connection, and cannot keep it from starting on an engine that refuses them.
 import type { Docker } from '../../drivers/docker/client.ts'
 import { isUnanswered } from '../../drivers/docker/diagnose.ts'
+import { isDockerError } from '../../drivers/docker/errors.ts'
 import { describeError, SerfnodeError } from '../../lib/errors.ts'
 import type { Logger } from '../../lib/log.ts'
 import { backoffMs, pause } from '../../lib/time.ts'
@@ -44,7 +45,11 @@ export const assertOomScoreSet = (output = ''): void => {
   if (line !== 'ready') throw new ProtectionError('refused', line.slice(0, 200) || 'no output')
 }
 
-/** Repeats `apply` only while the engine does not answer. Resolves to whether it has succeeded. */
+/** A call that was given up may still create its helper, which is then in the way of the next. */
+const isTemporary = (error: unknown): boolean =>
+  isUnanswered(error) || isDockerError(error, 'conflict')
+
+/** Repeats `apply` until the engine has done or refused it. Resolves to whether it has succeeded. */
 export const tryProtection = async (
   description: string,
   apply: () => Promise<void>,
@@ -56,7 +61,7 @@ export const tryProtection = async (
       return true
     } catch (error) {
       if (signal.aborted) break
-      if (!isUnanswered(error)) {
+      if (!isTemporary(error)) {
         log.info({ reason: describeError(error) }, `the engine does not allow ${description}`)
         break
       }

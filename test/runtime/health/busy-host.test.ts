@@ -7,6 +7,7 @@ import { assessHealth } from '../../../src/host/assess-health.ts'
 import { parseReplicaId } from '../../../src/lib/replica-key.ts'
 import { patientWhile } from '../../../src/runtime/health/patient-engine.ts'
 import { probeBusyEngine } from '../../../src/runtime/health/probe-engine.ts'
+import { tryProtection } from '../../../src/runtime/health/protect-container.ts'
 import type { ObservedReplica } from '../../../src/runtime/replicas/observed-replicas.ts'
 import type { TaskStatus } from '../../../src/spec/task/status.ts'
 import { NOTHING_OBSERVED } from '../../host/idle-parts.ts'
@@ -57,6 +58,15 @@ test('a call to the engine gets the long deadline only while the host is straine
   assert.equal(await ping(), 'usual')
   isStrained = true
   assert.equal(await ping(), 'patient')
+})
+
+test('the protection of a container is repeated after a conflict, and not after a refusal', async (t) => {
+  const isApplied = (code: 'conflict' | 'server') => {
+    const errors = [new DockerError(code, 'no')]
+    const apply = async () => errors.length === 0 || Promise.reject(errors.pop())
+    return tryProtection('it', apply as never, { log: { info() {} } as never, signal: t.signal })
+  }
+  assert.deepEqual([await isApplied('conflict'), await isApplied('server')], [true, false])
 })
 
 describe('an unhealthy replica fails its update', () => {
