@@ -11,11 +11,12 @@ export const judgeServiceNames = (observation: Observation): Verdict => {
   if (reply === 'address') return ok(`a replica resolves ${service}`)
   if (reply !== 'silent')
     return failed(`the router gives a replica no address for ${service}`, adviseStatus(observation))
+  const restart = `on ${host.name}, run: docker restart serfnode-router; that ends the connections through it`
   return failed(
     `the router does not answer a replica that asks for ${service}`,
     findOverload(observation)
-      ? `${host.name} is overloaded, which can cause this: reduce its load`
-      : `on ${host.name}, run: docker restart serfnode-router; that ends the connections through it`,
+      ? `${host.name} is overloaded, which can cause this: reduce its load; if it stays, ${restart}`
+      : restart,
   )
 }
 

@@ -65,12 +65,12 @@ describe('the judgement of hosts', () => {
     })
   })
 
-  test('advises a restart of a silent router only if its host is not overloaded', () => {
+  test('names an overload before it advises the restart of a silent router', () => {
     const { host, judge } = healthyCluster(2)
     host('h1').serviceLookup = { value: { service: 'web', reply: 'silent' } }
-    assert.match(judge()['h1 service-names'] ?? '', /docker restart serfnode-router/)
+    assert.match(judge()['h1 service-names'] ?? '', /web; on h1, run: docker restart/)
     host('h1').node.value!.overload = 'CPU pressure 93 %'
-    assert.match(judge()['h1 service-names'] ?? '', /; h1 is overloaded[^;]*$/)
+    assert.match(judge()['h1 service-names'] ?? '', /; h1 is overloaded.*if it stays, .*restart/)
   })
 
   test('blames the clock that differs from most, or of two from that of the command', () => {
