@@ -58,21 +58,16 @@ describe('the addresses of hosts that have joined with version 1.4.0', { skip: n
 
   test('upgraded hosts listen at all addresses, as before', async () => {
     await run(h1, 'host', 'add', h2.address)
-    assert.deepEqual(await listAddresses(h1), [
-      `h1 ${secondAddress(h1)} all`,
-      `h2 ${h2.address} all`,
-    ])
+    // Nobody has chosen an address for h2, so it takes that of its route to h1.
+    assert.deepEqual(await listAddresses(h1), ['h1 10.76.0.1 all', 'h2 10.76.0.2 all'])
   })
 
   test('cluster_bind names a host that has -p, and the command that binds its ports', async () => {
     const messages = await refusal(h1, 'host', 'set', 'cluster_bind=address')
     const advice = /h2: cluster_bind does not apply.* serfnode (host add [\d.]+)/.exec(messages)
-    await run(h1, ...(advice?.[1] ?? assert.fail(messages)).split(' '))
+    await run(h1, ...(advice?.[1] ?? assert.fail(messages)).split(' '), '--accept-new')
     await run(h1, 'host', 'set', 'cluster_bind=address')
-    assert.deepEqual(await listAddresses(h1), [
-      `h1 ${secondAddress(h1)} ${secondAddress(h1)}`,
-      `h2 ${h2.address} ${h2.address}`,
-    ])
+    assert.deepEqual(await listAddresses(h1), ['h1 10.76.0.1 10.76.0.1', 'h2 10.76.0.2 10.76.0.2'])
     await untilServed(h2)
   })
 
