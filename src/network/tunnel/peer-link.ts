@@ -44,7 +44,7 @@ export type LinkState = {
    * What does not get through from this host, although the peer's node runs. `unknown`: a fallback
    * lasts, and this side has found no cause.
    */
-  blocked?: 'udp' | 'udp-and-tcp' | TunnelFault | 'unknown' | undefined
+  blocked?: 'udp' | 'udp-and-tcp' | 'udp-and-fallback' | TunnelFault | 'unknown' | undefined
   /** How often WireGuard may have been left with a wrong endpoint, such as a fallback that has ended. */
   endpointResets: number
 }
@@ -58,6 +58,8 @@ const RETRY = { firstMs: 250, maxMs: CHECK_INTERVAL_MS }
 const FAILURES_UNTIL_REPORT = 8
 /** While the tunnel works, a node that misses fewer probes in a row counts as busy. */
 const LOST_PROBES_UNTIL_CLOSED = 5
+/** The router needs a moment to take a new fallback, and then a handshake. */
+const MISSES_UNTIL_USELESS = 3
 
 export const createPeerLink = (options: PeerLinkOptions) => {
   const { nodeAddress, router, isUp, probe, tunnel, connect, onChange } = options
@@ -70,6 +72,7 @@ export const createPeerLink = (options: PeerLinkOptions) => {
   let failures = 0
   let lostProbes = 0
   let checksOnFallback = 0
+  let missesOnFallback = 0
   let endpointResets = 0
   let reported: LinkState['blocked']
 
@@ -125,6 +128,7 @@ export const createPeerLink = (options: PeerLinkOptions) => {
   /** Returns whether there is a path, as far as the probes tell. */
   const check = async (): Promise<boolean> => {
     const [isOpen, echo] = await Promise.all([isReachable(), tunnel.echo()])
+    missesOnFallback = echo === 'silent' && fallbacks.endpoint() ? missesOnFallback + 1 : 0
     // Silence while the whole path is down says nothing about WireGuard's packets.
     health = afterEcho(health, isOpen ? echo : undefined)
     if (echo === 'answered' && !fallbacks.endpoint()) health = afterReturn(health, monotonicNow())
@@ -146,7 +150,8 @@ export const createPeerLink = (options: PeerLinkOptions) => {
   const findBlocked = (): LinkState['blocked'] => {
     const hasFallback = fallbacks.endpoint() !== undefined
     const probesUntilClosed = cause === 'port' ? 1 : LOST_PROBES_UNTIL_CLOSED
-    if (fallbacks.isOwnActive() && lostProbes >= probesUntilClosed) return 'udp'
+    if (fallbacks.isOwnActive() && lostProbes >= probesUntilClosed)
+      return missesOnFallback >= MISSES_UNTIL_USELESS ? 'udp-and-fallback' : 'udp'
     if (failures >= FAILURES_UNTIL_REPORT && !hasFallback) return 'udp-and-tcp'
     // A host that answers nothing at all is about to be reported as lost.
     const fault = failures === 0 ? findTunnelFault(health, hasFallback, monotonicNow()) : undefined

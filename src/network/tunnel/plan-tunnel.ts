@@ -80,13 +80,13 @@ const describeBlocked = (
   if (!blocked) return []
   const slower = 'takes a slower way over TCP, which stops with either node'
   // Both nodes take part in a probe.
-  const advice = overloaded
-    ? `${overloaded} is overloaded, which can cause this`
-    : `open ${port}/udp on ${name} (${address}) for this host`
+  const load = overloaded ? `${overloaded} is overloaded, which can cause this; otherwise ` : ''
+  const advice = `${load}open ${port}/udp on ${name} (${address}) for this host`
   const look = `run on ${name}: serfnode status`
   const texts = {
     udp: `UDP does not reach ${name}, so traffic ${slower}; ${advice}`,
     'udp-and-tcp': `neither UDP nor TCP reaches port ${port} of ${name}, so its services may be unreachable; ${advice}`,
+    'udp-and-fallback': `UDP does not reach ${name}, and the fallback over TCP carries nothing, so its services are unreachable; ${advice}`,
     wireguard: `WireGuard's packets to or from ${name} are dropped, although other UDP reaches its port, so traffic ${slower}; let the firewalls of both hosts, and any between them, pass WireGuard on ${port}/udp (${address}) in both directions, from the Docker network serfnode`,
     unstable: `the tunnel to ${name} has failed again soon after its return to ${port}/udp, so for up to an hour traffic ${slower}; if this recurs, look for a firewall that drops WireGuard or its handshakes`,
     silent: `the tunnel to ${name} carries nothing over UDP or TCP, although its node answers, so its services are unreachable; ${look}`,

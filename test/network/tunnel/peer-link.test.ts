@@ -112,6 +112,14 @@ describe('the link to a peer', () => {
     await untilEqual(() => [h1.state(), h2.state()], [direct, direct])
   })
 
+  test('says that a fallback for a closed port carries nothing, until it does', async (t) => {
+    const link = await startLink(t, 0, (await startPeer(t)).dial)
+    Object.assign(link.tunnel, { udp: 'silent', tcp: 'silent' })
+    await link.checkUntil(() => link.state().blocked === 'udp-and-fallback')
+    link.tunnel.tcp = 'answered'
+    await link.checkUntil(() => link.state().blocked === 'udp')
+  })
+
   test("stays on UDP while the peer's node is stopped, and when it returns", async (t) => {
     const h2 = await startPeer(t)
     let attempts = 0

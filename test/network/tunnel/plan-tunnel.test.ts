@@ -127,12 +127,12 @@ describe('the plan of the tunnel', () => {
     )
   })
 
-  test('names an overloaded host instead of a port to open', () => {
+  test('names an overloaded host before a port to open', () => {
     for (const blocked of ['udp', 'udp-and-tcp'] as const) {
       const facts = { ...linkToH2({ blocked }), findOverloaded: () => 'h2' }
       assert.match(
         `${plan([host(2)], facts).problems}`,
-        /; h2 is overloaded, which can cause this$/,
+        /; h2 is overloaded, which can cause this; otherwise open/,
       )
     }
   })
