@@ -10,7 +10,8 @@ const probe = async (request: ProbeRequest): Promise<object> => {
   if (request.type === 'node') return probeNode(request)
   if (request.type === 'hostNetwork') return probeHostNetwork(request.targets)
   const server = request.server ?? (await listResolvers())[0]
-  return { reply: server === undefined ? 'silent' : await queryDns(server, request.name) }
+  if (server === undefined) return { reply: 'silent' }
+  return { reply: await queryDns(server, request.name, request.port) }
 }
 
 process.title = 'serfnode doctor'

@@ -1,5 +1,6 @@
 import { execFile } from 'node:child_process'
 import { readFile } from 'node:fs/promises'
+import { networkInterfaces } from 'node:os'
 import { promisify } from 'node:util'
 import type { ProbeReport, ProbeTarget } from '../../views/schema/host-probe.ts'
 import { listResolvers, queryDns } from './query-dns.ts'
@@ -21,7 +22,9 @@ export const probeHostNetwork = async (
     Promise.all(queries),
     findNat(),
   ])
-  return { reached: reached.flat(), resolvers, hasNat }
+  const interfaces = Object.values(networkInterfaces()).flatMap((each) => each ?? [])
+  const addresses = interfaces.map(({ address }) => address)
+  return { reached: reached.flat(), addresses, resolvers, hasNat }
 }
 
 const readRules = (program: string, ...args: string[]): Promise<string | undefined> =>

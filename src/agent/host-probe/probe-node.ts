@@ -13,7 +13,8 @@ import type {
   ProbeRequest,
   ProbeTarget,
 } from '../../views/schema/host-probe.ts'
-import { SERF_KEYRING_FILE, TUNNEL_PEERS_FILE } from '../node/paths.ts'
+import type { BootRecord } from '../node/boot.ts'
+import { BOOT_FILE, SERF_KEYRING_FILE, TUNNEL_PEERS_FILE } from '../node/paths.ts'
 import { encodeGossipPing } from './gossip-ping.ts'
 import { tryTcp, tryUdp } from './try-port.ts'
 
@@ -27,7 +28,7 @@ export const probeNode = async ({
   relay,
 }: Extract<ProbeRequest, { type: 'node' }>): Promise<ProbeReport<'node'>> => {
   const [key] = parseKeyring(await readFileIfExists(SERF_KEYRING_FILE)) ?? []
-  const known = await readKnownPeers()
+  const known = await readJson<KnownPeers>(TUNNEL_PEERS_FILE)
   const [paths, relayResult, disk, overload] = await Promise.all([
     Promise.all(targets.map((target) => probeTarget(target, known[target.id], key))),
     relay && tryTcp(relay.address, relay.port),
@@ -37,15 +38,16 @@ export const probeNode = async ({
   return {
     paths: paths.flat(),
     isRelayOpen: relayResult && relayResult !== 'silent',
+    bindAddress: (await readJson<BootRecord>(BOOT_FILE)).bind_ip,
     disk,
     overload,
   }
 }
 
-/** Not `loadKnownPeers`, which would move a damaged file away. */
-const readKnownPeers = async (): Promise<KnownPeers> => {
+/** Not `readStateFile`, which would move a damaged file away. */
+const readJson = async <Content>(path: string): Promise<Partial<Content>> => {
   try {
-    return JSON.parse((await readFileIfExists(TUNNEL_PEERS_FILE)) ?? '{}') ?? {}
+    return JSON.parse((await readFileIfExists(path)) ?? '{}') ?? {}
   } catch {
     return {}
   }

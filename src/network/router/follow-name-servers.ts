@@ -13,7 +13,7 @@ import {
   type UpstreamFacts,
 } from './plan-upstreams.ts'
 import type { Router } from './router.ts'
-import { ROUTER_NAME, ROUTER_VERSION_LABEL } from './router-container.ts'
+import { hasDnsForwarder, ROUTER_NAME } from './router-container.ts'
 
 export type NameServerFollowerOptions = {
   docker: Pick<Docker, 'inspectContainer' | 'restartContainer' | 'removeContainer' | 'version'>
@@ -48,7 +48,7 @@ export const createNameServerFollower = (options: NameServerFollowerOptions) => 
 
   /** Undefined on Podman, whose resolver is outside the router. */
   const readFacts = async (
-    { Config }: ContainerInspect,
+    container: ContainerInspect,
     hostServers: readonly string[],
   ): Promise<UpstreamFacts | undefined> => {
     const text = await router.exec(['sh', '-ec', READ_SCRIPT, 'sh', hostServers.join(' ')])
@@ -60,7 +60,7 @@ export const createNameServerFollower = (options: NameServerFollowerOptions) => 
       dockerServers: listed ?? parseServers(text.split('\n')[0] ?? ''),
       isListed: listed !== undefined,
       doubtsNxdomain: Number(ApiVersion.split('.')[1]) < DOCKER_24_API_MINOR,
-      hasForwarder: Config.Labels[ROUTER_VERSION_LABEL] !== '1',
+      hasForwarder: hasDnsForwarder(container),
     }
   }
 

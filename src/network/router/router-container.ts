@@ -1,4 +1,4 @@
-import type { ContainerCreate } from '../../drivers/docker/container-types.ts'
+import type { ContainerCreate, ContainerInspect } from '../../drivers/docker/container-types.ts'
 import { helperConfig } from '../../drivers/docker/helpers/helper-config.ts'
 import type { RouterUplink } from './router-layout.ts'
 
@@ -95,3 +95,10 @@ export const routerContainerConfig = (
       EndpointsConfig: { [uplink.network]: { IPAMConfig: { IPv4Address: uplink.address } } },
     },
   })
+
+/** Where Unbound sends outside names, in the router's own network. */
+export const DNS_FORWARDER = { server: '127.0.0.1', port: 5300 }
+
+/** A router of version 1 asks Docker's resolver instead. */
+export const hasDnsForwarder = ({ Config }: Pick<ContainerInspect, 'Config'>): boolean =>
+  Config.Labels[ROUTER_VERSION_LABEL] !== '1'

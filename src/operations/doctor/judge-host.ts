@@ -1,6 +1,6 @@
 import { isHostReporting } from '../../views/diagnosis/replica-diagnosis.ts'
 import { isNewerVersion } from '../base-image/build-identity.ts'
-import { failed, ok, unchecked, type Verdict, warning } from './finding.ts'
+import { failed, isFailed, ok, unchecked, type Verdict, warning } from './finding.ts'
 import { findOverload, type Observation, predatesTunnels } from './observation.ts'
 
 const MAX_SKEW_MS = 5_000
@@ -14,6 +14,16 @@ const adviseOnLoad = ({ host }: Observation): string =>
 /** A host is drained so that it can be switched off. */
 export const isAwayByPlan = ({ host }: Observation): boolean =>
   host.drained === true && !isHostReporting(host)
+
+export const judgeAddress = ({ host, node, hostNetwork }: Observation): Verdict => {
+  const address = node.value?.bindAddress
+  if (!address || !hostNetwork.value) return unchecked('its ports listen at all addresses')
+  if (hostNetwork.value.addresses.includes(address)) return ok(`it has ${address}`)
+  return failed(
+    `no interface has its address ${address}, as while a VPN is down`,
+    `on ${host.name}, bring up the interface of ${address}; if it will not come back: serfnode host address ${host.name} ADDRESS`,
+  )
+}
 
 /** `portsFix` is that of the ports to this host, which tells more than the diagnosis can. */
 export const judgeNode = (observation: Observation, portsFix: string | undefined): Verdict => {
@@ -36,6 +46,8 @@ export const judgeNode = (observation: Observation, portsFix: string | undefined
   }
   if (!engine.value)
     return failed(engine.problem, portsFix ?? `on ${host.name}, run: serfnode doctor`)
+  const address = judgeAddress(observation)
+  if (isFailed(address)) return address
   const needsRouter = !predatesTunnels(observation)
   if (needsRouter && !engine.value.isRouterRunning) return failed('its router does not run', status)
   if (!node.value)

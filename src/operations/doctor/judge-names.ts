@@ -43,6 +43,7 @@ export const judgeOutsideNames = (observation: Observation): Verdict => {
     : `on ${host.name}, let containers reach port 53 of ${first.address}, in the chain DOCKER-USER, or in INPUT if that is the host itself`
   return warning(
     `${first.address} answers the host, but containers get no answer`,
-    judgeNat(observation).fix ?? advice,
+    judgeNat(observation).fix ??
+      `a new name server is used once a replica starts on ${host.name}; if one has, ${advice}`,
   )
 }

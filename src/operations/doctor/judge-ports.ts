@@ -2,6 +2,7 @@ import { joinWords } from '../../views/diagnosis/problem.ts'
 import type { PathReport, PortResult } from '../../views/schema/host-probe.ts'
 import { failed, isFailed, ok, unchecked, type Verdict, warning } from './finding.ts'
 import { judgeEngine, judgeNat } from './judge-engine.ts'
+import { judgeAddress } from './judge-host.ts'
 import { findOverload, findPath, type Observation } from './observation.ts'
 
 /** The cluster works without the others, if worse. */
@@ -39,7 +40,8 @@ export const judgePorts = (from: Observation, to: Observation): Verdict => {
 const advise = (from: Observation, to: Observation, path: PathReport): string => {
   const [source, target] = [from.host.name, to.host.name]
   const closed = listClosed(path)
-  const cause = [judgeNat(from), judgeEngine(to), judgeEngine(from), judgeNat(to)].find(isFailed)
+  const engines = [judgeNat(from), judgeEngine(to), judgeEngine(from), judgeNat(to)]
+  const cause = [judgeAddress(from), ...engines].find(isFailed)
   if (cause?.fix) return cause.fix
   const numbers = listNumbers(closed)
   const isGossipClosed = closed.some(({ use }) => use === 'gossip')

@@ -1,5 +1,6 @@
 import { inspectIfExists } from '../../drivers/docker/inspect.ts'
 import { describeError } from '../../lib/errors.ts'
+import { DNS_FORWARDER, hasDnsForwarder } from '../../network/router/router-container.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import type { ProbeTarget } from '../../views/schema/host-probe.ts'
 import type { Attempt, Observation } from './observation.ts'
@@ -69,7 +70,9 @@ const lookUpOutside = async (
   const { reply = 'silent' } = value?.resolvers[0] ?? {}
   if (reply === 'silent') return { problem: 'the host itself gets no answer' }
   if (!router) return NO_ROUTER
-  return attempt(probeInContainer(engine, router.Id, { type: 'lookup' }).then(({ reply }) => reply))
+  const via = hasDnsForwarder(router) && DNS_FORWARDER
+  const lookup = probeInContainer(engine, router.Id, { type: 'lookup', ...via })
+  return attempt(lookup.then(({ reply }) => reply))
 }
 
 /** The router answers only the addresses of replicas, so a helper asks from the network of one. */

@@ -14,7 +14,7 @@ export type ProbeRequest =
   | { type: 'node'; targets: ProbeTarget[]; relay?: { address: string; port: number } | undefined }
   | { type: 'hostNetwork'; targets: ProbeTarget[] }
   /** Without `server`, the container's own resolver is asked. */
-  | { type: 'lookup'; name?: string; server?: string }
+  | { type: 'lookup'; name?: string; server?: string; port?: number }
 
 const PortResultSchema = v.object({
   use: v.picklist(['gossip', 'gossip-udp', 'peer-channel', 'tunnel', 'fallback']),
@@ -40,12 +40,16 @@ export const PROBE_REPORT_SCHEMAS = {
   node: v.object({
     paths: v.array(PathReportSchema),
     isRelayOpen: v.optional(v.boolean()),
+    /** The only address of the host at which the cluster's ports listen. */
+    bindAddress: v.optional(v.string()),
     disk: v.object({ freeBytes: v.number(), isFull: v.boolean(), warnings: v.array(v.string()) }),
     overload: v.optional(v.string()),
   }),
   hostNetwork: v.object({
     /** The ids of the targets whose gossip port the host itself reaches. */
     reached: v.array(v.string()),
+    /** Those of the interfaces that are up. */
+    addresses: v.array(v.string()),
     resolvers: v.array(v.object({ address: v.string(), reply: DnsReplySchema })),
     /** Absent if the firewall's rules cannot be read. */
     hasNat: v.optional(v.boolean()),

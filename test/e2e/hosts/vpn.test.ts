@@ -5,6 +5,7 @@ import { after, before, describe, test } from 'node:test'
 import { snippet } from '../../support/docs.ts'
 import { untilEqual, untilMatch } from '../../support/eventually.ts'
 import { BASE, IMAGE } from '../../support/images.ts'
+import { commandOn } from '../../support/lab/command.ts'
 import { followGuide } from '../../support/lab/follow-guide.ts'
 import type { LabHost } from '../../support/lab/host.ts'
 import { type Lab, openLab } from '../../support/lab/lab.ts'
@@ -89,6 +90,10 @@ describe('a machine that needs a VPN', { skip: noLab() }, () => {
     const [member, token] = [await memberName(h2), await run(h1, 'token')]
     await stopVpn(h2)
     await untilMatch(status, WAITING)
+    assert.match(
+      (await commandOn(h2, ['doctor'])).stdout,
+      /h2: node: no interface has .*10\.8\.0\.2/,
+    )
     await startNode(h2, { role: 'late', env: { PEER: token } })
     await untilMatch(() => status('late'), /reach hosts 192\.168\.12\.10:/)
     await startVpn(h2)

@@ -111,6 +111,14 @@ describe('the judgement of hosts', () => {
       assert.match(judge()[key] ?? '', /^failed.*; on h1, run: systemctl restart docker/)
   })
 
+  test('blames the own address for all that follows while no interface has it', () => {
+    const { host, kill, judge } = healthyCluster(2)
+    host('h1').hostNetwork.value!.addresses = []
+    kill('h2')
+    for (const key of ['h1 node', 'h2 node', 'h1>h2 ports', 'h1>h2 tunnel'])
+      assert.match(judge()[key] ?? '', /^failed.*; on h1, bring up the interface of 192\.0\.2\.1/)
+  })
+
   test('takes any reply of a name server for an answer, and only warns without one', () => {
     const { host, judge } = healthyCluster(2)
     const { resolvers } = host('h1').hostNetwork.value!

@@ -51,12 +51,14 @@ const observe = (id: string, others: readonly string[]): Observation => ({
         pathMtu: 1500,
       })),
       isRelayOpen: true,
+      bindAddress: addressOf(id),
       disk: { freeBytes: 5e10, isFull: false, warnings: [] },
     },
   },
   hostNetwork: {
     value: {
       reached: [...others],
+      addresses: [addressOf(id)],
       resolvers: [{ address: '192.0.2.53', reply: 'no-address' }],
       hasNat: true,
     },
