@@ -6,8 +6,8 @@ import { describeError } from '../../lib/errors.ts'
 import type { Logger } from '../../lib/log.ts'
 import { joinHostPort } from '../../lib/net.ts'
 import {
-  type AddressChoice,
   type AddressMemory,
+  formatAddressInputs,
   readAddressChoice,
   readAddressMemory,
   saveAddressMemory,
@@ -48,12 +48,9 @@ type HostAddressOptions = {
 /** The helper starts Node.js, on a host that may be busy, and may wait 5 s for other hosts. */
 const HELPER_MS = 30_000
 
-const toInputs = (choice: AddressChoice | undefined, { cluster_bind }: AddressSettings) =>
-  choice || cluster_bind ? JSON.stringify([choice, cluster_bind]) : undefined
-
 /** What an advertisement has in `address_inputs` if it is up to date. */
 export const readAddressInputs = async (settings: AddressSettings): Promise<string | undefined> =>
-  toInputs(await readAddressChoice(settings.serf_ip), settings)
+  formatAddressInputs(await readAddressChoice(settings.serf_ip), settings.cluster_bind)
 
 /** `configured` is SERF_IP, or the address of a `-p`. Rejects if the host cannot be probed. */
 export const resolveHostAddress = async (
@@ -62,7 +59,7 @@ export const resolveHostAddress = async (
 ): Promise<ResolvedHostAddress> => {
   const { settings, helpers, signal } = options
   const choice = await readAddressChoice(settings.serf_ip)
-  const address_inputs = toInputs(choice, settings)
+  const address_inputs = formatAddressInputs(choice, settings.cluster_bind)
   const inputs = address_inputs === undefined ? {} : { address_inputs }
   if (configured !== undefined && !options.mayBind) return { serf_ip: configured, ...inputs }
 

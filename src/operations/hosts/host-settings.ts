@@ -6,6 +6,7 @@ import { createProgress } from '../../lib/terminal/progress.ts'
 import { pollUntil } from '../../lib/time.ts'
 import { SETTINGS_CAPABILITY } from '../../spec/service/capabilities.ts'
 import type { OperationContext } from '../context.ts'
+import { listRebindingHosts } from './address/default-binding.ts'
 import { requireOwnCapability } from './check-capabilities.ts'
 import { startHost } from './host-node.ts'
 
@@ -25,27 +26,37 @@ export const applyHostSettings = async (
 ): Promise<SettingsView> => {
   const client = await checkRelease(await startHost(context))
   await client.post('/v1/settings', { settings })
-  return awaitApplied(client, context)
+  const read = settings['cluster_bind'] === '' ? readWithBinding : readView
+  return awaitApplied(() => read(client), context)
 }
 
 const checkRelease = (client: HostClient): Promise<HostClient> =>
   requireOwnCapability(client, SETTINGS_CAPABILITY, 'shared settings')
 
+const readView = (client: HostClient): Promise<SettingsView> => client.get('/v1/settings')
+
+const readWithBinding = async (client: HostClient): Promise<SettingsView> => {
+  const view = await readView(client)
+  const rebinding = await listRebindingHosts(client)
+  const hosts = view.hosts.map((host) =>
+    rebinding.includes(host.name) ? { ...host, state: 'pending' as const } : host,
+  )
+  return { ...view, hosts }
+}
+
 /** The agents restart meanwhile, this host's too, so a call may fail. */
 const awaitApplied = async (
-  client: HostClient,
+  read: () => Promise<SettingsView>,
   context: OperationContext,
 ): Promise<SettingsView> => {
   const progress = createProgress(context.err)
   const readIfApplied = async () => {
-    const view = await client.get('/v1/settings').catch(() => undefined)
+    const view = await read().catch(() => undefined)
     const pending = view?.hosts.flatMap(({ name, state }) => (state === 'pending' ? name : []))
     if (!pending?.length) return view
     progress.update(printable(`waiting for ${pending.join(', ')}`))
     return undefined
   }
   const timing = { timeoutMs: APPLY_TIMEOUT_MS, intervalMs: POLL_MS, signal: context.signal }
-  return (
-    (await pollUntil(readIfApplied, timing).finally(progress.done)) ?? client.get('/v1/settings')
-  )
+  return (await pollUntil(readIfApplied, timing).finally(progress.done)) ?? read()
 }

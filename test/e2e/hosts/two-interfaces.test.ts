@@ -82,6 +82,8 @@ describe('servers with a public and a private interface, and a firewall', { skip
     await run(h1, 'host', 'set', 'cluster_bind=all')
     assert.deepEqual(await openPorts(h1, publicAddress(h2)), PORTS)
     assert.deepEqual(await openPorts(h2, publicAddress(h1)), PORTS)
+    await run(h1, 'host', 'set', 'cluster_bind=')
+    assert.deepEqual(await listAddresses(h1), onPrivate())
     await run(h1, 'host', 'set', 'cluster_bind=address')
     assert.deepEqual(await openPorts(h1, publicAddress(h2)), [])
     assert.deepEqual(await openPorts(h2, publicAddress(h1)), [])
@@ -102,7 +104,8 @@ describe('servers with a public and a private interface, and a firewall', { skip
     const { stderr } = await commandOn(h1, ['up', '-f', SHOP_FILE], env)
     const advice = /SERF_IP is ignored.*run: serfnode (.*)/.exec(stderr)?.[1] ?? stderr
     await run(h1, ...advice.split(' '))
-    await run(h1, 'host', 'address', 'h2', publicAddress(h2))
+    const moved = await commandOn(h1, ['host', 'address', 'h2', publicAddress(h2)], ENV)
+    assert.match(moved.stderr, /ports of h2 are now open at a public address.*h2 is at/s)
     const onPublic = lab.hosts.map(
       (host) => `${host.name} ${publicAddress(host)} ${publicAddress(host)}`,
     )

@@ -59,3 +59,12 @@ export const readAddressMemory = async (
 
 export const saveAddressMemory = (memory: AddressMemory): Promise<void> =>
   writeStateFile(ADDRESS_MEMORY_FILE, memory)
+
+/** The `address_inputs` of an advertisement. */
+export const formatAddressInputs = (
+  choice: AddressChoice | undefined,
+  clusterBind: string | undefined,
+): string | undefined => (choice || clusterBind ? JSON.stringify([choice, clusterBind]) : undefined)
+
+export const hasClusterBind = (addressInputs: string | undefined): boolean =>
+  addressInputs !== undefined && !addressInputs.endsWith(',null]')

@@ -5,7 +5,7 @@ import type { HostClient } from '../../../connect/api/host-client.ts'
 import { describeUnreachable, isHostReachable } from '../../../connect/engine/host-engines.ts'
 import { requireHostNode } from '../../../connect/nodes/find-host.ts'
 import { CommandError } from '../../../lib/command-error.ts'
-import { isAddress } from '../../../lib/ip.ts'
+import { isAddress, isPrivateIpv4 } from '../../../lib/ip.ts'
 import { isLoopback } from '../../../lib/net.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
 import { createProgress } from '../../../lib/terminal/progress.ts'
@@ -102,6 +102,8 @@ export const changeHostAddress = async (
     const expected = { id: host.id, address, others: others.map(({ id }) => id) }
     if (!(await awaitAddress(client, expected))) throw notSeenError(host, address)
     progress.done()
+    const wasPrivate = addresses.length > 0 && addresses.every(isPrivateIpv4)
+    if (wasPrivate && !isPrivateIpv4(address)) warn(err, printable(describeExposed(host)))
     for (const other of hosts.filter((each) => !isHostReachable(each) && !each.left))
       warn(err, printable(describeAbsent(other)))
     return address
@@ -124,6 +126,9 @@ const findObjection = async (
   if (failed.length > 0) return `${failed.join(', ')} cannot connect to ${address}:${port}`
   return untried.length > 0 ? `${untried.join(', ')} could not try ${address}` : undefined
 }
+
+const describeExposed = ({ name }: AddressedHost): string =>
+  `the cluster's ports of ${name} are now open at a public address; limit them to your hosts in the provider's firewall`
 
 const describeAbsent = (host: AddressedHost): string =>
   `${host.name} ${describeUnreachable(host)}, so it has not tried this; if its own address changes too, connect it again with: serfnode host add ITS_ADDRESS`
