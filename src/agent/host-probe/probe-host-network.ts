@@ -6,6 +6,8 @@ import type { ProbeReport, ProbeTarget } from '../../views/schema/host-probe.ts'
 import { listResolvers, queryDns } from './query-dns.ts'
 import { tryTcp } from './try-port.ts'
 
+type NatOwner = ProbeReport<'hostNetwork'>['nat']
+
 /** Runs in a helper on the host's own network, to tell the host's faults from those of containers. */
 export const probeHostNetwork = async (
   targets: readonly ProbeTarget[],
@@ -17,14 +19,14 @@ export const probeHostNetwork = async (
     address,
     reply: await queryDns(address),
   }))
-  const [reached, resolvers, hasNat] = await Promise.all([
+  const [reached, resolvers, nat] = await Promise.all([
     Promise.all(tries),
     Promise.all(queries),
     findNat(),
   ])
   const interfaces = Object.values(networkInterfaces()).flatMap((each) => each ?? [])
   const addresses = interfaces.map(({ address }) => address)
-  return { reached: reached.flat(), addresses, resolvers, hasNat }
+  return { reached: reached.flat(), addresses, resolvers, nat }
 }
 
 const readRules = (program: string, ...args: string[]): Promise<string | undefined> =>
@@ -34,21 +36,26 @@ const readRules = (program: string, ...args: string[]): Promise<string | undefin
   )
 
 /** Reading a table of legacy iptables would load it, so it is read only if it is listed. */
-const findNat = async (): Promise<boolean | undefined> => {
+const findNat = async (): Promise<NatOwner> => {
   const legacyTables = await readFile('/proc/net/ip_tables_names', 'utf8').catch(() => '')
   const rulesets = await Promise.all([
     readRules('nft', '--terse', 'list', 'ruleset'),
     /^nat$/m.test(legacyTables) ? readRules('iptables-legacy-save', '-t', 'nat') : '',
   ])
-  if (rulesets.some((rules) => rules !== undefined && hasEngineNat(rules))) return true
-  return rulesets.includes(undefined) ? undefined : false
+  const owner = findNatOwner(rulesets.join('\n'))
+  return owner !== 'engine' && rulesets.includes(undefined) ? undefined : owner
 }
 
 /** The names of the engines' tables and chains. */
 const ENGINE_NAMES = /\b(docker-bridges|netavark)\b|\b(DOCKER\b|CNI-|NETAVARK)/
 
-/** A flush may be followed by the NAT of a VPN gateway, and Serfnode's own tables come back by themselves. */
-export const hasEngineNat = (ruleset: string): boolean =>
-  ruleset
-    .split(/^table /m)
-    .some((table) => ENGINE_NAMES.test(table) && /\b(masquerade|snat)\b/i.test(table))
+/** Serfnode's own tables do not count: they come back by themselves after a flush. */
+export const findNatOwner = (ruleset: string): NonNullable<NatOwner> => {
+  const tables = ruleset
+    .split(/^(?=table |\*nat$)/m)
+    .filter(
+      (text) => !text.startsWith('table inet serfnode') && /\b(masquerade|snat)\b/i.test(text),
+    )
+  if (tables.length === 0) return 'none'
+  return tables.some((text) => ENGINE_NAMES.test(text)) ? 'engine' : 'other'
+}

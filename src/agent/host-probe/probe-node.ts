@@ -29,6 +29,7 @@ export const probeNode = async ({
 }: Extract<ProbeRequest, { type: 'node' }>): Promise<ProbeReport<'node'>> => {
   const [key] = parseKeyring(await readFileIfExists(SERF_KEYRING_FILE)) ?? []
   const known = await readJson<KnownPeers>(TUNNEL_PEERS_FILE)
+  const boot = await readJson<BootRecord>(BOOT_FILE)
   const [paths, relayResult, disk, overload] = await Promise.all([
     Promise.all(targets.map((target) => probeTarget(target, known[target.id], key))),
     relay && tryTcp(relay.address, relay.port),
@@ -38,7 +39,8 @@ export const probeNode = async ({
   return {
     paths: paths.flat(),
     isRelayOpen: relayResult && relayResult !== 'silent',
-    bindAddress: (await readJson<BootRecord>(BOOT_FILE)).bind_ip,
+    bindAddress: boot.bind_ip,
+    portsProblem: boot.problem,
     disk,
     overload,
   }

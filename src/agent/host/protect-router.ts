@@ -21,7 +21,7 @@ type RouterProtectionOptions = {
   signal: AbortSignal
 }
 
-/** Silence counts as a refusal, and the host may be busy. */
+/** A helper that prints nothing in time is not run again, so this allows for a busy host. */
 const HELPER_TIMEOUT_MS = 120_000
 
 /** Returns a function to call with each new status of the router. It never rejects. */

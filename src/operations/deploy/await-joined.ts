@@ -51,9 +51,12 @@ const joinIfApart = async (added: HostClient, id: string, localHost: HostClient)
   const hosts = await listAddressedHosts(localHost)
   const own = hosts.find(({ isSelf }) => isSelf)?.gossip
   if (!own || !hosts.some((host) => host.id === id && !isHostReachable(host))) return
-  // If it fails, the checks that follow say why.
   const cmd = ['/usr/local/bin/serf', 'join', joinHostPort(own.addr, own.port)]
-  await added.docker.exec(added.id, { cmd, timeoutMs: JOIN_TIMEOUT_MS })
+  const { docker, signal } = added
+  // If it fails, the checks that follow say why.
+  await docker
+    .exec(added.id, { cmd, timeoutMs: JOIN_TIMEOUT_MS, signal })
+    .catch(() => signal.throwIfAborted())
 }
 
 const awaitListed = async (localHost: HostClient, id: string, progress: Progress) => {

@@ -7,17 +7,17 @@ import { isAddress } from '../../lib/ip.ts'
 import { isLoopback, joinHostPort } from '../../lib/net.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
 import { deadlineSignal } from '../../lib/time.ts'
-import { dialFromHost } from '../../network/advertise/host-address/helper.ts'
+import { describeHostNetwork, dialFromHost } from '../../network/advertise/host-address/helper.ts'
 import { SERFNODE_IMAGE } from '../base-image/base-image.ts'
 import type { OperationContext } from '../context.ts'
-import { unreachableError } from '../hosts/address/refusals.ts'
+import { noIpv4Error, unreachableError } from '../hosts/address/refusals.ts'
 import { THIS_HOST, toTrialMachine } from '../hosts/address/trial.ts'
 import { GOSSIP_PORT } from '../run-node/gossip-port.ts'
 import { type LoginFacts, resolveGivenAddress } from './login-facts.ts'
 
 const WATCH_SECONDS = 60
-/** For the machine's report of a packet, which may come later than its answer to it. */
-const REPORT_DELAY_MS = 2_000
+/** For the machine's report of a packet, which on a busy machine comes long after its kernel's answer. */
+const REPORT_DELAY_MS = 10_000
 
 /** A packet socket gets what the firewall is about to drop. Debian and Ubuntu always have Perl. */
 const WATCH_SCRIPT = String.raw`[ "$(id -u)" = 0 ] || as_root='sudo -n'
@@ -55,8 +55,10 @@ export const checkInbound = async (
   const dial = async () => (await dialFromHost(dialer, { targets })).source !== undefined
   const progress = createProgress(context.err)
   progress.update(`trying whether ${host.at} can be reached from this host`)
-  if (await isUnreachable(host, dial, context.signal).finally(progress.done))
-    throw unreachableError({ machine: host.at, from: THIS_HOST }, candidates, GOSSIP_PORT)
+  if (!(await isUnreachable(host, dial, context.signal).finally(progress.done))) return
+  const own = await describeHostNetwork(dialer, { towards: [] })
+  if (own.interfaces.length === 0) throw noIpv4Error(THIS_HOST)
+  throw unreachableError({ machine: host.at, from: THIS_HOST }, candidates, GOSSIP_PORT)
 }
 
 /** True only if the machine watched in vain for as long as `dial` ran. */

@@ -85,12 +85,16 @@ export const chooseAddresses = async (trial: Trial): Promise<AddressChoice | und
   const chosen = await findReachable(added, [local, ...dialers.flat()], candidates, port)
   if (first) await moveFirstHost(trial, first, { local, added }, { ...chosen, host })
   else await assertReachesMembers(added, members)
-  const [preferred = chosen.candidate] = candidates
-  if (preferred !== chosen.candidate) {
-    progress.done()
-    const [skipped, taken] = [preferred.address, chosen.candidate.address]
+  progress.done()
+  const taken = chosen.candidate.address
+  const skipped = candidates[0]?.address ?? taken
+  for (const name of chosen.untried) warn(trial.err, printable(`${name} could not try ${taken}`))
+  if (skipped !== taken) {
     const problem = `not every host can connect to ${skipped}, TCP port ${port}, so the new host uses ${taken}`
-    warn(trial.err, `${problem}; once they can, change that with: serfnode host address`)
+    warn(
+      trial.err,
+      `${problem}; once they can, change that with: serfnode host address NAME ${skipped}`,
+    )
   }
   return toTrialChoice(host, chosen.candidate)
 }
@@ -128,12 +132,12 @@ const findReachable = async (
   dialers: readonly [TrialMachine, ...TrialMachine[]],
   candidates: readonly AddressCandidate[],
   port: number,
-): Promise<{ candidate: AddressCandidate; seenAs: string | undefined }> => {
+): Promise<{ candidate: AddressCandidate; seenAs: string | undefined; untried: string[] }> => {
   if (candidates.length === 0) throw noIpv4Error(machine.name)
   const failures = new Set<string>()
   for (const candidate of candidates) {
-    const { failed, seenAs } = await tryCandidate(machine, { ...candidate, port }, dialers)
-    if (failed.length === 0) return { candidate, seenAs }
+    const { failed, ...result } = await tryCandidate(machine, { ...candidate, port }, dialers)
+    if (failed.length === 0) return { candidate, ...result }
     for (const name of failed) failures.add(name)
     machine.signal.throwIfAborted()
   }

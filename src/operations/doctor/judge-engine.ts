@@ -24,11 +24,15 @@ export const judgeEngine = ({ host, engine, node }: Observation): Verdict => {
 /** Containers that reach another host without NAT are routed, as their owner has intended. */
 export const judgeNat = ({ host, hostNetwork, node }: Observation): Verdict => {
   if (!hostNetwork.value) return unchecked(hostNetwork.problem)
-  const { hasNat } = hostNetwork.value
-  if (hasNat) return ok("the firewall has Docker's NAT rules")
+  const { nat } = hostNetwork.value
+  if (nat === 'engine') return ok("the firewall has Docker's NAT rules")
   const ports = node.value?.paths.flatMap((path) => path.ports) ?? []
   if (ports.some(({ result }) => result === 'open')) return ok('containers reach other hosts')
-  if (hasNat === undefined) return unchecked("the rules of the host's firewall cannot be read")
+  if (nat === undefined) return unchecked("the rules of the host's firewall cannot be read")
+  if (nat === 'other') {
+    const fix = `if containers reach nothing outside the host, on ${host.name}, run: ${RESTART}`
+    return warning("the firewall has NAT rules, but none of Docker's", fix)
+  }
   return failed(
     "Docker's NAT rules are missing, as after `nft flush ruleset`, so containers reach nothing outside the host",
     `on ${host.name}, run: ${RESTART}; Docker then adds its rules, unless daemon.json turns "iptables" or "ip-masq" off`,

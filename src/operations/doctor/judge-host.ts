@@ -15,8 +15,10 @@ const adviseOnLoad = ({ host }: Observation): string =>
 export const isAwayByPlan = ({ host }: Observation): boolean =>
   host.drained === true && !isHostReporting(host)
 
-export const judgeAddress = ({ host, node, hostNetwork }: Observation): Verdict => {
-  const address = node.value?.bindAddress
+export const judgeAddress = (observation: Observation): Verdict => {
+  const { host, node, hostNetwork } = observation
+  const { bindAddress: address, portsProblem } = node.value ?? {}
+  if (portsProblem) return failed(portsProblem.replace(/;.*/, ''), adviseStatus(observation))
   if (!address || !hostNetwork.value) return unchecked('its ports listen at all addresses')
   if (hostNetwork.value.addresses.includes(address)) return ok(`it has ${address}`)
   return failed(

@@ -44,6 +44,6 @@ export const judgeOutsideNames = (observation: Observation): Verdict => {
   return warning(
     `${first.address} answers the host, but containers get no answer`,
     judgeNat(observation).fix ??
-      `a new name server is used once a replica starts on ${host.name}; if one has, ${advice}`,
+      `${advice}; if you have just changed the name servers, restart a replica there first`,
   )
 }

@@ -41,7 +41,7 @@ const advise = (from: Observation, to: Observation, path: PathReport): string =>
   const [source, target] = [from.host.name, to.host.name]
   const closed = listClosed(path)
   const engines = [judgeNat(from), judgeEngine(to), judgeEngine(from), judgeNat(to)]
-  const cause = [judgeAddress(from), ...engines].find(isFailed)
+  const cause = [...engines, judgeAddress(from)].find(isFailed)
   if (cause?.fix) return cause.fix
   const numbers = listNumbers(closed)
   const isGossipClosed = closed.some(({ use }) => use === 'gossip')

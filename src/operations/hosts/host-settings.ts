@@ -6,7 +6,7 @@ import { createProgress } from '../../lib/terminal/progress.ts'
 import { pollUntil } from '../../lib/time.ts'
 import { SETTINGS_CAPABILITY } from '../../spec/service/capabilities.ts'
 import type { OperationContext } from '../context.ts'
-import { listRebindingHosts } from './address/default-binding.ts'
+import { watchDefaultBinding } from './address/default-binding.ts'
 import { requireOwnCapability } from './check-capabilities.ts'
 import { startHost } from './host-node.ts'
 
@@ -26,23 +26,20 @@ export const applyHostSettings = async (
 ): Promise<SettingsView> => {
   const client = await checkRelease(await startHost(context))
   await client.post('/v1/settings', { settings })
-  const read = settings['cluster_bind'] === '' ? readWithBinding : readView
-  return awaitApplied(() => read(client), context)
+  const listRebinding = settings['cluster_bind'] === '' ? watchDefaultBinding(client) : undefined
+  const read = async (): Promise<SettingsView> => {
+    const view = await client.get('/v1/settings')
+    const rebinding = (await listRebinding?.()) ?? []
+    const hosts = view.hosts.map((host) =>
+      rebinding.includes(host.name) ? { ...host, state: 'pending' as const } : host,
+    )
+    return { ...view, hosts }
+  }
+  return awaitApplied(read, context)
 }
 
 const checkRelease = (client: HostClient): Promise<HostClient> =>
   requireOwnCapability(client, SETTINGS_CAPABILITY, 'shared settings')
-
-const readView = (client: HostClient): Promise<SettingsView> => client.get('/v1/settings')
-
-const readWithBinding = async (client: HostClient): Promise<SettingsView> => {
-  const view = await readView(client)
-  const rebinding = await listRebindingHosts(client)
-  const hosts = view.hosts.map((host) =>
-    rebinding.includes(host.name) ? { ...host, state: 'pending' as const } : host,
-  )
-  return { ...view, hosts }
-}
 
 /** The agents restart meanwhile, this host's too, so a call may fail. */
 const awaitApplied = async (

@@ -42,6 +42,8 @@ export const PROBE_REPORT_SCHEMAS = {
     isRelayOpen: v.optional(v.boolean()),
     /** The only address of the host at which the cluster's ports listen. */
     bindAddress: v.optional(v.string()),
+    /** Why the node could not open its ports when it started. */
+    portsProblem: v.optional(v.string()),
     disk: v.object({ freeBytes: v.number(), isFull: v.boolean(), warnings: v.array(v.string()) }),
     overload: v.optional(v.string()),
   }),
@@ -51,8 +53,8 @@ export const PROBE_REPORT_SCHEMAS = {
     /** Those of the interfaces that are up. */
     addresses: v.array(v.string()),
     resolvers: v.array(v.object({ address: v.string(), reply: DnsReplySchema })),
-    /** Absent if the firewall's rules cannot be read. */
-    hasNat: v.optional(v.boolean()),
+    /** Whose NAT rules the firewall has. Absent if its rules cannot be read. */
+    nat: v.optional(v.picklist(['engine', 'other', 'none'])),
   }),
   lookup: v.object({ reply: DnsReplySchema }),
 }

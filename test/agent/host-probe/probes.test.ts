@@ -3,7 +3,7 @@ import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { type AddressInfo, createServer } from 'node:net'
 import { describe, test } from 'node:test'
-import { hasEngineNat } from '../../../src/agent/host-probe/probe-host-network.ts'
+import { findNatOwner } from '../../../src/agent/host-probe/probe-host-network.ts'
 import { queryDns } from '../../../src/agent/host-probe/query-dns.ts'
 import { tryTcp } from '../../../src/agent/host-probe/try-port.ts'
 
@@ -33,13 +33,13 @@ describe('the probes of doctor', () => {
       assert.equal(await queryDns('127.0.0.1', 'web', server.address().port), expected)
   })
 
-  test("find Docker's NAT in any notation, but not Serfnode's or that of a gateway", () => {
+  test("find Docker's NAT in any notation, and tell it from Serfnode's and from that of a gateway", () => {
     const table = (name: string, rule: string) => `table ${name} {\n chain a {\n  ${rule}\n }\n}\n`
-    assert.equal(hasEngineNat(table('ip nat', 'jump DOCKER; xt target "MASQUERADE"')), true)
-    assert.equal(hasEngineNat(table('ip docker-bridges', 'counter masquerade')), true)
-    assert.equal(hasEngineNat('*nat\n:DOCKER -\n-A POSTROUTING -j MASQUERADE\n'), true)
-    assert.equal(hasEngineNat(table('inet serfnode_1', 'masquerade')), false)
-    assert.equal(hasEngineNat(table('ip nat', 'oifname "eth0" masquerade')), false)
-    assert.equal(hasEngineNat(''), false)
+    assert.equal(findNatOwner(table('ip nat', 'jump DOCKER; xt target "MASQUERADE"')), 'engine')
+    assert.equal(findNatOwner(table('ip docker-bridges', 'counter masquerade')), 'engine')
+    assert.equal(findNatOwner('*nat\n:DOCKER -\n-A POSTROUTING -j MASQUERADE\n'), 'engine')
+    assert.equal(findNatOwner(table('inet serfnode_1', 'masquerade')), 'none')
+    assert.equal(findNatOwner(table('ip nat', 'oifname "eth0" masquerade')), 'other')
+    assert.equal(findNatOwner(''), 'none')
   })
 })

@@ -108,6 +108,7 @@ describe('a machine that needs a VPN', { skip: noLab() }, () => {
     await lab.kill('h2')
     await lab.boot('h2')
     await untilMatch(status, WAITING)
+    assert.match((await commandOn(h2, ['doctor'])).stdout, /h2: node: .*10\.8\.0\.2/)
     assert.doesNotMatch(await h2.docker('ps', '--format', '{{.Ports}}'), /0\.0\.0\.0:7\d+/)
     await addIpv6(h2, { only: true })
     await describeVpn(h2, { peer: h1, key: keyOfH1, endpoint: `[${ipv6Address(h1)}]` })

@@ -104,11 +104,17 @@ describe('the judgement of hosts', () => {
 
   test('blames missing NAT rules for all that follows from them, unless containers are routed', () => {
     const { host, kill, judge } = healthyCluster(2)
-    host('h1').hostNetwork.value!.hasNat = false
+    host('h1').hostNetwork.value!.nat = 'none'
     assert.deepEqual(judge(), {})
     kill('h2')
     for (const key of ['h1 nat', 'h2 node', 'h1>h2 ports', 'h1>h2 tunnel'])
       assert.match(judge()[key] ?? '', /^failed.*; on h1, run: systemctl restart docker/)
+  })
+
+  test("only warns of NAT rules that are not Docker's, which may serve as well", () => {
+    const { host, judge } = healthyCluster(1)
+    host('h1').hostNetwork.value!.nat = 'other'
+    assert.match(judge()['h1 nat'] ?? '', /^warning: .*none of Docker's; if containers reach/)
   })
 
   test('blames the own address for all that follows while no interface has it', () => {

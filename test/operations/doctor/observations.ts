@@ -60,7 +60,7 @@ const observe = (id: string, others: readonly string[]): Observation => ({
       reached: [...others],
       addresses: [addressOf(id)],
       resolvers: [{ address: '192.0.2.53', reply: 'no-address' }],
-      hasNat: true,
+      nat: 'engine',
     },
   },
   tunnels: {

@@ -5,6 +5,7 @@ import type { HostClient } from '../../../connect/api/host-client.ts'
 import { isHostReachable } from '../../../connect/engine/host-engines.ts'
 import { requireHostNode } from '../../../connect/nodes/find-host.ts'
 import { readNodeFile } from '../../../connect/nodes/nodes.ts'
+import type { Docker } from '../../../drivers/docker/client.ts'
 import { hasClusterBind } from '../../../network/advertise/host-address/address-files.ts'
 import { ADDRESS_CAPABILITY } from '../../../spec/service/capabilities.ts'
 import { hasCapability } from '../check-capabilities.ts'
@@ -21,18 +22,26 @@ const BootSchema = v.pipe(
   v.object(v.entriesFromList(['ports_at', 'bind_ip', 'address_inputs'], v.optional(v.string()))),
 )
 
-/** The names of the hosts that are up, and whose ports do not yet listen where they do by default. */
-export const listRebindingHosts = async (client: HostClient): Promise<string[]> => {
-  const hosts = (await listAddressedHosts(client)).filter(
-    (host) => isHostReachable(host) && hasCapability(host, ADDRESS_CAPABILITY),
-  )
-  // A host does not answer while its agent restarts.
-  const settled = await Promise.all(hosts.map((host) => isSettled(client, host).catch(() => false)))
-  return hosts.filter((_, index) => !settled[index]).map(({ name }) => name)
+/** Returns a function that names the live hosts whose ports were not yet seen where they are by default. */
+export const watchDefaultBinding = (client: HostClient): (() => Promise<string[]>) => {
+  const engines = new Map<string, Docker>()
+  const settled = new Set<string>()
+  const check = async (host: AddressedHost): Promise<void> => {
+    const docker = engines.get(host.id) ?? engineOf(client, host)
+    engines.set(host.id, docker)
+    // A host does not answer while its agent restarts.
+    if (await isSettled(docker, host).catch(() => false)) settled.add(host.id)
+  }
+  const isOpen = (host: AddressedHost): boolean =>
+    !settled.has(host.id) && isHostReachable(host) && hasCapability(host, ADDRESS_CAPABILITY)
+  return async () => {
+    const hosts = await listAddressedHosts(client)
+    await Promise.all(hosts.filter(isOpen).map(check))
+    return hosts.filter(isOpen).map(({ name }) => name)
+  }
 }
 
-const isSettled = async (client: HostClient, host: AddressedHost): Promise<boolean> => {
-  const docker = engineOf(client, host)
+const isSettled = async (docker: Docker, host: AddressedHost): Promise<boolean> => {
   const { Id, Config } = await requireHostNode(docker, host.name)
   if (Config.Env.some((entry) => /^SERFNODE_CLUSTER_BIND=./.test(entry))) return true
   const boot = v.parse(BootSchema, await readNodeFile(docker, Id, 'boot.json'))
