@@ -55,7 +55,8 @@ describe('a host whose only core is saturated', { skip: noLab() }, () => {
   }
   const oomScores = async (host: LabHost, container: string): Promise<string[]> => {
     // Leaves out the tunnel's check process (`perl -e`), which the node restarts if it is killed.
-    const script = `docker top "$0" -o pid,args | awk 'NR > 1 && $3 != "-e" { print $1 }' | while read -r pid; do cat /proc/$pid/oom_score_adj; done`
+    const filter = container === 'serfnode-router' ? '&& $3 != "-e"' : ''
+    const script = `docker top "$0" -o pid,args | awk 'NR > 1 ${filter} { print $1 }' | while read -r pid; do cat /proc/$pid/oom_score_adj; done`
     return [...new Set((await host.exec(['sh', '-c', script, container])).split('\n'))].sort()
   }
 
