@@ -18,7 +18,7 @@ export class CommandError extends SerfnodeError<CommandErrorCode> {
   constructor(
     code: CommandErrorCode,
     message: string,
-    { hint, cause }: { hint?: string; cause?: unknown } = {},
+    { hint, cause }: { hint?: string | undefined; cause?: unknown } = {},
   ) {
     super(code, message, { cause, facts: hint === undefined ? {} : { hint } })
   }

@@ -5,9 +5,10 @@ import { CommandError } from '../../lib/command-error.ts'
 import { describeError } from '../../lib/errors.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { ignoreNotFound } from '../../runtime/remove-container.ts'
+import { withRemovalHint } from '../run-node/explain-failure.ts'
 import { backUpNode, discardNode, restoreNode, stopNode } from './backup-node.ts'
 import type { NodeSession } from './session.ts'
-import { REMOVED_HINT, removeBackups, type Successor, takeOver } from './take-over.ts'
+import { removeBackups, type Successor, takeOver } from './take-over.ts'
 
 type NodeReplacement = Omit<Successor, 'id'> & {
   /** Undefined for the first node of this name. */
@@ -36,14 +37,10 @@ export const replaceNode = async (
     await removeBackups(backupIds, session)
     return { id, address }
   } catch (error) {
-    throw (await undo(successor.name, { oldId, id }, session)) ? error : withoutRemovedHint(error)
+    const isRemoved = (await undo(successor.name, { oldId, id }, session)) && id !== undefined
+    throw isRemoved && error instanceof CommandError ? withRemovalHint(error) : error
   }
 }
-
-const withoutRemovedHint = (error: unknown): unknown =>
-  error instanceof CommandError && `${error.facts['hint']}`.startsWith(REMOVED_HINT)
-    ? new CommandError(error.code, error.message, { cause: error.cause })
-    : error
 
 /** Resolves to whether it has worked. Never rejects, so that the command fails with the cause. */
 const undo = async (

@@ -10,9 +10,8 @@ import { findDroppedOptions } from './dropped-options.ts'
 import { inheritAnonymousVolumes, inheritName, inheritToken } from './inherit.ts'
 import { replaceNode } from './replace-node.ts'
 import type { NodeSession } from './session.ts'
-import { REMOVED_HINT } from './take-over.ts'
 
-const TIMEOUT_HINT = `${REMOVED_HINT}; to wait longer, add: --timeout 5m`
+const TIMEOUT_HINT = 'to wait longer, add: --timeout 5m'
 
 type SuccessorRequest = {
   node: NodeRunSpec & { name: string }

@@ -17,7 +17,6 @@ import { waitUntilUp } from '../run-node/wait-until-up.ts'
 import { stopNode } from './backup-node.ts'
 import type { NodeSession } from './session.ts'
 
-export const REMOVED_HINT = 'the new node was removed'
 /** Stops the proxy, and waits up to 2 s for it to exit. */
 const STOP_PROXY = ['s6-svc', '-wD', '-T', '2000', '-d', '/run/service/forward']
 const RETRY_MS = 200
@@ -40,12 +39,12 @@ export const takeOver = async (
   backupIds: readonly string[],
   session: NodeSession,
 ): Promise<string> => {
-  const { id, requiresChildren: requireAll, timeoutHint = REMOVED_HINT } = successor
+  const { id, requiresChildren: requireAll, timeoutHint } = successor
   const { docker, progress } = session
   const deadline = performance.now() + session.timeoutMs
   const address = await requireUp(successor, session)
   const timeoutMs = deadline - performance.now()
-  const hint = (hasGivenUp: boolean): string => (hasGivenUp ? REMOVED_HINT : timeoutHint)
+  const hint = (hasGivenUp: boolean) => (hasGivenUp ? undefined : timeoutHint)
   if (backupIds.length > 0 && runsServices(await docker.inspectContainer(id))) {
     await requireAnswer(successor, (host) => host.services(), session)
     for (const backupId of backupIds) await releaseAddress(docker, backupId)
@@ -73,7 +72,7 @@ const requireUp = async (successor: Successor, session: NodeSession): Promise<st
   if (result.type === 'interrupted') throw signal.reason
   const failure = await explainStartFailure(docker, successor, result, session)
   if (result.type === 'exited') throw failure
-  throw new CommandError('failed', failure.message, { hint: successor.timeoutHint ?? REMOVED_HINT })
+  throw new CommandError('failed', failure.message, { hint: successor.timeoutHint })
 }
 
 /** Asks again after a failure, because the agent restarts when it learns of changed settings. */
@@ -94,7 +93,7 @@ const requireAnswer = async (
   if (await pollUntil(attempt, { timeoutMs, intervalMs: RETRY_MS, signal })) return
   session.signal.throwIfAborted()
   const problem = `start node ${successor.name}: it does not take over the services of its host`
-  throw new CommandError('failed', problem, { cause, hint: successor.timeoutHint ?? REMOVED_HINT })
+  throw new CommandError('failed', problem, { cause, hint: successor.timeoutHint })
 }
 
 /** The address of the services is free before the stop, so new connections wait only for a moment. */

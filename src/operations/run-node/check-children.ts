@@ -14,7 +14,7 @@ type CheckChildrenOptions = {
    * The hint to show if they do not come up. `isPermanent` means that a child will not be
    * restarted.
    */
-  hint(isPermanent: boolean): string
+  hint(isPermanent: boolean): string | undefined
 }
 
 /**

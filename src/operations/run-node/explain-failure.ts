@@ -47,14 +47,17 @@ export const explainStartFailure = async (
   }
   const { exitCode } = result
   const code = exitCode === 2 ? 'configuration' : 'failed'
-  return new CommandError(
-    code,
-    `start node ${name}: it exited with code ${exitCode} and was removed`,
-    {
-      hint: 'see the log above',
-    },
-  )
+  return new CommandError(code, `start node ${name}: it exited with code ${exitCode}`, {
+    hint: 'see the log above',
+  })
 }
+
+/** The error of a failed start, for when its node has been removed. */
+export const withRemovalHint = ({ code, message, cause, facts }: CommandError): CommandError =>
+  new CommandError(code, message, {
+    cause,
+    hint: ['the new node was removed', facts['hint']].filter(Boolean).join('; '),
+  })
 
 const CHILD_LOG_LINES = 10
 

@@ -18,7 +18,7 @@ import { assertNodeImage, checkNode } from './check-node.ts'
 import { desiredNode, type NodeRunOptions } from './desired-node.ts'
 import { formatDockerRun, type NodeRunSpec } from './docker-run-line.ts'
 import { findEngineAccess } from './engine-access.ts'
-import { explainStartFailure, nextStepHint } from './explain-failure.ts'
+import { explainStartFailure, nextStepHint, withRemovalHint } from './explain-failure.ts'
 import { withoutLocalPaths } from './local-paths.ts'
 import { assertRunsNodes } from './security-modes.ts'
 import { startNode } from './start-node.ts'
@@ -113,9 +113,10 @@ const startNew = async (
   }
   if (result.type !== 'up') {
     const failure = await explainStartFailure(docker, { id, name }, result, session)
+    if (result.type !== 'exited') throw failure
     // It never joined, so there is nothing to keep, and its restart policy would restart it forever.
-    if (result.type === 'exited') await docker.removeContainer(id, { force: true, volumes: true })
-    throw failure
+    await docker.removeContainer(id, { force: true, volumes: true })
+    throw withRemovalHint(failure)
   }
   const up = { id, container: name, address: result.address }
   if (!requireAll) onUp(up)

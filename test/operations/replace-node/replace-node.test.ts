@@ -213,6 +213,19 @@ describe('up', () => {
     assert.deepEqual(hints, ['the new node was removed', undefined])
   })
 
+  test('says the same of a new node that has exited', async () => {
+    const refuse = () => Promise.reject(new Error('no answer'))
+    const removed = await (await outdated(UP, 'exits')).execute(up)
+    const kept = await (await outdated(UP, 'exits')).execute((docker, context) =>
+      up({ ...docker, removeContainer: refuse }, context),
+    )
+    const [first, second] = [removed, kept].map(
+      ({ error }) => `${error}: ${(error as CommandError).facts['hint']}`,
+    )
+    assert.match(first!, /exited with code \d+: the new node was removed; see the log above$/)
+    assert.match(second!, /exited with code \d+: see the log above$/)
+  })
+
   test("does not remove a user's container that has the name of the lock", async () => {
     const engine = await outdated(UP, 'new')
     await engine.run(`serfnode-lock-${HOST_NODE}`, {}, { isStopped: true })
