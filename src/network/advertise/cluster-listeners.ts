@@ -29,6 +29,18 @@ export const findClusterListeners = (
   return { addresses: listAddresses([...gossip, ...tunnel]), fixed: listAddresses(own) }
 }
 
+/**
+ * Whether the ports listen where the node wants them: at its `bind_ip`, or else at all addresses.
+ * `fixed`: they do not, and only a new container can change that.
+ */
+export const judgeBinding = (
+  { addresses, fixed }: ClusterListeners,
+  bindAddress = 'all',
+): 'applied' | 'fixed' | 'pending' => {
+  if (addresses.join() === bindAddress) return 'applied'
+  return fixed.length > 0 ? 'fixed' : 'pending'
+}
+
 const listAddresses = (ports: Container['Ports']): string[] => [
   ...new Set(ports.map(({ IP }) => (!IP || IP === '0.0.0.0' || IP === '::' ? 'all' : IP))),
 ]

@@ -3,9 +3,14 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, test } from 'node:test'
-import { findClusterListeners } from '../../../src/network/advertise/cluster-listeners.ts'
+import {
+  findClusterListeners,
+  judgeBinding,
+} from '../../../src/network/advertise/cluster-listeners.ts'
 import {
   formatAddressChoice,
+  formatAddressInputs,
+  hasClusterBind,
   readAddressChoice,
 } from '../../../src/network/advertise/host-address/address-files.ts'
 import { dial, listen } from '../../../src/network/advertise/host-address/dial.ts'
@@ -62,5 +67,31 @@ describe("where a host's cluster ports listen", () => {
       addresses: ['10.0.0.2', 'all'],
       fixed: ['10.0.0.2'],
     })
+  })
+
+  test('is `all` for the wildcard address of either family', () => {
+    const node = container('node', {}, '::', 7946)
+    const open = container('t', { 'io.serfnode.helper': 'tunnel' }, '0.0.0.0', 7840)
+    assert.deepEqual(findClusterListeners([node, open], 'node', 7946), {
+      addresses: ['all'],
+      fixed: ['all'],
+    })
+  })
+
+  test('is as wanted only once every port has moved', () => {
+    const judge = (addresses: string[], wanted?: string, fixed: string[] = []) =>
+      judgeBinding({ addresses, fixed }, wanted)
+    assert.equal(judge(['10.0.0.2'], '10.0.0.2'), 'applied')
+    assert.equal(judge(['all'], undefined, ['all']), 'applied')
+    assert.equal(judge(['10.0.0.2', 'all'], '10.0.0.2'), 'pending')
+    assert.equal(judge([]), 'pending')
+    assert.equal(judge(['all'], '10.0.0.2', ['all']), 'fixed')
+  })
+
+  test('shows in the inputs of an agent whether it still has cluster_bind', () => {
+    for (const choice of [undefined, { address: '10.0.0.2', network: '10.0.0.0/24' }]) {
+      assert.equal(hasClusterBind(formatAddressInputs(choice, 'all')), true)
+      assert.equal(hasClusterBind(formatAddressInputs(choice, undefined)), false)
+    }
   })
 })

@@ -1,5 +1,5 @@
 import { pollUntil } from '../../../lib/time.ts'
-import { findClusterListeners } from '../../../network/advertise/cluster-listeners.ts'
+import { findClusterListeners, judgeBinding } from '../../../network/advertise/cluster-listeners.ts'
 import { readAddressInputs } from '../../network/host-address.ts'
 import type { HostContext } from '../host-context.ts'
 
@@ -16,16 +16,17 @@ export const confirmBinding = async (
   signal: AbortSignal,
 ): Promise<void> => {
   if (boot.ports_at === 'own') return report(boot.problem)
-  const wanted = settings.cluster_bind === 'address' ? boot.bind_ip : 'all'
+  const isForeign = settings.cluster_bind === 'address' && boot.bind_ip === undefined
   // If the inputs have changed, this agent is about to restart, and the next one rebinds the ports.
   const isCurrent = boot.address_inputs === (await readAddressInputs(settings))
   const check = async (): Promise<{ problem?: string } | undefined> => {
-    const running = await engine.docker.listContainers().catch(() => [])
-    const { addresses, fixed } = findClusterListeners(running, engine.inspect.Id, boot.serf_port)
     if (!isCurrent) return undefined
-    if (addresses.join() === wanted) return {}
-    if (fixed.length > 0) return { problem: describeFixed(boot.serf_ip) }
-    return wanted === undefined ? { problem: describeForeign(boot) } : undefined
+    const running = await engine.docker.listContainers().catch(() => [])
+    const listeners = findClusterListeners(running, engine.inspect.Id, boot.serf_port)
+    if (isForeign && listeners.fixed.length === 0) return { problem: describeForeign(boot) }
+    const binding = isForeign ? 'fixed' : judgeBinding(listeners, boot.bind_ip)
+    if (binding === 'pending') return undefined
+    return binding === 'fixed' ? { problem: describeFixed(boot.serf_ip) } : {}
   }
   let result = await pollUntil(check, { ...PATIENCE, signal })
   while (!result && !signal.aborted) {

@@ -67,4 +67,5 @@ export const formatAddressInputs = (
 ): string | undefined => (choice || clusterBind ? JSON.stringify([choice, clusterBind]) : undefined)
 
 export const hasClusterBind = (addressInputs: string | undefined): boolean =>
-  addressInputs !== undefined && !addressInputs.endsWith(',null]')
+  v.safeParse(v.pipe(v.string(), v.parseJson(), v.tuple([v.unknown(), v.string()])), addressInputs)
+    .success

@@ -6,6 +6,7 @@ import { isHostReachable } from '../../../connect/engine/host-engines.ts'
 import { requireHostNode } from '../../../connect/nodes/find-host.ts'
 import { readNodeFile } from '../../../connect/nodes/nodes.ts'
 import type { Docker } from '../../../drivers/docker/client.ts'
+import { judgeBinding } from '../../../network/advertise/cluster-listeners.ts'
 import { hasClusterBind } from '../../../network/advertise/host-address/address-files.ts'
 import { ADDRESS_CAPABILITY } from '../../../spec/service/capabilities.ts'
 import { hasCapability } from '../check-capabilities.ts'
@@ -46,7 +47,7 @@ const isSettled = async (docker: Docker, host: AddressedHost): Promise<boolean> 
   if (Config.Env.some((entry) => /^SERFNODE_CLUSTER_BIND=./.test(entry))) return true
   const boot = v.parse(BootSchema, await readNodeFile(docker, Id, 'boot.json'))
   if (boot.ports_at === 'own') return true
-  const { addresses, fixed } = await readListeners(docker, Id, host)
+  // The agent has yet to restart without the setting.
   if (hasClusterBind(boot.address_inputs)) return false
-  return fixed.length > 0 || addresses.join() === (boot.bind_ip ?? 'all')
+  return judgeBinding(await readListeners(docker, Id, host), boot.bind_ip) !== 'pending'
 }
