@@ -3,17 +3,17 @@
 
 import type { SshHost } from '../../drivers/docker/endpoint/ssh.ts'
 import { createWaker } from '../../lib/async.ts'
-import { isAddress } from '../../lib/ip.ts'
-import { isLoopback, joinHostPort } from '../../lib/net.ts'
+import { joinHostPort } from '../../lib/net.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
 import { deadlineSignal } from '../../lib/time.ts'
-import { describeHostNetwork, dialFromHost } from '../../network/advertise/host-address/helper.ts'
+import { dialFromHost } from '../../network/advertise/host-address/helper.ts'
 import { SERFNODE_IMAGE } from '../base-image/base-image.ts'
 import type { OperationContext } from '../context.ts'
-import { noIpv4Error, unreachableError } from '../hosts/address/refusals.ts'
-import { THIS_HOST, toTrialMachine } from '../hosts/address/trial.ts'
+import { listNewHostCandidates } from '../hosts/address/candidates.ts'
+import { unreachableError } from '../hosts/address/refusals.ts'
+import { assertHasIpv4, THIS_HOST, toTrialMachine } from '../hosts/address/trial.ts'
 import { GOSSIP_PORT } from '../run-node/gossip-port.ts'
-import { type LoginFacts, resolveGivenAddress } from './login-facts.ts'
+import type { LoginFacts } from './login-facts.ts'
 
 const WATCH_SECONDS = 60
 /** For the machine's report of a packet, which on a busy machine comes long after its kernel's answer. */
@@ -39,16 +39,12 @@ while (defined recv($socket, my $packet, 64, 0)) {
  */
 export const checkInbound = async (
   host: SshHost,
-  { addresses, loggedInAt }: LoginFacts,
+  { interfaces, ...login }: LoginFacts,
   context: OperationContext,
 ): Promise<void> => {
-  const given = await resolveGivenAddress(host)
-  if (!addresses?.[0] || addresses.includes(given ?? '')) return
-  const local = isAddress(loggedInAt ?? '', 4) ? (loggedInAt ?? '') : addresses[0]
-  const candidates = [
-    ...(given && !isLoopback(given) ? [{ address: given, local }] : []),
-    ...addresses.map((address) => ({ address, local: address })),
-  ]
+  if (!interfaces || interfaces.some(({ address }) => address === login.given)) return
+  const network = { interfaces, defaultAddress: interfaces[0]?.address }
+  const candidates = listNewHostCandidates({ host: network, ...login, members: [] })
   const scope = { subject: host.at, signal: context.signal }
   const dialer = toTrialMachine(THIS_HOST, await context.docker(), SERFNODE_IMAGE, scope)
   const targets = candidates.map(({ address }) => joinHostPort(address, GOSSIP_PORT))
@@ -56,8 +52,7 @@ export const checkInbound = async (
   const progress = createProgress(context.err)
   progress.update(`trying whether ${host.at} can be reached from this host`)
   if (!(await isUnreachable(host, dial, context.signal).finally(progress.done))) return
-  const own = await describeHostNetwork(dialer, { towards: [] })
-  if (own.interfaces.length === 0) throw noIpv4Error(THIS_HOST)
+  await assertHasIpv4(dialer)
   throw unreachableError({ machine: host.at, from: THIS_HOST }, candidates, GOSSIP_PORT)
 }
 

@@ -38,6 +38,7 @@ import {
   unreachableError,
 } from '../hosts/address/refusals.ts'
 import {
+  assertHasIpv4,
   openHostMachine,
   THIS_HOST,
   type TrialMachine,
@@ -48,7 +49,7 @@ import { awaitCluster } from '../hosts/await-cluster.ts'
 import { hasCapability } from '../hosts/check-capabilities.ts'
 import { findUsedHostPorts, firstFreePort, GOSSIP_PORT } from '../run-node/gossip-port.ts'
 import { requestToken } from './cluster-token.ts'
-import { type LoginFacts, resolveGivenAddress } from './login-facts.ts'
+import type { LoginFacts } from './login-facts.ts'
 
 type Trial = {
   client: HostClient
@@ -73,14 +74,13 @@ export const chooseAddresses = async (trial: Trial): Promise<AddressChoice | und
   const members = hosts.flatMap(({ gossip }) => gossip ?? [])
   const towards = members.map(({ addr }) => addr)
   const others = hosts.filter((host) => !host.isSelf && hasCapability(host, ADDRESS_CAPABILITY))
-  const [host, given, used, dialers] = await Promise.all([
+  const [host, used, dialers] = await Promise.all([
     describeHostNetwork(added, { towards }),
-    resolveGivenAddress(target.host),
     findUsedHostPorts(target.docker),
     // A host whose engine does not answer must not prevent adding its replacement.
     Promise.all(others.map((other) => openHostMachine(client, other, scope).catch(() => []))),
   ])
-  const candidates = listNewHostCandidates({ host, given, ...login, members: towards })
+  const candidates = listNewHostCandidates({ host, ...login, members: towards })
   const port = firstFreePort(used)
   const chosen = await findReachable(added, [local, ...dialers.flat()], candidates, port)
   if (first) await moveFirstHost(trial, first, { local, added }, { ...chosen, host })
@@ -141,8 +141,7 @@ const findReachable = async (
     for (const name of failed) failures.add(name)
     machine.signal.throwIfAborted()
   }
-  const own = await describeHostNetwork(dialers[0], { towards: [] })
-  if (own.interfaces.length === 0) throw noIpv4Error(dialers[0].name)
+  await assertHasIpv4(dialers[0])
   const from = [...failures].join(' or ')
   throw unreachableError({ machine: machine.name, from: printable(from) }, candidates, port)
 }

@@ -25,7 +25,7 @@ import { checkInbound } from './check-inbound.ts'
 import { chooseAddresses } from './choose-addresses.ts'
 import { findClusterToJoin, requestToken } from './cluster-token.ts'
 import { type DeployNodeOptions, deploy } from './deploy.ts'
-import { planHostImage, sendImage } from './host-image.ts'
+import { type EarlyChecks, planHostImage, sendImage } from './host-image.ts'
 import { checkLogin } from './login-facts.ts'
 import { withUndoLog } from './undo-log.ts'
 
@@ -39,6 +39,7 @@ export const deployHost = async (
   target: Parameters<typeof deploy>[0],
   options: DeployNodeOptions,
   context: OperationContext,
+  checked?: EarlyChecks,
 ): Promise<string> => {
   const local = await context.docker()
   const hasExplicitCluster = options.peer !== undefined || options.tokenFile !== undefined
@@ -47,7 +48,7 @@ export const deployHost = async (
   assertRunsRemoteNodes(await target.docker.info())
   // Only once, because the token file may be a pipe.
   const joins = localHost ? undefined : await findClusterToJoin(local, options)
-  const login = await checkLogin(target.host, context.signal)
+  const login = checked?.login ?? (await checkLogin(target.host, context.signal))
   const provideImage = await planHostImage(target, context)
   await clearExcludedHost(target.docker, context)
   await assertNoOtherHostNode(target.docker, target.host.at)
@@ -55,7 +56,7 @@ export const deployHost = async (
   // A killed command may have left a node that has never run.
   const isNew = old === undefined || old.State.Status === 'created'
   const isAddressOpen = localHost && isNew && triesAddresses(options)
-  if (isAddressOpen) await checkInbound(target.host, login, context)
+  if (isAddressOpen && !checked?.hasTriedInbound) await checkInbound(target.host, login, context)
   const imageEngine = await provideImage()
   const progress = createProgress(context.err)
   const address = await withUndoLog(target.host.at, { ...context, progress }, async (undo) => {

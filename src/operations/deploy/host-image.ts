@@ -20,7 +20,7 @@ import {
   variantName,
 } from './choose-host-image.ts'
 import { findImageToDeploy } from './local-image.ts'
-import { checkLogin } from './login-facts.ts'
+import { checkLogin, type LoginFacts } from './login-facts.ts'
 import { findMissingImages } from './missing-images.ts'
 import { transferImages } from './transfer-images.ts'
 import { type UndoLog, withUndoLog } from './undo-log.ts'
@@ -57,6 +57,9 @@ export const planHostImage = async (
 const ARCH_WITHOUT_DOCKER =
   'command -v docker >/dev/null || echo "arch=$(dpkg --print-architecture)"'
 
+/** What has been checked before Docker was installed, and need not be checked again. */
+export type EarlyChecks = { login: LoginFacts; hasTriedInbound: boolean }
+
 /**
  * Throws CommandError if a machine without Docker would be refused after Docker is installed.
  * `triesAddresses`: whether `host add` is to find the machine's address.
@@ -65,14 +68,15 @@ export const checkBareMachine = async (
   host: SshHost,
   { triesAddresses }: { triesAddresses: boolean },
   context: OperationContext,
-): Promise<void> => {
+): Promise<EarlyChecks> => {
   const login = await checkLogin(host, context.signal)
   const lines: string[] = []
   await host.run(`${ARCH_WITHOUT_DOCKER}\n`, (line) => lines.push(line), context.signal)
   const arch = /^arch=(\w+)$/m.exec(lines.join('\n'))?.[1]
-  if (arch === undefined) return
+  if (arch === undefined) return { login, hasTriedInbound: false }
   await findSource({ host: { name: host.at, arch } }, context)
   if (triesAddresses) await checkInbound(host, login, context)
+  return { login, hasTriedInbound: triesAddresses }
 }
 
 const findSource = async (

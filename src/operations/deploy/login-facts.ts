@@ -1,46 +1,54 @@
 import { lookup } from 'node:dns/promises'
 import { parseEngineAddress } from '../../drivers/docker/endpoint/address.ts'
 import type { SshHost } from '../../drivers/docker/endpoint/ssh.ts'
+import { normalizeIp } from '../../lib/ip.ts'
 import { deadlineSignal, pause } from '../../lib/time.ts'
+import type { HostInterface } from '../../network/advertise/host-address/host-network.ts'
 import { isDockerBridge } from '../../network/advertise/local-address.ts'
 import { noIpv4Error } from '../hosts/address/refusals.ts'
 
 /** What an ssh login tells about a machine's network, even if it has no Docker. */
 export type LoginFacts = {
+  /** The IPv4 address by which the user named the machine. Undefined for a name that only ssh knows. */
+  given: string | undefined
   /** The machine's own address at which the login arrived. */
   loggedInAt: string | undefined
-  /** The IPv4 addresses at which others might reach it. Undefined if it cannot list them. */
-  addresses: string[] | undefined
+  /** Those at which others might reach it over IPv4. Undefined if it cannot list them. */
+  interfaces: HostInterface[] | undefined
 }
 
 const SCRIPT = `echo "login $SSH_CONNECTION"; PATH=$PATH:/sbin:/usr/sbin; ip -o -4 address && echo listed\n`
 const TIMEOUT_MS = 60_000
 const LOOKUP_TIMEOUT_MS = 5_000
 
-export const parseLoginFacts = (lines: readonly string[]): LoginFacts => {
+export const parseLoginFacts = (lines: readonly string[]): Omit<LoginFacts, 'given'> => {
   const text = lines.join('\n')
-  const matches = [...text.matchAll(/^\d+: (\S+)\s+inet ([\d.]+)/gm)].filter(
-    ([, name = '', address = '']) => !isDockerBridge(name) && !/^(127|169\.254)\./.test(address),
-  )
+  const interfaces = [...text.matchAll(/^\d+: (\S+)\s+inet ([\d.]+)(\/\d+)?/gm)]
+    .map(([, name = '', address = '', prefix = '/32']) => ({
+      name,
+      address,
+      network: normalizeIp(address + prefix),
+    }))
+    .filter(({ name, address }) => !isDockerBridge(name) && !/^(127|169\.254)\./.test(address))
   return {
     loggedInAt: /^login \S+ \d+ (\S+) /m.exec(text)?.[1],
-    addresses: lines.includes('listed')
-      ? matches.flatMap(([, , address]) => address ?? [])
-      : undefined,
+    interfaces: lines.includes('listed') ? interfaces : undefined,
   }
 }
 
 /** Throws CommandError if the machine has only IPv6. */
 export const checkLogin = async (host: SshHost, signal: AbortSignal): Promise<LoginFacts> => {
   const lines: string[] = []
-  await host.run(SCRIPT, (line) => lines.push(line), deadlineSignal(TIMEOUT_MS, signal))
+  const [given] = await Promise.all([
+    resolveGivenAddress(host),
+    host.run(SCRIPT, (line) => lines.push(line), deadlineSignal(TIMEOUT_MS, signal)),
+  ])
   const facts = parseLoginFacts(lines)
-  if (facts.addresses?.length === 0) throw noIpv4Error(host.at)
-  return facts
+  if (facts.interfaces?.length === 0) throw noIpv4Error(host.at)
+  return { ...facts, given }
 }
 
-/** The IPv4 address by which the user named the machine. Undefined for a name that only ssh knows. */
-export const resolveGivenAddress = async ({ at }: SshHost): Promise<string | undefined> => {
+const resolveGivenAddress = async ({ at }: SshHost): Promise<string | undefined> => {
   const address = parseEngineAddress(at)
   if (address.type !== 'ssh') return undefined
   const done = new AbortController()

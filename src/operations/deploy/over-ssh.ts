@@ -11,7 +11,7 @@ import { assertRunsRemoteNodes } from '../run-node/security-modes.ts'
 import { type DeployNodeOptions, deploy } from './deploy.ts'
 import { deployHost, removeDeployedHost, triesAddresses } from './deploy-host.ts'
 import { listDeployedVersions } from './ensure-node.ts'
-import { checkBareMachine } from './host-image.ts'
+import { checkBareMachine, type EarlyChecks } from './host-image.ts'
 import { installDocker } from './install-docker.ts'
 import { currentImageName, findImageToDeploy } from './local-image.ts'
 
@@ -35,20 +35,21 @@ export const addHost = async (
   }
   const check = (host: SshHost) =>
     checkBareMachine(host, { triesAddresses: triesAddresses(options) }, context)
-  if (installsDocker) await provideDocker(login, context, check)
+  const checked = installsDocker ? await provideDocker(login, context, check) : undefined
   const node = { ...options, restart: 'unless-stopped' }
-  return withSshEngine(login, context, (target) => deployHost(target, node, context))
+  return withSshEngine(login, context, (target) => deployHost(target, node, context, checked))
 }
 
 /** It has a login of its own, because only a later one gets the rights of the group `docker`. */
 export const provideDocker = (
   login: SshLoginOptions,
   context: OperationContext,
-  check?: (host: SshHost) => Promise<void>,
-): Promise<void> =>
+  check?: (host: SshHost) => Promise<EarlyChecks>,
+): Promise<EarlyChecks | undefined> =>
   withSshEngine(login, context, async ({ host }) => {
-    await check?.(host)
+    const checked = await check?.(host)
     await installDocker(host, createProgress(context.err), context)
+    return checked
   })
 
 /** Resolves to the `ip:port` of the node on that machine. */

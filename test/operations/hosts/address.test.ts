@@ -63,11 +63,15 @@ describe('a login', () => {
   test('shows a machine without IPv4, unless it has a VPN or cannot list its addresses', () => {
     assert.deepEqual(parseLoginFacts([login, ...local, 'listed']), {
       loggedInAt: '2001:db8::2',
-      addresses: [],
+      interfaces: [],
     })
     const vpn = '4: wg0    inet 10.8.0.2/24 scope global wg0'
-    assert.deepEqual(parseLoginFacts([login, ...local, vpn, 'listed']).addresses, ['10.8.0.2'])
-    assert.equal(parseLoginFacts([login, 'sh: ip: not found']).addresses, undefined)
+    const pointToPoint = '5: tun0    inet 10.9.0.6 peer 10.9.0.5/32 scope global tun0'
+    assert.deepEqual(parseLoginFacts([login, ...local, vpn, pointToPoint, 'listed']).interfaces, [
+      { name: 'wg0', address: '10.8.0.2', network: '10.8.0.0/24' },
+      { name: 'tun0', address: '10.9.0.6', network: '10.9.0.6/32' },
+    ])
+    assert.equal(parseLoginFacts([login, 'sh: ip: not found']).interfaces, undefined)
   })
 })
 

@@ -21,7 +21,7 @@ export const noIpv4Error = (machine: string): CommandError =>
 /** `machine` accepted no connection from `from` at any of these addresses. */
 export const unreachableError = (
   { machine, from }: { machine: string; from: string },
-  tried: readonly Pick<AddressCandidate, 'address' | 'local'>[],
+  tried: readonly AddressCandidate[],
   port: number,
 ): CommandError => {
   const addresses = tried.map(({ address }) => address).join(' or ')

@@ -14,10 +14,15 @@ import { stableHash } from '../../../lib/hash.ts'
 import { joinHostPort } from '../../../lib/net.ts'
 import { deadlineSignal } from '../../../lib/time.ts'
 import type { DialRequest, DialResult } from '../../../network/advertise/host-address/dial.ts'
-import { dialFromHost, HELPER_PROGRAM } from '../../../network/advertise/host-address/helper.ts'
+import {
+  describeHostNetwork,
+  dialFromHost,
+  HELPER_PROGRAM,
+} from '../../../network/advertise/host-address/helper.ts'
 import { LABEL } from '../../../runtime/labels.ts'
 import type { AddressCandidate } from './candidates.ts'
 import { type AddressedHost, engineOf } from './host-addresses.ts'
+import { noIpv4Error } from './refusals.ts'
 
 export const THIS_HOST = 'this host'
 
@@ -56,6 +61,12 @@ export const openHostMachine = async (
   const docker = engineOf(client, host)
   const { Image } = await requireHostNode(docker, host.name)
   return toTrialMachine(host.name, docker, Image, scope)
+}
+
+/** For a dialer that has reached nothing, so that the other machine is not blamed for that. */
+export const assertHasIpv4 = async (dialer: TrialMachine): Promise<void> => {
+  const { interfaces } = await describeHostNetwork(dialer, { towards: [] })
+  if (interfaces.length === 0) throw noIpv4Error(dialer.name)
 }
 
 type TrialResult = {
