@@ -13,7 +13,8 @@ type PeerLinksOptions = FallbackOptions & {
   /** This host's id. */
   self: string
   runCheck: RunCheck
-  isOverloaded(hostId: string): boolean
+  /** That host or this one, if either is overloaded. */
+  findOverloaded(hostId: string): string | undefined
   connect(target: LinkTarget): Promise<Duplex>
   onChange(): void
   signal: AbortSignal
@@ -23,14 +24,14 @@ type Entry = { target: LinkTarget; link: PeerLink; stop: AbortController }
 
 /** Runs one link for each other host, until the signal aborts. */
 export const createPeerLinks = (options: PeerLinksOptions) => {
-  const { self, runCheck, isOverloaded, connect, signal, ...shared } = options
+  const { self, runCheck, findOverloaded, connect, signal, ...shared } = options
   const entries = new Map<string, Entry>()
 
   const start = (target: LinkTarget): void => {
     const link = createPeerLink({
       ...shared,
       isUp: () => entry.target.isUp,
-      isOverloaded: () => [target.hostId, self].some(isOverloaded),
+      isOverloaded: () => findOverloaded(target.hostId) !== undefined,
       probe: (sizes) => probePath(entry.target, sizes),
       tunnel: createTunnelChecks(runCheck, self, () => entry.target),
       connect: () => connect(entry.target),

@@ -16,7 +16,7 @@ export type TunnelFacts = {
   /** Changes whenever this host's NAT entries may have been lost. */
   natRevision: string
   /** The name of the overloaded end of the way to this peer, if there is one. */
-  findOverloaded(peer: TopologyPeer): string | undefined
+  findOverloaded(hostId: string): string | undefined
 }
 
 /** `config` is absent on a host without peers. Each problem names its next step. */
@@ -43,7 +43,7 @@ export const planTunnel = (facts: TunnelFacts): TunnelPlan => {
     problems: [
       ...clones.filter(({ isUp }) => isUp).map(describeClone),
       ...peers.flatMap((peer) =>
-        describeBlocked(peer, facts.links.get(peer.id)?.blocked, facts.findOverloaded(peer)),
+        describeBlocked(peer, facts.links.get(peer.id)?.blocked, facts.findOverloaded(peer.id)),
       ),
     ],
   }

@@ -41,7 +41,8 @@ type HostTunnelOptions = {
   net: HostSubnet
   /** The router's WireGuard key, once it has one. */
   publicKey(): string | undefined
-  isOverloaded(hostId: string): boolean
+  /** The name of that host or `this host`, if either is overloaded. */
+  findOverloaded(hostId: string): string | undefined
   /** Called when `update`, `identity` or `problems` would return something else. */
   onChange(): void
   log: Logger
@@ -49,7 +50,7 @@ type HostTunnelOptions = {
 }
 
 export const createHostTunnel = async (options: HostTunnelOptions) => {
-  const { self, boot, engine, net, isOverloaded, onChange, log, signal } = options
+  const { self, boot, engine, net, findOverloaded, onChange, log, signal } = options
   const addresses = {
     holder: addressAt(net.lower, -2),
     router: net.router,
@@ -77,7 +78,7 @@ export const createHostTunnel = async (options: HostTunnelOptions) => {
     nodeAddress: net.node,
     router,
     runCheck: createCheckSession(engine.docker, ROUTER_NAME, signal),
-    isOverloaded,
+    findOverloaded,
     connect,
     onChange,
     signal,
@@ -102,11 +103,6 @@ export const createHostTunnel = async (options: HostTunnelOptions) => {
     enqueue(() => writeStateFile(TUNNEL_PEERS_FILE, known)).catch((error) =>
       log.warn({ error: describeError(error) }, 'could not save the addresses of other hosts'),
     )
-  }
-
-  const findOverloaded = ({ id, name }: TopologyPeer): string | undefined => {
-    if (isOverloaded(id)) return name
-    return isOverloaded(self) ? 'this host' : undefined
   }
 
   const toTarget = (

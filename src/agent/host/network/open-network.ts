@@ -48,7 +48,11 @@ export const openHostNetwork = async (context: HostContext) => {
     engine,
     net,
     publicKey,
-    isOverloaded: (hostId) => state.view?.state.hosts.get(hostId)?.overload !== undefined,
+    findOverloaded: (hostId) => {
+      const [peer, own] = [hostId, self].map((id) => state.view?.state.hosts.get(id))
+      if (peer?.overload !== undefined) return peer.name
+      return own?.overload === undefined ? undefined : 'this host'
+    },
     onChange,
     log,
     signal,
