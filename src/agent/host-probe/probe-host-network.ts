@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process'
 import { readFile } from 'node:fs/promises'
-import { networkInterfaces } from 'node:os'
 import { promisify } from 'node:util'
+import { listInterfaces } from '../../network/advertise/host-address/host-network.ts'
 import type { ProbeReport, ProbeTarget } from '../../views/schema/host-probe.ts'
 import { listResolvers, queryDns } from './query-dns.ts'
 import { tryTcp } from './try-port.ts'
@@ -24,8 +24,7 @@ export const probeHostNetwork = async (
     Promise.all(queries),
     findNat(),
   ])
-  const interfaces = Object.values(networkInterfaces()).flatMap((each) => each ?? [])
-  const addresses = interfaces.map(({ address }) => address)
+  const addresses = listInterfaces().map(({ address }) => address)
   return { reached: reached.flat(), addresses, resolvers, nat }
 }
 

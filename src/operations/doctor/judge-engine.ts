@@ -2,7 +2,7 @@
 import { failed, ok, unchecked, type Verdict, warning } from './finding.ts'
 import type { Observation } from './observation.ts'
 
-const RESTART = 'systemctl restart docker'
+const RESTART = 'systemctl restart docker (which stops its containers for a moment)'
 
 export const judgeEngine = ({ host, engine, node }: Observation): Verdict => {
   if (!engine.value) return unchecked(engine.problem)

@@ -44,7 +44,7 @@ export const readHostNetwork = async ({
 }
 
 /** An address that was added to `lo` counts, although Node.js calls it internal. */
-const listInterfaces = (): HostInterface[] =>
+export const listInterfaces = (): HostInterface[] =>
   Object.entries(networkInterfaces())
     .filter(([name]) => !isDockerBridge(name))
     .flatMap(([name, infos = []]) =>
