@@ -10,7 +10,14 @@ import { commandOn, signalCommand, spawnCommand } from '../../support/lab/comman
 import type { LabHost } from '../../support/lab/host.ts'
 import { type Lab, openLab } from '../../support/lab/lab.ts'
 import { noLab } from '../../support/lab/requirements.ts'
-import { runForMessages, serving, untilSettled, up } from '../../support/lab/shop.ts'
+import {
+  run,
+  runForMessages,
+  SHOP_FILE,
+  serving,
+  untilSettled,
+  up,
+} from '../../support/lab/shop.ts'
 import { installSshKey, openSsh } from '../../support/lab/ssh.ts'
 
 const ENV = { HOME: '/srv/home/root', TMPDIR: '/srv' }
@@ -171,15 +178,21 @@ describe('serfnode doctor', { skip: noLab() }, () => {
     await untilHealthy()
   })
 
-  test('finds icc: false, and passes outside names once a name server answers', async () => {
-    const configure = (settings: object) =>
-      shell(h1, `echo '${JSON.stringify(settings)}' >/etc/docker/daemon.json; ${RESTART_DOCKER}`)
-    await configure({ icc: false })
-    await untilFindings(1, { 'h1 engine': /^failed: icc is off.*remove "icc": false/ })
+  test('passes outside names once a replica has started with a name server that answers', async () => {
     const dnsmasq = ['-k', '--no-resolv', '--address=/#/', '-z', '-a', h1.address]
     const flags = ['-d', '--restart', 'always', '--network', 'host', '--entrypoint', 'dnsmasq']
     await h1.docker('run', ...flags, '--label', 'io.serfnode.helper=test', IMAGE, ...dnsmasq)
     await shell(h1, `echo nameserver ${h1.address} >/etc/resolv.conf`)
+    await untilFindings(0, { 'h1 outside-names': /^warning: .*restart a replica there first/ })
+    await run(h1, 'restart', '-f', SHOP_FILE, 'web')
+    await untilFindings(0, { 'h1 outside-names': /^ok/ })
+  })
+
+  test('finds icc: false, and passes the host once that is removed', async () => {
+    const configure = (settings: object) =>
+      shell(h1, `echo '${JSON.stringify(settings)}' >/etc/docker/daemon.json; ${RESTART_DOCKER}`)
+    await configure({ icc: false })
+    await untilFindings(1, { 'h1 engine': /^failed: icc is off.*remove "icc": false/ })
     await configure({})
     await untilFindings(0, { 'h1 engine': /^ok/, 'h1 outside-names': /^ok/, 'h2>h1 ports': /^ok/ })
   })

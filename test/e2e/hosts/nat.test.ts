@@ -44,6 +44,12 @@ describe('servers behind 1:1 NAT, with a firewall', { skip: noLab() }, () => {
     assert.equal(await h2.docker('ps', '-aq'), '')
   })
 
+  test('a single host does not take an address that no interface has, since none can try it', async () => {
+    const messages = await refusal(h1, 'host', 'address', 'h1', natAddress(h1))
+    assert.match(messages, /no other host can try 198\.51\.100\.11, so h1 keeps its address/)
+    assert.deepEqual(await listAddresses(h1), ['h1 - -'])
+  })
+
   test('host add gives both hosts their public addresses, with no variable', async () => {
     await run(h1, ...add())
     await untilServed(h2)

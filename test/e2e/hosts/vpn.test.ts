@@ -19,6 +19,7 @@ import {
 } from '../../support/lab/server-networks.ts'
 import { run, untilSettled, up } from '../../support/lab/shop.ts'
 import { installSshKey, openSsh } from '../../support/lab/ssh.ts'
+import { installSudo } from '../../support/lab/sudo.ts'
 import { describeVpn, makeVpnKey, startVpn, stopVpn } from '../../support/lab/vpn.ts'
 import { listAddresses, memberName, refusal, untilServed, WEB_ON_H1 } from './address-steps.ts'
 
@@ -44,7 +45,8 @@ describe('a machine that needs a VPN', { skip: noLab() }, () => {
   before(async () => {
     lab = await openLab({ hosts: 2, images: [IMAGE, BASE] })
     ;[h1, h2] = [lab.host('h1'), lab.host('h2')]
-    await installSshKey(h1, await openSsh(lab))
+    await installSshKey(h1, await openSsh(lab, [{ name: 'ops', password: 'unused' }]))
+    await installSudo(h2, 'ops')
     await h1.write('/srv/home/root/.ssh/config', 'StrictHostKeyChecking accept-new\n')
     await h2.docker('rmi', IMAGE)
     await addIpv6(h1)
@@ -64,6 +66,18 @@ describe('a machine that needs a VPN', { skip: noLab() }, () => {
     const messages = await refusal(h1, 'host', 'add', natAddress(h2))
     assert.match(messages, BEHIND_NAT)
     assert.doesNotMatch(messages, /sent serfnode|undoing/)
+  })
+
+  test('is refused there before Docker is installed, for root and for a user with sudo', async (t) => {
+    // Without apt-get, a command that goes on cannot change this machine.
+    const hidden = '/usr/bin/docker /usr/bin/apt-get'
+    await h2.exec(['sh', '-ec', `for each in ${hidden}; do mount --bind /etc/hostname $each; done`])
+    t.after(() => h2.exec(['sh', '-ec', `umount ${hidden}`]))
+    for (const user of ['root', 'ops']) {
+      const messages = await refusal(h1, 'host', 'add', `${user}@${natAddress(h2)}`, '--docker')
+      assert.match(messages, BEHIND_NAT)
+      assert.doesNotMatch(messages, /install/)
+    }
   })
 
   test('is refused after the trial if it cannot watch its packets, and both machines are as before', async () => {

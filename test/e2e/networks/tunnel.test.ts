@@ -154,6 +154,19 @@ describe('the tunnel between two hosts', { skip: noLab() }, () => {
     await untilOverUdp()
   })
 
+  test('`status` does not claim that TCP takes over while the fallback carries nothing', async () => {
+    // The node of h2 accepts the fallback, and its router gets nothing of it.
+    const deaf = `table ip deaf { chain input { type filter hook input priority -1; udp dport 7840 drop; }; }`
+    await shell(h2, `iptables -w -t raw -I ${BLOCK_UDP}`)
+    await inRouter(h2, `nft '${deaf}'`)
+    await untilMatch(() => status(h1), /UDP does not reach h2, and the fallback over TCP carries/)
+    await inRouter(h2, 'nft delete table ip deaf')
+    await untilMatch(() => status(h1), /UDP does not reach h2, so traffic takes a slower way/)
+    await untilConnected()
+    await shell(h2, `iptables -w -t raw -D ${BLOCK_UDP}`)
+    await untilOverUdp()
+  })
+
   test('a link of 1280 bytes that filters ICMP carries transfers and large datagrams', async () => {
     const mtu = (host: LabHost) => inRouter(host, 'cat /run/tunnel/mtu')
     await untilEqual(() => mtu(h1), '1440')

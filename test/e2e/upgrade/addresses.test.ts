@@ -78,6 +78,11 @@ describe('the addresses of hosts that have joined with version 1.4.0', { skip: n
     assert.equal(code, 0, stderr)
     assert.match(stderr, new RegExp(`connect to ${h3.address}, .* uses ${secondAddress(h3)};`))
     await untilServed(h3)
+    await h3.exec(['iptables', '-w', '-D', 'DOCKER-USER', ...filtered])
+    const advice = /change that with: serfnode (host address NAME \S+)/.exec(stderr)?.[1] ?? stderr
+    await run(h1, ...advice.replace('NAME', 'h3').split(' '))
+    assert.equal((await listAddresses(h1))[2], `h3 ${h3.address} ${h3.address}`)
+    await untilServed(h3)
   })
 
   test('host add reads a token from a pipe', async () => {

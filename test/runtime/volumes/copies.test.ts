@@ -10,7 +10,10 @@ import { hasGuard } from '../../../src/runtime/volumes/copies/guard.ts'
 import { openVolumeMove } from '../../../src/runtime/volumes/copies/move-volumes.ts'
 import { startPauseGuard } from '../../../src/runtime/volumes/copies/pause-guard.ts'
 import { quiesce } from '../../../src/runtime/volumes/copies/quiesce.ts'
-import { claimStandbyCopy } from '../../../src/runtime/volumes/copies/standby-copies.ts'
+import {
+  claimStandbyCopy,
+  sendStandbyCopy,
+} from '../../../src/runtime/volumes/copies/standby-copies.ts'
 import { copyName } from '../../../src/spec/service/volume-copies.ts'
 import { docker } from '../../support/docker.ts'
 import { untilEqual } from '../../support/eventually.ts'
@@ -67,6 +70,22 @@ describe('a standby copy', () => {
       await inVolume(db.standby, 'ls; cd *; md5sum *'),
       `${takenAt}\n${await db.write('md5sum *')}`,
     )
+  })
+
+  test('flushes its new volume before any data is sent, and only the first time', async (t) => {
+    const db = await startWriter(t, 'echo one >file')
+    const copy = async () => {
+      const steps: string[] = []
+      const execStream: typeof engine.docker.execStream = (id, options) => {
+        steps.push(options.cmd[1] ?? '')
+        return engine.docker.execStream(id, options)
+      }
+      const remote = { ...engine, docker: { ...engine.docker, execStream } }
+      await sendStandbyCopy(engine, remote, db.request(), signal)
+      return steps.filter((step) => ['flush', 'receive', 'commit'].includes(step))
+    }
+    assert.deepEqual(await copy(), ['flush', 'receive', 'commit'])
+    assert.deepEqual(await copy(), ['receive', 'commit'])
   })
 
   test('is not replaced by an empty source, nor by one whose writer has not stopped', async (t) => {
