@@ -1,6 +1,7 @@
 import { isHostMember } from '../../cluster/catalog/display-state.ts'
 import { decodeToken } from '../../cluster/secret/token.ts'
 import type { HostClient } from '../../connect/api/host-client.ts'
+import { hasApiCode } from '../../connect/api/node-error.ts'
 import { isHostReachable } from '../../connect/engine/host-engines.ts'
 import { joinHostPort } from '../../lib/net.ts'
 import { printable } from '../../lib/terminal/printable.ts'
@@ -32,7 +33,7 @@ export const awaitJoined = async (
 ): Promise<void> => {
   const { err } = context
   const progress = createProgress(err)
-  const { self: id } = await added.hosts()
+  const { self: id } = await acrossRestart(() => added.hosts())
   const nodes = localHost ? ([localHost, added] as const) : ([added] as const)
   if (localHost) await joinIfApart(added, id, localHost)
   const state = await (localHost
@@ -45,6 +46,10 @@ export const awaitJoined = async (
   const name = await checkNewHost({ nodes, added, id }, context)
   err.line(printable(`${name} has joined the cluster; to move replicas to it: serfnode rebalance`))
 }
+
+/** The agent of a new host restarts once, when it learns the settings of `host set`. */
+const acrossRestart = <Result>(read: () => Promise<Result>): Promise<Result> =>
+  read().catch((error: unknown) => (hasApiCode(error, 'lost') ? read() : Promise.reject(error)))
 
 /** A node that was kept has no new token, and so knows only the addresses that the hosts once had. */
 const joinIfApart = async (added: HostClient, id: string, localHost: HostClient): Promise<void> => {
@@ -101,7 +106,8 @@ const awaitOthers = async (
   }
   progress.update('waiting for it to join')
   const { signal } = context
-  const state = await pollUntil(check, { timeoutMs: JOIN_TIMEOUT_MS, intervalMs: POLL_MS, signal })
+  const wait = { timeoutMs: JOIN_TIMEOUT_MS, intervalMs: POLL_MS, signal }
+  const state = await pollUntil(() => acrossRestart(check), wait)
   signal.throwIfAborted()
   return state ?? 'absent'
 }
