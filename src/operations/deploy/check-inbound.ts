@@ -9,7 +9,7 @@ import { deadlineSignal } from '../../lib/time.ts'
 import { dialFromHost } from '../../network/advertise/host-address/helper.ts'
 import { SERFNODE_IMAGE } from '../base-image/base-image.ts'
 import type { OperationContext } from '../context.ts'
-import { listNewHostCandidates } from '../hosts/address/candidates.ts'
+import { toCandidate } from '../hosts/address/candidates.ts'
 import { unreachableError } from '../hosts/address/refusals.ts'
 import { assertHasIpv4, THIS_HOST, toTrialMachine } from '../hosts/address/trial.ts'
 import { GOSSIP_PORT } from '../run-node/gossip-port.ts'
@@ -39,12 +39,15 @@ while (defined recv($socket, my $packet, 64, 0)) {
  */
 export const checkInbound = async (
   host: SshHost,
-  { interfaces, ...login }: LoginFacts,
+  { interfaces, given, loggedInAt }: LoginFacts,
   context: OperationContext,
 ): Promise<void> => {
-  if (!interfaces || interfaces.some(({ address }) => address === login.given)) return
-  const network = { interfaces, defaultAddress: interfaces[0]?.address }
-  const candidates = listNewHostCandidates({ host: network, ...login, members: [] })
+  const addresses = interfaces?.map(({ address }) => address) ?? []
+  if (!interfaces || addresses.includes(given ?? '')) return
+  const network = { interfaces, defaultAddress: addresses[0] }
+  const candidates = [given ?? '', ...addresses].flatMap(
+    (address) => toCandidate(network, address, loggedInAt) ?? [],
+  )
   const scope = { subject: host.at, signal: context.signal }
   const dialer = toTrialMachine(THIS_HOST, await context.docker(), SERFNODE_IMAGE, scope)
   const targets = candidates.map(({ address }) => joinHostPort(address, GOSSIP_PORT))
