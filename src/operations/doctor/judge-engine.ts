@@ -2,7 +2,7 @@
 import { failed, ok, unchecked, type Verdict, warning } from './finding.ts'
 import type { Observation } from './observation.ts'
 
-const RESTART = 'systemctl restart docker (which stops its containers for a moment)'
+const RESTART = 'systemctl restart docker; that stops its containers'
 
 export const judgeEngine = ({ host, engine, node }: Observation): Verdict => {
   if (!engine.value) return unchecked(engine.problem)
@@ -35,6 +35,6 @@ export const judgeNat = ({ host, hostNetwork, node }: Observation): Verdict => {
   }
   return failed(
     "Docker's NAT rules are missing, as after `nft flush ruleset`, so containers reach nothing outside the host",
-    `on ${host.name}, run: ${RESTART}; Docker then adds its rules, unless daemon.json turns "iptables" or "ip-masq" off`,
+    `on ${host.name}, run: ${RESTART}, and brings the rules back unless daemon.json turns "iptables" or "ip-masq" off`,
   )
 }

@@ -115,7 +115,7 @@ describe('the judgement of hosts', () => {
     const { host, judge } = healthyCluster(1)
     host('h1').hostNetwork.value!.nat = 'other'
     assert.match(judge()['h1 nat'] ?? '', /^warning: .*none of Docker's; if containers reach/)
-    assert.match(judge()['h1 nat'] ?? '', /restart docker \(which stops its containers/)
+    assert.match(judge()['h1 nat'] ?? '', /restart docker; that stops its containers/)
   })
 
   test('blames the own address for all that follows while no interface has it', () => {
