@@ -50,7 +50,7 @@ export const PROBE_REPORT_SCHEMAS = {
   hostNetwork: v.object({
     /** The ids of the targets whose gossip port the host itself reaches. */
     reached: v.array(v.string()),
-    /** Those of the interfaces that are up. */
+    /** The IPv4 addresses of the interfaces that are up, without Docker's bridges. */
     addresses: v.array(v.string()),
     resolvers: v.array(v.object({ address: v.string(), reply: DnsReplySchema })),
     /** Whose NAT rules the firewall has. Absent if its rules cannot be read. */

@@ -32,12 +32,12 @@ describe('trying the addresses of hosts', { skip: noLab() }, () => {
   })
   after(() => lab?.close())
 
-  test('a first host that has only IPv6 is named, and not the other machine', async () => {
+  test('a first host that has only IPv6 is named, and not the other machine', async (t) => {
     const route = await shell(h1, 'ip route show default')
     await addIpv6(h2)
     await addIpv6(h1, { only: true })
+    t.after(() => shell(h1, `ip address add ${h1.address}/24 dev eth0; ip route add ${route}`))
     const messages = await refusal(h1, 'host', 'add', `[${ipv6Address(h2)}]`, '--accept-new')
-    await shell(h1, `ip address add ${h1.address}/24 dev eth0; ip route add ${route}`)
     assert.match(messages, /this host has no IPv4 address, and IPv6-only hosts are not supported/)
     assert.equal(await h2.docker('ps', '-aq'), '')
   })

@@ -23,10 +23,9 @@ export const confirmBinding = async (
     if (!isCurrent) return undefined
     const running = await engine.docker.listContainers().catch(() => [])
     const listeners = findClusterListeners(running, engine.inspect.Id, boot.serf_port)
-    if (isForeign && listeners.fixed.length === 0) return { problem: describeForeign(boot) }
-    const binding = isForeign ? 'fixed' : judgeBinding(listeners, boot.bind_ip)
-    if (binding === 'pending') return undefined
-    return binding === 'fixed' ? { problem: describeFixed(boot.serf_ip) } : {}
+    const fixed = { problem: describeFixed(boot.serf_ip) }
+    if (isForeign) return listeners.fixed.length > 0 ? fixed : { problem: describeForeign(boot) }
+    return { applied: {}, fixed, pending: undefined }[judgeBinding(listeners, boot.bind_ip)]
   }
   let result = await pollUntil(check, { ...PATIENCE, signal })
   while (!result && !signal.aborted) {
