@@ -70,9 +70,11 @@ describe('a machine that needs a VPN', { skip: noLab() }, () => {
 
   test('is refused there before Docker is installed, for root and for a user with sudo', async (t) => {
     // Without apt-get, a command that goes on cannot change this machine.
-    const hidden = '/usr/bin/docker /usr/bin/apt-get'
-    await h2.exec(['sh', '-ec', `for each in ${hidden}; do mount --bind /etc/hostname $each; done`])
-    t.after(() => h2.exec(['sh', '-ec', `umount ${hidden}`]))
+    const list = 'realpath $(type -aP docker apt-get) | sort -u'
+    for (const program of (await h2.exec(['bash', '-ec', list])).split('\n')) {
+      await h2.exec(['mount', '--bind', '/etc/passwd', program])
+      t.after(() => h2.exec(['umount', program]))
+    }
     for (const user of ['root', 'ops']) {
       const messages = await refusal(h1, 'host', 'add', `${user}@${natAddress(h2)}`, '--docker')
       assert.match(messages, BEHIND_NAT)
