@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events'
 import { type Agent, request } from 'node:http'
 import { addAbortSignal, type Duplex } from 'node:stream'
 import { UNREACHABLE } from '../../cluster/catalog/display-state.ts'
@@ -26,6 +27,8 @@ type TargetHost = Pick<HostView, 'id' | 'name'>
 const openTunnel = ({ docker, id, signal }: LocalHostNode, target: TargetHost): Promise<Duplex> =>
   new Promise((resolve, reject) => {
     signal.throwIfAborted()
+    // Each open tunnel listens, and Node.js would warn of a leak from the eleventh on.
+    setMaxListeners(0, signal)
     const socket = addAbortSignal(signal, connectControlSocket(docker, id))
     // The deadline of an engine call cannot end a request that has no connection yet.
     const timer = setTimeout(() => socket.destroy(), REMOTE_TIMEOUT_MS)

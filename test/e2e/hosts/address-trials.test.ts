@@ -42,10 +42,11 @@ describe('trying the addresses of hosts', { skip: noLab() }, () => {
     assert.equal(await h2.docker('ps', '-aq'), '')
   })
 
-  test('two machines can be added at once', async () => {
+  test('two machines can be added at once, and doctor passes all three', async () => {
     await Promise.all([h2, h3].map((host) => run(h1, 'host', 'add', host.address)))
     await untilSettled(h1, 3)
     for (const host of [h2, h3]) await untilServed(host)
+    assert.doesNotMatch(await runForMessages(h1, 'doctor'), /MaxListeners/)
   })
 
   test('a host with a full disk holds up a change of address, but no new host', async (t) => {
