@@ -39,27 +39,37 @@ const SAMPLE_SIZE = 8
 type ReachabilityReplies = { reached: string[]; unreached: string[]; silent: string[] }
 const NO_REPLIES: ReachabilityReplies = { reached: [], unreached: [], silent: [] }
 
+type CheckedNode = Pick<Member, 'addr' | 'port'> &
+  Pick<ReachabilityCheckOptions, 'reach'> & {
+    /** Whether all members that cannot reach it are on its own host. */
+    failsOnlyLocally?: boolean
+  }
+
+const advise = ({ port, reach, failsOnlyLocally }: CheckedNode): string => {
+  if (reach !== 'hosts') return 'publish it or set SERFNODE_REACH=hosts'
+  // Docker forwards a port only for other machines. Its own containers pass the chain INPUT.
+  return failsOnlyLocally
+    ? `both are on one host, whose own firewall, such as ufw, must accept TCP and UDP port ${port} from Docker's bridges: docs/operate/networking.md`
+    : `open TCP and UDP port ${port} to this host, or correct SERF_IP`
+}
+
 /**
  * Describes the problem, if any. A member that is silent twice counts as unable to reach this node,
  * because Serf sends the reply directly to the advertised address. Unlike a failed connection, that
  * silence may also be due to an `overloaded` host.
  */
 export const describeUnreachable = (
-  { addr, port, reach }: Pick<Member, 'addr' | 'port'> & Pick<ReachabilityCheckOptions, 'reach'>,
+  node: CheckedNode,
   { unreached, silent }: Pick<ReachabilityReplies, 'unreached' | 'silent'>,
   isRetry: boolean,
   overloaded?: string,
 ): string | undefined => {
-  const address = joinHostPort(addr, port)
-  const hint =
-    reach === 'hosts'
-      ? `open TCP and UDP port ${port} to this host, or correct SERF_IP`
-      : 'publish it or set SERFNODE_REACH=hosts'
+  const [address, hint] = [joinHostPort(node.addr, node.port), advise(node)]
   if (unreached.length > 0) {
     return `${address} is not reachable from ${unreached.join(', ')}: ${hint}`
   }
   if (silent.length === 0 || !isRetry) return undefined
-  const advice = reach === 'hosts' ? (overloaded ?? hint) : `${hint}; or allow UDP traffic`
+  const advice = node.reach === 'hosts' ? (overloaded ?? hint) : `${hint}; or allow UDP traffic`
   return `${address} is not reachable from ${silent.join(', ')}, which did not answer: ${advice}`
 }
 
@@ -111,11 +121,16 @@ export const checkReachability = async (options: ReachabilityCheckOptions): Prom
   }
 
   const report = (replies: ReachabilityReplies, isRetry: boolean, overloaded?: string): void => {
-    const local = catalog.snapshot().members.find(({ id }) => id === self)
+    const { members } = catalog.snapshot()
+    const local = members.find(({ id }) => id === self)
     if (!local) return
     const address = joinHostPort(local.addr, local.port)
+    const failing = members.filter(({ name }) =>
+      [...replies.unreached, ...replies.silent].includes(name),
+    )
+    const failsOnlyLocally = failing.every(({ addr }) => addr === local.addr)
     const next = describeUnreachable(
-      { ...local, reach: options.reach },
+      { ...local, reach: options.reach, failsOnlyLocally },
       replies,
       isRetry,
       overloaded,

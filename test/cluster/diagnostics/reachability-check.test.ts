@@ -29,7 +29,7 @@ const MEMBERS = [member(SELF, '10.0.0.5'), member(PEER, '10.0.0.6')]
 type Answers = Record<string, string | undefined>
 
 /** A node whose queries get these answers, by member. Undefined means no answer. */
-const createChecker = (t: TestContext, answers: Answers) => {
+const createChecker = (t: TestContext, answers: Answers, reach: 'engine' | 'hosts' = 'engine') => {
   const stop = new AbortController()
   t.after(() => stop.abort())
   const catalog = createCatalog({ self: SELF })
@@ -40,7 +40,7 @@ const createChecker = (t: TestContext, answers: Answers) => {
   const run = () =>
     checkReachability({
       self: SELF,
-      reach: 'engine',
+      reach,
       catalog,
       blameOverload: async () => undefined,
       serf: () => ({
@@ -163,6 +163,19 @@ describe('the reachability check', () => {
       describeProblem([], ['db-1']),
       `10.0.0.5:7950 is not reachable from db-1, which did not answer: ${hint}`,
     )
+  })
+
+  test("blames the host's own firewall only if no other host fails too", async (t) => {
+    const NEAR = 'near-1.cccccc'
+    const answers: Answers = { [PEER]: 'no', [NEAR]: 'no' }
+    const { run, catalog, problems, stop } = createChecker(t, answers, 'hosts')
+    catalog.apply([...MEMBERS, member(NEAR, '10.0.0.5')])
+    const running = run()
+    await eventually(() => assert.match(problems[0] ?? '', /near-1.*: open TCP and UDP port/))
+    answers[PEER] = 'yes'
+    await eventually(() => assert.match(problems[1] ?? '', /from near-1: both are on one host/))
+    stop.abort()
+    await running
   })
 
   test('blames overload for silence, but not for a connection that has failed', () => {

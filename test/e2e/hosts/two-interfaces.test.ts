@@ -7,6 +7,7 @@ import { BASE, IMAGE } from '../../support/images.ts'
 import { commandOn } from '../../support/lab/command.ts'
 import type { LabHost } from '../../support/lab/host.ts'
 import { type Lab, openLab } from '../../support/lab/lab.ts'
+import { startNode } from '../../support/lab/nodes.ts'
 import { noLab } from '../../support/lab/requirements.ts'
 import {
   addPublicInterface,
@@ -90,6 +91,21 @@ describe('servers with a public and a private interface, and a firewall', { skip
     assert.deepEqual(await Promise.all(lab.hosts.map((host) => memberName(host))), members)
     await untilServed(h2)
     await untilSettled(h1, 2)
+  })
+
+  test('a second node on a host is reached from there once the firewall accepts the bridges', async (t) => {
+    await startNode(h2, { role: 'second', env: { PEER: await run(h1, 'token') } })
+    t.after(() => h2.exec(['sh', '-ec', 'docker stop second; docker rm -v second']))
+    const isUnreachable = async () =>
+      /is\s+not\s+reachable\s+from\s+h2/.test(
+        (await h2.tryExec(['docker', 'exec', 'second', 'serfnode', 'status'])).stdout,
+      )
+    await untilEqual(isUnreachable, true)
+    // What the commands of docs/operate/networking.md make ufw add.
+    const rule = '-I INPUT -i $bridge -p $proto -m multiport --dports 7840:7843,7946:7953 -j ACCEPT'
+    const loop = `for bridge in docker0 br-+; do for proto in tcp udp; do iptables -w ${rule}; done; done`
+    await h2.exec(['sh', '-ec', loop])
+    await untilEqual(isUnreachable, false)
   })
 
   test('an address that the other host cannot reach is refused', async () => {
