@@ -12,6 +12,7 @@ import { warn } from '../../lib/terminal/screen.ts'
 import {
   ADDRESS_CHOICE_FILE,
   type AddressChoice,
+  formatAddressChoice,
   isUserChoice,
 } from '../../network/advertise/host-address/address-files.ts'
 import { describeHostNetwork, dialFromHost } from '../../network/advertise/host-address/helper.ts'
@@ -47,6 +48,8 @@ import {
 } from '../hosts/address/trial.ts'
 import { awaitCluster } from '../hosts/await-cluster.ts'
 import { hasCapability } from '../hosts/check-capabilities.ts'
+import { HOST_NODE } from '../hosts/host-node.ts'
+import { withNodeLock } from '../replace-node/node-lock.ts'
 import { findUsedHostPorts, firstFreePort, GOSSIP_PORT } from '../run-node/gossip-port.ts'
 import { requestToken } from './cluster-token.ts'
 import type { LoginFacts } from './login-facts.ts'
@@ -62,8 +65,17 @@ type Trial = {
 /**
  * Resolves to the choice for the new host's node, if it needs one. The only host of a cluster gets
  * an address too. Throws CommandError before that if the machines do not reach each other.
+ * Commands take turns, because each may listen at this host's port and restart its agent.
  */
-export const chooseAddresses = async (trial: Trial): Promise<AddressChoice | undefined> => {
+export const chooseAddresses = (trial: Trial): Promise<AddressChoice | undefined> => {
+  const { client, progress } = trial
+  const session = { docker: client.docker, signal: client.signal, progress }
+  return withNodeLock({ name: HOST_NODE, image: SERFNODE_IMAGE }, session, () =>
+    tryAddresses(trial),
+  )
+}
+
+const tryAddresses = async (trial: Trial): Promise<AddressChoice | undefined> => {
   const { client, target, login, progress } = trial
   const scope = { subject: target.host.at, signal: client.signal }
   const local = toTrialMachine(THIS_HOST, client.docker, SERFNODE_IMAGE, scope)
@@ -119,10 +131,14 @@ const findMovableHost = async (client: HostClient): Promise<AddressedHost | unde
   return addresses.length > 0 ? self : closed
 }
 
-const listLiveHosts = async (client: HostClient): Promise<AddressedHost[]> => {
-  // A host has its address only once it has opened its ports.
+/** A host has its address only once it has opened its ports. */
+const openPorts = async (client: HostClient): Promise<void> => {
   await requestToken(client.docker, client.id)
   await awaitCluster(client)
+}
+
+const listLiveHosts = async (client: HostClient): Promise<AddressedHost[]> => {
+  await openPorts(client)
   return (await listAddressedHosts(client)).filter(isHostReachable)
 }
 
@@ -167,8 +183,10 @@ const moveFirstHost = async (
   const { candidate } = await findReachable(local, [added], candidates, port)
   const { address } = candidate
   const choice = toTrialChoice(host, candidate)
-  if (!choice && address === (gossip?.addr ?? address)) return
   progress.update(`opening the ports of this host at ${address}`)
+  const saved = await client.docker.readText(client.id, ADDRESS_CHOICE_FILE)
+  if (address === (gossip?.addr ?? address) && (!choice || saved === formatAddressChoice(choice)))
+    return openPorts(client)
   const node = await client.docker.inspectContainer(client.id)
   await saveAddressChoice(
     client.docker,

@@ -1,4 +1,4 @@
-// One command at a time may replace a node. The lock is a container, since the engine gives a name
+// One command at a time may change a node. The lock is a container, since the engine gives a name
 // to only one. It runs for as long as the command holds its stdin, so a killed command releases it.
 
 import type { ContainerCreate, Docker } from '../../drivers/docker/client.ts'
@@ -21,10 +21,11 @@ const WAIT = { timeoutMs: 600_000, intervalMs: 100 }
 
 /** `name` is the node's, and `image` any node image on the engine. */
 type NodeLock = { name: string; image: string }
+type LockSession = Pick<NodeSession, 'docker' | 'progress' | 'signal'>
 
 export const withNodeLock = async <T>(
   lock: NodeLock,
-  session: NodeSession,
+  session: LockSession,
   action: () => Promise<T>,
 ): Promise<T> => {
   const release = await acquire(lock, session)
@@ -35,7 +36,7 @@ export const withNodeLock = async <T>(
   }
 }
 
-const acquire = async ({ name, image }: NodeLock, { docker, progress, signal }: NodeSession) => {
+const acquire = async ({ name, image }: NodeLock, { docker, progress, signal }: LockSession) => {
   const lockName = `serfnode-lock-${name}`
   let idle: { id: string; since: number } | undefined
   const attempt = async () => {
