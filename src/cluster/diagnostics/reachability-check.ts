@@ -49,7 +49,7 @@ const advise = ({ port, reach, failsOnlyLocally }: CheckedNode): string => {
   if (reach !== 'hosts') return 'publish it or set SERFNODE_REACH=hosts'
   // Docker forwards a port only for other machines. Its own containers pass the chain INPUT.
   return failsOnlyLocally
-    ? `both are on one host, whose own firewall, such as ufw, must accept TCP and UDP port ${port} from Docker's bridges: docs/operate/networking.md`
+    ? `on the same host, its firewall (such as ufw) must accept TCP and UDP port ${port} from Docker's bridges; open it there, or correct SERF_IP`
     : `open TCP and UDP port ${port} to this host, or correct SERF_IP`
 }
 
@@ -125,10 +125,9 @@ export const checkReachability = async (options: ReachabilityCheckOptions): Prom
     const local = members.find(({ id }) => id === self)
     if (!local) return
     const address = joinHostPort(local.addr, local.port)
-    const failing = members.filter(({ name }) =>
-      [...replies.unreached, ...replies.silent].includes(name),
+    const failsOnlyLocally = [...failedLastTime].every((failed) =>
+      members.some(({ id, addr }) => id === failed && addr === local.addr),
     )
-    const failsOnlyLocally = failing.every(({ addr }) => addr === local.addr)
     const next = describeUnreachable(
       { ...local, reach: options.reach, failsOnlyLocally },
       replies,

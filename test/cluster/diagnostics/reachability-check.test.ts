@@ -173,7 +173,7 @@ describe('the reachability check', () => {
     const running = run()
     await eventually(() => assert.match(problems[0] ?? '', /near-1.*: open TCP and UDP port/))
     answers[PEER] = 'yes'
-    await eventually(() => assert.match(problems[1] ?? '', /from near-1: both are on one host/))
+    await eventually(() => assert.match(problems[1] ?? '', /from near-1: on the same host/))
     stop.abort()
     await running
   })

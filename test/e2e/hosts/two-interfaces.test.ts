@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
-import { untilEqual, untilMatch } from '../../support/eventually.ts'
+import { eventually, untilEqual, untilMatch } from '../../support/eventually.ts'
 import { BASE, IMAGE } from '../../support/images.ts'
 import { commandOn } from '../../support/lab/command.ts'
 import type { LabHost } from '../../support/lab/host.ts'
@@ -96,16 +96,23 @@ describe('servers with a public and a private interface, and a firewall', { skip
   test('a second node on a host is reached from there once the firewall accepts the bridges', async (t) => {
     await startNode(h2, { role: 'second', env: { PEER: await run(h1, 'token') } })
     t.after(() => h2.exec(['sh', '-ec', 'docker stop second; docker rm -v second']))
-    const isUnreachable = async () =>
-      /is\s+not\s+reachable\s+from\s+h2/.test(
-        (await h2.tryExec(['docker', 'exec', 'second', 'serfnode', 'status'])).stdout,
-      )
-    await untilEqual(isUnreachable, true)
+    const status = async () =>
+      (await h2.tryExec(['docker', 'exec', 'second', 'serfnode', 'status'])).stdout
+    const UNREACHABLE = /is\s+not\s+reachable\s+from\s+h2/
+    await untilMatch(status, UNREACHABLE)
     // What the commands of docs/operate/networking.md make ufw add.
-    const rule = '-I INPUT -i $bridge -p $proto -m multiport --dports 7840:7843,7946:7953 -j ACCEPT'
-    const loop = `for bridge in docker0 br-+; do for proto in tcp udp; do iptables -w ${rule}; done; done`
-    await h2.exec(['sh', '-ec', loop])
-    await untilEqual(isUnreachable, false)
+    const change = (action: string) => {
+      const rule = 'INPUT -i $bridge -p $proto -m multiport --dports 7840:7843,7946:7953 -j ACCEPT'
+      const loop = `for bridge in docker0 br-+; do for proto in tcp udp; do iptables -w ${action} ${rule}; done; done`
+      return h2.exec(['sh', '-ec', loop])
+    }
+    await change('-I')
+    t.after(() => change('-D'))
+    await eventually(async () => {
+      const text = await status()
+      assert.match(text, /reach\s+hosts/)
+      assert.doesNotMatch(text, UNREACHABLE)
+    })
   })
 
   test('an address that the other host cannot reach is refused', async () => {
