@@ -142,4 +142,14 @@ describe('the bridge', { skip: process.platform !== 'linux' }, () => {
     await assert.rejects(list('h3'), /the host h3 does not answer/)
     assert.equal(execs.length, 1)
   })
+
+  test('opens many tunnels under one signal without a warning of a leak', async (t) => {
+    const { client, agent } = startNode(t)
+    agent.on('connect', (_, socket) => socket.destroy())
+    const warn = t.mock.method(process, 'emitWarning', () => {})
+    const gateway = { ...client, signal: new AbortController().signal }
+    const list = () => connectHostEngine(gateway, { id: 'h2', name: 'h2' }).listContainers({})
+    await Promise.allSettled(Array.from({ length: 20 }, list))
+    assert.equal(warn.mock.callCount(), 0)
+  })
 })

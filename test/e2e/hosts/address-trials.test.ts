@@ -46,7 +46,7 @@ describe('trying the addresses of hosts', { skip: noLab() }, () => {
     await Promise.all([h2, h3].map((host) => run(h1, 'host', 'add', host.address)))
     await untilSettled(h1, 3)
     for (const host of [h2, h3]) await untilServed(host)
-    assert.doesNotMatch(await runForMessages(h1, 'doctor'), /MaxListeners/)
+    await run(h1, 'doctor')
   })
 
   test('a host with a full disk holds up a change of address, but no new host', async (t) => {
