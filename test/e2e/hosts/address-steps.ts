@@ -19,6 +19,9 @@ export const WEB_ON_H1 = {
   },
 }
 
+/** An address in another private network, for a story to add to `eth0`. */
+export const secondAddress = ({ name }: LabHost): string => `10.76.0.${name.slice(1)}`
+
 export const untilServed = (host: LabHost) =>
   untilMatch(
     () => host.exec(['curl', '-sS', '--noproxy', '*', '-m', '3', '127.0.0.1:8080']),

@@ -11,9 +11,8 @@ import { noLab } from '../../support/lab/requirements.ts'
 import { addIpv6, ipv6Address } from '../../support/lab/server-networks.ts'
 import { run, runForMessages, untilSettled, up } from '../../support/lab/shop.ts'
 import { installSshKey, openSsh } from '../../support/lab/ssh.ts'
-import { listAddresses, refusal, untilServed, WEB_ON_H1 } from './address-steps.ts'
+import { listAddresses, refusal, secondAddress, untilServed, WEB_ON_H1 } from './address-steps.ts'
 
-const secondAddress = ({ name }: LabHost): string => `10.76.0.${name.slice(1)}`
 const shell = (host: LabHost, script: string) => host.exec(['sh', '-ec', script])
 
 describe('trying the addresses of hosts', { skip: noLab() }, () => {

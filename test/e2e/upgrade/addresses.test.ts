@@ -10,13 +10,18 @@ import { noLab } from '../../support/lab/requirements.ts'
 import { run, SHOP_FILE, untilSettled } from '../../support/lab/shop.ts'
 import { installSshKey, openSsh } from '../../support/lab/ssh.ts'
 import { buildRelease, RELEASE_COMMITS, type Release } from '../../support/released.ts'
-import { ENV, listAddresses, refusal, untilServed, WEB_ON_H1 } from '../hosts/address-steps.ts'
+import {
+  ENV,
+  listAddresses,
+  refusal,
+  secondAddress,
+  untilServed,
+  WEB_ON_H1,
+} from '../hosts/address-steps.ts'
 import { command, NEW_CLI } from './steps.ts'
 
 const OLD_IMAGE = 'sntest-addresses-old'
 const NEW_IMAGE = 'sntest-addresses-new'
-
-const secondAddress = ({ name }: LabHost): string => `10.76.0.${name.slice(1)}`
 
 describe('the addresses of hosts that have joined with version 1.4.0', { skip: noLab() }, () => {
   let release: Release
