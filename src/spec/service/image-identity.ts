@@ -1,6 +1,5 @@
 // How a spec names exactly one image, whatever its tag points to on some host.
 import * as v from 'valibot'
-import type { ServiceSpec } from './service-spec.ts'
 
 /** The fields mean what they mean in a service's spec. */
 export const ImageIdentitySchema = v.object({
@@ -26,8 +25,12 @@ export const toImageIdentity = (source: ImageIdentity): ImageIdentity => {
   }
 }
 
+type ImageUser = ImageIdentity & {
+  hooks?: { pre_start?: readonly { image?: ImageIdentity }[] }
+}
+
 /** The image of a service, and then those of its `pre_start` hooks. */
-export const specImages = (spec: ServiceSpec): ImageIdentity[] => [
+export const specImages = (spec: ImageUser): ImageIdentity[] => [
   toImageIdentity(spec),
   ...(spec.hooks?.pre_start ?? []).flatMap(({ image }) => image ?? []),
 ]

@@ -14,6 +14,7 @@ import {
 } from '../../lib/json-schemas.ts'
 import type { RestartPolicy, TemplateSettings, UnhealthyRestarts } from '../types.ts'
 import { ServiceHooksSchema } from './hooks.ts'
+import { MountedPathSchema } from './mounted-paths.ts'
 import { hasFixedAddress, ServiceNetworkingSchema } from './networking.ts'
 import { AutoscaleSchema, ScheduleSchema } from './policies.ts'
 import { StandbySchema } from './standby.ts'
@@ -115,6 +116,8 @@ export const ServiceSpecSchema = v.object({
   files: readonlyArray(
     partlyChecked<ReplicaFile>(v.object({ path: v.string(), content: v.string() })),
   ),
+  /** The sources of its bind mounts. Absent in the specs of older releases. */
+  paths: v.optional(readonlyArray(MountedPathSchema)),
   hooks: v.optional(ServiceHooksSchema),
   templates: v.optional(
     readonlyArray(
