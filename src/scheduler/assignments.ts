@@ -3,6 +3,7 @@
 import { siblingServiceKey, splitServiceKey } from '../lib/replica-key.ts'
 import type { HostAssignments, ServiceAssignment } from '../runtime/replicas/assignments.ts'
 import { hasSharedInitHooks } from '../spec/service/hooks.ts'
+import { withPathsOfHost } from '../spec/service/mounted-paths.ts'
 import { isJob } from '../spec/service/service-spec.ts'
 import { createNetworkAssigner } from './addresses/assigned-networks.ts'
 import { withDataHolds } from './custody/holds.ts'
@@ -42,6 +43,7 @@ export const localAssignments = (view: ClusterView, local: LocalRuns): HostAssig
     const slots = slotsByService.get(serviceKey) ?? []
     if (!services) continue
     const assignment = toAssignment(serviceKey, service, slots, context)
+    assignment.spec = withPathsOfHost(assignment.spec, view.self)
     services[name] = {
       ...withRequiredVolumes(withDataHolds(assignment, serviceKey, slots, view), serviceKey, view),
       ...assignNetworks(serviceKey, service),

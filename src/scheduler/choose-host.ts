@@ -24,6 +24,8 @@ import {
 } from './health/stalled-replicas.ts'
 import { delaysFailover } from './image-locality.ts'
 import { isDown, type LivenessMap, quorumMargin } from './liveness.ts'
+import { listOriginHosts } from './mounted-paths.ts'
+import { AT_ORIGIN, returnToOrigin } from './return-to-origin.ts'
 import {
   computeLoads,
   explainRanking,
@@ -69,6 +71,7 @@ export const placeReplicas = (state: ClusterState, liveness: LivenessMap): Slot[
     if (hold !== undefined) slot.blocked = hold
     const loss = explainLostVolumes(slot, state, liveness)
     if (loss !== undefined) Object.assign(slot, { blocked: loss, lacksVolume: true })
+    returnToOrigin(slot, context, (hostId) => canMoveTo(slot, hostId, context))
   }
   return slots
 }
@@ -83,9 +86,15 @@ const keepIfRejectedEverywhere = (slot: Slot): void => {
   delete slot.blocked
 }
 
+const toUnit = (slot: Slot): PlacementUnit => ({
+  slot,
+  members: [slot],
+  movable: [slot],
+  currentHosts: [],
+})
+
 const placeSingle = (slot: Slot, context: PlacementContext): void => {
-  const unit = { slot, members: [slot], movable: [slot], currentHosts: [] }
-  Object.assign(slot, chooseHost(unit, context))
+  Object.assign(slot, chooseHost(toUnit(slot), context))
   if (slot.target) context.loads.add(slot.target.host, slot)
 }
 
@@ -115,7 +124,10 @@ const chooseHost = (unit: PlacementUnit, context: PlacementContext): HostChoice 
 
   const currentHost = currentHosts.find((hostId) => eligible.includes(hostId))
   const preferred = volumeHome ?? currentHost ?? findMoveDestination(slot, state)
-  const finalists = preferred && eligible.includes(preferred) ? [preferred] : eligible
+  const finalists =
+    preferred && eligible.includes(preferred)
+      ? [preferred]
+      : preferOrigins(members, eligible, state)
   const available = finalists.filter((hostId) => acceptsReplicas(hostId, context))
   const [best, runnerUp] = rankHosts(available, slot, loads, (id) => ({
     isLowOnDisk: isLowOnDisk(state, id),
@@ -126,6 +138,17 @@ const chooseHost = (unit: PlacementUnit, context: PlacementContext): HostChoice 
   const rule = explainChoice(slot, { best, runnerUp, dataHosts, volumeHome, preferred })
   return { target: { host: best.hostId, reason: `${explainMove(slot, state)}${rule}` } }
 }
+
+const preferOrigins = (members: readonly Slot[], eligible: string[], state: ClusterState) => {
+  const origins = members.flatMap(({ service }) => listOriginHosts(service.spec))
+  const usable = eligible.filter((id) => origins.includes(id) && !isDegraded(state, id))
+  return usable.length > 0 ? usable : eligible
+}
+
+const canMoveTo = (slot: Slot, hostId: string, context: PlacementContext): boolean =>
+  acceptsReplicas(hostId, context) &&
+  !lacksQuorum(slot, context) &&
+  findEligible(toUnit(slot), [hostId], context).length > 0
 
 /** A host that has rejected the service is the last resort of a replica that has no host at all. */
 const findEligible = (
@@ -245,6 +268,7 @@ const explainChoice = ({ globalHost, service, group }: Slot, facts: ChoiceFacts)
   if (best.hostId === preferred) {
     return group ? 'the services that it shares namespaces with are there' : 'moved by rebalance'
   }
+  if (listOriginHosts(service.spec).includes(best.hostId)) return AT_ORIGIN
   if (runnerUp) return explainRanking(best, runnerUp)
   const [resource] = hostBoundResources(service.spec)
   if (best.hostId === service.home && resource) return `it uses the ${resource} of this host`

@@ -19,9 +19,10 @@ import { recordProtection, withStandbyOf } from './custody/protection.ts'
 import { checkDataLoss } from './data-locality.ts'
 import { isServingFirstVersion } from './held-update.ts'
 import { bindRuns } from './jobs/bind-runs.ts'
+import { checkPaths, findPathHome } from './mounted-paths.ts'
 import { withPendingRestarts } from './pending-restarts.ts'
 import { findPortConflict } from './port-conflicts.ts'
-import { resolveSpec, type UpdateOptions } from './recreate.ts'
+import { resolveUpdate, type UpdateOptions } from './recreate.ts'
 import { type FileContent, type RefreshedFiles, refreshFiles } from './refresh-files.ts'
 import { type NewRelease, recordReleases } from './releases/new-release.ts'
 import { queueRollbacks } from './releases/rollback-queue.ts'
@@ -79,8 +80,13 @@ export const planProject = (
 ): readonly ServiceEdit[] => {
   const edits = Object.entries(services).map(([name, spec]): ServiceEdit => {
     const serviceKey = toServiceKey(project, name)
-    const resolved = resolveSpec(spec, view.state.services.get(serviceKey), options)
-    const service = planUpdate(serviceKey, resolved, view.self, view)
+    const resolved = resolveUpdate(serviceKey, spec, view, options)
+    const service = planUpdate(
+      serviceKey,
+      resolved,
+      findPathHome(resolved, view.state) ?? view.self,
+      view,
+    )
     const mayRollBack = options.rollback !== false && !wouldBypassOwner(service)
     return [serviceKey, mayRollBack ? service : withoutRollbackTarget(service)]
   })
@@ -243,6 +249,8 @@ const chooseHome = (
   state: ClusterState,
 ): string => {
   if (current.home === origin || !state.hosts.has(current.home)) return origin
+  if (checkPaths(requested, current.home, state) && !checkPaths(requested, origin, state))
+    return origin
   const added = hostBoundResources(requested).find(
     (resource) => !hostBoundResources(current.spec).includes(resource),
   )

@@ -1,12 +1,18 @@
 // The filters that decide whether a host may run a replica. Each returns undefined if the host
 // passes, or else the reason, worded to follow the host's name: "h2 is drained".
-import { constraintCapability, describeCapability } from '../spec/service/capabilities.ts'
+
+import {
+  constraintCapability,
+  describeCapability,
+  selectsHosts,
+} from '../spec/service/capabilities.ts'
 import {
   hostBoundResources,
   maxReplicasPerHost,
   type PlacementConstraint,
 } from '../spec/service/service-spec.ts'
 import { checkNetworks } from './addresses/host-fit.ts'
+import { checkPaths } from './mounted-paths.ts'
 import {
   type ClusterState,
   type HostRecord,
@@ -93,12 +99,17 @@ const platformFilter: Filter<ConstraintInput> = ({ service, hostId, host }) => {
   return canRun ? undefined : `cannot run an image for ${arch}`
 }
 
+/** A Compose file that says where a service runs also vouches for its devices and networks there. */
 const hostBoundResourceFilter: Filter<ConstraintInput> = ({ service, hostId, state }) => {
   const [resource] = hostBoundResources(service.spec)
-  if (resource === undefined || hostId === service.home || selectsHosts(service)) return undefined
+  if (resource === undefined || hostId === service.home || selectsHosts(service.spec))
+    return undefined
   const home = hostName(state, service.home)
   return `is ruled out: the service is pinned to ${home} because it ${describeResourceUse(resource)}`
 }
+
+const pathFilter: Filter<ConstraintInput> = ({ service, hostId, state }) =>
+  checkPaths(service.spec, hostId, state)
 
 const networkFilter: Filter<ConstraintInput> = ({ service, host, state }) =>
   checkNetworks(service.spec, host, state)
@@ -108,6 +119,7 @@ const CONSTRAINT_FILTERS = [
   platformFilter,
   placementConstraintFilter,
   hostBoundResourceFilter,
+  pathFilter,
   networkFilter,
 ]
 
@@ -151,13 +163,6 @@ const hostAttribute = (key: string, { hostId, host, state }: CandidateHost): unk
   if (scope === 'engine') return host.engineLabels[label]
   return { 'node.id': hostId, 'node.hostname': host.name, 'node.platform.os': 'linux' }[key]
 }
-
-/** A Compose file that says where a service runs also vouches for its resources there. */
-const selectsHosts = ({ spec: { placement } }: ServiceVersion): boolean =>
-  placement.is_global ||
-  placement.constraints.some(
-    (constraint) => !constraintCapability(constraint) && /labels|hostname|id$/.test(constraint.key),
-  )
 
 const RESOURCE_USES = new Map([
   ['UDP port', 'publishes a UDP port'],

@@ -1,7 +1,9 @@
 // A replica that has lost its host is down until it starts elsewhere, and the lost host may have been
 // the only source of its image. Any other replica can wait for a fetch, and is spread as usual.
+
 import { advertisedCapabilities, IMAGE_LOCALITY_CAPABILITY } from '../spec/service/capabilities.ts'
-import { isFetchOf, specImages } from '../spec/service/image-identity.ts'
+import { specImages } from '../spec/service/image-identity.ts'
+import { isFetchOf, specCopies } from '../spec/service/mounted-paths.ts'
 import { isDegraded } from './health/host-health.ts'
 import { isDown } from './liveness.ts'
 import type { Slot } from './slots.ts'
@@ -21,7 +23,10 @@ export const delaysFailover = (
 ): boolean => {
   const { fetching = [] } = view.state.hosts.get(hostId) ?? {}
   if (fetching.length === 0 || !members.some((slot) => hasLostHost(slot, view))) return false
-  const images = members.flatMap(({ service }) => specImages(service.spec))
+  const images = members.flatMap(({ service: { spec } }) => [
+    ...specImages(spec),
+    ...specCopies(spec),
+  ])
   const lacksImage = images.some((image) => fetching.some((each) => isFetchOf(each, image)))
   return lacksImage && allHostsPreferImages(view.state)
 }

@@ -11,6 +11,7 @@ import { describeAbsence } from './departed-hosts.ts'
 import { SchedulerError } from './desired-state.ts'
 import { checkConstraints } from './filters.ts'
 import { isDegraded } from './health/host-health.ts'
+import { findPathHome } from './mounted-paths.ts'
 import { type ClusterState, hostName, type ServiceVersion } from './state.ts'
 import type { ClusterView } from './view.ts'
 import { describeLoss, findVolumes } from './volumes/lost-volumes.ts'
@@ -84,11 +85,12 @@ const isStateful = ({ placement }: ServiceSpec): boolean =>
 /** The host to which the spec's paths refer, and on which its new volumes belong. */
 const findHome = ({ serviceKey, spec }: OneOffRequest, { self, state }: ClusterView): string => {
   const stored = state.services.get(serviceKey)
-  if (!stored || stored.deleting || !state.hosts.has(stored.home)) return self
+  const origin = findPathHome(spec, state) ?? self
+  if (!stored || stored.deleting || !state.hosts.has(stored.home)) return origin
   const resources = hostBoundResources(spec)
   const isBoundAsStored = resources.every((item) => hostBoundResources(stored.spec).includes(item))
   const dependsOnHome = resources.length > 0 || isStateful(spec)
-  return isBoundAsStored && dependsOnHome ? stored.home : self
+  return isBoundAsStored && dependsOnHome ? stored.home : origin
 }
 
 /** The hosts that have all of its existing data. Undefined if there is none yet. */

@@ -1,9 +1,11 @@
 // `serfnode rebalance`. The scheduler never moves a running replica just to even out the load, so a
 // user asks for that. Stateful replicas stay with their data, and those that share namespaces stay too.
+
 import type { Table } from '../cluster/store/table.ts'
 import { checkCapacity, checkConstraints } from './filters.ts'
 import { isDegraded, isLowOnDisk } from './health/host-health.ts'
 import { checkRejection } from './health/rejections.ts'
+import { listOriginHosts } from './mounted-paths.ts'
 import { putRecord } from './records/define-record.ts'
 import { moveCodec } from './records/kinds.ts'
 import { bySpread, computeLoads, type HostLoads, type HostScore, scoreHost } from './scoring.ts'
@@ -36,6 +38,7 @@ export const planRebalance = (view: ClusterView): Map<string, MoveRequest> => {
     for (const slot of slots) {
       const { key, owner } = slot
       if (!owner || moves.has(key) || !isMovable(slot, owner)) continue
+      if (listOriginHosts(slot.service.spec).includes(owner.host)) continue
       const destination = findLeastLoadedHost(slot, loads, view)
       if (!destination || !isWorthMoving(scoreHost(owner.host, slot, loads), destination)) continue
       loads.remove(owner.host, slot)
@@ -46,7 +49,7 @@ export const planRebalance = (view: ClusterView): Map<string, MoveRequest> => {
   return moves
 }
 
-const isMovable = (
+export const isMovable = (
   { globalHost, service, run, group }: Slot,
   { claim, eviction }: Claimant,
 ): boolean =>

@@ -1,9 +1,12 @@
 // Whether `up` replaces a service's containers. It does when the version changes, and this decides
 // which spec, and so which version, is stored.
+
 import { isDeepStrictEqual } from 'node:util'
 import { stableHash } from '../lib/hash.ts'
 import type { ServiceSpec } from '../spec/service/service-spec.ts'
+import { withChangedCopies } from './mounted-paths.ts'
 import type { ServiceRecord } from './state.ts'
+import type { ClusterView } from './view.ts'
 
 export type UpdateOptions = {
   /** False: existing containers stay, even if their configuration has changed. */
@@ -13,6 +16,20 @@ export type UpdateOptions = {
 }
 
 /** The spec to store for a service that `up` has requested. */
+export const resolveUpdate = (
+  serviceKey: string,
+  requested: ServiceSpec,
+  { state, slots }: ClusterView,
+  options: UpdateOptions,
+): ServiceSpec => {
+  const current = state.services.get(serviceKey)
+  const spec = resolveSpec(requested, current, options)
+  const hostIds = slots
+    .filter((slot) => slot.serviceKey === serviceKey)
+    .flatMap(({ claimants }) => claimants.map(({ host }) => host))
+  return withChangedCopies(spec, [current?.spec, current?.rollbackTarget], hostIds)
+}
+
 export const resolveSpec = (
   requested: ServiceSpec,
   current: ServiceRecord | undefined,

@@ -108,5 +108,14 @@ const describeRestore = (
   history: ServiceHistory,
 ): Pick<ReleaseView, 'restore'> => {
   const kept = service && !isJob(service.spec) && findSpec(version, service, history)
-  return kept ? { restore: { old_secrets: diffSecrets(service.spec, kept.spec) } } : {}
+  if (!kept) return {}
+  const files = (kept.spec.paths ?? []).flatMap(({ source, path = source, copy, hosts }) =>
+    copy && !service.spec.paths?.some((other) => other.copy === copy) ? { path, copy, hosts } : [],
+  )
+  return {
+    restore: {
+      old_secrets: diffSecrets(service.spec, kept.spec),
+      ...(files.length > 0 && { files }),
+    },
+  }
 }

@@ -11,6 +11,7 @@ import type { Slot } from '../scheduler/slots.ts'
 import type { ServiceRecord } from '../scheduler/state.ts'
 import type { ClusterView } from '../scheduler/view.ts'
 import { boundHostPorts, canPublish, formatHostPort } from '../spec/service/host-ports.ts'
+import { copiesUsedOn } from '../spec/service/mounted-paths.ts'
 import type { ServiceSpec } from '../spec/service/service-spec.ts'
 import type { ReplicaSchema } from './schema/placement.ts'
 import type { ServiceView } from './service-view.ts'
@@ -21,7 +22,7 @@ export type VersionView = Omit<NonNullable<ReplicaDetails['pending']>, 'waiting_
 /** Every field is absent in the response of an older node. */
 export type ReplicaDetails = Pick<
   InferReadonly<typeof ReplicaSchema>,
-  'image' | 'version' | 'release' | 'pending' | 'predecessor' | 'ports'
+  'image' | 'version' | 'release' | 'pending' | 'predecessor' | 'ports' | 'copies'
 >
 
 type ReportedContainer = Pick<ReplicaReport, 'version' | 'status'>
@@ -50,7 +51,10 @@ export const toReplicaDetails = (
   const image = spec?.image ?? container?.status.image ?? ''
   const { open_at: openPorts = [] } =
     services.find(({ project, name }) => toServiceKey(project, name) === serviceKey) ?? {}
+  const host = predecessor?.host ?? slot.owner?.host
+  const copies = spec && host ? copiesUsedOn(spec, host).flatMap(({ path }) => path ?? []) : []
   return {
+    ...(copies.length > 0 && { copies }),
     ...toVersionView({ image, version }, serviceKey, view),
     ...(isOutdated && { pending: toPendingView(slot, context) }),
     ...(predecessor && { predecessor: { host: predecessor.host, status: predecessor.status } }),

@@ -14,6 +14,7 @@ import { type ClusterView, isWorking, servicesWithClaims } from '../scheduler/vi
 import { diffSpecs } from '../spec/service/diff-specs.ts'
 import { formatSchedule } from '../spec/service/policies.ts'
 import { isOneOffSpec, isSuspended } from '../spec/service/service-spec.ts'
+import { toMountViews } from './mount-view.ts'
 import { deriveReplicaState } from './replica-state.ts'
 import type { ProjectServiceSchema } from './schema/service.ts'
 import { determineStatus, failed, type StatusContext } from './service-status.ts'
@@ -50,6 +51,7 @@ const toServiceView = (
   const [project, name] = splitServiceKey(serviceKey)
   const slots = context.slotsByService.get(serviceKey) ?? []
   const misplaced = listUnmetPlacements(slots, context.view.state)
+  const mounts = toMountViews(service, slots)
   const status = determineStatus(serviceKey, service, context)
   const rollback = describeRollback(service, status.state)
   return {
@@ -78,6 +80,7 @@ const toServiceView = (
       networks: spec.networking.attachments.map(({ network }) => network.name),
     }),
     ...describeDependencies(serviceKey, service, context),
+    ...(mounts.length > 0 && { mounts }),
     ...(misplaced.length > 0 && { misplaced }),
     ...(service.run && { run: service.run.id }),
     ...(spec.schedule && {

@@ -41,6 +41,7 @@ export const toReplicaRow = (
     replica.stuck,
     status && formatChildReason(status, nowMs),
     describeSuccessor(replica, diagnosis, nowMs),
+    replica.copies && `uses a copy of ${replica.copies.join(', ')}`,
   ]
     .filter(Boolean)
     .join('; ')

@@ -30,7 +30,10 @@ const CAUSES = {
     /(lookup|dial tcp|proxyconnect).*(no such host|refused|timeout|unreachable|misbehaving)|TLS handshake|request canceled/i,
 
   'no-such-program': /executable file not found in/i,
-  'no-bind-source': /bind source path does not exist/i,
+  'no-bind-source': /bind source path does not exist|statfs .*: no such file/i,
+  // Below a file, or out of the reach of a rootless engine or Docker Desktop.
+  'bind-unreachable':
+    /(invalid mount config|mkdir|statfs).*(not a directory|permission denied)|mounts denied/i,
   'duplicate-mount': /duplicate mount point/i,
   'mount-below-link': /path escapes from parent/,
   'being-removed': /removal .* already in progress/,

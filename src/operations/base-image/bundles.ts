@@ -8,6 +8,7 @@ export const BUNDLES = {
   'module-host': 'events/handlers/module-host',
   'host-address': 'network/advertise/host-address',
   'host-probe': 'agent/host-probe',
+  'path-probe': 'runtime/mounts/probe',
 }
 
 /** For these, `NAME.cjs` is the launcher, and the program is in `NAME.bundle.cjs`. */

@@ -2,6 +2,7 @@ import { primaryContainerName } from '../../connect/nodes/nodes.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
 import { describeError } from '../../lib/errors.ts'
 import { LABEL } from '../../runtime/labels.ts'
+import { PATH_HELPER } from '../../runtime/mounts/path-helper.ts'
 import { ignoreNotFound } from '../../runtime/remove-container.ts'
 
 type OrphanedHelper = { id: string; container: string; cluster: string; state: string }
@@ -19,7 +20,8 @@ export const findOrphanedHelpers = async (
   return containers.flatMap((summary) => {
     const { Id, Labels, State, Created } = summary
     const { [LABEL.helper]: helper, [LABEL.owner]: owner } = Labels
-    const isBrief = helper === 'reading' || helper === 'doctor'
+    const isUnstarted = helper === PATH_HELPER && State === 'created'
+    const isBrief = helper === 'reading' || helper === 'doctor' || isUnstarted
     const isStale = isBrief && nowS - Created > MAX_READER_AGE_S
     const isOrphaned = helper !== undefined && owner !== undefined && !ids.has(owner)
     if (!isStale && !isOrphaned) return []

@@ -12,6 +12,7 @@ import { removeUnusedFileVolumes } from '../../runtime/files/file-volume.ts'
 import { runPreStop } from '../../runtime/hooks/exec-hooks.ts'
 import { removeReleaseTags } from '../../runtime/images/keep-release-images.ts'
 import { joinedContainers, LABEL } from '../../runtime/labels.ts'
+import { listStoredCopies, removeStoredCopy } from '../../runtime/mounts/stored-copies.ts'
 import { type ObservedContainer, toObservedContainer } from '../../runtime/observed-container.ts'
 import {
   DEFAULT_GRACE_S,
@@ -137,6 +138,7 @@ const discardOtherVersions = async (docker: Docker, nodeId: string): Promise<voi
 const removeOwnVolumes = async (docker: Docker): Promise<void> => {
   const volumes = await docker.listVolumes()
   await removeUnusedFileVolumes(docker, volumes)
+  for (const hash of listStoredCopies(volumes)) await removeStoredCopy(docker, hash)
   const { sharedVolume } = findHostRemoval(volumes) ?? {}
   if (sharedVolume) await removeVolumeIfFree(docker, sharedVolume)
   await removeVolumeIfFree(docker, HOST_NODE)

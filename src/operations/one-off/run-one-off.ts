@@ -10,6 +10,7 @@ import { printable } from '../../lib/terminal/printable.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
+import { withPathsOfHost } from '../../spec/service/mounted-paths.ts'
 import type { StreamingContext } from '../context.ts'
 import { selectServices } from '../project/select-services.ts'
 import { refuseCombination, type UpOptions } from '../up/options.ts'
@@ -58,7 +59,15 @@ export const runOneOff = async (
   const prepared = await prepareUp(project, selected, { ...options, services: selected }, context)
   const { host, cluster, convert } = prepared
   const progress = createProgress(err)
-  const deps = { docker: host.docker, progress, context, connection: { host, cluster } }
+  const node = { host, cluster }
+  const deps = {
+    docker: host.docker,
+    progress,
+    context,
+    connection: node,
+    node,
+    asWritten: project,
+  }
   const spec = (await buildServiceSpecs(overridden.project, [service], options, convert, deps))[
     service
   ]!
@@ -73,7 +82,8 @@ export const runOneOff = async (
   const oneOff: OneOff = { ...identity, spec, tty, interactive, autoRemove, useAliases }
   const target = await chooseTargetHost({ host, cluster }, oneOff, overridden.usesLocalPath)
   if (!target.isLocal && !err.hidesProgress) err.line(printable(`running on ${target.name}`))
-  return runOnHost(target, oneOff, { host, detach: options.detach ?? false }, context)
+  const placed = { ...oneOff, spec: withPathsOfHost(spec, target.id) }
+  return runOnHost(target, placed, { host, detach: options.detach ?? false }, context)
 }
 
 const chooseTty = (

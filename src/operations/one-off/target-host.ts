@@ -7,11 +7,14 @@ import { createWaker } from '../../lib/async.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { SILENT_LOG } from '../../lib/log.ts'
 import type { Progress } from '../../lib/terminal/progress.ts'
-import { findImage } from '../../runtime/images/find-image.ts'
 import { createImageFetcher } from '../../runtime/images/image-fetcher.ts'
+import { fetchCopy } from '../../runtime/mounts/transfer-copy.ts'
 import { ensureHostNetwork } from '../../runtime/replicas/host-network.ts'
 import { defaultLogConfig } from '../../runtime/replicas/log-config.ts'
 import type { ReplicaEnvironment } from '../../runtime/replicas/replica-container.ts'
+import { findRequiredImage } from '../../runtime/replicas/required-images.ts'
+import type { ImageIdentity } from '../../spec/service/image-identity.ts'
+import { specCopies } from '../../spec/service/mounted-paths.ts'
 import type { ServiceSpec } from '../../spec/service/service-spec.ts'
 import type { OperationContext } from '../context.ts'
 import type { ClusterConnection } from '../images/cluster-images.ts'
@@ -56,20 +59,26 @@ export const prepareTargetHost = async (
   spec: ServiceSpec,
   deps: FetchDeps,
 ): Promise<Omit<ReplicaEnvironment, 'takenNames'>> => {
-  const [subnet, image] = await Promise.all([
+  const provide = async (key: string, identity: ImageIdentity): Promise<[string, string]> => [
+    key,
+    (await findRequiredImage(target.docker, identity)) ??
+      (await fetchImage(target, identity, deps)),
+  ]
+  const [subnet, ...images] = await Promise.all([
     ensureHostNetwork(target.docker),
-    findImage(target.docker, spec).then((name) => name ?? fetchImage(target, spec, deps)),
+    provide(spec.version, spec),
+    ...specCopies(spec).map((copy) => provide(copy.image_id, copy)),
   ])
   return {
     dns: subnet.node,
     logConfig: defaultLogConfig(target.node),
-    images: new Map([[spec.version, image]]),
+    images: new Map(images),
   }
 }
 
 const fetchImage = async (
   target: TargetHost,
-  spec: ServiceSpec,
+  image: ImageIdentity,
   { host, progress, context }: FetchDeps,
 ): Promise<string> => {
   const { self, hosts } = await host.hosts()
@@ -84,15 +93,17 @@ const fetchImage = async (
     docker: target.docker,
     remoteEngines: () => sources,
     findLogin: (digest) => localRegistryLogins(context.env).forImage(digest),
+    fetchCopy: (hash, control) =>
+      fetchCopy(hash, { docker: target.docker, remoteEngines: () => sources, ...control }),
     onChange: wake.now,
     log: SILENT_LOG,
     signal: host.signal,
   })
   try {
     for (;;) {
-      const name = await findImage(target.docker, spec)
+      const name = await findRequiredImage(target.docker, image)
       const [fetch] = (
-        name === undefined ? fetcher.sync([spec]) : fetcher.sync([], [spec])
+        name === undefined ? fetcher.sync([image]) : fetcher.sync([], [image])
       ).values()
       if (name !== undefined && !fetch) return name
       if (fetch?.isStuck)

@@ -19,6 +19,7 @@ import {
   readReleases,
   requireHistory,
 } from './read-releases.ts'
+import { assertFilesExist, listUnrestoredFiles } from './release-files.ts'
 import { assertImageExists } from './release-image.ts'
 
 type RollbackOptions = { to?: string | undefined; yes?: boolean | undefined }
@@ -51,6 +52,8 @@ export async function* rollBackServices(
       const { image, version, release } = target
       const where = release ? `release ${release.name}` : `version ${version.slice(0, 6)}`
       context.err.line(printable(`rolling back ${service.name} to ${image}, ${where}`))
+      for (const warning of release ? listUnrestoredFiles(release) : [])
+        warn(context.err, printable(warning))
     }
     yield* await awaitVersion(start(), service.name, target?.version ?? '', context)
   }
@@ -67,7 +70,10 @@ export const prepareRollbacks = async (
   if (to !== undefined) requireHistory(cluster, 'keeps no history')
   const history = keepsReleases(cluster) ? await readReleases(host) : undefined
   const plans = services.map((service) => planRollback(service, history ?? [], to))
-  for (const { target } of plans) if (target?.release) await assertImageExists(host, target.release)
+  for (const release of plans.flatMap(({ target }) => target?.release ?? [])) {
+    await assertImageExists(host, release)
+    await assertFilesExist({ host, cluster }, release)
+  }
   return plans.map((plan, index) => {
     const { service, target } = plan
     // An older node refuses fields that it does not know.

@@ -67,7 +67,7 @@ export const resolveUp = async (
   const converter = networks.then(({ convert }) => convert)
   // The first `up` gets its images while the node starts.
   const connection = isInCluster ? connecting : undefined
-  const imageDeps = { docker, progress, context, connection, supplier }
+  const imageDeps = { docker, progress, context, connection, supplier, node: connecting }
   const [{ host, cluster }, { warnings }, convert, built] = await Promise.all([
     connecting,
     networks,

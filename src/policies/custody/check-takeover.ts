@@ -12,7 +12,8 @@ import { adviseOnEngine, isDegraded } from '../../scheduler/health/host-health.t
 import { isDown, quorumMargin } from '../../scheduler/liveness.ts'
 import { hostName } from '../../scheduler/state.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
-import { isFetchOf, specImages } from '../../spec/service/image-identity.ts'
+import { specImages } from '../../spec/service/image-identity.ts'
+import { isFetchOf, specCopies } from '../../spec/service/mounted-paths.ts'
 import { needsQuorum } from '../../spec/service/service-spec.ts'
 import { checkMovable, checkTarget } from './check-target.ts'
 
@@ -60,13 +61,16 @@ const majority: TakeoverRule = ({ state, liveness }, { services, volumes }) => {
 const images: TakeoverRule = ({ state }, { services, to }) => {
   const { fetching = [] } = state.hosts.get(to) ?? {}
   const missing = listSpecs(state, services)
-    .flatMap(specImages)
+    .flatMap((spec) => [...specImages(spec), ...specCopies(spec)])
     .find((identity) => fetching.some((each) => isFetchOf(each, identity)))
   return missing && describeMissingImage(hostName(state, to), missing.image)
 }
 
+/** A copy of project files is named by its relative path, and no image's name begins with a dot. */
 export const describeMissingImage = (host: string, image: string): string =>
-  `${host} lacks the image ${image}, and tries to fetch it; if no host or registry has it, load it there, or build it and run: serfnode up`
+  image.startsWith('.')
+    ? `${host} lacks the files ${image}, and tries to fetch them; if no host has them, run: serfnode up`
+    : `${host} lacks the image ${image}, and tries to fetch it; if no host or registry has it, load it there, or build it and run: serfnode up`
 
 const TAKEOVER_RULES = [wholeSet, fittingHost, majority, images]
 

@@ -3,9 +3,14 @@ import { createKeyedJobs } from '../../lib/keyed-jobs.ts'
 import type { Logger } from '../../lib/log.ts'
 import { backoffMs, pause } from '../../lib/time.ts'
 import type { ImageIdentity } from '../../spec/service/image-identity.ts'
+import { describeIdentity, isCopyIdentity } from '../../spec/service/mounted-paths.ts'
 import { type FetchOptions, fetchImage } from './fetch-image.ts'
 
+type FetchControl = Pick<FetchOptions, 'onProgress' | 'signal'>
+
 export type ImageFetcherOptions = Omit<FetchOptions, 'onProgress'> & {
+  /** One attempt to get a copy of project files. */
+  fetchCopy?(hash: string, control: FetchControl): Promise<void>
   /** The image is here. Its fetch lasts until this has resolved. */
   onFetched?(identity: ImageIdentity): Promise<void>
   /** A fetch has made progress, failed or finished. */
@@ -34,8 +39,15 @@ export const createImageFetcher = (options: ImageFetcherOptions) => {
   const { remoteEngines, findLogin, docker, log, onChange } = options
 
   const setDetail = ({ identity, progress }: ImageFetch, detail: string): void => {
-    progress.description = `image ${identity.image} (${detail})`
+    progress.description = `${describeIdentity(identity)} (${detail})`
     onChange()
+  }
+
+  const attempt = async (identity: ImageIdentity, control: FetchControl): Promise<void> => {
+    if (options.fetchCopy && isCopyIdentity(identity))
+      return options.fetchCopy(identity.image_mark, control)
+    await fetchImage(identity, { remoteEngines, findLogin, docker, ...control })
+    await options.onFetched?.(identity)
   }
 
   const fetchWithRetries = async (job: ImageFetch, signal: AbortSignal): Promise<void> => {
@@ -43,9 +55,8 @@ export const createImageFetcher = (options: ImageFetcherOptions) => {
     for (let failures = 0; !signal.aborted; failures++) {
       try {
         job.state = 'attempting'
-        await fetchImage(job.identity, { remoteEngines, findLogin, docker, onProgress, signal })
-        await options.onFetched?.(job.identity)
-        log.info({}, `fetched image ${job.identity.image}`)
+        await attempt(job.identity, { onProgress, signal })
+        log.info({}, `fetched ${describeIdentity(job.identity)}`)
         job.state = 'done'
         return onChange()
       } catch (error) {
@@ -72,7 +83,7 @@ export const createImageFetcher = (options: ImageFetcherOptions) => {
         jobs.items().some((job) => job.state !== 'waiting' && job.identity.image_id === image_id)
       const fetches = new Map<string, ImageFetch>()
       for (const identity of [...missing, ...present.filter(isFinishing)]) {
-        const progress = { description: `image ${identity.image}`, isStuck: false }
+        const progress = { description: describeIdentity(identity), isStuck: false }
         if (!fetches.has(identity.image_id))
           fetches.set(identity.image_id, { identity, progress, state: 'waiting' })
       }

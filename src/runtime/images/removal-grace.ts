@@ -5,14 +5,21 @@ import type { RetainedImages } from './remove-fetched.ts'
 
 const GRACE_MS = 10 * 60_000
 
-/** Returns a function that takes the fetched tags on the engine, and returns those to spare for now. */
-export const createRemovalGrace = (now: () => number) => {
+/** Returns a function that takes the names on the engine and those in records, and returns those to spare for now. */
+export const createGrace = (now: () => number) => {
   let sparedUntil = new Map<string, number>()
-  return (tags: readonly string[], { everywhere, somewhere }: RetainedImages): string[] => {
+  return (names: readonly string[], retained: readonly string[]): string[] => {
     sparedUntil = new Map([
-      ...tags.map((tag) => [tag, sparedUntil.get(tag) ?? now() + GRACE_MS] as const),
-      ...[...everywhere, ...somewhere].map((identity) => [fetchedTag(identity), 0] as const),
+      ...names.map((name) => [name, sparedUntil.get(name) ?? now() + GRACE_MS] as const),
+      ...retained.map((name) => [name, 0] as const),
     ])
-    return tags.filter((tag) => now() < (sparedUntil.get(tag) ?? 0))
+    return names.filter((name) => now() < (sparedUntil.get(name) ?? 0))
   }
+}
+
+/** `createGrace` for the tags of fetched images. */
+export const createRemovalGrace = (now: () => number) => {
+  const spare = createGrace(now)
+  return (tags: readonly string[], { everywhere, somewhere }: RetainedImages): string[] =>
+    spare(tags, [...everywhere, ...somewhere].map(fetchedTag))
 }

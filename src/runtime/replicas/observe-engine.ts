@@ -1,4 +1,5 @@
 // What a host reads from its engine for each pass: replica containers, data volumes and images.
+
 import type { DockerVolume } from '../../drivers/docker/api/volumes.ts'
 import type { ContainerInspect } from '../../drivers/docker/container-types.ts'
 import { inspectIfExists } from '../../drivers/docker/inspect.ts'
@@ -6,12 +7,18 @@ import { replicaKeyOfId } from '../../lib/replica-key.ts'
 import { pause } from '../../lib/time.ts'
 import type { RuntimeDocker } from '../docker.ts'
 import { isFileVolume, removeUnusedFileVolumes } from '../files/file-volume.ts'
-import { findImage, type ImageLookup, type LocalImageNames } from '../images/find-image.ts'
+import type { LocalImageNames } from '../images/find-image.ts'
 import { isAnonymousVolume, LABEL } from '../labels.ts'
+import { isMountCopyVolume } from '../mounts/stored-copies.ts'
 import { parseEngineTime } from '../observed-container.ts'
 import { findLeftoverVolumes } from '../volumes/leftover-volumes.ts'
 import type { HostAssignments } from './assignments.ts'
-import { type RequiredImage, requiredImages } from './required-images.ts'
+import {
+  findRequiredImage,
+  type RequiredImage,
+  type RequiredImageLookup,
+  requiredImages,
+} from './required-images.ts'
 
 export type EngineCache = ReturnType<typeof createEngineCache>
 
@@ -77,7 +84,7 @@ export const assignedImages = (assignments: HostAssignments): RequiredImage[] =>
  * Reads volumes and images at most once a second, unless a container is gone or an image is
  * missing. File volumes that it finds unused are removed.
  */
-export const createEngineCache = (docker: RuntimeDocker) => {
+export const createEngineCache = (docker: RuntimeDocker & RequiredImageLookup) => {
   let data: { readAt: number; containerIds: readonly string[]; value: EngineVolumes } | undefined
   let images: { readAt: number; value: LocalImageNames } | undefined
   let invalidatedAt = 0
@@ -119,7 +126,11 @@ export const createEngineCache = (docker: RuntimeDocker) => {
 /** The names of the named volumes, and the keys of the replicas that have left an anonymous one. */
 const findData = (volumes: readonly DockerVolume[]): string[] => {
   const named = volumes.filter(
-    ({ Name, Labels }) => !isAnonymousVolume(Name) && !isFileVolume(Name) && !Labels[LABEL.left],
+    ({ Name, Labels }) =>
+      !isAnonymousVolume(Name) &&
+      !isFileVolume(Name) &&
+      !isMountCopyVolume(Name) &&
+      !Labels[LABEL.left],
   )
   const replicaKeys = findLeftoverVolumes(volumes).flatMap(({ child }) =>
     child?.includes('/') ? replicaKeyOfId(child) : [],
@@ -128,13 +139,13 @@ const findData = (volumes: readonly DockerVolume[]): string[] => {
 }
 
 const findLocalImages = async (
-  docker: ImageLookup,
+  docker: RequiredImageLookup,
   assignments: HostAssignments,
 ): Promise<LocalImageNames> => {
   const lookups = new Map<string, Promise<string | undefined>>()
   const entries = assignedImages(assignments).map(async ({ key, identity }) => {
     const image = `${identity.image} ${identity.image_id}`
-    lookups.set(image, lookups.get(image) ?? findImage(docker, identity))
+    lookups.set(image, lookups.get(image) ?? findRequiredImage(docker, identity))
     const name = await lookups.get(image)
     return name === undefined ? [] : [[key, name] as const]
   })

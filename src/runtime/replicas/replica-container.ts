@@ -5,6 +5,7 @@ import { toFilesToWrite } from '../files/container-files.ts'
 import { toHookLabel } from '../hooks/hook-label.ts'
 import type { LocalImageNames } from '../images/find-image.ts'
 import { LABEL } from '../labels.ts'
+import { resolveMounts } from '../mounts/resolve-mounts.ts'
 import { replicaPortBindings } from '../ports/port-bindings.ts'
 import type { DesiredContainer } from '../reconciler/task.ts'
 import { legacyAliases, legacyDnsSettings } from './legacy/legacy-container.ts'
@@ -108,7 +109,7 @@ export const serviceContainerBody = (
     },
     HostConfig: {
       ...(logConfig && { LogConfig: logConfig }),
-      ...host,
+      ...resolveMounts(spec, images),
       ...(isOnLegacyNetwork && {
         NetworkMode: REPLICA_NETWORK,
         ...legacyDnsSettings(project, host, dns),

@@ -9,15 +9,19 @@ import type { EngineVolumes } from './observe-engine.ts'
 import type { ObservedReplicas } from './observed-replicas.ts'
 import type { ReplicaReport } from './replica-report.ts'
 import type { ReplicaTaskContext } from './replica-tasks.ts'
+import type { RequiredImageLookup } from './required-images.ts'
 
 /** What the supervisor of a host's replicas needs from its node. */
 export type SuperviseReplicasOptions = Pick<
   ReplicaNetworksOptions,
   'routing' | 'extraEndpoints'
 > & {
-  docker: RuntimeDocker & ImageFetcherOptions['docker'] & ReplicaNetworksOptions['docker']
+  docker: RuntimeDocker &
+    RequiredImageLookup &
+    ImageFetcherOptions['docker'] &
+    ReplicaNetworksOptions['docker']
   /** Where missing images come from, and what follows their arrival. */
-  fetching: Pick<ImageFetcherOptions, 'remoteEngines' | 'findLogin' | 'onFetched'>
+  fetching: Pick<ImageFetcherOptions, 'remoteEngines' | 'findLogin' | 'onFetched' | 'fetchCopy'>
   /** The container of the host's node. */
   node: ContainerInspect
   /** What must run here, given the containers and the volumes on this host. */

@@ -81,11 +81,17 @@ const changeLoad = (slot: Slot, change: HostLoads['add']): void => {
 }
 
 /** A claim on the chosen host beats older ones elsewhere, which are evicted. */
-const applyChoice = (slot: Slot, { target, blocked }: HostChoice): void => {
+export const applyChoice = (
+  slot: Slot,
+  { target, blocked }: HostChoice,
+  eviction = APART,
+): void => {
   if (blocked !== undefined) slot.blocked = blocked
   if (!target || isOn(slot, target.host)) return
   const evict = (claimant: Claimant): Claimant =>
-    claimant.host === target.host ? claimant : { ...claimant, eviction: claimant.eviction ?? APART }
+    claimant.host === target.host
+      ? claimant
+      : { ...claimant, eviction: claimant.eviction ?? eviction }
   slot.claimants = slot.claimants.map(evict)
   const arrived = slot.claimants.find(
     ({ host, claim }) => host === target.host && claim.phase !== 'releasing',

@@ -1,8 +1,9 @@
 import type { RetainedImages } from '../../runtime/images/remove-fetched.ts'
+import type { RetainedCopies } from '../../runtime/mounts/remove-copies.ts'
 import { type ImageIdentity, specImages } from '../../spec/service/image-identity.ts'
 import { versionsInRecord } from '../releases/lineage.ts'
 import { type ReleaseImage, restorableImages } from '../releases/release-images.ts'
-import type { ClusterState } from '../state.ts'
+import type { ClusterState, ServiceVersion } from '../state.ts'
 import type { ServiceImages } from './deployed-images.ts'
 
 const toIdentity = ({ name, id, mark }: ReleaseImage): ImageIdentity => ({
@@ -32,4 +33,15 @@ export const findRetainedImages = (
     ...[...specs.values()].flatMap(({ spec }) => specImages(spec)),
   ])
   return { retained: { everywhere, somewhere }, releases: [...recent, ...somewhere] }
+}
+
+/** The same for the copies of project files. */
+export const findRetainedCopies = ({ services, histories }: ClusterState): RetainedCopies => {
+  const toHashes = ({ spec }: ServiceVersion) => spec.paths?.flatMap(({ copy }) => copy ?? []) ?? []
+  return {
+    everywhere: [...services.values()].flatMap(versionsInRecord).flatMap(toHashes),
+    somewhere: [...services.keys()]
+      .flatMap((key) => [...(histories.get(key)?.specs.values() ?? [])])
+      .flatMap(toHashes),
+  }
 }

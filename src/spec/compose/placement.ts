@@ -97,7 +97,7 @@ export const imageHasData = (
   return imageVolumes.some((path) => !ignored.includes(path))
 }
 
-const hostBinds = ({ volumes = [] }: ComposeService): ComposeMount[] =>
+export const hostBinds = ({ volumes = [] }: ComposeService): ComposeMount[] =>
   volumes.filter(({ type, source = '' }) => type === 'bind' && !UNIVERSAL_PATHS.test(source))
 
 export const hasFolder = (service: ComposeService): boolean =>

@@ -58,6 +58,9 @@ export const LIFECYCLE_CAPABILITY = 'lifecycle'
 /** The host takes the address that `serfnode host address` chooses, and applies `cluster_bind`. */
 export const ADDRESS_CAPABILITY = 'address'
 
+/** The host fetches and mounts copies of project files, and heeds which hosts lack a path. */
+export const PROJECT_FILES_CAPABILITY = 'project-files'
+
 /** The names are stored and sent to other hosts. Add an entry for each feature that hosts must understand. */
 const CAPABILITIES: Readonly<Record<string, Capability>> = {
   [OUTCOMES_CAPABILITY]: {
@@ -103,6 +106,10 @@ const CAPABILITIES: Readonly<Record<string, Capability>> = {
   'file-mounts': {
     feature: 'a config or secret with read_only, or below a tmpfs or read-only mount',
     isNeededBy: ({ host, files }) => files.some(({ path }) => isCopyUseless(host, path)),
+  },
+  [PROJECT_FILES_CAPABILITY]: {
+    feature: 'copies of mounted files',
+    isNeededBy: ({ paths = [] }) => paths.some(({ copy, lacking }) => copy ?? lacking),
   },
   'image-mounts': {
     feature: 'a mount of type image',
@@ -154,6 +161,13 @@ export const withCapabilityConstraints = (spec: ServiceSpec): ServiceSpec => {
 /** Undefined for a constraint that the user wrote. */
 export const constraintCapability = ({ key }: PlacementConstraint): string | undefined =>
   stripPrefix(key, CONSTRAINT_PREFIX)
+
+/** The Compose file says on which hosts the service runs. */
+export const selectsHosts = ({ placement }: ServiceSpec): boolean =>
+  placement.is_global ||
+  placement.constraints.some(
+    (constraint) => !constraintCapability(constraint) && /labels|hostname|id$/.test(constraint.key),
+  )
 
 export const requiredCapabilities = ({ placement }: ServiceSpec): string[] =>
   placement.constraints.flatMap((constraint) => constraintCapability(constraint) ?? [])

@@ -28,7 +28,7 @@ const COMPOSE_KEYS: Readonly<Record<string, string>> = {
   UTSMode: 'uts',
 }
 
-/** The settings of the containers: Compose keys, `$VARIABLE`, `secret NAME` and `file PATH`. */
+/** The settings of the containers: Compose keys, `$VARIABLE`, `secret NAME`, `file PATH` and `./PATH`. */
 export const diffSpecs = (first: ServiceSpec, second: ServiceSpec): string[] =>
   diffSettings(containerSettings(first), containerSettings(second))
 
@@ -67,6 +67,9 @@ const containerSettings = (spec: ServiceSpec): Settings => {
     ...byComposeKey({ ...container, ...host }),
     ...variables(spec.container.Env),
     ...Object.fromEntries(spec.files.map((file) => [fileName(file.path), file])),
+    ...Object.fromEntries(
+      (spec.paths ?? []).map(({ source, path = source, copy }) => [path, copy]),
+    ),
   }
 }
 

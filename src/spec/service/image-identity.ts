@@ -45,7 +45,3 @@ export const normalizeImageName = (name: string): string =>
 /** Equal for the uses of a name that one image serves. */
 export const imageNameKey = (name: string, platform = ''): string =>
   `${normalizeImageName(name)} ${platform}`
-
-/** Whether an entry of a host's `fetching`, which begins with `image NAME`, is about this image. */
-export const isFetchOf = (description: string, { image }: ImageIdentity): boolean =>
-  description.split(' ')[1] === image

@@ -34,7 +34,7 @@ export const HostSchema = v.strictObject({
   /** Includes replicas that are being removed. */
   replicas: CountSchema,
   warnings: v.array(v.string()),
-  fetching: v.array(describedString('An image that the host is fetching.')),
+  fetching: v.array(describedString('An image, or project files, that the host is fetching.')),
 })
 
 const PendingVersionSchema = v.strictObject({
@@ -68,6 +68,9 @@ export const ReplicaSchema = v.strictObject({
       v.strictObject({ host: v.string(), status: TaskStatusSchema }),
       'During an update or a move: the container that does its work until the one in `status` is ready.',
     ),
+  ),
+  copies: v.optional(
+    v.array(describedString('A path such as `./static` of which it mounts a copy.')),
   ),
   ports: v.optional(v.array(describedString('As this host publishes it: `8080->80`.'))),
   run: v.optional(

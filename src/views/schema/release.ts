@@ -47,6 +47,18 @@ export const ReleaseSchema = v.strictObject({
         old_secrets: v.array(
           describedString('A variable, secret or config that would get its old value.'),
         ),
+        files: v.optional(
+          described(
+            v.array(
+              v.strictObject({
+                path: v.string(),
+                copy: describedString('The hash of its content.'),
+                hosts: v.array(describedString('The id of a host that mounts the path itself.')),
+              }),
+            ),
+            'The project files whose copy would get its old content.',
+          ),
+        ),
       }),
       'Present if its settings are kept, so that a rollback can return to it.',
     ),

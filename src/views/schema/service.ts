@@ -3,6 +3,15 @@ import * as v from 'valibot'
 import { CountSchema, described, describedString } from '../../lib/described-schemas.ts'
 import { TaskStatusSchema } from '../../spec/task/status.ts'
 
+export const MountSchema = v.strictObject({
+  source: describedString('The absolute path on the hosts.'),
+  target: v.string(),
+  path: v.optional(describedString('Such as `./data`, if the Compose file has a relative path.')),
+  hosts: v.array(describedString('The id of a host on which it mounts `source` itself.')),
+  copy: v.optional(describedString('The hash of the content that it mounts on other hosts.')),
+  is_data: v.optional(described(v.boolean(), 'A service of the project writes there.')),
+})
+
 export const ProjectServiceSchema = v.strictObject({
   project: v.string(),
   name: v.string(),
@@ -66,6 +75,7 @@ export const ProjectServiceSchema = v.strictObject({
       'Its Compose networks. Absent on the network that the services of older releases share.',
     ),
   ),
+  mounts: v.optional(described(v.array(MountSchema), 'Its bind mounts.')),
   needs: v.array(describedString('A service that this one depends on.')),
   restarts_with: v.optional(v.array(describedString('A dependency with `restart: true`.'))),
   skips: v.optional(

@@ -2,6 +2,7 @@
 // those that a rollback may need, removes those that it fetched and no longer needs, and serves images
 // and logins to other hosts. It works only when a deployment has changed, or a container that held
 // an image is gone.
+
 import { isDeepStrictEqual } from 'node:util'
 import type { ImagesApi } from '../../../api/server/images-api.ts'
 import type { Catalog } from '../../../cluster/catalog/catalog.ts'
@@ -15,15 +16,19 @@ import type { Logger } from '../../../lib/log.ts'
 import { monotonicNow } from '../../../lib/time.ts'
 import { openImageNames } from '../../../runtime/images/image-names.ts'
 import { addReleaseTags, removeReleaseTags } from '../../../runtime/images/keep-release-images.ts'
-import { createRemovalGrace } from '../../../runtime/images/removal-grace.ts'
+import { createGrace, createRemovalGrace } from '../../../runtime/images/removal-grace.ts'
 import { type RetainedImages, removeFetchedImages } from '../../../runtime/images/remove-fetched.ts'
+import { type RetainedCopies, removeUnneededCopies } from '../../../runtime/mounts/remove-copies.ts'
 import type { SuperviseReplicasOptions } from '../../../runtime/replicas/supervise-options.ts'
 import {
   type DeployedImage,
   findDeployedImages,
   readServiceImages,
 } from '../../../scheduler/images/deployed-images.ts'
-import { findRetainedImages } from '../../../scheduler/images/retained-images.ts'
+import {
+  findRetainedCopies,
+  findRetainedImages,
+} from '../../../scheduler/images/retained-images.ts'
 import { type ClusterView, isSyncing } from '../../../scheduler/view.ts'
 import {
   type ImageIdentity,
@@ -45,13 +50,19 @@ type HostImagesOptions = {
   log: Logger
 }
 
-type ImagePlan = { deployed: DeployedImage[]; retained: RetainedImages; releases: ImageIdentity[] }
+type ImagePlan = {
+  deployed: DeployedImage[]
+  retained: RetainedImages
+  releases: ImageIdentity[]
+  copies: RetainedCopies
+}
 
 export const openHostImages = async (options: HostImagesOptions) => {
   const { docker, table, catalog, channel, log } = options
   const names = await openImageNames({ docker, file: IMAGE_NAMES_FILE, now: Date.now })
   const logins = createLentLogins()
   const spare = createRemovalGrace(monotonicNow)
+  const spareCopies = createGrace(monotonicNow)
   const enqueue = createSerialQueue()
   let view: ClusterView | undefined
   let planned: { index: string; plan: ImagePlan } | undefined
@@ -77,14 +88,18 @@ export const openHostImages = async (options: HostImagesOptions) => {
     const images = await docker.listImages()
     const listed = { ...docker, listImages: async () => images }
     await removeReleaseTags(planned.plan.releases, { ...tagging, docker: listed })
-    isRemovalPending = await removeFetchedImages(planned.plan.retained, {
-      docker: listed,
-      self: view.self,
-      others: otherHosts(),
+    const hosts = { docker: listed, self: view.self, others: otherHosts() }
+    const isImageLeft = await removeFetchedImages(planned.plan.retained, {
+      ...hosts,
       isOwnName: names.isOwn,
       spare,
       onRemoved: ({ Id }) => log.info({}, `removed image ${Id}, which is no longer needed`),
     })
+    const isCopyLeft = await removeUnneededCopies(planned.plan.copies, {
+      ...hosts,
+      spare: spareCopies,
+    })
+    isRemovalPending = isImageLeft || isCopyLeft
   }
 
   const inBackground = (what: string, work: () => Promise<void>): Promise<void> =>
@@ -104,6 +119,10 @@ export const openHostImages = async (options: HostImagesOptions) => {
     findLogin: async (digest, signal) => {
       const members = otherHosts().flatMap(({ id }) => findMember(id) ?? [])
       return logins.find(digest) ?? requestLogin(channel, members, digest, signal)
+    },
+    fetchCopy: async (hash, control) => {
+      const { fetchCopy } = await import('../../../runtime/mounts/transfer-copy.ts')
+      await fetchCopy(hash, { docker, remoteEngines: otherHosts, ...control })
     },
     onFetched: (identity) =>
       inBackground(`name image ${identity.image}`, async () => {
@@ -162,12 +181,14 @@ export const openHostImages = async (options: HostImagesOptions) => {
       const plan = {
         deployed: [...findDeployedImages(records, next.state.services).values()],
         ...findRetainedImages(next.state, records),
+        copies: findRetainedCopies(next.state),
       }
       const previous = planned?.plan
       planned = { index: table.index(), plan }
       if (!isDeepStrictEqual(plan.deployed, previous?.deployed))
         void inBackground('update the names of images', followNames)
-      if (isDeepStrictEqual(plan.retained, previous?.retained)) return
+      if (isDeepStrictEqual([plan.retained, plan.copies], [previous?.retained, previous?.copies]))
+        return
       void inBackground('tag the images of releases', tagReleases)
       removeInBackground()
     },

@@ -1,8 +1,7 @@
 // Finds what would keep services from running on a copy, while its promotion can still be refused.
 import { deadlineSignal } from '../../../lib/time.ts'
 import type { ServiceSpec } from '../../../spec/service/service-spec.ts'
-import { findImage } from '../../images/find-image.ts'
-import { requiredImages } from '../../replicas/required-images.ts'
+import { findRequiredImage, requiredImages } from '../../replicas/required-images.ts'
 import { requirePlainVolume, type VolumeEngine } from './copy-volumes.ts'
 import { assertReplaceable } from './move-volumes.ts'
 import { openWorkspace } from './workspace.ts'
@@ -14,7 +13,7 @@ export const findMissingImage = async (
   specs: readonly ServiceSpec[],
 ): Promise<string | undefined> => {
   for (const { identity } of specs.flatMap(requiredImages))
-    if (!(await findImage(docker, identity))) return identity.image
+    if (!(await findRequiredImage(docker, identity))) return identity.image
   return undefined
 }
 

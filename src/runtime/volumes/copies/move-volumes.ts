@@ -2,11 +2,11 @@
 // that is opened again keeps what has arrived.
 
 import { pollUntil } from '../../../lib/time.ts'
+import { describeIdentity } from '../../../spec/service/mounted-paths.ts'
 import type { ServiceSpec } from '../../../spec/service/service-spec.ts'
 import { copyName } from '../../../spec/service/volume-copies.ts'
-import { findImage } from '../../images/find-image.ts'
 import { LABEL } from '../../labels.ts'
-import { requiredImages } from '../../replicas/required-images.ts'
+import { findRequiredImage, requiredImages } from '../../replicas/required-images.ts'
 import {
   assertRenamable,
   createCopyVolume,
@@ -139,8 +139,8 @@ const awaitImages = async (
   const deadline = performance.now() + IMAGE_TIMEOUT_MS
   for (const { identity } of specs.flatMap(requiredImages)) {
     const timing = { timeoutMs: deadline - performance.now(), intervalMs: IMAGE_POLL_MS, signal }
-    if (await pollUntil(() => findImage(docker, identity), timing)) continue
+    if (await pollUntil(() => findRequiredImage(docker, identity), timing)) continue
     signal.throwIfAborted()
-    throw new VolumeCopyError(`${name} could not get the image ${identity.image}`)
+    throw new VolumeCopyError(`${name} could not get the ${describeIdentity(identity)}`)
   }
 }

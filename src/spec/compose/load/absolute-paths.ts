@@ -1,5 +1,6 @@
 import { resolve } from 'node:path'
 import { isHostPath } from '../parse/mounts.ts'
+import type { LoadContext } from './load-context.ts'
 import {
   childOf,
   isListNode,
@@ -21,12 +22,13 @@ type Relocate = (node: SourceNode, resolvePath: ResolvePath) => SourceNode
  */
 export const makePathsAbsolute = (
   root: SourceNode,
-  { directory, isRaw }: { directory: string; isRaw: boolean },
+  { directory, isRaw, relativePaths }: Pick<LoadContext, 'directory' | 'isRaw' | 'relativePaths'>,
 ): SourceNode => {
-  const resolvePath: ResolvePath = (path) =>
-    path === '' || NOT_RELATIVE.test(path) || (isRaw && path.startsWith('$'))
-      ? path
-      : resolve(directory, path)
+  const resolvePath: ResolvePath = (path) => {
+    if (path === '' || NOT_RELATIVE.test(path) || (isRaw && path.startsWith('$'))) return path
+    relativePaths.add(resolve(directory, path))
+    return resolve(directory, path)
+  }
   return Object.entries(PATHS).reduce(
     (node, [pattern, relocate]) => updateAt(node, pattern, (found) => relocate(found, resolvePath)),
     root,

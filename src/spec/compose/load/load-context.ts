@@ -12,6 +12,8 @@ export type LoadContext = {
   /** Leaves variables as they are written, except where they say what to load. */
   isRaw: boolean
   home: string
+  /** Collects, in their absolute form, the paths that a file has as relative ones. */
+  relativePaths: Set<string>
   read: FileReader
   diagnostics: Diagnostics
 }

@@ -28,7 +28,15 @@ export const loadSources = async (
   const location = await locateProject({ ...options, read })
   const { files, directory } = location
   if (files.length === 0) return undefined
-  const unnamed = { directory, variables: location.variables, isRaw, home, read, diagnostics }
+  const unnamed = {
+    directory,
+    variables: location.variables,
+    isRaw,
+    home,
+    relativePaths: new Set<string>(),
+    read,
+    diagnostics,
+  }
   const name = await findProjectName(options.name, files, unnamed)
   const variables = { ...location.variables, COMPOSE_PROJECT_NAME: name }
   const context = { ...unnamed, variables }

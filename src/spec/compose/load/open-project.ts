@@ -41,6 +41,8 @@ export type ProjectSource = ProjectLocation & {
   inactiveServices: ComposeProject['services']
   /** The profiles of all services, active or not. */
   profiles: readonly string[]
+  /** In their absolute form: the paths that the files have as relative ones. */
+  relativePaths: ReadonlySet<string>
   /** See `variablesFor`. */
   includedVariables: Readonly<Record<string, Variables>>
   /** Where a value, or its key, was written. */
@@ -74,6 +76,7 @@ export const openProject = async (
     disabledServices,
     inactiveServices: pickServices(all, disabledServices),
     profiles: [...new Set(Object.values(all).flatMap((service) => service.profiles ?? []))],
+    relativePaths: sources.context.relativePaths,
     includedVariables: collectIncludedVariables(root),
     locate: context.locate,
   }
@@ -88,8 +91,12 @@ export const variablesFor = ({ source }: LoadedProject, label: string): Variable
 
 const createParseContext = ({ root, context }: ProjectSources): ParseContext => ({
   // An absolute path is kept exactly as written.
-  resolve: (path) =>
-    /^(?:\/|[a-z]:)/i.test(path) ? path : resolveFile(path, context.directory, context.home),
+  resolve: (path) => {
+    if (/^(?:\/|[a-z]:)/i.test(path)) return path
+    const absolute = resolveFile(path, context.directory, context.home)
+    if (!path.startsWith('~')) context.relativePaths.add(absolute)
+    return absolute
+  },
   lookup: lookUpIn(context.variables),
   locate: (path, part) => locate(root, path, part),
   diagnostics: context.diagnostics,

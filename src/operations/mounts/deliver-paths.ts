@@ -1,0 +1,135 @@
+// Sends the copies of project files, and the first content of data folders, to the hosts.
+import { randomBytes } from 'node:crypto'
+import { realpath } from 'node:fs/promises'
+import { Readable } from 'node:stream'
+import { pack } from 'tar-stream'
+import type { HostEngine } from '../../connect/engine/cluster-engines.ts'
+import { CommandError } from '../../lib/command-error.ts'
+import { describeError } from '../../lib/errors.ts'
+import { stableHash } from '../../lib/hash.ts'
+import { printable } from '../../lib/terminal/printable.ts'
+import {
+  type ArchiveSource,
+  packHostPath,
+  runWriter,
+  UNPACK,
+} from '../../runtime/mounts/path-helper.ts'
+import { CONTENT, findStoredCopy } from '../../runtime/mounts/stored-copies.ts'
+import { storeCopy } from '../../runtime/mounts/transfer-copy.ts'
+import { packPath } from '../copy/pack-path.ts'
+import type { MountDeps } from './observe-paths.ts'
+import { MANAGED_ROOT, type MountPlan, notesFolder, type PathFacts } from './path-facts.ts'
+import type { FolderStep } from './plan-data-folder.ts'
+
+/** $1: the prefix of the staging folders of this path, $2: the one of this command. */
+const STAGE = `
+trap 'cat >/dev/null' EXIT
+rm -rf "$1".*; mkdir -p "$2"; chmod 700 "$2"
+${UNPACK} -C "$2" || { rm -rf "$2"; exit 1; }`
+
+/** A second helper, since tar may not notice that an archive was cut off. Only empty folders give way. */
+const COMMIT = `
+if [ -n "$3" ]; then
+  sync -f "$3"; mkdir -p "\${4%/*}"
+  [ ! -d "$4" ] || find "$4" -type d -empty -delete
+  mv -T --update=none-fail "$3/${CONTENT}" "$4"; rmdir "$3"
+fi
+mkdir -p "\${1%/*}"; printf '%s\\n' "$2" >"$1.new"; sync -f "$1.new"; mv "$1.new" "$1"; sync "\${1%/*}"`
+
+async function* packLocalPath(path: string): AsyncGenerator<Buffer> {
+  yield* packPath(await realpath(path), CONTENT, () => {
+    // A socket or device is of no use on another machine.
+  })
+}
+
+const packEmptyFolder: ArchiveSource = () => {
+  const tar = pack()
+  tar.entry({ name: CONTENT, type: 'directory', mode: 0o755 })
+  tar.finalize()
+  return Readable.from(tar)
+}
+
+const findEngine = ({ engines }: MountDeps, id: string): HostEngine => {
+  const engine = engines.find(({ hostId }) => hostId === id)
+  if (!engine)
+    throw new CommandError('conflict', 'the hosts have changed meanwhile; repeat the command')
+  return engine
+}
+
+const reportBytes =
+  (step: string, total: number | undefined, { progress }: MountDeps) =>
+  (bytes: number): void => {
+    const [sent, all] = [Math.floor(bytes / 1e6), Math.ceil((total ?? 0) / 1e6)]
+    const amount =
+      total === undefined ? `${sent - (sent % 100)} MB` : `${Math.min(sent, all)} of ${all} MB`
+    progress.update(printable(all < 10 && sent < 100 ? step : `${step} (${amount})`))
+  }
+
+/** One host is enough: the others fetch it from there. */
+export const sendCopy = async (
+  { mount, result, copyFrom }: MountPlan,
+  facts: PathFacts,
+  deps: MountDeps,
+): Promise<void> => {
+  const { copy: hash, source, path } = result
+  if (!hash || !copyFrom) return
+  for (const id of facts.hosts.keys())
+    if (await findStoredCopy(findEngine(deps, id).docker, hash)) return
+  const { docker, host } = findEngine(
+    deps,
+    typeof copyFrom === 'object' ? copyFrom.hostId : facts.self,
+  )
+  const input: ArchiveSource = (signal) => {
+    if (copyFrom === 'empty') return packEmptyFolder(signal)
+    return copyFrom === 'local' ? packLocalPath(mount.source) : packHostPath(docker, source, signal)
+  }
+  const step =
+    copyFrom === 'local' ? `sending ${path} to ${host}` : `copying ${path} for other hosts`
+  const onBytes = reportBytes(step, facts.local.get(mount.source)?.bytes, deps)
+  await storeCopy(docker, { hash, input, onBytes }, deps.context.signal)
+}
+
+export const applyFolderStep = async (
+  { hostId, note, fillFrom }: FolderStep,
+  facts: PathFacts,
+  deps: MountDeps,
+): Promise<void> => {
+  const { docker, host } = findEngine(deps, hostId)
+  const { signal, err } = deps.context
+  const mounts = { Binds: [`${MANAGED_ROOT}:${MANAGED_ROOT}`] }
+  const prefix = `${notesFolder(facts.project)}/${stableHash(note.path)}`
+  const stage = fillFrom ? `${prefix}-incoming.${randomBytes(4).toString('hex')}` : ''
+  try {
+    if (fillFrom) {
+      const onBytes = reportBytes(
+        `sending ${note.path} to ${host}`,
+        facts.local.get(fillFrom)?.bytes,
+        deps,
+      )
+      const input = () => packLocalPath(fillFrom)
+      await runWriter(
+        docker,
+        { script: STAGE, args: [`${prefix}-incoming`, stage], mounts, input, onBytes },
+        signal,
+      )
+    }
+    const args = [`${prefix}.json`, JSON.stringify(note), stage, note.source]
+    await runWriter(docker, { script: COMMIT, args, mounts }, signal)
+  } catch (error) {
+    signal.throwIfAborted()
+    throw new CommandError(
+      'failed',
+      `cannot set up ${note.path} on ${host}: ${describeError(error)}`,
+      {
+        hint: `nothing was deployed; if Docker cannot write to ${MANAGED_ROOT} there, mount an absolute path of that host`,
+      },
+    )
+  }
+  deps.progress.done()
+  if (fillFrom && !err.hidesProgress)
+    err.line(
+      printable(
+        `filled ${note.source} on ${host} from ${note.path}; it is data, and is not sent again`,
+      ),
+    )
+}

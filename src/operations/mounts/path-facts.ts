@@ -1,0 +1,82 @@
+// What is known about a project's mounted paths when `up` decides on them.
+import { posix } from 'node:path'
+import { MISSING, type PathScan } from '../../runtime/mounts/probe/scan-path.ts'
+import type { Finding } from '../../spec/compose/parse/context.ts'
+import type { ProjectMount } from '../../spec/compose/project-paths.ts'
+import { isWithin } from '../../spec/container/mount-path.ts'
+import type { MountedPath } from '../../spec/service/mounted-paths.ts'
+import type { MountView } from '../../views/mount-view.ts'
+
+/** Where a host keeps the data folders that were deployed from another machine. */
+export const MANAGED_ROOT = '/srv/serfnode'
+
+/** A host's record of a data folder, which outlasts `down`. `sent` is the hash of the local one at that time. */
+export type FolderNote = { path: string; source: string; sent?: string | undefined }
+
+export type HostPaths = { scans: ReadonlyMap<string, PathScan>; notes: readonly FolderNote[] }
+
+export type DeployedMount = MountView & { service: string }
+
+export type PathFacts = {
+  project: string
+  directory: string
+  /** The id of the host that takes the command. */
+  self: string
+  /** That host has the Compose file, so it is no laptop. */
+  isOnHost: boolean
+  /** No host is too old for copies. */
+  canCopy: boolean
+  /** Of all hosts, by id. */
+  names: ReadonlyMap<string, string>
+  /** Of the hosts that have answered, by id, `self` first. */
+  hosts: ReadonlyMap<string, HostPaths>
+  /** The paths beside the Compose file. */
+  local: ReadonlyMap<string, PathScan>
+  deployed: readonly DeployedMount[]
+}
+
+/** A mount of a service that is being deployed. */
+export type PlacedMount = ProjectMount & {
+  selectsHosts: boolean
+  isGlobal: boolean
+  /** The file spreads its replicas over hosts, each of which then has its own data. */
+  isPerHost: boolean
+  /** Not `create_host_path: false`. */
+  mayCreate: boolean
+}
+
+export type MountPlan = {
+  mount: PlacedMount
+  result: MountedPath
+  /** Where `result.copy` is read, unless a host has it already. */
+  copyFrom?: { hostId: string } | 'local' | 'empty'
+  warning?: string | undefined
+  /** Why it cannot be deployed. */
+  problem?: string
+}
+
+export const scanOn = ({ hosts }: PathFacts, hostId: string, path: string): PathScan =>
+  hosts.get(hostId)?.scans.get(path) ?? MISSING
+
+export const scanHere = ({ local }: PathFacts, path: string): PathScan => local.get(path) ?? MISSING
+
+export const listHolders = (facts: PathFacts, path: string): string[] =>
+  [...facts.hosts.keys()].filter((id) => scanOn(facts, id, path).hasContent)
+
+export const nameHosts = ({ names }: PathFacts, ids: readonly string[]): string =>
+  ids.map((id) => names.get(id) ?? id).join(' and ')
+
+/** The same for every checkout: `../logs` of `shop` is `/srv/serfnode/shop/_parent/logs`. */
+export const managedSource = (project: string, path: string): string =>
+  posix.join(MANAGED_ROOT, project, path.replace(/(?<=^|\/)\.\.(?=\/|$)/g, '_parent'))
+
+export const isManaged = (source: string): boolean => isWithin(source, MANAGED_ROOT)
+
+export const notesFolder = (project: string): string => `${MANAGED_ROOT}/.notes/${project}`
+
+export const toFinding = ({ service, index }: ProjectMount, message: string): Finding => ({
+  path: ['services', service, 'volumes', `${index}`],
+  message,
+})
+
+export const unique = <Item>(items: readonly Item[]): Item[] => [...new Set(items)]

@@ -1,0 +1,134 @@
+// Decides which hosts mount a data folder of the project, and on which it is filled first.
+import { type DataFolder, type FolderLocation, relocate } from './locate-folder.ts'
+import {
+  type FolderNote,
+  isManaged,
+  listHolders,
+  type MountPlan,
+  nameHosts,
+  type PathFacts,
+  type PlacedMount,
+  scanHere,
+  scanOn,
+  unique,
+} from './path-facts.ts'
+import { restrictToHosts, toUncheckedPath } from './plan-host-path.ts'
+
+/** Writes the note on that host, after filling the folder from the local path `fillFrom`. */
+export type FolderStep = { hostId: string; note: FolderNote; fillFrom?: string }
+
+export type FolderPlan = { plans: MountPlan[]; steps: FolderStep[] }
+
+/** The mounts whose services decide on which further hosts the folder is created. */
+export const listFounders = (
+  folder: DataFolder,
+  { source, hosts }: FolderLocation,
+  facts: PathFacts,
+): PlacedMount[] => {
+  const { mounts } = folder
+  const writers = mounts.filter(({ isReadOnly }) => !isReadOnly)
+  if (hosts.length > 0) {
+    const canFill =
+      !facts.isOnHost && isManaged(source) && scanHere(facts, folder.source).hasContent
+    return writers.filter(({ isGlobal }) => isGlobal && canFill)
+  }
+  const users = writers.length > 0 ? writers : [...mounts]
+  if (facts.isOnHost) return users
+  const placed = users.filter(({ selectsHosts }) => selectsHosts)
+  return placed.length > 0 ? placed : users.slice(0, 1)
+}
+
+/** `placements`: the hosts of the founders, by service. */
+export const planDataFolder = (
+  folder: DataFolder,
+  location: FolderLocation,
+  placements: ReadonlyMap<string, readonly string[]>,
+  facts: PathFacts,
+): FolderPlan => {
+  const local = scanHere(facts, folder.source)
+  const added = unique([...placements.values()].flat()).filter((id) => !location.hosts.includes(id))
+  const plans = folder.mounts.map((mount) => {
+    const source = relocate(mount.source, folder.source, location.source)
+    const plan = planMount(
+      mount,
+      { ...location, source },
+      { added, own: placements.get(mount.service) ?? [] },
+      facts,
+    )
+    const warning = plan.warning ?? describeFolder(folder, location, added, facts)
+    return { ...plan, warning }
+  })
+  const note = { path: folder.path, source: location.source, sent: local.hash }
+  const steps = [
+    ...added.map((hostId) => ({
+      hostId,
+      note,
+      ...(local.type !== 'missing' && { fillFrom: folder.source }),
+    })),
+    ...location.hosts
+      .filter((id) => facts.hosts.has(id) && !findNote(note, id, facts))
+      .filter((id) => location.isKnown || id === facts.self)
+      .map((hostId) => ({ hostId, note })),
+  ]
+  return { plans, steps: facts.isOnHost ? [] : steps }
+}
+
+const planMount = (
+  mount: PlacedMount,
+  { source, hosts: located, isKnown }: FolderLocation,
+  { added, own }: Record<'added' | 'own', readonly string[]>,
+  facts: PathFacts,
+): MountPlan => {
+  const hasOwnData = mount.isPerHost && !mount.isReadOnly
+  const holders = listHolders(facts, source)
+  const used = facts.deployed.flatMap((each) =>
+    each.service === mount.service && each.source === source ? each.hosts : [],
+  )
+  const isStandIn = (id: string): boolean =>
+    holders.length > 0 && !holders.includes(id) && facts.hosts.has(id) && !used.includes(id)
+  const created = [...facts.hosts.keys()].filter(
+    (id) => hasOwnData && scanOn(facts, id, source).type !== 'missing',
+  )
+  const hosts = unique([...located.filter((id) => !isStandIn(id)), ...added, ...created])
+  const local = scanHere(facts, mount.source)
+  const isEmpty = holders.length === 0 && !local.hasContent
+  if (hosts.length === 0 || (hasOwnData && isEmpty))
+    return { mount, result: { ...toUncheckedPath(mount), source } }
+  const home =
+    isKnown || added.length > 0
+      ? [...own, ...used, ...hosts].find((id) => hosts.includes(id))
+      : undefined
+  const found = {
+    source,
+    hosts,
+    has_content: true,
+    ...(home && { home }),
+    ...(local.type === 'file' && { is_file: true }),
+  }
+  return restrictToHosts(mount, found, facts)
+}
+
+const findNote = ({ path, source }: FolderNote, hostId: string, { hosts }: PathFacts) =>
+  hosts.get(hostId)?.notes.find((note) => note.path === path && note.source === source)
+
+const describeFolder = (
+  { path, source: own }: DataFolder,
+  { source, hosts, replaces }: FolderLocation,
+  added: readonly string[],
+  facts: PathFacts,
+): string | undefined => {
+  if (replaces) return `${path} is now ${source}; the data in ${replaces} is no longer mounted`
+  if (added.length > 1)
+    return `${nameHosts(facts, added)} each get their own ${path}, and do not see each other's writes`
+  const [hostId] = hosts
+  if (hostId === undefined) return undefined
+  const where = `${source} on ${nameHosts(facts, [hostId])}`
+  if (facts.isOnHost)
+    return source === own
+      ? undefined
+      : `${path} stays ${where}, which has the data; ${own} is not mounted`
+  const { hasContent, hash } = scanHere(facts, own)
+  const note = findNote({ path, source }, hostId, facts)
+  if (!hasContent || (note && note.sent === hash)) return undefined
+  return `your changes to ${path} were not sent: a service may write there, so ${where} is never overwritten; if services only read it, mount it with :ro`
+}

@@ -1,0 +1,118 @@
+// Looks at paths of a host through a helper that mounts them, so it sees what a replica would.
+import { readFile } from 'node:fs/promises'
+import * as v from 'valibot'
+import { hasCause } from '../../drivers/docker/causes.ts'
+import type { Docker } from '../../drivers/docker/client.ts'
+import type { MountSpec } from '../../drivers/docker/container-types.ts'
+import { helperConfig } from '../../drivers/docker/helpers/helper-config.ts'
+import { withHelper } from '../../drivers/docker/helpers/lifecycle.ts'
+import { CommandError } from '../../lib/command-error.ts'
+import { deadlineSignal } from '../../lib/time.ts'
+import { runAttachedHelper } from '../../runtime/attached-helper.ts'
+import { LABEL } from '../../runtime/labels.ts'
+import { findHelperImage, PATH_HELPER } from '../../runtime/mounts/path-helper.ts'
+import { MISSING, type PathScan } from '../../runtime/mounts/probe/scan-path.ts'
+import { ContentHashSchema } from '../../spec/service/mounted-paths.ts'
+import { findInstalledFile } from '../installed-files.ts'
+import type { FolderNote, HostPaths } from './path-facts.ts'
+
+/** By path. `read` is for a folder of notes. */
+export type PathRequests = ReadonlyMap<string, 'scan' | 'hash' | 'read'>
+
+const PROGRAM_FILE = 'path-probe.cjs'
+const PROBE_TIMEOUT_MS = 300_000
+
+const ScanSchema = v.object({
+  type: v.picklist(['missing', 'file', 'folder', 'other']),
+  hasContent: v.boolean(),
+  hash: v.optional(ContentHashSchema),
+  bytes: v.optional(v.number()),
+  isTooLarge: v.optional(v.boolean()),
+  hasSpecialFile: v.optional(v.boolean()),
+  error: v.optional(v.string()),
+})
+
+const NotesSchema = v.array(
+  v.pipe(
+    v.string(),
+    v.parseJson(),
+    v.object({
+      path: v.string(),
+      source: v.pipe(v.string(), v.startsWith('/')),
+      sent: v.optional(v.string()),
+    }),
+  ),
+)
+
+const toMount = (path: string, index = 0): MountSpec => ({
+  Type: 'bind',
+  Source: path,
+  Target: `/paths/${index}`,
+  ReadOnly: true,
+})
+
+const isMissingPath = (error: unknown): boolean =>
+  hasCause(error, 'no-bind-source') || hasCause(error, 'bind-unreachable')
+
+/** The engine checks the source of a mount when it creates a container. */
+export const hasPath = async (docker: Docker, path: string, image?: string): Promise<boolean> => {
+  const config = helperConfig({
+    Image: image ?? (await findHelperImage(docker)),
+    Labels: { [LABEL.helper]: PATH_HELPER },
+    HostConfig: { NetworkMode: 'none', Mounts: [toMount(path)] },
+  })
+  return withHelper(docker, { config }, async () => true).catch((error: unknown) => {
+    if (isMissingPath(error)) return false
+    throw error
+  })
+}
+
+/** The program is an argument, so that it also runs on a host of an older version. */
+const readProgram = (): Promise<string> => {
+  const file = findInstalledFile(PROGRAM_FILE) ?? findInstalledFile(`dist/${PROGRAM_FILE}`)
+  if (!file) throw new CommandError('not-found', `this installation lacks ${PROGRAM_FILE}`)
+  return readFile(file, 'utf8')
+}
+
+export const probeHost = async (
+  docker: Docker,
+  requests: PathRequests,
+  signal: AbortSignal,
+): Promise<HostPaths> => {
+  const [image, program] = await Promise.all([findHelperImage(docker), readProgram()])
+  const run = async (paths: readonly string[]): Promise<Map<string, unknown>> => {
+    if (paths.length === 0) return new Map()
+    const Mounts = paths.map(toMount)
+    const args = Mounts.map(({ Source = '', Target }) => `${requests.get(Source)}:${Target}`)
+    const helper = {
+      purpose: PATH_HELPER,
+      image,
+      command: ['node', '-e', program, ...args],
+      host: { Mounts, CapAdd: ['DAC_OVERRIDE'] },
+    }
+    const lines = (
+      await runAttachedHelper(docker, helper, deadlineSignal(PROBE_TIMEOUT_MS, signal))
+    ).split('\n')
+    return new Map(paths.map((path, index) => [path, JSON.parse(lines[index] ?? '')]))
+  }
+  const all = [...requests.keys()]
+  const answers = await run(all).catch(async (error: unknown) => {
+    if (!isMissingPath(error)) throw error
+    const exists = await Promise.all(all.map((path) => hasPath(docker, path, image)))
+    return run(all.filter((_, index) => exists[index]))
+  })
+  const [scans, notes] = [new Map<string, PathScan>(), [] as FolderNote[]]
+  for (const [path, action] of requests) {
+    if (action !== 'read') scans.set(path, v.parse(ScanSchema, answers.get(path) ?? MISSING))
+    else notes.push(...parseNotes(path, answers.get(path) ?? []))
+  }
+  return { scans, notes }
+}
+
+const parseNotes = (folder: string, texts: unknown): FolderNote[] => {
+  const { success, output } = v.safeParse(NotesSchema, texts)
+  if (success) return output
+  throw new Error(
+    `a file in ${folder} is damaged; it says where the project's data is, so repair or remove it`,
+  )
+}

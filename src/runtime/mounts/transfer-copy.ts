@@ -1,0 +1,60 @@
+// Brings a copy of a project's file or folder to a host: from `up`, or from another host.
+import { hasCause } from '../../drivers/docker/causes.ts'
+import type { Docker } from '../../drivers/docker/client.ts'
+import { describeError } from '../../lib/errors.ts'
+import { removeVolumeIfFree } from '../volumes/remove-volume.ts'
+import { type ArchiveSource, packHostPath, runWriter, UNPACK } from './path-helper.ts'
+import { CONTENT, copyMarkerName, copyVolumeName, findVolume } from './stored-copies.ts'
+
+/** The hash finds an archive that was cut off, and files that changed while they were read. */
+const STORE = `
+cd /copy; exec 9>lock; flock 9
+trap 'rm -rf incoming; cat >/dev/null' EXIT
+rm -rf incoming; mkdir incoming
+${UNPACK} -C incoming
+node /usr/lib/serfnode/path-probe.cjs hash:incoming/${CONTENT} | grep -q "$1" ||
+  { echo 'it has changed while it was copied' >&2; exit 1; }
+sync -f .
+[ -e ${CONTENT} ] || mv incoming/${CONTENT} .
+sync .`
+
+export const storeCopy = async (
+  docker: Docker,
+  { hash, ...transfer }: { hash: string; input: ArchiveSource; onBytes?(bytes: number): void },
+  signal: AbortSignal,
+): Promise<void> => {
+  const [volume, marker] = [copyVolumeName(hash), copyMarkerName(hash)]
+  if (!(await findVolume(docker, volume))) await removeVolumeIfFree(docker, marker)
+  await docker.createVolume(volume, { survivesPrune: true })
+  const mounts = { Mounts: [{ Type: 'volume' as const, Source: volume, Target: '/copy' }] }
+  await runWriter(docker, { script: STORE, args: [hash], mounts, ...transfer }, signal)
+  await docker.createVolume(marker, { survivesPrune: true })
+}
+
+type CopyFetch = {
+  docker: Docker
+  remoteEngines(): readonly { name: string; docker: Docker }[]
+  onProgress(detail: string): void
+  signal: AbortSignal
+}
+
+/** A source needs no marker, since the hash is checked. So this host restores a deleted marker itself. */
+export const fetchCopy = async (hash: string, options: CopyFetch): Promise<void> => {
+  const { docker, onProgress, signal } = options
+  const problems: string[] = []
+  for (const source of [...options.remoteEngines(), { name: 'this host', docker }]) {
+    try {
+      const volume = await findVolume(source.docker, copyVolumeName(hash))
+      if (!volume) continue
+      onProgress(`from ${source.name}`)
+      const path = `${volume.Mountpoint}/${CONTENT}`
+      const input: ArchiveSource = (until) => packHostPath(source.docker, path, until)
+      return await storeCopy(docker, { hash, input }, signal)
+    } catch (error) {
+      signal.throwIfAborted()
+      if (!hasCause(error, 'no-bind-source'))
+        problems.push(`${source.name}: ${describeError(error)}`)
+    }
+  }
+  throw new Error(problems.join('; ') || 'no host that is up has them; send them with: serfnode up')
+}
