@@ -63,6 +63,9 @@ export const scanHere = ({ local }: PathFacts, path: string): PathScan => local.
 export const listHolders = (facts: PathFacts, path: string): string[] =>
   [...facts.hosts.keys()].filter((id) => scanOn(facts, id, path).hasContent)
 
+export const listAbsentHosts = ({ names, hosts }: PathFacts): string[] =>
+  [...names.keys()].filter((id) => !hosts.has(id))
+
 export const nameHosts = ({ names }: PathFacts, ids: readonly string[]): string =>
   ids.map((id) => names.get(id) ?? id).join(' and ')
 

@@ -2,9 +2,9 @@
 import { hasApiCode } from '../../connect/api/node-error.ts'
 import type { ServiceSpec } from '../../spec/service/service-spec.ts'
 import type { MountDeps } from './observe-paths.ts'
-import { type PathFacts, type PlacedMount, scanHere } from './path-facts.ts'
+import { listAbsentHosts, type PathFacts, type PlacedMount, scanHere } from './path-facts.ts'
 
-/** Empty if no host fits at present. That is an error only if there is content to send. */
+/** Empty if no host fits at present. From a laptop that is an error, unless the folder is known to be empty. */
 export const placeFolder = async (
   mount: PlacedMount,
   spec: ServiceSpec,
@@ -35,7 +35,8 @@ export const placeFolder = async (
   }
   const candidates = mount.isPerHost ? [...facts.hosts.keys()] : [undefined]
   const hosts = (await Promise.all(candidates.map(place))).flat()
-  if (hosts.length === 0 && !facts.isOnHost && scanHere(facts, mount.source).hasContent)
-    throw refusal
+  const mayHaveContent =
+    scanHere(facts, mount.source).hasContent || listAbsentHosts(facts).length > 0
+  if (hosts.length === 0 && !facts.isOnHost && mayHaveContent) throw refusal
   return hosts
 }

@@ -3,6 +3,7 @@ import { type DataFolder, type FolderLocation, relocate } from './locate-folder.
 import {
   type FolderNote,
   isManaged,
+  listAbsentHosts,
   listHolders,
   type MountPlan,
   nameHosts,
@@ -84,8 +85,9 @@ const planMount = (
   const used = facts.deployed.flatMap((each) =>
     each.service === mount.service && each.source === source ? each.hosts : [],
   )
+  const mayBeEmpty = mount.isReadOnly && !mount.isPerHost ? [] : used
   const isStandIn = (id: string): boolean =>
-    holders.length > 0 && !holders.includes(id) && facts.hosts.has(id) && !used.includes(id)
+    holders.length > 0 && !holders.includes(id) && facts.hosts.has(id) && !mayBeEmpty.includes(id)
   const created = [...facts.hosts.keys()].filter(
     (id) => hasOwnData && scanOn(facts, id, source).type !== 'missing',
   )
@@ -121,7 +123,11 @@ const describeFolder = (
   if (added.length > 1)
     return `${nameHosts(facts, added)} each get their own ${path}, and do not see each other's writes`
   const [hostId] = hosts
-  if (hostId === undefined) return undefined
+  const absent = listAbsentHosts(facts)
+  if (hostId === undefined)
+    return added.length > 0 && absent.length > 0
+      ? `${path} is taken for new, but ${nameHosts(facts, absent)} could not be asked for its data`
+      : undefined
   const where = `${source} on ${nameHosts(facts, [hostId])}`
   if (facts.isOnHost)
     return source === own

@@ -1,0 +1,152 @@
+// @test tier=slow needs=docker
+
+import assert from 'node:assert/strict'
+import { after, before, describe, test } from 'node:test'
+import { untilEqual } from '../../support/eventually.ts'
+import { IMAGE } from '../../support/images.ts'
+import { commandOn } from '../../support/lab/command.ts'
+import type { LabHost } from '../../support/lab/host.ts'
+import { type Lab, openLab } from '../../support/lab/lab.ts'
+import { pruneHost } from '../../support/lab/prune.ts'
+import { noLab } from '../../support/lab/requirements.ts'
+import { fetchShop, joinHosts, replicasOn, run, untilSettled } from '../../support/lab/shop.ts'
+import { installSshKey, openSsh } from '../../support/lab/ssh.ts'
+import { buildNginx, FINGERPRINT, NGINX, shell, writeSite } from '../../support/lab/static-site.ts'
+
+const [MINE, COLLEAGUES] = ['/srv/mine/shop', '/srv/other/shop']
+const DATA = '/srv/serfnode/shop/data'
+
+const idle = { image: NGINX, init: true, command: 'sleep infinity' }
+const web = {
+  image: NGINX,
+  ports: ['8080:80'],
+  volumes: ['./nginx.conf:/etc/nginx/nginx.conf:ro', './static:/www:ro'],
+}
+const db = { ...idle, volumes: ['./data:/data'] }
+const onH2 = { deploy: { placement: { constraints: ['node.hostname == h2'] } } }
+
+describe('mounted files and folders, deployed over ssh', { skip: noLab() }, () => {
+  let lab: Lab
+  let h1: LabHost
+  let h2: LabHost
+  let laptop: LabHost
+
+  const attempt = (server: LabHost, folder: string, ...argv: string[]) =>
+    commandOn(laptop, ['--host', `ssh://root@${server.address}`, ...argv], {
+      HOME: '/srv/home/root',
+      TMPDIR: '/srv',
+      COMPOSE_FILE: `${folder}/compose.yaml`,
+    })
+  const command = async (...args: Parameters<typeof attempt>): Promise<string> => {
+    const { code, stdout, stderr } = await attempt(...args)
+    assert.equal(code, 0, stderr)
+    return `${stdout}${stderr}`
+  }
+  const writeFile = (services: object) =>
+    laptop.write(`${MINE}/compose.yaml`, JSON.stringify({ services }))
+  const readRow = () => h1.docker('exec', 'shop-db-1', 'cat', '/data/row')
+  const listCopies = (host: LabHost) => host.docker('volume', 'ls', '-qf', 'name=serfnode-mount-')
+
+  before(async () => {
+    await buildNginx()
+    lab = await openLab({ hosts: 3, images: [IMAGE, NGINX] })
+    ;[h1, h2, laptop] = [lab.host('h1'), lab.host('h2'), lab.host('h3')]
+    await installSshKey(laptop, await openSsh(lab))
+    await writeSite(laptop, MINE, 20)
+    await writeFile({ web, db })
+  })
+  after(() => lab?.close())
+
+  test('read-only paths arrive with their modes and links, and a writable one is filled', async () => {
+    assert.match(await command(h1, MINE, 'up'), new RegExp(`filled ${DATA} on h1`))
+    assert.equal(await fetchShop(h1, '/link.txt'), 'page 1')
+    assert.equal(
+      await h1.docker('exec', '-w', '/www', 'shop-web-1', 'sh', '-c', FINGERPRINT),
+      await shell(laptop, `cd ${MINE}/static; ${FINGERPRINT}`),
+    )
+    assert.equal(await readRow(), 'seed')
+    assert.equal((await h1.tryExec(['test', '-e', MINE])).code, 1)
+    assert.match(await run(h1, 'ps'), /uses a copy of \.\/nginx.conf, \.\/static/)
+    assert.match(
+      await command(h1, MINE, 'compose', 'run', '--rm', 'web', 'cat', '/www/2.txt'),
+      /^page 2/,
+    )
+  })
+
+  test("a colleague's checkout, deployed through another host, sends and replaces nothing", async () => {
+    await h1.docker('exec', 'shop-db-1', 'sh', '-c', 'echo written >/data/row')
+    await joinHosts(h1, [h2])
+    const replicas = await replicasOn([h1, h2])
+    await shell(
+      laptop,
+      `cp -a /srv/mine /srv/other; cd ${COLLEAGUES}; touch static/*; chown 501 static/*.txt`,
+    )
+    assert.doesNotMatch(await command(h2, COLLEAGUES, 'up'), /sending|filled|not sent/)
+    assert.deepEqual(await replicasOn([h1, h2]), replicas)
+  })
+
+  test('a changed file is an update that a rollback undoes, also after a prune; changed data is not sent', async () => {
+    await shell(laptop, `cd ${MINE}; echo new >static/1.txt; echo local >data/row`)
+    const copies = await listCopies(h1)
+    assert.match(await command(h1, MINE, 'up', '--dry-run'), /web.*\.\/static/)
+    assert.equal(await listCopies(h1), copies)
+    const said = await command(h1, MINE, 'up')
+    assert.deepEqual(said.match(/sending \S+/g), ['sending ./static'])
+    assert.match(said, /compose.yaml:1.*changes to \.\/data were not sent.*:ro/)
+    assert.deepEqual([await fetchShop(h1, '/1.txt'), await readRow()], ['new', 'written'])
+    for (const host of [h1, h2]) await pruneHost(host, { images: false })
+    await command(h1, MINE, 'rollback', 'web')
+    assert.equal(await fetchShop(h1, '/1.txt'), 'page 1')
+  })
+
+  test('a drain moves the service with its files', async () => {
+    await commandOn(h1, ['host', 'drain', 'h1'])
+    await untilSettled(h2, 1, 'web')
+    assert.equal(await h2.docker('exec', 'shop-web-1', 'cat', '/www/1.txt'), 'page 1')
+    await run(h1, 'host', 'undrain', 'h1')
+  })
+
+  test('down removes the copies and keeps the data, which any checkout finds through any host', async () => {
+    await command(h1, MINE, 'down', '-v')
+    await untilEqual(() => Promise.all([h1, h2].map(listCopies)), ['', ''])
+    await command(h2, COLLEAGUES, 'up', 'db')
+    assert.equal(await readRow(), 'written')
+  })
+
+  test('a new folder is filled where the file places its service, but none stands in for existing data', async () => {
+    await shell(laptop, `echo settings >${MINE}/app.ini`)
+    await shell(h2, `mkdir -p ${DATA}`)
+    await writeFile({
+      db,
+      app: { ...idle, ...onH2, volumes: ['./app.ini:/app.ini'] },
+      backup: { ...idle, ...onH2, volumes: ['./data:/data:ro'] },
+    })
+    const { code, stderr } = await attempt(h1, MINE, 'up')
+    assert.equal(code, 1, stderr)
+    assert.match(stderr, new RegExp(`h2 lacks ${DATA}, which is on h1`))
+    await untilEqual(() => h2.docker('exec', 'shop-app-1', 'cat', '/app.ini'), 'settings')
+    assert.equal(await h2.docker('ps', '-aqf', 'name=shop-backup'), '')
+    await shell(h2, `echo copied >${DATA}/row`)
+    await command(h1, MINE, 'up')
+    assert.equal(await h2.docker('exec', 'shop-backup-1', 'cat', '/data/row'), 'copied')
+    assert.equal(await readRow(), 'written')
+  })
+
+  test('a path that is too large is refused until it is on the server, and one that is there is used', async () => {
+    const fill = (folder: string) => `mkdir -p ${folder}; truncate -s 501M ${folder}/film`
+    await shell(laptop, fill(`${MINE}/media`))
+    await shell(h1, `mkdir -p ${MINE}/static; echo own >${MINE}/static/1.txt`)
+    await writeFile({ web: { ...web, volumes: [...web.volumes, './media:/media:ro'] } })
+    const { code, stderr } = await attempt(h1, MINE, 'up')
+    assert.notEqual(code, 0)
+    const [, advised] =
+      /more than 500 MB.* put it on h1 yourself as (\S+),/.exec(stderr) ?? assert.fail(stderr)
+    await shell(h1, fill(advised!))
+    assert.match(
+      await command(h1, MINE, 'up'),
+      /your \.\/static differs.*\.\/media has more than .* stays a mount of h1/s,
+    )
+    assert.equal(await h1.docker('exec', 'shop-web-1', 'ls', '/media'), 'film')
+    assert.equal(await fetchShop(h1, '/1.txt'), 'own')
+  })
+})

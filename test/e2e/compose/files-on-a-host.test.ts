@@ -1,0 +1,88 @@
+// @test tier=slow needs=docker
+
+import assert from 'node:assert/strict'
+import { after, before, describe, test } from 'node:test'
+import { untilEqual, untilMatch } from '../../support/eventually.ts'
+import { IMAGE } from '../../support/images.ts'
+import type { LabHost } from '../../support/lab/host.ts'
+import { type Lab, openLab } from '../../support/lab/lab.ts'
+import { noLab } from '../../support/lab/requirements.ts'
+import {
+  fetchShop,
+  joinHosts,
+  replicasOn,
+  run,
+  runForMessages,
+  SHOP_FILE,
+  untilSettled,
+  up,
+} from '../../support/lab/shop.ts'
+import { buildNginx, NGINX, shell, writeSite } from '../../support/lab/static-site.ts'
+
+const web = {
+  image: NGINX,
+  ports: ['8080:80'],
+  volumes: ['./nginx.conf:/etc/nginx/nginx.conf:ro', './static:/www:ro', './absent:/absent:ro'],
+}
+
+describe('mounted files, deployed on the host that has them', { skip: noLab() }, () => {
+  let lab: Lab
+  let h1: LabHost
+  let h2: LabHost
+  const edit = (text: string) => shell(h1, `echo ${text} >/srv/shop/static/1.txt`)
+  const listHosts = async () => (await replicasOn([h1, h2])).map((line) => line.slice(0, 2))
+
+  before(async () => {
+    await buildNginx()
+    lab = await openLab({ hosts: 2, images: [IMAGE, NGINX] })
+    ;[h1, h2] = [lab.host('h1'), lab.host('h2')]
+    await writeSite(h1, '/srv/shop', 20)
+    await up(h1, { services: { web } })
+    await joinHosts(h1, [h2])
+  })
+  after(() => lab?.close())
+
+  test('replicas stay on the real mount, see an edit at once, and are not replaced for it', async () => {
+    await run(h1, 'scale', '-f', SHOP_FILE, 'web=2')
+    assert.deepEqual(await listHosts(), ['h1', 'h1'])
+    const replicas = await replicasOn([h1, h2])
+    await edit('edited')
+    assert.equal(await fetchShop(h2, '/1.txt'), 'edited')
+    await up(h1, { services: { web } })
+    assert.deepEqual(await replicasOn([h1, h2]), replicas)
+    assert.doesNotMatch(await run(h1, 'ps'), /copy/)
+  })
+
+  test('they fail over to the copy of the last up, and return when their host does', async () => {
+    await edit('later')
+    await untilSettled(h2, 2)
+    await lab.kill('h1')
+    await untilMatch(() => run(h2, 'ps'), /(running .*h2.*uses a copy of \.\/nginx.conf.*\n?.*){2}/)
+    await untilEqual(() => fetchShop(h2, '/1.txt'), 'edited')
+    await lab.boot('h1')
+    await untilEqual(listHosts, ['h1', 'h1'])
+    await untilEqual(() => fetchShop(h2, '/1.txt'), 'later')
+  })
+
+  test('a replica that the file places elsewhere gets each change with up, and loses it in a rollback', async () => {
+    const spread = { services: { web: { ...web, deploy: { mode: 'global' } } } }
+    const readOnH2 = () => h2.docker('exec', 'shop-web-1', 'cat', '/www/1.txt')
+    await up(h1, spread)
+    assert.equal(await readOnH2(), 'later')
+    await edit('last')
+    await up(h1, spread)
+    assert.equal(await readOnH2(), 'last')
+    assert.match(
+      await runForMessages(h1, 'rollback', '-f', SHOP_FILE, 'web'),
+      /only the copy of \.\/static is rolled back/,
+    )
+    assert.equal(await readOnH2(), 'later')
+  })
+
+  test('a deleted folder is not replaced by an empty one, and up falls back to its copy', async () => {
+    await shell(h1, 'rm -r /srv/shop/static')
+    await assert.rejects(h1.docker('restart', 'shop-web-1'), /static/)
+    assert.match(await runForMessages(h1, 'up', '-f', SHOP_FILE), /the deployed copy stays/)
+    assert.equal(await h1.docker('exec', 'shop-web-1', 'cat', '/www/1.txt'), 'later')
+  })
+})
