@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
-import { writeFileSync } from 'node:fs'
+import { rmSync, writeFileSync } from 'node:fs'
 import { connect, type Socket } from 'node:net'
 import { join } from 'node:path'
 import { before, describe, test } from 'node:test'
@@ -40,7 +40,10 @@ const PROJECT = {
   name: 'shop',
   services: {
     web: { ...service('web', ['front']), scale: 2, ports: ['7001:7000', '7001:7000/udp'] },
-    api: service('api', ['front', 'back']),
+    api: {
+      ...service('api', ['front', 'back']),
+      volumes: ['./api.conf:/api.conf:ro', './logs:/logs'],
+    },
     db: { ...service('db', ['back']), volumes: ['rows:/rows'] },
   },
   networks: { front: {}, back: { internal: true } },
@@ -66,6 +69,7 @@ export const describeComposeProject = (engine: () => OtherEngine, hidesClients: 
 
     before(async () => {
       writeFileSync(join(engine().folder, 'compose.yaml'), JSON.stringify(PROJECT))
+      writeFileSync(join(engine().folder, 'api.conf'), 'settings')
       await serfnode('up')
     })
 
@@ -113,6 +117,16 @@ export const describeComposeProject = (engine: () => OtherEngine, hidesClients: 
       await docker('restart', '-t', '10', 'serfnode-router')
       await untilEqual(() => call('web', 'api'), 'api')
       await docker('start', 'serfnode-host')
+    })
+
+    test('mounts the copy of a project file that is gone', async () => {
+      rmSync(join(engine().folder, 'api.conf'))
+      await serfnode('up')
+      assert.equal(await docker('exec', 'shop-api-1', 'cat', '/api.conf'), 'settings')
+      assert.match(
+        await docker('inspect', '-f', '{{json .Mounts}}', 'shop-api-1'),
+        /serfnode-mount-/,
+      )
     })
 
     test('leaves no container or network after down', async () => {

@@ -106,6 +106,22 @@ describe('mounted files and folders, deployed over ssh', { skip: noLab() }, () =
     await run(h1, 'host', 'undrain', 'h1')
   })
 
+  test('a rollback to files that no host has any more is refused', async () => {
+    const unused = (
+      await h2.docker('volume', 'ls', '-qf', 'name=serfnode-mount-', '-f', 'dangling=true')
+    ).split('\n')
+    for (const host of [h1, h2])
+      await host.docker(
+        'volume',
+        'rm',
+        '-f',
+        ...unused.filter((name) => !name.endsWith('-complete')),
+      )
+    const { code, stderr } = await attempt(h1, MINE, 'rollback', 'web', '--to', '2')
+    assert.equal(code, 1, stderr)
+    assert.match(stderr, /no reachable host has \.\/static of release 2/)
+  })
+
   test('down removes the copies and keeps the data, which any checkout finds through any host', async () => {
     await command(h1, MINE, 'down', '-v')
     await untilEqual(() => Promise.all([h1, h2].map(listCopies)), ['', ''])

@@ -2,8 +2,13 @@
 
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
+import { connectDocker } from '../../../src/drivers/docker/client.ts'
+import { packHostPath } from '../../../src/runtime/mounts/path-helper.ts'
+import { findStoredCopy } from '../../../src/runtime/mounts/stored-copies.ts'
+import { storeCopy } from '../../../src/runtime/mounts/transfer-copy.ts'
 import { untilEqual, untilMatch } from '../../support/eventually.ts'
 import { IMAGE } from '../../support/images.ts'
+import { engineSocket } from '../../support/lab/engine.ts'
 import type { LabHost } from '../../support/lab/host.ts'
 import { type Lab, openLab } from '../../support/lab/lab.ts'
 import { noLab } from '../../support/lab/requirements.ts'
@@ -51,6 +56,17 @@ describe('mounted files, deployed on the host that has them', { skip: noLab() },
     await up(h1, { services: { web } })
     assert.deepEqual(await replicasOn([h1, h2]), replicas)
     assert.doesNotMatch(await run(h1, 'ps'), /copy/)
+  })
+
+  test('a host accepts no copy whose content is not that of its hash', async () => {
+    const docker = connectDocker({ socketPath: engineSocket(await h1.pid()) })
+    const hash = '0'.repeat(32)
+    const input = (signal: AbortSignal) => packHostPath(docker, '/srv/shop/static', signal)
+    await assert.rejects(
+      storeCopy(docker, { hash, input }, new AbortController().signal),
+      /has changed while/,
+    )
+    assert.equal(await findStoredCopy(docker, hash), undefined)
   })
 
   test('they fail over to the copy of the last up, and return when their host does', async () => {

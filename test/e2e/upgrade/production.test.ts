@@ -44,6 +44,7 @@ const firstFile = (text: string) => ({
       image: BASE,
       ports: ['8080:80'],
       networks: ['default', 'back'],
+      volumes: ['./web.conf:/web.conf:ro'],
       deploy: { mode: 'global' },
     },
     db: withVolume('db', 'back'),
@@ -142,6 +143,7 @@ describe('a project in production on two hosts of version 1.1.0', { skip: noLab(
     }
     await installSshKey(h1, await openSsh(lab))
 
+    for (const host of [h1, h2]) await host.write('/srv/shop/web.conf', 'settings')
     const old = command(release.cli, h1)
     await h1.write(SHOP_FILE, JSON.stringify({ services: { web: { image: BASE, scale: 0 } } }))
     await old('up', '-f', SHOP_FILE)
