@@ -47,6 +47,7 @@ import { toReleaseViews } from '../views/release-view.ts'
 import type { ServiceView } from '../views/service-view.ts'
 import type { Quarantine } from './identity/quarantine.ts'
 import { createPolicyActions } from './policy-actions.ts'
+import { createRiskActions } from './risk-actions.ts'
 import type { RunningHost } from './running-host.ts'
 
 type ProjectActionsOptions = {
@@ -210,6 +211,7 @@ export const createProjectActions = ({
         ),
       ),
     ...createPolicyActions({ awaitHost, updateState }),
+    ...createRiskActions({ awaitHost, updateState }),
     rebalance: () => updateState(rebalance),
     images: async () => (await awaitHost(true)).host.images,
     engine: async (id, mayForward) => {

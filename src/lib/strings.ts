@@ -24,3 +24,7 @@ export const toPayloadFields = (bytes: Uint8Array): PayloadFields => {
 
 export const withLastLine = (reason: string | undefined, lines: readonly string[] = []): string =>
   [reason, lines.at(-1) && `“${lines.at(-1)}”`].filter(Boolean).join('; ')
+
+/** As one word of a shell's command line. */
+export const shellQuote = (word: string): string =>
+  /^[\w@%+=:,./[\]-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`

@@ -1,5 +1,6 @@
 import type { ApiBody } from '../schema/components.ts'
 import { HostUpdateBodySchema, VolumesForgetBodySchema } from '../schema/requests.ts'
+import { RisksReportedSchema } from '../schema/risks.ts'
 import { requireProjects } from '../server/projects-api.ts'
 import { JSON_TYPE, type Route, routeWithBody } from '../server/route.ts'
 import { longPollValue, WATCH_PARAMS } from '../server/watch/long-poll.ts'
@@ -65,6 +66,31 @@ export const hostRoutes: readonly Route[] = [
     statuses: APPLYING,
     handle: async (request, { volumes }) => {
       await requireProjects(request).forgetVolumes(volumes)
+      return { status: 204 }
+    },
+  }),
+  {
+    method: 'GET',
+    path: '/v1/risks',
+    right: 'read',
+    summary: "The services that one host's death would stop, and why.",
+    query: WATCH_PARAMS,
+    produces: { [JSON_TYPE]: 'Risks' },
+    statuses: { 404: 'This node runs no services.' },
+    handle: (request) => {
+      const projects = requireProjects(request)
+      return longPollValue<ApiBody<'Risks'>>(request, projects, () => projects.risks())
+    },
+  },
+  routeWithBody({
+    method: 'POST',
+    path: '/v1/risks/reported',
+    right: 'run',
+    summary: 'Records which risks a command has shown, so that the next does not repeat them.',
+    body: { schema: RisksReportedSchema },
+    statuses: { 204: 'It is recorded.' },
+    handle: async (request, { digest }) => {
+      await requireProjects(request).markRisksReported(digest)
       return { status: 204 }
     },
   }),

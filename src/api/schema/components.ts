@@ -23,6 +23,7 @@ import * as projects from './projects.ts'
 import * as releases from './releases.ts'
 import * as replicas from './replicas.ts'
 import * as requests from './requests.ts'
+import { RisksReportedSchema, RisksSchema } from './risks.ts'
 
 export const components = {
   Member: catalog.MemberSchema,
@@ -104,6 +105,8 @@ export const components = {
   JobRequest: policies.JobRequestSchema,
   Release: ReleaseSchema,
   Releases: releases.ReleasesSchema,
+  Risks: RisksSchema,
+  RisksReported: RisksReportedSchema,
 }
 
 export type ComponentName = keyof typeof components

@@ -42,6 +42,8 @@ export type ProjectsApi = PoliciesApi & {
   /** Acts on replicas of this host only. */
   controlReplicas(project: string, request: ApiBody<'ProjectReplicas'>): Promise<void>
   hosts(whatIf: WhatIf): Promise<DiagnosedPlacement>
+  risks(): Promise<Omit<ApiBody<'Risks'>, 'index'>>
+  markRisksReported(digest: string): Promise<void>
   problems(): readonly ClusterProblem[]
   /** Undefined until this node runs services. */
   health(): HostMeasurements | undefined

@@ -22,6 +22,7 @@ export type WatchRoutes = {
   '/v1/node': NodeStatus
   '/v1/projects': { index: string; services: readonly ServiceView[] }
   '/v1/releases': ApiBody<'Releases'>
+  '/v1/risks': ApiBody<'Risks'>
   '/v1/services': Services
 }
 
@@ -40,7 +41,7 @@ export type VolumeAction = 'accept' | 'cancel' | 'copy' | 'import' | 'move' | 'p
 
 type PathWithoutResponse =
   | `/v1/${'drain' | 'undrain' | 'events' | 'kv' | 'rebalance' | 'settings'}`
-  | `/v1/${'images/logins' | 'keys/rejoin' | 'volumes/forget'}`
+  | `/v1/${'images/logins' | 'keys/rejoin' | 'risks/reported' | 'volumes/forget'}`
   | `/v1/children/${string}/restart`
   | `/v1/hosts/${string}`
   | `/v1/projects/${string}/replicas`

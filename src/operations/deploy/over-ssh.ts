@@ -1,4 +1,5 @@
 // What `host add` and `deploy` do on a machine, from the login on.
+import { createHostClient } from '../../connect/api/host-client.ts'
 import { type SshLoginOptions, withSshEngine } from '../../connect/engine/ssh-engine.ts'
 import { findHostNode, requireHost } from '../../connect/nodes/find-host.ts'
 import type { SshHost } from '../../drivers/docker/endpoint/ssh.ts'
@@ -6,6 +7,8 @@ import { createProgress } from '../../lib/terminal/progress.ts'
 import { isSerfnodeImage } from '../base-image/base-image.ts'
 import { projectName } from '../build/project-name.ts'
 import type { OperationContext, StreamingContext } from '../context.ts'
+import { HOST_NODE } from '../hosts/host-node.ts'
+import { reportRisks } from '../hosts/report-risks.ts'
 import { discardNode } from '../replace-node/backup-node.ts'
 import { assertRunsRemoteNodes } from '../run-node/security-modes.ts'
 import { type DeployNodeOptions, deploy } from './deploy.ts'
@@ -22,12 +25,12 @@ type AddHostOptions = Pick<
   installsDocker: boolean
 }
 
-/** Makes a machine a host, or upgrades its node. Resolves to the node's `ip:port`. */
+/** Makes a machine a host, or upgrades its node. Prints the node's `ip:port`, and then the risks. */
 export const addHost = async (
   login: SshLoginOptions,
   { installsDocker, ...options }: AddHostOptions,
-  context: OperationContext,
-): Promise<string> => {
+  context: StreamingContext,
+): Promise<void> => {
   // Fail before anything is installed if there is no cluster to join.
   if ((options.peer ?? options.tokenFile) === undefined) {
     const { docker } = await requireHost(context)
@@ -37,7 +40,10 @@ export const addHost = async (
     checkBareMachine(host, { triesAddresses: triesAddresses(options) }, context)
   const checked = installsDocker ? await provideDocker(login, context, check) : undefined
   const node = { ...options, restart: 'unless-stopped' }
-  return withSshEngine(login, context, (target) => deployHost(target, node, context, checked))
+  await withSshEngine(login, context, async (target) => {
+    context.out.line(await deployHost(target, node, context, checked))
+    await reportRisks(createHostClient(target.docker, HOST_NODE, context.signal), context)
+  })
 }
 
 /** It has a login of its own, because only a later one gets the rights of the group `docker`. */

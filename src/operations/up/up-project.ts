@@ -15,6 +15,7 @@ import type { OperationContext } from '../context.ts'
 import type { ServiceDeps } from '../down/remove-services.ts'
 import { awaitCluster } from '../hosts/await-cluster.ts'
 import { ensureHostNode } from '../hosts/host-node.ts'
+import { reportRisks } from '../hosts/report-risks.ts'
 import type { ClusterConnection } from '../images/cluster-images.ts'
 import { lendLogins } from '../images/lend-logins.ts'
 import {
@@ -59,16 +60,23 @@ export type UpResult = {
   summary: readonly string[]
 }
 
-/** Brings the selected services to the state that the file describes, and returns them. */
+/**
+ * Brings the selected services to the state that the file describes, and returns them. `showResult`
+ * comes before the closing report of risks.
+ */
 export const upProject = async (
   project: LoadedProject,
   options: UpOptions,
   context: OperationContext,
+  showResult?: (services: ServiceView[]) => Promise<void>,
 ): Promise<ServiceView[]> => {
   const prepared = await prepareUp(project, selectUpServices(project, options), options, context)
   const { services, failure, summary } = await applyUp(prepared, options, context)
   if (!context.err.hidesProgress) for (const line of summary) context.err.line(printable(line))
   if (failure) throw failure
+  await showResult?.(services)
+  if (prepared.cluster.hosts.length > 1 && options.start !== false)
+    await reportRisks(prepared.host, context)
   return services
 }
 

@@ -81,6 +81,13 @@ export const noticeCodec = defineRecord({
   isTransient: true,
 })
 
+/** `reported/TOPIC`: what a command has last told a user, so that the next one does not repeat it. */
+export const reportedCodec = defineRecord({
+  prefix: 'reported/',
+  schema: v.object({ digest: v.string() }),
+  isKeptIfInvalid: true,
+})
+
 export const runLogCodec = defineRecord({
   prefix: 'run/',
   schema: partlyChecked<RunLog>(StoredRunLogSchema),

@@ -19,10 +19,14 @@ export const isCopyUseless = (host: HostConfig, path: string): boolean =>
 export const listMounts = ({
   Mounts = [],
   Binds,
-}: HostConfig): { target: string; isReadOnly: boolean }[] => [
-  ...Mounts.map(({ Target, ReadOnly = false }) => ({ target: Target, isReadOnly: ReadOnly })),
+}: HostConfig): { source: string; target: string; isReadOnly: boolean }[] => [
+  ...Mounts.map(({ Source = '', Target, ReadOnly = false }) => ({
+    source: Source,
+    target: Target,
+    isReadOnly: ReadOnly,
+  })),
   ...(Binds ?? []).map((bind) => {
     const [source = '', target = source, options = ''] = bind.split(':')
-    return { target, isReadOnly: options.split(',').includes('ro') }
+    return { source, target, isReadOnly: options.split(',').includes('ro') }
   }),
 ]

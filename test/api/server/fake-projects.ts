@@ -100,6 +100,12 @@ export const createFakeProjects = (
   },
   load: async () => ({}),
   health: () => undefined,
+  risks: async () => ({
+    hosts: 2,
+    risks: [{ host: 'h1', services: ['shop/db'], code: 'device', sources: ['shop/db'] }],
+    reported: '',
+  }),
+  markRisksReported: async (digest) => void actions.push(`reported ${digest}`),
   rebalance: async () => void actions.push('rebalance'),
   images: async () => ({
     resolve: async () => ({

@@ -67,6 +67,8 @@ const ALLOWED: Record<string, string> = {
   'GET /v1/load': 'run peer gossip',
   'POST /v1/alerts/test': 'run',
   'POST /v1/jobs/{project}/{service}/run': 'run',
+  'GET /v1/risks': 'read events control peer',
+  'POST /v1/risks/reported': 'run',
   'POST /v1/rebalance': 'run',
   'POST /v1/volumes/move': 'run',
   'POST /v1/volumes/cancel': 'run',

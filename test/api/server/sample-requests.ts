@@ -114,6 +114,10 @@ export const CASES: Record<
   post_volumes_forget: [
     { path: '/v1/volumes/forget', status: 204, request: { body: { volumes: [] } } },
   ],
+  get_risks: [{ path: '/v1/risks' }],
+  post_risks_reported: [
+    { path: '/v1/risks/reported', status: 204, request: { body: { digest: 'ab12' } } },
+  ],
   post_rebalance: [{ path: '/v1/rebalance', status: 204 }],
   get_alerts: [{ path: '/v1/alerts' }],
   post_alerts_test: [{ path: '/v1/alerts/test' }],

@@ -121,4 +121,5 @@ const writeAlerts = (table: Table): void => {
   })
   recordSent(table, 'hook', { status: 'firing', problem, openedAt: at, sentAt: at, relapses: 0 })
   recordReceiverError(table, 'hook', 'refused')
+  putRecord(table, kinds.reportedCodec, 'risks', { digest: 'ab12' })
 }

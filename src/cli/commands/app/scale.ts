@@ -1,5 +1,6 @@
 import { requireHost } from '../../../connect/nodes/find-host.ts'
 import { createServiceResolver } from '../../../operations/containers/replicas.ts'
+import { reportRisks } from '../../../operations/hosts/report-risks.ts'
 import type { ProjectOptions } from '../../../operations/project/find-project.ts'
 import { describeServiceState } from '../../../operations/project/follow-project.ts'
 import { scaleProject } from '../../../operations/project/scale-project.ts'
@@ -31,6 +32,7 @@ export const scale = defineCommand<ScaleCommandOptions>({
       const scaled = await scaleProject(host, project, replicas, context)
       for (const view of scaled) context.out.line(`${view.name}  ${describeServiceState(view)}`)
     }
+    await reportRisks(host, context)
     return 0
   },
 })

@@ -36,17 +36,19 @@ export const up = defineCommand<UpCommandOptions>({
       await printUpPlan(project, { ...request, json }, context)
       return 0
     }
-    const requested = await upProject(project, request, context)
-    if (json) out.line(JSON.stringify(requested, null, 2))
-    else if (options.start === false) out.line(`${project.name} is created`)
-    else {
-      const address = await resolveEngineAddress(context)
-      const machine = 'host' in address ? address.host : 'localhost'
-      for (const service of requested)
-        for (const url of publishedAddresses(service, machine)) out.line(`${service.name}  ${url}`)
-      if (requested.every(({ open_at }) => open_at.length === 0))
-        out.line(`${project.name} is running`)
-    }
+    await upProject(project, request, context, async (requested) => {
+      if (json) out.line(JSON.stringify(requested, null, 2))
+      else if (options.start === false) out.line(`${project.name} is created`)
+      else {
+        const address = await resolveEngineAddress(context)
+        const machine = 'host' in address ? address.host : 'localhost'
+        for (const service of requested)
+          for (const url of publishedAddresses(service, machine))
+            out.line(`${service.name}  ${url}`)
+        if (requested.every(({ open_at }) => open_at.length === 0))
+          out.line(`${project.name} is running`)
+      }
+    })
     return 0
   },
 })

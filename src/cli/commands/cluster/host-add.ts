@@ -45,7 +45,7 @@ export const hostAdd = defineCommand<HostAddCommandOptions>({
   runsIn: 'anywhere',
   run: async ({ address, docker: installsDocker = false, ...options }, context) => {
     const login = { ...options, ...parseSshAddress(address, options.user) }
-    context.out.line(await addHost(login, { ...options, installsDocker }, context))
+    await addHost(login, { ...options, installsDocker }, context)
     return 0
   },
 })

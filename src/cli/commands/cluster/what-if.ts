@@ -1,22 +1,51 @@
+import type { HostClient } from '../../../connect/api/host-client.ts'
+import { hasApiCode } from '../../../connect/api/node-error.ts'
 import { requireHost } from '../../../connect/nodes/find-host.ts'
+import { CommandError } from '../../../lib/command-error.ts'
+import { printable } from '../../../lib/terminal/printable.ts'
+import type { Screen } from '../../../lib/terminal/screen.ts'
 import { findMoves, printMoves } from '../../../operations/hosts/follow-moves.ts'
+import { describeRisks, formatAllRisks } from '../../../views/text/describe-risks.ts'
 import { replicaHostName, replicaName } from '../../../views/text/replica-labels.ts'
 import { defineCommand, jsonOption, listOption } from '../../command.ts'
 
-type WhatIfCommandOptions = { kill: string[]; json?: boolean }
+type WhatIfCommandOptions = { kill?: string[]; json?: boolean }
+
+const printRisks = async (host: HostClient, json: boolean | undefined, out: Screen) => {
+  const { hosts, risks } = await host.get('/v1/risks').catch((error: unknown) => {
+    if (!hasApiCode(error, 'no-route')) throw error
+    throw new CommandError('failed', 'the node of this host is too old to list what would stop', {
+      hint: 'update it with: serfnode up; or name a host with --kill',
+    })
+  })
+  if (json) {
+    const described = risks.map((risk) => {
+      const { reason, advice } = describeRisks([risk])
+      return { ...risk, reason, advice }
+    })
+    out.line(JSON.stringify({ hosts, risks: described }, null, 2))
+  } else if (hosts < 2)
+    out.line('all services stop with the only host; to add another: serfnode host add')
+  else for (const line of formatAllRisks(risks)) out.line(printable(line))
+}
 
 export const whatIf = defineCommand<WhatIfCommandOptions>({
-  summary: 'show which hosts would take over if a host died',
-  description: 'This is a simulation: nothing changes.',
+  summary: 'show what would stop or move if a host died',
+  description:
+    "Lists the services that one host's death would stop, each with the reason and the smallest change that helps. With --kill, shows which hosts would take over. This is a simulation: nothing changes. See docs/guides/surviving-a-host.md.",
   arguments: [],
-  options: [
-    listOption('--kill <host>', 'the host that dies (may be repeated)').makeOptionMandatory(),
-    jsonOption(),
+  options: [listOption('--kill <host>', 'the host that dies (may be repeated)'), jsonOption()],
+  examples: [
+    ['serfnode what-if', 'what would not survive, and what to change'],
+    ['serfnode what-if --kill h2', 'what would move, and what would wait for h2'],
   ],
-  examples: [['serfnode what-if --kill h2', 'what would move, and what would wait for h2']],
   runsIn: 'anywhere',
-  run: async ({ kill, json }, context) => {
+  run: async ({ kill = [], json }, context) => {
     const host = await requireHost(context)
+    if (kill.length === 0) {
+      await printRisks(host, json, context.out)
+      return 0
+    }
     const [before, after] = await Promise.all([host.hosts(), host.hosts({ without: kill.join() })])
     const moves = findMoves(before, after).map(({ replica, from }) => ({
       replica: replicaName(replica),

@@ -1,0 +1,17 @@
+import * as v from 'valibot'
+import { CountSchema, described } from '../../lib/described-schemas.ts'
+import { RiskSchema } from '../../views/schema/risk.ts'
+import { IndexSchema } from './common.ts'
+
+const DigestSchema = v.pipe(v.string(), v.regex(/^[0-9a-f]{0,64}$/))
+
+export const RisksSchema = v.strictObject({
+  index: IndexSchema,
+  hosts: described(CountSchema, 'The number of hosts. With one, `risks` is empty.'),
+  risks: v.array(RiskSchema),
+  reported: described(DigestSchema, 'The digest of the risks that a command has shown last.'),
+})
+
+export const RisksReportedSchema = v.strictObject({
+  digest: described(DigestSchema, 'Empty if there were none.'),
+})

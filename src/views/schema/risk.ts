@@ -1,0 +1,18 @@
+// An item of `GET /v1/risks`.
+import * as v from 'valibot'
+import { described, describedString, type InferReadonly } from '../../lib/described-schemas.ts'
+
+const ServiceKeysSchema = v.array(describedString('`PROJECT/NAME`'))
+
+export const RiskSchema = v.strictObject({
+  host: describedString('The name of the host that dies.'),
+  services: described(ServiceKeysSchema, 'Those that would stop, and stay so without a user.'),
+  code: describedString('The kind of cause, such as `writable-folder`. More may be added.'),
+  subject: v.optional(describedString('The path, volume, network or host that `code` is about.')),
+  sources: described(
+    ServiceKeysSchema,
+    'The services that have the cause. The others share a volume or a namespace with them.',
+  ),
+})
+
+export type Risk = InferReadonly<typeof RiskSchema>

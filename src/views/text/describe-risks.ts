@@ -1,0 +1,80 @@
+// Risks in sentences, for commands and the dashboard.
+import { shellQuote } from '../../lib/strings.ts'
+import type { Risk } from '../schema/risk.ts'
+import { formatList } from './format.ts'
+import { RISK_TEXTS, type RiskCode } from './risk-texts.ts'
+
+const CODES = Object.keys(RISK_TEXTS)
+const MAX_NAMES = 3
+const MAX_SUMMARY_CAUSES = 3
+
+const NO_RISKS = "no running service would stop because of one host's death"
+
+export type RiskDescription = { title: string; reason: string; advice: string }
+
+const listUnique = (risks: readonly Risk[], read: (risk: Risk) => string | readonly string[]) => [
+  ...new Set(risks.flatMap(read)),
+]
+
+/** A newer node may know more codes. */
+const knownCode = ({ code }: Risk): RiskCode =>
+  CODES.includes(code) ? (code as RiskCode) : 'other'
+
+/** Describes risks that have the same code as one. Each list has at most `maxNames` entries. */
+export const describeRisks = (risks: readonly Risk[], maxNames = Infinity): RiskDescription => {
+  const [reason, advice] = RISK_TEXTS[risks.map(knownCode)[0] ?? 'other']
+  const list = (names: readonly string[]): string => formatList(names, maxNames)
+  const services = listUnique(risks, (risk) => risk.services)
+  const sources = listUnique(risks, (risk) => risk.sources)
+  const subjects = listUnique(risks, ({ subject, code }) => subject ?? code)
+  const link = services.every((key) => sources.includes(key))
+    ? ''
+    : ` (in ${list(sources)}; a shared volume or namespace ties them together)`
+  return {
+    title: `${list(services)} ${services.length > 1 ? 'need' : 'needs'} ${list(listUnique(risks, ({ host }) => host))}`,
+    reason: reason.replace('SUBJECT', () => list(subjects)) + link,
+    advice: advice.replace(/SUBJECT|SERVICE/g, (name) =>
+      shellQuote((name === 'SUBJECT' ? subjects : sources)[0] ?? ''),
+    ),
+  }
+}
+
+/** One group for each kind of cause, in the order in which to deal with them. */
+export const groupRisks = (risks: readonly Risk[]): Risk[][] =>
+  CODES.map((code) => risks.filter((risk) => knownCode(risk) === code)).filter(
+    (group) => group.length > 0,
+  )
+
+export const toRiskHeadline = (risks: readonly Risk[]): string => {
+  const { length } = listUnique(risks, ({ services }) => services)
+  if (length === 0) return NO_RISKS
+  return `one host's death would stop ${length} ${length === 1 ? 'service' : 'services'}`
+}
+
+const toLines = ({ title, reason, advice }: RiskDescription): string[] => [
+  `  ${title}: ${reason}`,
+  `    ${advice}`,
+]
+
+/** Every risk. An advice that the next one repeats is printed once. */
+export const formatAllRisks = (risks: readonly Risk[]): string[] => [
+  toRiskHeadline(risks),
+  ...groupRisks(risks)
+    .flat()
+    .map((risk) => describeRisks([risk]))
+    .flatMap((each, index, all) =>
+      toLines(each).slice(0, each.advice === all[index + 1]?.advice ? 1 : 2),
+    ),
+]
+
+/** At most eight lines, however many services there are. */
+export const summarizeRisks = (risks: readonly Risk[]): string[] => {
+  const shown = groupRisks(risks).slice(0, MAX_SUMMARY_CAUSES)
+  const isComplete =
+    shown.length === risks.length && risks.every(({ services }) => services.length <= MAX_NAMES)
+  return [
+    toRiskHeadline(risks),
+    ...shown.flatMap((group) => toLines(describeRisks(group, MAX_NAMES))),
+    ...(isComplete ? [] : ['  for the whole list: serfnode what-if']),
+  ]
+}

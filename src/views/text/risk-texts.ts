@@ -1,0 +1,101 @@
+// Why a host's death would stop a service, and the smallest change that helps. No advice may start a
+// service on empty data, and one that only the user can judge names its condition.
+
+/** `SUBJECT` and `SERVICE` are filled in: in a reason with a list, and in an advice with the first of it. */
+type RiskText = readonly [reason: string, advice: string]
+
+const BY_LABEL =
+  'label all such hosts (serfnode host label) and add a constraint node.labels.KEY == VALUE'
+const FAILOVER = 'failover: { max_loss: 15m }'
+
+/** In the order in which to deal with them. */
+export const RISK_TEXTS = {
+  'no-other-host': ['no other host is up', 'start one, or run: serfnode host add'],
+  'old-spec': ['deployed before Serfnode 1.6', 'run again: serfnode up'],
+  'old-host': ['an older Serfnode on SUBJECT', 'update it with: serfnode host add'],
+  'writable-folder': [
+    'writable mount of SUBJECT',
+    'add :ro if it is only read; otherwise make it a volume, which can have a standby copy: serfnode volume convert SUBJECT',
+  ],
+  'writable-file': [
+    'writable mount of the file SUBJECT',
+    'add :ro if it is only read; otherwise stop the service, move the file into a folder of its own, and mount that',
+  ],
+  'absolute-path': [
+    'mount of the absolute path SUBJECT',
+    "copy it into the project's folder, and mount it by a relative path with :ro",
+  ],
+  'large-path': [
+    'mount of SUBJECT, too large to be sent along',
+    'mount only the parts that are needed, or make it a volume, which can have a standby copy: serfnode volume convert SUBJECT',
+  ],
+  'unsent-path': [
+    'mount of SUBJECT, of which the release has no copy',
+    'serfnode up warns of the cause; remove that, and repeat it',
+  ],
+  'volumes-from': [
+    'volumes_from',
+    'mount the same named volumes in each service instead; copy the files of an anonymous one first',
+  ],
+  'volume-driver': [
+    'a driver or driver_opts on SUBJECT',
+    'stop the service, copy the files into a plain volume, and mount that with a standby copy',
+  ],
+  'no-standby': [
+    'no standby copy of SUBJECT',
+    `add to the volume: x-serfnode: { standby: { every: 5m, ${FAILOVER} } }; a failover needs three hosts, and loses the writes since the last copy`,
+  ],
+  'anonymous-volume': [
+    'an anonymous volume at SUBJECT',
+    'mount a tmpfs there if it is only a cache; otherwise mount a named volume with a standby copy at an unused path, since both are then copied',
+  ],
+  'two-hosts': [
+    'a standby copy takes over by itself only with three hosts up',
+    'start or add a host; until then, after a loss run: serfnode promote SERVICE',
+  ],
+  'no-failover': [
+    'a standby copy without failover',
+    `add ${FAILOVER} to standby if that much may be lost; otherwise after a loss run: serfnode promote SERVICE`,
+  ],
+  'no-copy': [
+    'the standby copy is not complete yet',
+    'wait for it with: serfnode volume copy SERVICE',
+  ],
+  quorum: ['no majority of the hosts would be left', 'start a host, or run: serfnode host add'],
+  drained: ['the drain of SUBJECT', 'end it with: serfnode host undrain SUBJECT'],
+  constraint: [
+    'the constraint SUBJECT',
+    'remove it, or use one that a second host meets (serfnode host label)',
+  ],
+  architecture: ['an image or data only for SUBJECT', 'add another SUBJECT host'],
+  capacity: [
+    'too little unreserved memory or CPU on SUBJECT',
+    'lower deploy.resources.reservations, or add a host',
+  ],
+  'fixed-address': [
+    'a fixed address on SUBJECT',
+    "remove ipv4_address and ipv6_address if its clients can use the service's name",
+  ],
+  'local-network': [
+    'the network SUBJECT, which does not span hosts',
+    `use a bridge network of the Compose file; or if other hosts have it too, ${BY_LABEL}`,
+  ],
+  'host-network': [
+    'network_mode: host',
+    `use ports instead; or if another host's network will do, ${BY_LABEL}`,
+  ],
+  socket: ['mount of the socket SUBJECT', `if that of another host will do, add :ro, ${BY_LABEL}`],
+  'system-path': [
+    "mount of the host's own SUBJECT",
+    `do without it, or set deploy.mode: global if it watches its host; or if reading another host's will do, add :ro, ${BY_LABEL}`,
+  ],
+  device: ['a device', `if other hosts have it too, ${BY_LABEL}`],
+  'mounted-image': ['a mount of type image', `if other hosts have that image too, ${BY_LABEL}`],
+  'global-volume': [
+    'a volume shared with a service of mode: global',
+    'remove mode: global, or that mount',
+  ],
+  other: ['SUBJECT', 'see: serfnode explain SERVICE'],
+} as const satisfies Record<string, RiskText>
+
+export type RiskCode = keyof typeof RISK_TEXTS
