@@ -6,6 +6,7 @@ import type { MachineUsage } from '../history/machine-usage.ts'
 import type { TimelineEntry } from '../history/timeline.ts'
 import type { PlacementView } from '../views/placement-view.ts'
 import type { JobHistoryView } from '../views/policy-views.ts'
+import type { Risk } from '../views/schema/risk.ts'
 import type { ServiceView } from '../views/service-view.ts'
 import type { DashboardAlerts, DashboardRelease } from './protocol.ts'
 
@@ -27,6 +28,8 @@ export type ClusterData = {
   jobs?: readonly JobHistoryView[] | undefined
   alerts?: DashboardAlerts | undefined
   releases?: readonly DashboardRelease[] | undefined
+  /** Absent with a single host, and with an older node. */
+  risks?: readonly Risk[] | undefined
   /** By `machineAddress`. */
   machines: Map<string, MachineUsage | undefined>
   timeline: readonly TimelineEntry[]

@@ -6,7 +6,7 @@ export type TextSegment = { text: string; isCommand?: true; loss?: string | unde
 
 const ARGUMENT = String.raw`\w(?:[\w./-]*[\w-])?`
 const WITH_ARGUMENT =
-  'serfnode (?:host rm|volume (?:forget|accept)|promote|jobs run)|serf force-leave'
+  'serfnode (?:host rm|volume (?:forget|accept|copy)|promote|jobs run)|serf force-leave'
 /** A word after one of these is its argument only at the end of a clause that follows a colon. */
 const WITH_OPTIONAL_ARGUMENT =
   'serfnode (?:up|ps|open(?: --control)?|logs|explain|start|restart|history|rebalance|jobs|alerts|volume ls|host (?:add|drain|undrain))|docker (?:start|unpause|system df)'
@@ -15,6 +15,7 @@ const COMMAND_OR_QUOTATION = new RegExp(
   [
     '“.*”',
     `(?:${WITH_ARGUMENT}) ${ARGUMENT}`,
+    String.raw`serfnode volume convert [./][\w./-]*$`,
     String.raw`(?<=: )(?:${WITH_OPTIONAL_ARGUMENT}) ${ARGUMENT}(?=$|[;,)]|\.(?: |$))`,
     String.raw`(?:${WITH_OPTIONAL_ARGUMENT})\b`,
   ].join('|'),

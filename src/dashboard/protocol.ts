@@ -55,6 +55,12 @@ export type DashboardAlerts = {
   receivers: readonly { name: string; projects: readonly string[]; error?: string }[]
 }
 
+/** What one host's death would stop. */
+export type DashboardRisks = {
+  headline: string
+  causes: readonly { title: string; reason: string; advice: string }[]
+}
+
 /** `fraction` is the share that is in use, from 0 to 1. */
 export type Gauge = { label: string; fraction: number; text: string }
 
@@ -138,6 +144,7 @@ export type DashboardUpdate = {
   /** All problems, if any has changed. The first is the headline. */
   problems?: readonly DashboardProblem[]
   alerts?: DashboardAlerts | undefined
+  risks?: DashboardRisks | undefined
 }
 
 export type ItemDetails = {

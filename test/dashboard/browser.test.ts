@@ -40,6 +40,11 @@ const ALERTS = {
   ],
   receivers: [{ name: 'ntfy at example.com', projects: ['shop'], error: MARKUP }],
 }
+const RISK = { host: 'h1', services: ['shop/db'], sources: ['shop/db'] }
+const RISKS = [
+  { ...RISK, code: 'writable-folder', subject: './data' },
+  { ...RISK, code: 'absolute-path', subject: MARKUP },
+]
 const minutes = Array.from({ length: 38 }, (_, index) => ({
   at: index * 60_000,
   cpu: index,
@@ -66,6 +71,7 @@ describe('the dashboard of a fake cluster, in a browser', () => {
     '/jobs': () => ({ jobs: [{ ...shop.job, runs: [RUN] }] }),
     '/alerts': () => ALERTS,
     '/releases': () => ({ releases: [RELEASE] }),
+    '/risks': () => ({ hosts: 3, risks: RISKS }),
     '/usage': () => ({ usage: { 'shop/web/1': minutes }, machine }),
     '/children/web-1/logs': logAt(1, 4),
     '/children/web-2/logs': logAt(2),
@@ -106,6 +112,14 @@ describe('the dashboard of a fake cluster, in a browser', () => {
   after(async () => {
     end.abort()
     await browser?.close()
+  })
+
+  test("shows what one host's death would stop", async () => {
+    await untilRegion(
+      'If a host dies',
+      /would stop 1 service\. shop\/db needs h1: writable mount of \.\/data .* convert \.\/data Copy/,
+    )
+    await assertSound()
   })
 
   test('shows alerts, releases and the figures of hosts', async () => {

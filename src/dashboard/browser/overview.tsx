@@ -4,6 +4,7 @@ import type { DashboardItem } from '../protocol.ts'
 import { Chip, formatRestarts, Gauges, itemHref, Section, StatusIcon } from './components.tsx'
 import { Alerts, Schedule, StandbyAge } from './policies.tsx'
 import { listReleases, Releases } from './releases.tsx'
+import { Risks } from './risks.tsx'
 import { byUrgency, type DashboardState, displayKind, getItems, type ItemMap } from './state.ts'
 import { Timeline } from './timeline.tsx'
 
@@ -97,7 +98,7 @@ const Groups = ({ items, filter }: { items: ItemMap; filter: string }) => {
 }
 
 export const Overview = ({
-  dashboard: { items, moments, alerts },
+  dashboard: { items, moments, alerts, risks },
 }: {
   dashboard: DashboardState
 }) => {
@@ -120,6 +121,7 @@ export const Overview = ({
       </div>
       <div>
         {alerts && <Alerts {...alerts} />}
+        {risks && <Risks {...risks} />}
         <Releases releases={releases} />
         <Timeline title="Recent changes" entries={moments} items={items} />
       </div>

@@ -64,7 +64,7 @@ const collectFromHost = (target: Member, context: CollectContext) => {
         problems.set(path, data.servicesProblem)
       },
     })
-  const watchOptional = <Key extends 'jobs' | 'alerts' | 'releases'>(
+  const watchOptional = <Key extends 'jobs' | 'alerts' | 'releases' | 'risks'>(
     key: Key,
     select: (value: GetRoutes[`/v1/${Key}`]) => ClusterData[Key],
   ) =>
@@ -86,6 +86,7 @@ const collectFromHost = (target: Member, context: CollectContext) => {
       receivers,
     })),
     watchOptional('releases', ({ releases }) => releases),
+    watchOptional('risks', ({ hosts, risks }) => (hosts > 1 ? risks : undefined)),
   ])
 }
 
@@ -100,6 +101,7 @@ export const collect = async (baseContext: CollectContext): Promise<void> => {
         services: undefined,
         servicesProblem: undefined,
         alerts: undefined,
+        risks: undefined,
       })
     setQueriedHosts(host ? [host] : [])
     baseContext.onChange()

@@ -15,6 +15,7 @@ import { CustodySchema } from '../../views/schema/custody.ts'
 import { HostSchema, ReplicaSchema } from '../../views/schema/placement.ts'
 import { AutoscalerSchema, JobSchema } from '../../views/schema/policies.ts'
 import { ReleaseSchema } from '../../views/schema/release.ts'
+import { RiskSchema } from '../../views/schema/risk.ts'
 import { ProjectServiceSchema } from '../../views/schema/service.ts'
 
 /** The properties in which valibot's composite schemas keep their parts. */
@@ -196,6 +197,8 @@ const ReleasesResponseSchema = watchable({
   releases: v.array(loosen(v.omit(ReleaseSchema, ['version', 'restore']))),
 })
 
+const RisksResponseSchema = watchable({ hosts: v.number(), risks: v.array(loosen(RiskSchema)) })
+
 const UsageResponseSchema = loosen(UsageSchema)
 
 export const LogLineSchema = v.object({
@@ -214,6 +217,7 @@ const RESPONSE_SCHEMAS: Partial<Record<keyof GetRoutes, v.GenericSchema>> = {
   '/v1/node': NodeResponseSchema,
   '/v1/projects': ProjectsResponseSchema,
   '/v1/releases': ReleasesResponseSchema,
+  '/v1/risks': RisksResponseSchema,
   '/v1/services': ServicesResponseSchema,
   '/v1/usage': UsageResponseSchema,
 }

@@ -2,7 +2,12 @@
 
 import { isProblem, MAX_TIMELINE_ENTRIES, type TimelineEntry } from '../../history/timeline.ts'
 import { type ClusterData, displayName } from '../cluster-data.ts'
-import type { DashboardAlerts, DashboardItem, DashboardProblem } from '../protocol.ts'
+import type {
+  DashboardAlerts,
+  DashboardItem,
+  DashboardProblem,
+  DashboardRisks,
+} from '../protocol.ts'
 import { eventTimeline } from './event-timeline.ts'
 import { diagnose, groupFaults } from './faults.ts'
 import { hostItems } from './hosts.ts'
@@ -10,6 +15,7 @@ import { createImpactFinder, isOut, markDependents } from './impact.ts'
 import { groupBy } from './item-status.ts'
 import { nodeItems } from './nodes.ts'
 import { listProblems } from './problems.ts'
+import { toDashboardRisks } from './risks.ts'
 import { serviceItems } from './services.ts'
 
 export type DashboardModel = {
@@ -18,6 +24,7 @@ export type DashboardModel = {
   items: ReadonlyMap<string, DashboardItem>
   problems: readonly DashboardProblem[]
   alerts: DashboardAlerts | undefined
+  risks: DashboardRisks | undefined
   /** Oldest first. */
   moments: readonly TimelineEntry[]
 }
@@ -83,5 +90,6 @@ export const buildModel = (data: ClusterData, clock: number, machine?: string): 
     moments,
     problems,
     alerts: data.alerts,
+    risks: toDashboardRisks(data),
   }
 }
