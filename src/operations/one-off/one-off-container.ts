@@ -12,10 +12,10 @@ import type { NetworkConnection } from '../../runtime/reconciler/task.ts'
 import { withNamespaces } from '../../runtime/replicas/join-namespaces.ts'
 import { legacyAliases } from '../../runtime/replicas/legacy/legacy-container.ts'
 import {
-  REPLICA_NETWORK,
   type ReplicaEnvironment,
   serviceContainerBody,
 } from '../../runtime/replicas/replica-container.ts'
+import { REPLICA_NETWORK } from '../../runtime/replicas/replica-network.ts'
 import { namespaceOwners } from '../../spec/service/namespaces.ts'
 import type { PublishedPort } from '../../spec/service/networking.ts'
 import type { ServiceSpec } from '../../spec/service/service-spec.ts'

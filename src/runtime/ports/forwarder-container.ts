@@ -10,7 +10,7 @@ import { IntegerSchema } from '../../lib/json-schemas.ts'
 import { fixedPort } from '../../spec/service/host-ports.ts'
 import { PublishedPortSchema } from '../../spec/service/networking.ts'
 import { LABEL } from '../labels.ts'
-import { REPLICA_NETWORK } from '../replicas/replica-container.ts'
+import { REPLICA_NETWORK } from '../replicas/replica-network.ts'
 import { containerPort, toPortBindings } from './port-bindings.ts'
 import { expandRun } from './port-runs.ts'
 

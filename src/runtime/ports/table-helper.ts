@@ -9,7 +9,7 @@ import { createSerialQueue } from '../../lib/async.ts'
 import { SerfnodeError } from '../../lib/errors.ts'
 import { isAddress } from '../../lib/ip.ts'
 import { LABEL } from '../labels.ts'
-import { REPLICA_NETWORK } from '../replicas/replica-container.ts'
+import { REPLICA_NETWORK } from '../replicas/replica-network.ts'
 
 class PortTableError extends SerfnodeError<'script'> {}
 

@@ -1,6 +1,6 @@
 import type { ContainerSummary } from '../../drivers/docker/container-types.ts'
 import { isNodeContainer, LABEL } from '../labels.ts'
-import { REPLICA_NETWORK } from './replica-container.ts'
+import { REPLICA_NETWORK } from './replica-network.ts'
 
 export const isHostNode = ({ Labels, NetworkSettings }: ContainerSummary): boolean =>
   Labels[LABEL.image] !== undefined &&

@@ -7,7 +7,7 @@ import { pause } from '../../lib/time.ts'
 import { findHostSubnet, type SubnetDocker } from '../host-network/choose-subnet.ts'
 import { LABEL } from '../labels.ts'
 import { ignoreNotFound } from '../remove-container.ts'
-import { REPLICA_NETWORK } from './replica-container.ts'
+import { REPLICA_NETWORK } from './replica-network.ts'
 import { type HostSubnet, splitSubnet } from './service-addresses.ts'
 
 class HostNetworkError extends SerfnodeError<'taken' | 'small'> {}

@@ -1,5 +1,6 @@
 // When a replica may get connections. One with a health check must be healthy; one without must
 // accept a connection on one of its ports.
+
 import type { ContainerInspect } from '../../drivers/docker/container-types.ts'
 import { awaitsPostStart } from '../hooks/hook-state.ts'
 import { ipv4Addresses } from '../networks/held-addresses.ts'
@@ -9,7 +10,7 @@ import { type ObservedContainer, runKey } from '../observed-container.ts'
 import { isHealthy } from '../reconciler/health-policy.ts'
 import { getHistory, type ReconcilerMemory } from '../reconciler/memory.ts'
 import { hasSettled } from '../reconciler/task-history.ts'
-import { REPLICA_NETWORK } from './replica-container.ts'
+import { REPLICA_NETWORK } from './replica-network.ts'
 
 /** Whether a container may get connections, or has completed. */
 export const isReady = (

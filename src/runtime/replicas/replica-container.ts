@@ -9,10 +9,8 @@ import { resolveMounts } from '../mounts/resolve-mounts.ts'
 import { replicaPortBindings } from '../ports/port-bindings.ts'
 import type { DesiredContainer } from '../reconciler/task.ts'
 import { legacyAliases, legacyDnsSettings } from './legacy/legacy-container.ts'
+import { REPLICA_NETWORK } from './replica-network.ts'
 import { type Replica, replicaId } from './rollout.ts'
-
-/** The network of a host's node and its legacy replicas, and the uplink of its router. */
-export const REPLICA_NETWORK = 'serfnode'
 
 /**
  * The volume scope of replicas. It does not depend on the name of the host's node, which can

@@ -22,7 +22,7 @@ import { createPeerLinks, type LinkTarget } from '../../../network/tunnel/peer-l
 import { planTunnel } from '../../../network/tunnel/plan-tunnel.ts'
 import { createTunnelPort } from '../../../network/tunnel/tunnel-port.ts'
 import { SAFE_PATH_MTU, WIREGUARD_PORT } from '../../../network/tunnel/wireguard-config.ts'
-import { REPLICA_NETWORK } from '../../../runtime/replicas/replica-container.ts'
+import { REPLICA_NETWORK } from '../../../runtime/replicas/replica-network.ts'
 import type { HostSubnet } from '../../../runtime/replicas/service-addresses.ts'
 import type { BootRecord } from '../../node/boot.ts'
 import type { LocalEngine } from '../../node/local-node.ts'

@@ -8,7 +8,7 @@ import { helperConfig } from '../../../drivers/docker/helpers/helper-config.ts'
 import { runHelper } from '../../../drivers/docker/helpers/lifecycle.ts'
 import { normalizeIp } from '../../../lib/ip.ts'
 import { isNodeContainer, LABEL } from '../../../runtime/labels.ts'
-import { REPLICA_NETWORK } from '../../../runtime/replicas/replica-container.ts'
+import { REPLICA_NETWORK } from '../../../runtime/replicas/replica-network.ts'
 import type { HostPort } from '../../../spec/service/host-ports.ts'
 
 /** `inode` is known only for the sockets of the machine that runs this command. */

@@ -2,7 +2,7 @@ import { toServiceKey } from '../../../lib/replica-key.ts'
 import type { BackendCandidate, LegacyService } from '../../../network/topology/proxy-routes.ts'
 import type { HostAssignments } from '../assignments.ts'
 import type { ObservedReplicas } from '../observed-replicas.ts'
-import { REPLICA_NETWORK } from '../replica-container.ts'
+import { REPLICA_NETWORK } from '../replica-network.ts'
 import type { RemoteReplicas } from './remote-backends.ts'
 
 type LegacyReplicas = {

@@ -1,12 +1,11 @@
 import type { PortMap } from '../../../drivers/docker/container-types.ts'
 import { forwardingHelperConfig } from '../../../drivers/docker/helpers/helper-config.ts'
-
 import { stableHash } from '../../../lib/hash.ts'
 import { DEFAULT_PLACEMENT, type ServiceSpec } from '../../../spec/service/service-spec.ts'
 import { LABEL } from '../../labels.ts'
 import type { HostAssignments } from '../assignments.ts'
 import type { ObservedReplicas } from '../observed-replicas.ts'
-import { REPLICA_NETWORK } from '../replica-container.ts'
+import { REPLICA_NETWORK } from '../replica-network.ts'
 import { PORT_PUBLISHER } from '../rollout.ts'
 
 type ProjectServices = HostAssignments[string]['services']
