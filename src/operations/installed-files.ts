@@ -14,3 +14,5 @@ const SEARCH_DIRS = [MODULE_DIR, join(MODULE_DIR, '..'), join(MODULE_DIR, '../..
 /** Finds a file that ships with the CLI, by its path in the checkout. */
 export const findInstalledFile = (path: string): string | undefined =>
   SEARCH_DIRS.map((folder) => join(folder, path)).find((file) => existsSync(file))
+
+export const runsFromImage = (): boolean => MODULE_DIR === '/usr/lib/serfnode'

@@ -7,13 +7,14 @@ import { describeError } from '../../lib/errors.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import type { Progress } from '../../lib/terminal/progress.ts'
 import { warn } from '../../lib/terminal/screen.ts'
-import { scanPath } from '../../runtime/mounts/probe/scan-path.ts'
+import { type PathScan, scanPath } from '../../runtime/mounts/probe/scan-path.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import { isProjectFile, listProjectMounts } from '../../spec/compose/project-paths.ts'
 import { PROJECT_FILES_CAPABILITY } from '../../spec/service/capabilities.ts'
 import type { OperationContext } from '../context.ts'
 import { findHostsWithout } from '../hosts/check-capabilities.ts'
 import type { ClusterConnection } from '../images/cluster-images.ts'
+import { runsFromImage } from '../installed-files.ts'
 import { listDeployedMounts } from './deployed-mounts.ts'
 import { type DataFolder, listFolderSources, relocate } from './locate-folder.ts'
 import { type HostPaths, notesFolder, type PathFacts, type PlacedMount } from './path-facts.ts'
@@ -79,15 +80,24 @@ const hasProjectFolder = async ({ source }: LoadedProject, { host, isLocalEngine
     source.files.find((file) => posix.dirname(file) === source.directory) ?? source.directory,
   )
 
+const OUT_OF_SIGHT: PathScan = {
+  type: 'other',
+  hasContent: true,
+  error:
+    'the command from the image sees only the current folder; run it in a folder above, with -f',
+}
+
 const scanLocally = ({ mounts, folders }: Subjects): PathFacts['local'] => {
   const hashed = [...mounts.filter(isProjectFile), ...folders].map(({ source }) => source)
   const others = mounts.filter((mount) => !isOwnToEachHost(mount)).map(({ source }) => source)
-  return new Map(
-    [...new Set([...hashed, ...others])].map((path) => [
-      path,
-      scanPath(path, hashed.includes(path)),
-    ]),
-  )
+  const scan = (source: string): PathScan => {
+    const found = scanPath(source, hashed.includes(source))
+    const isOutside = mounts.some(
+      (mount) => mount.source === source && mount.path?.startsWith('..'),
+    )
+    return found.type === 'missing' && isOutside && runsFromImage() ? OUT_OF_SIGHT : found
+  }
+  return new Map([...new Set([...hashed, ...others])].map((path) => [path, scan(path)]))
 }
 
 const listRequests = ({ mounts, folders }: Subjects, facts: PathFacts): PathRequests => {

@@ -10,7 +10,7 @@ import type { MountView } from '../../views/mount-view.ts'
 /** Where a host keeps the data folders that were deployed from another machine. */
 export const MANAGED_ROOT = '/srv/serfnode'
 
-/** A host's record of a data folder, which outlasts `down`. `sent` is the hash of the local one at that time. */
+/** A host's record of a data folder, which outlasts `down`. `sent` is the hash of what it was filled with. */
 export type FolderNote = { path: string; source: string; sent?: string | undefined }
 
 export type HostPaths = { scans: ReadonlyMap<string, PathScan>; notes: readonly FolderNote[] }
@@ -52,7 +52,7 @@ export type MountPlan = {
   copyFrom?: { hostId: string } | 'local' | 'empty'
   warning?: string | undefined
   /** Why it cannot be deployed. */
-  problem?: string
+  problem?: string | undefined
 }
 
 export const scanOn = ({ hosts }: PathFacts, hostId: string, path: string): PathScan =>

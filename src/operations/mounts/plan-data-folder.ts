@@ -1,4 +1,5 @@
 // Decides which hosts mount a data folder of the project, and on which it is filled first.
+import { EMPTY_FOLDER_HASH } from '../../runtime/mounts/probe/scan-path.ts'
 import { type DataFolder, type FolderLocation, relocate } from './locate-folder.ts'
 import {
   type FolderNote,
@@ -57,13 +58,17 @@ export const planDataFolder = (
       facts,
     )
     const warning = plan.warning ?? describeFolder(folder, location, added, facts)
-    return { ...plan, warning }
+    return {
+      ...plan,
+      warning,
+      problem: added.length > 0 ? checkFirstContent(mount, facts) : undefined,
+    }
   })
-  const note = { path: folder.path, source: location.source, sent: local.hash }
+  const note = { path: folder.path, source: location.source }
   const steps = [
     ...added.map((hostId) => ({
       hostId,
-      note,
+      note: { ...note, sent: local.hash },
       ...(local.type !== 'missing' && { fillFrom: folder.source }),
     })),
     ...location.hosts
@@ -71,7 +76,22 @@ export const planDataFolder = (
       .filter((id) => location.isKnown || id === facts.self)
       .map((hostId) => ({ hostId, note })),
   ]
-  return { plans, steps: facts.isOnHost ? [] : steps }
+  if (!facts.isOnHost) return { plans, steps }
+  const isNoteOutdated = facts.hosts
+    .get(facts.self)
+    ?.notes.some(({ source }) => source === location.replaces)
+  return { plans, steps: isNoteOutdated ? [{ hostId: facts.self, note }] : [] }
+}
+
+/** A new folder is filled only once, so it must not start without the content that it should have. */
+const checkFirstContent = ({ path, source }: PlacedMount, facts: PathFacts): string | undefined => {
+  const { hasContent, hash = EMPTY_FOLDER_HASH, error } = scanHere(facts, source)
+  if (error !== undefined) return `${path} cannot be read (${error}), so it is not sent`
+  const hasCopy = facts.deployed.some(
+    (each) => each.path === path && each.hosts.length === 0 && each.copy && each.copy !== hash,
+  )
+  if (hasContent || !hasCopy) return undefined
+  return `${path} becomes writable, and this checkout lacks its content; deploy from one that has it, or run serfnode down to start empty`
 }
 
 const planMount = (
@@ -135,6 +155,6 @@ const describeFolder = (
       : `${path} stays ${where}, which has the data; ${own} is not mounted`
   const { hasContent, hash } = scanHere(facts, own)
   const note = findNote({ path, source }, hostId, facts)
-  if (!hasContent || (note && note.sent === hash)) return undefined
-  return `your changes to ${path} were not sent: a service may write there, so ${where} is never overwritten; if services only read it, mount it with :ro`
+  if (!hasContent || (hash && note?.sent === hash)) return undefined
+  return `local changes to ${path} were not sent: a service may write there, so ${where} is never overwritten; if services only read it, mount it with :ro`
 }

@@ -27,9 +27,15 @@ const TOO_LARGE = `has more than ${COPY_LIMITS.bytes / 1e6} MB or ${COPY_LIMITS.
 export const listFileSources = ({ source, path = '' }: PlacedMount, facts: PathFacts): string[] => {
   const local = scanHere(facts, source)
   if (local.hasContent && (facts.isOnHost || local.hash)) return [source]
-  const deployed = facts.deployed.filter((each) => each.path === path && each.hosts.length > 0)
-  const managed = facts.isOnHost ? [] : [managedSource(facts.project, path)]
-  return unique([source, ...deployed.map((each) => each.source), ...managed])
+  const deployed = facts.deployed.filter((each) => each.path === path)
+  // The managed folder may be left from the time when the path was writable.
+  const prefersCopy = !local.hasContent && deployed.some(({ copy }) => copy)
+  const managed = facts.isOnHost || prefersCopy ? [] : [managedSource(facts.project, path)]
+  return unique([
+    source,
+    ...deployed.flatMap((each) => (each.hosts[0] ? each.source : [])),
+    ...managed,
+  ])
 }
 
 export const planProjectFile = (mount: PlacedMount, facts: PathFacts): MountPlan => {
@@ -39,10 +45,10 @@ export const planProjectFile = (mount: PlacedMount, facts: PathFacts): MountPlan
     .find(({ hosts }) => hosts.length > 0)
   if (origin) return planFromHost(mount, origin, deployed, facts)
   const local = scanHere(facts, mount.source)
-  const kept = deployed.find(({ copy }) => copy && copy !== EMPTY_FOLDER_HASH)
-  if (local.type === 'missing' && kept) {
+  const kept = deployed.find(({ copy }) => copy && copy !== hashOf(local))
+  if (kept && !local.hasContent && local.files !== 0) {
     const { source, path, copy } = kept
-    const warning = `${path} does not exist here, so the deployed copy stays; to deploy an empty folder, create one`
+    const warning = `this checkout lacks the content of ${path}, so the deployed copy stays; to deploy none, make it a folder without any file`
     return { mount, result: { source, path, copy, hosts: [] }, warning }
   }
   if (local.type === 'missing' && !mount.mayCreate) return planHostPath(mount, facts)
@@ -51,14 +57,17 @@ export const planProjectFile = (mount: PlacedMount, facts: PathFacts): MountPlan
 }
 
 /** Replicas keep the files that they have, even if another host has a checkout at the same path. */
-const findOrigin = ({ selectsHosts }: PlacedMount, source: string, facts: PathFacts): Origin => {
+const findOrigin = (mount: PlacedMount, source: string, facts: PathFacts): Origin => {
   const holders = listHolders(facts, source)
   const users = unique(facts.deployed.flatMap((each) => (each.source === source ? each.hosts : [])))
-  const [present, absent] = [
-    users.filter((id) => holders.includes(id)),
-    users.filter((id) => !facts.hosts.has(id)),
-  ]
-  if (selectsHosts) return { source, hosts: unique([...holders, ...absent]) }
+  // A folder that is empty here too is no stand-in, and a program on its host may write to it.
+  const mayBeEmpty =
+    !scanHere(facts, mount.source).hasContent && (source === mount.source || !facts.isOnHost)
+  const present = users.filter(
+    (id) => holders.includes(id) || (mayBeEmpty && scanOn(facts, id, source).type !== 'missing'),
+  )
+  const absent = users.filter((id) => !facts.hosts.has(id))
+  if (mount.selectsHosts) return { source, hosts: [...(holders[0] ? holders : present), ...absent] }
   const [first] =
     present.length > 0 ? present : holders.includes(facts.self) ? holders : [...absent, ...holders]
   return { source, hosts: first === undefined ? [] : [first] }
@@ -97,8 +106,20 @@ const planFromHost = (
   }
 }
 
+/** For a path that a host has. Its deployed copy is better than none. */
+export const planAfterFailedCopy = (
+  { mount, result }: MountPlan,
+  obstacle: string,
+  facts: PathFacts,
+): MountPlan => {
+  const { copy } = facts.deployed.find((each) => each.path === mount.path && each.copy) ?? {}
+  if (!copy || copy === result.copy) return planWithoutCopy(mount, result, obstacle, facts)
+  const warning = `${mount.path} ${obstacle}, so other hosts keep its earlier content; repeat serfnode up`
+  return { mount, result: { ...result, copy }, warning }
+}
+
 /** The path ties its service to the hosts that have it. */
-export const planWithoutCopy = (
+const planWithoutCopy = (
   mount: PlacedMount,
   { source, hosts }: Origin,
   obstacle: string | undefined,
@@ -123,19 +144,20 @@ const planFromLaptop = (
   const local = scanHere(facts, mount.source)
   const source = managedSource(facts.project, path)
   const result = { source, path, hosts: [], copy: hashOf(local) }
+  const copyFrom = local.type === 'missing' ? 'empty' : 'local'
   if (!result.copy) {
     const problem = `${path} ${findObstacle(local)}, so it is not sent; put it on ${nameHosts(facts, [facts.self])} yourself as ${source}, where it stays a mount of that host`
     return { mount, result, problem }
   }
-  if (local.type === 'missing') {
-    const warning = `${path} does not exist, so an empty folder is mounted`
-    return { mount, result, copyFrom: 'empty', warning }
+  if (!local.hasContent && !deployed.some(({ copy }) => copy === result.copy)) {
+    const warning = `${path} has no content, so an empty folder is mounted`
+    return { mount, result, copyFrom, warning }
   }
   const replaced = deployed.find(({ hosts }) => hosts.length > 0)
   const warning =
     replaced &&
     `${path} is now a copy of yours; ${replaced.source} on ${nameHosts(facts, replaced.hosts)} is no longer mounted`
-  return { mount, result, copyFrom: 'local', warning }
+  return { mount, result, copyFrom, warning }
 }
 
 /** The engine would create a missing path as an empty folder. */

@@ -23,7 +23,7 @@ import { type MountPlan, type PathFacts, type PlacedMount, toFinding } from './p
 import { placeFolder } from './place-folder.ts'
 import { type FolderPlan, listFounders, planDataFolder } from './plan-data-folder.ts'
 import { isOwnToEachHost, planHostPath, toUncheckedPath } from './plan-host-path.ts'
-import { planProjectFile, planWithoutCopy } from './plan-project-file.ts'
+import { planAfterFailedCopy, planProjectFile } from './plan-project-file.ts'
 
 type Means = Omit<MountDeps, 'engines' | 'isLocalEngine'> & { isDryRun: boolean }
 
@@ -120,7 +120,7 @@ const deliverCopy = async (
   } catch (error) {
     deps.context.signal.throwIfAborted()
     const obstacle = `could not be copied (${describeError(error)})`
-    if (result.hosts.length > 0) return planWithoutCopy(mount, result, obstacle, facts)
+    if (result.hosts.length > 0) return planAfterFailedCopy(plan, obstacle, facts)
     throw new CommandError('failed', `${mount.path} ${obstacle}`, {
       hint: 'nothing was deployed; repeat the command',
     })

@@ -26,6 +26,7 @@ const ScanSchema = v.object({
   type: v.picklist(['missing', 'file', 'folder', 'other']),
   hasContent: v.boolean(),
   hash: v.optional(ContentHashSchema),
+  files: v.optional(v.number()),
   bytes: v.optional(v.number()),
   isTooLarge: v.optional(v.boolean()),
   hasSpecialFile: v.optional(v.boolean()),

@@ -1,11 +1,13 @@
 // A move, which the host that has the data drives. Any failure before the phase `committing` starts
 // the services here again. From then on it can only be finished.
+
 import { describeError } from '../../lib/errors.ts'
 import { listSpecs, listUsers } from '../../scheduler/custody/data-unit.ts'
 import { type DataMove, volumeNames } from '../../scheduler/custody/records.ts'
 import { updateRecord } from '../../scheduler/records/define-record.ts'
 import { handoverCodec } from '../../scheduler/records/kinds.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
+import { withPathsOfHost } from '../../spec/service/mounted-paths.ts'
 import type { ServiceSpec } from '../../spec/service/service-spec.ts'
 import { type CustodyContext, untilJobsEnd, untilStopped } from './custody-context.ts'
 import { withResumption } from './resumption.ts'
@@ -33,7 +35,9 @@ export const runMove = async (
   signal: AbortSignal,
 ): Promise<void> => {
   const { id, to, volumes } = move
-  const specs = listSpecs(view.state, listUsers(view.state, volumes))
+  const specs = listSpecs(view.state, listUsers(view.state, volumes)).map((spec) =>
+    withPathsOfHost(spec, to),
+  )
   // The phase starts the services again, if they were stopped.
   const onInterrupted = (reason: string): void =>
     updateMove(context, id, { phase: 'copying', error: `interrupted, and resuming: ${reason}` })

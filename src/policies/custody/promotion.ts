@@ -13,6 +13,7 @@ import { handoverCodec } from '../../scheduler/records/kinds.ts'
 import { type ClusterState, hostName, volumeKey } from '../../scheduler/state.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
 import { isLost } from '../../scheduler/volumes/lost-volumes.ts'
+import { withPathsOfHost } from '../../spec/service/mounted-paths.ts'
 import { copyName } from '../../spec/service/volume-copies.ts'
 import { checkTakeover, describeMissingImage } from './check-takeover.ts'
 import type { CustodyContext } from './custody-context.ts'
@@ -152,7 +153,8 @@ const prepareCopy = async (
   { id, role, to, volumes, services, takenAt: recorded = 0, isFinal }: StoredCopy,
 ): Promise<Handover['copy']> => {
   const names = volumeNames(volumes)
-  const image = await driver.findMissingImage(listSpecs(state, services))
+  const specs = listSpecs(state, services).map((spec) => withPathsOfHost(spec, to))
+  const image = await driver.findMissingImage(specs)
   if (image) throw refuse(describeMissingImage(hostName(state, to), image))
   await table.save()
   await driver.assertInstallable(

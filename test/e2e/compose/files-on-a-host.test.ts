@@ -95,6 +95,16 @@ describe('mounted files, deployed on the host that has them', { skip: noLab() },
     assert.equal(await readOnH2(), 'later')
   })
 
+  test('a service with a volume moves to a host that has the path too, and mounts that', async () => {
+    for (const host of [h1, h2]) await host.write('/srv/shop/db.conf', host.name)
+    const deploy = { placement: { constraints: ['node.hostname != h3'] } }
+    const db = { image: NGINX, deploy, volumes: ['./db.conf:/db.conf:ro', 'rows:/rows'] }
+    await h1.write('/srv/shop/db.yaml', JSON.stringify({ services: { db }, volumes: { rows: {} } }))
+    await run(h1, 'up', '-f', '/srv/shop/db.yaml')
+    await run(h1, 'move', 'db', 'h2')
+    assert.equal(await h2.docker('exec', 'shop-db-1', 'cat', '/db.conf'), 'h2')
+  })
+
   test('a deleted folder is not replaced by an empty one, and up falls back to its copy', async () => {
     await shell(h1, 'rm -r /srv/shop/static')
     await assert.rejects(h1.docker('restart', 'shop-web-1'), /static/)

@@ -21,9 +21,9 @@ const plan = (situation: Parameters<typeof facts>[0], mounts = [writer()]) => {
     founders.map(({ service, isGlobal }) => [service, isGlobal ? ['h1', 'h2'] : ['h1']]),
   )
   const { plans, steps } = planDataFolder(folder, location, placements, known)
-  const { result, warning } = plans.at(-1)!
+  const { result, warning, problem } = plans.at(-1)!
   const fills = steps.flatMap(({ hostId, fillFrom }) => (fillFrom ? hostId : []))
-  return { ...result, warning, fills, summary: [result.source, result.home, fills] }
+  return { ...result, warning, problem, steps, fills, summary: [result.source, result.home, fills] }
 }
 
 describe('a data folder from a laptop', () => {
@@ -74,6 +74,19 @@ describe('a data folder from a laptop', () => {
     assert.match(sentAs('b')!, /were not sent.*:ro/)
   })
 
+  test('is not noted as sent if the server had it', () => {
+    assert.deepEqual(plan({ laptop: own, h1: own }).steps[0]?.note, {
+      path: './x',
+      source: '/shop/x',
+    })
+  })
+
+  test('that was a copy is not created by a checkout without its content', () => {
+    const deployed = [{ copy: 'a' }]
+    assert.match(plan({ laptop: {}, deployed }).problem!, /lacks its content/)
+    assert.equal(plan({ laptop: own, deployed }).problem, undefined)
+  })
+
   test('that seems new says which host could not be asked', () => {
     assert.match(plan({ laptop: own, h2: 'dead' }).warning!, /h2 could not be asked/)
   })
@@ -114,6 +127,14 @@ describe('a data folder on the host of up', () => {
     const old = { '/old/x': filled() }
     assert.equal(plan({ h1: { ...old, ...own }, ...from('/old/x') }).source, '/shop/x')
     assert.equal(plan({ h1: { ...old, '/shop/x': EMPTY }, ...from('/old/x') }).source, '/old/x')
+  })
+
+  test('that was moved is noted anew for laptops', () => {
+    const notesOnH1 = [{ path: './x', source: '/old/x' }]
+    assert.equal(
+      plan({ h1: { ...own, '/old/x': filled() }, notesOnH1 }).steps[0]?.note.source,
+      '/shop/x',
+    )
   })
 
   test('never replaces one that was filled from a laptop', () => {

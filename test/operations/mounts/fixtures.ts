@@ -7,7 +7,7 @@ import type {
 import type { PathScan } from '../../../src/runtime/mounts/probe/scan-path.ts'
 
 export const filled = (hash = 'a'): PathScan => ({ type: 'folder', hasContent: true, hash })
-export const EMPTY: PathScan = { type: 'folder', hasContent: false, hash: 'empty' }
+export const EMPTY: PathScan = { type: 'folder', hasContent: false, hash: 'empty', files: 0 }
 
 type Scans = Record<string, PathScan>
 
@@ -16,6 +16,7 @@ type Situation = {
   laptop?: Scans
   h1?: Scans
   h2?: Scans | 'dead'
+  notesOnH1?: FolderNote[]
   notesOnH2?: FolderNote[]
   deployed?: Partial<DeployedMount>[]
   canCopy?: boolean
@@ -26,11 +27,12 @@ export const facts = ({
   laptop,
   h1 = {},
   h2 = {},
+  notesOnH1 = [],
   notesOnH2 = [],
   deployed = [],
   canCopy = true,
 }: Situation): PathFacts => {
-  const hosts = new Map([['h1', { scans: new Map(Object.entries(h1)), notes: [] as FolderNote[] }]])
+  const hosts = new Map([['h1', { scans: new Map(Object.entries(h1)), notes: notesOnH1 }]])
   if (h2 !== 'dead') hosts.set('h2', { scans: new Map(Object.entries(h2)), notes: notesOnH2 })
   return {
     project: 'shop',

@@ -2,7 +2,10 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { withPaths } from '../../../src/operations/mounts/apply-plans.ts'
 import { planHostPath } from '../../../src/operations/mounts/plan-host-path.ts'
-import { planProjectFile } from '../../../src/operations/mounts/plan-project-file.ts'
+import {
+  planAfterFailedCopy,
+  planProjectFile,
+} from '../../../src/operations/mounts/plan-project-file.ts'
 import { isProjectFile, listProjectMounts } from '../../../src/spec/compose/project-paths.ts'
 import { placed } from '../../runtime/replicas/fixtures.ts'
 import { loadProject } from '../../spec/compose/load-project.ts'
@@ -82,6 +85,36 @@ describe('a project file', () => {
       plan({ laptop: { '/shop/x': EMPTY }, h2: { '/srv/x': filled() }, deployed }).result.source,
       '/srv/x',
     )
+  })
+
+  test('is replaced neither by a placeholder nor by the folder from when it was writable', () => {
+    const rest = { h1: { '/srv/serfnode/shop/x': filled('old') }, deployed: [{ copy: 'b' }] }
+    assert.deepEqual(summarize(plan({ ...rest, laptop: { '/shop/x': { ...EMPTY, files: 1 } } })), [
+      [],
+      'b',
+    ])
+    assert.match(
+      plan({ ...rest, laptop: { '/shop/x': EMPTY } }).warning!,
+      /an empty folder is mounted/,
+    )
+  })
+
+  test('that is empty on its host stays mounted there', () => {
+    const emptied = {
+      h1: { '/shop/x': EMPTY },
+      h2: has('old'),
+      deployed: [{ hosts: ['h1'], copy: 'a' }],
+    }
+    for (const situation of [emptied, { ...emptied, laptop: {} }])
+      assert.deepEqual(summarize(plan(situation)), [['h1'], 'empty'])
+  })
+
+  test('keeps its deployed copy if a new one fails', () => {
+    const situation = { h1: has('b'), deployed: [{ hosts: ['h1'], copy: 'a' }] }
+    assert.deepEqual(summarize(planAfterFailedCopy(plan(situation), 'failed', facts(situation))), [
+      ['h1'],
+      'a',
+    ])
   })
 
   test('stays a mount of its host if it is too large, has a socket, or a host is too old', () => {

@@ -19,7 +19,7 @@ export const writeSite = (host: LabHost, folder: string, count: number): Promise
     echo seed >data/row; cd static
     for n in $(seq ${count}); do echo "page $n" >$n.txt; done
     ln -s 1.txt link.txt; echo true >'rün me.sh'; chmod 755 *.sh
-    echo key >private; chown 33:33 private; chmod 600 private`,
+    echo key >private; chown 65534 private; chmod 600 private`,
   )
 
 /** Prints a hash of the names, types, modes, owners, links and content of the current folder. */

@@ -20,6 +20,7 @@ export type PathScan = {
   /** Of names, content, modes and links. Times do not count, since each checkout has its own. */
   hash?: string | undefined
   bytes?: number | undefined
+  files?: number | undefined
   isTooLarge?: boolean | undefined
   /** It has a socket, device or named pipe, which the hash leaves out. */
   hasSpecialFile?: boolean | undefined
@@ -89,7 +90,12 @@ const measure = (top: Entry, limits: typeof COPY_LIMITS): Partial<PathScan> => {
     if (stats.isFile()) addContent(hash.update(` ${stats.size}\0`), path, buffer)
     hash.update('\0')
   }
-  return { hash: hash.digest('hex').slice(0, 32), bytes, ...(hasSpecialFile && { hasSpecialFile }) }
+  return {
+    hash: hash.digest('hex').slice(0, 32),
+    bytes,
+    files,
+    ...(hasSpecialFile && { hasSpecialFile }),
+  }
 }
 
 /** The owner counts only where it decides who may read, since colleagues have different ids. */
