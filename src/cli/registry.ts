@@ -42,6 +42,8 @@ const CURRENT_COMMANDS = {
   'volume export': async () => (await import('./commands/cluster/volume-archives.ts')).volumeExport,
   'volume import': async () => (await import('./commands/cluster/volume-archives.ts')).volumeImport,
   'volume copy': async () => (await import('./commands/cluster/volume.ts')).volumeCopy,
+  'volume convert': async () =>
+    (await import('./commands/cluster/volume-convert.ts')).volumeConvert,
   'volume accept': async () => (await import('./commands/cluster/volume.ts')).volumeAccept,
   'volume forget': async () => (await import('./commands/cluster/volume.ts')).volumeForget,
   token: async () => (await import('./commands/cluster/token.ts')).token,

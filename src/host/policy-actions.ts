@@ -58,6 +58,10 @@ export const createPolicyActions = ({
         (await custodian()).snapshotSet(await syncedView(), request, signal),
       importSet: async ({ dry_run, ...request }) =>
         (await custodian()).importSet(await syncedView(), { ...request, mayWait: true }, dry_run),
+      convert: async (request, signal) =>
+        (await custodian()).convert(await syncedView(), request, signal),
+      cancelConversion: ({ volume }) =>
+        editCustody(({ cancelConversion }, view) => cancelConversion(view, volume)),
       lease: async ({ id }, signal) => (await custodian()).lease(id, signal),
       accept: ({ volume }) => editCustody(({ accept }, view) => accept(view, volume)),
     },

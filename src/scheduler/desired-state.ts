@@ -15,6 +15,7 @@ import {
   type ServiceSpec,
 } from '../spec/service/service-spec.ts'
 import { canRollBack, withNetworks } from './addresses/plan-edits.ts'
+import { checkConversions, recordSwitches } from './custody/conversions.ts'
 import { recordProtection, withStandbyOf } from './custody/protection.ts'
 import { checkDataLoss } from './data-locality.ts'
 import { isServingFirstVersion } from './held-update.ts'
@@ -67,6 +68,7 @@ export const applyProject = (
   const edits = planProject(table, view, project, spec, options)
   writeEdits(table, view.self, withPendingRestarts(edits, view))
   recordProtection(table, view.state, project, Object.values(spec.services))
+  recordSwitches(table, view.state, edits)
   return recordReleases(table, view, edits, options.user)
 }
 
@@ -87,7 +89,10 @@ export const planProject = (
       findPathHome(resolved, view.state) ?? view.self,
       view,
     )
-    const mayRollBack = options.rollback !== false && !wouldBypassOwner(service)
+    const mayRollBack =
+      options.rollback !== false &&
+      !wouldBypassOwner(service) &&
+      !wouldLeaveVolume(serviceKey, service, view.state)
     return [serviceKey, mayRollBack ? service : withoutRollbackTarget(service)]
   })
   assertNoPortConflict(edits, view.state, project)
@@ -104,6 +109,14 @@ export const planProject = (
 /** Only a user takes a service out from behind its VPN. */
 const wouldBypassOwner = ({ spec, rollbackTarget }: DesiredService): boolean =>
   rollbackTarget !== undefined && leavesOwnersNetwork(spec, rollbackTarget)
+
+/** The folder of that version lacks what the new one writes. */
+const wouldLeaveVolume = (
+  serviceKey: string,
+  { rollbackTarget }: DesiredService,
+  state: ClusterState,
+): boolean =>
+  rollbackTarget !== undefined && checkConversions(state, serviceKey, rollbackTarget) !== undefined
 
 /** `serfnode rollback` can still return to that version. */
 const withoutRollbackTarget = (service: DesiredService): DesiredService => {
@@ -207,6 +220,8 @@ const planUpdate = (
   origin: string,
   view: ClusterView,
 ): DesiredService => {
+  const obstacle = checkConversions(view.state, serviceKey, requested)
+  if (obstacle) throw new SchedulerError('conflict', `${serviceKey}: ${obstacle}`)
   const current = view.state.services.get(serviceKey)
   if (!current || current.deleting) return { spec: requested, home: origin }
 

@@ -108,6 +108,7 @@ export const toCustodyView = (state: ClusterState): CustodyView => {
     (id) => state.custody.hosts.get(id)?.promotions ?? [],
   )
   return {
+    conversions: [...state.custody.conversions.values()],
     protections: listProtections(state),
     moves: [...state.custody.hosts].flatMap(([from, { moves }]) =>
       state.hosts.has(from) ? moves.map((move) => toMove(move, from)) : [],

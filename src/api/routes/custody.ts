@@ -1,3 +1,4 @@
+import { ConversionRequestSchema } from '../../spec/service/folder-conversion.ts'
 import type { ApiBody } from '../schema/components.ts'
 import {
   PromotionBodySchema,
@@ -82,5 +83,25 @@ export const custodyRoutes: readonly Route[] = [
     ),
     body: { schema: VolumeBodySchema },
     handle: (request, body) => respond(requireProjects(request).custody.accept(body)),
+  }),
+  routeWithBody({
+    ...describeAction(
+      'convert',
+      'Copies a mounted folder of this host into a volume, and keeps its services stopped. It is given up if the client disconnects. Any host answers a dry run.',
+    ),
+    produces: { [JSON_TYPE]: 'Conversion' },
+    body: { schema: ConversionRequestSchema },
+    handle: async (request, body) =>
+      json<ApiBody<'Conversion'>>(
+        await requireProjects(request).custody.convert(body, request.signal),
+      ),
+  }),
+  routeWithBody({
+    ...describeAction(
+      'cancel-conversion',
+      'Lets services mount the folder again that was copied into this volume.',
+    ),
+    body: { schema: VolumeBodySchema },
+    handle: (request, body) => respond(requireProjects(request).custody.cancelConversion(body)),
   }),
 ]

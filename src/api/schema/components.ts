@@ -4,6 +4,7 @@
 
 import { SecretRequestSchema } from '../../cluster/secret/replace/messages.ts'
 import type { InferReadonly } from '../../lib/described-schemas.ts'
+import { ConversionRequestSchema, ConversionSchema } from '../../spec/service/folder-conversion.ts'
 import { VolumeSetsSchema } from '../../spec/service/volume-sets.ts'
 import { TaskStatusSchema } from '../../spec/task/status.ts'
 import { HostSchema, ReplicaSchema } from '../../views/schema/placement.ts'
@@ -75,6 +76,8 @@ export const components = {
   VolumeCopy: requests.VolumeCopyBodySchema,
   TransferId: requests.TransferBodySchema,
   TransferResult: projects.TransferResultSchema,
+  VolumeConvert: ConversionRequestSchema,
+  Conversion: ConversionSchema,
   VolumeSets: VolumeSetsSchema,
   SetSnapshot: archives.SetSnapshotBodySchema,
   SetImport: archives.SetImportBodySchema,

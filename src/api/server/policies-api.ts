@@ -22,6 +22,8 @@ export type CustodyApi = {
   listSets(): Promise<ApiBody<'VolumeSets'>>
   snapshotSet(request: ApiBody<'SetSnapshot'>, signal: AbortSignal): Promise<string>
   importSet(request: ApiBody<'SetImport'>): Promise<ApiBody<'SetImportResult'>>
+  convert(request: ApiBody<'VolumeConvert'>, signal: AbortSignal): Promise<ApiBody<'Conversion'>>
+  cancelConversion(request: ApiBody<'VolumeName'>): Promise<undefined>
   lease(request: ApiBody<'TransferId'>, signal: AbortSignal): Promise<undefined>
   accept(request: ApiBody<'VolumeName'>): Promise<undefined>
 }

@@ -31,6 +31,7 @@ export const HELP_GROUPS: readonly HelpGroup[] = [
       [['host label', 'context ls'], 'label a host; list the Docker contexts'],
       [['move', 'promote', 'volume copy'], 'move data; use or renew its standby copy'],
       [['volume ls', 'volume rm'], 'list volumes and copies; delete an old one'],
+      [['volume convert'], 'turn a mounted folder into a volume'],
       [['volume export', 'volume import'], 'write or read a tar archive'],
       [['volume accept', 'volume forget'], 'start without the standby; start empty'],
     ],

@@ -53,6 +53,8 @@ export type PostRoutes = Record<PathWithoutResponse, undefined> &
     '/v1/keys/replace': ReplacementReport
     '/v1/keys/rotate': Keys
     '/v1/lead': ApiBody<'Lead'>
+    '/v1/volumes/cancel-conversion': ApiBody<'TransferResult'>
+    '/v1/volumes/convert': ApiBody<'Conversion'>
     '/v1/volumes/import-set': ApiBody<'SetImportResult'>
     [path: `/v1/jobs/${string}/run`]: ApiBody<'JobRequest'>
     [path: `/v1/projects/${string}/files`]: ApiBody<'ServiceFiles'>

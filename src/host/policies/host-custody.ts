@@ -7,6 +7,7 @@ import { LABEL } from '../../runtime/labels.ts'
 import { isHostNode } from '../../runtime/replicas/find-host-node.ts'
 import { runAfterHook } from '../../runtime/volumes/copies/between-hooks.ts'
 import { assertInstallable, findMissingImage } from '../../runtime/volumes/copies/check-install.ts'
+import { copyFolder } from '../../runtime/volumes/copies/copy-folder.ts'
 import {
   installVolume,
   removeWithHelpers,
@@ -50,6 +51,7 @@ export const createHostCustody = (context: PolicyContext): Custodian => {
     sendCopy: async (request, signal) =>
       sendStandbyCopy(local(), await remote(request.to), request, signal),
     snapshot: (request, signal) => snapshotVolumes(local(), request, signal),
+    copyFolder: (conversion, steps, signal) => copyFolder(local(), conversion, steps, signal),
     runAfterHook: (volumes, hook) => runAfterHook(local(), volumes, hook),
     findMissingImage: (specs) => findMissingImage(local(), specs),
     assertInstallable: (volumes, copies) => assertInstallable(local(), volumes, copies),

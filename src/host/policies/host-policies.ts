@@ -47,7 +47,7 @@ export const createHostPolicies = (context: PolicyContext) => {
       if (spec.autoscale) void autoscaling()
       if (spec.standby) void custody()
     }
-    if (view.state.custody.hosts.size > 0) void custody()
+    if (view.state.custody.hosts.size + view.state.custody.conversions.size > 0) void custody()
     if (readAlertSettings(table, view.state).length > 0) void alerts()
     return Math.min(...[...active].map((policy) => updateOne(policy, view)))
   }

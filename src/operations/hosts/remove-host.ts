@@ -29,6 +29,7 @@ import {
 } from '../../runtime/volumes/removal-marker.ts'
 import { removeVolumeIfFree } from '../../runtime/volumes/remove-volume.ts'
 import { REMOVAL_CAPABILITY, SETTINGS_CAPABILITY } from '../../spec/service/capabilities.ts'
+import { toConvertCommand } from '../../spec/service/folder-conversion.ts'
 import { HOST_SETTING_NAMES } from '../../spec/settings/host-settings.ts'
 import { replicaName } from '../../views/text/replica-labels.ts'
 import type { OperationContext, StreamingContext } from '../context.ts'
@@ -45,7 +46,7 @@ import { HOST_NODE } from './host-node.ts'
  * with the command that deletes it.
  */
 export const listIdleHostData = async (host: HostClient): Promise<string[] | undefined> => {
-  const [services, { hosts }, containers, oneOffs] = await Promise.all([
+  const [services, { hosts, custody }, containers, oneOffs] = await Promise.all([
     host.services(),
     host.hosts(),
     host.docker.listContainers({ all: true, labels: [LABEL.replica] }),
@@ -61,6 +62,12 @@ export const listIdleHostData = async (host: HostClient): Promise<string[] | und
   const resets = HOST_SETTING_NAMES.flatMap((name) => (shared?.settings[name] ? `${name}=` : []))
   return [
     ...(items.length > 0 ? ['shared values (serfnode kv rm KEY)'] : []),
+    // Only its records keep `up` from an outdated folder or volume.
+    ...(custody?.conversions ?? []).map((each) =>
+      each.phase === 'done'
+        ? `converted volume ${each.volume} (serfnode down -v)`
+        : `unfinished conversion (docker volume rm -f ${each.volume}; ${toConvertCommand(each, each.key, '--cancel')})`,
+    ),
     ...(resets.length > 0 ? [`settings (serfnode host set ${resets.join(' ')})`] : []),
   ]
 }

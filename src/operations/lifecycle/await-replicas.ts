@@ -56,8 +56,10 @@ const findHostProblem = (view: ReplicaView, { hosts }: PlacementView): string | 
 /** Why a waiting replica will not start without help, if so. */
 export const findStartObstacle = async (
   control: ReplicaControl,
-  { project, service, status }: ReplicaView,
+  { project, service, status, host, stuck }: ReplicaView,
 ): Promise<string | undefined> => {
+  // One that is held for its data has no task.
+  if (host && stuck && !status) return `does not run: ${stuck}`
   if (status?.state !== 'waiting') return undefined
   const services = (await control.node?.services()) ?? []
   const { state, trouble } =

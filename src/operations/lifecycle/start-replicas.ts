@@ -86,6 +86,8 @@ const isStartedByHost = (target: ReplicaTarget): boolean =>
 
 const findStartProblem = (target: ReplicaTarget): ReplicaProblem | [] => {
   if (!target.engine) return outOfReach(target)
+  const { stuck, status } = target.view ?? {}
+  if (stuck && !status) return { target, message: `${target.container} does not run: ${stuck}` }
   if (target.containers.length > 0 || isStartedByHost(target)) return []
   if (!isJobThatHasRun(target)) {
     return target.view?.status?.no_container ? hostTooOld(target, 'create its container') : []

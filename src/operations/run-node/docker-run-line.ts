@@ -1,4 +1,5 @@
 import type { FileToWrite } from '../../drivers/docker/api/archive.ts'
+import { shellQuote } from '../../lib/strings.ts'
 import { formatPublish, type PortPublication } from './publish.ts'
 
 /**
@@ -25,9 +26,6 @@ export type NodeRunSpec = {
   /** Files to copy into the container before it starts. Their paths have no leading slash. */
   files?: FileToWrite[]
 }
-
-const shellQuote = (word: string): string =>
-  /^[\w@%+=:,./[\]-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`
 
 /** Formats the equivalent `docker run` command, quoted for a shell and with secrets masked. */
 export const formatDockerRun = (node: NodeRunSpec): string => {

@@ -83,6 +83,10 @@ export const resolveUp = async (
     host,
   )
   await checkCapabilities(host, cluster, project.name, specs)
+  if (cluster.custody?.conversions?.length) {
+    const { assertNoStaleVolumes } = await import('../volumes/convert/stale-volumes.ts')
+    await assertNoStaleVolumes({ local: host, placement: cluster }, Object.values(specs))
+  }
   await checkPorts(project, specs, host, cluster, containers)
   const settings = await selectSupportedSettings(declared, project.name, { host, cluster })
   const renewable = Object.entries(built).filter(([name]) => isForced(name, options))

@@ -8,6 +8,8 @@ import { isDegraded, isLowOnDisk } from '../../scheduler/health/host-health.ts'
 import { computeLoads } from '../../scheduler/scoring.ts'
 import { type ClusterState, hostName } from '../../scheduler/state.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
+import { type Folder, listBinds, toConvertCommand } from '../../spec/service/folder-conversion.ts'
+import { hostBoundResources, type ServiceSpec } from '../../spec/service/service-spec.ts'
 
 /** Why these services cannot leave their host, with the next step. */
 export const checkMovable = (
@@ -17,14 +19,20 @@ export const checkMovable = (
   const outdated = findOutdatedHost(state)
   if (outdated)
     return `the Serfnode on ${outdated} is too old to move volumes; update it with serfnode host add`
-  for (const [index, { placement }] of listSpecs(state, services).entries()) {
+  for (const [index, spec] of listSpecs(state, services).entries()) {
+    const { placement } = spec
     if (placement.is_global)
       return `${services[index]} has mode: global, and so a volume on each host`
     if (placement.has_folder)
-      return `${services[index]} writes to a mounted folder, and only volumes can move; see "Folders and other drivers" in docs/guides/data.md`
+      return `${services[index]} writes to a mounted folder, and only volumes can move; turn it into one: ${toConvertCommand(findWritableFolder(spec))}`
   }
   return undefined
 }
+
+const findWritableFolder = (spec: ServiceSpec): Folder =>
+  listBinds(spec).find(
+    ({ source, isWritable }) => isWritable && hostBoundResources(spec).includes(`path ${source}`),
+  ) ?? { source: 'PATH' }
 
 const checkArch = (state: ClusterState, from: string, to: string): string | undefined => {
   const [before, after] = [from, to].map((id) => state.hosts.get(id)?.arch)

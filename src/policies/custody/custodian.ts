@@ -11,6 +11,7 @@ import { hostName } from '../../scheduler/state.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
 import { parseCopyName } from '../../spec/service/volume-copies.ts'
 import { createArchiveRequests } from './archives/archive-requests.ts'
+import { createConversionRequests } from './conversions/conversion-requests.ts'
 import { type CustodyOptions, createCustodyContext } from './custody-context.ts'
 import { createCustodyRequests } from './custody-requests.ts'
 import { listDuties, performDuty } from './handover-duties.ts'
@@ -38,6 +39,7 @@ export const createCustodian = (options: CustodyOptions) => {
   const context = createCustodyContext(options)
   const tasks = createVolumeTasks(options)
   const { isAbandoned, ...archiveRequests } = createArchiveRequests(context, tasks)
+  const { resumeConversions, ...conversionRequests } = createConversionRequests(context, tasks)
   let absences: ReadonlyMap<string, Absence> = new Map()
 
   const noteError = (id: string) => (reason: string) =>
@@ -112,11 +114,12 @@ export const createCustodian = (options: CustodyOptions) => {
       )
     })
 
-  /** Only what is of no use to anyone: the half of a failed move, what a command has left, and a stage without a series. */
+  /** Only what is of no use to anyone: the half of a failed move or conversion, what a command has left, and a stage without a series. */
   const offerCleanup = ({ state }: ClusterView): number[] => {
-    const failed = [...state.custody.hosts.values()].flatMap(({ moves }) =>
-      moves.filter(({ phase }) => phase === 'failed'),
-    )
+    const failed = [
+      ...[...state.custody.hosts.values()].flatMap(({ moves }) => moves),
+      ...state.custody.conversions.values(),
+    ].filter(({ phase }) => phase === 'failed')
     return [...(options.local()?.volumes.names ?? [])].flatMap((name) => {
       const { role, id } = parseCopyName(name) ?? {}
       const hasId = (each: { id: string }): boolean => each.id === id
@@ -145,6 +148,7 @@ export const createCustodian = (options: CustodyOptions) => {
         context.notify(view),
         ...moves.filter(isUnfinished).map((move) => resumeMove(view, move)),
         ...resumePromotions(),
+        ...resumeConversions(view),
         ...offerDuties(view),
         ...offerFailovers(view),
         now() + findNextExpiry(view, table.now()),
@@ -159,5 +163,6 @@ export const createCustodian = (options: CustodyOptions) => {
     },
     ...createCustodyRequests(context, tasks),
     ...archiveRequests,
+    ...conversionRequests,
   }
 }

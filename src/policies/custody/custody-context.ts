@@ -73,7 +73,7 @@ export const createCustodyContext = (options: CustodyOptions) => {
 /** Longer than the grace period of any usual service. */
 const STOP_TIMEOUT_MS = 600_000
 
-const untilNoneRuns = (
+export const untilNoneRuns = (
   { until, local }: CustodyContext,
   isAwaited: (slot: Slot) => boolean,
   options: { what: string; signal: AbortSignal },

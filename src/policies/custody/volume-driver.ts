@@ -1,4 +1,6 @@
+import type { FolderCopySteps } from '../../runtime/volumes/copies/copy-folder.ts'
 import type { Handover, StandbyCopy } from '../../scheduler/custody/records.ts'
+import type { FolderConversion } from '../../spec/service/folder-conversion.ts'
 import type { ServiceSpec } from '../../spec/service/service-spec.ts'
 import type { Consistency, CopyHook } from '../../spec/service/standby.ts'
 
@@ -44,6 +46,12 @@ export type VolumeDriver = {
   ): Promise<StandbyCopy>
   /** Fills the export volumes of `id`. */
   snapshot(request: SnapshotRequest, signal: AbortSignal): Promise<void>
+  /** Fills the incoming volume of the conversion, and resolves to the folder's fingerprint. */
+  copyFolder(
+    conversion: FolderConversion,
+    steps: FolderCopySteps,
+    signal: AbortSignal,
+  ): Promise<string>
   runAfterHook(volumes: readonly string[], hook: CopyHook): Promise<void>
   /** The name of an image that these services need, and that this host lacks. */
   findMissingImage(specs: readonly ServiceSpec[]): Promise<string | undefined>

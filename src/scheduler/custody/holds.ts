@@ -1,11 +1,13 @@
 // When a replica must not run on a host for the sake of its data.
 import { memoizeByKey } from '../../lib/memoize.ts'
 import type { ServiceAssignment } from '../../runtime/replicas/assignments.ts'
+import { folderName, toConvertCommand } from '../../spec/service/folder-conversion.ts'
 import { isJob } from '../../spec/service/service-spec.ts'
 import { quorumMargin } from '../liveness.ts'
 import { isAtRest, type Slot } from '../slots.ts'
 import { type ClusterState, hostName } from '../state.ts'
 import type { ClusterView } from '../view.ts'
+import { findHoldingConversion } from './conversions.ts'
 import { listLinkedVolumes, listUsers } from './data-unit.ts'
 import {
   currentGeneration,
@@ -47,7 +49,8 @@ export const findDataHold = (
   hostId: string,
   { state, liveness }: HoldView,
 ): DataHold | undefined => {
-  if (state.custody.hosts.size + state.custody.handovers.length === 0) return undefined
+  const { hosts, handovers, conversions } = state.custody
+  if (hosts.size + handovers.length + conversions.size === 0) return undefined
   const context = {
     state,
     liveness,
@@ -202,6 +205,18 @@ const stoppedForCopy: HoldRule = ({ replica, custody }) =>
     ? { awaits: 'the copy of its volumes', stops: true }
     : undefined
 
+const convertedFolder: HoldRule = ({ state, replica: { key, service, group = [] } }) => {
+  const [conversion] = [{ serviceKey: key, service }, ...group].flatMap(
+    (member) => findHoldingConversion(state, member.serviceKey, member.service.spec) ?? [],
+  )
+  if (!conversion) return undefined
+  const [folder, command] = [folderName(conversion), toConvertCommand(conversion)]
+  if (conversion.phase !== 'done')
+    return { awaits: `the conversion of ${folder}`, stops: true, advice: conversion.error }
+  const awaits = `serfnode up with the volume ${conversion.key} in place of ${folder}`
+  return { awaits, stops: true, advice: `for the change to the file: ${command}` }
+}
+
 /** The first that applies gives the reason. */
 const HOLD_RULES = [
   handedOver,
@@ -212,6 +227,7 @@ const HOLD_RULES = [
   unsyncedBesideCopy,
   lastPassOfMove,
   stoppedForCopy,
+  convertedFolder,
 ]
 
 /** Why a replica does not run, if a user should know. No new run of a job is bound during any hold. */

@@ -9,6 +9,7 @@ import {
   StringListSchema,
   UnixTimeSchema,
 } from '../../lib/json-schemas.ts'
+import type { FolderConversion } from '../../spec/service/folder-conversion.ts'
 import { StandbySchema } from '../../spec/service/standby.ts'
 import { VOLUME_NAME_PATTERN } from '../../spec/service/volume-copies.ts'
 
@@ -205,6 +206,8 @@ export type CustodyState = {
   hosts: ReadonlyMap<string, HostCustody>
   /** By volume. */
   protections: ReadonlyMap<string, Protection>
+  /** By volume. */
+  conversions: ReadonlyMap<string, FolderConversion>
 }
 
 export const isUnfinished = ({ phase }: DataMove): boolean => phase !== 'done' && phase !== 'failed'

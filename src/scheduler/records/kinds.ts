@@ -2,6 +2,10 @@
 // prefixes and stored names are fixed. The exports of this file are the list that `find-kind.ts` uses.
 import * as v from 'valibot'
 import { partlyChecked, UnixTimeSchema } from '../../lib/json-schemas.ts'
+import {
+  type FolderConversion,
+  StoredConversionSchema,
+} from '../../spec/service/folder-conversion.ts'
 import { AlertSettingsSchema } from '../../spec/service/policies.ts'
 import { ProjectHandlersSchema } from '../../spec/service/project-handlers.ts'
 import { withValidHostNetwork, withValidMemberships } from '../addresses/stored-networks.ts'
@@ -113,6 +117,11 @@ export const volumeCodec = defineRecord({ prefix: 'volume/', schema: StoredVolum
 export const custodyCodec = defineRecord({ prefix: 'custody/', schema: HostCustodySchema })
 
 export const protectionCodec = defineRecord({ prefix: 'protection/', schema: ProtectionSchema })
+
+export const conversionCodec = defineRecord<FolderConversion>({
+  prefix: 'conversion/',
+  schema: StoredConversionSchema,
+})
 
 export const handoverCodec = defineRecord({ prefix: 'handover/', schema: HandoverSchema })
 

@@ -8,6 +8,7 @@ import type { ClusterState, VersionVector } from '../state.ts'
 import { type RecordCodec, readRecords } from './define-record.ts'
 import {
   autoscaleCodec,
+  conversionCodec,
   custodyCodec,
   handoverCodec,
   handoverDoneCodec,
@@ -84,6 +85,7 @@ export const createStateDecoder = () => {
         done: new Set(decodeAll(sorted, handoverDoneCodec).keys()),
         hosts: decodeAll(sorted, custodyCodec),
         protections: decodeAll(sorted, protectionCodec),
+        conversions: decodeAll(sorted, conversionCodec),
       },
       schedules,
       autoscalers: decodeAll(sorted, autoscaleCodec),

@@ -3,6 +3,7 @@
 import { replicaService } from '../../lib/replica-key.ts'
 import type { AnchorPlan } from '../../runtime/volumes/anchors/anchor-keeper.ts'
 import { parseCopyName } from '../../spec/service/volume-copies.ts'
+import { isAwaitedVolume } from '../custody/conversions.ts'
 import { listUsers } from '../custody/data-unit.ts'
 import { findOpenHandover } from '../custody/handovers.ts'
 import { volumeNames } from '../custody/records.ts'
@@ -23,7 +24,8 @@ export const planAnchors = (view: ClusterView, local: LocalVolumes): AnchorPlan 
   for (const name of names) {
     const copy = parseCopyName(name)
     const services = copy ? listCopyOwners(copy, view) : listOwners(name, view)
-    if (services.length > 0 || copy?.role === 'superseded') volumes.set(name, services)
+    if (services.length > 0 || copy?.role === 'superseded' || isAwaitedVolume(state, name))
+      volumes.set(name, services)
   }
   return { volumes, exchanged, projects }
 }

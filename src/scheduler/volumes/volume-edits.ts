@@ -1,6 +1,7 @@
 // A user's edits of the records of volumes: the ways out when one is gone or out of date.
 import type { Table } from '../../cluster/store/table.ts'
 import { projectOfKey } from '../../lib/replica-key.ts'
+import { forgetConversion } from '../custody/conversions.ts'
 import { listUsers, listVolumesOn } from '../custody/data-unit.ts'
 import { volumeNames } from '../custody/records.ts'
 import { putRecord } from '../records/define-record.ts'
@@ -15,7 +16,9 @@ export const forgetVolumes = (
   isSelected: (volume: VolumeRecord) => boolean,
 ): void => {
   for (const [key, volume] of state.volumes) {
-    if (isSelected(volume)) putRecord(table, volumeCodec, key, undefined)
+    if (!isSelected(volume)) continue
+    putRecord(table, volumeCodec, key, undefined)
+    forgetConversion(table, state, volume.name)
   }
 }
 

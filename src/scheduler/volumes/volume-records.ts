@@ -4,6 +4,7 @@
 
 import { replicaService, toReplicaKey } from '../../lib/replica-key.ts'
 import { isJob, type ServiceSpec } from '../../spec/service/service-spec.ts'
+import { isAwaitedVolume } from '../custody/conversions.ts'
 import { findOpenHandover } from '../custody/handovers.ts'
 import { isOrphaned } from '../custody/orphaned-volumes.ts'
 import { type ClusterState, type ServiceRecord, type VolumeRecord, volumeKey } from '../state.ts'
@@ -97,6 +98,7 @@ const nextState = (
 }
 
 const isWanted = ({ name, service, anonymous }: VolumeRecord, { state }: ClusterView): boolean => {
+  if (isAwaitedVolume(state, name)) return true
   if (!anonymous) return [...state.services.values()].some((each) => mountsVolume(each, name))
   const owner = state.services.get(service)
   // `scale 0` is a way to stop a service.

@@ -72,7 +72,7 @@ export const findStandbyObstacle = (
   if (service.deploy?.mode === 'global')
     return 'with mode: global each host has its own volume, so there can be no standby copy'
   if (hasFolder(service))
-    return 'a standby copy would lack its mounted folder; use a volume, or mount the folder read-only'
+    return 'a standby copy would lack its mounted folder; mount it read-only, or leave out the standby until you have run: serfnode volume convert PATH'
   const foreign = linked.find((key) => {
     const { driver = 'local', driver_opts } = project.volumes?.[key] ?? {}
     return driver !== 'local' || driver_opts

@@ -52,6 +52,9 @@ export const CUSTODY_CAPABILITY = 'custody'
 /** The host keeps the protection of a volume apart from its services, and restores volumes as a set. */
 export const RECOVERY_CAPABILITY = 'recovery'
 
+/** The host turns folders into volumes, and deploys nothing on a folder that has become one. */
+export const CONVERSION_CAPABILITY = 'conversion'
+
 /** The host stops and restarts its replicas on request, and records the queue of a rollback. */
 export const LIFECYCLE_CAPABILITY = 'lifecycle'
 
@@ -92,6 +95,7 @@ const CAPABILITIES: Readonly<Record<string, Capability>> = {
     isNeededBy: (spec) => spec.standby !== undefined,
   },
   [RECOVERY_CAPABILITY]: { feature: 'copying or restoring on request', isNeededBy: () => false },
+  [CONVERSION_CAPABILITY]: { feature: 'serfnode volume convert', isNeededBy: () => false },
   [LIFECYCLE_CAPABILITY]: { feature: 'stops and restarts by the host', isNeededBy: () => false },
   [ADDRESS_CAPABILITY]: { feature: 'choosing the address of a host', isNeededBy: () => false },
   templates: {

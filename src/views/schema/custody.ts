@@ -5,6 +5,7 @@ import {
   describedString,
   TimestampSchema,
 } from '../../lib/described-schemas.ts'
+import { ConversionSchema } from '../../spec/service/folder-conversion.ts'
 
 const transferEntries = {
   id: v.string(),
@@ -20,6 +21,7 @@ const FinalSchema = v.optional(
 )
 
 export const CustodySchema = v.strictObject({
+  conversions: v.optional(v.array(ConversionSchema)),
   protections: v.optional(
     v.array(
       v.strictObject({

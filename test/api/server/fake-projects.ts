@@ -95,6 +95,11 @@ export const createFakeProjects = (
       actions.push('import set')
       return { missing: [], earlier: [] }
     },
+    convert: async ({ dry_run: _, ...request }) => {
+      actions.push('convert')
+      return { ...request, host: 'h1', mounts: [], phase: 'copying', switched: [] }
+    },
+    cancelConversion: async () => void actions.push('cancel conversion'),
     lease: async () => void actions.push('lease'),
     accept: async () => void actions.push('accept'),
   },

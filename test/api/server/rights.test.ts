@@ -72,6 +72,8 @@ const ALLOWED: Record<string, string> = {
   'POST /v1/rebalance': 'run',
   'POST /v1/volumes/move': 'run',
   'POST /v1/volumes/cancel': 'run',
+  'POST /v1/volumes/cancel-conversion': 'run',
+  'POST /v1/volumes/convert': 'run',
   'POST /v1/volumes/copy': 'run',
   'POST /v1/volumes/promote': 'run',
   'POST /v1/volumes/snapshot': 'run',

@@ -158,6 +158,23 @@ export const CASES: Record<
     { path: '/v1/volumes/lease', request: { body: { id: '20270115-020011-ab12' } } },
   ],
   post_volumes_accept: [{ path: '/v1/volumes/accept', request: { body: { volume: 'data' } } }],
+  post_volumes_convert: [
+    {
+      path: '/v1/volumes/convert',
+      request: {
+        body: {
+          id: '20270115-020011-ab12',
+          project: 'shop',
+          source: '/srv/data',
+          volume: 'shop_data',
+          key: 'data',
+        },
+      },
+    },
+  ],
+  post_volumes_cancel_conversion: [
+    { path: '/v1/volumes/cancel-conversion', request: { body: { volume: 'data' } } },
+  ],
   get_kv: [{ path: '/v1/kv' }],
   post_kv: [{ path: '/v1/kv', status: 204, request: { body: { key: 'a', value: null } } }],
   get_records_table: [{ path: '/v1/records/kv' }],

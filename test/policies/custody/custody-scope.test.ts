@@ -38,6 +38,7 @@ const viewOf = ({
         handovers: [],
         done: new Set(),
         protections: new Map(),
+        conversions: new Map(),
         hosts: new Map([['h1', { ...EMPTY_CUSTODY, ...own }]]),
         ...custody,
       },

@@ -159,6 +159,13 @@ export const createSimulatedDriver = ({
       for (const [name, copy] of await readStill(request))
         disk.put(copyName(name, 'export', request.id), copy)
     },
+    copyFolder: async ({ id, volume }, { stopUsers }, signal) => {
+      disk.put(copyName(volume, 'incoming', id), { rows: 0n })
+      await writeTo(host.id, 1_000, signal)
+      await stopUsers()
+      await writeTo(host.id, 1_000, signal)
+      return 'fingerprint'
+    },
     runAfterHook: async () => {
       await sleep(100)
       assert.notEqual(listServedMounts(host, sim.time.now).length, 0, 'no container for the hook')

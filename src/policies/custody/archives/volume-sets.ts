@@ -8,6 +8,7 @@ import { locateVolume } from '../../../scheduler/data-locality.ts'
 import { type ClusterState, hostName, volumeKey } from '../../../scheduler/state.ts'
 import type { ClusterView } from '../../../scheduler/view.ts'
 import { constraintCapability } from '../../../spec/service/capabilities.ts'
+import { listBinds } from '../../../spec/service/folder-conversion.ts'
 import {
   hostBoundResources,
   isOneOffSpec,
@@ -111,18 +112,11 @@ const listNamesakes = (
     .filter((id) => id !== current && state.volumes.has(volumeKey(id, name)))
     .map((id) => ({ service, what: `the other volume ${name}, on ${hostName(state, id)}` }))
 
-const describeOtherData = ({ placement, host }: ServiceSpec): string[] => {
+const describeOtherData = (spec: ServiceSpec): string[] => {
+  const { placement, host } = spec
   if (placement.is_global && placement.has_data)
     return ['its data on each host, because it has mode: global']
-  const folders = [
-    ...(host.Mounts ?? []).flatMap(({ Type, Source, ReadOnly }) =>
-      Type === 'bind' && !ReadOnly ? `${Source}` : [],
-    ),
-    ...(host.Binds ?? []).flatMap((bind) => {
-      const [source = '', , options = ''] = bind.split(':')
-      return options.split(',').includes('ro') ? [] : source
-    }),
-  ]
+  const folders = listBinds(spec).flatMap(({ source, isWritable }) => (isWritable ? source : []))
   return [
     ...(placement.has_folder ? folders : []).map((path) => `the mounted path ${path}`),
     ...(host.VolumesFrom ?? []).map(

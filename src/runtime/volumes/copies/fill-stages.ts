@@ -12,6 +12,19 @@ export const shouldCatchUp = (durationsMs: readonly number[]): boolean => {
   return durationsMs.length <= MAX_CATCH_UPS && last >= SHORT_ROUND_MS && last <= 0.7 * previous
 }
 
+/** Copies the first path of each pair to the second, while it is written to. */
+export const stageLive = async (
+  workspace: Workspace,
+  pairs: readonly string[][],
+): Promise<void> => {
+  const durationsMs: number[] = []
+  do {
+    const [step, start] = [durationsMs.length === 0 ? 'stage' : 'catch-up', performance.now()]
+    for (const pair of pairs) await workspace.run(step, ...pair)
+    durationsMs.push(performance.now() - start)
+  } while (shouldCatchUp(durationsMs))
+}
+
 /** Makes `stages` a consistent copy of the request's volumes. */
 export const fillStages = async (
   engine: LocalVolumeEngine,
@@ -23,12 +36,7 @@ export const fillStages = async (
   const pairs = request.volumes.map((name, index) => [name, stages[index] ?? ''].map(volumePath))
   const bytes = await workspace.size(request.volumes)
   await workspace.assertRoom(stages[0] ?? '', bytes - (await workspace.size(stages)))
-  const durationsMs: number[] = []
-  do {
-    const [step, start] = [durationsMs.length === 0 ? 'stage' : 'catch-up', performance.now()]
-    for (const pair of pairs) await workspace.run(step, ...pair)
-    durationsMs.push(performance.now() - start)
-  } while (shouldCatchUp(durationsMs))
+  await stageLive(workspace, pairs)
   const restage = async (mode: string): Promise<void> => {
     await Promise.all(pairs.map((pair) => workspace.run('restage', ...pair, mode)))
   }

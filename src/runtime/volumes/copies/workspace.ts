@@ -3,7 +3,7 @@
 import { PassThrough } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import { pipeline } from 'node:stream/promises'
-import type { HostConfig } from '../../../drivers/docker/container-types.ts'
+import type { HostConfig, MountSpec } from '../../../drivers/docker/container-types.ts'
 import { describeError } from '../../../lib/errors.ts'
 import { formatSize } from '../../../spec/units.ts'
 import { HelperError, readStdout, startAttachedHelper } from '../../attached-helper.ts'
@@ -15,21 +15,35 @@ const KEEP_ALIVE_MS = 20_000
 /** Left free on a disk, so that a copy does not take the last room from services. */
 const RESERVED_BYTES = 200e6
 
-export type MountedVolumes = { read?: readonly string[]; write?: readonly string[] }
+/** `folder` is a path of the host, which is mounted read-only at `FOLDER_PATH`. */
+export type MountedVolumes = {
+  read?: readonly string[]
+  write?: readonly string[]
+  folder?: string
+}
+
+export const FOLDER_PATH = '/folder'
 
 export const volumePath = (volume: string): string => `/volumes/${volume}`
 
 /** With the capabilities to keep owners, modes, devices and attributes. `trusted.*` needs SYS_ADMIN. */
-export const toVolumeAccess = ({ read = [], write = [] }: MountedVolumes): HostConfig => ({
+export const toVolumeAccess = ({ read = [], write = [], folder }: MountedVolumes): HostConfig => ({
   CapAdd: ['CHOWN', 'DAC_OVERRIDE', 'FOWNER', 'FSETID', 'MKNOD', 'SETFCAP', 'SYS_ADMIN'],
   Tmpfs: { '/tmp': 'size=256m' },
-  Mounts: [...read, ...write].map((name) => ({
-    Type: 'volume',
-    Source: name,
-    Target: volumePath(name),
-    ReadOnly: read.includes(name),
-    VolumeOptions: { NoCopy: true },
-  })),
+  Mounts: [
+    ...[...read, ...write].map(
+      (name): MountSpec => ({
+        Type: 'volume',
+        Source: name,
+        Target: volumePath(name),
+        ReadOnly: read.includes(name),
+        VolumeOptions: { NoCopy: true },
+      }),
+    ),
+    ...(folder
+      ? [{ Type: 'bind', Source: folder, Target: FOLDER_PATH, ReadOnly: true } as const]
+      : []),
+  ],
 })
 
 export type Workspace = Awaited<ReturnType<typeof openWorkspace>>

@@ -16,7 +16,13 @@ import {
   withInheritedVariables,
   withLabelFilesRead,
 } from './service-environment.ts'
-import { locate, type SourceLocation, toComposeValue } from './source-node.ts'
+import {
+  childOf,
+  locate,
+  type SourceLocation,
+  type SourceNode,
+  toComposeValue,
+} from './source-node.ts'
 
 /** Which part of a project a command needs. */
 export type ProjectSelection = {
@@ -47,6 +53,8 @@ export type ProjectSource = ProjectLocation & {
   includedVariables: Readonly<Record<string, Variables>>
   /** Where a value, or its key, was written. */
   locate(path: KeyPath, part?: 'key' | 'value'): SourceLocation
+  /** The value as the files have it, merged but not parsed. */
+  nodeAt(path: KeyPath): SourceNode | undefined
 }
 
 export type LoadedProject = ComposeProject & { source: ProjectSource }
@@ -79,6 +87,7 @@ export const openProject = async (
     relativePaths: sources.context.relativePaths,
     includedVariables: collectIncludedVariables(root),
     locate: context.locate,
+    nodeAt: (path) => path.reduce<SourceNode | undefined>(childOf, root),
   }
   return { ...assembleProject(tree, { name, enabled, all }, context), source }
 }

@@ -57,7 +57,7 @@ const shortMount = transform(text, (mount, at): ComposeMount | undefined => {
 })
 
 /** Splits at colons. `c:/data:/data` starts with a Windows drive, but `c:/data` with a volume. */
-const splitMount = (mount: string): string[] => {
+export const splitMount = (mount: string): string[] => {
   const [drive = ''] = /^[a-z]:(?=[\\/][^:]*:\/)/i.exec(mount) ?? []
   const [first = '', ...rest] = mount.slice(drive.length).split(':')
   return [drive + first, ...rest]
