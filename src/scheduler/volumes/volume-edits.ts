@@ -18,7 +18,8 @@ export const forgetVolumes = (
   for (const [key, volume] of state.volumes) {
     if (!isSelected(volume)) continue
     putRecord(table, volumeCodec, key, undefined)
-    forgetConversion(table, state, volume.name)
+    const namesakes = [...state.volumes.values()].filter(({ name }) => name === volume.name)
+    if (namesakes.every(isSelected)) forgetConversion(table, state, volume.name)
   }
 }
 

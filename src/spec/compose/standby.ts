@@ -1,8 +1,9 @@
 // A service can start only on all its volumes, so the `standby` of one applies to all of them.
 import { isDeepStrictEqual } from 'node:util'
+import { toConvertCommand } from '../service/folder-conversion.ts'
 import { DEFAULT_CONSISTENCY, type StandbyPolicy } from '../service/standby.ts'
 import type { ComposeProject, ComposeService } from './model.ts'
-import { hasFolder } from './placement.ts'
+import { hostBinds } from './placement.ts'
 import type { ComposeStandby } from './policy-model.ts'
 import { toMilliseconds } from './units.ts'
 
@@ -71,8 +72,9 @@ export const findStandbyObstacle = (
     return `${linked.join(', ')} are copied together; give them the same standby, or give it to only one`
   if (service.deploy?.mode === 'global')
     return 'with mode: global each host has its own volume, so there can be no standby copy'
-  if (hasFolder(service))
-    return 'a standby copy would lack its mounted folder; mount it read-only, or leave out the standby until you have run: serfnode volume convert PATH'
+  const source = hostBinds(service).find(({ read_only }) => !read_only)?.source
+  if (source)
+    return `a standby copy would lack its mounted folder; mount it read-only, or leave out the standby until you have run: ${toConvertCommand({ source })}`
   const foreign = linked.find((key) => {
     const { driver = 'local', driver_opts } = project.volumes?.[key] ?? {}
     return driver !== 'local' || driver_opts

@@ -2,6 +2,7 @@
 import * as v from 'valibot'
 import { described, describedString, type InferReadonly } from '../../lib/described-schemas.ts'
 import { shellQuote } from '../../lib/strings.ts'
+import { listBindMounts } from './mounted-paths.ts'
 import type { ServiceSpec } from './service-spec.ts'
 import { parseCopyName, TRANSFER_ID_PATTERN, VOLUME_NAME_PATTERN } from './volume-copies.ts'
 
@@ -68,15 +69,7 @@ export const findSubpath = (folder: string, path: string): string | undefined =>
 }
 
 export const listBinds = ({ host, paths }: ServiceSpec) =>
-  [
-    ...(host.Mounts ?? []).flatMap(({ Type, Source = '', Target, ReadOnly }) =>
-      Type === 'bind' ? { source: Source, target: Target, isWritable: !ReadOnly } : [],
-    ),
-    ...(host.Binds ?? []).map((bind) => {
-      const [source = '', target = '', options = ''] = bind.split(':')
-      return { source, target, isWritable: !options.split(',').includes('ro') }
-    }),
-  ].map((bind) => {
+  listBindMounts(host).map((bind) => {
     const { path, copy } = paths?.find(({ source }) => source === bind.source) ?? {}
     return { ...bind, path, hasCopy: copy !== undefined }
   })

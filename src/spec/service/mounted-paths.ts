@@ -70,10 +70,10 @@ export const isFetchOf = (description: string, identity: ImageIdentity): boolean
 
 export const listBindMounts = ({ Binds, Mounts = [] }: HostConfig) => [
   ...(Binds ?? []).map((bind) => {
-    const [source = '', target = ''] = bind.split(':')
-    return { source, target }
+    const [source = '', target = '', options = ''] = bind.split(':')
+    return { source, target, isWritable: !options.split(',').includes('ro') }
   }),
-  ...Mounts.flatMap(({ Type, Source: source = '', Target: target }) =>
-    Type === 'bind' ? { source, target } : [],
+  ...Mounts.flatMap(({ Type, Source: source = '', Target: target, ReadOnly }) =>
+    Type === 'bind' ? { source, target, isWritable: !ReadOnly } : [],
   ),
 ]

@@ -55,13 +55,11 @@ describe('volume convert from a laptop', { skip: noLab() }, () => {
     })
   const succeeds = async (line: string, folder?: string): Promise<string> => {
     const { code, stdout, stderr } = await command(line, folder)
-    console.log('$', line, '\n', stderr, stdout) //DEBUG
     assert.equal(code, 0, stderr)
     return stdout
   }
   const refuses = async (line: string, reason: RegExp, folder?: string): Promise<void> => {
     const { code, stderr } = await command(line, folder)
-    console.log('$', line, '\n', stderr) //DEBUG
     assert.match(stderr, reason)
     assert.notEqual(code, 0)
   }
@@ -92,6 +90,9 @@ describe('volume convert from a laptop', { skip: noLab() }, () => {
     await refuses('volume convert /srv/file -y', /is a file/)
     await refuses('volume convert /srv/pipe -y', /is a socket, pipe or device/)
     await refuses('volume convert /srv/tree -y', /behind a symbolic link/)
+    await server.exec(['sh', '-ec', 'rm /srv/tree/link; mkdir /srv/tree/link'])
+    const engine = Number.parseInt(await server.docker('version', '-f', '{{.Server.Version}}'), 10)
+    await refuses('volume convert /srv/tree', engine < 26 ? /needs Docker 26/ : /to confirm/)
     await refuses('volume convert ./data', /app, job, stopped.*to confirm/s)
   })
 
@@ -109,13 +110,24 @@ describe('volume convert from a laptop', { skip: noLab() }, () => {
     assert.equal((await job).code, 0)
     await refuses('start stopped', /waits for serfnode up/)
     await refuses('jobs run job', /waits for serfnode up/)
-    await succeeds('ps') //DEBUG
     await laptop.write(
       `${MINE}/compose.yaml`,
       followFileChanges({ 'compose.yaml': FILE }, output)['compose.yaml']!,
     )
     await succeeds('up')
     await untilMatch(readLog, /^app begin end app$/)
+  })
+
+  test('takes an absolute folder and a name, also if the file was changed first', async () => {
+    await laptop.exec([
+      'sed',
+      '-i',
+      's,/srv/abs:,files:,; s,^volumes:,&\\n  files:,',
+      `${MINE}/compose.yaml`,
+    ])
+    assert.doesNotMatch(await succeeds('volume convert /srv/abs files -y'), /replace the mount/)
+    await succeeds('up')
+    assert.equal(await server.docker('exec', 'shop-other-1', 'cat', '/abs/file'), 'a')
   })
 
   test("refuses a colleague's old file even after the last down, until it is cancelled", async () => {
@@ -125,5 +137,10 @@ describe('volume convert from a laptop', { skip: noLab() }, () => {
     await refuses('up app', /lacks the current data/)
     await succeeds('up app', COLLEAGUES)
     await untilMatch(readLog, /^app begin end app$/)
+  })
+
+  test('leaves no node behind after down -v', async () => {
+    await succeeds('down -v')
+    assert.equal(await server.docker('ps', '-aq'), '')
   })
 })

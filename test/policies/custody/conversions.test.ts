@@ -140,6 +140,19 @@ describe('the volume of a converted folder', () => {
     sim.up('h1', { app: onVolume('files', '/other') })
   })
 
+  test('must be mounted with a subpath in place of a part of the folder', async () => {
+    const part = { ...onFolder(`${SOURCE}/img`), paths: [] }
+    const sim = await converted(await deployed({ part }))
+    assert.throws(() => sim.up('h1', { part: onVolume() }), /does not mount there/)
+    const mount = {
+      Type: 'volume',
+      Source: 'files',
+      Target: '/data',
+      VolumeOptions: { Subpath: 'img' },
+    } as const
+    sim.up('h1', { part: { ...onVolume(), host: { Mounts: [mount] } } })
+  })
+
   test('is kept from a prune, and found from another host after down', async () => {
     const sim = await converted()
     await down(sim)

@@ -67,7 +67,7 @@ describe('the standby of a volume', () => {
     ['{every: 1m, failover: {max_loss: 5m, after: 119s}}', 5, 'from 2m'],
     ['{every: 1m, hook: {service: web, before: x}}', 2, 'no service with that volume'],
     ['1m', 2, 'mode: global', { keys: 'deploy: {mode: global}' }],
-    ['1m', 2, 'mounted folder', { mount: '"./files:/files"' }],
+    ['1m', 2, 'serfnode volume convert /', { mount: '"./files:/files"' }],
     ['1m', 2, 'logs has a driver', { logs: 'driver: nfs' }],
     ['1m', 2, 'the same standby', { logs: 'x-serfnode: {standby: 2m}' }],
   ]

@@ -1,9 +1,7 @@
 // `serfnode volume convert`. docs/internals/custody.md has the steps.
-import { findUnsupportedMount } from '../../../drivers/docker/api/prepare-mounts.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
 import { warn } from '../../../lib/terminal/screen.ts'
-import { type FolderKind, readFolderKind } from '../../../runtime/volumes/copies/read-folder.ts'
 import { CONVERSION_CAPABILITY } from '../../../spec/service/capabilities.ts'
 import {
   type FolderConversion,
@@ -15,12 +13,8 @@ import { describeUpdates, hasCapability } from '../../hosts/check-capabilities.t
 import { type ProjectOptions, requireProject } from '../../project/find-project.ts'
 import type { Consent } from '../../streams/confirm.ts'
 import { newTransferId } from '../archives/archive-host.ts'
-import {
-  type HostAccess,
-  openHostAccess,
-  openVolumeCluster,
-  type VolumeCluster,
-} from '../host-access.ts'
+import { openHostAccess, openVolumeCluster, type VolumeCluster } from '../host-access.ts'
+import { checkFolder } from './check-folder.ts'
 import { describeFileChanges, listChangedMounts } from './file-changes.ts'
 import { checkOuterMounts, nameVolume, resolveFolder } from './project-folder.ts'
 import { runConversion } from './run-conversion.ts'
@@ -117,16 +111,13 @@ const copyToVolume = async (
   const parts = [...mounts, ...listChangedMounts(project, conversion, folder)].flatMap(
     ({ subpath }) => subpath || [],
   )
-  const kind = await readFolderKind(access, source, parts, context.signal)
-  const [fact, hint] = UNFIT_KINDS[kind] ?? (await checkSubpaths(access, parts)) ?? []
-  if (fact && hint)
-    throw new CommandError('conflict', `${source} on ${access.name} ${fact}`, { hint })
+  const { isEmpty } = await checkFolder(access, source, parts, context.signal)
   for (const warning of warnings) warn(context.err, printable(warning))
   await consent(
     `${source} on ${access.name} will be copied to the volume ${volume}, and ${listServices(conversion)} stopped until you run serfnode up with that volume`,
   )
   await runConversion(cluster.local, access, request, context)
-  return { conversion, isEmpty: kind === 'empty' }
+  return { conversion, isEmpty }
 }
 
 const listServices = ({ mounts }: Pick<FolderConversion, 'mounts'>): string =>
@@ -137,33 +128,4 @@ const assertHostsCanConvert = async ({ placement, local }: VolumeCluster): Promi
   if (outdated.length === 0) return
   const message = `the Serfnode on ${outdated.map(({ name }) => name).join(', ')} is too old to convert a folder`
   throw new CommandError('conflict', message, { hint: await describeUpdates(outdated, local) })
-}
-
-type Refusal = readonly [fact: string, hint: string]
-
-const UNFIT_KINDS: Partial<Record<FolderKind, Refusal>> = {
-  file: [
-    'is a file, and a volume is a folder',
-    'if no service writes to it, mount it with :ro; otherwise put it into a folder, mount that, run serfnode up, and convert it',
-  ],
-  special: ['is a socket, pipe or device, and holds no data', 'keep the mount'],
-  missing: ['does not exist', 'restore it; if it never had data, replace the mount with a volume'],
-  linked: [
-    'has a part that is mounted by itself, and is missing or behind a symbolic link',
-    'create that part or mount its real path, and run serfnode up',
-  ],
-}
-
-const checkSubpaths = async (
-  { docker }: HostAccess,
-  [Subpath]: readonly string[],
-): Promise<Refusal | undefined> => {
-  if (!Subpath) return undefined
-  const mount = { Type: 'volume', Target: '/', VolumeOptions: { Subpath } } as const
-  const problem = findUnsupportedMount([mount], (await docker.version()).ApiVersion)
-  if (!problem) return undefined
-  return [
-    `has the part ${Subpath}, which is mounted by itself; ${problem}`,
-    'update Docker, or mount the whole folder there and run serfnode up',
-  ]
 }

@@ -1,8 +1,10 @@
 // What a project's files say about a folder that is to become a volume. Pure.
-import { basename, isAbsolute, relative, resolve, sep } from 'node:path'
+import { basename, isAbsolute, resolve } from 'node:path'
 import { CommandError } from '../../../lib/command-error.ts'
 import type { LoadedProject } from '../../../spec/compose/load/open-project.ts'
 import { textOf } from '../../../spec/compose/load/source-node.ts'
+import { toRelativePath } from '../../../spec/compose/project-paths.ts'
+import { isWithin } from '../../../spec/container/mount-path.ts'
 import {
   type Folder,
   findSubpath,
@@ -30,15 +32,13 @@ export const resolveFolder = (
   text: string,
   cwd = project.source.directory,
 ): Folder => {
-  const { directory } = project.source
+  const { directory, relativePaths } = project.source
   const isMounted = (path: string): boolean =>
     listFileBinds(project).some(({ source }) => findSubpath(path, source) === '')
   const source =
     [directory, cwd].map((base) => resolve(base, text)).find(isMounted) ?? resolve(directory, text)
-  const path = relative(directory, source).split(sep).join('/')
-  if (findSubpath(directory, source) !== undefined)
-    return { source, path: path ? `./${path}` : '.' }
-  return isAbsolute(text) ? { source } : { source, path }
+  const isOwn = !isAbsolute(text) || relativePaths.has(source) || isWithin(source, directory)
+  return isOwn ? { source, path: toRelativePath(directory, source) } : { source }
 }
 
 /** The volume's key in the file, and its name on the engine. */
