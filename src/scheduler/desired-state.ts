@@ -4,7 +4,6 @@
 import type { Table } from '../cluster/store/table.ts'
 import { SerfnodeError } from '../lib/errors.ts'
 import { projectOfKey, splitServiceKey, toServiceKey } from '../lib/replica-key.ts'
-import { leavesOwnersNetwork } from '../spec/service/namespaces.ts'
 import { clampReplicas } from '../spec/service/policies.ts'
 import {
   findScalingObstacle,
@@ -15,6 +14,7 @@ import {
   type ServiceSpec,
 } from '../spec/service/service-spec.ts'
 import { canRollBack, withNetworks } from './addresses/plan-edits.ts'
+import { withoutRollbackTarget, wouldBypassOwner, wouldLeaveVolume } from './automatic-rollback.ts'
 import { checkConversions, recordSwitches } from './custody/conversions.ts'
 import { recordProtection, withStandbyOf } from './custody/protection.ts'
 import { checkDataLoss } from './data-locality.ts'
@@ -104,24 +104,6 @@ export const planProject = (
     ],
   )
   return bindRuns(addressed, view, table.index())
-}
-
-/** Only a user takes a service out from behind its VPN. */
-const wouldBypassOwner = ({ spec, rollbackTarget }: DesiredService): boolean =>
-  rollbackTarget !== undefined && leavesOwnersNetwork(spec, rollbackTarget)
-
-/** The folder of that version lacks what the new one writes. */
-const wouldLeaveVolume = (
-  serviceKey: string,
-  { rollbackTarget }: DesiredService,
-  state: ClusterState,
-): boolean =>
-  rollbackTarget !== undefined && checkConversions(state, serviceKey, rollbackTarget) !== undefined
-
-/** `serfnode rollback` can still return to that version. */
-const withoutRollbackTarget = (service: DesiredService): DesiredService => {
-  const { rollbackTarget: spec, rollbackHome: home = service.home, ...rest } = service
-  return { ...rest, ...(spec && { lastStable: { spec, home } }) }
 }
 
 export const scaleServices = (

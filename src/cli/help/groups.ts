@@ -40,9 +40,8 @@ export const HELP_GROUPS: readonly HelpGroup[] = [
     title: 'Node images',
     rows: [
       [['init', 'validate', 'build'], 'create, check and build a node project'],
-      [['run', 'deploy'], 'start a node here, or over ssh'],
+      [['run', 'deploy', 'rm', 'gc'], 'start a node here or by ssh; remove; clean up'],
       [['drain', 'undrain'], 'take a node out of service; put it back'],
-      [['rm', 'gc'], 'remove nodes; remove what they left behind'],
       [['event', 'query', 'lead'], 'send an event or a query; choose a leader'],
     ],
   },

@@ -1,4 +1,3 @@
-import type { FolderCopySteps } from '../../runtime/volumes/copies/copy-folder.ts'
 import type { Handover, StandbyCopy } from '../../scheduler/custody/records.ts'
 import type { FolderConversion } from '../../spec/service/folder-conversion.ts'
 import type { ServiceSpec } from '../../spec/service/service-spec.ts'
@@ -49,7 +48,10 @@ export type VolumeDriver = {
   /** Fills the incoming volume of the conversion, and resolves to the folder's fingerprint. */
   copyFolder(
     conversion: FolderConversion,
-    steps: FolderCopySteps,
+    steps: {
+      stopUsers(): Promise<void>
+      onProgress(copiedBytes: number, totalBytes: number): void
+    },
     signal: AbortSignal,
   ): Promise<string>
   runAfterHook(volumes: readonly string[], hook: CopyHook): Promise<void>

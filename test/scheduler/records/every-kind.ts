@@ -52,6 +52,17 @@ const writeData = (table: Table): void => {
   putRecord(table, kinds.volumeCodec, 'h1/shop_data', { host: 'h1', state: 'used', ...volume })
   putRecord(table, kinds.handoverCodec, 'ab12', { ...transfer, from: 'h2', via: 'move' })
   putRecord(table, kinds.handoverDoneCodec, 'ab12/h1', { at })
+  putRecord(table, kinds.conversionCodec, 'shop_data', {
+    id: '20270115-020011-ab12',
+    project: 'shop',
+    source: '/srv/data',
+    volume: 'shop_data',
+    key: 'data',
+    host: 'h1',
+    mounts: [{ service: 'db', target: '/data', subpath: '' }],
+    phase: 'done',
+    switched: ['db'],
+  })
   putRecord(table, kinds.protectionCodec, 'shop_data', {
     project: 'shop',
     standby: { every: 5_000, max_age: 9_000, consistency: 'pause', max_pause: 1_000 },

@@ -11,7 +11,7 @@ import { assertReplaceable } from './move-volumes.ts'
 import { FINGERPRINT } from './read-folder.ts'
 import { FOLDER_PATH, openWorkspace, volumePath, type Workspace } from './workspace.ts'
 
-export type FolderCopySteps = {
+type FolderCopySteps = {
   stopUsers(): Promise<void>
   onProgress(copiedBytes: number, totalBytes: number): void
 }
