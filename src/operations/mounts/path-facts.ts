@@ -1,7 +1,6 @@
 // What is known about a project's mounted paths when `up` decides on them.
 import { posix } from 'node:path'
 import { MISSING, type PathScan } from '../../runtime/mounts/probe/scan-path.ts'
-import type { Finding } from '../../spec/compose/parse/context.ts'
 import type { ProjectMount } from '../../spec/compose/project-paths.ts'
 import { isWithin } from '../../spec/container/mount-path.ts'
 import type { MountedPath } from '../../spec/service/mounted-paths.ts'
@@ -76,10 +75,5 @@ export const managedSource = (project: string, path: string): string =>
 export const isManaged = (source: string): boolean => isWithin(source, MANAGED_ROOT)
 
 export const notesFolder = (project: string): string => `${MANAGED_ROOT}/.notes/${project}`
-
-export const toFinding = ({ service, index }: ProjectMount, message: string): Finding => ({
-  path: ['services', service, 'volumes', `${index}`],
-  message,
-})
 
 export const unique = <Item>(items: readonly Item[]): Item[] => [...new Set(items)]

@@ -1,7 +1,7 @@
 // Decides on which hosts a service may mount a path that is neither copied nor filled.
 
 import { toRelativePath } from '../../spec/compose/project-paths.ts'
-import { isWithin } from '../../spec/container/mount-path.ts'
+import { isSystemPath, isWithin } from '../../spec/container/mount-path.ts'
 import type { MountedPath } from '../../spec/service/mounted-paths.ts'
 import {
   listHolders,
@@ -14,14 +14,9 @@ import {
   unique,
 } from './path-facts.ts'
 
-const SYSTEM_FOLDERS = ['/dev', '/proc', '/run', '/sys', '/var/lib/docker']
-
 /** What one host has there says nothing about another: a part of its system, or the state of a global service. */
 export const isOwnToEachHost = ({ source, path, isGlobal, isReadOnly }: PlacedMount): boolean =>
-  path === undefined &&
-  (source === '/' ||
-    SYSTEM_FOLDERS.some((folder) => isWithin(source, folder)) ||
-    (isGlobal && !isReadOnly))
+  path === undefined && (isSystemPath(source) || (isGlobal && !isReadOnly))
 
 export const toUncheckedPath = ({ source, path, isData }: PlacedMount): MountedPath => ({
   source,

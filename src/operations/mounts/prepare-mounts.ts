@@ -8,18 +8,16 @@ import { describeError } from '../../lib/errors.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
-import { locateFinding } from '../../spec/compose/parse/context.ts'
-import { isProjectFile, listProjectMounts } from '../../spec/compose/project-paths.ts'
+import { isProjectFile, listProjectMounts, locateMount } from '../../spec/compose/project-paths.ts'
 import { PROJECT_FILES_CAPABILITY, selectsHosts } from '../../spec/service/capabilities.ts'
 import { listBindMounts } from '../../spec/service/mounted-paths.ts'
-import { formatProblem } from '../../spec/yaml/config-error.ts'
+import { ConfigError, type ConfigProblem, formatProblem } from '../../spec/yaml/config-error.ts'
 import { checkProjectSupport } from '../hosts/check-capabilities.ts'
 import type { Specs } from '../up/adjust-specs.ts'
-import { throwIfAny } from '../up/checks.ts'
 import { applyFolderStep, sendCopy } from './deliver-paths.ts'
 import { type DataFolder, groupDataFolders, locateFolder } from './locate-folder.ts'
 import { type MountDeps, observePaths } from './observe-paths.ts'
-import { type MountPlan, type PathFacts, type PlacedMount, toFinding } from './path-facts.ts'
+import type { MountPlan, PathFacts, PlacedMount } from './path-facts.ts'
 import { placeFolder } from './place-folder.ts'
 import { type FolderPlan, listFounders, planDataFolder } from './plan-data-folder.ts'
 import { isOwnToEachHost, planHostPath, toUncheckedPath } from './plan-host-path.ts'
@@ -53,10 +51,8 @@ export const prepareMounts = async (
     ...data.flatMap((folder) => folder.plans),
     ...mounts.filter(({ path }) => path === undefined).map((mount) => planHostPath(mount, facts)),
   ]
-  throwIfAny(
-    project,
-    plans.flatMap(({ mount, problem }) => (problem ? toFinding(mount, problem) : [])),
-  )
+  const problems = locateMessages(project, plans, 'problem')
+  if (problems.length > 0) throw new ConfigError(problems)
   const isUsed = plans.some(({ result }) => result.copy)
   await checkProjectSupport(
     { capability: PROJECT_FILES_CAPABILITY, isUsed },
@@ -69,7 +65,8 @@ export const prepareMounts = async (
     for (const step of data.flatMap(({ steps }) => steps)) await applyFolderStep(step, facts, deps)
   }
   progress.done()
-  printWarnings(project, plans, deps)
+  for (const warning of locateMessages(project, plans, 'warning'))
+    warn(context.err, printable(formatProblem(warning)))
   return plans
 }
 
@@ -127,16 +124,14 @@ const deliverCopy = async (
   }
 }
 
-const printWarnings = (
-  { source }: LoadedProject,
+/** Each message once, at the first mount that it is about. */
+const locateMessages = (
+  project: LoadedProject,
   plans: readonly MountPlan[],
-  { context }: MountDeps,
-): void => {
-  for (const [index, { mount, warning }] of plans.entries()) {
-    if (!warning || plans.findIndex((other) => other.warning === warning) < index) continue
-    warn(
-      context.err,
-      printable(formatProblem(locateFinding(toFinding(mount, warning), source.locate))),
-    )
-  }
-}
+  kind: 'problem' | 'warning',
+): ConfigProblem[] =>
+  plans.flatMap(({ mount, [kind]: message }, index) =>
+    message && plans.findIndex((other) => other[kind] === message) === index
+      ? { ...locateMount(project, mount), message }
+      : [],
+  )

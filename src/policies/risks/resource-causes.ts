@@ -5,6 +5,7 @@ import { listSpecs } from '../../scheduler/custody/data-unit.ts'
 import type { ClusterState } from '../../scheduler/state.ts'
 import { overlaps } from '../../spec/compose/project-paths.ts'
 import { listMounts } from '../../spec/container/file-targets.ts'
+import { isSystemPath } from '../../spec/container/mount-path.ts'
 import type { MountedPath } from '../../spec/service/mounted-paths.ts'
 import { hostBoundResources, type ServiceSpec } from '../../spec/service/service-spec.ts'
 import type { RiskCode } from '../../views/text/risk-texts.ts'
@@ -23,9 +24,6 @@ const RESOURCE_CODES: readonly [RegExp, RiskCode][] = [
 
 const PATH_PREFIX = 'path '
 const SOCKET = /\.sock(et)?$|^(\/var)?\/run\/dbus(\/|$)/
-/** These describe the machine, so a copy of them is of no use. */
-const SYSTEM_PATH =
-  /^\/(etc|var|usr|tmp|var\/log|etc\/machine-id)?$|^\/(proc|sys|dev|boot|cgroup|(var\/)?run|(usr\/)?lib\/modules|var\/(lib\/docker|log\/journal))(\/|$)/
 
 export const findResourceCauses = (serviceKey: string, state: ClusterState): RiskCause[] => {
   const spec = state.services.get(serviceKey)?.spec
@@ -57,7 +55,7 @@ const toPathCause = (
   const mounted = paths?.find((each) => each.source === source)
   const subject = mounted?.path ?? source
   if (SOCKET.test(source)) return { code: 'socket', subject }
-  if (SYSTEM_PATH.test(subject)) return { code: 'system-path', subject }
+  if (isSystemPath(subject)) return { code: 'system-path', subject }
   if (!mounted) return { code: 'old-spec' }
   // A service that only reads is helped by a change to the mount that writes.
   const data = written.find((each) => overlaps(each.source, source))
@@ -74,7 +72,7 @@ const listWritten = (serviceKey: string, { services }: ClusterState): MountedPat
   [...services]
     .filter(([key, { deleting }]) => !deleting && isInProject(key, projectOfKey(serviceKey)))
     .flatMap(([, { spec }]) => spec.paths?.filter((path) => isWritable(path, spec)) ?? [])
-    .filter(({ path, source }) => !SYSTEM_PATH.test(path ?? source) && !SOCKET.test(source))
+    .filter(({ path, source }) => !isSystemPath(path ?? source) && !SOCKET.test(source))
     .sort((a, b) => (a.source < b.source ? -1 : 1))
 
 const isWritable = ({ source }: MountedPath, { host }: ServiceSpec): boolean =>

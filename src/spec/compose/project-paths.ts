@@ -1,7 +1,10 @@
 // Sorts the paths that a project mounts from its host into project files, data and the rest.
+
 import { posix } from 'node:path'
 import { isWithin } from '../container/mount-path.ts'
 import type { LoadedProject } from './load/open-project.ts'
+import { childOf, itemsOf, type SourceLocation, textOf } from './load/source-node.ts'
+import { splitMount } from './parse/mounts.ts'
 import { hostBinds } from './placement.ts'
 
 export type ProjectMount = {
@@ -50,4 +53,17 @@ export const overlaps = (a: string, b: string): boolean => isWithin(a, b) || isW
 export const toRelativePath = (directory: string, path: string): string => {
   const relative = posix.relative(directory, path) || '.'
   return /^\.\.?(\/|$)/.test(relative) ? relative : `./${relative}`
+}
+
+/** Of several entries for a target, as with an override file, the last one counts. */
+export const locateMount = (
+  { source }: LoadedProject,
+  { service, target }: Pick<ProjectMount, 'service' | 'target'>,
+): SourceLocation => {
+  const path = ['services', service, 'volumes']
+  const entry = itemsOf(source.nodeAt(path)).findLast((item) => {
+    const written = textOf(childOf(item, 'target')) || splitMount(textOf(item))[1]
+    return written !== undefined && posix.resolve(written) === target
+  })
+  return entry?.at ?? source.locate(path)
 }

@@ -11,3 +11,9 @@ export const isWithin = (path: string, directory: string): boolean => {
   const [inner, outer] = [normalizeMountPath(path), normalizeMountPath(directory)]
   return inner === outer || inner.startsWith(outer === '/' ? '/' : `${outer}/`)
 }
+
+const SYSTEM_PATH =
+  /^\/(etc|var|usr|tmp|var\/log|etc\/machine-id)?$|^\/(proc|sys|dev|boot|cgroup|(var\/)?run|(usr\/)?lib\/modules|var\/(lib\/docker|log\/journal))(\/|$)/
+
+/** It describes its machine, so a copy of it is of no use. */
+export const isSystemPath = (path: string): boolean => SYSTEM_PATH.test(path)

@@ -1,15 +1,11 @@
 // The edits by which a project's files mount the volume in place of the folder. Pure.
 // Each new entry is one line that is valid in both block and flow style.
-import { posix, relative } from 'node:path'
+
+import { relative } from 'node:path'
 import type { LoadedProject } from '../../../spec/compose/load/open-project.ts'
-import {
-  childOf,
-  itemsOf,
-  type SourceLocation,
-  textOf,
-} from '../../../spec/compose/load/source-node.ts'
-import { splitMount } from '../../../spec/compose/parse/mounts.ts'
+import type { SourceLocation } from '../../../spec/compose/load/source-node.ts'
 import { hasFolder } from '../../../spec/compose/placement.ts'
+import { locateMount } from '../../../spec/compose/project-paths.ts'
 import {
   type Folder,
   type FolderConversion,
@@ -74,19 +70,6 @@ export const listChangedMounts = (
     const isDone = type === 'volume' && source === key && (volume?.subpath ?? '') === subpath
     return subpath === undefined || isDone ? [] : { ...mount, subpath }
   })
-
-/** Of several entries for a target, as with an override file, the last one counts. */
-const locateMount = (
-  { source }: LoadedProject,
-  { service, target }: ChangedMount,
-): SourceLocation => {
-  const path = ['services', service, 'volumes']
-  const entry = itemsOf(source.nodeAt(path)).findLast((item) => {
-    const written = textOf(childOf(item, 'target')) || splitMount(textOf(item))[1]
-    return written !== undefined && posix.resolve(written) === target
-  })
-  return entry?.at ?? source.locate(path)
-}
 
 const formatMount = (
   { target, read_only, subpath }: ChangedMount,

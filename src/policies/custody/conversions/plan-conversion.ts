@@ -1,4 +1,5 @@
 // Finds the deployed folder that a user means, and whether it can become a volume. Pure.
+
 import { projectOfKey, splitServiceKey, toReplicaKey } from '../../../lib/replica-key.ts'
 import { hostSupports, listUsers } from '../../../scheduler/custody/data-unit.ts'
 import { locateData } from '../../../scheduler/data-locality.ts'
@@ -6,6 +7,7 @@ import { SchedulerError } from '../../../scheduler/desired-state.ts'
 import { checkConstraints } from '../../../scheduler/filters.ts'
 import { type ClusterState, hostName, volumeKey } from '../../../scheduler/state.ts'
 import type { ClusterView } from '../../../scheduler/view.ts'
+import { isSystemPath } from '../../../spec/container/mount-path.ts'
 import { CONVERSION_CAPABILITY } from '../../../spec/service/capabilities.ts'
 import {
   awaitsUp,
@@ -21,8 +23,6 @@ import {
   toConvertCommand,
 } from '../../../spec/service/folder-conversion.ts'
 import { isOneOffSpec } from '../../../spec/service/service-spec.ts'
-
-const SYSTEM_PATH = /^\/((dev|proc|sys|run|var\/run)(\/|$)|$)/
 
 /** Throws SchedulerError. */
 export const planConversion = (
@@ -63,7 +63,7 @@ const locateFolder = (view: ClusterView, request: ConversionRequest) => {
     const next = names ? `they mount ${names}` : 'first run serfnode up with the folder'
     throw refusal(request, `no deployed service of ${request.project} mounts it; ${next}`)
   }
-  if (SYSTEM_PATH.test(folder.source))
+  if (isSystemPath(folder.source))
     throw refusal(request, 'it belongs to the running system, and holds no data; keep the mount')
   if (folder.hasCopy)
     throw refusal(request, 'no service writes to it, so it reaches other hosts as it is')
