@@ -3,11 +3,13 @@ import { resolve } from 'node:path'
 import { CommandError } from '../../lib/command-error.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import {
+  chooseFolder,
   noFileError,
   requireProject,
   toLoadOptions,
 } from '../../operations/project/find-project.ts'
 import { withProjectFiles } from '../../operations/project/project-files.ts'
+import { findShellFolder } from '../../operations/project/shell-folder.ts'
 import { checkProject } from '../../operations/up/checks.ts'
 import { asMapping, type ComposeMapping } from '../../spec/compose/compose-value.ts'
 import type { LoadedProject, ProjectSelection } from '../../spec/compose/load/open-project.ts'
@@ -24,7 +26,10 @@ type Invocation = { options: ConfigOptions; context: CommandContext; command: st
 
 export const printConfig = async (invocation: Invocation): Promise<void> => {
   const { options, context } = invocation
-  const text = await render(invocation)
+  // Behind a symlink the engine is asked, but this command also works without one.
+  const silent = { ...context, err: { ...context.err, line: () => {} } }
+  const cwd = await chooseFolder(options, silent).catch(() => findShellFolder(context))
+  const text = await render({ ...invocation, context: { ...context, cwd } })
   if (options.quiet) return
   if (options.output === undefined) return context.out.write(text)
   const file = resolve(context.cwd, options.output)

@@ -13,6 +13,7 @@ import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import { withPathsOfHost } from '../../spec/service/mounted-paths.ts'
 import type { StreamingContext } from '../context.ts'
 import { selectServices } from '../project/select-services.ts'
+import { findShellFolder } from '../project/shell-folder.ts'
 import { refuseCombination, type UpOptions } from '../up/options.ts'
 import { buildServiceSpecs } from '../up/service-specs.ts'
 import { applyUp, prepareUp } from '../up/up-project.ts'
@@ -52,7 +53,11 @@ export const runOneOff = async (
   const tty = chooseTty(options, context)
   const dependencies = selectServices(project, [service]).filter((other) => other !== service)
   const environment = await readEnvironment(options, project.source.variables, cwd)
-  const surroundings = { environment, cwd, home: env['HOME'] ?? homedir() }
+  const surroundings = {
+    environment,
+    cwd: await findShellFolder(context),
+    home: env['HOME'] ?? homedir(),
+  }
   const overridden = overrideService(project, service, options, surroundings)
 
   const selected = options.deps === false ? [] : dependencies

@@ -7,6 +7,7 @@ import {
 } from '../../spec/compose/load/open-project.ts'
 import { type ProjectContext, withProjectFiles } from './project-files.ts'
 import { assertServicesExist } from './select-services.ts'
+import { findShellFolder } from './shell-folder.ts'
 
 export type ProjectOptions = {
   file?: string[]
@@ -25,15 +26,43 @@ export const toLoadOptions = (options: ProjectOptions) => ({
   profiles: options.profile,
 })
 
+const readProject = (
+  options: ProjectOptions,
+  context: ProjectContext,
+  selection: ProjectSelection,
+) =>
+  withProjectFiles(context, (files) =>
+    openProject({ ...files, ...toLoadOptions(options), ...selection }),
+  )
+
+/** The path of the current folder from which the project is read. Behind a symlink it has two. */
+export const chooseFolder = async (
+  options: ProjectOptions,
+  context: ProjectContext,
+): Promise<string> => {
+  const folder = await findShellFolder(context)
+  if (folder === context.cwd) return folder
+  const err = { ...context.err, line: () => {} }
+  const [link, target] = await Promise.all(
+    [folder, context.cwd].map((cwd) =>
+      // The problems of the chosen one are reported when it is read again.
+      readProject(options, { ...context, cwd, err }, { skipsEnvFiles: true }).catch(
+        () => undefined,
+      ),
+    ),
+  )
+  const { staysWithTarget } = await import('./linked-folder.ts')
+  return (await staysWithTarget({ link, target }, context)) ? context.cwd : folder
+}
+
 /** Reads the selected project; undefined if there is no file. Throws errors and prints warnings. */
 export const findProject = async (
   options: ProjectOptions,
   context: ProjectContext,
   selection: ProjectSelection = {},
 ): Promise<LoadedProject | undefined> => {
-  const project = await withProjectFiles(context, (files) =>
-    openProject({ ...files, ...toLoadOptions(options), ...selection }),
-  )
+  const cwd = await chooseFolder(options, context)
+  const project = await readProject(options, { ...context, cwd }, selection)
   if (project) assertServicesExist(project, selection.services ?? [])
   return project
 }

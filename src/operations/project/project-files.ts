@@ -7,7 +7,10 @@ import { createDiagnostics } from '../../spec/yaml/config-error.ts'
 import { MAX_FILE_BYTES, readBytesFile } from '../../spec/yaml/read-file.ts'
 import type { OperationContext } from '../context.ts'
 
-export type ProjectContext = Pick<OperationContext, 'cwd' | 'env' | 'err' | 'stdin'>
+export type ProjectContext = Pick<
+  OperationContext,
+  'cwd' | 'env' | 'err' | 'stdin' | 'docker' | 'signal'
+>
 
 type FileOptions = Pick<SourceOptions, 'folder' | 'env' | 'home' | 'readFile' | 'diagnostics'>
 

@@ -8,7 +8,14 @@ import { createWorkspace, type Setup, web } from '../../cli/config/layouts/layou
 
 const contextWith = async (t: TestContext, files: Setup['files'], stdin = '') => {
   const { cwd, env } = await createWorkspace(t, { files })
-  return { cwd, env, err: undefined as never, stdin: Readable.from([Buffer.from(stdin)]) }
+  return {
+    cwd,
+    env,
+    err: undefined as never,
+    docker: () => assert.fail('no engine is needed'),
+    signal: new AbortController().signal,
+    stdin: Readable.from([Buffer.from(stdin)]),
+  }
 }
 
 describe('a command on existing containers', () => {
