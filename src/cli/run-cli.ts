@@ -5,6 +5,7 @@ import { CommanderError, Command as Program } from 'commander'
 import { VERSION } from '../lib/version.ts'
 import { formatError } from '../operations/format-error.ts'
 import type { Command, CommandContext, ProcessContext } from './command.ts'
+import { withComposeGuard } from './compose-guard.ts'
 import { toExitCode } from './exit-code.ts'
 import { renderOverview } from './help/overview.ts'
 import { extractEngineFlags } from './options/engine-flags.ts'
@@ -76,7 +77,8 @@ const dispatch = async (context: CommandContext): Promise<number> => {
     if (argv[0] === name) await command.checkLine?.(command.options, context)
     const parser = register(program, name, command)
     parser.action(async () => {
-      code = await execute(command, parsedOptions(parser), context)
+      const options = parsedOptions(parser)
+      code = await execute(command, options, withComposeGuard(name, options, context))
     })
   }
   await program.parseAsync(expandSubcommandHelp(argv), { from: 'user' })
@@ -131,6 +133,8 @@ const register = (program: Program, name: string, command: Command): Program => 
   for (const option of command.options) parser.addOption(option)
   const examples = command.examples.map(([line, meaning]) => `  ${line}\n      ${meaning}`)
   parser.addHelpText('after', `\nExamples:\n${examples.join('\n')}`)
+  // Otherwise `up -V` would only print the version.
+  if (command.options.some(({ short }) => short === '-V')) program.enablePositionalOptions()
   if (command.passThrough) {
     program.enablePositionalOptions()
     parser.parent?.enablePositionalOptions()

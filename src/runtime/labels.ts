@@ -69,6 +69,8 @@ export const LABEL = {
   anchorOf: 'io.serfnode.anchor-of',
   /** On an anchor: the `project/service` for which it was created. */
   anchorFor: 'io.serfnode.anchor-for',
+  /** On the helper of a take-over from Compose: how its containers were before, as JSON. */
+  journal: 'io.serfnode.journal',
   /** On the marker of a leftover volume: the name of that volume. */
   left: 'io.serfnode.left',
   /** On such a marker: where the volume was mounted. */

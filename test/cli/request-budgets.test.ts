@@ -32,8 +32,8 @@ const STATUS = {
 
 /** The calls to the engine by method, and the requests to the node as `api`. */
 const BUDGETS = {
-  'compose ps': { execStream: 1, listContainers: 2, inspectContainer: 1, api: 2 },
-  'ps --json': { execStream: 1, listContainers: 2, inspectContainer: 1, readText: 1, api: 1 },
+  'compose ps': { execStream: 1, listContainers: 3, inspectContainer: 1, api: 2 },
+  'ps --json': { execStream: 1, listContainers: 3, inspectContainer: 1, readText: 1, api: 1 },
   'compose up -d': {
     execStream: 1,
     listContainers: 1,
@@ -42,8 +42,8 @@ const BUDGETS = {
     listNetworks: 1,
     api: 4,
   },
-  'compose exec web true': { execStream: 1, listContainers: 1, api: 0 },
-  'exec web true': { execStream: 1, listContainers: 1, api: 0 },
+  'compose exec web true': { execStream: 1, listContainers: 2, api: 0 },
+  'exec web true': { execStream: 1, listContainers: 2, api: 0 },
 }
 
 const countRequests = async (t: TestContext, line: string) => {

@@ -27,4 +27,11 @@ export const UpPreviewSchema = v.strictObject({
     }),
   ),
   volumes: v.array(describedString('A named volume that no host has yet.')),
+  data_elsewhere: v.optional(
+    v.array(
+      describedString(
+        'A new replica with data that would go to another host, such as `shop/db/1`.',
+      ),
+    ),
+  ),
 })

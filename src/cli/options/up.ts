@@ -31,6 +31,7 @@ export const upOptions = (): Option[] => [
   option('--no-start', 'create the containers without starting them'),
   option('-V, --renew-anon-volumes', 'replace the containers, with empty anonymous volumes'),
   secondsOption('-t, --timeout <seconds>', 'how long a container may take to stop'),
+  option('--take-over', 'replace the containers of Docker Compose, and keep all their volumes'),
   option('--dry-run', 'only show what would change'),
   option('--wait', 'return when the services are ready or healthy'),
   secondsOption('--wait-timeout <seconds>', 'fail if they are not ready by then'),

@@ -25,6 +25,8 @@ export const printUpPlan = async (
       err,
       'this host has no node yet, so subnets, placement and the ports of programs are unchecked',
     )
+  if (plan.take_over && !options.takeOver)
+    warn(err, 'up asks before a take-over; without a terminal it needs --take-over')
   warnOfMisplacement(plan.services, err)
   const problems = plan.services.flatMap(({ name, problem }) =>
     problem === undefined ? [] : `${name} would not run: ${problem}`,
@@ -39,6 +41,10 @@ export const describePlan = (plan: UpPlan): string[] => {
     ...(starts_node ? ['start the node of this host'] : []),
     ...images.map(({ image, action }) => `${IMAGE_VERBS[action]} image ${image}`),
     ...orphans.flatMap(({ name, is_removed }) => (is_removed ? `remove ${name}` : [])),
+    ...(plan.take_over ?? []).flatMap(({ container, volumes }) => [
+      `take over ${container} from Docker Compose`,
+      ...volumes.map((name) => `keep its volume ${name}`),
+    ]),
     ...networks.map((name) => `create network ${name}`),
     ...volumes.map((name) => `create volume ${name}`),
     ...services.flatMap(describeService),

@@ -2,7 +2,8 @@
 
 import { createHostClient } from '../../connect/api/host-client.ts'
 import { findHostNode } from '../../connect/nodes/find-host.ts'
-import type { Docker } from '../../drivers/docker/client.ts'
+import { primaryContainerName } from '../../connect/nodes/nodes.ts'
+import type { ContainerSummary, Docker } from '../../drivers/docker/client.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
@@ -28,6 +29,8 @@ export type UpPlan = {
   /** This host has no node yet, so the node's own checks are missing. */
   starts_node: boolean
   images: readonly ImageStep[]
+  /** Only in a take-over: the containers of Docker Compose that go, and their volumes, which stay. */
+  take_over?: readonly { container: string; volumes: readonly string[] }[]
   /** Those that would be created. */
   networks: readonly string[]
   volumes: readonly string[]
@@ -46,7 +49,7 @@ export const planUp = async (
 ): Promise<UpPlan> => {
   const engine = await context.docker()
   const recorder = createImageRecorder(project, engine)
-  const { host, cluster, specs, renewable } = await resolveUp(
+  const { host, cluster, specs, renewable, takenOver } = await resolveUp(
     project,
     selectUpServices(project, options),
     options,
@@ -81,12 +84,18 @@ export const planUp = async (
     project: project.name,
     starts_node: !hasNode,
     images,
+    ...(takenOver && { take_over: takenOver.map(describeTakenOver) }),
     networks: await findNewNetworks(services, specs, cluster, engine),
     volumes: preview.volumes,
     services,
     orphans: orphans.map((name) => ({ name, is_removed: isRemoving })),
   }
 }
+
+const describeTakenOver = (container: ContainerSummary) => ({
+  container: primaryContainerName(container),
+  volumes: container.Mounts.flatMap(({ Name }) => Name || []).sort(),
+})
 
 /** Unlike `up`, it neither starts nor upgrades a node. */
 const connect = async (

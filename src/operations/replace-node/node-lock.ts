@@ -19,8 +19,8 @@ const MAX_SILENCE_S = 30
 const MAX_IDLE_MS = 3_000
 const WAIT = { timeoutMs: 600_000, intervalMs: 100 }
 
-/** `name` is the node's, and `image` any node image on the engine. */
-type NodeLock = { name: string; image: string }
+/** `name` is the node's, and `image` any node image on the engine. `subject` is for messages. */
+type NodeLock = { name: string; image: string; subject?: string }
 type LockSession = Pick<NodeSession, 'docker' | 'progress' | 'signal'>
 
 export const withNodeLock = async <T>(
@@ -36,16 +36,17 @@ export const withNodeLock = async <T>(
   }
 }
 
-const acquire = async ({ name, image }: NodeLock, { docker, progress, signal }: LockSession) => {
+const acquire = async (lock: NodeLock, { docker, progress, signal }: LockSession) => {
+  const { name, image, subject = `the node ${name}` } = lock
   const lockName = `serfnode-lock-${name}`
   let idle: { id: string; since: number } | undefined
   const attempt = async () => {
     const other = await inspectIfExists(docker, lockName)
     if (!other) return tryLock(docker, lockName, image)
     if (other.Config.Labels[LABEL.helper] !== 'lock')
-      throw nameTakenError(`lock the node ${name}`, lockName)
+      throw nameTakenError(`lock ${subject}`, lockName)
     if (other.State.Running) {
-      progress.update(`waiting for another command that is changing the node ${name}`)
+      progress.update(`waiting for another command that is changing ${subject}`)
       return undefined
     }
     if (idle?.id !== other.Id) idle = { id: other.Id, since: performance.now() }
@@ -59,7 +60,7 @@ const acquire = async ({ name, image }: NodeLock, { docker, progress, signal }: 
   const release = await pollUntil(attempt, { ...WAIT, signal })
   if (release) return release
   signal.throwIfAborted()
-  throw new CommandError('conflict', `another command is still changing the node ${name}`, {
+  throw new CommandError('conflict', `another command is still changing ${subject}`, {
     hint: 'run this again when that command has ended',
   })
 }

@@ -68,8 +68,11 @@ export const upAttached = async (
     for (const exit of lastExits) onExit(exit)
   }
   try {
-    cause = await Promise.race([stopRequest.promise, run()])
+    const ended = run()
+    cause = await Promise.race([stopRequest.promise, ended])
     running.abort()
+    // A take-over that is under way gives the project back first.
+    if (prepared.takesOver) await Promise.allSettled([ended])
     if (cause) {
       context.err.line(`${cause}: stopping the services; Ctrl-C kills them`)
       await stopProjectServices(project.name, selected, options.timeout, context)

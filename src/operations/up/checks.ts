@@ -1,6 +1,5 @@
-import type { ContainerSummary, Docker } from '../../drivers/docker/client.ts'
+import type { Docker } from '../../drivers/docker/client.ts'
 import { CommandError } from '../../lib/command-error.ts'
-import { LABEL } from '../../runtime/labels.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import type { ComposeProject } from '../../spec/compose/model.ts'
 import { type Finding, locateFinding } from '../../spec/compose/parse/context.ts'
@@ -8,9 +7,6 @@ import { findUnsupported } from '../../spec/compose/unsupported.ts'
 import { ConfigError } from '../../spec/yaml/config-error.ts'
 import { assertServicesExist } from '../project/select-services.ts'
 import { parseScale, refuseCombination, type UpOptions } from './options.ts'
-
-const ACTIVE_STATES = ['running', 'paused', 'restarting']
-const OWN_LABELS = [LABEL.replica, LABEL.oneOff, LABEL.helper]
 
 export const checkFlags = (project: ComposeProject, options: UpOptions): void => {
   refuseCombination(
@@ -37,22 +33,7 @@ export const throwIfAny = ({ source }: LoadedProject, findings: readonly Finding
 /**
  * Fails early on conflicts that the engine would report only after half the project has started.
  */
-export const checkEngine = async (
-  docker: Docker,
-  project: ComposeProject,
-  containers: readonly ContainerSummary[],
-): Promise<void> => {
-  const foreign = containers.filter(
-    ({ Labels, State }) =>
-      Labels['com.docker.compose.project'] === project.name &&
-      ACTIVE_STATES.includes(State) &&
-      !OWN_LABELS.some((label) => label in Labels),
-  )
-  if (foreign.length > 0) {
-    throw new CommandError('conflict', `project ${project.name} is run by Docker Compose`, {
-      hint: 'stop it first with: docker compose down (its volumes will be reused)',
-    })
-  }
+export const checkEngine = async (docker: Docker, project: ComposeProject): Promise<void> => {
   if (!Object.values(project.volumes ?? {}).some(({ external }) => external)) return
   const volumes = (await docker.listVolumes()).map(({ Name }) => ({ name: Name }))
   assertExternalsExist(project, 'volumes', volumes)

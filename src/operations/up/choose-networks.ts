@@ -22,6 +22,7 @@ import { HOST_BINDING_OPTION } from '../../spec/service/host-ports.ts'
 import { formatProblem } from '../../spec/yaml/config-error.ts'
 import type { PlacementView } from '../../views/placement-view.ts'
 import { findHostsWithout } from '../hosts/check-capabilities.ts'
+import { isComposeContainer } from '../take-over/compose-containers.ts'
 import { assertExternalsExist, throwIfAny } from './checks.ts'
 import type { SpecConverter } from './service-specs.ts'
 
@@ -83,13 +84,13 @@ const describeForeign = (name: string): string =>
 
 type NetworkReader = Pick<Docker, 'listNetworks' | 'listContainers'>
 
-/** `isTaken`: Serfnode did not make it, and it is not just left over from Docker Compose. */
+/** `isTaken`: Serfnode did not make it, and it is not one that Compose leaves to this project. */
 type LocalNetwork = Omit<ExistingNetwork, 'scope'> & { name: string; isTaken: boolean }
 
 /** The project's networks that this engine has. An external one may be named by its id. */
 const readLocalNetworks = async (
   docker: NetworkReader,
-  { networks = {} }: ComposeProject,
+  { name: project, networks = {} }: ComposeProject,
 ): Promise<LocalNetwork[]> => {
   if (Object.keys(networks).length === 0) return []
   const listed = await docker.listNetworks()
@@ -97,7 +98,10 @@ const readLocalNetworks = async (
     if (LABEL.network in Labels) return false
     if (!('com.docker.compose.network' in Labels)) return true
     const containers = await docker.listContainers({ all: true })
-    return containers.some(({ NetworkSettings }) => Object.hasOwn(NetworkSettings.Networks, Name))
+    return containers.some(
+      (each) =>
+        Object.hasOwn(each.NetworkSettings.Networks, Name) && !isComposeContainer(each, project),
+    )
   }
   const found = await Promise.all(
     Object.values(networks).map(async ({ name, external }) => {

@@ -24,6 +24,10 @@ export type UpOptions = ProjectOptions &
     removeOrphans?: boolean
     /** Whether to offer the removal of orphans on a terminal. */
     asksAboutOrphans?: boolean
+    /** Replaces the containers of Docker Compose, if it has the project. */
+    takeOver?: boolean
+    /** Whether to offer that on a terminal. */
+    offersTakeOver?: boolean
   }
 
 export const parseScale = (text: string): [service: string, count: number] => {

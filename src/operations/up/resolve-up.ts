@@ -13,6 +13,7 @@ import type { OperationContext } from '../context.ts'
 import { checkCapabilities } from '../hosts/check-capabilities.ts'
 import { type ClusterConnection, mayBeInCluster } from '../images/cluster-images.ts'
 import type { ImageSupplier } from '../images/project-images.ts'
+import { decideTakeOver } from '../take-over/decide-take-over.ts'
 import { adjustSpec, isForced, type Specs, withoutIdleDependencies } from './adjust-specs.ts'
 import { warnOfChangedVolumes } from './changed-volumes.ts'
 import { checkEngine, checkFlags, checkProject } from './checks.ts'
@@ -43,6 +44,8 @@ export type ResolvedUp = ClusterConnection & {
   renewable: Specs
   /** Those of this engine when the command began. */
   containers: readonly ContainerSummary[]
+  /** Only in a take-over: those of Docker Compose that it replaces. */
+  takenOver: readonly ContainerSummary[] | undefined
 }
 
 export const resolveUp = async (
@@ -58,7 +61,8 @@ export const resolveUp = async (
   checkFlags(project, options)
   const docker = await means.docker()
   const containers = await docker.listContainers({ all: true })
-  await checkEngine(docker, project, containers)
+  const takenOver = await decideTakeOver(project, selected, containers, options, context)
+  await checkEngine(docker, project)
   await checkNetworksWithoutNode(docker, project, context.env)
   await warnOfChangedVolumes(docker, project, context.err)
   const isInCluster = await mayBeInCluster(docker, containers, context.env)
@@ -97,6 +101,7 @@ export const resolveUp = async (
     settings,
     convert,
     containers,
+    takenOver,
     renewable: Object.fromEntries(renewable),
   }
 }

@@ -50,6 +50,8 @@ export type PreparedUp = {
   orphans: ReturnType<typeof createOrphanRemover>
   /** Whether the cluster has replicas of the project already. */
   hasReplicas: boolean
+  /** Whether Docker Compose has the project until `applyUp`. */
+  takesOver: boolean
 }
 
 /** The requested services as they ended up, and the error if one of them did not get ready. */
@@ -91,17 +93,12 @@ export const prepareUp = async (
   context: OperationContext,
 ): Promise<PreparedUp> => {
   const progress = createProgress(context.err)
-  const { host, cluster, specs, settings, convert, renewable, containers } = await resolveUp(
-    project,
-    selected,
-    options,
-    context,
-    {
+  const { host, cluster, specs, settings, convert, renewable, containers, takenOver } =
+    await resolveUp(project, selected, options, context, {
       docker: context.docker,
       connect: (docker, listed) => connect(docker, listed, context, progress),
       progress,
-    },
-  )
+    })
   const deps = { host, progress, context, timeoutS: options.timeout }
   const orphans = createOrphanRemover(project, options, deps)
   // Orphans go first: a renamed service needs the ports and volumes of its old name.
@@ -109,7 +106,8 @@ export const prepareUp = async (
   if (options.renewAnonVolumes) await disownAnonymousVolumes(project.name, renewable, deps)
   progress.done()
   const hasReplicas = cluster.replicas.some((replica) => replica.project === project.name)
-  return { project, host, cluster, specs, settings, convert, orphans, hasReplicas }
+  const takesOver = takenOver !== undefined
+  return { project, host, cluster, specs, settings, convert, orphans, hasReplicas, takesOver }
 }
 
 /** Starts or upgrades the host's node if need be. */
@@ -138,10 +136,27 @@ const reportProtection = async (
     context.err.line(printable(line))
 }
 
+/** A take-over that fails or is interrupted rejects, once Compose has the project back. */
 export const applyUp = async (
+  prepared: PreparedUp,
+  options: ApplyOptions,
+  context: OperationContext,
+): Promise<UpResult> => {
+  if (!prepared.takesOver) return storeAndAwait(prepared, options, context)
+  const { takeOverProject } = await import('../take-over/take-over-project.ts')
+  const deploy = async (signal: AbortSignal, onStored: () => void): Promise<UpResult> => {
+    const result = await storeAndAwait(prepared, options, { ...context, signal }, onStored)
+    if (result.failure) throw result.failure
+    return result
+  }
+  return takeOverProject({ ...prepared, project: prepared.project.name }, deploy, context)
+}
+
+const storeAndAwait = async (
   { project, host, cluster, specs, settings, orphans, hasReplicas }: PreparedUp,
   options: ApplyOptions,
   context: OperationContext,
+  onStored?: () => void,
 ): Promise<UpResult> => {
   const progress = createProgress(context.err)
   const deps = { host, progress, context }
@@ -150,7 +165,10 @@ export const applyUp = async (
     ...options,
     hasReplicas,
     settings,
-    onStored: () => reportProtection(specs, cluster, deps),
+    onStored: () => {
+      onStored?.()
+      return reportProtection(specs, cluster, deps)
+    },
     ...(keepsReleases(cluster) && describeCaller(context)),
   }
   const { services, released } = await applySpecs(project.name, specs, request, deps)

@@ -2,7 +2,7 @@
 // It makes the edits of the real one, and writes none. Field names are part of the HTTP API.
 import { isDeepStrictEqual } from 'node:util'
 import type { Table } from '../../cluster/store/table.ts'
-import { splitServiceKey, toServiceKey } from '../../lib/replica-key.ts'
+import { isInProject, splitServiceKey, toServiceKey } from '../../lib/replica-key.ts'
 import { constraintCapability } from '../../spec/service/capabilities.ts'
 import { diffSpecs } from '../../spec/service/diff-specs.ts'
 import type { ProjectSpec, ServiceSpec } from '../../spec/service/service-spec.ts'
@@ -44,6 +44,8 @@ export type ProjectPreview = {
   services: readonly ServicePreview[]
   /** The named volumes that no host has yet. */
   volumes: readonly string[]
+  /** The keys of the new replicas with data that would go to other hosts, if there are any. */
+  data_elsewhere?: readonly string[]
 }
 
 /** Throws what `applyProject` would. */
@@ -69,7 +71,16 @@ export const previewProject = (
     ...[...current.state.volumes.values()].filter(isLost).map(({ name }) => name),
   ])
   const mounted = edits.flatMap(([, { spec }]) => (spec.replicas > 0 ? spec.placement.volumes : []))
+  const elsewhere = after.slots.flatMap(({ key, service, target }) =>
+    isInProject(key, project) &&
+    service.spec.placement.has_data &&
+    target &&
+    target.host !== current.self
+      ? key
+      : [],
+  )
   return {
+    ...(elsewhere.length > 0 && { data_elsewhere: elsewhere }),
     services: edits.map((edit) => previewService(edit, before, after)),
     volumes: [...new Set(mounted)].filter((volume) => !existing.has(volume)),
   }

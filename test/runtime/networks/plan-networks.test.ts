@@ -146,7 +146,7 @@ describe('the plan for Docker networks', () => {
   test('replaces a network of Compose only if it is unused, and never one of the user', () => {
     const ofCompose = EXISTING.map((network) => ({ ...network, Labels: definition().labels }))
     assert.deepEqual(plan([assignment()], ofCompose).steps, [`remove ${NAME}`])
-    assert.match(plan([assignment()], ofCompose, [VISITOR]).problem, /docker compose down/)
+    assert.match(plan([assignment()], ofCompose, [VISITOR]).problem, /up --take-over/)
     const ofUser = plan(
       [assignment()],
       EXISTING.map((network) => ({ ...network, Labels: {} })),

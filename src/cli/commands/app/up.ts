@@ -30,7 +30,12 @@ export const up = defineCommand<UpCommandOptions>({
   run: async ({ json, yes, ...options }, context) => {
     const { out } = context
     const project = await requireProject(options, context, 'up', { services: options.services })
-    const request = { ...options, asksAboutOrphans: true, ...(yes && { removeOrphans: true }) }
+    const request = {
+      ...options,
+      asksAboutOrphans: true,
+      offersTakeOver: true,
+      ...(yes && { removeOrphans: true }),
+    }
     if (options.dryRun) {
       const { printUpPlan } = await import('../../output/print-plan.ts')
       await printUpPlan(project, { ...request, json }, context)

@@ -13,7 +13,7 @@ import type { LogStyle } from '../../logs/log-style.ts'
 import { upOptions } from '../../options/up.ts'
 
 type UpCommandOptions = AttachedUpOptions &
-  LogStyle & { detach?: boolean; wait?: boolean; json?: boolean }
+  LogStyle & { detach?: boolean; wait?: boolean; json?: boolean; yes?: boolean }
 
 /** Commander would take `--no-attach` for the negation of `--attach`. */
 const noAttachOption = (): Option =>
@@ -58,7 +58,7 @@ export const composeUp = defineComposeCommand<UpCommandOptions>({
     option('--timestamps', 'print the time before each line'),
     option('--no-color', 'print no colours'),
     option('--no-log-prefix', 'do not print the source before each line'),
-    option('-y, --yes', 'has no effect: nothing is asked'),
+    option('-y, --yes', 'ask nothing; a take-over still needs --take-over'),
   ],
   unsupported: {
     '-w, --watch':
@@ -73,7 +73,7 @@ export const composeUp = defineComposeCommand<UpCommandOptions>({
     checkAttachFlags(flags)
     if (flags.json && !flags.dryRun) throw new CommandError('usage', '--json needs --dry-run')
     const project = await requireProject(flags, context, 'compose up', { services: flags.services })
-    const options = withOrphanSetting(flags, project)
+    const options = { ...withOrphanSetting(flags, project), offersTakeOver: !flags.yes }
     if (Object.keys(project.services).length === 0)
       throw new CommandError('usage', 'no service is enabled', {
         hint: 'name one, or add: --profile NAME',

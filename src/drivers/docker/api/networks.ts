@@ -30,6 +30,7 @@ export type DockerNetwork = {
   Driver: string
   Scope: string
   Internal: boolean
+  Attachable?: boolean
   EnableIPv6?: boolean
   /** Whether this is the network through which Swarm publishes ports. Older engines omit it. */
   Ingress?: boolean

@@ -17,6 +17,7 @@ import {
 import type { ServiceSpec } from '../../../spec/service/service-spec.ts'
 import { formatProblem } from '../../../spec/yaml/config-error.ts'
 import type { PlacementView } from '../../../views/placement-view.ts'
+import { isComposeContainer } from '../../take-over/compose-containers.ts'
 import type { Specs } from '../adjust-specs.ts'
 import { findProgram, readListeners } from './listeners.ts'
 import { findNewPorts, indexByPort, toPortOwners, type WantedPort } from './port-owners.ts'
@@ -47,11 +48,16 @@ export const checkPorts = async (
   const [newEverywhere = [], newHere = []] = [everywhere, here].map((ports) =>
     findNewPorts(ports, owners, project.name),
   )
+  // A take-over frees these.
+  const ofCompose = localContainers.filter((each) => isComposeContainer(each, project.name))
+  const isFreed = indexByPort(toPortOwners(ofCompose), ({ ports }) => ports)
 
   const signal = deadlineSignal(TIMEOUT_MS, node.signal)
   const engines = toHostEngines(createHostClient(node.docker, node.id, signal), cluster)
   const checks = engines.map((engine) => {
-    const wanted = engine.isLocal ? [...newEverywhere, ...newHere] : newEverywhere
+    const wanted = engine.isLocal
+      ? [...newEverywhere, ...newHere].filter((port) => !isFreed(port))
+      : newEverywhere
     // A host that cannot be asked reports a port that is taken when it tries to open it.
     return findConflict(engine, project.name, wanted, signal).catch(() => undefined)
   })
