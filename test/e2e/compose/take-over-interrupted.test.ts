@@ -10,7 +10,7 @@ import type { LabHost } from '../../support/lab/host.ts'
 import { type Lab, openLab } from '../../support/lab/lab.ts'
 import { noLab } from '../../support/lab/requirements.ts'
 import { fetchShop, joinHosts, run, SHOP_FILE, serving } from '../../support/lab/shop.ts'
-import { installSshKey, openSsh } from '../../support/lab/ssh.ts'
+import { installSshKey, openSsh, type SshAccess, startSshd } from '../../support/lab/ssh.ts'
 
 const ENV = { HOME: '/srv/home/root', TMPDIR: '/srv' }
 const NEVER_READY = { healthcheck: { test: 'false', start_period: '1h' } }
@@ -31,6 +31,7 @@ describe('a take-over through ssh, on one of two hosts', { skip: noLab() }, () =
   let lab: Lab
   let h1: LabHost
   let h2: LabHost
+  let access: SshAccess
   let shell: ShopShell
   const overSsh = (...argv: string[]) => [
     '--host',
@@ -66,7 +67,8 @@ describe('a take-over through ssh, on one of two hosts', { skip: noLab() }, () =
     lab = await openLab({ hosts: 2 })
     ;[h1, h2] = [lab.host('h1'), lab.host('h2')]
     shell = await openShopShell(h1)
-    await installSshKey(h2, await openSsh(lab))
+    access = await openSsh(lab)
+    await installSshKey(h2, access)
     await h1.write(SHOP_FILE, shop())
     await h1.write('/srv/other/compose.yaml', JSON.stringify({ services: { app: serving('app') } }))
     await shell.run(`
@@ -97,6 +99,7 @@ describe('a take-over through ssh, on one of two hosts', { skip: noLab() }, () =
     await interrupt(['up'], 'SIGKILL')
     await lab.stop('h1')
     await lab.boot('h1')
+    await startSshd(h1, access)
     assert.doesNotMatch(await listCompose(), /running/)
   })
 

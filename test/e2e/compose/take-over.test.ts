@@ -1,4 +1,4 @@
-// @test tier=slow needs=docker,compose
+// @test tier=slow needs=docker,compose,newest-engine
 
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
@@ -57,7 +57,7 @@ describe('a project of Docker Compose, with PostgreSQL on an anonymous volume', 
 
   before(async () => {
     await buildDatabases()
-    lab = await openLab({ hosts: 1, images: [IMAGE, DATABASES] })
+    lab = await openLab({ hosts: 1, images: [IMAGE, DATABASES], newestEngine: ['h1'] })
     h1 = lab.host('h1')
     shell = await openShopShell(h1)
     await write('web')
@@ -108,7 +108,7 @@ describe('a project of Docker Compose, with PostgreSQL on an anonymous volume', 
 
   test('is then out of the reach of Compose', async () => {
     const engine = await describeEngine()
-    const script = `for command in ps stop 'down -v' 'exec -T db true' 'up -d' 'run --rm -T --no-deps --entrypoint true api'; do
+    const script = `for command in ps stop 'down -v' 'exec -T db true' 'up -d' 'run --rm -T --no-deps --entrypoint true web'; do
       docker compose $command >&2 && echo 0 || echo 1; done`
     const { stdout, stderr } = await shell.attempt(script)
     assert.equal(stdout.trim().replaceAll('\n', ' '), '0 0 0 1 1 0', stderr)
