@@ -100,7 +100,8 @@ describe('a take-over through ssh, on one of two hosts', { skip: noLab() }, () =
     await lab.stop('h1')
     await lab.boot('h1')
     await startSshd(h1, access)
-    assert.doesNotMatch(await listCompose(), /running/)
+    const states = await listCompose('{{.State.Status}} {{.HostConfig.RestartPolicy.Name}}')
+    assert.doesNotMatch(states, /running|always/)
   })
 
   test('is finished by the same command after a prune, and then spans the hosts', async () => {
