@@ -26,6 +26,7 @@ const RULES: Readonly<Record<string, GuardRule>> = {
   ps: { from: [], takesNodes: true, listsAllByDefault: true },
   'jobs ls': { from: ['job'], listsAllByDefault: true },
   'jobs run': { from: ['job'] },
+  'volume convert': WHOLE_PROJECT,
   'volume copy': { from: ['service'] },
   'volume export': { from: ['name'], takesVolumes: true },
   'volume import': { from: ['as', 'name'], takesVolumes: true },

@@ -8,7 +8,7 @@ import { composeLabels } from './compose-labels.ts'
 const FILE = JSON.stringify({
   name: 'shop',
   services: {
-    db: { image: 'app' },
+    db: { image: 'app', volumes: ['./data:/files'] },
     web: { image: 'app' },
     tool: { image: 'app', profiles: ['x'] },
   },
@@ -31,7 +31,9 @@ const LINES = [
   ...'up,up -y,down,down -p shop,stop db,stop shop-db-1,start,restart shop,scale db=2,exec db.1 true,logs shop/db,history,rollback db,move db,promote db,explain db,jobs run db'.split(
     ',',
   ),
-  ...['copy db', 'export shop', 'export shop_data'].map((line) => `volume ${line}`),
+  ...['convert ./data', 'copy db', 'export shop', 'export shop_data'].map(
+    (line) => `volume ${line}`,
+  ),
 ]
 
 for (const line of LINES) {
