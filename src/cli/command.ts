@@ -13,7 +13,7 @@ export type CommandContext = StreamingContext & {
 
 /** The part of the context that exists before the command line is parsed. */
 export type ProcessContext = Omit<CommandContext, 'argv' | 'engine' | 'docker'> & {
-  docker(choice: EngineChoice): Promise<Docker>
+  docker(choice: EngineChoice, env: NodeJS.ProcessEnv): Promise<Docker>
 }
 
 /** One command of `serfnode`: a file under `commands/`. */

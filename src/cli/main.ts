@@ -8,6 +8,13 @@ for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
   process.once(name, () => interrupt.abort(new Error(`interrupted by ${name}`)))
 }
 
+const pluginSocket = process.env['DOCKER_CLI_PLUGIN_SOCKET']
+if (pluginSocket) {
+  void import('./plugin/relay-interrupt.ts').then(({ relayInterrupt }) =>
+    relayInterrupt(pluginSocket, interrupt.signal),
+  )
+}
+
 const context = createProcessContext(interrupt.signal)
 // Exit explicitly: leftover handles, such as a stream abandoned at a deadline, would keep it alive.
 const exit = (code: number) => context.close().finally(() => process.exit(code))

@@ -8,6 +8,9 @@ import type { ProcessContext } from './command.ts'
 const RUN_DIR = '/run/serfnode'
 const ENTRY_PATH = '/usr/lib/serfnode/entry'
 
+/** Whether this is the command of the image: in a node, or started by the image's alias. */
+export const isInImage = (): boolean => existsSync(ENTRY_PATH)
+
 /** The context of the real process. Close it when the command has finished. */
 export const createProcessContext = (
   signal: AbortSignal,
@@ -16,7 +19,7 @@ export const createProcessContext = (
   let opening: Promise<ConnectedEngine> | undefined
   const closed = new AbortController()
 
-  const open = async (choice: EngineChoice): Promise<ConnectedEngine> => {
+  const open = async (choice: EngineChoice, env: NodeJS.ProcessEnv): Promise<ConnectedEngine> => {
     const { openEngine, localRegistryLogins, resolveEngineAddress } = await import(
       '../connect/engine/connect.ts'
     )
@@ -36,10 +39,10 @@ export const createProcessContext = (
     signal,
     // True even before the agent is up; otherwise the command would act on other nodes of the
     // engine.
-    inNode: existsSync(RUN_DIR) && existsSync(ENTRY_PATH),
+    inNode: existsSync(RUN_DIR) && isInImage(),
     runDir: RUN_DIR,
-    docker: async (choice) => {
-      opening ??= open(choice)
+    docker: async (choice, commandEnv) => {
+      opening ??= open(choice, commandEnv)
       return (await opening).docker
     },
     close: async () => {

@@ -77,6 +77,8 @@ const CURRENT_COMMANDS = {
   'alerts test': async () => (await import('./commands/inspect/alerts.ts')).alertsTest,
   open: async () => (await import('./commands/inspect/open.ts')).open,
 
+  'plugin install': async () => (await import('./commands/plugin.ts')).pluginInstall,
+  'plugin rm': async () => (await import('./commands/plugin.ts')).pluginRm,
   completion: async () => (await import('./commands/completion.ts')).completion,
   version: async () => (await import('./commands/version.ts')).version,
 } satisfies Record<string, CommandLoader>
@@ -96,6 +98,7 @@ export const PARENT_COMMANDS: Readonly<Record<string, string>> = {
   host: 'manage the machines that share the services',
   volume: 'manage the volumes of services on all hosts',
   context: 'show the Docker engines that you can choose by name',
+  plugin: 'use Serfnode as docker serfnode, or as docker compose',
   jobs: 'list the scheduled jobs, or run one now',
   alerts: 'list what is wrong, or test the receivers of alerts',
 }

@@ -2,14 +2,16 @@
 // command that is about one node is forwarded into that node when it is called from outside.
 
 import { CommanderError, Command as Program } from 'commander'
+import type { Screen } from '../lib/terminal/screen.ts'
 import { VERSION } from '../lib/version.ts'
 import { formatError } from '../operations/format-error.ts'
 import type { Command, CommandContext, ProcessContext } from './command.ts'
 import { withComposeGuard } from './compose-guard.ts'
 import { toExitCode } from './exit-code.ts'
 import { renderOverview } from './help/overview.ts'
-import { extractEngineFlags } from './options/engine-flags.ts'
+import { applyConfigFlag, extractEngineFlags } from './options/engine-flags.ts'
 import { translateLegacyFlags } from './options/legacy-flags.ts'
+import { findPluginMetadata, withoutPluginName } from './plugin/plugin-line.ts'
 import {
   ALIASES,
   COMMANDS,
@@ -27,30 +29,53 @@ export const runCli = async (
   args: readonly string[],
   processContext: ProcessContext,
 ): Promise<number> => {
-  const { err, signal, inNode, docker } = processContext
-  let isCompose = false
+  const { out, signal, inNode, docker } = processContext
+  let { err } = processContext
+  let isCompose = args[0] === 'compose'
   try {
-    const given = extractEngineFlags(args).argv
+    const metadata = findPluginMetadata(args)
+    if (metadata) {
+      out.line(JSON.stringify(metadata))
+      return 0
+    }
+    const line = withoutPluginName(args)
+    const given = extractEngineFlags(line).argv
     isCompose = given[0] === 'compose'
+    if (isCompose) err = await chooseComposeStderr(given, processContext)
     const { engine, argv } = extractEngineFlags(
-      isCompose ? [...args.slice(0, -given.length), ...(await translateCompose(given))] : args,
+      isCompose ? [...line.slice(0, -given.length), ...(await translateCompose(given))] : line,
     )
+    const env = applyConfigFlag(engine, processContext.env)
     // A command for another engine is not about the node that it runs in.
     const isDefaultEngine = engine.host === undefined && engine.context === undefined
     return await dispatch({
       ...processContext,
       argv: translateLegacyFlags(argv),
       engine,
-      docker: () => docker(engine),
+      env,
+      err,
+      docker: () => docker(engine, env),
       inNode: inNode && isDefaultEngine,
     })
   } catch (error) {
     // Commander has already printed its message.
     if (error instanceof CommanderError) return error.exitCode === 0 ? 0 : isCompose ? 1 : 2
     if (signal.aborted) return 130
-    for (const line of formatError(error, err)) err.line(line)
+    printError(formatError(error, err).join('\n'), err)
     return isCompose ? 1 : toExitCode(error)
   }
+}
+
+const printError = (text: string, err: Screen): void =>
+  err.record ? err.record({ error: true, message: text.replace(/^error: /, '') }) : err.line(text)
+
+const chooseComposeStderr = async (
+  [, ...words]: readonly string[],
+  { env, err }: ProcessContext,
+): Promise<Screen> => {
+  const { findProgressFlag } = await import('./compose/translate-line.ts')
+  if (((await findProgressFlag(words)) ?? env['COMPOSE_PROGRESS']) !== 'json') return err
+  return (await import('../lib/terminal/json-screen.ts')).toJsonScreen(err)
 }
 
 const translateCompose = async ([, ...words]: readonly string[]): Promise<string[]> =>
@@ -93,6 +118,7 @@ const createProgram = ({ out, err }: CommandContext): Program => {
     .configureOutput({
       writeOut: (text) => out.write(text),
       writeErr: (text) => err.write(text),
+      outputError: (text) => printError(text.trimEnd(), err),
       getOutHelpWidth: () => out.columns ?? 80,
       getErrHelpWidth: () => err.columns ?? 80,
       getOutHasColors: () => false,

@@ -5,13 +5,15 @@ import { restyle, warn } from '../../lib/terminal/screen.ts'
 import type { ProjectOptions } from '../../operations/project/find-project.ts'
 import { type CommandContext, option } from '../command.ts'
 import { projectOptions } from '../options/project.ts'
-import { refusingOptions, unsupportedError } from './unsupported.ts'
+import { refusingOptions } from './unsupported.ts'
 
 export type ComposeOptions = ProjectOptions & {
   ansi?: string
   /** `createProgress` follows this by itself. */
   progress?: string
   compatibility?: boolean
+  /** A command that does not declare it refuses it. */
+  dryRun?: boolean
 }
 
 const parseParallel = (text: string): string => {
@@ -36,7 +38,8 @@ export const globalOptions = (): Option[] => [
   ).argParser(parseParallel),
   option('--compatibility', 'only prints a warning: `deploy` keys always apply'),
   ...refusingOptions({
-    '--dry-run': 'only up has it; to check the file use: serfnode compose config',
+    '--dry-run':
+      'only up, down, stop, restart and pull have it; to check the file use: serfnode compose config',
     '--all-resources': 'leave it out; volumes are created when a service uses them',
   }),
 ]
@@ -48,11 +51,10 @@ export const applyGlobalOptions = (
 ): CommandContext => {
   const { env, out, err } = context
   const { ansi = env['COMPOSE_ANSI'], progress = env['COMPOSE_PROGRESS'] } = options
-  if (progress === 'json') throw unsupportedError('--progress json', 'use: --progress plain')
   const colours = ansi === 'always' || ansi === 'never' ? { colours: ansi === 'always' } : {}
   const isPlain = ansi === 'never' || progress === 'plain'
   const styledErr = restyle(err, {
-    ...colours,
+    ...(!err.record && colours),
     isTty: progress === 'tty' || (err.isTty && !isPlain),
     hidesProgress: progress === 'quiet',
   })

@@ -9,6 +9,7 @@ export const COMPOSE_COMMANDS: Readonly<Record<string, CommandLoader>> = {
   cp: async () => (await import('../commands/compose/cp.ts')).composeCp,
   create: async () => (await import('../commands/compose/create.ts')).composeCreate,
   down: async () => (await import('../commands/compose/down.ts')).composeDown,
+  events: async () => (await import('../commands/compose/events.ts')).composeEvents,
   exec: async () => (await import('../commands/compose/exec.ts')).composeExec,
   images: async () => (await import('../commands/compose/images.ts')).composeImages,
   kill: async () => (await import('../commands/compose/kill.ts')).composeKill,
@@ -24,6 +25,7 @@ export const COMPOSE_COMMANDS: Readonly<Record<string, CommandLoader>> = {
   run: async () => (await import('../commands/compose/run.ts')).composeRun,
   scale: async () => (await import('../commands/compose/scale.ts')).composeScale,
   start: async () => (await import('../commands/compose/start.ts')).composeStart,
+  stats: async () => (await import('../commands/compose/stats.ts')).composeStats,
   stop: async () => (await import('../commands/compose/stop.ts')).composeStop,
   top: async () => (await import('../commands/compose/top.ts')).composeTop,
   unpause: async () => (await import('../commands/compose/unpause.ts')).composeUnpause,
@@ -39,11 +41,9 @@ const withDocker = (command: string): string =>
 /** Each with what to use instead. */
 export const UNSUPPORTED_COMMANDS: Readonly<Record<string, string>> = {
   attach: 'for the output use: serfnode compose logs -f; for a shell: serfnode compose exec',
-  bridge: 'it only converts files, so use: docker compose bridge',
+  bridge: 'it only converts files, so use the real Compose',
   commit: withDocker('commit CONTAINER'),
-  events: 'for what the cluster does use: serfnode events',
   export: withDocker('export CONTAINER'),
-  publish: 'it only uploads files, so use: docker compose publish',
-  stats: withDocker('stats CONTAINER'),
+  publish: 'it only uploads files, so use the real Compose',
   watch: 'bind-mount the sources, or after each change use: serfnode compose up -d --build',
 }

@@ -3,26 +3,19 @@
 
 import type { Option } from 'commander'
 import { CommandError } from '../../lib/command-error.ts'
-import { type Command, option } from '../command.ts'
+import type { Command } from '../command.ts'
+import { extractEngineFlags, parseBooleanFlag } from '../options/engine-flags.ts'
 import { globalOptions } from './global-options.ts'
+import { hiddenOptions, replaceHiddenFlags } from './hidden-flags.ts'
 import { COMPOSE_COMMANDS, UNSUPPORTED_COMMANDS } from './registry.ts'
 import { unsupportedError } from './unsupported.ts'
 
-const BOOLEANS: Record<string, boolean> = { true: true, 1: true, false: false, 0: false }
-
-const engineOptions = (): Option[] => [
-  option('-H, --host <address>', ''),
-  option('-c, --context <name>', ''),
-]
-
 /** `--x=false` is `--no-x`, and the reverse, if the command has it; else it is the default. */
 const spellBoolean = (flag: string, value: string, options: readonly Option[]): string[] => {
-  const isOn = BOOLEANS[value.toLowerCase()]
-  if (isOn === undefined)
-    throw new CommandError('usage', `${flag}=${value}: expected true or false`)
+  const isOn = parseBooleanFlag(flag, value)
   const opposite = flag.startsWith('--no-') ? `--${flag.slice(5)}` : `--no-${flag.slice(2)}`
   if (isOn) return [flag]
-  return options.some(({ long }) => long === opposite) ? [opposite] : []
+  return options.some(({ long, required }) => long === opposite && !required) ? [opposite] : []
 }
 
 /** Reads the option at the start of `words`, and spells it in its long form as one word. */
@@ -65,24 +58,54 @@ const translateArguments = (words: readonly string[], command: Command): string[
   return [...flags, operand, ...translateArguments(others, command)]
 }
 
-const isEngineFlag = (flag: string): boolean => /^--(host|context)=/.test(flag)
+type LeadingOptions = { engine: string[]; flags: string[]; rest: readonly string[] }
+
+/** Before the command, Docker's options and Compose's may come in any order. */
+const readLeadingOptions = (words: readonly string[]): LeadingOptions => {
+  const { argv } = extractEngineFlags(words)
+  const engine = words.slice(0, words.length - argv.length)
+  const { flags, rest } = readOptions(argv, [...globalOptions(), ...hiddenOptions()])
+  if (rest.length === argv.length) return { engine, flags, rest }
+  const more = readLeadingOptions(rest)
+  return { ...more, engine: [...engine, ...more.engine], flags: [...flags, ...more.flags] }
+}
+
+/** The value of `--progress`, which also decides how a mistake in the same line is reported. */
+export const findProgressFlag = async (words: readonly string[]): Promise<string | undefined> => {
+  const found: string[] = []
+  try {
+    const { flags, rest } = readLeadingOptions(words)
+    found.push(...flags)
+    const [name = '', ...args] = rest
+    const command = Object.hasOwn(COMPOSE_COMMANDS, name) && (await COMPOSE_COMMANDS[name]!())
+    if (command)
+      found.push(
+        ...(command.passThrough
+          ? readOptions(args, command.options).flags
+          : translateArguments(args, command)),
+      )
+  } catch {
+    // `translateComposeLine` throws the same error.
+  }
+  return found.findLast((flag) => flag.startsWith('--progress='))?.slice('--progress='.length)
+}
 
 /**
  * Translates the words after `serfnode compose` to an ordinary command line: engine options,
  * `compose`, the command, and then all other options. Throws CommandError `usage`.
  */
 export const translateComposeLine = async (words: readonly string[]): Promise<string[]> => {
-  const { flags, rest } = readOptions(words, [...globalOptions(), ...engineOptions()])
+  const { engine, flags, rest } = readLeadingOptions(words)
   const [first = '--help', ...args] = rest
   const name = first === '--version' || first === '-v' ? 'version' : first
   if (Object.hasOwn(UNSUPPORTED_COMMANDS, name))
     throw unsupportedError(`compose ${name}`, UNSUPPORTED_COMMANDS[name]!)
   if (!Object.hasOwn(COMPOSE_COMMANDS, name)) return ['compose', name, ...args]
   return [
-    ...flags.filter(isEngineFlag),
+    ...engine,
     'compose',
     name,
-    ...flags.filter((flag) => !isEngineFlag(flag)),
+    ...replaceHiddenFlags(flags),
     ...translateArguments(args, await COMPOSE_COMMANDS[name]!()),
   ]
 }

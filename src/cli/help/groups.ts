@@ -12,10 +12,10 @@ export const HELP_GROUPS: readonly HelpGroup[] = [
     rows: [
       [['up', 'down'], 'deploy or update a Compose project; remove it'],
       [['history', 'rollback'], 'list the releases; return to an earlier one'],
-      [['start', 'stop', 'restart'], 'start, stop or restart services'],
-      [['scale', 'exec'], 'set the number of replicas; run a command in one'],
-      [['jobs ls', 'jobs run'], 'list the scheduled jobs; run one now'],
+      [['start', 'stop', 'restart', 'scale'], 'control services, and their number of replicas'],
+      [['exec', 'jobs ls', 'jobs run'], 'run a command; list scheduled jobs; run one now'],
       [['config', 'compose'], "print the resolved file; Compose's commands"],
+      [['plugin install', 'plugin rm'], 'act as docker serfnode or docker compose; undo'],
     ],
   },
   {

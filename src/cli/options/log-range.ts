@@ -31,16 +31,14 @@ export const parseLogTime = (text: string, nowMs: number): number => {
   )
 }
 
-export const logRangeOptions = (): Option[] => {
-  const parseTime = (text: string): number => parseLogTime(text, Date.now())
-  return [
-    option('-n, --tail <lines>', 'only the last lines of each container').argParser(parseTail),
-    option('--since <time>', 'only lines since then: 10m, or 2030-01-31T12:00Z').argParser(
-      parseTime,
-    ),
-    option('--until <time>', 'only lines before then').argParser(parseTime),
-  ]
-}
+export const timeOption = (flags: string, description: string): Option =>
+  option(flags, description).argParser((text) => parseLogTime(text, Date.now()))
+
+export const logRangeOptions = (): Option[] => [
+  option('-n, --tail <lines>', 'only the last lines of each container').argParser(parseTail),
+  timeOption('--since <time>', 'only lines since then: 10m, or 2030-01-31T12:00Z'),
+  timeOption('--until <time>', 'only lines before then'),
+]
 
 export const toLogRange = ({ tail, since, until }: LogRangeOptions): LogRange => ({
   ...(typeof tail === 'number' && { tail }),

@@ -1,7 +1,9 @@
 import { CommandError } from '../../lib/command-error.ts'
 import { printable } from '../../lib/terminal/printable.ts'
+import { recordPlannedChange } from '../../lib/terminal/resource-change.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import { planUp, type UpPlan } from '../../operations/dry-run/plan-up.ts'
+import { listPlannedChanges } from '../../operations/dry-run/planned-changes.ts'
 import type { ServicePlan } from '../../operations/dry-run/service-plans.ts'
 import { warnOfMisplacement } from '../../operations/project/outcome.ts'
 import type { UpOptions } from '../../operations/up/options.ts'
@@ -20,6 +22,7 @@ export const printUpPlan = async (
   const plan = await planUp(project, options, context)
   if (options.json) out.line(JSON.stringify(plan, null, 2))
   else for (const line of describePlan(plan)) out.line(printable(line))
+  for (const change of listPlannedChanges(plan)) recordPlannedChange(err, change)
   if (plan.starts_node)
     warn(
       err,

@@ -2,7 +2,7 @@
 export const COMMAND_NAMES: readonly string[] = `
   alerts build completion compose config context deploy doctor down drain event events exec explain
   forget gc handlers history host hosts init jobs keys kv label lead leave logs members move open
-  promote ps query rebalance restart rm rollback run scale start status stop token top undrain up
-  validate version volume what-if`
+  plugin promote ps query rebalance restart rm rollback run scale start status stop token top
+  undrain up validate version volume what-if`
   .trim()
   .split(/\s+/)

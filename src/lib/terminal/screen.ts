@@ -20,6 +20,8 @@ export type Screen = {
   colours: boolean
   /** Whether the user asked for no progress messages. */
   hidesProgress?: boolean
+  /** Prints an object as one line. Only the stderr of `--progress json` has it. */
+  record?(fields: object): void
   /** The current width; undefined if this is not a terminal, and then nothing is truncated. */
   readonly columns: number | undefined
   /** The current height. */
@@ -93,9 +95,11 @@ export const restyle = (
   paint: createPaint(changes.colours ?? screen.colours),
 })
 
+export const WARNING_LABEL = 'warning:'
+
 /** Prints a warning. Text from members, children or files must already be `printable`. */
 export const warn = (err: Pick<Screen, 'line' | 'paint'>, text: string): void =>
-  err.line(`${err.paint('yellow', 'warning:')} ${text}`)
+  err.line(`${err.paint('yellow', WARNING_LABEL)} ${text}`)
 
 /** Standard input; only a terminal has `setRawMode`. */
 export type Stdin = AsyncIterable<Uint8Array> & {

@@ -64,7 +64,7 @@ export const isSelected = (
  * By service, replicas before one-offs, by number. While a replica is replaced, its current
  * container has the shorter name, and so comes first.
  */
-const compareContainers = (a: ProjectContainer, b: ProjectContainer): number =>
+export const compareContainers = (a: ProjectContainer, b: ProjectContainer): number =>
   a.service.localeCompare(b.service) ||
   Number(a.isOneOff) - Number(b.isOneOff) ||
   a.number - b.number ||

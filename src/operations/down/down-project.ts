@@ -4,16 +4,19 @@
 import { createHostClient, type HostClient } from '../../connect/api/host-client.ts'
 import { connectHostEngine, isHostReachable } from '../../connect/engine/host-engines.ts'
 import { findHostNode } from '../../connect/nodes/find-host.ts'
-import type { Docker, DockerNetwork } from '../../drivers/docker/client.ts'
+import { primaryContainerName } from '../../connect/nodes/nodes.ts'
+import type { ContainerSummary, Docker, DockerNetwork } from '../../drivers/docker/client.ts'
 import { splitServiceKey } from '../../lib/replica-key.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
+import { recordChange } from '../../lib/terminal/resource-change.ts'
 import { removeUnusedFileVolumes } from '../../runtime/files/file-volume.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import { listAnchors } from '../../runtime/volumes/anchors/anchor-container.ts'
 import { findHostRemoval } from '../../runtime/volumes/removal-marker.ts'
 import type { ComposeProject } from '../../spec/compose/model.ts'
 import type { PlacementView } from '../../views/placement-view.ts'
+import { trackChanges } from '../changes/track-changes.ts'
 import { listReplicas } from '../containers/replicas.ts'
 import type { OperationContext } from '../context.ts'
 import { needsHostNetworking, removeHostNetworking } from '../hosts/host-networking.ts'
@@ -73,6 +76,7 @@ export const downProject = async (
   // A stopped node would bring the services back at its next start.
   const [names, networks, placement] = await (host ? withStartedNode(node, host, survey) : survey())
   if (placement && volumes) assertDeletable(placement, volumes)
+  const recordChanges = await trackChanges({ name, host }, context)
   if (host) {
     const progress = createProgress(context.err)
     await removeServices(name, names, { host, progress, context, timeoutS: flags.timeout })
@@ -97,6 +101,7 @@ export const downProject = async (
     context.err.line(printable(line))
   // Remove containers that no node knows about any more.
   await removeReplicas(docker, name, names)
+  await recordChanges()
   const scope = volumes && withRecordedVolumes(volumes, current?.volumes)
   for (const engine of engines)
     await cleanEngine(engine, { ...target, volumes: scope }, flags, context)
@@ -170,22 +175,31 @@ const listExistingServices = async (
   return [...new Set(existing.map(({ name }) => name))]
 }
 
+/** The one-off containers that `down` removes from one engine. */
+export const listDoomedOneOffs = async (
+  docker: Docker,
+  project: string,
+  { services, removeOrphans }: DownFlags,
+): Promise<ContainerSummary[]> =>
+  (removeOrphans ? await listOneOffs(docker, { project }) : []).filter(
+    ({ State, Labels }) =>
+      services.length === 0 ||
+      State !== 'running' ||
+      services.includes(Labels['com.docker.compose.service'] ?? ''),
+  )
+
 /** Removes the one-off containers, volumes and images that the flags ask for from one engine. */
 const cleanEngine = async (
   docker: Docker,
   { name, project, volumes }: DownTarget,
-  { services, removeOrphans, rmi, timeout }: DownFlags,
+  flags: DownFlags,
   context: OperationContext,
 ): Promise<void> => {
-  if (removeOrphans) {
-    const oneOffs = (await listOneOffs(docker, { project: name })).filter(
-      ({ State, Labels }) =>
-        services.length === 0 ||
-        State !== 'running' ||
-        services.includes(Labels['com.docker.compose.service'] ?? ''),
-    )
-    await removeOneOffs(docker, oneOffs, { volumes: volumes !== undefined, timeoutS: timeout })
-  }
+  const { services, rmi, timeout } = flags
+  const oneOffs = await listDoomedOneOffs(docker, name, flags)
+  await removeOneOffs(docker, oneOffs, { volumes: volumes !== undefined, timeoutS: timeout })
+  for (const container of oneOffs.map(primaryContainerName))
+    recordChange(context.err, { kind: 'Container', name: container, action: 'remove' })
   if (volumes) await removeProjectVolumes(docker, volumes, context)
   if (!project || !rmi) return
   const owners = services.length > 0 ? services : Object.keys(project.services)

@@ -9,6 +9,7 @@ import { isDockerError } from '../../drivers/docker/errors.ts'
 import { describeError } from '../../lib/errors.ts'
 import { isInProject, serviceKeyOf, toServiceKey } from '../../lib/replica-key.ts'
 import { printable } from '../../lib/terminal/printable.ts'
+import { reportChange } from '../../lib/terminal/resource-change.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import { pollUntil } from '../../lib/time.ts'
 import { LABEL } from '../../runtime/labels.ts'
@@ -82,8 +83,8 @@ export const awaitNetworkRemoval = async (
   )
   if (context.err.hidesProgress) return
   for (const name of [...isGone.keys()].sort()) {
-    const outcome = isGone.get(name) ? 'Removed' : 'Resource is still in use'
-    context.err.line(printable(` Network ${name} ${outcome}`))
+    if (isGone.get(name)) reportChange(context.err, { kind: 'Network', name, action: 'remove' })
+    else context.err.line(printable(` Network ${name} Resource is still in use`))
   }
 }
 

@@ -2,6 +2,7 @@ import type { Docker } from '../../drivers/docker/client.ts'
 import { type EngineFeatures, readEngineFeatures } from '../../drivers/docker/engine-features.ts'
 import { stableHash } from '../../lib/hash.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
+import { recordWork } from '../../lib/terminal/resource-change.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import type { ComposeBuild, StringMap } from '../../spec/compose/model.ts'
@@ -83,7 +84,7 @@ const pullBaseImages = async (
       continue
     }
     const use = { service, ref, platform, policy: { type: 'always' }, isNamed: true } as const
-    await pullImage(docker, use, { progress: undefined, signal })
+    await pullImage(docker, use, { progress: undefined, err, signal })
   }
 }
 
@@ -147,7 +148,8 @@ export const buildServices = async (
     for (const warning of prepared.warnings) warn(context.err, warning)
     if (!quiet) progress.update(`${prepared.service}: building ${prepared.options.tag}`)
     progress.done()
-    await runBuild(prepared, quiet, deps)
+    const change = { kind: 'Image', name: prepared.options.tag, action: 'build' } as const
+    await recordWork(context.err, change, () => runBuild(prepared, quiet, deps))
   }
   return services
 }

@@ -92,13 +92,13 @@ const findNewImage = async (
 const pullUnreachableImages = async (
   uses: readonly ImageUse[],
   found: FoundImages,
-  { docker, progress, context: { signal }, quiet, supplier }: ImageDeps & { quiet: boolean },
+  { docker, progress, context: { err, signal }, quiet, supplier }: ImageDeps & { quiet: boolean },
 ): Promise<void> => {
   for (const [key, use] of new Map(uses.map((use) => [imageKey(use), use]))) {
     const deployed = found.get(key)?.unreachable
     const ref = deployed?.image_digest
     if (!deployed || ref === undefined || !isPullDue(use, undefined, Date.now())) continue
-    const control = { progress: quiet ? undefined : progress, signal }
+    const control = { progress: quiet ? undefined : progress, err, signal }
     // If this fails, the user is told that another image is used.
     await supplier.pull(docker, { ...use, ref }, control).catch(() => signal.throwIfAborted())
     const image = await docker.inspectImage(ref)
@@ -121,7 +121,7 @@ const pullDueImages = async (
   )
   for (const [key, use] of new Map(due.map((use) => [imageKey(use), use]))) {
     try {
-      await supplier.pull(docker, use, { progress: quiet ? undefined : progress, signal })
+      await supplier.pull(docker, use, { progress: quiet ? undefined : progress, err, signal })
       replaceImage(found, use, await findNewImage(use, found, deps))
     } catch (error) {
       if (signal.aborted || findBuilders(project, use.ref).length === 0) throw error

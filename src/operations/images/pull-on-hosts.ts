@@ -1,9 +1,14 @@
-import { connectClusterEngines, type HostEngine } from '../../connect/engine/cluster-engines.ts'
+import {
+  connectClusterEngines,
+  type HostEngine,
+  readEachEngine,
+} from '../../connect/engine/cluster-engines.ts'
 import { localRegistryLogins } from '../../connect/engine/connect.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { describeError } from '../../lib/errors.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
+import type { ResourceChange } from '../../lib/terminal/resource-change.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import type { OperationContext } from '../context.ts'
@@ -24,6 +29,23 @@ const imagesToPull = (project: LoadedProject, names: readonly string[], flags: P
     const isIgnored = !main.isNamed || (flags.ignoreBuildable && findService(project, name).build)
     return [...(isIgnored ? [] : [main]), ...hookImages(project, main)]
   })
+
+/** The pulls that `pullOnAllHosts` would try. No registry is asked. */
+export const planPulls = async (
+  project: LoadedProject,
+  names: readonly string[],
+  flags: PullFlags,
+  context: OperationContext,
+): Promise<ResourceChange[]> => {
+  const { engines } = await connectClusterEngines(context)
+  const uses = imagesToPull(project, names, flags)
+  const listDue = async ({ docker }: HostEngine): Promise<string[]> => {
+    const images = await Promise.all(uses.map((use) => inspectUsableImage(docker, use)))
+    return uses.flatMap((use, index) => (reasonToSkipPull(use, images[index]) ? [] : use.ref))
+  }
+  const due = new Set(await readEachEngine(engines, listDue, context))
+  return [...due].map((name) => ({ kind: 'Image', name, action: 'pull' }))
+}
 
 /**
  * Pulls each image on this host, and then on the others at once. Only a failure on this host counts:
@@ -48,7 +70,7 @@ export const pullOnAllHosts = async (
     if (reason && isLocal) progress?.update(`${service}: skipped ${use.ref}, since ${reason}`)
     if (reason) return
     attempted.add(key)
-    await pullImage(docker, { ...use, service }, { progress, signal })
+    await pullImage(docker, { ...use, service }, { progress, err, signal })
   }
   const warnOf = (error: unknown): void => {
     signal.throwIfAborted()

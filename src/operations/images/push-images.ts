@@ -1,6 +1,7 @@
 import type { Docker } from '../../drivers/docker/client.ts'
 import { describeError } from '../../lib/errors.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
+import { recordWork } from '../../lib/terminal/resource-change.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import type { OperationContext } from '../context.ts'
@@ -22,8 +23,8 @@ export const pushServiceImages = async (
     if (image === undefined || !build) continue
     for (const ref of new Set([image, ...(build.tags ?? [])])) {
       progress?.update(`${name}: pushing ${ref}`)
-      await docker
-        .pushImage(ref, { onProgress: showLayers(name, progress), signal })
+      const push = () => docker.pushImage(ref, { onProgress: showLayers(name, progress), signal })
+      await recordWork(err, { kind: 'Image', name: ref, action: 'push' }, push)
         .finally(() => progress?.done())
         .catch((cause: unknown) => {
           signal.throwIfAborted()

@@ -1,3 +1,8 @@
+const intercepted = new Set<NodeJS.Signals>()
+
+/** Whether a handler has received this signal, which no other listener then sees. */
+export const wasIntercepted = (name: NodeJS.Signals): boolean => intercepted.has(name)
+
 /**
  * Passes these signals to `handler` instead of interrupting the command. Returns a function that
  * restores the earlier listeners.
@@ -8,7 +13,10 @@ export const interceptSignals = (
 ): (() => void) => {
   const restores = names.map((name) => {
     const earlier = process.rawListeners(name) as NodeJS.SignalsListener[]
-    const listener = (): void => handler(name)
+    const listener = (): void => {
+      intercepted.add(name)
+      handler(name)
+    }
     // Without any listener in between, the signal would end the process.
     process.on(name, listener)
     for (const other of earlier) process.off(name, other)

@@ -1,5 +1,6 @@
 import { connectOtherEngines } from '../../connect/engine/host-engines.ts'
 import type { ContainerSummary } from '../../drivers/docker/client.ts'
+import { warn } from '../../lib/terminal/screen.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import { isSettingOn } from '../../spec/compose/load/project-variables.ts'
 import { toReplicas } from '../containers/replicas.ts'
@@ -33,7 +34,8 @@ export const ignoresOrphans = (project: LoadedProject, { removeOrphans }: UpOpti
   !removeOrphans && isSettingOn(project.source.variables, 'COMPOSE_IGNORE_ORPHANS')
 
 export const warnOfOrphans = (names: readonly string[], { err }: OperationContext): void =>
-  err.line(
+  warn(
+    err,
     `still running, but no longer in the file: ${names.join(', ')}; to remove: --remove-orphans`,
   )
 

@@ -11,6 +11,7 @@ import { warn } from '../../lib/terminal/screen.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import type { PlacementView } from '../../views/placement-view.ts'
 import type { ServiceView } from '../../views/service-view.ts'
+import { trackChanges } from '../changes/track-changes.ts'
 import type { OperationContext } from '../context.ts'
 import type { ServiceDeps } from '../down/remove-services.ts'
 import { awaitCluster } from '../hosts/await-cluster.ts'
@@ -52,6 +53,7 @@ export type PreparedUp = {
   hasReplicas: boolean
   /** Whether Docker Compose has the project until `applyUp`. */
   takesOver: boolean
+  recordChanges(): Promise<void>
 }
 
 /** The requested services as they ended up, and the error if one of them did not get ready. */
@@ -101,13 +103,26 @@ export const prepareUp = async (
     })
   const deps = { host, progress, context, timeoutS: options.timeout }
   const orphans = createOrphanRemover(project, options, deps)
+  const tracked = { name: project.name, host, specs, recreate: options.recreate }
+  const recordChanges = await trackChanges(tracked, context)
   // Orphans go first: a renamed service needs the ports and volumes of its old name.
   await orphans.removeKnown(containers)
   if (options.renewAnonVolumes) await disownAnonymousVolumes(project.name, renewable, deps)
   progress.done()
   const hasReplicas = cluster.replicas.some((replica) => replica.project === project.name)
   const takesOver = takenOver !== undefined
-  return { project, host, cluster, specs, settings, convert, orphans, hasReplicas, takesOver }
+  return {
+    project,
+    host,
+    cluster,
+    specs,
+    settings,
+    convert,
+    orphans,
+    hasReplicas,
+    takesOver,
+    recordChanges,
+  }
 }
 
 /** Starts or upgrades the host's node if need be. */
@@ -153,7 +168,7 @@ export const applyUp = async (
 }
 
 const storeAndAwait = async (
-  { project, host, cluster, specs, settings, orphans, hasReplicas }: PreparedUp,
+  { project, host, cluster, specs, settings, orphans, hasReplicas, recordChanges }: PreparedUp,
   options: ApplyOptions,
   context: OperationContext,
   onStored?: () => void,
@@ -173,6 +188,7 @@ const storeAndAwait = async (
   }
   const { services, released } = await applySpecs(project.name, specs, request, deps)
   await orphans.removeAmong(services)
+  await recordChanges()
   const requestedVersions = new Map([
     ...Object.entries(specs).map(([name, { version }]) => [name, version] as const),
     // The node may store a spec under a version of its own.

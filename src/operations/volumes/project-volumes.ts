@@ -4,6 +4,7 @@
 import type { Docker, DockerVolume } from '../../drivers/docker/client.ts'
 import { splitServiceKey } from '../../lib/replica-key.ts'
 import { printable } from '../../lib/terminal/printable.ts'
+import { recordChange } from '../../lib/terminal/resource-change.ts'
 import { originalLabels } from '../../runtime/volumes/copies/copy-volumes.ts'
 import { findLeftoverVolumes, removeStaleMarkers } from '../../runtime/volumes/leftover-volumes.ts'
 import { removeVolumeIfFree } from '../../runtime/volumes/remove-volume.ts'
@@ -127,5 +128,6 @@ export const removeProjectVolumes = async (
     }
     if (marker !== undefined) await removeVolumeIfFree(docker, marker)
     err.line(printable(`deleted volume ${name}`))
+    recordChange(err, { kind: 'Volume', name, action: 'remove' })
   }
 }

@@ -17,7 +17,11 @@ describe('a command line of Compose', () => {
     ],
     'may name the engine after compose, as an alias needs it': [
       '-p ps -H ssh://h2 ps',
-      '--host=ssh://h2 compose ps --project-name=ps',
+      '-H ssh://h2 compose ps --project-name=ps',
+    ],
+    'may have the flags that Compose hides': [
+      '--verbose --no-ansi --tlsverify=false --workdir /a --insecure-registry r --log-level info ps',
+      '--tlsverify=false --log-level info compose ps --ansi=never --project-directory=/a',
     ],
     'may give a value to a flag': [
       'ps --orphans=false --all=false web -q=true',
@@ -37,7 +41,11 @@ describe('serfnode compose', () => {
   const refusals = {
     '--dry-run ps': /--dry-run is not supported\n.*compose config/,
     'ps --dry-run': /--dry-run is not supported/,
-    '--progress json ps': /--progress plain/,
+    '--no-ansi --ansi always ps': /--no-ansi is an older spelling/,
+    '--workdir a --project-directory b ps': /--workdir is an older spelling/,
+    '--tlsverify=maybe ps': /expected true or false/,
+    '--dry-run kill': /--dry-run is not supported/,
+    'events --since 1m --until 2m': /--since must not be after --until/,
     'watch web': /compose watch is not supported\n.*up -d --build/,
     'ps --bogus': /unknown option '--bogus'/,
     '--bogus ps': /unknown option '--bogus'/,
@@ -91,5 +99,44 @@ describe('--ansi and --progress', () => {
     assert.equal(showProgress({ ansi: 'never' }), 'pulling\n')
     assert.equal(showProgress({ progress: 'plain' }), 'pulling\n')
     assert.equal(showProgress({}, { COMPOSE_PROGRESS: 'quiet' }), '')
+  })
+})
+
+describe('--progress json', () => {
+  const readRecords = async (line: string, env = {}) => {
+    const stdin = 'services: {web: {image: web$UNSET}}'
+    const docker = () => assert.fail('it has connected')
+    const { stderr } = await serfnode(['compose', ...line.split(' ')], { env, stdin, docker })
+    return stderr
+      .trim()
+      .split('\n')
+      .map((text) => JSON.parse(text))
+  }
+
+  for (const line of ['-f /nowhere ps', 'ps --bogus', 'ps --all=maybe', 'watch', 'lgos']) {
+    test(`prints the error of ${line} as one record`, async () => {
+      const [{ error, message }] = await readRecords(`--progress json ${line}`)
+      assert.equal(error, true)
+      assert.doesNotMatch(message, /^error:/)
+    })
+  }
+
+  test('prints warnings as records without colours, by flag or by variable', async () => {
+    const line = '--ansi always -p shop -f - config -q'
+    for (const [{ level, msg }] of [
+      await readRecords(`${line} --progress json`),
+      await readRecords(line, { COMPOSE_PROGRESS: 'json' }),
+    ]) {
+      assert.equal(level, 'warning')
+      assert.match(msg, /UNSET/)
+    }
+  })
+
+  test('is off if the flag overrides the variable, or belongs to the command of exec', async () => {
+    await assert.rejects(
+      readRecords('--progress plain watch', { COMPOSE_PROGRESS: 'json' }),
+      SyntaxError,
+    )
+    await assert.rejects(readRecords('-f /nowhere exec web tool --progress=json'), SyntaxError)
   })
 })

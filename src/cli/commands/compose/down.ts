@@ -1,9 +1,11 @@
 import { type DownFlags, downProject } from '../../../operations/down/down-project.ts'
 import { toDownTarget } from '../../../operations/down/down-target.ts'
+import { planDown } from '../../../operations/dry-run/plan-down.ts'
 import { resolveProject } from '../../../operations/project/find-project.ts'
 import { withOrphanSetting } from '../../../operations/up/orphans.ts'
 import { argument } from '../../command.ts'
 import { defineComposeCommand } from '../../compose/define-command.ts'
+import { dryRunOption, printPlannedChanges } from '../../compose/dry-run.ts'
 import { downOptions } from '../../options/down.ts'
 
 export const composeDown = defineComposeCommand<DownFlags>({
@@ -11,7 +13,7 @@ export const composeDown = defineComposeCommand<DownFlags>({
   description:
     'Removes them from all hosts, dependents before their dependencies. Services of a profile that is not enabled stay.',
   arguments: [argument('[services...]', 'only these services')],
-  options: downOptions(),
+  options: [...downOptions(), dryRunOption()],
   examples: [
     ['serfnode compose down', 'the data stays for the next up'],
     ['serfnode compose down -v --remove-orphans', 'leave nothing but the images'],
@@ -21,7 +23,9 @@ export const composeDown = defineComposeCommand<DownFlags>({
       services: flags.services,
     })
     const options = withOrphanSetting(flags, resolved.project)
-    await downProject(await toDownTarget(resolved, options, 'enabled', context), options, context)
+    const target = await toDownTarget(resolved, options, 'enabled', context)
+    if (flags.dryRun) printPlannedChanges(await planDown(target, options, context), context)
+    else await downProject(target, options, context)
     return 0
   },
 })

@@ -43,7 +43,7 @@ export const composeKill = defineComposeCommand<KillCommandOptions>({
     const active = targets.filter((target) => !isAtRest(target))
     if (active.length === 0) context.err.line('No container to kill')
     assertNoProblems(
-      await killReplicas(control, active, { signal, onDone: reportAs('Killed', context) }),
+      await killReplicas(control, active, { signal, onDone: reportAs('kill', context) }),
     )
     return exitCodeOfView(control)
   },

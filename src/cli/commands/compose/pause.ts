@@ -13,7 +13,7 @@ export const composePause = defineComposeCommand<{ services: string[] }>({
   examples: [['serfnode compose pause db', 'db gets no CPU time until unpause']],
   run: async ({ services, ...options }, context) => {
     const { control, targets } = await selectComposeTargets('pause', { services }, options, context)
-    const onDone = reportAs('Paused', context)
+    const onDone = reportAs('pause', context)
     assertNoProblems(await setPaused(control, targets, { isPaused: true, onDone }))
     return exitCodeOfView(control)
   },

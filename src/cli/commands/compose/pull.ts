@@ -1,8 +1,13 @@
-import { type PullFlags, pullOnAllHosts } from '../../../operations/images/pull-on-hosts.ts'
+import {
+  type PullFlags,
+  planPulls,
+  pullOnAllHosts,
+} from '../../../operations/images/pull-on-hosts.ts'
 import { requireProject } from '../../../operations/project/find-project.ts'
 import { selectServices } from '../../../operations/project/select-services.ts'
 import { argument, option } from '../../command.ts'
 import { defineComposeCommand } from '../../compose/define-command.ts'
+import { dryRunOption, printPlannedChanges } from '../../compose/dry-run.ts'
 
 export const composePull = defineComposeCommand<
   PullFlags & { services: string[]; includeDeps?: boolean }
@@ -17,6 +22,7 @@ export const composePull = defineComposeCommand<
     option('--include-deps', 'also the services that these depend on'),
     option('--policy <policy>', 'in place of pull_policy').choices(['missing', 'always']),
     option('-q, --quiet', 'print only warnings and errors'),
+    dryRunOption(),
     ...['--parallel', '--no-parallel'].map((flag) => option(flag, 'has no effect').hideHelp()),
   ],
   examples: [['serfnode compose pull && serfnode compose up -d', 'update to the newest images']],
@@ -26,7 +32,9 @@ export const composePull = defineComposeCommand<
       skipsEnvFiles: true,
     })
     const names = selectServices(project, services, { withDependencies: includeDeps })
-    await pullOnAllHosts(project, names, options, context)
+    if (options.dryRun)
+      printPlannedChanges(await planPulls(project, names, options, context), context)
+    else await pullOnAllHosts(project, names, options, context)
     return 0
   },
 })

@@ -1,6 +1,6 @@
 import { refreshServiceFiles } from '../../../operations/lifecycle/refresh-files.ts'
 import { assertNoProblems } from '../../../operations/lifecycle/replica-control.ts'
-import { reportAs } from '../../../operations/lifecycle/report-container.ts'
+import { reportAs, toContainerChange } from '../../../operations/lifecycle/report-container.ts'
 import { restartReplicas } from '../../../operations/lifecycle/restart-replicas.ts'
 import {
   selectComposeTargets,
@@ -13,6 +13,7 @@ import {
 } from '../../../operations/lifecycle/start-selection.ts'
 import { argument } from '../../command.ts'
 import { defineComposeCommand } from '../../compose/define-command.ts'
+import { dryRunOption, printPlannedChanges } from '../../compose/dry-run.ts'
 import { noDepsOption, stopTimeoutOption } from '../../options/lifecycle.ts'
 
 type RestartCommandOptions = { services: string[]; deps: boolean; timeout?: number }
@@ -22,7 +23,7 @@ export const composeRestart = defineComposeCommand<RestartCommandOptions>({
   description:
     'Restarts all replicas of a service at once; serfnode restart takes one at a time. The files of configs and secrets are read again. Changes to the Compose file are not applied; use up for that.',
   arguments: [argument('[services...]', 'default: all, except jobs')],
-  options: [noDepsOption(), stopTimeoutOption()],
+  options: [noDepsOption(), stopTimeoutOption(), dryRunOption()],
   examples: [['serfnode compose restart db', 'db, then what depends on it with restart: true']],
   run: async ({ services, deps, timeout, ...options }, context) => {
     const selection = await selectComposeTargets('restart', { services }, options, context)
@@ -31,12 +32,17 @@ export const composeRestart = defineComposeCommand<RestartCommandOptions>({
     const restartLinks = await findRestartLinks(selection, selection.project)
     const affected = deps ? withDependents(selection, restartLinks) : selection.targets
     const targets = selectStartable(selection, affected)
+    if (options.dryRun) {
+      const changes = targets.map((each) => toContainerChange('restart', each))
+      printPlannedChanges(changes, context)
+      return 0
+    }
     await refreshServiceFiles(selection.control, options, targets)
     const problems = await restartReplicas(selection.control, targets, {
       timeoutS: timeout,
       restartLinks,
       isRolling: false,
-      onDone: reportAs('Started', context),
+      onDone: reportAs('restart', context),
     })
     assertNoProblems(problems)
     return 0

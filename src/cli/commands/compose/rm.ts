@@ -37,7 +37,7 @@ export const composeRm = defineComposeCommand<RmCommandOptions>({
     const { control, targets } = await selectComposeTargets('rm', { services }, options, context)
     const existing = targets.filter(({ view }) => !view?.status?.removed)
     const stopProblems = stop
-      ? await stopReplicas(control, existing, { onDone: reportAs('Stopped', context) })
+      ? await stopReplicas(control, existing, { onDone: reportAs('stop', context) })
       : []
     const stopped = stop ? withoutProblems(existing, stopProblems) : existing.filter(isAtRest)
     const plan = printable(
@@ -48,7 +48,7 @@ export const composeRm = defineComposeCommand<RmCommandOptions>({
     const doomed =
       stopped.length > 0 && (force || (await isConfirmed(plan, context))) ? stopped : []
     const problems = await removeReplicas(control, doomed, { volumes })
-    withoutProblems(doomed, problems).forEach(reportAs('Removed', context))
+    withoutProblems(doomed, problems).forEach(reportAs('remove', context))
     assertNoProblems([...stopProblems, ...problems])
     return exitCodeOfView(control)
   },

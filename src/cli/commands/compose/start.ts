@@ -42,7 +42,7 @@ export const composeStart = defineComposeCommand<WaitOptions & { services: strin
     const idle = targets.filter((target) => !isRunning(target))
     await refreshServiceFiles(control, options, idle)
     const deadline = toDeadline(options)
-    const onDone = reportAs('Started', context)
+    const onDone = reportAs('start', context)
     assertNoProblems(
       await startReplicas(control, idle, { afterDependencies: true, deadline, onDone }),
     )

@@ -18,7 +18,7 @@ export const composeUnpause = defineComposeCommand<{ services: string[] }>({
       options,
       context,
     )
-    const onDone = reportAs('Unpaused', context)
+    const onDone = reportAs('unpause', context)
     assertNoProblems(await setPaused(control, targets, { isPaused: false, onDone }))
     return exitCodeOfView(control)
   },

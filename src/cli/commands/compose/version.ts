@@ -1,11 +1,9 @@
 import { VERSION } from '../../../lib/version.ts'
 import { option } from '../../command.ts'
+import { COMPOSE_VERSION } from '../../compose/compose-version.ts'
 import { defineComposeCommand } from '../../compose/define-command.ts'
 
 type VersionOptions = { short?: boolean; format?: 'pretty' | 'json' }
-
-/** The release of Compose whose command line and files Serfnode follows. */
-const COMPOSE_VERSION = '5.5.0'
 
 export const composeVersion = defineComposeCommand<VersionOptions>({
   summary: 'print the version of Compose that Serfnode follows',

@@ -34,6 +34,8 @@ export type DockerEventsOptions = {
   filters?: Record<string, string[]>
   /** Unix seconds, fractions allowed. Replays events from then on; the engine keeps the last 256. */
   since?: number
+  /** Unix seconds. The stream ends when the engine's clock has reached them. */
+  until?: number
   signal: AbortSignal
 }
 
@@ -45,15 +47,19 @@ export type DockerEvents = AsyncIterable<DockerEvent> & {
 export type EventApi = {
   /**
    * Subscribes immediately, and can be iterated once. Ends on abort. Throws DockerError if the
-   * stream breaks or the engine ends it.
+   * stream breaks or the engine ends it without `until`.
    */
   events(options: DockerEventsOptions): DockerEvents
 }
 
 export const createEventApi = ({ open }: EngineConnection): EventApi => ({
-  events({ filters = {}, since, signal }) {
+  events({ filters = {}, since, until, signal }) {
     const operation = "follow the engine's events"
-    const query = { filters: encodeFilters(withPodmanAliases(filters)), since: since?.toFixed(9) }
+    const query = {
+      filters: encodeFilters(withPodmanAliases(filters)),
+      since: since?.toFixed(9),
+      until: until?.toFixed(9),
+    }
     const opening = open({ operation, path: '/events', query, isLongLived: true, signal })
     const opened = opening.then(() => {})
     opened.catch(() => {
@@ -63,7 +69,8 @@ export const createEventApi = ({ open }: EngineConnection): EventApi => ({
       const { bytes } = await opening
       for await (const line of jsonLines(bytes, operation))
         yield parseResponse(operation, DockerEventSchema, line)
-      throw new DockerError('closed', `${operation}: the engine ended the stream`)
+      if (until === undefined)
+        throw new DockerError('closed', `${operation}: the engine ended the stream`)
     }
     return Object.assign(endOnAbort(follow(), signal), { opened })
   },

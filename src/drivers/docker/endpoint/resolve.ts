@@ -13,8 +13,16 @@ import {
 } from './contexts.ts'
 import { listMachines, readMachine } from './machines.ts'
 
-/** The `--host` and `--context` flags. If both are absent, the environment decides. */
-export type EngineChoice = { host?: string; context?: string }
+/** The flags of the docker command with these names. For one that is absent, the environment decides. */
+export type EngineChoice = {
+  host?: string
+  context?: string
+  tls?: boolean
+  tlsverify?: boolean
+  tlscacert?: string
+  tlscert?: string
+  tlskey?: string
+}
 
 /** The context that is not in the store but comes from the environment. */
 export const DEFAULT_CONTEXT = 'default'
@@ -44,18 +52,25 @@ export const contextName = async (
   )
 }
 
-/** The address from a flag or `DOCKER_HOST`, with the TLS files that the environment names. */
+/** The address from a flag or `DOCKER_HOST`, with the TLS files that flags or variables name. */
 const resolveAddress = (
-  host: string | undefined,
+  { host, tlsverify, tlscacert: ca, tlscert: cert, tlskey: key, ...choice }: EngineChoice,
   env: NodeJS.ProcessEnv,
 ): EngineAddress | undefined => {
-  const isTls = Boolean(env['DOCKER_TLS_VERIFY'] || env['DOCKER_TLS'])
+  const verify = tlsverify ?? Boolean(env['DOCKER_TLS_VERIFY'])
+  // Even `--tlsverify=false` turns TLS on.
+  const isTls = verify || tlsverify === false || (choice.tls ?? Boolean(env['DOCKER_TLS']))
   const text = host || env['DOCKER_HOST'] || (isTls ? DEFAULT_TLS_ADDRESS : undefined)
   if (text === undefined) return undefined
   const address = parseEngineAddress(text)
   if (address.type !== 'tcp' || !isTls) return address
   const folder = env['DOCKER_CERT_PATH'] || getConfigFolders(env).config
-  const tls = findTlsFiles(folder, Boolean(env['DOCKER_TLS_VERIFY']))
+  const tls = {
+    ...findTlsFiles(folder, verify),
+    ...(ca && { ca }),
+    ...(cert && { cert }),
+    ...(key && { key }),
+  }
   if (tls.ca) return { ...address, tls }
   throw new DockerError('bad-address', `${text} with TLS: there is no ${join(folder, 'ca.pem')}`, {
     facts: { hint: 'DOCKER_CERT_PATH names the folder of ca.pem, cert.pem and key.pem' },
@@ -73,7 +88,7 @@ export const resolveEngine = async (
     // DOCKER_HOST applies even if the default context is requested by name.
     return {
       name,
-      address: resolveAddress(choice.host, env) ?? { type: 'unix', path: defaultSocket() },
+      address: resolveAddress(choice, env) ?? { type: 'unix', path: defaultSocket() },
     }
   }
   const { config, machines } = getConfigFolders(env)

@@ -1,0 +1,75 @@
+// The scripts that make Serfnode a plugin of the docker command. Another program's file is only
+// ever renamed.
+
+import { lstat, mkdir, readFile, rename, unlink } from 'node:fs/promises'
+import { join } from 'node:path'
+import { CommandError } from '../../lib/command-error.ts'
+import { writeDurable } from '../../lib/files.ts'
+import { shellQuote } from '../../lib/strings.ts'
+import type { PluginFolders } from './plugin-folders.ts'
+
+export type PluginName = 'serfnode' | 'compose'
+
+/** Later versions recognize the script by this. */
+const HEADER = '#!/bin/sh\n# Written by: serfnode plugin install\n'
+const MAX_SCRIPT_BYTES = 16_384
+
+const pluginPath = (folder: string, name: PluginName): string => join(folder, `docker-${name}`)
+
+/** Docker would take any name that begins with `docker-` for a plugin. */
+const backupPath = (folder: string, name: PluginName): string =>
+  join(folder, `original-docker-${name}`)
+
+const findOwner = async (path: string): Promise<'serfnode' | 'other' | undefined> => {
+  const stats = await lstat(path).catch((error: NodeJS.ErrnoException) => {
+    if (error.code !== 'ENOENT') throw error
+  })
+  if (!stats) return undefined
+  const isSmallFile = stats.isFile() && stats.size <= MAX_SCRIPT_BYTES
+  return isSmallFile && (await readFile(path, 'utf8')).startsWith(HEADER) ? 'serfnode' : 'other'
+}
+
+/** `program` is the command line that starts Serfnode. Resolves to what was done, in lines. */
+export const installPlugin = async (
+  name: PluginName,
+  program: readonly string[],
+  { target, earlier }: PluginFolders,
+): Promise<string[]> => {
+  for (const folder of earlier) await assertNotHiddenBy(pluginPath(folder, name))
+  const [path, backup] = [pluginPath(target, name), backupPath(target, name)]
+  const isTaken = (await findOwner(path)) === 'other'
+  if (isTaken && (await findOwner(backup))) {
+    throw new CommandError('failed', `cannot keep ${path} as ${backup}, which exists`, {
+      hint: 'remove the one that you do not need, and repeat this command',
+    })
+  }
+  await mkdir(target, { recursive: true })
+  if (isTaken) await rename(path, backup)
+  const words = name === 'compose' ? [...program, 'compose'] : program
+  await writeDurable(path, `${HEADER}exec ${words.map(shellQuote).join(' ')} "$@"\n`, 0o755)
+  return [
+    ...(isTaken ? [`kept the previous plugin as ${backup}`] : []),
+    `installed docker ${name}: ${path}`,
+  ]
+}
+
+const assertNotHiddenBy = async (path: string): Promise<void> => {
+  if ((await findOwner(path)) !== 'other') return
+  throw new CommandError('failed', `Docker would go on using ${path}, which it finds first`, {
+    hint: 'move that file to another folder, and repeat this command',
+  })
+}
+
+/** Resolves to what was done, in lines. */
+export const uninstallPlugin = async (name: PluginName, folder: string): Promise<string[]> => {
+  const [path, backup] = [pluginPath(folder, name), backupPath(folder, name)]
+  const owner = await findOwner(path)
+  if (owner === 'other') return []
+  if (await findOwner(backup)) {
+    await rename(backup, path)
+    return [`restored the previous ${path}`]
+  }
+  if (!owner) return []
+  await unlink(path)
+  return [`removed ${path}`]
+}
