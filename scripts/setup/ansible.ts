@@ -4,12 +4,14 @@ import { type DockerCli, imageId } from './docker.ts'
 import { ROOT } from './paths.ts'
 import type { Steps } from './steps.ts'
 
-/** The images that the tests of `deploy/` need. Each is built from test/support/ansible/KEY. */
+/** The images that the tests with Ansible need. Each is built from test/support/ansible/KEY. */
 const IMAGES = {
   /** Has Debian's Ansible, so that nobody has to install it. Takes a minute and 50 MB of packages. */
   'control-machine': 'serfnode-ansible-control',
   /** Debian with only sshd. */
   bare: 'serfnode-ansible-bare',
+  /** Has the module `docker_compose_v2`, and runs on a host of the lab. */
+  'compose-module': 'serfnode-ansible-compose',
 }
 
 /** Builds the image unless it is up to date, and returns its name. */

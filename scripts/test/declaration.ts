@@ -16,7 +16,7 @@ export type Tier = (typeof TIERS)[number]
  * - `docker`: an engine with the image `serfnode`; the following imply it
  * - `chromium`: a browser
  * - `compose`: the real Docker Compose
- * - `ansible`: the images of the control machine and of a bare host
+ * - `ansible`: the images with Ansible, and that of a bare host
  * - `arm64`: the image `serfnode:arm64` with its base, and an emulator for them
  * - `newest-engine`: Debian unstable's Docker, for hosts of the lab
  * - `vm`: QEMU, and the disk of a Debian 13 for it

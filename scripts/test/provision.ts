@@ -28,6 +28,7 @@ export const provide = async (
   if (need === 'ansible') {
     await ensureAnsibleImage('control-machine', context, signal)
     await ensureAnsibleImage('bare', context, signal)
+    await ensureAnsibleImage('compose-module', context, signal)
   }
   const example = EXAMPLES.find(({ folder }) => need === `example:${folder}`)
   if (example === undefined) return
