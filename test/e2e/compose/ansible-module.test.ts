@@ -23,8 +23,14 @@ import { openRegistry, relayArgs, type TestRegistry } from '../../support/regist
 const idle = { image: BASE, init: true, command: ['sleep', '1d'] }
 const db = { ...idle, volumes: ['data:/data'] }
 
+/** Debian's Compose puts the name of a volume in quotes. */
 const listActions = ({ actions = [] }: ModuleResult): string[] =>
-  actions.map(({ status, what, id }) => `${status} ${what} ${id.replace('real', 'ours')}`).sort()
+  actions
+    .map(
+      ({ status, what, id }) =>
+        `${status} ${what} ${id.replace('real', 'ours').replaceAll('"', '')}`,
+    )
+    .sort()
 
 describe("Ansible's docker_compose_v2, with Serfnode and with Compose", { skip: noLab() }, () => {
   let lab: Lab
@@ -118,11 +124,11 @@ describe("Ansible's docker_compose_v2, with Serfnode and with Compose", { skip: 
     const publish = (version: string) =>
       Promise.all(
         [ours, real].map(({ name }) =>
-          registry.publish(`public-${name}`, { text: name + version, runs: true }),
+          registry.publish(`public_${name}`, { text: name + version, runs: true }),
         ),
       )
     const pull = { module: 'docker_compose_v2_pull', services: ['web'] }
-    await declare({ web: { image: `${registry.at}/public-PROJECT` }, db })
+    await declare({ web: { image: `${registry.at}/public_PROJECT` }, db })
     await publish('1')
     await expectOn(ours, true, { ...pull, policy: 'missing', isCheck: true })
     assert.match((await ours.call({ pull: 'never' })).msg ?? '', /web: image .* is not here/)

@@ -96,7 +96,7 @@ describe('Serfnode as a plugin of the docker command', { skip: noLab() }, () => 
       const text = await h1.exec([
         'sh',
         '-c',
-        `${tool} --progress json -f /srv/app.yaml -p ${project} ${line} 2>&1`,
+        `cd /srv; ${tool} --progress json -f /srv/app.yaml -p ${project} ${line} 2>&1`,
       ])
       const lines = new Set(text.replaceAll(project, 'NAME').split('\n'))
       return [...lines].filter((each) => JSON.parse(each).id).sort()

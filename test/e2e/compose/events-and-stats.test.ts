@@ -31,8 +31,12 @@ describe('compose events and stats', { skip: noLab() }, () => {
   let stats: typeof events
   const ours = (...words: string[]) => run(h1, ...COMPOSE, ...words)
   /** Compose reads our containers by their labels. It fails when the engine ends the events. */
-  const real = async (...words: string[]) =>
-    (await h1.tryExec([await realCompose(), '-f', SHOP_FILE, ...words])).stdout.trim()
+  const real = async (...words: string[]) => {
+    const compose = ['env', '-C', '/srv/shop', await realCompose()]
+    const { stdout, stderr } = await h1.tryExec([...compose, ...words])
+    assert.notEqual(stdout, '', stderr)
+    return stdout.trim()
+  }
   const follow = async (...words: string[]) => {
     const child = await spawnCommand(h1, [...COMPOSE, ...words], {})
     const command = { child, stdout: '', stderr: '', ended: once(child, 'close') }
