@@ -135,8 +135,8 @@ describe("Ansible's docker_compose_v2, with Serfnode and with Compose", { skip: 
     await expectOfBoth(true, pull)
     await expectOfBoth(false, pull)
     await publish('2')
-    await expectOfBoth(true, { pull: 'always' })
-    await expectOfBoth(false, { pull: 'always' })
+    await expectOfBoth(true, { pull: 'always', services: ['web'] })
+    await expectOfBoth(false, { pull: 'always', services: ['web'] })
   })
 
   test('counts a build only if it makes a new image', async () => {
