@@ -118,8 +118,13 @@ const previewService = (
   const record = before.state.services.get(serviceKey)
   const deployed = record?.deleting ? undefined : record
   const slotsIn = ({ slots }: ClusterView) => slots.filter((slot) => slot.serviceKey === serviceKey)
-  const scheduling = deployed ? diffScheduling(deployed.spec, spec) : []
   const isNew = isRelease(edit, before.state)
+  const scheduling = deployed
+    ? [
+        ...diffScheduling(deployed.spec, spec),
+        ...(isNew ? [] : listRenewedCopies(deployed.spec, spec)),
+      ]
+    : []
   const problem = slotsIn(after).find(isWithoutHost)?.blocked
   const misplaced = listUnmetPlacements(slotsIn(after), after.state)
   return {
@@ -135,6 +140,13 @@ const previewService = (
     ...(misplaced.length > 0 && { misplaced }),
   }
 }
+
+const listRenewedCopies = (current: ServiceSpec, { paths = [] }: ServiceSpec): string[] =>
+  paths.flatMap(({ path, copy }) =>
+    copy && !current.paths?.some((other) => other.path === path && other.copy === copy)
+      ? `the copy of ${path}`
+      : [],
+  )
 
 const diffScheduling = (first: ServiceSpec, second: ServiceSpec): string[] => {
   const [a, b] = [schedulingSettings(first), schedulingSettings(second)]

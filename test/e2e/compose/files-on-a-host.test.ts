@@ -53,6 +53,7 @@ describe('mounted files, deployed on the host that has them', { skip: noLab() },
     const replicas = await replicasOn([h1, h2])
     await edit('edited')
     assert.equal(await fetchShop(h2, '/1.txt'), 'edited')
+    assert.match(await run(h1, 'up', '-f', SHOP_FILE, '--dry-run'), /the copy of \.\/static/)
     await up(h1, { services: { web } })
     assert.deepEqual(await replicasOn([h1, h2]), replicas)
     assert.doesNotMatch(await run(h1, 'ps'), /copy/)

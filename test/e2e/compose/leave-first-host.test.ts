@@ -51,7 +51,7 @@ describe('a Compose app with a mounted nginx.conf, static files and a data folde
     await installSshKey(h1, await openSsh(lab))
     await writeSite(h1, '/srv/shop', PAGES)
     await h1.write(SHOP_FILE, FILE)
-    await h1.exec([await realCompose(), '-f', SHOP_FILE, 'up', '-d'])
+    await shell(h1, `cd /srv/shop; ${await realCompose()} up -d`)
     await addRow('under Compose')
     content = await eventually(() => fetchAll(h1))
     assert.match(content, /^page 1\nkey\nseed\nunder Compose\n.*page 2000$/s)
