@@ -286,5 +286,7 @@ export const withReplicaCount = (
     const message = `${serviceKey} is autoscaled from ${min} to ${max} replicas; change min or max in the Compose file`
     throw new SchedulerError('conflict', message)
   }
-  return { ...service, spec: { ...spec, replicas }, fileReplicas: fileReplicas ?? spec.replicas }
+  // The timeout of an earlier `up` is not for the replicas that this removes.
+  const { replace_timeout: _, ...scaled } = { ...spec, replicas }
+  return { ...service, spec: scaled, fileReplicas: fileReplicas ?? spec.replicas }
 }

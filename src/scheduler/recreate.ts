@@ -53,13 +53,23 @@ export const resolveSpec = (
 
 /** Takes over only what is no part of a container. */
 const keepContainers = (
-  { no_start: _, autoscale: __, standby: ___, ...stored }: ServiceSpec,
-  { replicas, needs, restart, no_start, autoscale, schedule, standby }: ServiceSpec,
+  { no_start: _, autoscale: __, standby: ___, replace_timeout: ____, ...stored }: ServiceSpec,
+  {
+    replicas,
+    needs,
+    restart,
+    no_start,
+    autoscale,
+    schedule,
+    standby,
+    replace_timeout,
+  }: ServiceSpec,
 ): ServiceSpec => ({
   ...stored,
   replicas,
   needs,
   restart,
+  ...(replace_timeout !== undefined && { replace_timeout }),
   ...(no_start && { no_start }),
   ...(autoscale && !stored.placement.has_data && { autoscale }),
   ...(standby && { standby }),

@@ -139,14 +139,19 @@ const updateSlot = (state: SlotState, input: RolloutInput): RolloutDecision[] =>
       ? drain(state, container, input.drainMs, input)
       : keep(state, container)
 
-  if (!successor && mustWaitForTurn(state)) return containers.map(keepUntilReplaced)
+  if (!successor && !spec.replaces_at_once && mustWaitForTurn(state))
+    return containers.map(keepUntilReplaced)
   const predecessors = containers.filter(({ taskId }) => taskId !== id)
   // The reconciler stops only a container of the same task first, and a start-first version is another.
   const isDue = !successor && !waitingFor?.[slot.number]?.length
-  if (isDue && updateOrder(spec) === 'stop-first' && predecessors.length > 0)
+  if (isDue && stopsFirst(spec) && predecessors.length > 0)
     return predecessors.map((container) => drain(state, container, input.drainMs, input))
   return [{ replica: { ...slot, id, spec, intent: 'run' } }, ...predecessors.map(keepUntilReplaced)]
 }
+
+/** An old container must not wait for a successor that may never become ready. */
+const stopsFirst = (spec: ServiceSpec): boolean =>
+  updateOrder(spec) === 'stop-first' || Boolean(spec.no_start || spec.replaces_at_once)
 
 /** A replica that is not running has nothing to lose, so it is updated out of turn. */
 const mustWaitForTurn = ({ slot, assignment: { updateUpTo }, containers }: SlotState): boolean =>
@@ -214,14 +219,16 @@ export const findInPlaceUpdates = (before: RolloutPlan, after: RolloutPlan): Rep
     return previous.intent !== 'run' || previous.spec.version !== spec.version
   })
 
-/** Gives an outdated container the grace period of `up --timeout`, if there is one. */
+/** Gives an outdated or surplus container the grace period of `up --timeout`, if there is one. */
 export const withReplaceTimeout = (
   container: ObservedContainer,
   assignments: HostAssignments,
 ): ObservedContainer => {
-  const { project, service } = parseReplicaId(container.taskId)
-  const { version, replace_timeout } = assignments[project]?.services[service]?.spec ?? {}
-  return replace_timeout === undefined || container.specHash === version
-    ? container
-    : { ...container, stopTimeoutS: replace_timeout }
+  const { project, service, number } = parseReplicaId(container.taskId)
+  const spec = assignments[project]?.services[service]?.spec
+  if (spec?.replace_timeout === undefined) return container
+  const isSurplus = number > spec.replicas && !spec.autoscale
+  return isSurplus || container.specHash !== spec.version
+    ? { ...container, stopTimeoutS: spec.replace_timeout }
+    : container
 }

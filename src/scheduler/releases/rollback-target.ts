@@ -24,6 +24,6 @@ export const findRollbackTarget = (
     return { obstacle: `${reason}; to deploy it again, restore its files and run serfnode up` }
   }
   // `create` deployed it, but a rollback starts it.
-  const { no_start: _, ...spec } = kept.spec
+  const { no_start: _, replaces_at_once: __, ...spec } = kept.spec
   return { spec, home: kept.home }
 }

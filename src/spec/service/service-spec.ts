@@ -94,7 +94,7 @@ export const ServiceSpecSchema = v.object({
   version: v.pipe(v.string(), v.regex(/^[0-9a-f]{8,64}$/)),
   /** After a forced recreation: the version that this configuration would otherwise have. */
   config_hash: v.optional(v.string()),
-  /** `up --timeout`: the grace period of the containers that this version replaces, in seconds. */
+  /** `up --timeout`: the grace period of the containers that it replaces or scales away, in seconds. */
   replace_timeout: v.optional(v.pipe(IntegerSchema, v.minValue(0))),
   replicas: ReplicaCountSchema,
   image: v.string(),
@@ -160,6 +160,8 @@ export const ServiceSpecSchema = v.object({
   ),
   /** Missing and outdated containers are created but not started. Hosts clear it once they are. */
   no_start: v.optional(v.boolean()),
+  /** An attached `up`: all outdated containers stop before their successors start. An older host ignores it. */
+  replaces_at_once: v.optional(v.boolean()),
   /** See `updateOrder`. */
   in_place: v.boolean(),
   /** See `isJob`. */

@@ -6,6 +6,7 @@ import {
   dependsOnConnections,
   planRollout,
   type RolloutInput,
+  withReplaceTimeout,
 } from '../../../src/runtime/replicas/rollout.ts'
 import { container, spec } from './fixtures.ts'
 
@@ -49,6 +50,22 @@ describe('the replicas of a service', () => {
   test('all start at once', () => {
     const { summary } = decide({ spec: spec({ replicas: 2 }) }, [])
     assert.deepEqual(summary, ['shop/web/1/aaaaaaaa run', 'shop/web/2/aaaaaaaa run'])
+  })
+
+  test('all stop before their successors start in an attached up, if they have changed', () => {
+    const plan = (version: string) =>
+      decide({ spec: { ...next, version, replaces_at_once: true }, updateUpTo: 1 }, [one, two])
+        .summary
+    assert.deepEqual(plan('bbbbbbbb'), ['shop/web/1/aaaaaaaa drain', 'shop/web/2/aaaaaaaa drain'])
+    assert.deepEqual(plan('aaaaaaaa'), ['shop/web/1/aaaaaaaa run', 'shop/web/2/aaaaaaaa run'])
+  })
+
+  test('get the timeout of the up that scales them away', () => {
+    const web = { spec: spec({ replicas: 1, replace_timeout: 77 }), numbers: [1] }
+    const timeouts = [one, two].map(
+      (each) => withReplaceTimeout(each, { shop: { services: { web } } }).stopTimeoutS,
+    )
+    assert.deepEqual(timeouts, [one.stopTimeoutS, 77])
   })
 
   test('do not wait for their turn if they are not running', () => {

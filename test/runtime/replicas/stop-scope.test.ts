@@ -81,9 +81,9 @@ describe('a replica that is being replaced', () => {
     })
   }
 
-  test('waits for a successor that is only created, but not for its start', () => {
+  test('makes way for a successor that is only created, which the next command may start', () => {
     const created = { spec: { ...NEXT, no_start: true as const } }
-    assert.equal(fateOf([OLD], created), 'keep')
+    assert.equal(fateOf([OLD], created), 'drain')
     assert.equal(fateOf([OLD, SUCCESSOR], created, { isReady: () => false }), 'drain')
   })
 
