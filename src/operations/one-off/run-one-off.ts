@@ -61,7 +61,8 @@ export const runOneOff = async (
   const overridden = overrideService(project, service, options, surroundings)
 
   const selected = options.deps === false ? [] : dependencies
-  const prepared = await prepareUp(project, selected, { ...options, services: selected }, context)
+  const upOptions = { ...options, services: selected, oneOff: service }
+  const prepared = await prepareUp(project, selected, upOptions, context)
   const { host, cluster, convert } = prepared
   const progress = createProgress(err)
   const node = { host, cluster }

@@ -27,3 +27,12 @@ export const assertServicesExist = (project: Project, names: readonly string[]):
     hint: `its services: ${defined.join(', ')}`,
   })
 }
+
+/** For the services that a flag names, which would otherwise have no effect. */
+export const assertSelected = (names: readonly string[], selected: readonly string[]): void => {
+  const missing = names.find((name) => !selected.includes(name))
+  if (missing === undefined) return
+  throw new CommandError('usage', `${missing} is not among the services of this up`, {
+    hint: `they are: ${selected.join(', ')}`,
+  })
+}

@@ -5,10 +5,14 @@ import type { ComposeProject } from '../../spec/compose/model.ts'
 import { type Finding, locateFinding } from '../../spec/compose/parse/context.ts'
 import { findUnsupported } from '../../spec/compose/unsupported.ts'
 import { ConfigError } from '../../spec/yaml/config-error.ts'
-import { assertServicesExist } from '../project/select-services.ts'
+import { assertSelected, assertServicesExist } from '../project/select-services.ts'
 import { parseScale, refuseCombination, type UpOptions } from './options.ts'
 
-export const checkFlags = (project: ComposeProject, options: UpOptions): void => {
+export const checkFlags = (
+  project: ComposeProject,
+  selected: readonly string[],
+  options: UpOptions,
+): void => {
   refuseCombination(
     { '--no-recreate': options.recreate === false },
     {
@@ -19,11 +23,12 @@ export const checkFlags = (project: ComposeProject, options: UpOptions): void =>
   )
   const scaled = (options.scale ?? []).map((text) => parseScale(text)[0])
   assertServicesExist(project, scaled)
+  assertSelected(scaled, selected)
 }
 
-/** Refuses a project that uses what cannot be run. */
-export const checkProject = (project: LoadedProject): void =>
-  throwIfAny(project, findUnsupported(project))
+/** Refuses a project that uses what cannot be run. It may have only some of the `enabled` services. */
+export const checkProject = (project: LoadedProject, enabled = project.services): void =>
+  throwIfAny(project, findUnsupported(project, enabled))
 
 export const throwIfAny = ({ source }: LoadedProject, findings: readonly Finding[]): void => {
   const problems = findings.map((finding) => locateFinding(finding, source.locate))

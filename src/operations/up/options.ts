@@ -6,12 +6,16 @@ import type { ProjectOptions } from '../project/find-project.ts'
 export type UpOptions = ProjectOptions &
   ProjectImageOptions & {
     services: string[]
+    /** The service of `run`, which is checked with its dependencies but not deployed. */
+    oneOff?: string
     /** False: a job that is deployed does not run again, unless it is named. */
     rerunsJobs?: boolean
     /** These three are on unless they are false. */
     deps?: boolean
     recreate?: boolean
     start?: boolean
+    /** As Compose does, in place of a rolling update. */
+    replacesAtOnce?: boolean
     forceRecreate?: boolean
     alwaysRecreateDeps?: boolean
     renewAnonVolumes?: boolean

@@ -16,7 +16,8 @@ import type { ImageSupplier } from '../images/project-images.ts'
 import { decideTakeOver } from '../take-over/decide-take-over.ts'
 import { adjustSpec, isForced, type Specs, withoutIdleDependencies } from './adjust-specs.ts'
 import { warnOfChangedVolumes } from './changed-volumes.ts'
-import { checkEngine, checkFlags, checkProject } from './checks.ts'
+import { findSelectionConflicts, narrowProject } from './check-selection.ts'
+import { checkEngine, checkFlags, checkProject, throwIfAny } from './checks.ts'
 import { checkNetworksWithoutNode, chooseNetworks } from './choose-networks.ts'
 import type { UpOptions } from './options.ts'
 import { checkPorts } from './ports/check-ports.ts'
@@ -57,17 +58,18 @@ export const resolveUp = async (
 ): Promise<ResolvedUp> => {
   const { supplier, progress } = means
   const declared = await readProjectSettings(project, context.err)
-  checkProject(project)
-  checkFlags(project, options)
+  const narrowed = narrowProject(project, selected, options.oneOff)
+  checkProject(narrowed, project.services)
+  checkFlags(project, selected, options)
   const docker = await means.docker()
   const containers = await docker.listContainers({ all: true })
   const takenOver = await decideTakeOver(project, selected, containers, options, context)
-  await checkEngine(docker, project)
-  await checkNetworksWithoutNode(docker, project, context.env)
-  await warnOfChangedVolumes(docker, project, context.err)
+  await checkEngine(docker, narrowed)
+  await checkNetworksWithoutNode(docker, narrowed, context.env)
+  await warnOfChangedVolumes(docker, narrowed, context.err)
   const isInCluster = await mayBeInCluster(docker, containers, context.env)
   const connecting = means.connect(docker, containers)
-  const networks = connecting.then(({ host, cluster }) => chooseNetworks(project, cluster, host))
+  const networks = connecting.then(({ host, cluster }) => chooseNetworks(narrowed, cluster, host))
   const converter = networks.then(({ convert }) => convert)
   // The first `up` gets its images while the node starts.
   const connection = isInCluster ? connecting : undefined
@@ -86,6 +88,7 @@ export const resolveUp = async (
     options,
     host,
   )
+  throwIfAny(project, findSelectionConflicts(project, narrowed, cluster.replicas))
   await checkCapabilities(host, cluster, project.name, specs)
   if (cluster.custody?.conversions?.length) {
     const { assertNoStaleVolumes } = await import('../volumes/convert/stale-volumes.ts')

@@ -98,14 +98,6 @@ const agreesWithDeploy: Rule = (service) => {
 const hasOneNetworkSetting: Rule = ({ network_mode, networks }) =>
   findIf(network_mode && networks, ['network_mode'], 'cannot be combined with networks; keep one')
 
-const containerNameIsUnique: Rule = ({ container_name }, { name, project }) => {
-  const [first] =
-    Object.entries(project.services).find(([, other]) => other.container_name === container_name) ??
-    []
-  const message = `${container_name} is already the name of the container of ${first}`
-  return findIf(container_name && first !== name, ['container_name'], message)
-}
-
 const mountTargetsDiffer: Rule = ({ tmpfs = [], volumes = [] }) =>
   tmpfs.flatMap((entry, index) => {
     const [path] = entry.split(':')
@@ -176,7 +168,6 @@ const RULES: readonly Rule[] = [
   dependenciesExist,
   agreesWithDeploy,
   hasOneNetworkSetting,
-  containerNameIsUnique,
   mountTargetsDiffer,
   devicesAreChosenOneWay,
   buildsItsPlatform,

@@ -96,7 +96,10 @@ const contextBuilds = (
 }
 
 /** As in Compose, a resource that no enabled service uses is left out. */
-const usedResources = (project: ComposeProject, all: ComposeProject['services']): Sections => {
+export const usedResources = (
+  project: ComposeProject,
+  all: ComposeProject['services'],
+): Sections => {
   const services = Object.values(project.services)
   const references = [...services, ...contextBuilds(services, all)].flatMap(listReferences)
   return Object.fromEntries(

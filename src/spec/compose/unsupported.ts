@@ -6,20 +6,21 @@ import { MAX_REPLICAS, SERVICE_NAME_PATTERN } from '../service/service-spec.ts'
 import { getPath } from './compose-value.ts'
 import type { ComposeProject, ComposeService } from './model.ts'
 import { findNetworkProblems } from './networks/check-networks.ts'
-import type { Finding } from './parse/context.ts'
+import { type Finding, findIf } from './parse/context.ts'
 import { parseConstraint, replicaCount } from './placement.ts'
 
-/** Each finding says what to do instead. */
-export const findUnsupported = (project: ComposeProject): Finding[] => [
+/** Each finding says what to do instead. `project` may have only some of the `enabled` services. */
+export const findUnsupported = (project: ComposeProject, enabled = project.services): Finding[] => [
   ...Object.entries(project.services).flatMap(([name, service]) =>
     [
       ...findRejectedKeys(service),
       ...findInvalidName(name),
+      ...findRepeatedContainerName(name, project),
       ...findReplicaConflicts(service),
       ...findInvalidConstraints(service),
     ].map(({ path, message }) => ({ path: ['services', name, ...path], message })),
   ),
-  ...findNetworkProblems(project),
+  ...findNetworkProblems(project, enabled),
   ...findSwarmFiles(project),
 ]
 
@@ -37,6 +38,13 @@ const findRejectedKeys = (service: ComposeService): Finding[] =>
 const findInvalidName = (name: string): Finding[] => {
   const message = `"${name}" cannot name a service; use up to 63 letters, digits, "_", "." and "-", beginning with a letter or digit`
   return SERVICE_NAME_PATTERN.test(name) ? [] : [{ path: [], message }]
+}
+
+const findRepeatedContainerName = (name: string, { services }: ComposeProject): Finding[] => {
+  const wanted = services[name]?.container_name
+  const first = Object.keys(services).find((other) => services[other]?.container_name === wanted)
+  const message = `${wanted} is already the name of the container of ${first}`
+  return findIf(wanted && first !== name, ['container_name'], message)
 }
 
 const findReplicaConflicts = (service: ComposeService): Finding[] => {

@@ -9,7 +9,10 @@ import { findSubnetProblems, findUnusedRanges } from './check-subnets.ts'
 import type { ExistingNetworks } from './network-definition.ts'
 import { portPublisher, toAttachments, toNamespaces } from './networking.ts'
 
-export const findNetworkProblems = (project: ComposeProject): Finding[] => [
+export const findNetworkProblems = (
+  project: ComposeProject,
+  enabled: ComposeProject['services'],
+): Finding[] => [
   ...findSubnetProblems(project),
   ...findAttachmentProblems(project),
   ...inEachService(project, (service) => [
@@ -17,7 +20,7 @@ export const findNetworkProblems = (project: ComposeProject): Finding[] => [
     ...checkAddresses('dns', service.dns),
     ...findScopedHostIps(service),
     ...findModeConflicts(service),
-    ...findUnfitOwners(service, project),
+    ...findUnfitOwners(service, enabled),
   ]),
 ]
 
@@ -110,7 +113,10 @@ const findModeConflicts = (service: ComposeService): Finding[] => {
   )
 }
 
-const findUnfitOwners = (service: ComposeService, { services }: ComposeProject): Finding[] =>
+const findUnfitOwners = (
+  service: ComposeService,
+  services: ComposeProject['services'],
+): Finding[] =>
   Object.entries(toNamespaces(service)).flatMap(([kind, name = '']) => {
     const path = [kind === 'network' ? 'network_mode' : kind]
     const owner = Object.hasOwn(services, name) ? services[name] : undefined
