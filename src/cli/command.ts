@@ -24,6 +24,8 @@ export type Command = {
   description?: string
   arguments: Argument[]
   options: Option[]
+  /** In `serfnode compose`: other spellings of long flags, which no help shows. */
+  flagAliases?: Readonly<Record<string, string>>
   /** Example command lines, each with an explanation. */
   examples: [line: string, meaning: string][]
   /** `node`: the command is about one node, and is forwarded into it when called from outside. */

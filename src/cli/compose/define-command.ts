@@ -5,7 +5,7 @@ import { refusingOptions, type UnsupportedFlags } from './unsupported.ts'
 
 type ComposeCommand<Options> = Pick<
   Command,
-  'summary' | 'description' | 'arguments' | 'options' | 'examples' | 'passThrough'
+  'summary' | 'description' | 'arguments' | 'options' | 'flagAliases' | 'examples' | 'passThrough'
 > & {
   unsupported?: UnsupportedFlags
   run(options: Options & ComposeOptions, context: CommandContext): Promise<number | undefined>

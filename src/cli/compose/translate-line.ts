@@ -54,6 +54,9 @@ const readOptions = (
 const translateArguments = (words: readonly string[], command: Command): string[] => {
   const { flags, rest } = readOptions(words, command.options)
   const [operand, ...others] = rest
+  const respelled = operand?.replace(/^--[^=]+/, (flag) => command.flagAliases?.[flag] ?? flag)
+  if (respelled && respelled !== operand)
+    return [...flags, ...translateArguments([respelled, ...others], command)]
   if (operand === undefined || operand === '--' || command.passThrough) return [...flags, ...rest]
   return [...flags, operand, ...translateArguments(others, command)]
 }

@@ -14,12 +14,17 @@ const shortName = ({ container, project, service, number }: Source): string =>
     ? `${service}-${number}`
     : printable(container)
 
-/** Prints logs as Compose does: `web-1  | text`. Only on a terminal is the text made safe. */
+/**
+ * Prints logs as Compose does: `web-1  | text`. Only on a terminal is the text made safe. With
+ * `keepsStreams`, as in `up`, a container's stderr goes to ours.
+ */
 export const createComposeLogPrinter = (
   { color = true, logPrefix = true, timestamps = false }: LogStyle,
   context: Pick<CommandContext, 'out' | 'err'>,
+  { keepsStreams = false } = {},
 ): LogSink<Source> => {
   const out = color ? context.out : restyle(context.out, { colours: false })
+  const err = color ? context.err : restyle(context.err, { colours: false })
   const looks = new Map<string, { style: Style | undefined; format(text: string): string }>()
   const warned = new Set<string>()
   let width = 0
@@ -30,14 +35,16 @@ export const createComposeLogPrinter = (
       if (looks.has(name)) return
       looks.set(name, {
         style: PREFIX_STYLES[looks.size % PREFIX_STYLES.length],
-        format: out.isTty ? createProgramLineFormatter(out.colours) : (text) => text,
+        format: createProgramLineFormatter(out.colours),
       })
     },
-    print({ source, time, text }) {
+    print({ source, stream, time, text }) {
+      const screen = keepsStreams && stream === 'stderr' ? err : out
       const name = shortName(source)
       const look = looks.get(name)
-      const prefix = logPrefix ? out.paint(look?.style, `${name.padEnd(width)} | `) : ''
-      out.line(`${prefix}${timestamps && time ? `${time} ` : ''}${look?.format(text) ?? text}`)
+      const prefix = logPrefix ? screen.paint(look?.style, `${name.padEnd(width)} | `) : ''
+      const shown = (out.isTty || screen.isTty) && look ? look.format(text) : text
+      screen.line(`${prefix}${timestamps && time ? `${time} ` : ''}${shown}`)
     },
     unreadable(source) {
       const name = shortName(source)

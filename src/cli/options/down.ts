@@ -14,3 +14,7 @@ export const downOptions = (): Option[] => [
   secondsOption('-t, --timeout <seconds>', 'how long a container may take to stop'),
   option('--remove-orphans', 'also remove one-off containers, and services not in the file'),
 ]
+
+/** What `--remove-orphans=false` is translated to. */
+export const keepOrphansOption = (): Option =>
+  option('--no-remove-orphans', 'keep orphans despite COMPOSE_REMOVE_ORPHANS').hideHelp()

@@ -28,6 +28,7 @@ export const adjustSpec = (
     config_hash: spec.version,
   }),
   ...(options.timeout !== undefined && { replace_timeout: options.timeout }),
+  ...(options.replacesAtOnce && { replaces_at_once: true }),
   ...(options.start === false && { no_start: true }),
 })
 

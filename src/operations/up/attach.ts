@@ -20,6 +20,8 @@ import {
   type ExitOptions,
   hasEnded,
   isAbortingExit,
+  isSuperseded,
+  listExits,
 } from './exit-policy.ts'
 import type { UpOptions } from './options.ts'
 import { applyUp, type PreparedUp, prepareUp, selectUpServices } from './up-project.ts'
@@ -38,13 +40,15 @@ export const upAttached = async (
   outer: OperationContext,
 ): Promise<number> => {
   const selected = selectUpServices(project, options)
-  const { printed, watched } = selectAttached(project, selected, options)
-  const prepared = await prepareUp(withoutDefaultRestarts(project), selected, options, outer)
+  const { printed, watched, stopped } = selectAttached(project, selected, options)
+  const upOptions = { ...options, replacesAtOnce: true }
+  const prepared = await prepareUp(withoutDefaultRestarts(project), selected, upOptions, outer)
   // A progress line that is rewritten would overwrite the logs.
   const context = { ...outer, err: restyle(outer.err, { isTty: false }) }
   const exits: ContainerExit[] = []
   const stopRequest = deferred<StopCause>()
-  const onExit = (exit: ContainerExit): void => {
+  const onExit = ({ service, code }: ContainerExit): void => {
+    const exit = { service, code, isJob: prepared.specs[service]?.is_job === true }
     exits.push(exit)
     if (isAbortingExit(exit, options)) stopRequest.resolve('a container has exited')
   }
@@ -55,7 +59,7 @@ export const upAttached = async (
   let cause: StopCause | undefined
   const restoreSignals = interceptSignals(['SIGINT', 'SIGTERM'], () => {
     if (!cause) return stopRequest.resolve('interrupted')
-    killProjectServices(project.name, selected, context).catch(() => {
+    killProjectServices(project.name, stopped, context).catch(() => {
       // The stop that is under way reports what goes wrong.
     })
   })
@@ -75,7 +79,7 @@ export const upAttached = async (
     if (prepared.takesOver) await Promise.allSettled([ended])
     if (cause) {
       context.err.line(`${cause}: stopping the services; Ctrl-C kills them`)
-      await stopProjectServices(project.name, selected, options.timeout, context)
+      await stopProjectServices(project.name, stopped, options.timeout, context)
     }
   } finally {
     running.abort()
@@ -90,44 +94,46 @@ export const upAttached = async (
 const runUntilEnded = async (
   prepared: PreparedUp,
   watched: readonly string[],
-  options: UpOptions,
+  options: UpOptions & ExitOptions,
   context: OperationContext,
 ): Promise<ContainerExit[]> => {
   const { services, failure } = await applyUp(prepared, { ...options, rollback: false }, context)
-  if (failure && services.some(couldNotStart)) throw failure
+  if (failure && services.some(couldNotStart)) {
+    // The node may report a failed job before the engine's event of its exit arrives here.
+    const jobs = services.filter(({ name, run }) => run !== undefined && watched.includes(name))
+    const aborting = listExits(jobs).filter(
+      (exit) => exit.code !== 0 && isAbortingExit(exit, options),
+    )
+    if (aborting.length > 0) return aborting
+    throw failure
+  }
   const host = createHostClient(prepared.host.docker, prepared.host.id, context.signal)
   return host.until('/v1/projects', (state) => {
     const views = state.services.filter(
       ({ project, name }) => project === prepared.project.name && watched.includes(name),
     )
-    if (!views.every(hasEnded)) return undefined
-    return views.flatMap(({ name, replicas }) =>
-      replicas.flatMap(({ exit_code: code }) =>
-        code === undefined ? [] : { service: name, code },
-      ),
-    )
+    return views.every(hasEnded) ? listExits(views) : undefined
   })
 }
 
-/** False for a container that exits because this `up` replaces it or scales it away. */
-const isCurrent = async (
+const wasSuperseded = async (
   { project, service, number, summary }: ProjectContainer,
   { host }: PreparedUp,
-): Promise<boolean> =>
-  (await host.services()).some(
-    (view) =>
-      view.project === project &&
-      view.name === service &&
-      view.version === summary.Labels[LABEL.spec] &&
-      number <= view.wanted,
+): Promise<boolean> => {
+  const view = (await host.services()).find(
+    (each) => each.project === project && each.name === service,
   )
+  return isSuperseded({ number, version: summary.Labels[LABEL.spec] }, view)
+}
 
-type SinkTargets = ReturnType<typeof selectAttached> & {
+type SinkTargets = {
+  printed: readonly string[]
+  watched: readonly string[]
   prepared: PreparedUp
   onExit(exit: ContainerExit): void
 }
 
-/** Prints the logs of the printed services, and passes on the exits of the watched ones in order. */
+/** Prints the logs of the printed services, and reports the exits of the watched ones in order. */
 const createSink = (
   { printed, watched, prepared, onExit }: SinkTargets,
   printer: LogSink<ProjectContainer>,
@@ -136,15 +142,15 @@ const createSink = (
   let queue = Promise.resolve()
   const passExit = async (source: ProjectContainer, code: string): Promise<void> => {
     // If the node does not answer, the exit counts.
-    if (await isCurrent(source, prepared).catch(() => true))
-      onExit({ service: source.service, code: /^\d+$/.test(code) ? Number(code) : 1 })
+    if (await wasSuperseded(source, prepared).catch(() => false)) return
+    printer.exited?.(source, code)
+    onExit({ service: source.service, code: /^\d+$/.test(code) ? Number(code) : 1 })
   }
   return {
     announce: (source) => isPrinted(source) && printer.announce(source),
     print: (line) => isPrinted(line.source) && printer.print(line),
     unreadable: (source) => isPrinted(source) && printer.unreadable(source),
     exited: (source, code) => {
-      if (isPrinted(source)) printer.exited?.(source, code)
       if (watched.includes(source.service)) queue = queue.then(() => passExit(source, code))
     },
     settled: () => queue,

@@ -1,5 +1,5 @@
-import { CommandError } from '../../lib/command-error.ts'
 import type { ComposeProject } from '../../spec/compose/model.ts'
+import { assertSelected } from '../project/select-services.ts'
 import type { ExitOptions } from './exit-policy.ts'
 
 export type AttachOptions = {
@@ -8,20 +8,18 @@ export type AttachOptions = {
   attachDependencies?: boolean
 }
 
-/** `printed`: whose logs are shown. `watched`: whose exits end an attached `up`. */
+/**
+ * `printed`: whose logs are shown. `watched`: whose exits end an attached `up`. `stopped`: what Ctrl-C
+ * or an aborting exit stops, which leaves the dependencies of named services running.
+ */
 export const selectAttached = (
   project: ComposeProject,
   selected: readonly string[],
   options: AttachOptions & ExitOptions & { services: readonly string[] },
-): { printed: string[]; watched: string[] } => {
+): { printed: string[]; watched: string[]; stopped: string[] } => {
   const { services, attach = [], noAttach = [], attachDependencies, exitCodeFrom } = options
   const exitService = exitCodeFrom === undefined ? [] : [exitCodeFrom]
-  const missing = [...attach, ...exitService].find((name) => !selected.includes(name))
-  if (missing !== undefined) {
-    throw new CommandError('usage', `${missing} is not among the services of this up`, {
-      hint: `they are: ${selected.join(', ')}`,
-    })
-  }
+  assertSelected([...attach, ...exitService], selected)
   const byDefault = (services.length > 0 && !attachDependencies ? services : selected).filter(
     (name) => project.services[name]?.attach !== false,
   )
@@ -29,7 +27,11 @@ export const selectAttached = (
     (name) => !noAttach.includes(name),
   )
   const watched = [services, printed, selected].find((names) => names.length > 0) ?? []
-  return { printed, watched: [...new Set([...watched, ...exitService])] }
+  return {
+    printed,
+    watched: [...new Set([...watched, ...exitService])],
+    stopped: [...(services.length > 0 ? new Set([...services, ...exitService]) : selected)],
+  }
 }
 
 /** As in Compose, a container that exits stays exited unless the file says otherwise. */

@@ -1,11 +1,12 @@
-// The engine mounts a volume that exists as it is, whatever driver and options the file has now.
+// The engine mounts a volume that exists as it is, whatever driver, options and labels the file has now.
 import { isDeepStrictEqual } from 'node:util'
 import type { DockerVolume } from '../../drivers/docker/api/volumes.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
 import { type Screen, warn } from '../../lib/terminal/screen.ts'
 import type { ComposeProject } from '../../spec/compose/model.ts'
 
-type ExistingVolume = Pick<DockerVolume, 'Name' | 'Driver' | 'Options'>
+type ExistingVolume = Pick<DockerVolume, 'Name' | 'Driver' | 'Options'> &
+  Partial<Pick<DockerVolume, 'Labels'>>
 
 /** Checks this engine only, and only if the file configures a volume. */
 export const warnOfChangedVolumes = async (
@@ -16,7 +17,7 @@ export const warnOfChangedVolumes = async (
   if (configuredVolumes(project).length === 0) return
   for (const name of findChangedVolumes(project, await docker.listVolumes())) {
     const hint = `to apply them, and lose its data: serfnode down, then docker volume rm ${name}`
-    warn(err, `volume ${name} keeps its old driver and driver_opts; ${hint}`)
+    warn(err, `volume ${name} keeps its old driver, driver_opts and labels; ${hint}`)
   }
 }
 
@@ -25,14 +26,16 @@ export const findChangedVolumes = (
   project: ComposeProject,
   existing: readonly ExistingVolume[],
 ): string[] =>
-  configuredVolumes(project).flatMap(({ name, driver = 'local', driver_opts }) => {
+  configuredVolumes(project).flatMap(({ name, driver, driver_opts, labels = {} }) => {
     const volume = existing.find(({ Name }) => Name === name)
     if (!volume) return []
-    const hasDriver = [driver, `${driver}:latest`].includes(volume.Driver)
+    if (Object.entries(labels).some(([key, value]) => volume.Labels?.[key] !== value)) return name
+    if (!driver && !driver_opts) return []
+    const hasDriver = [driver ?? 'local', `${driver}:latest`].includes(volume.Driver)
     return hasDriver && isDeepStrictEqual({ ...volume.Options }, { ...driver_opts }) ? [] : name
   })
 
 const configuredVolumes = ({ volumes = {} }: ComposeProject) =>
   Object.values(volumes).filter(
-    ({ external, driver, driver_opts }) => !external && (driver || driver_opts),
+    ({ external, driver, driver_opts, labels }) => !external && (driver || driver_opts || labels),
   )

@@ -10,13 +10,23 @@ export type ExitOptions = {
   exitCodeFrom?: string
 }
 
-export type ContainerExit = { service: string; code: number }
+export type ContainerExit = { service: string; code: number; isJob?: boolean }
 
 /** Whether this exit stops the other services. */
-export const isAbortingExit = ({ code }: ContainerExit, options: ExitOptions): boolean =>
-  options.abortOnContainerFailure
-    ? code !== 0
-    : Boolean(options.abortOnContainerExit) || options.exitCodeFrom !== undefined
+export const isAbortingExit = (
+  { service, code, isJob }: ContainerExit,
+  { abortOnContainerExit = false, abortOnContainerFailure, exitCodeFrom }: ExitOptions,
+): boolean => {
+  if (abortOnContainerFailure) return code !== 0
+  if (exitCodeFrom === undefined) return abortOnContainerExit
+  // A test suite that waits for a migration would otherwise never run.
+  return !isJob || code !== 0 || service === exitCodeFrom
+}
+
+export const listExits = (services: readonly ServiceView[]): ContainerExit[] =>
+  services.flatMap(({ name, replicas }) =>
+    replicas.flatMap(({ exit_code: code }) => (code === undefined ? [] : { service: name, code })),
+  )
 
 /** `exits` are in the order in which they happened. */
 export const chooseExitCode = (exits: readonly ContainerExit[], options: ExitOptions): number => {
@@ -27,10 +37,22 @@ export const chooseExitCode = (exits: readonly ContainerExit[], options: ExitOpt
   return chosen?.code ?? (aborting?.code || 1)
 }
 
+/** Whether a container exits because `up` replaces it or scales it away. A job's version is its run. */
+export const isSuperseded = (
+  { number, version }: { number: number; version: string | undefined },
+  service: Pick<ServiceView, 'state' | 'version' | 'run' | 'wanted'> | undefined,
+): boolean =>
+  service !== undefined &&
+  service.state !== 'stopping' &&
+  (version !== (service.run ?? service.version) || number > service.wanted)
+
 const FINAL_STATES: readonly string[] = ['done', 'failed', 'stopped']
 
-export const hasEnded = ({ replicas, wanted }: ServiceView): boolean =>
-  replicas.length >= wanted && replicas.every(({ state }) => FINAL_STATES.includes(state))
+/** A service that `down` is stopping lists no replicas while its containers still run. */
+export const hasEnded = ({ state, replicas, wanted }: ServiceView): boolean =>
+  state !== 'stopping' &&
+  replicas.length >= wanted &&
+  replicas.every(({ state }) => FINAL_STATES.includes(state))
 
 const hasFailedWhileRunning = ({ exit_code, state, health }: TaskStatus): boolean =>
   exit_code !== undefined || state === 'backoff' || health?.status === 'unhealthy'

@@ -1,6 +1,7 @@
 import { connectOtherEngines } from '../../connect/engine/host-engines.ts'
 import type { ContainerSummary } from '../../drivers/docker/client.ts'
 import { warn } from '../../lib/terminal/screen.ts'
+import { LABEL } from '../../runtime/labels.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import { isSettingOn } from '../../spec/compose/load/project-variables.ts'
 import { toReplicas } from '../containers/replicas.ts'
@@ -39,6 +40,21 @@ export const warnOfOrphans = (names: readonly string[], { err }: OperationContex
     `still running, but no longer in the file: ${names.join(', ')}; to remove: --remove-orphans`,
   )
 
+const hasExited = ({ State }: ContainerSummary): boolean => State === 'exited' || State === 'dead'
+
+const warnOfExitedOneOffs = (
+  project: string,
+  containers: readonly ContainerSummary[],
+  { progress, context }: RemovalDeps,
+): void => {
+  const { length } = containers
+    .filter(({ Labels }) => Labels[LABEL.oneOff]?.startsWith(`${project}/`))
+    .filter(hasExited)
+  if (length === 0) return
+  progress.done()
+  warn(context.err, `containers that run has left behind: ${length}; to remove: --remove-orphans`)
+}
+
 /** Removes services that are no longer in the file, if the user agrees. Asks once per service. */
 export const createOrphanRemover = (
   project: LoadedProject,
@@ -65,8 +81,7 @@ export const createOrphanRemover = (
   const removeExitedOneOffs = async (): Promise<void> => {
     for (const docker of [host.docker, ...(await connectOtherEngines(host))]) {
       const oneOffs = await listOneOffs(docker, { project: project.name })
-      const exited = oneOffs.filter(({ State }) => State === 'exited' || State === 'dead')
-      await removeOneOffs(docker, exited)
+      await removeOneOffs(docker, oneOffs.filter(hasExited))
     }
   }
 
@@ -75,6 +90,7 @@ export const createOrphanRemover = (
     /** Querying all hosts is slow, so without --remove-orphans only this engine is checked. */
     removeKnown: async (local: readonly ContainerSummary[]): Promise<void> => {
       if (!removeOrphans) {
+        if (!isIgnoring) warnOfExitedOneOffs(project.name, local, deps)
         const replicas = toReplicas(host.docker, local)
         return removeAmong(replicas.map((replica) => ({ ...replica, name: replica.service })))
       }

@@ -27,6 +27,10 @@ describe('a command line of Compose', () => {
       'ps --orphans=false --all=false web -q=true',
       'compose ps --no-orphans web --quiet',
     ],
+    'may use the hidden spellings of a flag, but not in the command of run': [
+      'run --rm --volumes a:/a --labels=b=1 -e --labels web ls --volumes',
+      'compose run --rm --volume=a:/a --label=b=1 --env=--labels web ls --volumes',
+    ],
     'may join short options': ['logs -ftn 5', 'compose logs --follow --timestamps --tail=5'],
     'leaves the command of exec as it is': [
       'exec -T=false -e A=-f web ls -f --all=false',

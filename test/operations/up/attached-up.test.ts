@@ -1,7 +1,11 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { selectAttached } from '../../../src/operations/up/attached-services.ts'
-import { chooseExitCode } from '../../../src/operations/up/exit-policy.ts'
+import {
+  chooseExitCode,
+  isAbortingExit,
+  isSuperseded,
+} from '../../../src/operations/up/exit-policy.ts'
 import { serfnode } from '../../cli/harness.ts'
 
 describe('the exit code of an attached up', () => {
@@ -24,6 +28,29 @@ describe('the exit code of an attached up', () => {
     assert.equal(chooseExitCode(exits, { exitCodeFrom: 'db' }), 143)
     assert.equal(chooseExitCode(exits.slice(0, 1), { exitCodeFrom: 'test' }), 1)
   })
+})
+
+describe('the exit of a job', () => {
+  test('counts if it is that of the current run', () => {
+    const job = { state: 'starting', version: 'v1', run: 'second', wanted: 1 } as const
+    assert.equal(isSuperseded({ number: 1, version: 'second' }, job), false)
+    assert.equal(isSuperseded({ number: 1, version: 'first' }, job), true)
+  })
+
+  test('aborts the run, unless it has succeeded and the code of another service is wanted', () => {
+    const done = { service: 'seed', code: 0, isJob: true }
+    assert.equal(isAbortingExit(done, { abortOnContainerExit: true }), true)
+    assert.equal(isAbortingExit(done, { exitCodeFrom: 'seed' }), true)
+    assert.equal(isAbortingExit(done, { exitCodeFrom: 'test' }), false)
+    assert.equal(isAbortingExit({ ...done, code: 1 }, { exitCodeFrom: 'test' }), true)
+  })
+})
+
+test('an attached up stops only the named services', () => {
+  const project = { name: 'shop', services: { web: {}, db: {} } }
+  const stopped = (services: string[]) =>
+    selectAttached(project, ['web', 'db'], { services }).stopped
+  assert.deepEqual([stopped(['web']), stopped([])], [['web'], ['web', 'db']])
 })
 
 describe('an attached up prints', () => {

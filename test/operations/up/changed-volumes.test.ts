@@ -24,3 +24,12 @@ test('a volume has changed if it exists with another driver or other options tha
     'switched',
   ])
 })
+
+test('a volume has changed if it lacks a label of the file', () => {
+  const volumes = { data: { name: 'data', labels: { backup: 'daily' } } }
+  const changed = (backup: string) =>
+    findChangedVolumes({ name: 'shop', services: {}, volumes }, [
+      { Name: 'data', Driver: 'local', Labels: { backup, other: '' } },
+    ])
+  assert.deepEqual([changed('daily'), changed('never')], [[], ['data']])
+})

@@ -10,6 +10,7 @@ export const composeCreate = defineComposeCommand<UpOptions>({
   description: 'Containers that are running and have not changed keep running.',
   arguments: [argument('[services...]', 'only these services and their dependencies')],
   options: [...createOptions(), option('-y, --yes', 'has no effect: nothing is asked')],
+  flagAliases: { '--y': '--yes' },
   examples: [['serfnode compose create', 'start them later with: serfnode compose start']],
   run: async (options, context) => {
     const project = await requireProject(options, context, 'compose create', {

@@ -6,14 +6,15 @@ import { withOrphanSetting } from '../../../operations/up/orphans.ts'
 import { argument } from '../../command.ts'
 import { defineComposeCommand } from '../../compose/define-command.ts'
 import { dryRunOption, printPlannedChanges } from '../../compose/dry-run.ts'
-import { downOptions } from '../../options/down.ts'
+import { downOptions, keepOrphansOption } from '../../options/down.ts'
 
 export const composeDown = defineComposeCommand<DownFlags>({
   summary: 'stop and remove the containers of services',
   description:
     'Removes them from all hosts, dependents before their dependencies. Services of a profile that is not enabled stay.',
   arguments: [argument('[services...]', 'only these services')],
-  options: [...downOptions(), dryRunOption()],
+  options: [...downOptions(), keepOrphansOption(), dryRunOption()],
+  flagAliases: { '--volume': '--volumes' },
   examples: [
     ['serfnode compose down', 'the data stays for the next up'],
     ['serfnode compose down -v --remove-orphans', 'leave nothing but the images'],

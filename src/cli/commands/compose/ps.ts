@@ -1,9 +1,12 @@
+import { join } from 'node:path'
 import { InvalidArgumentError } from 'commander'
 import {
   connectClusterEngines,
   hasSeveralHosts,
   listServiceViews,
 } from '../../../connect/engine/cluster-engines.ts'
+import { getConfigFolders } from '../../../drivers/docker/endpoint/resolve.ts'
+import { readPsFormat } from '../../../drivers/docker/ps-format.ts'
 import {
   CONTAINER_STATES,
   isActive,
@@ -95,7 +98,9 @@ export const composePs = defineComposeCommand<PsOptions>({
         }),
       )
       const columns = hasSeveralHosts(cluster) ? [...COLUMNS, 'Host'] : COLUMNS
-      out.write(formatRecords(records, options.format, { columns, titles: TITLES }))
+      const config = join(getConfigFolders(context.env).config, 'config.json')
+      const format = options.format ?? (await readPsFormat(config))
+      out.write(formatRecords(records, format, { columns, titles: TITLES }))
     }
     return exitCodeOfView(cluster)
   },

@@ -31,6 +31,7 @@ export const composeRm = defineComposeCommand<RmCommandOptions>({
     option('-f, --force', 'do not ask'),
     option('-s, --stop', 'stop them first'),
     option('-v, --volumes', 'also delete their anonymous volumes'),
+    option('-a, --all', 'has no effect').hideHelp(),
   ],
   examples: [['serfnode compose rm -sfv cache', 'the next up starts cache from scratch']],
   run: async ({ services, force, stop, volumes = false, ...options }, context) => {

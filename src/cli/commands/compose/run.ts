@@ -5,11 +5,7 @@ import { argument, listOption, option } from '../../command.ts'
 import { defineComposeCommand } from '../../compose/define-command.ts'
 import { imageOptions } from '../../options/up.ts'
 
-type RunCommandOptions = RunOptions & {
-  quiet?: boolean
-  /** False after `--no-TTY`. */
-  TTY?: boolean
-}
+type RunCommandOptions = RunOptions & { quiet?: boolean }
 
 export const composeRun = defineComposeCommand<RunCommandOptions>({
   summary: 'run a command in a new container of a service',
@@ -40,25 +36,22 @@ export const composeRun = defineComposeCommand<RunCommandOptions>({
     option('--no-interactive', 'do not pass on stdin'),
     option('-t, --tty', 'allocate a TTY, which is the default on a terminal'),
     option('-T, --no-tty', 'do not allocate a TTY'),
-    option('--no-TTY', 'an older spelling of --no-tty').hideHelp(),
     ...imageOptions(),
     option('-q, --quiet', 'do not show progress'),
     option('--remove-orphans', 'remove exited one-off containers, and services not in the file'),
   ],
+  flagAliases: { '--volumes': '--volume', '--labels': '--label', '--no-TTY': '--no-tty' },
   examples: [
     ['serfnode compose run --rm web ./manage.py migrate', 'a command beside the database'],
     ['serfnode compose run --rm -T db psql -h db < dump.sql', 'with standard input'],
   ],
   passThrough: true,
-  run: async ({ quiet, TTY, ...options }, outer) => {
+  run: async ({ quiet, ...options }, outer) => {
     const context = quiet ? { ...outer, err: restyle(outer.err, { hidesProgress: true }) } : outer
     const project = await requireProject(options, context, 'compose run', {
       services: [options.service],
     })
-    const overrides = {
-      ...(TTY === false && { tty: false }),
-      ...(quiet && { quietBuild: true, quietPull: true }),
-    }
+    const overrides = quiet && { quietBuild: true, quietPull: true }
     return runOneOff(project, { ...options, ...overrides }, context)
   },
 })

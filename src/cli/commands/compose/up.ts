@@ -10,6 +10,7 @@ import { argument, listOption, option } from '../../command.ts'
 import { defineComposeCommand } from '../../compose/define-command.ts'
 import { createComposeLogPrinter } from '../../logs/compose-printer.ts'
 import type { LogStyle } from '../../logs/log-style.ts'
+import { keepOrphansOption } from '../../options/down.ts'
 import { upOptions } from '../../options/up.ts'
 
 type UpCommandOptions = AttachedUpOptions &
@@ -48,6 +49,7 @@ export const composeUp = defineComposeCommand<UpCommandOptions>({
   options: [
     option('-d, --detach', 'leave the services running in the background'),
     ...upOptions(),
+    keepOrphansOption(),
     option('--json', 'with --dry-run: print JSON'),
     option('--abort-on-container-exit', 'stop all services when a container exits'),
     option('--abort-on-container-failure', 'stop all services when a container fails'),
@@ -60,6 +62,7 @@ export const composeUp = defineComposeCommand<UpCommandOptions>({
     option('--no-log-prefix', 'do not print the source before each line'),
     option('-y, --yes', 'ask nothing; a take-over still needs --take-over'),
   ],
+  flagAliases: { '--y': '--yes' },
   unsupported: {
     '-w, --watch':
       'bind-mount the sources, or after each change use: serfnode compose up -d --build',
@@ -84,8 +87,10 @@ export const composeUp = defineComposeCommand<UpCommandOptions>({
       await printUpPlan(isAttached ? withoutDefaultRestarts(project) : project, options, context)
       return 0
     }
-    if (isAttached)
-      return upAttached(project, options, createComposeLogPrinter(options, context), context)
+    if (isAttached) {
+      const printer = createComposeLogPrinter(options, context, { keepsStreams: true })
+      return upAttached(project, options, printer, context)
+    }
     await upProject(project, options, context)
     return 0
   },
