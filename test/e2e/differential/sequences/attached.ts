@@ -48,7 +48,7 @@ export const ATTACHED: Sequence[] = [
       'compose.yaml': {
         services: { db: script('exec sleep infinity'), web: server({ depends_on: ['db'] }) },
       },
-      'stubborn.yaml': { services: { slow: stubborn() } },
+      'stubborn.yaml': { services: { slow: stubborn({ stop_grace_period: '3s' }) } },
     },
     steps: [
       interrupted('compose up web', WEB_EXITS),
@@ -60,7 +60,6 @@ export const ATTACHED: Sequence[] = [
       interrupted(
         'compose -f stubborn.yaml up',
         'slow-1 exited with code 137, slow-1 | @out, slow-1 | @term',
-        'signal INT; docker logs -f interrupt-slow-1 | { grep -q @term && signal INT; }',
       ),
       'compose down --remove-orphans',
     ],
