@@ -231,7 +231,8 @@ const planUpdate = (
 
   // An update during a rollout falls back to the version that was stable before both.
   const isStable = current.converged || isServingFirstVersion(serviceKey, next.spec, view)
-  const rollbackTarget = isStable ? current.spec : current.rollbackTarget
+  const { replaces_at_once: _, ...stable } = current.spec
+  const rollbackTarget = isStable ? stable : current.rollbackTarget
   if (!rollbackTarget || !keepsVersions) return next
   if (rollbackTarget.version === next.spec.version) return { ...next, converged: true }
   return { ...next, rollbackTarget, rollbackHome: current.rollbackHome ?? current.home }

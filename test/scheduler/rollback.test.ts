@@ -66,3 +66,13 @@ test('a failed migration does not undo the rollback of a service that needs it',
   sim.run(10_000)
   assert.equal(sim.host('h1').containers.get('shop/web/1')?.spec.version, 'aaaaaaaa')
 })
+
+test('a rollback to a version of an attached up replaces one replica at a time', () => {
+  const sim = createSimulation(1)
+  for (const web of [spec({ replaces_at_once: true }), spec({ version: 'bbbbbbbb' })]) {
+    sim.up('h1', { web })
+    sim.run(5_000)
+  }
+  sim.on('h1', (table, view) => rollbackService(table, view, 'shop/web'))
+  assert.deepEqual(sim.host('h1').view!.state.services.get('shop/web')?.spec, spec())
+})
