@@ -89,6 +89,9 @@ const planFromHost = (
     : 'can be copied only once all hosts run Serfnode 1.6'
   if (!copy || obstacle) return planWithoutCopy(mount, { source, hosts }, obstacle, facts)
   const differing = hosts.filter((id) => (scanOn(facts, id, source).hash ?? copy) !== local.hash)
+  const isEditedFile =
+    scan.type === 'file' &&
+    deployed.some((each) => each.copy && each.copy !== copy && each.hosts.includes(hostId))
   const isPassedOver = local.hasContent && differing.length > 0
   return {
     mount,
@@ -100,6 +103,9 @@ const planFromHost = (
       ...((scan.hasContent || isAway) && { has_content: true }),
     },
     ...(!isAway && { copyFrom: scan.type === 'missing' ? 'empty' : { hostId } }),
+    ...(isEditedFile && {
+      warning: `${path} has changed; if Git or an editor replaced the file, a container that keeps running sees the old one until: serfnode restart ${mount.service}`,
+    }),
     ...(isPassedOver && {
       warning: `your ${path} differs from ${source} on ${nameHosts(facts, differing)}, which is used in its place; update that, or remove it and repeat serfnode up`,
     }),
@@ -150,7 +156,7 @@ const planFromLaptop = (
     return { mount, result, problem }
   }
   if (!local.hasContent && !deployed.some(({ copy }) => copy === result.copy)) {
-    const warning = `${path} has no content, so an empty folder is mounted`
+    const warning = `${path} ${local.type === 'missing' ? 'does not exist' : 'has no content'}, so an empty folder is mounted`
     return { mount, result, copyFrom, warning }
   }
   const replaced = deployed.find(({ hosts }) => hosts.length > 0)

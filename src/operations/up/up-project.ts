@@ -78,9 +78,13 @@ export const upProject = async (
   const { services, failure, summary } = await applyUp(prepared, options, context)
   if (!context.err.hidesProgress) for (const line of summary) context.err.line(printable(line))
   if (failure) throw failure
+  const canFailOver = prepared.cluster.hosts.length > 1 && options.start !== false
+  if (canFailOver && services.some(({ mounts }) => mounts?.some(({ copy }) => copy))) {
+    const { awaitCopies } = await import('../mounts/await-copies.ts')
+    await awaitCopies(services, prepared, context)
+  }
   await showResult?.(services)
-  if (prepared.cluster.hosts.length > 1 && options.start !== false)
-    await reportRisks(prepared.host, context)
+  if (canFailOver) await reportRisks(prepared.host, context)
   return services
 }
 

@@ -15,7 +15,7 @@ export const RISK_TEXTS = {
   'old-host': ['an older Serfnode on SUBJECT', 'update it with: serfnode host add'],
   'writable-folder': [
     'writable mount of SUBJECT',
-    'add :ro if it is only read; otherwise make it a volume, which can have a standby copy: serfnode volume convert SUBJECT',
+    'add :ro if it is only read; otherwise make it a volume, which can have a standby copy; in its project: serfnode volume convert SUBJECT',
   ],
   'writable-file': [
     'writable mount of the file SUBJECT',
@@ -27,7 +27,7 @@ export const RISK_TEXTS = {
   ],
   'large-path': [
     'mount of SUBJECT, too large to be sent along',
-    'mount only the parts that are needed, or make it a volume, which can have a standby copy: serfnode volume convert SUBJECT',
+    'mount only the parts that are needed, or make it a volume, which can have a standby copy; in its project: serfnode volume convert SUBJECT',
   ],
   'unsent-path': [
     'mount of SUBJECT, of which the release has no copy',
@@ -50,12 +50,12 @@ export const RISK_TEXTS = {
     'mount a tmpfs there if it is only a cache; otherwise mount a named volume with a standby copy at an unused path, since both are then copied',
   ],
   'two-hosts': [
-    'a standby copy takes over by itself only with three hosts up',
+    'a standby copy takes over by itself only with failover, and three hosts up',
     'start or add a host; until then, after a loss run: serfnode promote SERVICE',
   ],
   'no-failover': [
     'a standby copy without failover',
-    `add ${FAILOVER} to standby if that much may be lost; otherwise after a loss run: serfnode promote SERVICE`,
+    `write standby: { every: 5m, ${FAILOVER} } if that much may be lost; otherwise after a loss run: serfnode promote SERVICE`,
   ],
   'no-copy': [
     'the standby copy is not complete yet',

@@ -19,7 +19,6 @@ import {
   run,
   runForMessages,
   SHOP_FILE,
-  untilSettled,
   up,
 } from '../../support/lab/shop.ts'
 import { buildNginx, NGINX, shell, writeSite } from '../../support/lab/static-site.ts'
@@ -70,9 +69,10 @@ describe('mounted files, deployed on the host that has them', { skip: noLab() },
     assert.equal(await findStoredCopy(docker, hash), undefined)
   })
 
-  test('they fail over to the copy of the last up, and return when their host does', async () => {
-    await edit('later')
-    await untilSettled(h2, 2)
+  test('they fail over to the copy of an up that has just ended, and return when their host does', async () => {
+    await shell(h1, 'head -c 30M /dev/urandom >/srv/shop/static/film')
+    await up(h1, { services: { web } })
+    await shell(h1, 'cd /srv/shop/static; rm film; echo later >1.txt')
     await lab.kill('h1')
     await untilMatch(() => run(h2, 'ps'), /(running .*h2.*uses a copy of \.\/nginx.conf.*\n?.*){2}/)
     await untilEqual(() => fetchShop(h2, '/1.txt'), 'edited')

@@ -71,10 +71,10 @@ describe('a Compose app with a mounted nginx.conf, static files and a data folde
     const changes = await run(h1, ...command.split(' '), '-f', SHOP_FILE, '--yes')
     const converted = followFileChanges({ 'compose.yaml': FILE }, changes)['compose.yaml']!
     const said = await deploy(converted)
-    const [, failover = ''] = /add (failover: \{.*?\}) to standby/.exec(said) ?? assert.fail(said)
+    const [, standby = ''] = /write standby: (\{.*\})/.exec(said) ?? assert.fail(said)
     const file = parse(converted)
     const settings = file.volumes.data['x-serfnode']
-    settings.standby = { every: settings.standby, ...parse(failover) }
+    settings.standby = parse(standby)
     // The shortest wait that is allowed.
     settings.standby.failover.after = '2m'
     await deploy(stringify(file))

@@ -56,7 +56,7 @@ describe('what would not survive the death of a host', { skip: noLab() }, () => 
   test('leads to a standby copy that has the data', async () => {
     const volumes = { copied: { 'x-serfnode': { standby: '5m' } } }
     const said = await up({ ...mounting('/data', 'copied:/unused'), volumes })
-    assert.match(said, /only with three hosts up\n.*serfnode promote shop\/db/)
+    assert.match(said, /only with failover, and three hosts up\n.*serfnode promote shop\/db/)
     const { risks } = JSON.parse(await run(h2, 'what-if', '--json'))
     assert.equal(risks[0].code, 'two-hosts')
     await run(h1, 'volume', 'copy', 'shop/db')

@@ -70,7 +70,7 @@ describe('the change that volume convert prints', () => {
 
   test('names another writable folder in place of a standby copy, which up would refuse', async () => {
     const text = await print(mounting(['./data:/a', './my logs:/b']))
-    assert.match(text, /db also needs: serfnode volume convert '\.\/my logs'$/)
+    assert.match(text, /db also needs :ro .* writes to: serfnode volume convert '\.\/my logs'$/)
   })
 })
 

@@ -107,7 +107,7 @@ const adviseStandby = (
   })
   return other
     ? [
-        `before a move or a standby copy, ${other.service} also needs: ${toConvertCommand(resolveFolder(project, other.source))}`,
+        `before a move or a standby copy, ${other.service} also needs :ro on its mount at ${other.target}, or if that is a folder that it writes to: ${toConvertCommand(resolveFolder(project, other.source))}`,
       ]
     : [
         'for a standby copy on another host, declare the volume as',
