@@ -16,11 +16,12 @@ import { findHostsWithout } from '../hosts/check-capabilities.ts'
 import type { ClusterConnection } from '../images/cluster-images.ts'
 import { runsFromImage } from '../installed-files.ts'
 import { listDeployedMounts } from './deployed-mounts.ts'
+import { hasPath } from './existing-paths.ts'
 import { type DataFolder, listFolderSources, relocate } from './locate-folder.ts'
 import { type HostPaths, notesFolder, type PathFacts, type PlacedMount } from './path-facts.ts'
 import { isOwnToEachHost } from './plan-host-path.ts'
 import { listFileSources } from './plan-project-file.ts'
-import { hasPath, type PathRequests, probeHost } from './probe-host.ts'
+import { type PathRequests, probeHost } from './probe-host.ts'
 
 export type MountDeps = ClusterConnection & {
   /** Of the reachable hosts, this one first. */

@@ -1,19 +1,16 @@
 // Looks at paths of a host through a helper that mounts them, so it sees what a replica would.
+
 import { readFile } from 'node:fs/promises'
 import * as v from 'valibot'
-import { hasCause } from '../../drivers/docker/causes.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
-import type { MountSpec } from '../../drivers/docker/container-types.ts'
-import { helperConfig } from '../../drivers/docker/helpers/helper-config.ts'
-import { withHelper } from '../../drivers/docker/helpers/lifecycle.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { deadlineSignal } from '../../lib/time.ts'
 import { runAttachedHelper } from '../../runtime/attached-helper.ts'
-import { LABEL } from '../../runtime/labels.ts'
 import { findHelperImage, PATH_HELPER } from '../../runtime/mounts/path-helper.ts'
 import { MISSING, type PathScan } from '../../runtime/mounts/probe/scan-path.ts'
 import { ContentHashSchema } from '../../spec/service/mounted-paths.ts'
 import { findInstalledFile } from '../installed-files.ts'
+import { createsMissingPaths, isMissingPath, listExistingPaths, toMount } from './existing-paths.ts'
 import type { FolderNote, HostPaths } from './path-facts.ts'
 
 /** By path. `read` is for a folder of notes. */
@@ -45,29 +42,6 @@ const NotesSchema = v.array(
   ),
 )
 
-const toMount = (path: string, index = 0): MountSpec => ({
-  Type: 'bind',
-  Source: path,
-  Target: `/paths/${index}`,
-  ReadOnly: true,
-})
-
-const isMissingPath = (error: unknown): boolean =>
-  hasCause(error, 'no-bind-source') || hasCause(error, 'bind-unreachable')
-
-/** The engine checks the source of a mount when it creates a container. */
-export const hasPath = async (docker: Docker, path: string, image?: string): Promise<boolean> => {
-  const config = helperConfig({
-    Image: image ?? (await findHelperImage(docker)),
-    Labels: { [LABEL.helper]: PATH_HELPER },
-    HostConfig: { NetworkMode: 'none', Mounts: [toMount(path)] },
-  })
-  return withHelper(docker, { config }, async () => true).catch((error: unknown) => {
-    if (isMissingPath(error)) return false
-    throw error
-  })
-}
-
 /** The program is an argument, so that it also runs on a host of an older version. */
 const readProgram = (): Promise<string> => {
   const file = findInstalledFile(PROGRAM_FILE) ?? findInstalledFile(`dist/${PROGRAM_FILE}`)
@@ -97,11 +71,12 @@ export const probeHost = async (
     return new Map(paths.map((path, index) => [path, JSON.parse(lines[index] ?? '')]))
   }
   const all = [...requests.keys()]
-  const answers = await run(all).catch(async (error: unknown) => {
-    if (!isMissingPath(error)) throw error
-    const exists = await Promise.all(all.map((path) => hasPath(docker, path, image)))
-    return run(all.filter((_, index) => exists[index]))
-  })
+  const runOnExisting = async () => run(await listExistingPaths(docker, all))
+  const answers = (await createsMissingPaths(docker))
+    ? await runOnExisting()
+    : await run(all).catch((error: unknown) =>
+        isMissingPath(error) ? runOnExisting() : Promise.reject(error),
+      )
   const [scans, notes] = [new Map<string, PathScan>(), [] as FolderNote[]]
   for (const [path, action] of requests) {
     if (action !== 'read') scans.set(path, v.parse(ScanSchema, answers.get(path) ?? MISSING))
