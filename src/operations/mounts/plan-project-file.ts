@@ -107,7 +107,7 @@ const planFromHost = (
       warning: `${path} has changed; if Git or an editor replaced the file, a container that keeps running sees the old one until: serfnode restart ${mount.service}`,
     }),
     ...(isPassedOver && {
-      warning: `your ${path} differs from ${source} on ${nameHosts(facts, differing)}, which is used in its place; update that, or remove it and repeat serfnode up`,
+      warning: `your ${path} differs from ${source} on ${nameHosts(facts, differing)}, which is used in its place; update that, or rename it and repeat serfnode up`,
     }),
   }
 }

@@ -55,7 +55,7 @@ export const RISK_TEXTS = {
   ],
   'no-failover': [
     'a standby copy without failover',
-    `write standby: { every: 5m, ${FAILOVER} } if that much may be lost; otherwise after a loss run: serfnode promote SERVICE`,
+    `write standby: { every: 5m, ${FAILOVER} } if that much may be lost, and keep its other keys; otherwise after a loss run: serfnode promote SERVICE`,
   ],
   'no-copy': [
     'the standby copy is not complete yet',
