@@ -2,14 +2,11 @@ import { existsSync } from 'node:fs'
 import type { ConnectedEngine } from '../connect/engine/connect.ts'
 import type { EngineChoice } from '../drivers/docker/endpoint/resolve.ts'
 import { createScreen } from '../lib/terminal/screen.ts'
+import { isInImage } from '../operations/installed-files.ts'
 import type { ProcessContext } from './command.ts'
 
 /** The node's runtime files. The image's entry point creates the folder when it starts a node. */
 const RUN_DIR = '/run/serfnode'
-const ENTRY_PATH = '/usr/lib/serfnode/entry'
-
-/** Whether this is the command of the image: in a node, or started by the image's alias. */
-export const isInImage = (): boolean => existsSync(ENTRY_PATH)
 
 /** The context of the real process. Close it when the command has finished. */
 export const createProcessContext = (

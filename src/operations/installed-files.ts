@@ -1,6 +1,8 @@
 import { existsSync } from 'node:fs'
+import { readFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { CommandError } from '../lib/command-error.ts'
 
 /** The folder of this source file, or of the bundle that contains it. */
 const MODULE_DIR = dirname(fileURLToPath(import.meta.url))
@@ -15,4 +17,12 @@ const SEARCH_DIRS = [MODULE_DIR, join(MODULE_DIR, '..'), join(MODULE_DIR, '../..
 export const findInstalledFile = (path: string): string | undefined =>
   SEARCH_DIRS.map((folder) => join(folder, path)).find((file) => existsSync(file))
 
-export const runsFromImage = (): boolean => MODULE_DIR === '/usr/lib/serfnode'
+/** Whether this is the command of the image: in a node, or started by the image's alias. */
+export const isInImage = (): boolean => existsSync('/usr/lib/serfnode/entry')
+
+/** The text of a bundled program, such as `host-probe.cjs`. */
+export const readInstalledProgram = async (name: string): Promise<string> => {
+  const file = findInstalledFile(name) ?? findInstalledFile(`dist/${name}`)
+  if (!file) throw new CommandError('not-found', `this installation lacks ${name}`)
+  return readFile(file, 'utf8')
+}

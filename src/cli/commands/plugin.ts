@@ -1,5 +1,6 @@
 import { CommandError } from '../../lib/command-error.ts'
 import { printable } from '../../lib/terminal/printable.ts'
+import { isInImage } from '../../operations/installed-files.ts'
 import {
   installPlugin,
   type PluginName,
@@ -7,7 +8,6 @@ import {
 } from '../../operations/plugin/plugin-files.ts'
 import { findPluginFolders } from '../../operations/plugin/plugin-folders.ts'
 import { defineCommand, option } from '../command.ts'
-import { isInImage } from '../process-context.ts'
 
 type PluginOptions = { compose?: boolean; system?: boolean }
 

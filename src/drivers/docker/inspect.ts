@@ -1,3 +1,4 @@
+import type { DockerVolume, VolumeApi } from './api/volumes.ts'
 import type { Docker } from './client.ts'
 import type { ContainerInspect } from './container-types.ts'
 import { isDockerError } from './errors.ts'
@@ -31,3 +32,13 @@ export const inspectWithNetwork = async (
   const owner = ownerId === undefined ? undefined : await inspectIfExists(docker, ownerId)
   return owner ? { ...container, NetworkSettings: owner.NetworkSettings } : container
 }
+
+export const inspectVolumeIfExists = (
+  docker: Pick<VolumeApi, 'inspectVolume'>,
+  name: string,
+): Promise<DockerVolume | undefined> =>
+  docker
+    .inspectVolume(name)
+    .catch((error: unknown) =>
+      isDockerError(error, 'not-found') ? undefined : Promise.reject(error),
+    )

@@ -1,6 +1,5 @@
 // Runs the program `host-probe` on a host: in one of its containers, or in a helper.
 import { randomBytes } from 'node:crypto'
-import { readFile } from 'node:fs/promises'
 import * as v from 'valibot'
 import type { Docker, HostConfig } from '../../drivers/docker/client.ts'
 import { helperConfig } from '../../drivers/docker/helpers/helper-config.ts'
@@ -13,7 +12,7 @@ import {
   type ProbeReport,
   type ProbeRequest,
 } from '../../views/schema/host-probe.ts'
-import { findInstalledFile } from '../installed-files.ts'
+import { readInstalledProgram } from '../installed-files.ts'
 
 export type ProbeEngine = { docker: Docker; signal: AbortSignal }
 
@@ -23,9 +22,8 @@ const MAX_OUTPUT_LENGTH = 1 << 20
 const PROGRAM_FILE = 'host-probe.cjs'
 
 const toCommand = async (request: ProbeRequest): Promise<string[]> => {
-  const file = findInstalledFile(PROGRAM_FILE) ?? findInstalledFile(`dist/${PROGRAM_FILE}`)
-  if (!file) throw new CommandError('not-found', `this installation lacks ${PROGRAM_FILE}`)
-  return ['/usr/local/bin/node', '-e', await readFile(file, 'utf8'), JSON.stringify(request)]
+  const program = await readInstalledProgram(PROGRAM_FILE)
+  return ['/usr/local/bin/node', '-e', program, JSON.stringify(request)]
 }
 
 /** Throws with what the probe has said instead of a report. */

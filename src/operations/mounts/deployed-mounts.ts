@@ -2,6 +2,7 @@ import type { ContainerSummary } from '../../drivers/docker/client.ts'
 import type { ProjectMount } from '../../spec/compose/project-paths.ts'
 import type { PlacementView } from '../../views/placement-view.ts'
 import type { ServiceView } from '../../views/service-view.ts'
+import { isOneOff, serviceOf } from '../take-over/compose-containers.ts'
 import type { DeployedMount } from './path-facts.ts'
 
 type Deployment = {
@@ -20,12 +21,8 @@ export const listDeployedMounts = (
     mounts.map((mount) => ({ ...mount, service: name })),
   )
   const observed = containers.flatMap(({ Labels, Mounts }) => {
-    const service = Labels['com.docker.compose.service'] ?? ''
-    if (
-      Labels['com.docker.compose.oneoff'] === 'True' ||
-      recorded.some((each) => each.service === service)
-    )
-      return []
+    const service = serviceOf({ Labels })
+    if (isOneOff({ Labels }) || recorded.some((each) => each.service === service)) return []
     return Mounts.filter(({ Type }) => Type === 'bind').map(
       ({ Source: source = '', Destination: target }): DeployedMount => ({
         service,

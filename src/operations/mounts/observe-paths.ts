@@ -14,7 +14,7 @@ import { PROJECT_FILES_CAPABILITY } from '../../spec/service/capabilities.ts'
 import type { OperationContext } from '../context.ts'
 import { findHostsWithout } from '../hosts/check-capabilities.ts'
 import type { ClusterConnection } from '../images/cluster-images.ts'
-import { runsFromImage } from '../installed-files.ts'
+import { isInImage } from '../installed-files.ts'
 import { listDeployedMounts } from './deployed-mounts.ts'
 import { hasPath } from './existing-paths.ts'
 import { type DataFolder, listFolderSources, relocate } from './locate-folder.ts'
@@ -96,7 +96,7 @@ const scanLocally = ({ mounts, folders }: Subjects): PathFacts['local'] => {
     const isOutside = mounts.some(
       (mount) => mount.source === source && mount.path?.startsWith('..'),
     )
-    return found.type === 'missing' && isOutside && runsFromImage() ? OUT_OF_SIGHT : found
+    return found.type === 'missing' && isOutside && isInImage() ? OUT_OF_SIGHT : found
   }
   return new Map([...new Set([...hashed, ...others])].map((path) => [path, scan(path)]))
 }

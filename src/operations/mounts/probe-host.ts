@@ -1,15 +1,13 @@
 // Looks at paths of a host through a helper that mounts them, so it sees what a replica would.
 
-import { readFile } from 'node:fs/promises'
 import * as v from 'valibot'
 import type { Docker } from '../../drivers/docker/client.ts'
-import { CommandError } from '../../lib/command-error.ts'
 import { deadlineSignal } from '../../lib/time.ts'
 import { runAttachedHelper } from '../../runtime/attached-helper.ts'
 import { findHelperImage, PATH_HELPER } from '../../runtime/mounts/path-helper.ts'
 import { MISSING, type PathScan } from '../../runtime/mounts/probe/scan-path.ts'
 import { ContentHashSchema } from '../../spec/service/mounted-paths.ts'
-import { findInstalledFile } from '../installed-files.ts'
+import { readInstalledProgram } from '../installed-files.ts'
 import { createsMissingPaths, isMissingPath, listExistingPaths, toMount } from './existing-paths.ts'
 import type { FolderNote, HostPaths } from './path-facts.ts'
 
@@ -43,18 +41,15 @@ const NotesSchema = v.array(
 )
 
 /** The program is an argument, so that it also runs on a host of an older version. */
-const readProgram = (): Promise<string> => {
-  const file = findInstalledFile(PROGRAM_FILE) ?? findInstalledFile(`dist/${PROGRAM_FILE}`)
-  if (!file) throw new CommandError('not-found', `this installation lacks ${PROGRAM_FILE}`)
-  return readFile(file, 'utf8')
-}
-
 export const probeHost = async (
   docker: Docker,
   requests: PathRequests,
   signal: AbortSignal,
 ): Promise<HostPaths> => {
-  const [image, program] = await Promise.all([findHelperImage(docker), readProgram()])
+  const [image, program] = await Promise.all([
+    findHelperImage(docker),
+    readInstalledProgram(PROGRAM_FILE),
+  ])
   const run = async (paths: readonly string[]): Promise<Map<string, unknown>> => {
     if (paths.length === 0) return new Map()
     const Mounts = paths.map(toMount)

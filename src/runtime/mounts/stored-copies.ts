@@ -1,8 +1,9 @@
 // A host keeps each copy of a project's file or folder in a volume that is named after the hash of
 // its content. A second, empty volume marks it as complete.
+
 import type { DockerVolume } from '../../drivers/docker/api/volumes.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
-import { isDockerError } from '../../drivers/docker/errors.ts'
+import { inspectVolumeIfExists } from '../../drivers/docker/inspect.ts'
 import { removeVolumeIfFree } from '../volumes/remove-volume.ts'
 
 const VOLUME_NAME = /^serfnode-mount-([0-9a-f]{32})(-complete)?$/
@@ -16,22 +17,13 @@ export const copyMarkerName = (hash: string): string => `${copyVolumeName(hash)}
 
 export const isMountCopyVolume = (name: string): boolean => VOLUME_NAME.test(name)
 
-export const findVolume = (
-  docker: Pick<Docker, 'inspectVolume'>,
-  name: string,
-): Promise<DockerVolume | undefined> =>
-  docker.inspectVolume(name).catch((error: unknown) => {
-    if (isDockerError(error, 'not-found')) return undefined
-    throw error
-  })
-
 /** The path of a complete copy on the engine's host. */
 export const findStoredCopy = async (
   docker: Pick<Docker, 'inspectVolume'>,
   hash: string,
 ): Promise<string | undefined> => {
-  const volume = await findVolume(docker, copyVolumeName(hash))
-  const isComplete = volume && (await findVolume(docker, copyMarkerName(hash)))
+  const volume = await inspectVolumeIfExists(docker, copyVolumeName(hash))
+  const isComplete = volume && (await inspectVolumeIfExists(docker, copyMarkerName(hash)))
   return isComplete ? `${volume.Mountpoint}/${CONTENT}` : undefined
 }
 
@@ -46,7 +38,7 @@ export const removeStoredCopy = async (
   hash: string,
 ): Promise<boolean> => {
   await removeVolumeIfFree(docker, copyVolumeName(hash))
-  if (await findVolume(docker, copyVolumeName(hash))) return false
+  if (await inspectVolumeIfExists(docker, copyVolumeName(hash))) return false
   await removeVolumeIfFree(docker, copyMarkerName(hash))
   return true
 }

@@ -1,10 +1,12 @@
 // Brings a copy of a project's file or folder to a host: from `up`, or from another host.
+
 import { hasCause } from '../../drivers/docker/causes.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
+import { inspectVolumeIfExists } from '../../drivers/docker/inspect.ts'
 import { describeError } from '../../lib/errors.ts'
 import { removeVolumeIfFree } from '../volumes/remove-volume.ts'
 import { type ArchiveSource, packHostPath, runWriter, UNPACK } from './path-helper.ts'
-import { CONTENT, copyMarkerName, copyVolumeName, findVolume } from './stored-copies.ts'
+import { CONTENT, copyMarkerName, copyVolumeName } from './stored-copies.ts'
 
 /** The hash finds an archive that was cut off, and files that changed while they were read. */
 const STORE = `
@@ -24,7 +26,7 @@ export const storeCopy = async (
   signal: AbortSignal,
 ): Promise<void> => {
   const [volume, marker] = [copyVolumeName(hash), copyMarkerName(hash)]
-  if (!(await findVolume(docker, volume))) await removeVolumeIfFree(docker, marker)
+  if (!(await inspectVolumeIfExists(docker, volume))) await removeVolumeIfFree(docker, marker)
   await docker.createVolume(volume, { survivesPrune: true })
   const mounts = { Mounts: [{ Type: 'volume' as const, Source: volume, Target: '/copy' }] }
   await runWriter(docker, { script: STORE, args: [hash], mounts, ...transfer }, signal)
@@ -44,7 +46,7 @@ export const fetchCopy = async (hash: string, options: CopyFetch): Promise<void>
   const problems: string[] = []
   for (const source of [...options.remoteEngines(), { name: 'this host', docker }]) {
     try {
-      const volume = await findVolume(source.docker, copyVolumeName(hash))
+      const volume = await inspectVolumeIfExists(source.docker, copyVolumeName(hash))
       if (!volume) continue
       onProgress(`from ${source.name}`)
       const path = `${volume.Mountpoint}/${CONTENT}`

@@ -1,9 +1,10 @@
 // The archive of a service or project: a manifest, and all its volumes as they were at one moment.
+import { inspectVolumeIfExists } from '../../../drivers/docker/inspect.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { projectOfKey, toServiceKey } from '../../../lib/replica-key.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
 import { warn } from '../../../lib/terminal/screen.ts'
-import { findVolume, isPlainVolume } from '../../../runtime/volumes/copies/copy-volumes.ts'
+import { isPlainVolume } from '../../../runtime/volumes/copies/copy-volumes.ts'
 import { copyName } from '../../../spec/service/volume-copies.ts'
 import type { Omission } from '../../../spec/service/volume-sets.ts'
 import { listVolumes } from '../../../views/diagnosis/custody-notes.ts'
@@ -109,7 +110,7 @@ const inspectSets = async (cluster: VolumeCluster, services: readonly string[]) 
     const volumes: ArchivedVolume[] = []
     for (const volume of set.volumes) {
       const { name, service = '' } = volume
-      const found = await findVolume(docker, name)
+      const found = await inspectVolumeIfExists(docker, name)
       if (!found) throw goneError(name, host)
       const labels = Object.entries(found.Labels).filter(([key]) => isArchivedLabel(key))
       if (isPlainVolume(found)) volumes.push({ ...volume, labels: Object.fromEntries(labels) })

@@ -1,10 +1,11 @@
 // The archive of a single volume or copy: its files, without a manifest.
+import { inspectVolumeIfExists } from '../../../drivers/docker/inspect.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { toServiceKey } from '../../../lib/replica-key.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
 import { warn } from '../../../lib/terminal/screen.ts'
 import { isAnonymousVolume } from '../../../runtime/labels.ts'
-import { findVolume, listVolumeUsers } from '../../../runtime/volumes/copies/copy-volumes.ts'
+import { listVolumeUsers } from '../../../runtime/volumes/copies/copy-volumes.ts'
 import { findStandbyCopy } from '../../../runtime/volumes/copies/standby-copies.ts'
 import { copyName } from '../../../spec/service/volume-copies.ts'
 import { shortVolumeName } from '../../../views/diagnosis/custody-notes.ts'
@@ -25,7 +26,7 @@ export async function* exportVolume(
     throw new CommandError('conflict', `${name} may be incomplete`, {
       hint: `export ${copy_of} instead`,
     })
-  if (!(await findVolume(access.docker, name)))
+  if (!(await inspectVolumeIfExists(access.docker, name)))
     throw new CommandError('not-found', `${name} is gone from ${access.name}`)
   if (copy_of) {
     const folder = state === 'superseded' ? '' : await findStandbyCopy(access, [name])

@@ -1,10 +1,12 @@
 // Unpacks an archive into incoming volumes. Only when all of it has arrived do the hosts take them over.
+
 import { findHost } from '../../../connect/nodes/find-host.ts'
+import { inspectVolumeIfExists } from '../../../drivers/docker/inspect.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { describeError } from '../../../lib/errors.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
 import { warn } from '../../../lib/terminal/screen.ts'
-import { createCopyVolume, findVolume } from '../../../runtime/volumes/copies/copy-volumes.ts'
+import { createCopyVolume } from '../../../runtime/volumes/copies/copy-volumes.ts'
 import { assertReplaceable } from '../../../runtime/volumes/copies/move-volumes.ts'
 import { checkProjectName } from '../../../spec/service/schema.ts'
 import { copyName } from '../../../spec/service/volume-copies.ts'
@@ -93,7 +95,7 @@ const describeReplacement = async (
   for (const { access, volumes } of targets)
     for (const { name } of volumes) {
       const [current] = matchVolumes(cluster, all, name)
-      if (current ? current.state !== 'lost' : await findVolume(access.docker, name))
+      if (current ? current.state !== 'lost' : await inspectVolumeIfExists(access.docker, name))
         replaced.push(`${shortVolumeName(name)} on ${current?.host ?? access.name}`)
     }
   if (replaced.length === 0) return undefined

@@ -1,6 +1,6 @@
 // Finds the volume and the host for an archive without a manifest.
+import { inspectVolumeIfExists } from '../../../drivers/docker/inspect.ts'
 import { CommandError } from '../../../lib/command-error.ts'
-import { findVolume } from '../../../runtime/volumes/copies/copy-volumes.ts'
 import { parseCopyName, VOLUME_NAME_PATTERN } from '../../../spec/service/volume-copies.ts'
 import { findProjectQuietly } from '../../containers/replicas.ts'
 import type { OperationContext } from '../../context.ts'
@@ -42,7 +42,7 @@ const findLabels = async (
   name: string,
   context: OperationContext,
 ): Promise<Record<string, string> | undefined> => {
-  const existing = await findVolume(access.docker, name)
+  const existing = await inspectVolumeIfExists(access.docker, name)
   if (existing) return existing.Labels
   const project = await findProjectQuietly({}, context)
   const [key, declared] =

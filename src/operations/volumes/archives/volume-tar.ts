@@ -1,14 +1,12 @@
 // Streams a copy of a volume as a tar archive from and to an engine.
+
 import { Readable } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import { finished } from 'node:stream/promises'
+import { inspectVolumeIfExists } from '../../../drivers/docker/inspect.ts'
 import { type AttachedHelper, startAttachedHelper } from '../../../runtime/attached-helper.ts'
 import { LABEL } from '../../../runtime/labels.ts'
-import {
-  findVolume,
-  VolumeCopyError,
-  type VolumeEngine,
-} from '../../../runtime/volumes/copies/copy-volumes.ts'
+import { VolumeCopyError, type VolumeEngine } from '../../../runtime/volumes/copies/copy-volumes.ts'
 import { toVolumeAccess } from '../../../runtime/volumes/copies/workspace.ts'
 
 /** `prefix` is the volume's folder in the archive. `folder` is the part of the volume that is read. */
@@ -43,7 +41,7 @@ const startTar = (
 
 /** The engine creates an empty volume, without labels, in place of one that was deleted. */
 const assertIsCopy = async ({ docker, name }: VolumeEngine, volume: string): Promise<void> => {
-  if ((await findVolume(docker, volume))?.Labels[LABEL.copyOf] === undefined)
+  if ((await inspectVolumeIfExists(docker, volume))?.Labels[LABEL.copyOf] === undefined)
     throw new VolumeCopyError(`the copy ${volume} is gone from ${name}`)
 }
 

@@ -1,7 +1,7 @@
 // Until the first `up` with its volume, only Serfnode's own containers are kept from a converted folder.
+import { inspectVolumeIfExists } from '../../../drivers/docker/inspect.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { LABEL } from '../../../runtime/labels.ts'
-import { findVolume } from '../../../runtime/volumes/copies/copy-volumes.ts'
 import { readFingerprint } from '../../../runtime/volumes/copies/read-folder.ts'
 import {
   awaitsUp,
@@ -22,7 +22,7 @@ export const explainStaleness = async (
   if (!awaitsUp(conversion) || !hosts.some(({ id }) => id === host)) return undefined
   const access = await openHostAccess(cluster, host)
   const hasMoved = volumes.some((each) => each.name === volume && each.host !== host)
-  if (!hasMoved && !(await findVolume(access.docker, volume))?.Labels[LABEL.handover])
+  if (!hasMoved && !(await inspectVolumeIfExists(access.docker, volume))?.Labels[LABEL.handover])
     return `the volume ${volume} is gone from ${access.name}`
   const current = (await readFingerprint(access, source, cluster.local.signal)) ?? fingerprint
   return current === fingerprint

@@ -1,11 +1,13 @@
 // Creates the volumes that hold copies, and exchanges them for the real ones. Docker cannot rename a
 // volume, so a helper renames its folder into a new one. That takes no time and no room.
+
 import { posix } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { PRUNE_EXEMPTION } from '../../../drivers/docker/api/volumes.ts'
 import type { Docker, DockerVolume } from '../../../drivers/docker/client.ts'
 import type { ContainerInspect, ContainerSummary } from '../../../drivers/docker/container-types.ts'
 import { isDockerError } from '../../../drivers/docker/errors.ts'
+import { inspectVolumeIfExists } from '../../../drivers/docker/inspect.ts'
 import { SerfnodeError } from '../../../lib/errors.ts'
 import { deadlineSignal, pause } from '../../../lib/time.ts'
 import { copyName } from '../../../spec/service/volume-copies.ts'
@@ -28,13 +30,6 @@ const HELPER_TIMEOUT_MS = 120_000
 const REMOVE_ATTEMPTS = 20
 const REMOVE_RETRY_MS = 100
 
-export const findVolume = (docker: Docker, name: string): Promise<DockerVolume | undefined> =>
-  docker
-    .inspectVolume(name)
-    .catch((error: unknown) =>
-      isDockerError(error, 'not-found') ? undefined : Promise.reject(error),
-    )
-
 /** Its data is a folder of the engine, and no share, device or plugin. */
 export const isPlainVolume = ({ Name, Driver, Options, Mountpoint }: DockerVolume): boolean =>
   Driver === 'local' &&
@@ -45,7 +40,7 @@ export const requirePlainVolume = async (
   { docker, name: host }: VolumeEngine,
   name: string,
 ): Promise<DockerVolume> => {
-  const volume = await findVolume(docker, name)
+  const volume = await inspectVolumeIfExists(docker, name)
   if (!volume) throw new VolumeCopyError(`volume ${name} is gone from ${host}`)
   if (isPlainVolume(volume)) return volume
   const kind = volume.Driver === 'local' ? 'driver_opts' : `the driver ${volume.Driver}`
@@ -168,7 +163,7 @@ export const setAsideVolume = async (
   handoverId: string,
 ): Promise<void> => {
   const { docker } = engine
-  if (!(await findVolume(docker, name))) return
+  if (!(await inspectVolumeIfExists(docker, name))) return
   const volume = await requirePlainVolume(engine, name)
   const users = await listVolumeUsers(docker, [name])
   const foreign = users.find(
@@ -207,7 +202,10 @@ export const installVolume = async (
   },
 ): Promise<void> => {
   const { docker } = engine
-  const [existing, copy] = await Promise.all([findVolume(docker, name), findVolume(docker, source)])
+  const [existing, copy] = await Promise.all([
+    inspectVolumeIfExists(docker, name),
+    inspectVolumeIfExists(docker, source),
+  ])
   const hasBegun = existing?.Labels[LABEL.handover] === handoverId
   if (!copy && hasBegun) return
   if (!copy) throw new VolumeCopyError(`the copy ${source} is gone from ${engine.name}`)

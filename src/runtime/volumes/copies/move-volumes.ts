@@ -1,6 +1,7 @@
 // The passes of a move: rsync from the volumes on this host into incoming volumes on another. A move
 // that is opened again keeps what has arrived.
 
+import { inspectVolumeIfExists } from '../../../drivers/docker/inspect.ts'
 import { pollUntil } from '../../../lib/time.ts'
 import { describeIdentity } from '../../../spec/service/mounted-paths.ts'
 import type { ServiceSpec } from '../../../spec/service/service-spec.ts'
@@ -10,7 +11,6 @@ import { findRequiredImage, requiredImages } from '../../replicas/required-image
 import {
   assertRenamable,
   createCopyVolume,
-  findVolume,
   inUseError,
   listVolumeUsers,
   listWriters,
@@ -99,7 +99,7 @@ export const assertReplaceable = async (
 ): Promise<void> => {
   const existing = await Promise.all(
     [...names, ...copies].map(async (name) =>
-      (await findVolume(engine.docker, name)) ? requirePlainVolume(engine, name) : [],
+      (await inspectVolumeIfExists(engine.docker, name)) ? requirePlainVolume(engine, name) : [],
     ),
   )
   const foreign = (await listVolumeUsers(engine.docker, names)).find(

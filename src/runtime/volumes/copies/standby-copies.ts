@@ -1,10 +1,10 @@
 // Takes consistent copies for an export or a standby, and sends the latter to another host.
+import { inspectVolumeIfExists } from '../../../drivers/docker/inspect.ts'
 import { isRetryable } from '../../../lib/errors.ts'
 import { deadlineSignal } from '../../../lib/time.ts'
 import { copyName } from '../../../spec/service/volume-copies.ts'
 import {
   createCopyVolume,
-  findVolume,
   removeHelpers,
   removeWithHelpers,
   requirePlainVolume,
@@ -180,7 +180,8 @@ export const findStandbyCopy = async (
   engine: VolumeEngine,
   standbys: readonly string[],
 ): Promise<number | undefined> => {
-  for (const name of standbys) if (!(await findVolume(engine.docker, name))) return undefined
+  for (const name of standbys)
+    if (!(await inspectVolumeIfExists(engine.docker, name))) return undefined
   return inWorkspace(
     engine,
     { read: standbys },
