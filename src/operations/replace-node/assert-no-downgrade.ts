@@ -17,7 +17,7 @@ export const assertNoDowngrade = async (
       'conflict',
       `${hostName} has Serfnode ${installed}, and this would downgrade it to ${version}`,
       {
-        hint: `run this where the command and the image ${SERFNODE_IMAGE} are ${installed} or newer; see docs/guides/updates.md`,
+        hint: `run this where the command and the image ${SERFNODE_IMAGE} are ${installed} or newer; see docs/operate/upgrading.md`,
       },
     )
   }
