@@ -1,11 +1,24 @@
 import type { Docker } from '../drivers/docker/client.ts'
 import type { EngineChoice } from '../drivers/docker/endpoint/resolve.ts'
+import type { SshAddress } from '../drivers/docker/endpoint/ssh-args.ts'
 import type { Screen } from '../lib/terminal/screen.ts'
+
+/** A command's connection to a remembered cluster, through whichever of its hosts answers. */
+export type ClusterConnection = {
+  name: string
+  /** Connects, and resolves to the address of the host in use. */
+  address(): Promise<SshAddress>
+  /**
+   * For a long-lived command after a failure: changes to another host unless the present one still
+   * answers. `context.docker()` then gives that engine. Throws if none answers, and may be repeated.
+   */
+  reconnect(): Promise<void>
+}
 
 /** Where a command runs, and which engine it is for. Connections are opened on first use. */
 export type ConnectContext = {
-  /** The options that choose the engine. */
-  engine: EngineChoice
+  /** The options that choose the engine. With `cluster`, it is that of an arbitrary host. */
+  engine: EngineChoice & { cluster?: ClusterConnection }
   env: NodeJS.ProcessEnv
   /** For progress and warnings. */
   err: Screen

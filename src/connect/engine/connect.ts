@@ -19,6 +19,7 @@ export const resolveEngineAddress = async ({
   engine,
   env,
 }: Pick<ConnectContext, 'engine' | 'env'>): Promise<EngineAddress> =>
+  engine.cluster?.address() ??
   (await resolveEngine(engine, env, () => defaultSocketPath(env))).address
 
 /** The credentials from `docker login` on this machine, even if the engine is remote. */

@@ -92,6 +92,13 @@ export const dialStdio = ({ socket }: SshAddress): string[] => [
   'dial-stdio',
 ]
 
+/** Prints the configuration that applies to `address`. */
+export const configArgs = (address: SshAddress): string[] => [
+  ...configFileArgs(),
+  '-G',
+  ...destinationArgs(address),
+]
+
 export const exitArgs = (address: SshAddress, control: string): string[] => [
   ...configFileArgs(),
   '-O',
