@@ -40,7 +40,7 @@ export const chooseHostImage = (facts: HostImageFacts): HostImageSource => {
 
 export const variantName = (arch: string): string => `${SERFNODE_IMAGE}:${arch}`
 
-const unsupportedProcessor = ({ name, arch }: HostImageFacts['host']): CommandError =>
+export const unsupportedProcessor = ({ name, arch }: HostImageFacts['host']): CommandError =>
   new CommandError('failed', `add ${name}: it is ${arch}, and Serfnode runs on amd64 and arm64`, {
     hint: 'if its processor is one of these, as in a Raspberry Pi 3 or newer, install a 64-bit system',
   })

@@ -101,7 +101,7 @@ export const deploy = async (
   for (const warning of warnings) {
     warn(err, printable(warning))
   }
-  if (!cluster.token)
+  if (!cluster.token && remote !== local)
     err.line('no node is running on this Docker engine, so the new node starts a new cluster')
 
   await assertSameArchitecture(nodeImage, remote, host.at)

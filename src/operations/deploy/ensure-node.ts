@@ -76,7 +76,8 @@ export const isDeployedAs = async (
   // A node whose secret cannot be read is replaced, and so gets the token again.
   const saved = await readNodeSecret(docker, Id).catch(() => undefined)
   const ids = saved ? secretHistory(saved) : []
-  return ids.some((id) => id === cluster.id) && ids.some(matches)
+  // The node that founded the cluster was deployed before that had an id.
+  return ids.some((id) => id === cluster.id) && [undefined, ...ids].some(matches)
 }
 
 /** Starts an existing node if it is stopped, and resolves to its address. */

@@ -4,10 +4,13 @@ import { printable } from '../../lib/terminal/printable.ts'
 import type { Progress } from '../../lib/terminal/progress.ts'
 import type { OperationContext } from '../context.ts'
 
+const NOT_DEBIAN = 80
+const NOT_ROOT = 81
+
 /** The script's own exit codes. Any other comes from apt. */
 const EXIT_CODES: Record<number, [what: string, hint: string]> = {
-  80: ['the host runs neither Debian nor Ubuntu', 'install Docker on it manually'],
-  81: [
+  [NOT_DEBIAN]: ['the host runs neither Debian nor Ubuntu', 'install Docker on it manually'],
+  [NOT_ROOT]: [
     'this user needs a password to become root',
     'log in as root, or let the user become root without a password: echo "USER ALL=(ALL) NOPASSWD: ALL" >/etc/sudoers.d/USER',
   ],
@@ -24,9 +27,9 @@ const INSTALL_SCRIPT = `
 main() {
   if docker version >/dev/null 2>&1; then echo 'Docker is already installed'; exit 0; fi
   . /etc/os-release
-  case " $ID $ID_LIKE " in *' debian '*|*' ubuntu '*) ;; *) exit 80 ;; esac
+  case " $ID $ID_LIKE " in *' debian '*|*' ubuntu '*) ;; *) exit ${NOT_DEBIAN} ;; esac
   as_root=
-  if [ "$(id -u)" != 0 ]; then as_root='sudo -n'; $as_root true || exit 81; fi
+  if [ "$(id -u)" != 0 ]; then as_root='sudo -n'; $as_root true || exit ${NOT_ROOT}; fi
   export DEBIAN_FRONTEND=noninteractive
   apt() {
     $as_root env DEBIAN_FRONTEND=noninteractive apt-get -q -o DPkg::Lock::Timeout=120 \\
@@ -62,7 +65,7 @@ export const installDocker = async (
   const onLine = (line: string): void => {
     recentLines.push(printable(line))
     if (recentLines.length > 10) recentLines.shift()
-    if (progress.rewrites) progress.update(printable(line))
+    if (progress.rewrites) progress.update(`installing Docker: ${printable(line)}`)
   }
   const code = await host.run(INSTALL_SCRIPT, onLine, signal)
   progress.done()
@@ -70,10 +73,24 @@ export const installDocker = async (
     err.line(`${host.at}: ${recentLines.at(-1)}`)
     return
   }
+  if (!(code in EXIT_CODES)) for (const line of recentLines) err.line(`  ${line}`)
+  throw installError(host.at, code)
+}
+
+/** The error with which `installDocker` would end before it changes anything. */
+export const findInstallObstacle = (machine: {
+  at: string
+  isDebian: boolean
+  canBecomeRoot: boolean
+}): CommandError | undefined => {
+  if (!machine.isDebian) return installError(machine.at, NOT_DEBIAN)
+  return machine.canBecomeRoot ? undefined : installError(machine.at, NOT_ROOT)
+}
+
+const installError = (at: string, code: number): CommandError => {
   const [problem, hint] = EXIT_CODES[code] ?? [
     `apt exited with code ${code}`,
     'the last lines of its output are above; the next run continues where this one stopped',
   ]
-  if (!(code in EXIT_CODES)) for (const line of recentLines) err.line(`  ${line}`)
-  throw new CommandError('failed', `install Docker on ${host.at}: ${problem}`, { hint })
+  return new CommandError('failed', `install Docker on ${at}: ${problem}`, { hint })
 }

@@ -19,7 +19,9 @@ type ImageTransfer = {
   undo: UndoLog
 }
 
-const megabytes = (bytes: number): string => `${Math.round(bytes / 1e6)} MB`
+const MEGABYTE = 1e6
+
+const megabytes = (bytes: number): string => `${Math.round(bytes / MEGABYTE)} MB`
 
 /** Passes the chunks through and reports the size of each. */
 async function* countBytes(
@@ -68,12 +70,14 @@ export const transferImages = async (
   // One at a time, so that each image finds the layers of those before it.
   for (const { name, image } of images) {
     const save = async (omission: LayerOmission | undefined, until: AbortSignal) => {
+      progress.update(`sending ${name} to ${hostName}: Docker is packing it`)
       const whole = await local.saveImages([name], until)
       let read = 0
       const archive = countBytes(
         omission ? omitLayers(whole, image.RootFS.Layers, omission) : whole,
         (size) => {
           read += size
+          if (read < MEGABYTE) return
           const share = `${megabytes(read)} of about ${megabytes(image.Size)}`
           progress.update(`sending ${name} to ${hostName}: ${share}`)
         },
@@ -86,5 +90,6 @@ export const transferImages = async (
   }
   progress.done()
   const seconds = ((performance.now() - started) / 1000).toFixed(1)
-  err.line(`sent ${names.join(', ')}: ${megabytes(sent)} in ${seconds} s`)
+  const amount = sent < MEGABYTE ? 'only what it lacked, under 1 MB,' : megabytes(sent)
+  err.line(`sent ${names.join(', ')}: ${amount} in ${seconds} s`)
 }

@@ -37,7 +37,8 @@ export const runSuccessor = async (
   const spec = old ? await inheritFrom(docker, old, node, settings) : node
   const start = async (): Promise<string> => {
     const { id, node: started } = await startNode(docker, spec, settings, old?.Id)
-    err.line(formatDockerRun(started))
+    // Users write the options of their own nodes, but not those of a host's.
+    if (!settings.host) err.line(formatDockerRun(started))
     if (!old) return id
     const replaced = { old, wasDrained: status?.phase === 'drained' }
     for (const warning of await replacementWarnings(docker, replaced, started, settings))

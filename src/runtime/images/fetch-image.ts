@@ -65,7 +65,11 @@ const copyFrom = async (
   if (!image) return false
   const total = toMegabytes(image.Size)
   const onBytes = (bytes: number): void =>
-    onProgress(`${Math.min(total, toMegabytes(bytes))} of at most ${total} MB from ${remote.name}`)
+    onProgress(
+      toMegabytes(bytes) === 0
+        ? `${remote.name} is packing the missing layers`
+        : `${Math.min(total, toMegabytes(bytes))} of at most ${total} MB from ${remote.name}`,
+    )
   // By id, so that the archive has no name, which would replace one that a user has set here.
   const save = async (omission: LayerOmission | undefined, until: AbortSignal) => {
     const part = omission && (await remote.savePart?.(image.Id, omission, until))

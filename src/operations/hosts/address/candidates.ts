@@ -1,10 +1,13 @@
 // The addresses at which a machine may be reachable, in the order in which they are tried.
 
-import { isAddress, isPrivateIpv4 } from '../../../lib/ip.ts'
+import { contains, isAddress, isPrivateIpv4 } from '../../../lib/ip.ts'
 import { isLoopback } from '../../../lib/net.ts'
 import type { AddressChoice } from '../../../network/advertise/host-address/address-files.ts'
 import { findInterface } from '../../../network/advertise/host-address/choose-address.ts'
-import type { HostNetwork } from '../../../network/advertise/host-address/host-network.ts'
+import type {
+  HostInterface,
+  HostNetwork,
+} from '../../../network/advertise/host-address/host-network.ts'
 
 /** `local` is the interface's address, which behind 1:1 NAT is not `address`. */
 export type AddressCandidate = { address: string; local: string; network: string }
@@ -44,15 +47,29 @@ export type NewHostFacts = {
   loggedInAt: string | undefined
   /** The addresses of the members, if they are settled. */
   members: readonly string[]
+  /** The interfaces of each other machine, if a private network that all of them share is preferred. */
+  companions?: readonly (readonly HostInterface[])[]
 }
+
+/** Some providers give each server a /32 of their private network. */
+const isNeighbour = ({ address, network }: HostInterface, other: HostInterface): boolean =>
+  other.address !== address &&
+  contains(network.endsWith('/32') ? `${address}/16` : network, other.address)
+
+const listSharedAddresses = ({ host, companions }: NewHostFacts): string[] =>
+  host.interfaces
+    .filter((own) => companions?.every((each) => each.some((other) => isNeighbour(own, other))))
+    .map(({ address }) => address)
+    .filter(isPrivateIpv4)
 
 /** The given address comes first, unless the machine is on the cluster's private network. */
 export const listNewHostCandidates = (facts: NewHostFacts): AddressCandidate[] => {
   const { host, given = facts.loggedInAt, loggedInAt, members } = facts
   const isOnPrivateNetwork =
     members.length > 0 && [...members, host.routed ?? ''].every(isPrivateIpv4)
-  const first = isOnPrivateNetwork && !isPrivateIpv4(given ?? '') ? host.routed : undefined
-  return toCandidates(host, [first, given, loggedInAt], loggedInAt)
+  const inside = isOnPrivateNetwork ? [host.routed] : listSharedAddresses(facts)
+  const first = isPrivateIpv4(given ?? '') ? [] : inside
+  return toCandidates(host, [...first, given, loggedInAt], loggedInAt)
 }
 
 /** For the only host of a cluster. `seenAs` is where the new host saw its connection come from. */

@@ -1,0 +1,73 @@
+// The checks of `host add` that come before any change.
+import { createHostClient, type HostClient } from '../../../connect/api/host-client.ts'
+import { isHostReachable } from '../../../connect/engine/host-engines.ts'
+import type { SshLoginOptions } from '../../../connect/engine/ssh-engine.ts'
+import { requireHost } from '../../../connect/nodes/find-host.ts'
+import { CommandError } from '../../../lib/command-error.ts'
+import type { OperationContext } from '../../context.ts'
+import { formatError } from '../../format-error.ts'
+import { awaitCluster } from '../../hosts/await-cluster.ts'
+import { findMachineProblem, isInOtherCluster, otherClusterError } from './judge-machines.ts'
+import { type MachineFacts, readClusterIds } from './machine-facts.ts'
+import { type OpenMachine, withMachine } from './with-machines.ts'
+
+/** The cluster that machines are to join. `size` counts the hosts that have not left. */
+export type JoinedCluster = { ids: string[]; liveNames: string[]; size: number }
+
+export const readJoinedCluster = async (client: HostClient): Promise<JoinedCluster> => {
+  const { hosts } = await awaitCluster(client)
+  return {
+    ids: await readClusterIds(client.docker, client.id),
+    liveNames: hosts.filter(isHostReachable).map(({ name }) => name),
+    size: hosts.filter(({ left }) => !left).length,
+  }
+}
+
+/** Whether the machine's cluster has removed it, so that it is free for any cluster. */
+export const isExcluded = async (
+  { docker, facts: { node } }: OpenMachine,
+  signal: AbortSignal,
+): Promise<boolean> =>
+  node?.State.Running === true &&
+  (await awaitCluster(createHostClient(docker, node.Id, signal))).excluded !== undefined
+
+/** Without `clusterIds` the user has given a token, which may move a host to another cluster. */
+export const findProblem = async (
+  machine: OpenMachine,
+  { installsDocker, clusterIds }: { installsDocker: boolean; clusterIds: string[] | undefined },
+  signal: AbortSignal,
+): Promise<CommandError | undefined> =>
+  clusterIds && isInOtherCluster(machine.facts, clusterIds) && !(await isExcluded(machine, signal))
+    ? otherClusterError(machine.facts.at)
+    : findMachineProblem(machine.facts, installsDocker)
+
+/** Reports all problems at once, so that the user need not find them one run at a time. */
+export const assertNoProblems = (
+  found: readonly unknown[],
+  { err }: Pick<OperationContext, 'err'>,
+): void => {
+  const problems = found.filter((problem) => problem !== undefined)
+  if (problems.length === 0) return
+  if (problems.length === 1) throw problems[0]
+  for (const line of problems.flatMap((problem) => formatError(problem, err))) err.line(line)
+  throw new CommandError('failed', `found ${problems.length} problems, and changed no machine`, {
+    hint: 'after fixing them, repeat this command',
+  })
+}
+
+/**
+ * Throws if `addHost` would refuse the machine at its first checks. Changes and asks nothing: unless
+ * `docker` is `usable` in the result, `addHost` needs `installsDocker`.
+ */
+export const checkMachine = async (
+  login: SshLoginOptions,
+  { installsDocker }: { installsDocker: boolean },
+  context: OperationContext,
+): Promise<MachineFacts> => {
+  const { ids: clusterIds } = await readJoinedCluster(await requireHost(context))
+  return withMachine(login, context, async (machine) => {
+    const problem = await findProblem(machine, { installsDocker, clusterIds }, context.signal)
+    if (problem) throw problem
+    return machine.facts
+  })
+}
