@@ -8,7 +8,9 @@ import { isDown } from '../scheduler/liveness.ts'
 import { groupByService, isOwnerUp, type Slot } from '../scheduler/slots.ts'
 import { hostName, type ServiceRecord } from '../scheduler/state.ts'
 import type { ClusterView } from '../scheduler/view.ts'
+import { referToRelease } from '../views/release-reference.ts'
 import { deriveReplicaState } from '../views/replica-state.ts'
+import { formatRelease } from '../views/text/release-id.ts'
 import type { Observation, Observations, StatusLevel } from './timeline.ts'
 
 /** `text` follows the subject's name. Undefined for a transient state. */
@@ -33,7 +35,7 @@ export const observeCluster = (view: ClusterView): Observations => {
   for (const [serviceKey, service] of view.state.services) {
     if (service.spec.one_off_of !== undefined) continue
     const subject = { name: serviceKey, about: [`service/${serviceKey}`] }
-    add(subject, 'version', describeVersion(service))
+    add(subject, 'version', describeVersion(serviceKey, service, view))
     if (!service.spec.placement.is_global) add(subject, 'count', describeCount(service))
     for (const slot of slotsByService.get(serviceKey) ?? []) {
       // The runs of a frequent job would crowd out everything else.
@@ -65,9 +67,13 @@ const describeHost = (id: string, { state, liveness }: ClusterView): Description
   return state.hostSpecs.get(id)?.isDrained ? ['off', 'is drained'] : ['ok', 'is up']
 }
 
-const describeVersion = (service: ServiceRecord): Description => {
+const describeVersion = (
+  serviceKey: string,
+  service: ServiceRecord,
+  { state }: ClusterView,
+): Description => {
   const { spec, rollbackTarget, rolloutFailure, deleting, isRollback } = service
-  const version = `${spec.image}, version ${spec.version.slice(0, 6)}`
+  const version = `${spec.image}, ${formatRelease(referToRelease(state, serviceKey, spec.version))}`
   if (deleting) return ['off', 'is removed']
   if (rolloutFailure) {
     return ['warn', `rolls back to ${version}, because its update failed: ${rolloutFailure.reason}`]

@@ -91,5 +91,5 @@ export const describeUnattendedHost = (name: string): string =>
   `its node is stopped, and its replicas go on unsupervised; run on ${name}: ${START_NODE_ADVICE}`
 
 /** Other hosts cannot tell a node that was stopped from one whose container was removed. */
-export const START_NODE_ADVICE =
+const START_NODE_ADVICE =
   'docker start serfnode-host; if that container is gone, run on another host: serfnode host add ADDRESS'

@@ -6,13 +6,13 @@ import type { OpenPort } from '../runtime/ports/port-status.ts'
 import type { ReplicaReport } from '../runtime/replicas/replica-report.ts'
 import { type DependencyChecker, formatDependency } from '../scheduler/dependencies.ts'
 import type { LivenessMap } from '../scheduler/liveness.ts'
-import { findReleaseNumber } from '../scheduler/releases/lineage.ts'
 import type { Slot } from '../scheduler/slots.ts'
 import type { ServiceRecord } from '../scheduler/state.ts'
 import type { ClusterView } from '../scheduler/view.ts'
 import { boundHostPorts, canPublish, formatHostPort } from '../spec/service/host-ports.ts'
 import { copiesUsedOn } from '../spec/service/mounted-paths.ts'
 import type { ServiceSpec } from '../spec/service/service-spec.ts'
+import { referToRelease } from './release-reference.ts'
 import type { ReplicaSchema } from './schema/placement.ts'
 import type { ServiceView } from './service-view.ts'
 
@@ -22,7 +22,7 @@ export type VersionView = Omit<NonNullable<ReplicaDetails['pending']>, 'waiting_
 /** Every field is absent in the response of an older node. */
 export type ReplicaDetails = Pick<
   InferReadonly<typeof ReplicaSchema>,
-  'image' | 'version' | 'release' | 'pending' | 'predecessor' | 'ports' | 'copies'
+  'image' | 'version' | 'release' | 'release_name' | 'pending' | 'predecessor' | 'ports' | 'copies'
 >
 
 type ReportedContainer = Pick<ReplicaReport, 'version' | 'status'>
@@ -94,10 +94,7 @@ const toVersionView = (
   { image, version }: Pick<ServiceSpec, 'image' | 'version'>,
   serviceKey: string,
   { state }: ClusterView,
-): VersionView => {
-  const release = findReleaseNumber(state, serviceKey, version)
-  return { image, version, ...(release !== undefined && { release }) }
-}
+): VersionView => ({ image, ...referToRelease(state, serviceKey, version) })
 
 /** A host reports no wait while it holds an update back. */
 const toPendingView = (

@@ -15,6 +15,7 @@ import { diffSpecs } from '../spec/service/diff-specs.ts'
 import { formatSchedule } from '../spec/service/policies.ts'
 import { isOneOffSpec, isSuspended } from '../spec/service/service-spec.ts'
 import { toMountViews } from './mount-view.ts'
+import { referToRelease } from './release-reference.ts'
 import { deriveReplicaState } from './replica-state.ts'
 import type { ProjectServiceSchema } from './schema/service.ts'
 import { determineStatus, failed, type StatusContext } from './service-status.ts'
@@ -54,21 +55,25 @@ const toServiceView = (
   const mounts = toMountViews(service, slots)
   const status = determineStatus(serviceKey, service, context)
   const rollback = describeRollback(service, status.state)
+  const refer = (version: string) => referToRelease(context.view.state, serviceKey, version)
   return {
     project,
     name,
     image: spec.image,
-    version: spec.version,
+    ...refer(spec.version),
     wanted: slots.length,
     ...(previous && {
       previous: {
         image: previous.image,
-        version: previous.version,
+        ...refer(previous.version),
         in_place: previous.in_place,
         differs: diffSpecs(spec, previous),
       },
     }),
-    ...(rolloutFailure && { trouble: rolloutFailure, rolled_back_from: rolloutFailure.version }),
+    ...(rolloutFailure && {
+      trouble: { ...rolloutFailure, ...refer(rolloutFailure.version) },
+      rolled_back_from: rolloutFailure.version,
+    }),
     ...status,
     ...(rollback && { rollback }),
     ready: slots.filter((slot) => deriveReplicaState(slot, context.view.liveness).isReady).length,

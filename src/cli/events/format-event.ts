@@ -2,6 +2,7 @@ import type { EventRecord, EventSubject, HandlerResult } from '../../events/bus/
 import { printable } from '../../lib/terminal/printable.ts'
 import type { Screen } from '../../lib/terminal/screen.ts'
 import { displayName, type Machines, NO_MACHINES } from '../../views/text/machines.ts'
+import { formatRelease } from '../../views/text/release-id.ts'
 
 const MAX_PAYLOAD_CHARS = 200
 const MAX_NAMES = 8
@@ -38,7 +39,7 @@ const formatSubjects = (subjects: readonly EventSubject[], unlisted = 0): string
 const formatSubject = ({ id, host, from_host, release, reason }: EventSubject): string =>
   [
     id,
-    release !== undefined && `release ${release}`,
+    release !== undefined && formatRelease({ release }),
     from_host && `from ${from_host}`,
     host && host !== id && `${from_host ? 'to' : 'on'} ${host}`,
     reason && `(${reason})`,

@@ -1,9 +1,10 @@
 import { toServiceKey } from '../../lib/replica-key.ts'
 import type { Screen, Style } from '../../lib/terminal/screen.ts'
-import { formatImage, releaseName } from '../../operations/releases/release-names.ts'
+import { formatImage } from '../../operations/releases/release-names.ts'
 import { formatAge } from '../../spec/units.ts'
 import type { ReleaseOutcome, ReleaseView } from '../../views/release-view.ts'
 import { formatList } from '../../views/text/format.ts'
+import { releaseName } from '../../views/text/release-id.ts'
 import { type Column, renderTable } from './table.ts'
 
 const MAX_CHANGES_SHOWN = 6

@@ -3,6 +3,7 @@ import { diagnoseReplica, type ReplicaDiagnosis } from '../../views/diagnosis/re
 import type { ReplicaView } from '../../views/placement-view.ts'
 import type { VersionView } from '../../views/replica-details.ts'
 import { hostState, type Machines } from '../../views/text/machines.ts'
+import { formatRelease } from '../../views/text/release-id.ts'
 import { replicaName } from '../../views/text/replica-labels.ts'
 import { formatChildReason } from '../../views/text/task-reason.ts'
 import { formatImage } from './node-table.ts'
@@ -32,7 +33,7 @@ export const toReplicaRow = (
   machines: Machines,
   nowMs: number,
 ): ReplicaRow => {
-  const { project, service, number, version, release, pending, ports = [] } = replica
+  const { project, service, number, version, release, release_name, pending, ports = [] } = replica
   const diagnosis = diagnoseReplica(replica, machines.hosts)
   const { state, host, status } = diagnosis
   const image = replica.image || status?.image
@@ -54,6 +55,7 @@ export const toReplicaRow = (
     ...(image && { image }),
     ...(version !== undefined && { version }),
     ...(release !== undefined && { release }),
+    ...(release_name !== undefined && { release_name }),
     ...(status && { container: status.container, restarts: status.restarts, since: status.since }),
     ...(host && { host: host.name }),
     ports,
@@ -95,10 +97,7 @@ const describeSuccessor = (
 const describeStart = (state: string): string => (state === 'running' ? 'starting' : state)
 
 /** Names the image only if it is not `currentImage`. */
-const formatVersion = (
-  { image, version, release }: VersionView,
-  currentImage: string | undefined,
-): string => {
-  const name = release === undefined ? `version ${version.slice(0, 6)}` : `release ${release}`
-  return image === currentImage ? name : `${name} (${formatImage(image)})`
+const formatVersion = (pending: VersionView, currentImage: string | undefined): string => {
+  const name = formatRelease(pending)
+  return pending.image === currentImage ? name : `${name} (${formatImage(pending.image)})`
 }

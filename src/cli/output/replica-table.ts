@@ -12,6 +12,7 @@ import type { DiagnosedPlacement } from '../../views/diagnosis/problem.ts'
 import type { HostView, PlacementView } from '../../views/placement-view.ts'
 import { formatUtc } from '../../views/text/format.ts'
 import { hostState, listOverloads, type Machines } from '../../views/text/machines.ts'
+import { releaseId } from '../../views/text/release-id.ts'
 import { renderJobs } from './job-table.ts'
 import { formatImage, stateStyle } from './node-table.ts'
 import { formatProblemLine } from './problems.ts'
@@ -59,7 +60,7 @@ const replicaColumns = (nowMs: number): Column<ReplicaRow>[] => [
     minWidth: 12,
     overflow: 'start',
   },
-  { title: 'RELEASE', value: ({ release }) => `${release ?? NONE}`, rank: 5, overflow: 'never' },
+  { title: 'RELEASE', value: (row) => releaseId(row) ?? NONE, rank: 5, overflow: 'never' },
   {
     title: 'STATE',
     value: ({ state }) => state,

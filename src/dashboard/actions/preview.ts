@@ -2,6 +2,7 @@
 
 import { toServiceKey } from '../../lib/replica-key.ts'
 import type { PlacementView, ReplicaView } from '../../views/placement-view.ts'
+import { formatRelease } from '../../views/text/release-id.ts'
 import { hostToQuery } from '../cluster-data.ts'
 import type { ClusterMonitor } from '../collect/monitor.ts'
 import { connectMember, DashboardError } from '../link.ts'
@@ -77,7 +78,7 @@ const describeRollback = (item: DashboardItem, { data }: ClusterMonitor): string
     ...(trouble && trouble.version !== version
       ? ['The failed update was already rolled back. This goes back one more version.']
       : []),
-    `${item.name} rolls back to ${previous.image}, version ${previous.version.slice(0, 6)}, with the settings and volumes that it had then.`,
+    `${item.name} rolls back to ${previous.image}, ${formatRelease(previous)}, with the settings and volumes that it had then.`,
     ...(previous.differs.length > 0 ? [`It differs in: ${previous.differs.join(', ')}.`] : []),
     previous.in_place
       ? 'Each replica stops before its replacement starts, so there is a gap.'

@@ -14,7 +14,7 @@ import { TaskStatusSchema } from '../../spec/task/status.ts'
 import { CustodySchema } from '../../views/schema/custody.ts'
 import { HostSchema, ReplicaSchema } from '../../views/schema/placement.ts'
 import { AutoscalerSchema, JobSchema } from '../../views/schema/policies.ts'
-import { ReleaseSchema } from '../../views/schema/release.ts'
+import { ReleaseSchema, releaseReferenceEntries } from '../../views/schema/release.ts'
 import { RiskSchema } from '../../views/schema/risk.ts'
 import { ProjectServiceSchema } from '../../views/schema/service.ts'
 
@@ -134,6 +134,7 @@ const HostsResponseSchema = watchable({
         'unfit',
         'image',
         'release',
+        'release_name',
         'pending',
         'predecessor',
         'ready',
@@ -157,6 +158,8 @@ const ProjectsResponseSchema = watchable({
         'name',
         'image',
         'version',
+        'release',
+        'release_name',
         'state',
         'needs',
         'open_at',
@@ -168,7 +171,12 @@ const ProjectsResponseSchema = watchable({
       ],
       {
         previous: v.optional(
-          v.object({ image: v.string(), version: v.string(), differs: StringListSchema }),
+          v.object({
+            image: v.string(),
+            version: v.string(),
+            ...releaseReferenceEntries,
+            differs: StringListSchema,
+          }),
         ),
       },
     ),

@@ -10,6 +10,7 @@ import {
 import type { HostView, ReplicaView } from '../../views/placement-view.ts'
 import type { VersionView } from '../../views/replica-details.ts'
 import type { ServiceView } from '../../views/service-view.ts'
+import { formatRelease, releaseId } from '../../views/text/release-id.ts'
 import { machineAddress } from '../cluster-data.ts'
 import type { DashboardItem, PortLink } from '../protocol.ts'
 import { custodyFacts, findStandby } from './custody.ts'
@@ -78,7 +79,7 @@ const replicaItem = (
   hosts: ReadonlyMap<string, HostView>,
   problemStarts: ProblemStarts,
 ): DashboardItem => {
-  const { project, service, number, image, release, pending, why, stuck, unfit } = replica
+  const { project, service, number, image, pending, why, stuck, unfit } = replica
   const diagnosis = diagnoseReplica(replica, [...hosts.values()])
   const { host, status, successor } = diagnosis
   const source =
@@ -98,7 +99,7 @@ const replicaItem = (
     parents: [`service/${project}/${service}`, ...(host ? [`host/${host.id}`] : [])],
     facts: toFacts({
       Image: image,
-      Release: release?.toString(),
+      Release: releaseId(replica),
       'Pending update': pending && formatVersion(pending),
       'Update waits for': pending && successor?.waitingFor?.join(', '),
       'Why there': why,
@@ -188,5 +189,4 @@ const serviceItem = (
   }
 }
 
-const formatVersion = ({ image, version, release }: VersionView): string =>
-  `${image}, ${release === undefined ? `version ${version.slice(0, 6)}` : `release ${release}`}`
+const formatVersion = (view: VersionView): string => `${view.image}, ${formatRelease(view)}`

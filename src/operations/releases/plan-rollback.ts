@@ -3,7 +3,8 @@
 import { CommandError } from '../../lib/command-error.ts'
 import type { ReleaseView } from '../../views/release-view.ts'
 import type { ServiceView } from '../../views/service-view.ts'
-import { releaseName, requireRelease } from './release-names.ts'
+import { releaseName } from '../../views/text/release-id.ts'
+import { requireRelease } from './release-names.ts'
 
 export type RollbackPlan = {
   service: ServiceView

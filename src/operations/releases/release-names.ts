@@ -2,20 +2,7 @@
 
 import { CommandError } from '../../lib/command-error.ts'
 import type { ReleaseView } from '../../views/release-view.ts'
-
-/** Its number, or `5@h1` if the other side of a partition has given the same one. */
-export const releaseName = (release: ReleaseView, all: readonly ReleaseView[]): string => {
-  const { project, service, number, host, id } = release
-  const twins = all.filter(
-    (other) =>
-      other !== release &&
-      other.project === project &&
-      other.service === service &&
-      other.number === number,
-  )
-  if (twins.length === 0) return String(number)
-  return host === undefined || twins.some((twin) => twin.host === host) ? id : `${number}@${host}`
-}
+import { releaseName } from '../../views/text/release-id.ts'
 
 /** Finds a release of one service by the name that `history` shows. Throws CommandError. */
 export const requireRelease = (

@@ -6,6 +6,7 @@ import { printable } from '../../lib/terminal/printable.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import type { ServiceView } from '../../views/service-view.ts'
+import { formatRelease } from '../../views/text/release-id.ts'
 import type { OperationContext } from '../context.ts'
 import { followProject } from '../project/follow-project.ts'
 import { findServiceFailure } from '../project/outcome.ts'
@@ -50,7 +51,7 @@ export async function* rollBackServices(
   for (const { service, target, start } of rollbacks) {
     if (target) {
       const { image, version, release } = target
-      const where = release ? `release ${release.name}` : `version ${version.slice(0, 6)}`
+      const where = formatRelease({ version, release_name: release?.name })
       context.err.line(printable(`rolling back ${service.name} to ${image}, ${where}`))
       for (const warning of release ? listUnrestoredFiles(release) : [])
         warn(context.err, printable(warning))

@@ -1,6 +1,8 @@
 // The request that each kind of receiver takes. Anything in a problem may come from a log or a label.
+
 import { stripVTControlCharacters } from 'node:util'
 import type { Fault } from '../../views/diagnosis/problem.ts'
+import { listStepLines } from '../../views/diagnosis/steps.ts'
 import type { AlertRecord } from './alert-records.ts'
 import type { AlertReceiver } from './receivers.ts'
 
@@ -23,6 +25,7 @@ const JSON_HEADERS = { 'content-type': 'application/json' }
 /** ntfy turns a body of more than 4,096 bytes into an attachment. */
 const MAX_LINE_LENGTH = 240
 const MAX_DETAIL_LINES = 2
+const MAX_STEP_LINES = 4
 
 export const toAlertPayload = (
   { status, problem, openedAt, sentAt }: AlertRecord,
@@ -68,20 +71,15 @@ const toPlainLine = (text: string): string =>
     .slice(0, MAX_LINE_LENGTH)
     .join('')
 
-const toDetailLines = ({
-  status,
-  detail,
-  symptoms,
-  advice,
-  cluster,
-  sender,
-}: AlertPayload): string[] => {
+const toDetailLines = (payload: AlertPayload): string[] => {
+  const { status, detail, symptoms, cluster, sender } = payload
   const details = [
     detail,
     ...symptoms.map((each) => each.service && each.detail && `${each.summary}: ${each.detail}`),
   ]
+  const steps = listStepLines(payload).slice(0, MAX_STEP_LINES)
   const lines =
-    status === 'firing' ? [...details.filter(Boolean).slice(0, MAX_DETAIL_LINES), advice] : []
+    status === 'firing' ? [...details.filter(Boolean).slice(0, MAX_DETAIL_LINES), ...steps] : []
   return [...lines, `cluster ${cluster}, sent by ${sender}`].flatMap((line) =>
     line ? toPlainLine(line) : [],
   )

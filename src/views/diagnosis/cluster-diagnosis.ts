@@ -13,6 +13,7 @@ import {
   type LinkedFault,
 } from './problem.ts'
 import { findServiceFaults } from './service-faults.ts'
+import { withAdvice } from './steps.ts'
 import { findBlockedTakeovers, findPromotions } from './takeover-faults.ts'
 
 /** Critical problems come first. */
@@ -30,10 +31,11 @@ export const diagnoseCluster = (input: DiagnosisInput): ClusterProblem[] => {
   const traces = faults.map((fault) => ({ fault, ...traceCause(fault, byId) }))
   for (const { fault, root } of traces.sort((a, b) => a.depth - b.depth)) {
     if (fault === root) symptomsByRoot.set(root, [])
-    else symptomsByRoot.get(root)?.push(unlink(fault))
+    else symptomsByRoot.get(root)?.push(withAdvice(unlink(fault)))
   }
   return [...symptomsByRoot]
     .map(([root, symptoms]) => withPromotions(toProblem(unlink(root), symptoms), input))
+    .map(withAdvice)
     .sort(bySeverity)
 }
 
@@ -59,7 +61,7 @@ const withPromotions = (problem: ClusterProblem, { placement }: DiagnosisInput):
     ({ project, service }) => advisePromotion(placement, `${project}/${service}`) ?? [],
   )
   return promotions.length > 0
-    ? { ...problem, advice: [problem.advice, ...promotions].join('; ') }
+    ? { ...problem, steps: [...(problem.steps ?? []), ...promotions] }
     : problem
 }
 

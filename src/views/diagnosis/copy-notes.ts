@@ -6,6 +6,7 @@ import type { PlacementView } from '../placement-view.ts'
 import { formatUtc } from '../text/format.ts'
 import { nameOfHost, shortVolumeName } from './custody-notes.ts'
 import { isHostReporting } from './replica-diagnosis.ts'
+import type { NextStep } from './steps.ts'
 
 /** The newest comes first. An older node knows only of current standby copies. */
 export const listCopies = ({ custody }: PlacementView): readonly CopyView[] =>
@@ -49,11 +50,14 @@ export const describeCopy = (copy: CopyView, placement: PlacementView): string =
 export const advisePromotion = (
   placement: PlacementView,
   serviceKey: string,
-): string | undefined => {
+): NextStep | undefined => {
   const copies = listCopies(placement).filter(({ services }) => services.includes(serviceKey))
   const { from, to, taken, final } = findNewestCopy(placement, copies) ?? {}
   if (!taken || placement.hosts.some(({ id, state }) => id === from && state !== 'gone'))
     return undefined
-  const data = final ? 'as it was stopped' : `without what was written after ${formatUtc(taken)}`
-  return `to start ${serviceKey} on ${nameOfHost(placement, to)} ${data}: serfnode promote ${serviceKey}`
+  return {
+    text: `to start ${serviceKey} on ${nameOfHost(placement, to)}${final ? ' as it was stopped' : ''}`,
+    command: `serfnode promote ${serviceKey}`,
+    ...(!final && { warning: `loses what was written after ${formatUtc(taken)}` }),
+  }
 }

@@ -113,7 +113,7 @@ export const findStaleCopies = ({ placement, clock }: DiagnosisInput): LinkedFau
           [taken && `it was taken at ${taken.slice(0, 19)}Z`, standby.error]
             .filter(Boolean)
             .join('; ') || undefined,
-        advice: 'see the copies: serfnode volume ls',
+        steps: [{ text: 'see the copies', command: 'serfnode volume ls' }],
         causes: [hostFaultId(standby.from)],
       }
     },

@@ -1,4 +1,3 @@
-import { START_NODE_ADVICE } from '../../scheduler/fencing.ts'
 import type { HostView } from '../placement-view.ts'
 import { listOverloads } from '../text/machines.ts'
 import { type DiagnosisInput, hostFaultId, joinWords, type LinkedFault } from './problem.ts'
@@ -42,7 +41,7 @@ const toMinority = (reachable: readonly HostView[], lost: readonly HostView[]): 
   host: reachable[0]?.id,
   summary: `${names(reachable)} ${reachable.length > 1 ? 'are' : 'is'} cut off from ${names(lost)}`,
   detail: 'the network is partitioned, or those hosts are down',
-  advice: `check the network of ${names(reachable)}; the other hosts may be working`,
+  steps: [{ text: `check the network of ${names(reachable)}; the other hosts may be working` }],
 })
 
 const toLoss = (host: HostView): LinkedFault => ({
@@ -50,14 +49,22 @@ const toLoss = (host: HostView): LinkedFault => ({
   kind: 'host-lost',
   summary: `${host.name} is lost`,
   detail: host.warnings[0] ?? 'it is down, or the network is partitioned',
-  advice: `check that ${host.name} is on and connected, and that Docker and its node run there`,
+  steps: [
+    { text: `check that ${host.name} is on and connected, and that Docker and its node run there` },
+  ],
 })
 
 const toStoppedNode = (host: HostView): LinkedFault => ({
   ...about(host),
   kind: 'node-stopped',
   summary: `the node of ${host.name} is stopped`,
-  advice: `switch ${host.name} on, or run there: ${START_NODE_ADVICE}`,
+  steps: [
+    { text: `switch ${host.name} on, or run there`, command: 'docker start serfnode-host' },
+    {
+      text: 'if that container is gone, run on another host',
+      command: 'serfnode host add ADDRESS',
+    },
+  ],
 })
 
 const toDegraded = (host: HostView): LinkedFault => ({
@@ -93,6 +100,6 @@ const findBrokenLinks = (hosts: readonly HostView[]): LinkedFault[] =>
         id: `partition/${host.id}/${other.id}`,
         kind: 'partition' as const,
         summary: `${host.name} and ${other.name} cannot reach each other`,
-        advice: adviseOnLink([host, other]),
+        steps: [{ text: adviseOnLink([host, other]) }],
       })),
   )

@@ -20,7 +20,7 @@ const findJobFault = ({ project, service, failure }: JobView): LinkedFault | und
     service,
     summary: `the job ${key} ${isMissed ? 'has missed a run' : 'has failed'}`,
     detail: `due at ${failure.planned.slice(0, 19)}Z: ${failure.reason}`,
-    advice: `correct the cause, then run it now: serfnode jobs run ${key}`,
+    steps: [{ text: 'correct the cause, then run it now', command: `serfnode jobs run ${key}` }],
     causes: failure.host === undefined ? [] : [hostFaultId(failure.host)],
   }
 }
@@ -33,5 +33,10 @@ const toMaximum = ({ project, service, max, steps }: AutoscalerView): LinkedFaul
   service,
   summary: `${project}/${service} has reached its maximum of ${max} replicas`,
   detail: steps.findLast(({ to }) => to === max)?.reason,
-  advice: 'if the load is expected, raise max in the Compose file, then: serfnode up',
+  steps: [
+    {
+      text: 'if the load is expected, raise max in the Compose file, then',
+      command: 'serfnode up',
+    },
+  ],
 })

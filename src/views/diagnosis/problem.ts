@@ -31,7 +31,7 @@ export type Fault = InferReadonly<typeof ClusterProblemSchema>['symptoms'][numbe
 }
 
 /** `causes` has the ids of the faults that would explain it. The first that exists does. */
-export type LinkedFault = Fault & { causes?: readonly string[] }
+export type LinkedFault = Omit<Fault, 'advice'> & { causes?: readonly string[] }
 
 /** A cause with all its symptoms. Its severity is the highest of them. */
 export type ClusterProblem = Fault & {

@@ -77,9 +77,9 @@ const findOutage = (
     severity: working === 0 ? 'critical' : 'warning',
     summary: `${key} ${phrase}`,
     detail: (looping ?? failing[0])?.detail ?? service.trouble?.reason,
-    advice: failing.some(({ state }) => FAILING_STATES.includes(state))
-      ? `read its log: serfnode logs ${key}`
-      : `see why: serfnode explain ${key}`,
+    steps: failing.some(({ state }) => FAILING_STATES.includes(state))
+      ? [{ text: 'read its log', command: `serfnode logs ${key}` }]
+      : [{ text: 'see why', command: `serfnode explain ${key}` }],
     causes: isOwnFault
       ? []
       : failing.flatMap(({ hosts }) => hosts.map(({ id }) => hostFaultId(id))),
@@ -131,7 +131,7 @@ const findFailedJob = (service: ServiceView): LinkedFault | undefined => {
     severity: 'warning',
     summary: `the job ${serviceKeyOf(service)} has failed`,
     detail: withLastLine(trouble?.reason, trouble?.lines),
-    advice: 'correct the cause, then run it again: serfnode up',
+    steps: [{ text: 'correct the cause, then run it again', command: 'serfnode up' }],
   }
 }
 
@@ -148,7 +148,7 @@ const findRetriedJob = (
     severity: 'warning',
     summary: `the job ${key} keeps failing`,
     detail,
-    advice: `read its log: serfnode logs ${key}`,
+    steps: [{ text: 'read its log', command: `serfnode logs ${key}` }],
   }
 }
 
@@ -162,6 +162,6 @@ const findRollback = (service: ServiceView): LinkedFault | undefined => {
     severity: 'warning',
     summary: `the update of ${serviceKeyOf(service)} was rolled back`,
     detail: withLastLine(trouble.reason, trouble.lines),
-    advice: 'correct the Compose file or the image, then: serfnode up',
+    steps: [{ text: 'correct the Compose file or the image, then', command: 'serfnode up' }],
   }
 }

@@ -47,7 +47,9 @@ export const findPromotions = ({ placement, clock }: DiagnosisInput): LinkedFaul
       kind: 'promoted' as const,
       summary: `a copy of ${listVolumes(handover)} was promoted on ${nameOfHost(placement, to)}`,
       detail: describeLoss(handover, time, placement),
-      ...(kept.length > 0 && { advice: 'to find the old data: serfnode volume ls' }),
+      ...(kept.length > 0 && {
+        steps: [{ text: 'to find the old data', command: 'serfnode volume ls' }],
+      }),
     }
   })
 

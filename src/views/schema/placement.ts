@@ -1,4 +1,5 @@
 // The response of `GET /v1/hosts`. What later releases have added is optional: older nodes omit it.
+
 import * as v from 'valibot'
 import {
   CountSchema,
@@ -10,6 +11,7 @@ import { TaskStatusSchema } from '../../spec/task/status.ts'
 import { CustodySchema } from './custody.ts'
 import { AutoscalerSchema, JobSchema } from './policies.ts'
 import { ClusterProblemSchema } from './problem.ts'
+import { releaseReferenceEntries } from './release.ts'
 
 export const HostSchema = v.strictObject({
   id: v.string(),
@@ -40,7 +42,7 @@ export const HostSchema = v.strictObject({
 const PendingVersionSchema = v.strictObject({
   image: v.string(),
   version: v.string(),
-  release: v.optional(CountSchema),
+  ...releaseReferenceEntries,
   waiting_for: v.optional(v.array(describedString('A dependency that is not met.'))),
 })
 
@@ -61,7 +63,7 @@ export const ReplicaSchema = v.strictObject({
   status: v.optional(TaskStatusSchema),
   image: v.optional(describedString('The image that it runs, or will run first.')),
   version: v.optional(describedString('The version that it runs, or will run first.')),
-  release: v.optional(described(CountSchema, 'The release of that version.')),
+  ...releaseReferenceEntries,
   pending: v.optional(described(PendingVersionSchema, 'The version that it is to be updated to.')),
   predecessor: v.optional(
     described(

@@ -2,6 +2,12 @@
 import * as v from 'valibot'
 import { described, describedString } from '../../lib/described-schemas.ts'
 
+const StepSchema = v.strictObject({
+  text: describedString('What to do, or what `command` is for.'),
+  command: v.optional(v.string()),
+  warning: v.optional(describedString('What this step gives up.')),
+})
+
 const faultEntries = {
   id: describedString('Stays the same for as long as the problem lasts.'),
   kind: describedString('Such as `host-lost` or `crash-loop`. Later releases may add kinds.'),
@@ -12,7 +18,8 @@ const faultEntries = {
   /** A clause with names only: `h1 is lost`. */
   summary: v.string(),
   detail: v.optional(describedString('May quote a log.')),
-  advice: v.optional(v.string()),
+  advice: v.optional(describedString('All of `steps` on one line.')),
+  steps: v.optional(described(v.array(StepSchema), 'What to do next. The safest comes first.')),
   host: v.optional(describedString('The id of the host that it is about.')),
   project: v.optional(v.string()),
   service: v.optional(v.string()),

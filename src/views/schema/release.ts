@@ -7,6 +7,12 @@ import {
   TimestampSchema,
 } from '../../lib/described-schemas.ts'
 
+/** Beside a `version`. */
+export const releaseReferenceEntries = {
+  release: v.optional(described(CountSchema, 'The release of that version.')),
+  release_name: v.optional(describedString('Such as `5@h1`, if two releases have that number.')),
+}
+
 export const ReleaseSchema = v.strictObject({
   project: v.string(),
   service: v.string(),

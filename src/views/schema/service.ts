@@ -1,7 +1,9 @@
 // An item of `GET /v1/projects`.
+
 import * as v from 'valibot'
 import { CountSchema, described, describedString } from '../../lib/described-schemas.ts'
 import { TaskStatusSchema } from '../../spec/task/status.ts'
+import { releaseReferenceEntries } from './release.ts'
 
 export const MountSchema = v.strictObject({
   source: describedString('The absolute path on the hosts.'),
@@ -17,11 +19,13 @@ export const ProjectServiceSchema = v.strictObject({
   name: v.string(),
   image: v.string(),
   version: describedString('Changes when the containers have to be recreated.'),
+  ...releaseReferenceEntries,
   previous: v.optional(
     described(
       v.strictObject({
         image: v.string(),
         version: v.string(),
+        ...releaseReferenceEntries,
         in_place: v.boolean(),
         differs: v.array(v.string()),
       }),
@@ -39,6 +43,7 @@ export const ProjectServiceSchema = v.strictObject({
     described(
       v.strictObject({
         version: v.string(),
+        ...releaseReferenceEntries,
         reason: v.string(),
         code: v.optional(
           describedString('The kind of `reason`, such as `dependency`. More may be added.'),

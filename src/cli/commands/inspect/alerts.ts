@@ -6,6 +6,7 @@ import type { Screen } from '../../../lib/terminal/screen.ts'
 import { requireOwnCapability } from '../../../operations/hosts/check-capabilities.ts'
 import { ALERTS_CAPABILITY } from '../../../spec/service/capabilities.ts'
 import { formatAge } from '../../../spec/units.ts'
+import { listStepLines } from '../../../views/diagnosis/steps.ts'
 import { type CommandContext, defineCommand, jsonOption } from '../../command.ts'
 import { formatProblemLine } from '../../output/problems.ts'
 
@@ -18,12 +19,12 @@ const connect = async (context: CommandContext) =>
   requireOwnCapability(await requireHost(context), ALERTS_CAPABILITY, 'alerts')
 
 const describeAlert = (alert: AlertsView['alerts'][number], out: Screen): string[] => {
-  const { state, title, detail, symptoms, advice, sent } = alert
+  const { state, title, detail, symptoms, sent } = alert
   if (state === 'resolving') return [printable(`resolving: ${title}`)]
   const details = [
     detail,
     ...symptoms.map((each) => [each.summary, each.detail].filter(Boolean).join(': ')),
-    advice,
+    ...listStepLines(alert),
     sent ? `sent ${formatAge(Date.now() - Date.parse(sent))} ago` : 'not sent',
   ]
   return [
