@@ -161,9 +161,12 @@ describe('two hosts of version 1.1.0 behind a firewall', { skip: noLab() }, () =
     const taken = await subnetOf(h1)
     await shell(h2, `${FIREWALL}; ip route add ${taken} via 203.0.113.2`)
     await shell(h2, 'docker network disconnect serfnode mine; docker restart serfnode-host')
-    await eventually(async () =>
-      assert.doesNotMatch(await run(h1, 'ps', '--services'), /do not protect/),
-    )
+    await eventually(async () => {
+      const listing = await run(h1, 'ps', '--services')
+      // A host shows no warnings while its node restarts, and serves on the old network meanwhile.
+      assert.match(listing, /^h2 +up /m)
+      assert.doesNotMatch(listing, /do not protect/)
+    })
     await untilMatch(() => fetchShop(h2), /^web /)
     assert.deepEqual(await visit(h2), { tcp: false, udp: false })
     assert.notEqual(await subnetOf(h2), taken)
