@@ -4,7 +4,7 @@ import { FRAME, type Frame, MAX_FRAME_BYTES, WINDOW_BYTES } from './frames.ts'
 
 type Send = (type: number, data?: Buffer) => void
 
-/** One connection to the control socket, among the others of its bridge. */
+/** One connection to the control socket or a port, among the others of its bridge. */
 export class BridgeChannel extends VirtualSocket {
   readonly #send: Send
   /** The bytes in each direction that are not acknowledged yet. */
@@ -24,6 +24,7 @@ export class BridgeChannel extends VirtualSocket {
       this.#received += data.length
       this.push(data)
     } else if (type === FRAME.ack) this.#sent -= Number(data.toString())
+    else if (type === FRAME.open) this.emit('connect')
     else if (data.length > 0) this.destroy(noAnswer('agent-down', data.toString()))
     else {
       this.#isClosed = true

@@ -4,7 +4,7 @@
 import { noAnswer } from '../api/node-error.ts'
 
 export const FRAME = {
-  /** To the node: connects a new channel to the control socket. Data may follow at once. */
+  /** Connects a new channel. Data may follow at once. A bridge to a port confirms it with the same type. */
   open: 1,
   data: 2,
   /** The receiver has passed on this many bytes, in decimal digits. */
