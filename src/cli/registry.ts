@@ -17,6 +17,7 @@ const CURRENT_COMMANDS = {
   stop: async () => (await import('./commands/app/stop.ts')).stop,
   restart: async () => (await import('./commands/app/restart.ts')).restart,
   exec: async () => (await import('./commands/app/exec.ts')).exec,
+  forward: async () => (await import('./commands/app/forward.ts')).forward,
   config: async () => (await import('./commands/app/config.ts')).config,
   'jobs ls': async () => (await import('./commands/app/jobs.ts')).jobsLs,
   'jobs run': async () => (await import('./commands/app/jobs.ts')).jobsRun,

@@ -43,8 +43,11 @@ describe('serfnode --help', () => {
   test('is printed with all commands, as a usage error, if there is no command', async () => {
     const { code, stdout, stderr } = await serfnode([])
     assert.deepEqual([code, stdout], [2, ''])
-    for (const name of overviewNames)
-      assert.match(stderr, new RegExp(`(^ {2}|, )${name}(,| {2})`, 'm'))
+    for (const name of overviewNames) {
+      // Subcommands share their first word: `host add|rm`.
+      const words = name.replace(' ', ' ([a-z]+[|])*')
+      assert.match(stderr, new RegExp(`(^ {2}|, )${words}([,|]| {2})`, 'm'))
+    }
     for (const [alias, name] of Object.entries(ALIASES))
       assert.ok(stderr.includes(`${alias} (${name})`))
   })

@@ -6,11 +6,21 @@ const NAME_WIDTH = 30
 const formatRow = (names: string, purpose: string): string =>
   `  ${names.padEnd(NAME_WIDTH)}${purpose}`
 
+/** `host add`, `host rm` and `leave` become `host add|rm, leave`. */
+const joinNames = (names: readonly string[]): string =>
+  names
+    .map((name, index) => {
+      const [parent, subcommand] = name.split(' ')
+      if (index === 0) return name
+      return names[index - 1]?.startsWith(`${parent} `) ? `|${subcommand}` : `, ${name}`
+    })
+    .join('')
+
 /** The text of `serfnode --help`: one screen of 80 columns. */
 export const renderOverview = (): string => {
   const groups = HELP_GROUPS.map(({ title, rows }) => [
     `${title}:`,
-    ...rows.map(([names, purpose]) => formatRow(names.join(', '), purpose)),
+    ...rows.map(([names, purpose]) => formatRow(joinNames(names), purpose)),
   ])
   const aliases = Object.entries(ALIASES).map(([alias, name]) => `${alias} (${name})`)
   const sections = [

@@ -7,7 +7,12 @@ import type { OperationContext } from '../context.ts'
 import type { ProjectOptions } from '../project/find-project.ts'
 import { isDraining } from './container-states.ts'
 import { listEngineContainers, requireRunningContainer } from './project-containers.ts'
-import { currentProjectName, type ReplicaContainer, selectReplicas } from './replicas.ts'
+import {
+  currentProjectName,
+  notRunningError,
+  type ReplicaContainer,
+  selectReplicas,
+} from './replicas.ts'
 
 type ExecTarget = { service: string; index?: number | undefined }
 
@@ -54,8 +59,5 @@ export const findExecContainer = async (
   }
   const replica = replicas.find(({ isUp, number }) => isUp && number === (index ?? number))
   if (replica) return replica
-  const name = index === undefined ? service : `${service}.${index}`
-  throw new CommandError('conflict', `no container of ${name} is running`, {
-    hint: 'see why with: serfnode ps',
-  })
+  throw notRunningError(index === undefined ? service : `${service}.${index}`)
 }

@@ -161,3 +161,8 @@ export const selectReplicas = async (
     await assertNotWaiting(target, currentProject, context)
   return requireMatch(candidates, target, currentProject)
 }
+
+export const notRunningError = (name: string): CommandError =>
+  new CommandError('conflict', `no container of ${name} is running`, {
+    hint: 'see why with: serfnode ps',
+  })

@@ -4,6 +4,7 @@ import { describeError } from '../../lib/errors.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import { PATH_HELPER } from '../../runtime/mounts/path-helper.ts'
 import { ignoreNotFound } from '../../runtime/remove-container.ts'
+import { FORWARD_HELPER } from '../forward/replica-bridge.ts'
 
 type OrphanedHelper = { id: string; container: string; cluster: string; state: string }
 
@@ -20,7 +21,7 @@ export const findOrphanedHelpers = async (
   return containers.flatMap((summary) => {
     const { Id, Labels, State, Created } = summary
     const { [LABEL.helper]: helper, [LABEL.owner]: owner } = Labels
-    const isUnstarted = helper === PATH_HELPER && State === 'created'
+    const isUnstarted = (helper === PATH_HELPER || helper === FORWARD_HELPER) && State === 'created'
     const isBrief = helper === 'reading' || helper === 'doctor' || isUnstarted
     const isStale = isBrief && nowS - Created > MAX_READER_AGE_S
     const isOrphaned = helper !== undefined && owner !== undefined && !ids.has(owner)
