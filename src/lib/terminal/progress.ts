@@ -16,19 +16,19 @@ export type Progress = {
 
 /** Progress on stderr, so that stdout carries results only. */
 export const createProgress = (screen: Screen): Progress => {
+  const rewrites = screen.isTty && !screen.isDumb
   let last = ''
   let deservesLine = createTransferLineFilter()
   const clear = (): void => {
-    if (screen.isTty && last) screen.write('\r\x1b[K')
+    if (rewrites && last) screen.write('\r\x1b[K')
   }
   return {
-    rewrites: screen.isTty,
+    rewrites,
     update: (message) => {
       if (message === last || screen.hidesProgress) return
       clear()
       last = message
-      if (screen.isTty)
-        screen.write(screen.paint('dim', truncate(message, (screen.columns ?? 80) - 1)))
+      if (rewrites) screen.write(screen.paint('dim', truncate(message, (screen.columns ?? 80) - 1)))
       else if (deservesLine(message)) screen.line(message)
     },
     done: () => {

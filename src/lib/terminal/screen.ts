@@ -16,6 +16,8 @@ export type Style = keyof typeof STYLE_CODES
 /** A command's stdout or stderr, with its capabilities. */
 export type Screen = {
   isTty: boolean
+  /** A terminal that can ask questions, but cannot move its cursor. */
+  isDumb?: boolean
   /** Whether colours are enabled. */
   colours: boolean
   /** Whether the user asked for no progress messages. */
@@ -34,6 +36,8 @@ export type Screen = {
   paint(style: Style | undefined, text: string): string
   /** Calls `listener` whenever the terminal is resized, until the signal aborts. */
   onResize(listener: () => void, signal: AbortSignal): void
+  /** Calls `listener` with all that is about to be written, until the signal aborts. */
+  beforeWrite?(listener: (text: string) => void, signal: AbortSignal): void
 }
 
 type OutputStream = Writable & { isTTY?: boolean; columns?: number; rows?: number }
@@ -56,9 +60,16 @@ const createPaint =
 export const createScreen = (output: OutputStream, env: NodeJS.ProcessEnv): Screen => {
   const isTty = output.isTTY === true
   const forced = (env['FORCE_COLOR'] ?? '') !== '' && env['FORCE_COLOR'] !== '0'
-  const colours = (env['NO_COLOR'] ?? '') === '' && (forced || (isTty && env['TERM'] !== 'dumb'))
+  const isDumb = env['TERM'] === 'dumb'
+  const colours = (env['NO_COLOR'] ?? '') === '' && (forced || (isTty && !isDumb))
+  const listeners = new Set<(text: string) => void>()
+  const write = (data: string | Uint8Array): boolean => {
+    for (const listener of listeners) listener(Buffer.from(data).toString())
+    return output.write(data)
+  }
   return {
     isTty,
+    isDumb,
     colours,
     get columns() {
       return terminalWidth(output, env)
@@ -66,12 +77,16 @@ export const createScreen = (output: OutputStream, env: NodeJS.ProcessEnv): Scre
     get rows() {
       return output.rows || undefined
     },
-    write: (text) => void output.write(text),
+    write: (text) => void write(text),
     pass: async (bytes) => {
-      if (output.write(bytes) === false) await once(output, 'drain')
+      if (write(bytes) === false) await once(output, 'drain')
     },
-    line: (text = '') => void output.write(`${text}\n`),
+    line: (text = '') => void write(`${text}\n`),
     paint: createPaint(colours),
+    beforeWrite: (listener, signal) => {
+      listeners.add(listener)
+      signal.addEventListener('abort', () => listeners.delete(listener), { once: true })
+    },
     onResize: (listener, signal) => {
       output.on('resize', listener)
       signal.addEventListener('abort', () => output.off('resize', listener), { once: true })

@@ -1,74 +1,63 @@
 import type { ProjectProgress } from '../../connect/api/routes.ts'
-import { printable } from '../../lib/terminal/printable.ts'
 import type { Progress } from '../../lib/terminal/progress.ts'
-import { createTransferLineFilter } from '../../lib/terminal/transfer-lines.ts'
-import { THE_ROUTER } from '../../runtime/networks/start-gate.ts'
-import { CRASH_LOOP, taskState } from '../../spec/task/task-state.ts'
 import type { ServiceView } from '../../views/service-view.ts'
 import type { OperationContext } from '../context.ts'
+import { createLineDisplay } from '../progress/line-display.ts'
+import { advanceRows, type RowDisplay, type ServiceRow } from '../progress/service-rows.ts'
+import { createTerminalDisplay } from '../progress/terminal-display.ts'
 
-/** How far an update or rollback is. An older node does not tell the replicas' versions. */
-const describeProgress = (service: ServiceView): string => {
-  const { state, version, ready, wanted, replicas, trouble } = service
-  if (state !== 'updating' || trouble || replicas.every((replica) => !replica.version))
-    return `${ready} of ${wanted} replicas ready`
-  const updated = replicas.filter(
-    (replica) => replica.version === version && taskState(replica) === 'running',
-  )
-  return `${updated.length} of ${wanted} replicas on the new version`
-}
+const TICK_MS = 100
 
-const describeRun = ({ replicas }: ServiceView): string => {
-  const retried = replicas.find(({ state, restarts }) => state === 'backoff' || restarts > 0)
-  if (retried?.last_reason) return `retrying: ${retried.last_reason}`
-  return replicas.some(({ state }) => state === 'running') ? 'running' : 'starting'
-}
+type FollowContext = Pick<OperationContext, 'signal' | 'err'>
 
-/** What a service is doing, in a few words. */
-export const describeServiceState = (service: ServiceView): string => {
-  const { state, wanted, replicas, trouble } = service
-  if (state === 'ready') {
-    if (service.schedule) return wanted > 0 ? `scheduled: ${service.schedule}` : 'suspended'
-    if (replicas.some(({ crash_loop }) => crash_loop)) return CRASH_LOOP
-    const done = replicas.length > 0 && replicas.every((replica) => replica.state === 'done')
-    return done ? 'done' : wanted === 1 ? 'ready' : `ready (${wanted})`
-  }
-  if (['stopping', 'stopped', 'failed'].includes(state)) return state
-  // Each start includes a short wait for the router, and a long one fails with its cause.
-  const waiting = (replicas.find((replica) => replica.waiting_for)?.waiting_for ?? []).filter(
-    (what) => what !== THE_ROUTER,
-  )
-  if (waiting.length > 0) return `waits for ${waiting.join(', ')}`
-  if (service.run !== undefined) return describeRun(service)
-  return `${trouble ? 'rolling back' : state}${wanted > 1 ? `, ${describeProgress(service)}` : ''}`
-}
+/** Shows the states of a project, and returns the final state of its services. */
+export type Follow = (states: AsyncIterable<ProjectProgress>) => Promise<readonly ServiceView[]>
 
-/** Reports each change of a project as progress, and returns the final state of its services. */
-export const followProject = async (
+export const followProject = (
   states: AsyncIterable<ProjectProgress>,
   progress: Progress,
-  { signal }: Pick<OperationContext, 'signal'>,
-): Promise<readonly ServiceView[]> => {
-  const lineFilters = new Map<string, (message: string) => boolean>()
-  let last: readonly ServiceView[] = []
-  for await (const { services } of states) {
-    last = services
-    if (progress.rewrites) {
-      const pending = services.filter(({ state }) => state !== 'ready' && state !== 'stopped')
-      progress.update(
-        pending.map((service) => `${service.name}: ${describeServiceState(service)}`).join('; ') ||
-          'ready',
-      )
-      continue
+  context: FollowContext,
+): Promise<readonly ServiceView[]> => withRollout([], progress, context, (follow) => follow(states))
+
+/**
+ * One display for all the requests that `work` follows. On a terminal, the services in `listed` have
+ * a row even if nothing happens to them.
+ */
+export const withRollout = async <Result>(
+  listed: readonly string[],
+  progress: Progress,
+  { signal, err }: FollowContext,
+  work: (follow: Follow) => Promise<Result>,
+): Promise<Result> => {
+  const display = chooseDisplay(listed, progress, err)
+  let rows: readonly ServiceRow[] = []
+  const timer = setInterval(() => display?.tick(rows, performance.now()), TICK_MS)
+  const follow: Follow = async (states) => {
+    let last: readonly ServiceView[] = []
+    for await (const state of states) {
+      last = state.services
+      rows = advanceRows(rows, state, performance.now())
+      progress.done()
+      display?.update?.(rows, performance.now())
     }
-    for (const service of services) {
-      const deservesLine = lineFilters.get(service.name) ?? createTransferLineFilter()
-      lineFilters.set(service.name, deservesLine)
-      const line = printable(`${service.name}: ${describeServiceState(service)}`)
-      if (deservesLine(line)) progress.update(line)
-    }
+    signal.throwIfAborted()
+    return last
   }
-  progress.done()
-  signal.throwIfAborted()
-  return last
+  try {
+    return await work(follow)
+  } finally {
+    clearInterval(timer)
+    progress.done()
+    display?.close(rows, performance.now())
+  }
+}
+
+const chooseDisplay = (
+  listed: readonly string[],
+  progress: Progress,
+  err: FollowContext['err'],
+): RowDisplay | undefined => {
+  if (err.hidesProgress) return undefined
+  if (progress.rewrites) return createTerminalDisplay(err, listed)
+  return createLineDisplay(progress.update, { isDetailed: err.record !== undefined })
 }

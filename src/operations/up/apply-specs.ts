@@ -6,7 +6,7 @@ import type { NewRelease } from '../../scheduler/releases/new-release.ts'
 import type { ServiceView } from '../../views/service-view.ts'
 import type { ServiceDeps } from '../down/remove-services.ts'
 import { prepareResume } from '../lifecycle/resume-replicas.ts'
-import { followProject } from '../project/follow-project.ts'
+import { type Follow, withRollout } from '../project/follow-project.ts'
 import type { Specs } from './adjust-specs.ts'
 import { guardRuns } from './guard-runs.ts'
 import { parseScale, type UpOptions } from './options.ts'
@@ -41,9 +41,10 @@ export const applySpecs = async (
   const host = createHostClient(deps.host.docker, deps.host.id, signal)
   const context = { ...deps.context, signal }
   try {
-    return await storeAndStart(project, specs, options, { ...deps, host, context })
+    return await withRollout(Object.keys(specs), deps.progress, context, (follow) =>
+      storeAndStart(project, specs, options, { ...deps, host, context, follow }),
+    )
   } catch (error) {
-    deps.progress.done()
     if (!expired.signal.aborted) throw error
     throw new CommandError('failed', `${project} is not ready after ${waitTimeout} s`, {
       hint: 'it goes on starting; see what it waits for with: serfnode ps',
@@ -57,7 +58,7 @@ const storeAndStart = async (
   project: string,
   specs: Specs,
   options: StoreOptions,
-  { host, progress, context }: ServiceDeps,
+  { host, progress, context, follow }: ServiceDeps & { follow: Follow },
 ): Promise<Applied> => {
   let stored: Promise<void> | undefined
   let released: Applied['released']
@@ -71,7 +72,7 @@ const storeAndStart = async (
   }
   const send = (action: 'up' | 'scale', body: object) => {
     const states = noteReleases(host.follow(`/v1/projects/${project}/${action}`, body))
-    return followProject(guardRuns(states, Object.keys(specs)), progress, context)
+    return follow(guardRuns(states, Object.keys(specs)))
   }
   const restartDependents = await prepareDependentRestarts(project, specs, {
     host,

@@ -22,7 +22,8 @@ type JobContext = { view: ClusterView; dependencies: DependencyChecker; local: L
 
 const NEXT_UP = ['the next serfnode up']
 const PREVIOUS_RUN = ['its previous run to end']
-const RECORDING = ['its run to be recorded']
+export const ITS_RECORD = 'its run to be recorded'
+const RECORDING = [ITS_RECORD]
 
 export const toJobAssignment = (
   { spec, run }: ServiceRecord,

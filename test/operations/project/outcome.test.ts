@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import type { Screen } from '../../../src/lib/terminal/screen.ts'
-import { describeServiceState } from '../../../src/operations/project/follow-project.ts'
+import { describeServiceState } from '../../../src/operations/progress/service-state.ts'
 import { findServiceFailure, warnOfCrashLoops } from '../../../src/operations/project/outcome.ts'
 import { couldNotStart } from '../../../src/operations/up/exit-policy.ts'
 import { guardRuns } from '../../../src/operations/up/guard-runs.ts'
