@@ -44,7 +44,7 @@ export const awaitJoined = async (
   if (state === 'only-host')
     return warn(err, 'no other host is up in that cluster, so the tunnel is not checked')
   const name = await checkNewHost({ nodes, added, id }, context)
-  err.line(printable(`${name} has joined the cluster; to move replicas to it: serfnode rebalance`))
+  err.line(printable(`${name} has joined the cluster`))
 }
 
 /** The agent of a new host restarts once, when it learns the settings of `host set`. */

@@ -11,7 +11,7 @@ import { SERFNODE_IMAGE } from '../base-image/base-image.ts'
 import type { OperationContext } from '../context.ts'
 import { toCandidate } from '../hosts/address/candidates.ts'
 import { unreachableError } from '../hosts/address/refusals.ts'
-import { assertHasIpv4, THIS_HOST, toTrialMachine } from '../hosts/address/trial.ts'
+import { assertHasIpv4, nameHostInUse, toTrialMachine } from '../hosts/address/trial.ts'
 import { GOSSIP_PORT } from '../run-node/gossip-port.ts'
 import type { LoginFacts } from './login-facts.ts'
 
@@ -49,14 +49,15 @@ export const checkInbound = async (
     (address) => toCandidate(network, address, loggedInAt) ?? [],
   )
   const scope = { subject: host.at, signal: context.signal }
-  const dialer = toTrialMachine(THIS_HOST, await context.docker(), SERFNODE_IMAGE, scope)
+  const from = await nameHostInUse(context)
+  const dialer = toTrialMachine(from, await context.docker(), SERFNODE_IMAGE, scope)
   const targets = candidates.map(({ address }) => joinHostPort(address, GOSSIP_PORT))
   const dial = async () => (await dialFromHost(dialer, { targets })).source !== undefined
   const progress = createProgress(context.err)
-  progress.update(`trying whether ${host.at} can be reached from this host`)
+  progress.update(`trying whether ${host.at} can be reached from ${from}`)
   if (!(await isUnreachable(host, dial, context.signal).finally(progress.done))) return
   await assertHasIpv4(dialer)
-  throw unreachableError({ machine: host.at, from: THIS_HOST }, candidates, GOSSIP_PORT)
+  throw unreachableError({ machine: host.at, from }, candidates, GOSSIP_PORT)
 }
 
 /** True only if the machine watched in vain for as long as `dial` ran. */

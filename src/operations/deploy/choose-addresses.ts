@@ -25,6 +25,7 @@ import {
   type AddressCandidate,
   listFirstHostCandidates,
   listNewHostCandidates,
+  type NewHostFacts,
   toChoice,
   toTrialChoice,
 } from '../hosts/address/candidates.ts'
@@ -41,7 +42,6 @@ import {
 import {
   assertHasIpv4,
   openHostMachine,
-  THIS_HOST,
   type TrialMachine,
   toTrialMachine,
   tryCandidate,
@@ -56,10 +56,16 @@ import type { LoginFacts } from './login-facts.ts'
 
 type Trial = {
   client: HostClient
+  /** What messages call the host of `client`. */
+  clientName: string
+  /** The other machines that are being added. */
+  companions: NewHostFacts['companions']
   target: { docker: Docker; host: SshHost }
   login: LoginFacts
   progress: Progress
   err: OperationContext['err']
+  /** How printed advice begins. */
+  prefix: string
 }
 
 /**
@@ -78,7 +84,7 @@ export const chooseAddresses = (trial: Trial): Promise<AddressChoice | undefined
 const tryAddresses = async (trial: Trial): Promise<AddressChoice | undefined> => {
   const { client, target, login, progress } = trial
   const scope = { subject: target.host.at, signal: client.signal }
-  const local = toTrialMachine(THIS_HOST, client.docker, SERFNODE_IMAGE, scope)
+  const local = toTrialMachine(trial.clientName, client.docker, SERFNODE_IMAGE, scope)
   const added = toTrialMachine(target.host.at, target.docker, SERFNODE_IMAGE, scope)
   progress.update('trying at which addresses the hosts reach each other')
   const first = await findMovableHost(client)
@@ -86,13 +92,15 @@ const tryAddresses = async (trial: Trial): Promise<AddressChoice | undefined> =>
   const members = hosts.flatMap(({ gossip }) => gossip ?? [])
   const towards = members.map(({ addr }) => addr)
   const others = hosts.filter((host) => !host.isSelf && hasCapability(host, ADDRESS_CAPABILITY))
-  const [host, used, dialers] = await Promise.all([
+  const [host, own, used, dialers] = await Promise.all([
     describeHostNetwork(added, { towards }),
+    first && trial.companions && describeHostNetwork(local, { towards: [] }),
     findUsedHostPorts(target.docker),
     // A host whose engine does not answer must not prevent adding its replacement.
     Promise.all(others.map((other) => openHostMachine(client, other, scope).catch(() => []))),
   ])
-  const candidates = listNewHostCandidates({ host, ...login, members: towards })
+  const companions = own && [own.interfaces, ...(trial.companions ?? [])]
+  const candidates = listNewHostCandidates({ host, ...login, members: towards, companions })
   const port = firstFreePort(used)
   const chosen = await findReachable(added, [local, ...dialers.flat()], candidates, port)
   if (first) await moveFirstHost(trial, first, { local, added }, { ...chosen, host })
@@ -105,7 +113,7 @@ const tryAddresses = async (trial: Trial): Promise<AddressChoice | undefined> =>
     const problem = `not every host can connect to ${skipped}, TCP port ${port}, so the new host uses ${taken}`
     warn(
       trial.err,
-      `${problem}; once they can, change that with: serfnode host address NAME ${skipped}`,
+      `${problem}; once they can, change that with: ${trial.prefix} host address NAME ${skipped}`,
     )
   }
   return toTrialChoice(host, chosen.candidate)
@@ -172,7 +180,7 @@ const assertReachesMembers = async (
 }
 
 const moveFirstHost = async (
-  { client, progress }: Trial,
+  { client, progress, prefix }: Trial,
   { id, gossip }: AddressedHost,
   { local, added }: Record<'local' | 'added', TrialMachine>,
   newHost: { host: HostNetwork; candidate: AddressCandidate; seenAs: string | undefined },
@@ -183,7 +191,7 @@ const moveFirstHost = async (
   const { candidate } = await findReachable(local, [added], candidates, port)
   const { address } = candidate
   const choice = toTrialChoice(host, candidate)
-  progress.update(`opening the ports of this host at ${address}`)
+  progress.update(`opening the ports of ${local.name} at ${address}`)
   const saved = await client.docker.readText(client.id, ADDRESS_CHOICE_FILE)
   if (address === (gossip?.addr ?? address) && (!choice || saved === formatAddressChoice(choice)))
     return openPorts(client)
@@ -194,7 +202,11 @@ const moveFirstHost = async (
     choice ?? { ...toChoice(candidate), isByTrial: true },
   )
   if (await awaitAddress(client, { id, address, others: [] })) return
-  throw new CommandError('failed', `the node of this host has not taken the address ${address}`, {
-    hint: 'see why with: serfnode status',
-  })
+  throw new CommandError(
+    'failed',
+    `the node of ${local.name} has not taken the address ${address}`,
+    {
+      hint: `see why with: ${prefix} status`,
+    },
+  )
 }

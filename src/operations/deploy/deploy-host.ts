@@ -1,5 +1,6 @@
 import { OPEN_TO_HOSTS_FILE } from '../../cluster/secret/secret-file.ts'
 import { createHostClient, type HostClient } from '../../connect/api/host-client.ts'
+import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
 import { findHost, findHostNode, requireHost } from '../../connect/nodes/find-host.ts'
 import { findNodes, listNodes } from '../../connect/nodes/nodes.ts'
 import type { FileToWrite } from '../../drivers/docker/api/archive.ts'
@@ -13,6 +14,8 @@ import {
 import { isHostReporting } from '../../views/diagnosis/replica-diagnosis.ts'
 import { SERFNODE_IMAGE } from '../base-image/base-image.ts'
 import type { OperationContext, StreamingContext } from '../context.ts'
+import type { NewHostFacts } from '../hosts/address/candidates.ts'
+import { nameHostInUse } from '../hosts/address/trial.ts'
 import { awaitCluster } from '../hosts/await-cluster.ts'
 import { hostPath } from '../hosts/follow-moves.ts'
 import { HOST_ENV, HOST_NODE, HOST_VOLUME } from '../hosts/host-node.ts'
@@ -39,7 +42,7 @@ export const deployHost = async (
   target: Parameters<typeof deploy>[0],
   options: DeployNodeOptions,
   context: OperationContext,
-  checked?: EarlyChecks,
+  checked?: EarlyChecks & Pick<NewHostFacts, 'companions'>,
 ): Promise<string> => {
   const local = await context.docker()
   const hasExplicitCluster = options.peer !== undefined || options.tokenFile !== undefined
@@ -68,20 +71,19 @@ export const deployHost = async (
         client: localHost,
         target,
         login,
+        clientName: await nameHostInUse(context),
+        companions: checked?.companions,
         progress,
         err: context.err,
+        prefix: commandPrefix(context),
       })
       const content = formatAddressChoice(choice)
       files.push({ name: ADDRESS_CHOICE_FILE.slice(1), content, mode: 0o600 })
     }
     const nodeOptions = {
-      name: HOST_NODE,
-      ...options,
+      ...toHostDeployment(options),
       ...(localHost && (await readCluster(localHost, options, progress))),
-      image: SERFNODE_IMAGE,
       imageEngine,
-      env: [...HOST_ENV, ...(options.env ?? [])],
-      volume: [HOST_VOLUME, ...(options.volume ?? [])],
       files,
       ...(joins && { joins }),
       isRelayed: await isRelayed(old, options, localHost),
@@ -92,9 +94,19 @@ export const deployHost = async (
     return wasExcluded ? deploy(target, local, nodeOptions, context) : deployed
   })
   const added = createHostClient(target.docker, HOST_NODE, context.signal)
-  await awaitJoined({ added, localHost, joins }, context)
+  // The machine may be the host in use, whose node has just been replaced.
+  const current = localHost && (localHost.id === old?.Id ? await requireHost(context) : localHost)
+  await awaitJoined({ added, localHost: current, joins }, context)
   return address
 }
+
+export const toHostDeployment = (options: DeployNodeOptions): DeployNodeOptions => ({
+  name: HOST_NODE,
+  ...options,
+  image: SERFNODE_IMAGE,
+  env: [...HOST_ENV, ...(options.env ?? [])],
+  volume: [HOST_VOLUME, ...(options.volume ?? [])],
+})
 
 /** The trial needs a host here. With one of these variables the user has said how the node is reached. */
 export const triesAddresses = ({

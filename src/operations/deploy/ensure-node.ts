@@ -81,7 +81,7 @@ export const isDeployedAs = async (
 }
 
 /** Starts an existing node if it is stopped, and resolves to its address. */
-const startExisting = async (
+export const startExisting = async (
   id: string,
   name: string,
   { docker, timeoutMs }: NodeSession,

@@ -20,7 +20,8 @@ import {
   variantName,
 } from './choose-host-image.ts'
 import { findImageToDeploy } from './local-image.ts'
-import { checkLogin, type LoginFacts } from './login-facts.ts'
+import type { LoginFacts } from './login-facts.ts'
+import type { OpenMachine } from './machines/with-machines.ts'
 import { findMissingImages } from './missing-images.ts'
 import { transferImages } from './transfer-images.ts'
 import { type UndoLog, withUndoLog } from './undo-log.ts'
@@ -53,10 +54,6 @@ export const planHostImage = async (
   }
 }
 
-/** `uname` would name the kernel's type, which is arm64 also under a 32-bit Raspberry Pi OS. */
-const ARCH_WITHOUT_DOCKER =
-  'command -v docker >/dev/null || echo "arch=$(dpkg --print-architecture)"'
-
 /** What has been checked before Docker was installed, and need not be checked again. */
 export type EarlyChecks = { login: LoginFacts; hasTriedInbound: boolean }
 
@@ -65,15 +62,11 @@ export type EarlyChecks = { login: LoginFacts; hasTriedInbound: boolean }
  * `triesAddresses`: whether `host add` is to find the machine's address.
  */
 export const checkBareMachine = async (
-  host: SshHost,
-  { triesAddresses }: { triesAddresses: boolean },
+  { host, facts: { network: login, docker, arch } }: OpenMachine,
+  triesAddresses: boolean,
   context: OperationContext,
 ): Promise<EarlyChecks> => {
-  const login = await checkLogin(host, context.signal)
-  const lines: string[] = []
-  await host.run(`${ARCH_WITHOUT_DOCKER}\n`, (line) => lines.push(line), context.signal)
-  const arch = /^arch=(\w+)$/m.exec(lines.join('\n'))?.[1]
-  if (arch === undefined) return { login, hasTriedInbound: false }
+  if (docker !== 'missing') return { login, hasTriedInbound: false }
   await findSource({ host: { name: host.at, arch } }, context)
   if (triesAddresses) await checkInbound(host, login, context)
   return { login, hasTriedInbound: triesAddresses }

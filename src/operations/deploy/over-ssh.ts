@@ -1,62 +1,31 @@
-// What `host add` and `deploy` do on a machine, from the login on.
-import { createHostClient } from '../../connect/api/host-client.ts'
 import { type SshLoginOptions, withSshEngine } from '../../connect/engine/ssh-engine.ts'
 import { findHostNode, requireHost } from '../../connect/nodes/find-host.ts'
-import type { SshHost } from '../../drivers/docker/endpoint/ssh.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
 import { isSerfnodeImage } from '../base-image/base-image.ts'
 import { projectName } from '../build/project-name.ts'
 import type { OperationContext, StreamingContext } from '../context.ts'
-import { HOST_NODE } from '../hosts/host-node.ts'
-import { reportRisks } from '../hosts/report-risks.ts'
 import { discardNode } from '../replace-node/backup-node.ts'
-import { assertRunsRemoteNodes } from '../run-node/security-modes.ts'
+import { type AddHostOptions, addHosts, findAlternative } from './add-hosts.ts'
 import { type DeployNodeOptions, deploy } from './deploy.ts'
-import { deployHost, removeDeployedHost, triesAddresses } from './deploy-host.ts'
+import { deployHost, removeDeployedHost } from './deploy-host.ts'
 import { listDeployedVersions } from './ensure-node.ts'
-import { checkBareMachine, type EarlyChecks } from './host-image.ts'
 import { installDocker } from './install-docker.ts'
 import { currentImageName, findImageToDeploy } from './local-image.ts'
+import { askConsent } from './machines/ask-consent.ts'
+import { readJoinedCluster } from './machines/check-machines.ts'
 
-type AddHostOptions = Pick<
-  DeployNodeOptions,
-  'peer' | 'tokenFile' | 'cluster' | 'env' | 'timeout'
-> & {
-  installsDocker: boolean
-}
-
-/** Makes a machine a host, or upgrades its node. Prints the node's `ip:port`, and then the risks. */
-export const addHost = async (
+/** For a command that has asked its own question: this machine is a host already, or none at all. */
+export const addHost = (
   login: SshLoginOptions,
-  { installsDocker, ...options }: AddHostOptions,
+  options: AddHostOptions,
   context: StreamingContext,
-): Promise<void> => {
-  // Fail before anything is installed if there is no cluster to join.
-  if ((options.peer ?? options.tokenFile) === undefined) {
-    const { docker } = await requireHost(context)
-    assertRunsRemoteNodes(await docker.info())
-  }
-  const check = (host: SshHost) =>
-    checkBareMachine(host, { triesAddresses: triesAddresses(options) }, context)
-  const checked = installsDocker ? await provideDocker(login, context, check) : undefined
-  const node = { ...options, restart: 'unless-stopped' }
-  await withSshEngine(login, context, async (target) => {
-    context.out.line(await deployHost(target, node, context, checked))
-    await reportRisks(createHostClient(target.docker, HOST_NODE, context.signal), context)
-  })
-}
+): Promise<void> => addHosts([login], { ...options, yes: true }, context)
 
 /** It has a login of its own, because only a later one gets the rights of the group `docker`. */
-export const provideDocker = (
-  login: SshLoginOptions,
-  context: OperationContext,
-  check?: (host: SshHost) => Promise<EarlyChecks>,
-): Promise<EarlyChecks | undefined> =>
-  withSshEngine(login, context, async ({ host }) => {
-    const checked = await check?.(host)
-    await installDocker(host, createProgress(context.err), context)
-    return checked
-  })
+export const provideDocker = (login: SshLoginOptions, context: OperationContext): Promise<void> =>
+  withSshEngine(login, context, ({ host }) =>
+    installDocker(host, createProgress(context.err), context),
+  )
 
 /** Resolves to the `ip:port` of the node on that machine. */
 export const deployToMachine = async (
@@ -65,6 +34,11 @@ export const deployToMachine = async (
 ): Promise<string> => {
   const local = await context.docker()
   const isHost = await targetsHost(options, context)
+  if (isHost && (options.peer ?? options.tokenFile) === undefined) {
+    const cluster = await readJoinedCluster(await requireHost(context))
+    const alternative = await findAlternative(cluster, [options], context)
+    await askConsent({ machines: [], installsDocker: false, alternative }, context)
+  }
   return withSshEngine(options, context, (target) =>
     isHost ? deployHost(target, options, context) : deploy(target, local, options, context),
   )

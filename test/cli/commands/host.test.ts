@@ -126,7 +126,10 @@ describe('serfnode host', () => {
     const argv = ['host', 'add', 'localhost', '--docker', '--key', '/nowhere/key']
     const { code, stderr } = await serfnode(argv, { docker })
     assert.equal(code, 1)
-    assert.match(stderr, /no node runs services on this host\n.*serfnode up/)
+    assert.match(
+      stderr,
+      /no node runs services on this host\n.*host add --new NAME root@localhost --key \/nowhere\/key\n.*serfnode up/s,
+    )
   })
 })
 

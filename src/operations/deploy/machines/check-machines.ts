@@ -7,7 +7,12 @@ import { CommandError } from '../../../lib/command-error.ts'
 import type { OperationContext } from '../../context.ts'
 import { formatError } from '../../format-error.ts'
 import { awaitCluster } from '../../hosts/await-cluster.ts'
-import { findMachineProblem, isInOtherCluster, otherClusterError } from './judge-machines.ts'
+import {
+  findDuplicates,
+  findMachineProblem,
+  isInOtherCluster,
+  otherClusterError,
+} from './judge-machines.ts'
 import { type MachineFacts, readClusterIds } from './machine-facts.ts'
 import { type OpenMachine, withMachine } from './with-machines.ts'
 
@@ -32,21 +37,32 @@ export const isExcluded = async (
   (await awaitCluster(createHostClient(docker, node.Id, signal))).excluded !== undefined
 
 /** Without `clusterIds` the user has given a token, which may move a host to another cluster. */
+type MachineDemands = { installsDocker: boolean; clusterIds: string[] | undefined }
+
 export const findProblem = async (
   machine: OpenMachine,
-  { installsDocker, clusterIds }: { installsDocker: boolean; clusterIds: string[] | undefined },
+  { installsDocker, clusterIds }: MachineDemands,
   signal: AbortSignal,
 ): Promise<CommandError | undefined> =>
   clusterIds && isInOtherCluster(machine.facts, clusterIds) && !(await isExcluded(machine, signal))
     ? otherClusterError(machine.facts.at)
     : findMachineProblem(machine.facts, installsDocker)
 
+export const findProblems = async (
+  machines: readonly OpenMachine[],
+  demands: MachineDemands,
+  signal: AbortSignal,
+): Promise<CommandError[]> => {
+  const found = await Promise.all(machines.map((each) => findProblem(each, demands, signal)))
+  const duplicates = findDuplicates(machines.map(({ facts }) => facts))
+  return [...found.filter((problem) => problem !== undefined), ...duplicates]
+}
+
 /** Reports all problems at once, so that the user need not find them one run at a time. */
 export const assertNoProblems = (
-  found: readonly unknown[],
+  problems: readonly unknown[],
   { err }: Pick<OperationContext, 'err'>,
 ): void => {
-  const problems = found.filter((problem) => problem !== undefined)
   if (problems.length === 0) return
   if (problems.length === 1) throw problems[0]
   for (const line of problems.flatMap((problem) => formatError(problem, err))) err.line(line)

@@ -3,6 +3,7 @@ import type { Docker } from '../../../drivers/docker/client.ts'
 import type { SshHost } from '../../../drivers/docker/endpoint/ssh.ts'
 import { createProgress } from '../../../lib/terminal/progress.ts'
 import { deadlineSignal } from '../../../lib/time.ts'
+import type { HostInterface } from '../../../network/advertise/host-address/host-network.ts'
 import type { OperationContext } from '../../context.ts'
 import { type MachineFacts, readMachineFacts } from './machine-facts.ts'
 
@@ -52,3 +53,10 @@ export const withMachines = async <T>(
     return withMachines(rest, context, (others, failures) => use(others, [error, ...failures]))
   }
 }
+
+/** The interfaces of each of the other machines. */
+export const listCompanions = (
+  machine: OpenMachine,
+  all: readonly OpenMachine[],
+): HostInterface[][] =>
+  all.filter((other) => other !== machine).map(({ facts }) => facts.network.interfaces ?? [])

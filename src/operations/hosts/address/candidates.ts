@@ -48,7 +48,7 @@ export type NewHostFacts = {
   /** The addresses of the members, if they are settled. */
   members: readonly string[]
   /** The interfaces of each other machine, if a private network that all of them share is preferred. */
-  companions?: readonly (readonly HostInterface[])[]
+  companions?: readonly (readonly HostInterface[])[] | undefined
 }
 
 /** Some providers give each server a /32 of their private network. */

@@ -3,9 +3,12 @@
 
 import { randomUUID } from 'node:crypto'
 import type { HostClient } from '../../../connect/api/host-client.ts'
+import type { ConnectContext } from '../../../connect/context.ts'
+import { resolveEngineAddress } from '../../../connect/engine/connect.ts'
 import { requireHostNode } from '../../../connect/nodes/find-host.ts'
 import type { Docker } from '../../../drivers/docker/client.ts'
 import { parsePortConflict } from '../../../drivers/docker/diagnose.ts'
+import { formatEngineAddress } from '../../../drivers/docker/endpoint/address.ts'
 import { helperConfig } from '../../../drivers/docker/helpers/helper-config.ts'
 import { readFirstLogLine, runHelper } from '../../../drivers/docker/helpers/lifecycle.ts'
 import type { HelperContext } from '../../../drivers/docker/helpers/node-helper.ts'
@@ -24,7 +27,11 @@ import type { AddressCandidate } from './candidates.ts'
 import { type AddressedHost, engineOf } from './host-addresses.ts'
 import { noIpv4Error } from './refusals.ts'
 
-export const THIS_HOST = 'this host'
+/** Over ssh, `this host` would be taken for the user's own machine. */
+export const nameHostInUse = async (context: ConnectContext): Promise<string> => {
+  const address = await resolveEngineAddress(context)
+  return address.type === 'unix' ? 'this host' : formatEngineAddress(address)
+}
 
 /** Enough to start Node.js on an overloaded machine. */
 const START_TIMEOUT_MS = 60_000
