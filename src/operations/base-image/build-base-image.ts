@@ -1,6 +1,7 @@
 import type { BuildProgress, Docker } from '../../drivers/docker/client.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
 import { stableHash } from '../../lib/hash.ts'
+import { truncate } from '../../lib/terminal/text-width.ts'
 import { CONTENT_LABEL, readBuildIdentity } from './build-identity.ts'
 import { buildImage } from './build-image.ts'
 import { explainFailedStep } from './explain-failed-step.ts'
@@ -9,6 +10,9 @@ import type { Arch, NodeRuntimeFiles } from './node-runtime.ts'
 
 /** The label that holds the hash of an image's inputs. */
 export const INPUTS_LABEL = 'io.serfnode.inputs'
+
+/** One step is a script of forty lines. */
+const MAX_STEP_LENGTH = 80
 
 type BaseImageSpec = {
   name: string
@@ -47,9 +51,10 @@ export const buildBaseImage = async (
   let stepOutput = ''
   const onProgress = ({ stream = '' }: BuildProgress): void => {
     const isStep = /^Step \d/.test(stream)
-    if (isStep) note(stream.trimEnd())
+    if (isStep) note(truncate(stream.trimEnd(), MAX_STEP_LENGTH))
     stepOutput = isStep ? '' : stepOutput + stream
   }
+  note('sending Node.js and Serfnode to the engine (about 130 MB)')
   await buildImage(docker, context, options, { onProgress, signal }).catch((error: unknown) => {
     throw explainFailedStep(error, stepOutput)
   })

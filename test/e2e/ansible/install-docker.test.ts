@@ -2,10 +2,16 @@
 
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
+import { ROOT } from '../../../scripts/setup/paths.ts'
+import { tryRun } from '../../../scripts/setup/run.ts'
 import { type BareHost, openBareHost } from '../../support/ansible/bare-host.ts'
 import { type ControlMachine, startControlMachine } from '../../support/ansible/control-machine.ts'
 import { inventory, parseChangeCounts } from '../../support/ansible/inventory.ts'
+import { TEST_LABEL } from '../../support/docker.ts'
+import { untilMatch } from '../../support/eventually.ts'
+import { IMAGE } from '../../support/images.ts'
 import { noLab } from '../../support/lab/requirements.ts'
+import { programOnTerminal } from '../../support/terminal.ts'
 
 const INSTALL = 'cd deploy && ansible-playbook docker.yml'
 
@@ -48,5 +54,41 @@ describe('installing Docker on a bare host', { skip: noLab() }, () => {
     const { code, stdout } = await controlMachine.run(INSTALL)
     assert.equal(code, 0, stdout.slice(-3000))
     assert.deepEqual(parseChangeCounts(stdout), { bare: 0 })
+  })
+})
+
+describe('host add --new on a bare host, from a machine without Docker', { skip: noLab() }, () => {
+  let host: BareHost
+
+  /** The base image cannot be pulled, so the command ends at its first use of the new engine. */
+  const dockerArgs = (...flags: string[]): string[] => [
+    ...['run', '--rm', '--label', `${TEST_LABEL}=bare`, ...flags],
+    ...['-v', `${ROOT}:/package:ro`, '-v', `${host.key}:/key:ro`],
+    ...['-e', 'SERFNODE_BASE=127.0.0.1:1/debian', '--entrypoint', 'node', IMAGE],
+    ...['/package/dist/cli.cjs', 'host', 'add', '--new', 'shop', host.address, '--key', '/key'],
+  ]
+
+  before(async () => {
+    host = await openBareHost('bridge')
+  })
+  after(() => host?.close())
+
+  test('installs nothing without a terminal, and names --docker', async () => {
+    const { stderr } = await tryRun('docker', [...dockerArgs(), '--accept-new'], {
+      timeoutMs: 180_000,
+    })
+    assert.match(stderr, /error: Docker is missing on .*\n.* with --docker/)
+    await assert.rejects(host.exec('command -v docker'))
+  })
+
+  test('lets ssh ask about the host key, offers Docker, and installs it', async () => {
+    const terminal = programOnTerminal(['docker', ...dockerArgs('-it')], { columns: 100, rows: 24 })
+    for (const question of [/\(yes\/no/, /Set up Docker there/]) {
+      await untilMatch(terminal.output, question)
+      terminal.type('yes\n')
+    }
+    await terminal.ended
+    assert.match(terminal.output(), /Docker is installed.*get its base image/s)
+    assert.match(await host.exec('docker version --format "{{.Server.Version}}"'), /^\d+\.\d+/)
   })
 })

@@ -25,6 +25,17 @@ const order = (facts: Partial<NewHostFacts>) =>
   }).map(({ address, local }) => (address === local ? address : `${address} to ${local}`))
 
 describe('the addresses that host add tries', () => {
+  test('begin with a private network if all machines of a new cluster are on it', () => {
+    const first = (own: string, ...others: string[]) => {
+      const companions = others.map((other) => hostWith(['203.0.113.9/24', other]).interfaces)
+      return order({ host: hostWith(['203.0.113.2/24', own]), given: '203.0.113.2', companions })[0]
+    }
+    assert.equal(first('10.0.0.2/24', '10.0.0.1/24', '10.0.0.3/24'), '10.0.0.2')
+    assert.equal(first('10.0.0.2/32', '10.0.0.1/32'), '10.0.0.2')
+    assert.equal(first('10.0.0.2/24', '10.0.0.1/24', '10.0.1.3/24'), '203.0.113.2')
+    assert.equal(first('10.0.0.2/24', '10.0.0.2/24'), '203.0.113.2')
+  })
+
   test('begin with the given one, or for an alias of ssh with that of the login', () => {
     assert.deepEqual(order({ given: '10.0.0.2' }), ['10.0.0.2', '203.0.113.2'])
     assert.deepEqual(order({ given: '203.0.113.2' }), ['203.0.113.2', '10.0.0.2'])

@@ -36,7 +36,8 @@ export type BareHost = {
   close(): Promise<void>
 }
 
-export const openBareHost = async (): Promise<BareHost> => {
+/** Without `existingNetwork` it gets a network of its own. */
+export const openBareHost = async (existingNetwork?: string): Promise<BareHost> => {
   await ensureSsh(() => {}, AbortSignal.timeout(300_000))
   const folder = await mkdtemp(join(tmpdir(), 'sntest-bare-'))
   const root = join(folder, 'root')
@@ -53,7 +54,7 @@ export const openBareHost = async (): Promise<BareHost> => {
   }
   try {
     const image = await ansibleImage('bare')
-    await docker('network', 'create', ...LABEL, network)
+    if (!existingNetwork) await docker('network', 'create', ...LABEL, network)
     // This container only holds the network: the machine needs more privileges than a container has.
     await docker(
       'run',
@@ -62,7 +63,7 @@ export const openBareHost = async (): Promise<BareHost> => {
       network,
       ...LABEL,
       '--network',
-      network,
+      existingNetwork ?? network,
       image,
       'sleep',
       '1d',
@@ -112,7 +113,7 @@ export const openBareHost = async (): Promise<BareHost> => {
     )
     await eventually(() => runLocally('nsenter', [net, 'bash', '-c', ': </dev/tcp/127.0.0.1/22']))
     return {
-      network,
+      network: existingNetwork ?? network,
       address,
       key,
       knownHosts,
