@@ -18,7 +18,7 @@ const RULES: Readonly<Record<string, GuardRule>> = {
   rollback: { from: ['services'] },
   history: { from: ['service'] },
   move: { from: ['service'] },
-  promote: { from: ['service'] },
+  promote: { from: ['services'] },
   explain: { from: ['replica'] },
   stop: { from: ['nodes'], takesNodes: true },
   exec: { from: ['service'], takesNodes: true },

@@ -49,6 +49,16 @@ export const describePromotion = (
   copy: CopyView,
   placement: PlacementView,
   clock: number,
+): string =>
+  [describeCopyStart(copy, placement, clock), describeCurrentData(copy, placement)]
+    .filter(Boolean)
+    .join('; ')
+
+/** Where the services start, and what they lack there. */
+export const describeCopyStart = (
+  copy: CopyView,
+  placement: PlacementView,
+  clock: number,
 ): string => {
   const { services, to, state, taken, final } = copy
   const data = `the ${state === 'superseded' ? 'superseded data' : 'copy'} of ${listVolumes(copy)}`
@@ -63,7 +73,6 @@ export const describePromotion = (
   )
   return [
     `${services.join(', ')} will start on ${nameOfHost(placement, to)} with ${data}${age}, and ${final ? 'was taken after the stop' : 'without what was written later'}`,
-    describeCurrentData(copy, placement),
     newer && `there is a newer copy: ${describeCopy(newer, placement)}`,
   ]
     .filter(Boolean)

@@ -3,15 +3,16 @@ import { toServiceKey } from '../../lib/replica-key.ts'
 import { currentProjectName, requireMatch } from '../containers/replicas.ts'
 import type { OperationContext } from '../context.ts'
 import type { ProjectOptions } from '../project/find-project.ts'
-import { openVolumeCluster } from './host-access.ts'
+import { openVolumeCluster, type VolumeCluster } from './host-access.ts'
 
 /** The service that `name` means, and the hosts that have its data or else its replicas. */
 export const locateService = async (
   name: string,
   options: ProjectOptions,
   context: OperationContext,
+  opened?: VolumeCluster,
 ) => {
-  const cluster = await openVolumeCluster(context)
+  const cluster = opened ?? (await openVolumeCluster(context))
   const { replicas, volumes = [] } = cluster.placement
   const candidates = [...replicas, ...volumes.filter(({ state }) => state !== 'unused')].filter(
     ({ project }) => project === (options.projectName ?? project),

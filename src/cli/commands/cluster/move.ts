@@ -1,6 +1,6 @@
 import { printable } from '../../../lib/terminal/printable.ts'
 import { requireConsent } from '../../../operations/streams/confirm.ts'
-import { type PromoteRequest, promoteCopy } from '../../../operations/volumes/promote-copy.ts'
+import { type PromoteRequest, promoteCopies } from '../../../operations/volumes/promote-copy.ts'
 import { type MoveRequest, requestMove } from '../../../operations/volumes/request-move.ts'
 import { argument, defineCommand, option } from '../../command.ts'
 import { projectOptions } from '../../options/project.ts'
@@ -23,10 +23,10 @@ export const move = defineCommand<MoveRequest>({
 })
 
 export const promote = defineCommand<PromoteRequest & { yes?: boolean }>({
-  summary: 'start a service on a copy of its data, such as after its host is lost',
+  summary: 'start services on copies of their data, such as after their host is lost',
   description:
-    'Takes the newest complete copy on a host that answers: a standby copy, an outdated one, or superseded volumes. What was written after the copy is missing then. The data that it replaces is kept under another name. If the service would not run there, it says why and changes nothing. See docs/guides/standby.md.',
-  arguments: [argument('<service>', 'SERVICE or PROJECT/SERVICE')],
+    'Takes the newest complete copy on a host that answers: a standby copy, an outdated one, or superseded volumes. What was written after the copy is missing then. The data that it replaces is kept under another name. If one of the services would not run there, it says why and changes nothing. See docs/guides/standby.md.',
+  arguments: [argument('<services...>', 'SERVICE or PROJECT/SERVICE')],
   options: [
     option('--copy <name>', 'take this copy from serfnode volume ls, even if nothing is lost'),
     option('--on <host>', 'take only a copy on this host'),
@@ -34,7 +34,7 @@ export const promote = defineCommand<PromoteRequest & { yes?: boolean }>({
     ...projectOptions(),
   ],
   examples: [
-    ['serfnode promote db', 'says how old the copy is, and asks'],
+    ['serfnode promote db cache', 'says how old the copies are, and asks once'],
     ['serfnode promote db --copy shop_data.superseded-20270115-020011-ab12', 'undo an import'],
   ],
   runsIn: 'anywhere',
@@ -43,7 +43,7 @@ export const promote = defineCommand<PromoteRequest & { yes?: boolean }>({
       if (yes) context.err.line(printable(consequence))
       else await requireConsent(consequence, `serfnode ${context.argv.join(' ')}`, context)
     }
-    await promoteCopy(request, consent, context)
+    await promoteCopies(request, consent, context)
     return 0
   },
 })
