@@ -24,7 +24,7 @@ const CURRENT_COMMANDS = {
 
   'host ls': async () => (await hostCommands()).hostLs,
   'host add': async () => (await import('./commands/cluster/host-add.ts')).hostAdd,
-  'host rm': async () => (await hostCommands()).hostRm,
+  'host rm': async () => (await import('./commands/cluster/host-rm.ts')).hostRm,
   'host drain': async () => (await hostCommands()).hostDrain,
   'host undrain': async () => (await hostCommands()).hostUndrain,
   'host label': async () => (await hostCommands()).hostLabel,

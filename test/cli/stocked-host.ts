@@ -17,6 +17,8 @@ export const hostView = (id: string, changes: object = {}) => ({
   id,
   name: id,
   state: 'up',
+  labels: {},
+  warnings: [],
   ...changes,
 })
 

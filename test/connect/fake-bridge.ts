@@ -1,11 +1,12 @@
 import { createServer } from 'node:http'
 import { Duplex, PassThrough, type Readable } from 'node:stream'
 import { text } from 'node:stream/consumers'
+import { NodeError } from '../../src/connect/api/node-error.ts'
 import { createFrameDecoder, encodeFrame, FRAME } from '../../src/connect/bridge/frames.ts'
 
 type FakeRequest = { container: string; method: string; path: string; body: string }
 
-/** The `execStream` of an engine whose nodes respond with `answer`. If that throws, the exec fails. */
+/** The `execStream` of an engine whose nodes respond with `answer`. If that throws anything but a NodeError, the exec fails. */
 export const fakeBridge =
   (answer: (request: FakeRequest) => unknown) =>
   async (container: string, { stdin, signal }: { stdin: Readable; signal?: AbortSignal }) => {
@@ -18,7 +19,8 @@ export const fakeBridge =
           JSON.stringify(await answer({ container, method, path, body: await text(request) })),
         )
       } catch (error) {
-        output.destroy(error as Error)
+        if (!(error instanceof NodeError)) output.destroy(error as Error)
+        else response.writeHead(error.failure.status).end(JSON.stringify(error.failure))
       }
     })
     const sockets = new Map<number, Duplex>()

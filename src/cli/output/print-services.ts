@@ -1,3 +1,4 @@
+import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
 import { requireHost } from '../../connect/nodes/find-host.ts'
 import { fetchPlacement, type PlacedCluster } from '../../operations/inspect/fetch-placement.ts'
 import type { EngineNodeView } from '../../operations/inspect/node-views.ts'
@@ -18,7 +19,16 @@ export const printServices = async (
   const host = await requireHost(context)
   const { index: _, ...placement } = await host.hosts()
   if (json) out.line(JSON.stringify(placement, null, 2))
-  else out.write(renderPlacement(placement, await host.machines(placement.hosts), out, Date.now()))
+  else
+    out.write(
+      renderPlacement(
+        placement,
+        await host.machines(placement.hosts),
+        out,
+        Date.now(),
+        commandPrefix(context),
+      ),
+    )
   return 0
 }
 
@@ -36,7 +46,15 @@ export const printNodesAndServices = async (
   } else if (cluster) {
     const others = withMachines(cluster.machines, withoutHostNode(nodes, cluster.placement))
     if (others.length > 0) out.write(`${renderNodes(others, out, nowMs)}\n`)
-    out.write(renderPlacement(cluster.placement, withNodeWarnings(nodes, cluster), out, nowMs))
+    out.write(
+      renderPlacement(
+        cluster.placement,
+        withNodeWarnings(nodes, cluster),
+        out,
+        nowMs,
+        commandPrefix(context),
+      ),
+    )
   } else out.write(renderNodes(nodes, out, nowMs))
   return exitCodeOfView({ isPartial })
 }

@@ -1,6 +1,9 @@
 import { printable } from '../../lib/terminal/printable.ts'
 import type { Screen, Style } from '../../lib/terminal/screen.ts'
+import { adviseRemoval } from '../../views/diagnosis/host-faults.ts'
 import type { ClusterProblem, Severity } from '../../views/diagnosis/problem.ts'
+import { formatStep } from '../../views/diagnosis/steps.ts'
+import type { HostView } from '../../views/placement-view.ts'
 
 export const severityStyle = (severity: Severity): Style =>
   severity === 'critical' ? 'red' : 'yellow'
@@ -10,3 +13,14 @@ export const formatProblemLine = (
   { severity, title }: Pick<ClusterProblem, 'severity' | 'title'>,
   { paint }: Pick<Screen, 'paint'>,
 ): string => `${paint(severityStyle(severity), `${printable(severity)}:`)} ${printable(title)}`
+
+/** The line below the problem of a lost host, or nothing. `serfnode` begins the command. */
+export const formatRemovalAdvice = (
+  problem: ClusterProblem,
+  hosts: readonly HostView[],
+  serfnode: string,
+): string => {
+  const step = adviseRemoval(problem, hosts)
+  const command = step?.command?.replace('serfnode', () => serfnode)
+  return step ? `  ${printable(formatStep({ ...step, command }))}\n` : ''
+}

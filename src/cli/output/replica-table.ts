@@ -15,7 +15,7 @@ import { hostState, listOverloads, type Machines } from '../../views/text/machin
 import { releaseId } from '../../views/text/release-id.ts'
 import { renderJobs } from './job-table.ts'
 import { formatImage, stateStyle } from './node-table.ts'
-import { formatProblemLine } from './problems.ts'
+import { formatProblemLine, formatRemovalAdvice } from './problems.ts'
 import { type ReplicaRow, toReplicaRow } from './replica-rows.ts'
 import { type Column, renderTable } from './table.ts'
 
@@ -113,6 +113,7 @@ export const renderPlacement = (
   machines: Machines,
   screen: Screen,
   nowMs: number,
+  serfnode = 'serfnode',
 ): string => {
   const { replicas, notices, jobs = [], problems = [] } = placement
   const rows = replicas.map((replica) => toReplicaRow(replica, machines, nowMs))
@@ -124,7 +125,12 @@ export const renderPlacement = (
       .map((line) => `${printable(line)}\n`)
       .join(''),
     notices.map(({ time, text }) => `${formatUtc(time)}  ${printable(text)}\n`).join(''),
-    problems.map((problem) => `${formatProblemLine(problem, screen)}\n`).join(''),
+    problems
+      .map(
+        (problem) =>
+          `${formatProblemLine(problem, screen)}\n${formatRemovalAdvice(problem, placement.hosts, serfnode)}`,
+      )
+      .join(''),
   ]
     .filter(Boolean)
     .join('\n')

@@ -12,6 +12,7 @@ import { formatLogin, parseLogin } from '../../connect/clusters/ssh-logins.ts'
 import type { ConnectContext } from '../../connect/context.ts'
 import { resolveEngineAddress } from '../../connect/engine/connect.ts'
 import type { SshLoginOptions } from '../../connect/engine/ssh-engine.ts'
+import type { SshAddress } from '../../drivers/docker/endpoint/ssh-args.ts'
 import { resolveSshAlias } from '../../drivers/docker/endpoint/ssh-config.ts'
 import { labelHost } from './name-cluster.ts'
 import { findRemembered, type TypedLogin } from './remember-cluster.ts'
@@ -49,9 +50,15 @@ export const findHostLogins = async (
   const logins = new Map<string, SshLoginOptions>()
   for (const { id, login, key } of learnHosts(known, roster)) {
     const parsed = parseLogin(login)
-    if (!parsed) continue
-    const { user = (await resolveSshAlias(parsed)).user ?? 'root', ...machine } = parsed
-    logins.set(id, { ip: formatLogin(machine), user, ...(key && { key }) })
+    if (parsed) logins.set(id, await toLoginOptions(parsed, key))
   }
   return logins
+}
+
+export const toLoginOptions = async (
+  address: SshAddress,
+  key: string | undefined,
+): Promise<SshLoginOptions> => {
+  const { user = (await resolveSshAlias(address)).user ?? 'root', ...machine } = address
+  return { ip: formatLogin(machine), user, ...(key && { key }) }
 }

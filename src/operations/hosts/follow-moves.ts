@@ -55,6 +55,8 @@ export const followMoves = async (
   path: HostPath | '/v1/rebalance',
   body: object | undefined,
   context: StreamingContext,
+  /** The names of replicas that need not become ready. */
+  ignored: readonly string[] = [],
 ): Promise<PlacementView> => {
   const before = await host.hosts()
   await host.post(path, body)
@@ -64,7 +66,9 @@ export const followMoves = async (
     const moved = new Set(findMoves(before, current).map(({ replica }) => replica))
     const pending = current.replicas.filter(
       (replica) =>
-        replica.stuck === undefined && (replica.moving || (moved.has(replica) && !replica.ready)),
+        replica.stuck === undefined &&
+        !ignored.includes(replicaName(replica)) &&
+        (replica.moving || (moved.has(replica) && !replica.ready)),
     )
     const [first] = pending
     const failing = pending.find(

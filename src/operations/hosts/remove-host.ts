@@ -1,9 +1,9 @@
+import { STATE_DIR } from '../../cluster/secret/secret-file.ts'
 import { createHostClient, type HostClient } from '../../connect/api/host-client.ts'
 import { findHostNode } from '../../connect/nodes/find-host.ts'
 import { listNodes } from '../../connect/nodes/nodes.ts'
 import type { ContainerInspect, Docker } from '../../drivers/docker/client.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
-import { CommandError } from '../../lib/command-error.ts'
 import { parseReplicaId } from '../../lib/replica-key.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import { removeNode } from '../../runtime/children/remove-node.ts'
@@ -28,18 +28,18 @@ import {
   unmarkHostRemoval,
 } from '../../runtime/volumes/removal-marker.ts'
 import { removeVolumeIfFree } from '../../runtime/volumes/remove-volume.ts'
-import { REMOVAL_CAPABILITY, SETTINGS_CAPABILITY } from '../../spec/service/capabilities.ts'
+import { SETTINGS_CAPABILITY } from '../../spec/service/capabilities.ts'
 import { toConvertCommand } from '../../spec/service/folder-conversion.ts'
 import { HOST_SETTING_NAMES } from '../../spec/settings/host-settings.ts'
-import { replicaName } from '../../views/text/replica-labels.ts'
 import type { OperationContext, StreamingContext } from '../context.ts'
 import { discardNode } from '../replace-node/backup-node.ts'
 import { findNamed, listLeftovers } from '../replace-node/leftovers.ts'
 import { awaitCluster } from './await-cluster.ts'
 import { hasCapability } from './check-capabilities.ts'
-import { hostPath, setHostDrained } from './follow-moves.ts'
 import { hasHostNetworking, removeHostNetworking } from './host-networking.ts'
 import { HOST_NODE } from './host-node.ts'
+import { handOver } from './leave/hand-over.ts'
+import { sweepHost } from './leave/sweep-host.ts'
 
 /**
  * Undefined while the node has a service or another host. Otherwise what its removal would lose, each
@@ -111,10 +111,12 @@ export const removeHost = async (
   docker: Docker,
   node: ContainerInspect | undefined,
   { err }: Pick<OperationContext, 'err'>,
+  beforeNetworks?: () => Promise<void>,
 ): Promise<void> => {
   if (node) await removeHostNode(docker, node)
   await removeReplicas(docker)
   await removeAnchors(docker)
+  await beforeNetworks?.()
   await Promise.all([
     removeOwnVolumes(docker),
     removeHostNetworking(docker, err),
@@ -122,6 +124,18 @@ export const removeHost = async (
   ])
   await unmarkHostRemoval(docker)
 }
+
+/** Also ends what other commands may have running there, and deletes the node's state under any name. */
+export const uninstallHost = (
+  docker: Docker,
+  node: ContainerInspect | undefined,
+  context: Pick<OperationContext, 'err'>,
+): Promise<void> =>
+  removeHost(docker, node, context, async () => {
+    await sweepHost(docker)
+    const state = node?.Mounts.find(({ Destination }) => Destination === STATE_DIR)?.Name
+    if (state) await removeVolumeIfFree(docker, state)
+  })
 
 const removeHostNode = async (docker: Docker, node: ContainerInspect): Promise<void> => {
   await discardOtherVersions(docker, node.Id)
@@ -170,7 +184,7 @@ export const removeDeadHost = async (
     context.err,
     `the node of this host ${node ? 'does not start' : 'is gone'}, so its replicas are removed without a handover; other hosts take over those without data`,
   )
-  await removeHost(docker, node, context)
+  await uninstallHost(docker, node, context)
   return true
 }
 
@@ -186,23 +200,8 @@ export const drainAndRemoveHost = async (
   if (!node) return undefined
   await docker.startContainer(node.Id)
   const leaving = createHostClient(docker, node.Id, context.signal)
-  const { self, hosts, excluded } = await awaitCluster(leaving)
-  const { replicas = [] } = excluded ? {} : await setHostDrained(leaving, self, true, context)
-  const pinned = replicas.filter(({ host, stuck }) => host === self && stuck !== undefined)
-  if (pinned.length > 0) {
-    throw new CommandError(
-      'conflict',
-      `${pinned.map(replicaName).join(', ')} cannot move off that host, so the host is drained but not removed`,
-      {
-        hint: `to see why: serfnode explain ${pinned.map(replicaName)[0]}\nif it has data, see "Moving a service with its data" in docs/guides/data.md`,
-      },
-    )
-  }
-  // An older node refuses the request.
-  const { capabilities = [] } = hosts.find(({ id }) => id === self) ?? {}
-  if (!excluded && capabilities.includes(REMOVAL_CAPABILITY)) {
-    await leaving.post(hostPath(self), { leaving: true })
-  }
-  await removeHost(docker, node, context)
-  return self
+  const placement = await awaitCluster(leaving)
+  if (!placement.excluded) await handOver(leaving, placement, { moving: [], stopping: [] }, context)
+  await uninstallHost(docker, node, context)
+  return placement.self
 }

@@ -33,8 +33,9 @@ export const hasPath = async (docker: Docker, path: string): Promise<boolean> =>
 export const listExistingPaths = async (
   docker: Docker,
   paths: readonly string[],
+  helperImage?: string,
 ): Promise<string[]> => {
-  const image = await findHelperImage(docker)
+  const image = helperImage ?? (await findHelperImage(docker))
   const exists = (await createsMissingPaths(docker))
     ? await testInRoot(docker, image, paths)
     : await Promise.all(paths.map((path) => canMount(docker, image, path)))

@@ -3,7 +3,7 @@
 
 import { advisePromotion } from './copy-notes.ts'
 import { findStaleCopies } from './custody-notes.ts'
-import { findHostFaults } from './host-faults.ts'
+import { adviseRemoval, findHostFaults } from './host-faults.ts'
 import { findPolicyFaults } from './policy-faults.ts'
 import {
   type ClusterProblem,
@@ -35,6 +35,7 @@ export const diagnoseCluster = (input: DiagnosisInput): ClusterProblem[] => {
   }
   return [...symptomsByRoot]
     .map(([root, symptoms]) => withPromotions(toProblem(unlink(root), symptoms), input))
+    .map((problem) => withRemoval(problem, input))
     .map(withAdvice)
     .sort(bySeverity)
 }
@@ -63,6 +64,11 @@ const withPromotions = (problem: ClusterProblem, { placement }: DiagnosisInput):
   return promotions.length > 0
     ? { ...problem, steps: [...(problem.steps ?? []), ...promotions] }
     : problem
+}
+
+const withRemoval = (problem: ClusterProblem, { placement }: DiagnosisInput): ClusterProblem => {
+  const step = adviseRemoval(problem, placement.hosts)
+  return step ? { ...problem, steps: [...(problem.steps ?? []), step] } : problem
 }
 
 const unlink = ({ causes: _, ...fault }: LinkedFault): Fault => fault

@@ -1,7 +1,14 @@
 import type { HostView } from '../placement-view.ts'
 import { listOverloads } from '../text/machines.ts'
-import { type DiagnosisInput, hostFaultId, joinWords, type LinkedFault } from './problem.ts'
+import {
+  type ClusterProblem,
+  type DiagnosisInput,
+  hostFaultId,
+  joinWords,
+  type LinkedFault,
+} from './problem.ts'
 import { isHostReporting } from './replica-diagnosis.ts'
+import type { NextStep } from './steps.ts'
 
 export const findHostFaults = ({ placement, members }: DiagnosisInput): LinkedFault[] => {
   const hosts = placement.hosts.filter((host) => !isAwayByPlan(host))
@@ -20,6 +27,24 @@ export const findHostFaults = ({ placement, members }: DiagnosisInput): LinkedFa
     ...findBrokenLinks(reachable),
     ...reachable.filter(({ disk_warnings }) => disk_warnings?.length).map(toLowDisk),
   ]
+}
+
+/**
+ * For the cause of a problem: a loss that is only a symptom, as of a partition, is no reason to remove
+ * a host. Nor is one that has a warning, since its services go on without its node.
+ */
+export const adviseRemoval = (
+  { kind, host: id }: Pick<ClusterProblem, 'kind' | 'host'>,
+  hosts: readonly HostView[],
+): NextStep | undefined => {
+  const host = hosts.find((each) => each.id === id)
+  if (!host || host.warnings.length > 0 || (kind !== 'host-lost' && kind !== 'node-stopped'))
+    return undefined
+  return {
+    text: `if ${host.name} is gone for good, and not just rebooting`,
+    command: `serfnode host rm ${host.name}`,
+    warning: `gives up the data on ${host.name}; shows a plan and asks first`,
+  }
 }
 
 /** A host is drained so that it can be switched off, or its engine updated. */

@@ -37,6 +37,7 @@ const RESPONSES: Record<string, object> = {
     volumes: VOLUMES,
     notices: [],
   },
+  '/v1/projects': { services: [] },
   '/v1/members': { members: [{ id: 'host-h4.000001', name: 'host-h4', status: 'left' }] },
 }
 
@@ -87,7 +88,7 @@ describe('serfnode host', () => {
     ['host drain h2', 'drain h2', '/v1/hosts/h2 {"drained":true}'],
     ['host undrain h2', 'undrain h2', '/v1/hosts/h2 {"drained":false}'],
     ['host label h2 a=b c=', 'label h2 a=b c=', '/v1/hosts/h2 {"labels":{"a":"b","c":""}}'],
-    ['host rm h3 --yes', 'forget h3 --yes', '/v1/hosts/h3 {"forget":true}'],
+    ['host rm h3 --yes', 'forget h3 --yes', '/v1/hosts/id-h3 {"forget":true}'],
   ]
   for (const [current, older, post] of operations) {
     test(`${current} does the same as ${older}`, async () => {
@@ -102,7 +103,7 @@ describe('serfnode host', () => {
     assert.deepEqual([code, posts], [2, []])
     assert.match(
       stderr,
-      /shop\/db\.1 will start elsewhere with empty volumes\n.*serfnode host rm h3 --yes/,
+      /shop\/db will start elsewhere with empty volumes\n.*serfnode host rm h3 --yes/s,
     )
   })
 

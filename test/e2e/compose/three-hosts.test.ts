@@ -172,7 +172,7 @@ describe('three hosts that share a Compose file', { skip: noLab() }, () => {
     assert.match(stderr, /^error: .*h3/)
     assert.doesNotMatch(stderr, /host-/)
     await run(h2, 'forget', 'h3', '--yes')
-    await assert.rejects(run(h2, 'leave'), /no other host is up/)
+    await assert.rejects(run(h2, 'leave'), /h2 is the last host/)
     assert.match(await fetchShop(h2), /^two /)
   })
 })

@@ -6,6 +6,7 @@ import { untilEqual, untilMatch } from '../../support/eventually.ts'
 import { BASE, IMAGE } from '../../support/images.ts'
 import { commandOn } from '../../support/lab/command.ts'
 import type { LabHost } from '../../support/lab/host.ts'
+import { snapshotHost as snapshot } from '../../support/lab/host-snapshot.ts'
 import { type Lab, openLab } from '../../support/lab/lab.ts'
 import { noLab } from '../../support/lab/requirements.ts'
 import { joinHosts, run, SHOP_FILE, serving, untilSettled } from '../../support/lab/shop.ts'
@@ -57,18 +58,11 @@ const BLOG = {
 }
 const BLOG_FILE = '/srv/blog/compose.yaml'
 
-/** Everything that Serfnode could leave on a host, without the counters of the rules. */
-const SNAPSHOT = `ip route; ip -6 route | sed /fe80/d; ip rule; ip -br link | cut -d' ' -f1
-  docker run --rm --network=host --cap-add=NET_ADMIN --entrypoint=nft ${IMAGE} -s list ruleset
-  iptables-save | grep '^-'
-  docker network ls --format '{{.Name}}'; docker ps -a --format '{{.Names}}'; docker volume ls -q`
-
 describe('one-off containers, down and leave on two hosts', { skip: noLab() }, () => {
   let lab: Lab
   let h1: LabHost
   let h2: LabHost
   let clean: string[]
-  const snapshot = (host: LabHost): Promise<string> => host.exec(['sh', '-ec', SNAPSHOT])
   const compose = (...args: string[]) => run(h1, 'compose', '-f', SHOP_FILE, ...args)
   const ask = (service: string, ...names: string[]): Promise<string> =>
     compose('run', '--rm', '--no-deps', '--entrypoint', 'perl', service, '-e', ASK, ...names)

@@ -91,12 +91,12 @@ describe('host rm', () => {
     [
       'says that a service with a copy will wait',
       capabilities,
-      /h1 will be removed; .*shop\/db has a copy, and will wait/,
+      /shop\/db has a copy, and will wait/,
     ],
     [
       'says to promote first beside an older host',
       [],
-      /db\.1 will start elsewhere with empty volumes; .*first run: serfnode promote shop\/db/,
+      /db will start elsewhere with empty volumes; .*first run: serfnode promote shop\/db/,
     ],
   ] as const)
     test(title, async (t) => {
@@ -104,7 +104,14 @@ describe('host rm', () => {
       Object.assign(host.placement, {
         hosts: [hostView('h1', { state: 'gone' }), hostView('h2', { capabilities: abilities })],
         replicas: [
-          { project: 'shop', service: 'db', number: 1, host: 'h1', stuck: 'waits for h1' },
+          {
+            project: 'shop',
+            service: 'db',
+            number: 1,
+            host: 'h1',
+            stuck: 'waits for h1',
+            unfit: {},
+          },
         ],
       })
       await host.refuses('host rm h1', question)

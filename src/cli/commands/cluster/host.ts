@@ -3,12 +3,9 @@
 import { requireHost } from '../../../connect/nodes/find-host.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
-import { warn } from '../../../lib/terminal/screen.ts'
 import { drainHost } from '../../../operations/hosts/drain-host.ts'
 import { followMoves, hostPath, setHostDrained } from '../../../operations/hosts/follow-moves.ts'
-import { forgetHost } from '../../../operations/hosts/forget-host.ts'
-import { askUnless } from '../../../operations/streams/confirm.ts'
-import { argument, defineCommand, jsonOption, option } from '../../command.ts'
+import { argument, defineCommand, jsonOption } from '../../command.ts'
 import { withDataOption } from '../../options/hosts.ts'
 import { renderHosts } from '../../output/replica-table.ts'
 
@@ -25,32 +22,6 @@ export const hostLs = defineCommand<{ json?: boolean }>({
     const { hosts } = await host.hosts()
     if (json) context.out.line(JSON.stringify(hosts, null, 2))
     else context.out.write(renderHosts(await host.machines(hosts), context.out))
-    return 0
-  },
-})
-
-export const hostRm = defineCommand<{ name: string; yes?: boolean }>({
-  summary: 'remove a host that will not come back',
-  description:
-    'Services whose data is on that host start on another one, with empty volumes. One that has a copy waits for serfnode promote. If the machine comes back, it stays out until it is added again. A host that is still up is refused: first run serfnode leave there.',
-  arguments: [argument('<name>', 'the host')],
-  options: [option('-y, --yes', 'do not ask for confirmation')],
-  examples: [['serfnode host rm h2', 'after its disk has died']],
-  runsIn: 'anywhere',
-  run: async ({ name, yes }, context) => {
-    const consent = askUnless(yes, `serfnode host rm ${name}`, context)
-    const outdated = await forgetHost(name, consent, context)
-    context.err.line(printable(`removed host ${name}`))
-    if (outdated.length > 0) {
-      const names = outdated.join(', ')
-      warn(
-        context.err,
-        printable(`${name} rejoins if it comes back, because an older Serfnode runs on ${names}`),
-      )
-    }
-    context.err.line(
-      'it still has the secret of the cluster; if you no longer trust it: serfnode keys replace-secret',
-    )
     return 0
   },
 })

@@ -1,25 +1,71 @@
+import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
+import { CommandError } from '../../../lib/command-error.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
-import { type Departure, leaveCluster } from '../../../operations/hosts/leave-cluster.ts'
-import { defineCommand } from '../../command.ts'
+import { describeKeptData } from '../../../operations/hosts/leave/kept-data.ts'
+import { type Departure, leaveCluster } from '../../../operations/hosts/leave/leave-cluster.ts'
+import { leaveNamedHost } from '../../../operations/hosts/leave/leave-named-host.ts'
+import { type Consent, requireConsent } from '../../../operations/streams/confirm.ts'
+import { argument, type CommandContext, defineCommand, option } from '../../command.ts'
 
-export const leave = defineCommand<object>({
-  summary: 'remove this machine from the cluster of hosts',
+export const leave = defineCommand<{ name?: string; yes?: boolean }>({
+  summary: 'uninstall Serfnode from a host, and keep its data',
   description:
-    'Moves its replicas to the other hosts, then removes its node and everything that the node created. Images and service data stay. A node that is stopped is started for this; if it is gone or does not start, the replicas are removed without a handover. To do the same over ssh: serfnode deploy --ip HOST --stop',
-  arguments: [],
-  options: [],
-  examples: [['serfnode leave', 'then, on another host: serfnode host rm NAME']],
+    'Moves its services to the other hosts, with their volumes. Then removes its node, containers, networks and rules, and lists the data that stays. It asks first if a service has to stop, and on the last host. A node that is stopped is started for this; if it is gone or does not start, the replicas are removed without a handover. See docs/operate/uninstalling.md.',
+  arguments: [argument('[name]', "the host, reached over ssh; default: this engine's")],
+  options: [option('-y, --yes', 'do not ask for confirmation')],
+  examples: [
+    ['serfnode leave h2', 'from a laptop, or from another host'],
+    ['serfnode leave', 'on the host itself'],
+  ],
   runsIn: 'anywhere',
-  run: async (_, context) => {
-    context.err.line(printable(describeDeparture(await leaveCluster(context))))
+  run: async ({ name, yes }, context) => {
+    if (context.inNode)
+      throw new CommandError('usage', 'a node cannot remove itself', {
+        hint: 'on its host: serfnode leave',
+      })
+    const command = [commandPrefix(context), 'leave', ...(name ? [name] : [])].join(' ')
+    const consent: Consent = async (consequence) =>
+      yes ? context.err.line(printable(consequence)) : requireConsent(consequence, command, context)
+    const departure =
+      name === undefined
+        ? await leaveHere(consent, context)
+        : await leaveNamedHost(name, consent, context)
+    const lines = [
+      ...describeKeptData(departure.kept, departure.name ?? 'this host'),
+      describeDeparture(departure, context),
+    ]
+    for (const line of lines) context.err.line(printable(line))
     return 0
   },
 })
 
-const describeDeparture = (departure: Departure): string => {
-  if (departure.type === 'drained')
-    return `${departure.name} has left; to remove it from the list of hosts, run on another host: serfnode host rm ${departure.name}`
-  return departure.type === 'excluded'
-    ? 'this host has left; its images and service data stay'
-    : 'this host has left; to forget it, run on another host: serfnode host rm NAME'
+const leaveHere = async (consent: Consent, context: CommandContext): Promise<Departure> => {
+  const { cluster } = context.engine
+  if (cluster) {
+    const serfnode = commandPrefix(context)
+    throw new CommandError('usage', `name the host that is to leave the cluster ${cluster.name}`, {
+      hint: `${serfnode} leave HOST; to list them: ${serfnode} host ls`,
+    })
+  }
+  const departure = await leaveCluster(await context.docker(), { consent }, context)
+  if (departure) return departure
+  throw new CommandError(
+    'no-node',
+    'no node runs services on this host, so there is nothing to remove',
+  )
+}
+
+const describeDeparture = (
+  { type, name, needed = [], forgotten }: Departure,
+  context: CommandContext,
+): string => {
+  const event = `${name ?? 'this host'} has left`
+  if (type === 'excluded') return event
+  if (type === 'dropped') return `${event}, and is no longer listed`
+  if (type === 'last')
+    return `${event}, and the cluster has ended${forgotten ? `; this machine has forgotten ${forgotten}` : ''}`
+  const removal = `${context.engine.cluster ? `: ${commandPrefix(context)}` : ', run on another host: serfnode'} host rm ${name ?? 'NAME'}`
+  return needed.length > 0
+    ? `${event}, and stays listed, so that no service starts without ${needed.join(', ')}; to give that up${removal}`
+    : `${event}; to remove it from the list of hosts${removal}`
 }

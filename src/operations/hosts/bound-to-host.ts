@@ -1,0 +1,41 @@
+// What ties services to one host. Pure.
+import { toServiceKey } from '../../lib/replica-key.ts'
+import { isSystemPath } from '../../spec/container/mount-path.ts'
+import { isHostReporting } from '../../views/diagnosis/replica-diagnosis.ts'
+import type { PlacementView, ReplicaView } from '../../views/placement-view.ts'
+import type { ServiceView } from '../../views/service-view.ts'
+
+/** What a node knows of all projects. */
+export type ClusterFacts = { placement: PlacementView; services: readonly ServiceView[] }
+
+export type HostFolder = { path: string; service: string }
+
+export const serviceOf = ({ project, service }: Pick<ReplicaView, 'project' | 'service'>): string =>
+  toServiceKey(project, service)
+
+/** Each host has its own data for such a service, which no other host misses. */
+export const isGlobalService = ({ replicas }: PlacementView, service: string): boolean =>
+  replicas.some((replica) => replica.only !== undefined && serviceOf(replica) === service)
+
+/** The paths of a host that deployed services write to. */
+export const listDataFolders = (services: readonly ServiceView[], hostId: string): HostFolder[] =>
+  services.flatMap(({ project, name, mounts = [] }) =>
+    mounts
+      .filter(
+        ({ is_data, hosts, source }) => is_data && !isSystemPath(source) && hosts.includes(hostId),
+      )
+      .map(({ source }) => ({ path: source, service: toServiceKey(project, name) })),
+  )
+
+/** Why no other host that answers may run the replica. Undefined if one may. */
+export const explainPin = (
+  { hosts }: PlacementView,
+  { unfit }: ReplicaView,
+  hostId: string,
+): string | undefined => {
+  const others = hosts.filter((host) => host.id !== hostId && isHostReporting(host))
+  const [first] = others
+  return first && others.every(({ id }) => id in unfit)
+    ? `${first.name} ${unfit[first.id]}`
+    : undefined
+}

@@ -1,0 +1,82 @@
+import type { HostClient } from '../../../connect/api/host-client.ts'
+import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
+import { CommandError } from '../../../lib/command-error.ts'
+import { REMOVAL_CAPABILITY } from '../../../spec/service/capabilities.ts'
+import { isUnderWay, nameOfHost } from '../../../views/diagnosis/custody-notes.ts'
+import type { PlacementView, ReplicaView } from '../../../views/placement-view.ts'
+import { replicaName } from '../../../views/text/replica-labels.ts'
+import type { StreamingContext } from '../../context.ts'
+import { listCurrentVolumes } from '../../volumes/current-volumes.ts'
+import { followTransfer } from '../../volumes/follow-transfer.ts'
+import { findHostView } from '../../volumes/host-access.ts'
+import { moveService } from '../../volumes/move-service.ts'
+import { serviceOf } from '../bound-to-host.ts'
+import { hasCapability } from '../check-capabilities.ts'
+import { followMoves, hostPath } from '../follow-moves.ts'
+import { type LeavePlan, listHeldReplicas } from './plan-leave.ts'
+
+/** Gives a host's replicas to the others, and announces that it leaves. Only those of `stopping` may remain. */
+export const handOver = async (
+  local: HostClient,
+  before: PlacementView,
+  { moving, stopping }: Pick<LeavePlan, 'moving' | 'stopping'>,
+  context: StreamingContext,
+): Promise<void> => {
+  const { self } = before
+  const [name, serfnode] = [nameOfHost(before, self), commandPrefix(context)]
+  const refuse = (service: string, cause?: unknown): CommandError =>
+    new CommandError(
+      'conflict',
+      `${service} cannot move off ${name}, so the host is drained but not removed`,
+      {
+        cause,
+        hint: [
+          `to see why: ${serfnode} explain ${service}`,
+          `to remove that service and keep its data, in its project's folder: ${serfnode} down ${service.split('/')[1]}`,
+          `to keep the host: ${serfnode} host undrain ${name}`,
+        ].join('\n'),
+      },
+    )
+  const broken = before.replicas.filter(isBroken).map(replicaName)
+  await followMoves(local, hostPath(self), { drained: true }, context, broken)
+  for (const id of listOpenTransfers(await local.hosts())) await followTransfer(local, id, context)
+  for (const service of moving) {
+    const placement = await local.hosts()
+    if (!listRemaining(placement).includes(service)) continue
+    await moveService({ local, placement }, { service, from: self }, context).catch(
+      (cause: unknown) => {
+        throw cause instanceof CommandError ? refuse(service, cause) : cause
+      },
+    )
+  }
+  const held = listRemaining(await local.hosts()).find((service) => !stopping.includes(service))
+  if (held) throw refuse(held)
+  // An older node refuses the request.
+  if (hasCapability(findHostView(before, self), REMOVAL_CAPABILITY))
+    await local.post(hostPath(self), { leaving: true })
+}
+
+/** It would not become ready on another host either, as when its database has left before. */
+const isBroken = ({ ready, moving, predecessor }: ReplicaView): boolean =>
+  !ready && !moving && !predecessor
+
+/** Those that a killed command has begun. */
+const listOpenTransfers = ({ self, custody }: PlacementView): string[] =>
+  [
+    ...(custody?.moves ?? []).filter(isUnderWay),
+    ...(custody?.handovers ?? []).filter(({ installed }) => !installed),
+  ].flatMap(({ id, from }) => (from === self ? id : []))
+
+/** A stopped replica stays on its host after its data has moved. */
+const listRemaining = (placement: PlacementView): string[] => {
+  const { self, custody } = placement
+  const here = listCurrentVolumes(placement).filter(({ host }) => host === self)
+  const hasMoved = (replica: ReplicaView): boolean =>
+    !replica.ready &&
+    !here.some((volume) => serviceOf(volume) === serviceOf(replica)) &&
+    custody?.handovers.findLast(({ services }) => services.includes(serviceOf(replica)))?.from ===
+      self
+  return listHeldReplicas(placement).flatMap((replica) =>
+    hasMoved(replica) ? [] : serviceOf(replica),
+  )
+}

@@ -1,0 +1,187 @@
+// `host rm`. The removal comes last, because it cannot be undone and lets services start empty. Until
+// then the host's record says what is left to do, so a killed command can be repeated.
+import type { HostClient } from '../../../connect/api/host-client.ts'
+import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
+import { CommandError } from '../../../lib/command-error.ts'
+import { SerfnodeError } from '../../../lib/errors.ts'
+import { printable } from '../../../lib/terminal/printable.ts'
+import { warn } from '../../../lib/terminal/screen.ts'
+import { REMOVAL_CAPABILITY } from '../../../spec/service/capabilities.ts'
+import { describeHandover, listVolumes } from '../../../views/diagnosis/custody-notes.ts'
+import type { PlacementView } from '../../../views/placement-view.ts'
+import { refreshCluster } from '../../clusters/remember-cluster.ts'
+import type { StreamingContext } from '../../context.ts'
+import { openVolumeCluster } from '../../volumes/host-access.ts'
+import { type CheckedPromotion, startPromotions } from '../../volumes/promote-copy.ts'
+import { hasCapability } from '../check-capabilities.ts'
+import { describeHostData } from '../describe-host-data.ts'
+import { followMoves, hostPath, printMoves } from '../follow-moves.ts'
+import {
+  awaitRecovery,
+  describeMissing,
+  listUndecided,
+  listUninstalled,
+  listUnprotected,
+  listUnready,
+} from './await-recovery.ts'
+import { checkDeferredPromotions, checkRemoval, type RemovalPlan } from './check-removal.ts'
+import { describeEffect, type PlanWording } from './describe-removal.ts'
+import { findLostHost } from './find-lost-host.ts'
+import { findWorsening } from './plan-removal.ts'
+import type { Replacement } from './replacement.ts'
+
+export type RemovalRequest = {
+  name: string
+  promotes: boolean
+  replacement?: Replacement | undefined
+}
+
+export type HostRemoval = RemovalRequest & {
+  local: HostClient
+  plan: RemovalPlan
+  wording: PlanWording
+}
+
+const loadReplacement = () => import('./replacement.ts')
+
+/** Changes nothing. */
+export const prepareRemoval = async (
+  request: RemovalRequest,
+  context: StreamingContext,
+): Promise<HostRemoval> => {
+  const { local, placement } = await openVolumeCluster(context)
+  const serfnode = commandPrefix(context)
+  const lost = findLostHost(placement, request.name, serfnode)
+  if (request.promotes) await awaitRecovery(local, (view) => listUndecided(view, lost.id), context)
+  const plan = await checkRemoval(local, lost, request.promotes)
+  const replacement =
+    request.replacement &&
+    (await (await loadReplacement()).checkReplacement(local, plan, request.replacement, context))
+  return { ...request, local, plan, wording: { serfnode, replacement, clock: Date.now() } }
+}
+
+/** Carries out a plan that the user has agreed to. */
+export const forgetHost = async (
+  removal: HostRemoval,
+  context: StreamingContext,
+): Promise<void> => {
+  const { local, plan, promotes, replacement } = removal
+  const { id, name } = plan.lost
+  const last = await takeOver(removal, context).catch(failAs(`${name} is not removed`))
+  if (!promotes && !replacement) {
+    await followMoves(local, hostPath(id), { forget: true }, context)
+    return reportRemoval(removal, last, context)
+  }
+  await local.post(hostPath(id), { forget: true })
+  await reportRemoval(removal, last, context)
+  await checkDeferredPromotions(local, last)
+    .then((promotions) => promote(removal, promotions, context))
+    .catch(
+      failAs(
+        `${name} is removed, but a service still waits`,
+        `see what it needs: ${removal.wording.serfnode} ps`,
+      ),
+    )
+  await awaitServices(removal, context)
+}
+
+const failAs =
+  (message: string, hint?: string) =>
+  (cause: unknown): never => {
+    throw cause instanceof SerfnodeError
+      ? new CommandError('failed', message, { cause, hint })
+      : cause
+  }
+
+/** The steps before the removal. Resolves to what is left of the plan. */
+const takeOver = async (removal: HostRemoval, context: StreamingContext): Promise<RemovalPlan> => {
+  const { local, plan, promotes, replacement } = removal
+  const promoteAll = async (): Promise<void> => {
+    const { promotions } = await recheck(removal)
+    if (promotes) await promote(removal, promotions, context)
+  }
+  await promoteAll()
+  if (replacement) {
+    await (await loadReplacement()).addReplacement(local, plan.lost, replacement, context)
+    // The new host may have made a majority.
+    await promoteAll()
+  }
+  return recheck(removal)
+}
+
+const recheck = async ({ local, plan, promotes, wording }: HostRemoval): Promise<RemovalPlan> => {
+  const current = await checkRemoval(local, plan.lost, promotes)
+  const worse = findWorsening(plan.effects, current.effects)
+  if (!worse) return current
+  throw new CommandError(
+    'conflict',
+    `the plan has changed: ${describeEffect(worse, current, wording)}`,
+    {
+      hint: `see the new one: ${wording.serfnode} host rm ${plan.lost.name} --dry-run`,
+    },
+  )
+}
+
+/** Resolves once the data is in place. A service may need others to become ready, which only the removal starts. */
+const promote = async (
+  { local, plan, wording }: HostRemoval,
+  promotions: readonly CheckedPromotion[],
+  context: StreamingContext,
+): Promise<void> => {
+  const ids = await startPromotions(promotions)
+  const list = (view: PlacementView) => listUninstalled(view, plan.lost.id, ids)
+  const { view, missing } = await awaitRecovery(local, list, context)
+  for (const handover of view.custody?.handovers ?? [])
+    if (ids.includes(handover.id) && handover.installed)
+      context.out.line(printable(`${listVolumes(handover)}: ${describeHandover(handover, view)}`))
+  if (missing.length === 0) return
+  throw new CommandError('failed', missing.map(describeMissing).join('; '), {
+    hint: `the hosts keep trying; repeat this command when that is done, see: ${wording.serfnode} ps`,
+  })
+}
+
+const reportRemoval = async (
+  { local, name, wording }: HostRemoval,
+  { placement, lost }: RemovalPlan,
+  context: StreamingContext,
+): Promise<void> => {
+  const { err } = context
+  const data = describeHostData(placement, lost.id).join(', ')
+  if (data) err.line(printable(`gone with ${name}: ${data}`))
+  err.line(printable(`removed host ${name}`))
+  const outdated = placement.hosts
+    .flatMap((host) => (host === lost || hasCapability(host, REMOVAL_CAPABILITY) ? [] : host.name))
+    .join(', ')
+  if (outdated)
+    warn(
+      err,
+      printable(`${name} rejoins if it comes back, because an older Serfnode runs on ${outdated}`),
+    )
+  if (!lost.left)
+    err.line(
+      `it still has the secret of the cluster; if you no longer trust it: ${wording.serfnode} keys replace-secret`,
+    )
+  await refreshCluster(local, [], context)
+}
+
+const awaitServices = async (
+  { local, plan, replacement, wording }: HostRemoval,
+  context: StreamingContext,
+): Promise<void> => {
+  const { view, missing } = await awaitRecovery(local, listUnready, context)
+  printMoves(plan.placement, view, context)
+  if (replacement) {
+    const volumes = plan.effects.flatMap(({ data }) => data)
+    const copies = await awaitRecovery(local, (each) => listUnprotected(each, volumes), context)
+    for (const step of copies.missing)
+      warn(context.err, printable(`still missing: ${describeMissing(step)}`))
+  }
+  if (missing.length === 0) return
+  const names = missing.map(({ subject }) => subject).join(', ')
+  throw new CommandError('failed', `${plan.lost.name} is removed, but these do not run: ${names}`, {
+    hint: [
+      ...missing.map(describeMissing),
+      `the hosts keep trying; see: ${wording.serfnode} ps`,
+    ].join('\n'),
+  })
+}

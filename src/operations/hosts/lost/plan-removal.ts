@@ -1,0 +1,162 @@
+// What the removal of a lost host means for all projects. Pure.
+import { CLUSTER_LABEL, LOGIN_LABEL } from '../../../connect/clusters/cluster-labels.ts'
+import { CUSTODY_CAPABILITY, RECOVERY_CAPABILITY } from '../../../spec/service/capabilities.ts'
+import type { CopyView, HandoverView } from '../../../views/custody-view.ts'
+import { findNewestCopy, listCopies } from '../../../views/diagnosis/copy-notes.ts'
+import { isHostReporting } from '../../../views/diagnosis/replica-diagnosis.ts'
+import type { HostView, PlacementView } from '../../../views/placement-view.ts'
+import type { VolumeView } from '../../../views/volume-view.ts'
+import { listCurrentVolumes } from '../../volumes/current-volumes.ts'
+import {
+  type ClusterFacts,
+  explainPin,
+  isGlobalService,
+  listDataFolders,
+  serviceOf,
+} from '../bound-to-host.ts'
+import { hasCapability } from '../check-capabilities.ts'
+
+/** `data` has the names of volumes, or the path of a folder. */
+export type RemovalEffect = { services: readonly string[]; data: readonly string[] } & (
+  | { type: 'promote'; copy: CopyView; afterRemoval?: boolean }
+  | { type: 'refused'; copy: CopyView; reason: string }
+  | { type: 'wait'; copy: CopyView }
+  | { type: 'empty'; copy?: CopyView }
+  | { type: 'return'; host: string }
+  | { type: 'pinned'; reason: string }
+  | { type: 'standby'; namesHost: boolean }
+  | { type: 'lose-volume' | 'lose-folder' }
+)
+
+export const planRemoval = (
+  { placement, services }: ClusterFacts,
+  lost: HostView,
+  promotes: boolean,
+): RemovalEffect[] => {
+  const kept: RemovalEffect[] = listUnfinishedArrivals(placement, lost).map(
+    ({ services, volumes: data, from: host }) => ({ type: 'return', services, data, host }),
+  )
+  const isKept = (name: string): boolean => kept.some(({ data }) => data.includes(name))
+  for (const copy of rankCopies(placement, lost))
+    if (!copy.volumes.some(isKept)) kept.push(planCopy(copy, placement, lost, promotes))
+  return [
+    ...kept,
+    ...listVolumesOf(placement, lost)
+      .filter(({ name }) => !isKept(name))
+      .map((volume) => planLoss(volume, placement)),
+    ...listUnrecorded(placement, lost),
+    ...listDataFolders(services, lost.id).map(
+      ({ path, service }): RemovalEffect => ({
+        type: 'lose-folder',
+        services: [service],
+        data: [path],
+      }),
+    ),
+    ...listPinned(placement, lost),
+    ...listLostStandbys(placement, lost),
+  ]
+}
+
+/** After the removal, an older host would start a service empty beside its copy. */
+export const waitsForCopies = ({ hosts }: PlacementView, lost: HostView): boolean =>
+  hosts.every((host) => host.id === lost.id || hasCapability(host, RECOVERY_CAPABILITY))
+
+/** The former host still has the data, which counts again once the lost one is removed. */
+const listUnfinishedArrivals = (
+  { custody, hosts }: PlacementView,
+  lost: HostView,
+): HandoverView[] =>
+  (custody?.handovers ?? []).filter(
+    ({ from, to, installed }) =>
+      to === lost.id &&
+      !installed &&
+      hosts.some((host) => host.id === from && isHostReporting(host)),
+  )
+
+const isUsable = (copy: CopyView, placement: PlacementView): boolean =>
+  copy.services.length > 0 && findNewestCopy(placement, [copy]) !== undefined
+
+/** The complete copies of the host's data: those that `promote` would take first, then by age. */
+const rankCopies = (placement: PlacementView, { id }: HostView): CopyView[] =>
+  listCopies(placement)
+    .filter(({ from, to, lacks }) => from === id && to !== id && !lacks)
+    .sort((a, b) => Number(isUsable(b, placement)) - Number(isUsable(a, placement)))
+
+const planCopy = (
+  copy: CopyView,
+  placement: PlacementView,
+  lost: HostView,
+  promotes: boolean,
+): RemovalEffect => {
+  const recorded = (placement.volumes ?? []).filter(({ name }) => copy.volumes.includes(name))
+  const services = copy.services.length > 0 ? copy.services : [...new Set(recorded.map(serviceOf))]
+  const subject = { services, data: copy.volumes, copy }
+  if (promotes && isUsable(copy, placement)) return { type: 'promote', ...subject }
+  return { type: waitsForCopies(placement, lost) ? 'wait' : 'empty', ...subject }
+}
+
+/** The removal also ends the wait for a volume that was gone before. */
+const listVolumesOf = (placement: PlacementView, { id }: HostView): VolumeView[] => {
+  const current = listCurrentVolumes(placement)
+  const missed = (placement.volumes ?? []).filter(
+    ({ name, state }) => state === 'lost' && !current.some((each) => each.name === name),
+  )
+  return [...current, ...missed].filter(({ host }) => host === id)
+}
+
+const planLoss = (volume: VolumeView, placement: PlacementView): RemovalEffect => {
+  const service = serviceOf(volume)
+  const isNeeded = volume.state !== 'unused' && !isGlobalService(placement, service)
+  return { type: isNeeded ? 'empty' : 'lose-volume', services: [service], data: [volume.name] }
+}
+
+/** A host of an early release has not reported its volumes, so any replica that it holds may have some. */
+const listUnrecorded = (
+  { replicas, volumes = [] }: PlacementView,
+  lost: HostView,
+): RemovalEffect[] => {
+  if (hasCapability(lost, CUSTODY_CAPABILITY) || volumes.some(({ host }) => host === lost.id))
+    return []
+  const held = replicas.filter(({ host, only }) => host === lost.id && !only).map(serviceOf)
+  return [...new Set(held)].map((service) => ({ type: 'empty', services: [service], data: [] }))
+}
+
+const listPinned = (placement: PlacementView, { id }: HostView): RemovalEffect[] => {
+  const reasons = placement.replicas
+    .filter(({ host, only, unfit }) => !only && (host ? host === id : !(id in unfit)))
+    .map((replica) => [serviceOf(replica), explainPin(placement, replica, id)] as const)
+  return [...new Map(reasons)].flatMap(([service, reason]) =>
+    reason ? { type: 'pinned', services: [service], data: [], reason } : [],
+  )
+}
+
+const listLostStandbys = ({ custody }: PlacementView, lost: HostView): RemovalEffect[] =>
+  (custody?.standbys ?? [])
+    .filter(({ to }) => to === lost.id)
+    .map(({ services, volumes: data }) => {
+      const namesHost = (custody?.protections ?? []).some(
+        ({ volume, host }) => data.includes(volume) && host === lost.name,
+      )
+      return { type: 'standby', services, data, namesHost }
+    })
+
+/** The first effect that the user has not agreed to, and that costs data or a service. */
+export const findWorsening = (
+  agreed: readonly RemovalEffect[],
+  current: readonly RemovalEffect[],
+): RemovalEffect | undefined => {
+  const keyOf = ({ type, services, data }: RemovalEffect): string => `${type} ${services} ${data}`
+  const takenOf = (effect: RemovalEffect): string => ('copy' in effect && effect.copy?.taken) || ''
+  return current
+    .filter(({ type }) => type !== 'return' && type !== 'standby')
+    .find(
+      (effect) =>
+        !agreed.some((each) => keyOf(each) === keyOf(effect) && takenOf(each) <= takenOf(effect)),
+    )
+}
+
+/** Those that a replacement gets. It has a login of its own. */
+export const inheritedLabels = ({ labels }: HostView): Record<string, string> => {
+  const { [CLUSTER_LABEL]: _cluster, [LOGIN_LABEL]: _login, ...own } = labels
+  return own
+}

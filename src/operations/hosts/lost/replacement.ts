@@ -1,0 +1,84 @@
+// The new machine of `host rm --replace`.
+import { createHostClient, type HostClient } from '../../../connect/api/host-client.ts'
+import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
+import { type SshLoginOptions, withSshEngine } from '../../../connect/engine/ssh-engine.ts'
+import type { Docker } from '../../../drivers/docker/client.ts'
+import { CommandError } from '../../../lib/command-error.ts'
+import type { HostView } from '../../../views/placement-view.ts'
+import { labelHost } from '../../clusters/name-cluster.ts'
+import type { StreamingContext } from '../../context.ts'
+import { findProblem, readJoinedCluster } from '../../deploy/machines/check-machines.ts'
+import { findTakenName } from '../../deploy/machines/judge-machines.ts'
+import { withMachine } from '../../deploy/machines/with-machines.ts'
+import { addHost } from '../../deploy/over-ssh.ts'
+import { listCurrentVolumes } from '../../volumes/current-volumes.ts'
+import { HOST_NODE } from '../host-node.ts'
+import { identifyHost } from '../identify-host.ts'
+import type { RemovalPlan } from './check-removal.ts'
+import { inheritedLabels } from './plan-removal.ts'
+
+export type Replacement = { login: SshLoginOptions; installsDocker: boolean }
+
+const START_TIMEOUT_MS = 60_000
+
+/** Throws if the machine cannot take the host's place, and changes nothing. Resolves to its name in the plan. */
+export const checkReplacement = async (
+  local: HostClient,
+  plan: RemovalPlan,
+  { login, installsDocker }: Replacement,
+  context: StreamingContext,
+): Promise<string> => {
+  const { ids: clusterIds, liveNames } = await readJoinedCluster(local)
+  return withMachine(login, context, async (machine) => {
+    const { facts, docker } = machine
+    const problem =
+      (await findProblem(machine, { installsDocker, clusterIds }, context.signal)) ??
+      findTakenName(facts, liveNames)
+    if (problem) throw problem
+    if (facts.docker !== 'usable') {
+      if (installsDocker) return `${facts.at} gets Docker, and`
+      throw new CommandError('failed', `${facts.at} has no Docker that this user may use`, {
+        hint: "to set it up from the distribution's packages, repeat this command with --docker",
+      })
+    }
+    const member = await checkEngine({ docker, at: facts.at }, plan, context)
+    return member ? `${member.name}, which is a host already,` : facts.at
+  })
+}
+
+/** Resolves to the host that the engine is, as after a killed command. Throws if it has the lost host's disk. */
+export const checkEngine = async (
+  { docker, at }: { docker: Docker; at: string },
+  { placement, lost }: Pick<RemovalPlan, 'placement' | 'lost'>,
+  context: StreamingContext,
+): Promise<HostView | undefined> => {
+  const id = await identifyHost(docker, context.signal)
+  const member = placement.hosts.find((host) => host.id === id && id !== lost.id)
+  if (member) return member
+  const present = (await docker.listVolumes()).map(({ Name }) => Name)
+  const kept = listCurrentVolumes(placement).find(
+    ({ host, name }) => host === lost.id && present.includes(name),
+  )
+  if (id !== lost.id && !kept) return undefined
+  const finding = kept ? `has the volume ${kept.name} of ${lost.name}` : `is ${lost.name}`
+  const serfnode = commandPrefix(context)
+  throw new CommandError('conflict', `${at} still ${finding}, so it is no new machine`, {
+    hint: `to bring it back with its data: ${serfnode} host add ${at}\nthen see what is left to do: ${serfnode} ps`,
+  })
+}
+
+/** May be repeated. */
+export const addReplacement = async (
+  local: HostClient,
+  lost: HostView,
+  { login, installsDocker }: Replacement,
+  context: StreamingContext,
+): Promise<void> => {
+  await addHost(login, { installsDocker, timeout: START_TIMEOUT_MS }, context)
+  const labels = inheritedLabels(lost)
+  if (Object.keys(labels).length === 0) return
+  const { self } = await withSshEngine(login, context, ({ docker }) =>
+    createHostClient(docker, HOST_NODE, context.signal).hosts(),
+  )
+  await labelHost(local, self, labels)
+}
