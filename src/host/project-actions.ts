@@ -124,9 +124,10 @@ export const createProjectActions = ({
     preview: async (project, { services, replicas = {}, ...request }) => {
       const [name, spec] = [checkProjectName(project), parseProjectSpec(services)]
       const counts = parseReplicaCounts(replicas)
-      const { previewProject } = await import('../scheduler/releases/preview.ts')
+      const { previewUp } = await import('./preview-up.ts')
       const { host, view } = await awaitEditableHost()
-      return previewProject(host.table, view, name, spec, { ...request, replicas: counts })
+      const current = { table: host.table, view, services: serviceViews() }
+      return previewUp(current, name, spec, { ...request, replicas: counts })
     },
     place: async (project, { service, spec, uses_local_path: usesLocalPath = false }) => {
       const serviceKey = toServiceKey(checkProjectName(project), service)

@@ -9,6 +9,7 @@ import { type DataMove, type Handover, volumeNames } from '../scheduler/custody/
 import { type HostedSeries, listCurrentSeries } from '../scheduler/custody/standby-series.ts'
 import { listStoredCopies, type StoredCopy } from '../scheduler/custody/stored-copies.ts'
 import type { ClusterState } from '../scheduler/state.ts'
+import type { StandbyPolicy } from '../spec/service/standby.ts'
 import { copyName } from '../spec/service/volume-copies.ts'
 import type { CustodySchema } from './schema/custody.ts'
 
@@ -119,8 +120,19 @@ export const toCustodyView = (state: ClusterState): CustodyView => {
   }
 }
 
+export const toProtectionView = (volume: string, policy: StandbyPolicy): ProtectionView => {
+  const { every, host, failover } = policy
+  return {
+    volume,
+    every_ms: every,
+    host,
+    failover: failover && { after_ms: failover.after, max_loss_ms: failover.max_loss },
+    hash: stableHash(policy),
+  }
+}
+
 /** Also those of projects that are down. */
-const listProtections = (state: ClusterState): ProtectionView[] => {
+export const listProtections = (state: ClusterState): ProtectionView[] => {
   const names = [
     ...state.custody.protections.keys(),
     ...[...state.services.values()].flatMap(({ spec }) =>
@@ -130,13 +142,8 @@ const listProtections = (state: ClusterState): ProtectionView[] => {
   return [...new Set(names)].flatMap((name) => {
     const policy = findStandbyPolicy(state, [{ name }]) ?? findProtection(state, name)?.standby
     if (!policy) return []
-    const { every, host, failover } = policy
     return {
-      volume: name,
-      every_ms: every,
-      host,
-      failover: failover && { after_ms: failover.after, max_loss_ms: failover.max_loss },
-      hash: stableHash(policy),
+      ...toProtectionView(name, policy),
       ...(!findProtection(state, name)?.standby && { inherited: true }),
     }
   })

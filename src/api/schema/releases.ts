@@ -1,6 +1,7 @@
 import * as v from 'valibot'
 import { CountSchema, described, describedString } from '../../lib/described-schemas.ts'
 import { ReleaseSchema } from '../../views/schema/release.ts'
+import { ProjectServiceSchema } from '../../views/schema/service.ts'
 import { IndexSchema } from './common.ts'
 
 export const ReleasesSchema = v.strictObject({
@@ -8,7 +9,32 @@ export const ReleasesSchema = v.strictObject({
   releases: v.array(ReleaseSchema),
 })
 
+const SettingSchema = v.strictObject({
+  kind: v.picklist(['alerts', 'handler', 'schedule', 'autoscale', 'protection']),
+  name: describedString('Its receiver, file, service or volume. A URL is never shown.'),
+  value: describedString('For people, and without secrets.'),
+  hash: describedString('Changes with what `value` leaves out.'),
+})
+
+const DeployedProjectSchema = v.strictObject({
+  services: v.array(ProjectServiceSchema),
+  settings: v.array(SettingSchema),
+  variables: v.array(
+    v.strictObject({
+      service: v.optional(describedString('Absent for the alerts.')),
+      names: described(
+        v.array(v.object({ name: v.string(), env_file: v.optional(v.string()) })),
+        'The variables that had a value at `up`.',
+      ),
+    }),
+  ),
+})
+
 export const UpPreviewSchema = v.strictObject({
+  deployed: v.optional(described(DeployedProjectSchema, 'The project as it is now.')),
+  settings: v.optional(
+    described(v.array(SettingSchema), 'Schedules, autoscaling and protection after that `up`.'),
+  ),
   services: v.array(
     v.strictObject({
       name: v.string(),

@@ -59,7 +59,8 @@ export type PostRoutes = Record<PathWithoutResponse, undefined> &
     [path: `/v1/jobs/${string}/run`]: ApiBody<'JobRequest'>
     [path: `/v1/projects/${string}/files`]: ApiBody<'ServiceFiles'>
     [path: `/v1/projects/${string}/place`]: ApiBody<'OneOffHost'>
-    [path: `/v1/projects/${string}/preview`]: ProjectPreview
+    [path: `/v1/projects/${string}/preview`]: ProjectPreview &
+      Pick<ApiBody<'UpPreview'>, 'deployed' | 'settings'>
     [path: `/v1/projects/${string}/reserve`]: ApiBody<'OneOffReservation'>
   }
 

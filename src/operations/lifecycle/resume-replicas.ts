@@ -32,10 +32,10 @@ export const needsResume = (
 export const prepareResume = async (
   project: string,
   specs: Specs,
-  { hasReplicas }: { hasReplicas: boolean },
+  { current }: { current: readonly ServiceView[] | undefined },
   { host, progress, context }: { host: HostClient; progress: Progress; context: OperationContext },
 ): Promise<(settled: readonly ServiceView[]) => Promise<boolean>> => {
-  const before = (hasReplicas ? await host.services() : [])
+  const before = (current ?? (await host.services()))
     .filter((service) => service.project === project)
     .flatMap(({ replicas }) => replicas)
   const isDue = (service: string, status: TaskStatus | undefined): boolean =>

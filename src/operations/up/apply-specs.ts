@@ -17,7 +17,7 @@ export type ApplyOptions = Pick<UpOptions, 'start' | 'scale' | 'waitTimeout'> & 
 
 /** `user` is for the history. An older node refuses it. */
 type StoreOptions = ApplyOptions & {
-  hasReplicas: boolean
+  current: readonly ServiceView[] | undefined
   user?: string
   settings?: Partial<ProjectSettings>
   /** Called once the node has the specs, before any wait. */

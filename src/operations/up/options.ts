@@ -25,6 +25,8 @@ export type UpOptions = ProjectOptions &
     timeout?: number
     waitTimeout?: number
     dryRun?: boolean
+    /** Agrees to deploy without variables that had a value. */
+    yes?: boolean
     removeOrphans?: boolean
     /** Whether to offer the removal of orphans on a terminal. */
     asksAboutOrphans?: boolean

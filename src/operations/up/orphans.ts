@@ -87,15 +87,20 @@ export const createOrphanRemover = (
 
   return {
     removeAmong,
-    /** Querying all hosts is slow, so without --remove-orphans only this engine is checked. */
-    removeKnown: async (local: readonly ContainerSummary[]): Promise<void> => {
+    /** Querying all hosts is slow, so without `deployed` or --remove-orphans only this engine is checked. */
+    removeKnown: async (
+      local: readonly ContainerSummary[],
+      deployed?: readonly NamedService[],
+    ): Promise<void> => {
       if (!removeOrphans) {
         if (!isIgnoring) warnOfExitedOneOffs(project.name, local, deps)
         const replicas = toReplicas(host.docker, local)
-        return removeAmong(replicas.map((replica) => ({ ...replica, name: replica.service })))
+        return removeAmong(
+          deployed ?? replicas.map((replica) => ({ ...replica, name: replica.service })),
+        )
       }
       await removeExitedOneOffs()
-      await removeAmong(await host.services())
+      await removeAmong(deployed ?? (await host.services()))
     },
   }
 }

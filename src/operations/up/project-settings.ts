@@ -7,6 +7,8 @@ import type { ProjectHandler } from '../../spec/service/project-handlers.ts'
 import { checkProjectSupport } from '../hosts/check-capabilities.ts'
 import type { ClusterConnection } from '../images/cluster-images.ts'
 import { readHandlers } from './project-code.ts'
+import { withVariableNames } from './variables/missing-variables.ts'
+import { findAlertSources } from './variables/variable-sources.ts'
 
 /** What `up` stores for a project as a whole. */
 export type ProjectSettings = { handlers: readonly ProjectHandler[]; alerts: AlertSettings }
@@ -17,7 +19,8 @@ export const readProjectSettings = async (
 ): Promise<ProjectSettings> => {
   for (const key of listEmptyReceivers(project))
     warn(err, `x-serfnode.alerts.${key} is empty, so nothing is sent there; is its variable set?`)
-  return { handlers: await readHandlers(project), alerts: toAlertSettings(project) }
+  const alerts = withVariableNames(toAlertSettings(project), findAlertSources(project))
+  return { handlers: await readHandlers(project), alerts }
 }
 
 /** Leaves out those that are unused, and unknown to this host's node. Throws CommandError `conflict`. */

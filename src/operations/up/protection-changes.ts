@@ -1,19 +1,7 @@
 // What `up` says when it has changed the protection of volumes. Pure.
 
-import { formatGoDuration } from '../../spec/units.ts'
 import type { ProtectionView } from '../../views/custody-view.ts'
-
-const formatMs = (ms: number): string =>
-  formatGoDuration(ms * 1e6).replace(/(?<=h)0m0s$|(?<=m)0s$/, '')
-
-const describeProtection = (protection: ProtectionView | undefined): string => {
-  if (!protection) return 'no standby copy'
-  const { every_ms, host, failover } = protection
-  const copy = `a standby copy every ${formatMs(every_ms)}${host ? ` on ${host}` : ''}`
-  return failover
-    ? `${copy}, with failover after ${formatMs(failover.after_ms)} and a loss of up to ${formatMs(failover.max_loss_ms)}`
-    : `${copy}, without failover`
-}
+import { describeProtection } from '../../views/text/setting-texts.ts'
 
 export const describeProtectionChanges = (
   volumes: readonly string[],

@@ -27,6 +27,12 @@ import {
   selectSupportedSettings,
 } from './project-settings.ts'
 import { buildServiceSpecs, type SpecConverter } from './service-specs.ts'
+import {
+  confirmMissingVariables,
+  readMissingVariables,
+  withVariableNames,
+} from './variables/missing-variables.ts'
+import { findServiceSources, type MissingVariable } from './variables/variable-sources.ts'
 
 /** `resolveUp` changes nothing except through these. */
 type UpMeans = {
@@ -39,6 +45,7 @@ type UpMeans = {
 export type ResolvedUp = ClusterConnection & {
   specs: Specs
   settings: Partial<ProjectSettings>
+  missingVariables: readonly MissingVariable[]
   /** For further services of the project. */
   convert: SpecConverter
   /** Those to which `--renew-anon-volumes` applies, if it is given. */
@@ -69,6 +76,11 @@ export const resolveUp = async (
   await warnOfChangedVolumes(docker, narrowed, context.err)
   const isInCluster = await mayBeInCluster(docker, containers, context.env)
   const connecting = means.connect(docker, containers)
+  // Before any build or pull, which would move an image's name even if the user then declines.
+  const missingVariables = isInCluster
+    ? await readMissingVariables(project, selected, connecting)
+    : []
+  await confirmMissingVariables(missingVariables, options, progress, context)
   const networks = connecting.then(({ host, cluster }) => chooseNetworks(narrowed, cluster, host))
   const converter = networks.then(({ convert }) => convert)
   // The first `up` gets its images while the node starts.
@@ -83,7 +95,7 @@ export const resolveUp = async (
   if (warnings.length > 0) progress.done()
   for (const warning of warnings) warn(context.err, printable(warning))
   const specs = await applyFlags(
-    project.name,
+    project,
     await selectJobs(project.name, built, options, host),
     options,
     host,
@@ -102,6 +114,7 @@ export const resolveUp = async (
     cluster,
     specs,
     settings,
+    missingVariables,
     convert,
     containers,
     takenOver,
@@ -126,7 +139,7 @@ const selectJobs = async (
 }
 
 const applyFlags = async (
-  project: string,
+  project: LoadedProject,
   built: Specs,
   options: UpOptions,
   host: HostClient,
@@ -135,12 +148,15 @@ const applyFlags = async (
   const specs = Object.fromEntries(
     Object.entries(built).map(([name, spec]) => [
       name,
-      withCapabilityConstraints(adjustSpec(name, spec, options, nonce)),
+      withVariableNames(
+        withCapabilityConstraints(adjustSpec(name, spec, options, nonce)),
+        findServiceSources(project, name),
+      ),
     ]),
   )
   if (options.deps !== false || Object.keys(specs).length === 0) return specs
   const ready = (await host.services())
-    .filter((service) => service.project === project && service.state === 'ready')
+    .filter((service) => service.project === project.name && service.state === 'ready')
     .map(({ name }) => name)
   return withoutIdleDependencies(specs, ready)
 }

@@ -29,9 +29,10 @@ import { selectServices } from '../project/select-services.ts'
 import { describeCaller, keepsReleases } from '../releases/read-releases.ts'
 import { adviseAfterRollback, adviseOfWaiting, summarizeUp } from '../releases/up-summary.ts'
 import type { Specs } from './adjust-specs.ts'
+import { announcePlan } from './announce-plan.ts'
 import { type ApplyOptions, applySpecs } from './apply-specs.ts'
 import type { UpOptions } from './options.ts'
-import { createOrphanRemover } from './orphans.ts'
+import { createOrphanRemover, findOrphans } from './orphans.ts'
 import type { ProjectSettings } from './project-settings.ts'
 import { describeProtectionChanges } from './protection-changes.ts'
 import { disownAnonymousVolumes } from './renew-volumes.ts'
@@ -49,8 +50,8 @@ export type PreparedUp = {
   /** For further services of the project. */
   convert: SpecConverter
   orphans: ReturnType<typeof createOrphanRemover>
-  /** Whether the cluster has replicas of the project already. */
-  hasReplicas: boolean
+  /** The project's services, if they have just been read. Empty if it has no replicas. */
+  current: readonly ServiceView[] | undefined
   /** Whether Docker Compose has the project until `applyUp`. */
   takesOver: boolean
   recordChanges(): Promise<void>
@@ -99,21 +100,29 @@ export const prepareUp = async (
   context: OperationContext,
 ): Promise<PreparedUp> => {
   const progress = createProgress(context.err)
-  const { host, cluster, specs, settings, convert, renewable, containers, takenOver } =
-    await resolveUp(project, selected, options, context, {
-      docker: context.docker,
-      connect: (docker, listed) => connect(docker, listed, context, progress),
-      progress,
-    })
+  const resolved = await resolveUp(project, selected, options, context, {
+    docker: context.docker,
+    connect: (docker, listed) => connect(docker, listed, context, progress),
+    progress,
+  })
+  const { host, cluster, specs, settings, convert, renewable, containers, takenOver } = resolved
   const deps = { host, progress, context, timeoutS: options.timeout }
+  const deployed = await announcePlan(project, resolved, options, deps)
   const orphans = createOrphanRemover(project, options, deps)
   const tracked = { name: project.name, host, specs, recreate: options.recreate }
   const recordChanges = await trackChanges(tracked, context)
   // Orphans go first: a renamed service needs the ports and volumes of its old name.
-  await orphans.removeKnown(containers)
+  await orphans.removeKnown(containers, deployed)
+  if (!deployed) await announcePlan(project, resolved, options, deps)
   if (options.renewAnonVolumes) await disownAnonymousVolumes(project.name, renewable, deps)
   progress.done()
   const hasReplicas = cluster.replicas.some((replica) => replica.project === project.name)
+  // A question, a removal or a build for `run` takes time.
+  const isFresh =
+    findOrphans(project, deployed ?? []).length === 0 &&
+    !options.renewAnonVolumes &&
+    !options.oneOff
+  const fresh = isFresh ? deployed : undefined
   const takesOver = takenOver !== undefined
   return {
     project,
@@ -123,7 +132,7 @@ export const prepareUp = async (
     settings,
     convert,
     orphans,
-    hasReplicas,
+    current: hasReplicas ? fresh : [],
     takesOver,
     recordChanges,
   }
@@ -172,7 +181,7 @@ export const applyUp = async (
 }
 
 const storeAndAwait = async (
-  { project, host, cluster, specs, settings, orphans, hasReplicas, recordChanges }: PreparedUp,
+  { project, host, cluster, specs, settings, orphans, current, recordChanges }: PreparedUp,
   options: ApplyOptions,
   context: OperationContext,
   onStored?: () => void,
@@ -182,7 +191,7 @@ const storeAndAwait = async (
   await lendLogins(Object.values(specs), localRegistryLogins(context.env), { host, cluster })
   const request = {
     ...options,
-    hasReplicas,
+    current,
     settings,
     onStored: () => {
       onStored?.()

@@ -38,6 +38,20 @@ const planProtection = (
   return planned
 }
 
+/** The state as `recordProtection` would leave it. */
+export const withProtection = (
+  state: ClusterState,
+  project: string,
+  specs: readonly ServiceSpec[],
+): ClusterState => {
+  if (!usesProtectionRecords(state)) return state
+  const protections = new Map([
+    ...state.custody.protections,
+    ...planProtection(state, project, specs),
+  ])
+  return { ...state, custody: { ...state.custody, protections } }
+}
+
 export const recordProtection = (
   table: Table,
   state: ClusterState,

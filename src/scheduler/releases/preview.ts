@@ -1,5 +1,6 @@
 // The response of `POST /v1/projects/{project}/preview`: what an `up` with the same specs would do.
 // It makes the edits of the real one, and writes none. Field names are part of the HTTP API.
+
 import { isDeepStrictEqual } from 'node:util'
 import type { Table } from '../../cluster/store/table.ts'
 import { isInProject, splitServiceKey, toServiceKey } from '../../lib/replica-key.ts'
@@ -7,11 +8,12 @@ import { constraintCapability } from '../../spec/service/capabilities.ts'
 import { diffSpecs } from '../../spec/service/diff-specs.ts'
 import type { ProjectSpec, ServiceSpec } from '../../spec/service/service-spec.ts'
 import { placeReplicas } from '../choose-host.ts'
+import { withProtection } from '../custody/protection.ts'
 import { planProject } from '../desired-state.ts'
 import { listUnmetPlacements } from '../held-by-data.ts'
 import type { UpdateOptions } from '../recreate.ts'
 import { isWithoutHost } from '../slots.ts'
-import { type ServiceEdit, volumeKey } from '../state.ts'
+import { type ClusterState, type ServiceEdit, volumeKey } from '../state.ts'
 import type { ClusterView } from '../view.ts'
 import { isLost } from '../volumes/lost-volumes.ts'
 import { findRestoredVolumes } from '../volumes/volume-edits.ts'
@@ -48,14 +50,14 @@ export type ProjectPreview = {
   data_elsewhere?: readonly string[]
 }
 
-/** Throws what `applyProject` would. */
+/** Also returns the state after that `up`. Throws what `applyProject` would. */
 export const previewProject = (
   table: Pick<Table, 'now' | 'index'>,
   current: ClusterView,
   project: string,
   spec: ProjectSpec,
   { without = [], replicas = {}, ...options }: PreviewRequest,
-): ProjectPreview => {
+): ProjectPreview & { state: ClusterState } => {
   const removals = without.flatMap((name): ServiceEdit[] => {
     const service = current.state.services.get(toServiceKey(project, name))
     return service ? [[toServiceKey(project, name), { ...service, deleting: true }]] : []
@@ -79,7 +81,9 @@ export const previewProject = (
       ? key
       : [],
   )
+  const { custody } = withProtection(before.state, project, Object.values(spec.services))
   return {
+    state: { ...after.state, custody },
     ...(elsewhere.length > 0 && { data_elsewhere: elsewhere }),
     services: edits.map((edit) => previewService(edit, before, after)),
     volumes: [...new Set(mounted)].filter((volume) => !existing.has(volume)),

@@ -1,6 +1,8 @@
 // The policies of a Compose file in the form that hosts store. Durations are in milliseconds.
+
 import * as v from 'valibot'
 import { FiniteNumberSchema, IntegerSchema, readonlyArray } from '../../lib/json-schemas.ts'
+import { VariableNamesSchema } from './variable-names.ts'
 
 const PositiveSchema = v.pipe(FiniteNumberSchema, v.gtValue(0))
 
@@ -55,6 +57,7 @@ export const AlertSettingsSchema = v.object({
   heartbeat_interval: v.pipe(FiniteNumberSchema, v.minValue(1_000)),
   /** How long a problem must be gone before its alert is resolved. */
   resolve_after: PositiveSchema,
+  variables: v.optional(VariableNamesSchema),
 })
 
 /** Those of one project. Any part of a URL may be a secret. */

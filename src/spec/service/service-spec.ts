@@ -18,6 +18,7 @@ import { MountedPathSchema } from './mounted-paths.ts'
 import { hasFixedAddress, ServiceNetworkingSchema } from './networking.ts'
 import { AutoscaleSchema, ScheduleSchema } from './policies.ts'
 import { StandbySchema } from './standby.ts'
+import { VariableNamesSchema } from './variable-names.ts'
 
 /** More than one host can run, and few enough to report in one response. */
 export const MAX_REPLICAS = 1_000
@@ -172,6 +173,8 @@ export const ServiceSpecSchema = v.object({
   autoscale: v.optional(AutoscaleSchema),
   /** That of its volumes. It does not count towards `version`. */
   standby: v.optional(StandbySchema),
+  /** They do not count towards `version`. Absent in the specs of older releases. */
+  variables: v.optional(VariableNamesSchema),
   /** The name of a service of the project; see `isOneOffSpec`. */
   one_off_of: v.optional(v.string()),
 })

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { describePlan } from '../../../src/cli/output/print-plan.ts'
 import { COMMANDS } from '../../../src/cli/registry.ts'
+import { describePlan } from '../../../src/operations/dry-run/describe-plan.ts'
 import { toServicePlans } from '../../../src/operations/dry-run/service-plans.ts'
 import { previewProject } from '../../../src/scheduler/releases/preview.ts'
 import { toServiceViews } from '../../../src/views/service-view.ts'
@@ -43,6 +43,7 @@ describe('--dry-run', () => {
       project: 'shop',
       starts_node: false,
       images: [{ image: 'app', action: 'build' }],
+      missing_variables: [],
       networks: [],
       volumes: [],
       services: toServicePlans(services, {

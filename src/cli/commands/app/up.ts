@@ -7,7 +7,7 @@ import { argument, defineCommand, jsonOption, option } from '../../command.ts'
 import { projectOptions } from '../../options/project.ts'
 import { upOptions } from '../../options/up.ts'
 
-type UpCommandOptions = UpOptions & { yes?: boolean; json?: boolean }
+type UpCommandOptions = UpOptions & { json?: boolean }
 
 export const up = defineCommand<UpCommandOptions>({
   summary: 'deploy or update the services of a Compose file',
@@ -17,7 +17,10 @@ export const up = defineCommand<UpCommandOptions>({
   options: [
     ...projectOptions(),
     ...upOptions(),
-    option('-y, --yes', 'remove services that are no longer in the file, without asking'),
+    option(
+      '-y, --yes',
+      'without asking, remove services that are no longer in the file, and deploy although variables have lost their values',
+    ),
     option('-d, --detach', 'has no effect: services always run in the background'),
     jsonOption(),
   ],
@@ -27,14 +30,14 @@ export const up = defineCommand<UpCommandOptions>({
     ['serfnode up --dry-run', 'what would be built, created and updated'],
   ],
   runsIn: 'anywhere',
-  run: async ({ json, yes, ...options }, context) => {
+  run: async ({ json, ...options }, context) => {
     const { out } = context
     const project = await requireProject(options, context, 'up', { services: options.services })
     const request = {
       ...options,
       asksAboutOrphans: true,
       offersTakeOver: true,
-      ...(yes && { removeOrphans: true }),
+      ...(options.yes && { removeOrphans: true }),
     }
     if (options.dryRun) {
       const { printUpPlan } = await import('../../output/print-plan.ts')

@@ -9,7 +9,10 @@ export const composeCreate = defineComposeCommand<UpOptions>({
   summary: 'create the containers of services without starting them',
   description: 'Containers that are running and have not changed keep running.',
   arguments: [argument('[services...]', 'only these services and their dependencies')],
-  options: [...createOptions(), option('-y, --yes', 'has no effect: nothing is asked')],
+  options: [
+    ...createOptions(),
+    option('-y, --yes', 'do not ask about variables that have lost their values'),
+  ],
   flagAliases: { '--y': '--yes' },
   examples: [['serfnode compose create', 'start them later with: serfnode compose start']],
   run: async (options, context) => {

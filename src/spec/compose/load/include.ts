@@ -108,7 +108,9 @@ const withOwnVariables = (root: SourceNode, variables: Variables): SourceNode =>
   const lookup = lookUpIn(variables)
   const assignVariable = (item: SourceNode): SourceNode => {
     const value = lookup(textOf(item))
-    return value === undefined ? item : withValue(item, `${textOf(item)}=${value}`)
+    if (value === undefined) return item
+    const seen = new Map(item.variables).set(textOf(item), value !== '')
+    return withValue({ ...item, variables: seen }, `${textOf(item)}=${value}`)
   }
   const attachVariable = (resource: SourceNode): SourceNode => {
     const variable = textOf(childOf(resource, 'environment'))

@@ -2,7 +2,7 @@ import type { KeyPath } from '../compose-value.ts'
 import { interpolate } from '../interpolate.ts'
 import type { LoadContext } from './load-context.ts'
 import { type ComposeDocument, parseDocuments } from './parse-documents.ts'
-import { lookUpIn } from './project-variables.ts'
+import { lookUpIn, recordLookups } from './project-variables.ts'
 import { isMapNode, mapChildren, type SourceNode, withValue } from './source-node.ts'
 
 /**
@@ -39,8 +39,11 @@ const createInterpolator = ({ variables, isRaw, diagnostics }: LoadContext) => {
       unset.add(name)
       diagnostics.warning({ ...node.at, message: `${name} is not set; using an empty string` })
     }
-    const result = interpolate(node.value, { lookup: lookUpIn(variables), onUnset })
-    if ('text' in result) return withValue(node, result.text)
+    const seen = new Map<string, boolean>()
+    const lookup = recordLookups(lookUpIn(variables), seen)
+    const result = interpolate(node.value, { lookup, onUnset })
+    if ('text' in result)
+      return withValue(seen.size > 0 ? { ...node, variables: seen } : node, result.text)
     diagnostics.problem({ ...node.at, message: `${path.join('.')}: ${result.problem}` })
     return node
   }

@@ -12,6 +12,7 @@ import { type ProjectLocation, splitList } from './locate-project.ts'
 import { enableServices, pickServices, withDependencies } from './profiles.ts'
 import { lookUpIn, type Variables } from './project-variables.ts'
 import {
+  type EnvFileUse,
   withEnvFilesRead,
   withInheritedVariables,
   withLabelFilesRead,
@@ -51,6 +52,8 @@ export type ProjectSource = ProjectLocation & {
   relativePaths: ReadonlySet<string>
   /** See `variablesFor`. */
   includedVariables: Readonly<Record<string, Variables>>
+  /** By service, in the order of its `env_file`. */
+  envFileUses: ReadonlyMap<string, readonly EnvFileUse[]>
   /** Where a value, or its key, was written. */
   locate(path: KeyPath, part?: 'key' | 'value'): SourceLocation
   /** The value as the files have it, merged but not parsed. */
@@ -77,7 +80,7 @@ export const openProject = async (
   const all = parseServices(tree, context)
   const profiles = options.profiles ?? splitList(sources.variables['COMPOSE_PROFILES'], ',')
   const active = enableServices(all, profiles, options.services ?? [])
-  const enabled = await resolveServices(active, options, sources)
+  const { enabled, envFileUses } = await resolveServices(active, options, sources)
   const disabledServices = Object.keys(all).filter((service) => !Object.hasOwn(enabled, service))
   const source: ProjectSource = {
     ...location,
@@ -86,6 +89,7 @@ export const openProject = async (
     profiles: [...new Set(Object.values(all).flatMap((service) => service.profiles ?? []))],
     relativePaths: sources.context.relativePaths,
     includedVariables: collectIncludedVariables(root),
+    envFileUses,
     locate: context.locate,
     nodeAt: (path) => path.reduce<SourceNode | undefined>(childOf, root),
   }
@@ -116,7 +120,8 @@ const resolveServices = async (
   services: ComposeProject['services'],
   { services: named = [], dropsOthers, skipsEnvFiles }: ProjectSelection,
   sources: ProjectSources,
-): Promise<ComposeProject['services']> => {
+): Promise<{ enabled: ComposeProject['services'] } & Pick<ProjectSource, 'envFileUses'>> => {
+  const envFileUses = new Map<string, EnvFileUse[]>()
   const selected = named.length > 0 ? withDependencies(services, named) : Object.keys(services)
   const kept = dropsOthers && named.length > 0 ? pickServices(services, selected) : services
   const { locate, diagnostics } = createParseContext(sources)
@@ -131,10 +136,13 @@ const resolveServices = async (
         ),
     }
     const labelled = await withLabelFilesRead(service, context)
-    return skipsEnvFiles ? labelled : withEnvFilesRead(labelled, context)
+    if (skipsEnvFiles) return labelled
+    const uses: EnvFileUse[] = []
+    envFileUses.set(name, uses)
+    return withEnvFilesRead(labelled, { ...context, onFile: (use) => uses.push(use) })
   }
   const resolved: [string, ComposeService][] = []
   for (const [name, service] of Object.entries(kept))
     resolved.push([name, await resolve(name, service)])
-  return Object.fromEntries(resolved)
+  return { enabled: Object.fromEntries(resolved), envFileUses }
 }

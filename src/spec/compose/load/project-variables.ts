@@ -14,6 +14,15 @@ export const lookUpIn =
   (name) =>
     Object.hasOwn(variables, name) ? variables[name] : undefined
 
+/** Notes in `seen` whether each variable that is looked up has a value. An empty one has none. */
+export const recordLookups =
+  (lookup: VariableLookup, seen: Map<string, boolean>): VariableLookup =>
+  (name) => {
+    const value = lookup(name)
+    seen.set(name, Boolean(value))
+    return value
+  }
+
 /** Whether a setting such as `COMPOSE_REMOVE_ORPHANS` is switched on. */
 export const isSettingOn = (variables: Variables, name: string): boolean =>
   /^(?:1|t|true|y)$/i.test(variables[name]?.trim() ?? '')

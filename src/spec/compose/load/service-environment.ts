@@ -3,11 +3,21 @@ import type { VariableLookup } from '../interpolate.ts'
 import type { ComposeEnvFile, ComposeService } from '../model.ts'
 import { parseDotEnv, parseRawEnv } from './env-files.ts'
 import type { LoadContext } from './load-context.ts'
-import { lookUpIn } from './project-variables.ts'
+import { lookUpIn, recordLookups } from './project-variables.ts'
+
+/** An entry of `env_file`, whether or not the file exists. */
+export type EnvFileUse = {
+  path: string
+  /** The variables to which it gives a value. */
+  names: readonly string[]
+  /** Those that it takes from elsewhere, and whether each had a value. */
+  variables: ReadonlyMap<string, boolean>
+}
 
 type ServiceContext = LoadContext & {
   /** Reports a problem at a path within the service. */
   report(path: KeyPath, message: string): undefined
+  onFile?(use: EnvFileUse): void
 }
 
 /** Gives each name in `environment` that has no value the value of the project's variable. */
@@ -54,19 +64,25 @@ const readFiles = async (
   files: readonly ComposeEnvFile[],
   key: string,
   lookup: VariableLookup,
-  { read, report, diagnostics }: ServiceContext,
+  { read, report, diagnostics, onFile }: ServiceContext,
 ): Promise<Map<string, string>> => {
   const values = new Map<string, string>()
   for (const [index, { path, required, format }] of files.entries()) {
     const result = await read(path)
-    if (result.type === 'absent' && required === false) continue
-    if (result.type !== 'text') {
+    if (result.type !== 'text' && !(result.type === 'absent' && required === false)) {
       report([key, `${index}`], `${result.problem}: ${path}`)
       continue
     }
     const parse = format === 'raw' ? parseRawEnv : parseDotEnv
-    for (const entry of parse(path, result.text, { lookup, diagnostics }, values))
-      values.set(...entry)
+    const seen = new Map<string, boolean>()
+    const options = { lookup: recordLookups(lookup, seen), diagnostics }
+    const entries = [...parse(path, result.type === 'text' ? result.text : '', options, values)]
+    for (const entry of entries) values.set(...entry)
+    onFile?.({
+      path,
+      names: entries.flatMap(([name, value]) => (value ? name : [])),
+      variables: new Map([...seen].filter(([name]) => !values.get(name))),
+    })
   }
   return values
 }

@@ -11,6 +11,8 @@ export type SourceNode = {
   readonly at: SourceLocation
   /** Where its key is, if it is an entry of a map. */
   readonly keyAt?: SourceLocation
+  /** The variables that were looked up for it, and whether each had a value. */
+  readonly variables?: ReadonlyMap<string, boolean>
   readonly value: null | string | number | boolean | SourceNode[] | Map<string, SourceNode>
 }
 

@@ -1,0 +1,43 @@
+// The scheduler's preview of an `up`, with all else that a command needs for its plan.
+
+import type { ApiBody } from '../api/schema/components.ts'
+import type { Table } from '../cluster/store/table.ts'
+import { readAlertSettings } from '../policies/alerts/alert-settings.ts'
+import {
+  listProjectSettings,
+  listProjectSpecs,
+  listServiceSettings,
+} from '../policies/list-settings.ts'
+import { readProjectHandlers } from '../scheduler/project-handlers.ts'
+import { type PreviewRequest, previewProject } from '../scheduler/releases/preview.ts'
+import type { ClusterView } from '../scheduler/view.ts'
+import type { ProjectSpec } from '../spec/service/service-spec.ts'
+import type { ServiceView } from '../views/service-view.ts'
+
+export const previewUp = (
+  { table, view, services }: { table: Table; view: ClusterView; services: readonly ServiceView[] },
+  project: string,
+  spec: ProjectSpec,
+  request: PreviewRequest,
+): ApiBody<'UpPreview'> => {
+  const { state, ...preview } = previewProject(table, view, project, spec, request)
+  const alerts = new Map(readAlertSettings(table, view.state)).get(project)
+  const handlers = readProjectHandlers(table, view).get(project)
+  return {
+    ...preview,
+    settings: listServiceSettings(state, project),
+    deployed: {
+      services: services.filter((service) => service.project === project),
+      settings: [
+        ...listProjectSettings({ alerts, handlers }),
+        ...listServiceSettings(view.state, project),
+      ],
+      variables: [
+        ...listProjectSpecs(view.state, project).flatMap(([service, { variables }]) =>
+          variables ? { service, names: variables } : [],
+        ),
+        ...(alerts?.variables ? [{ names: alerts.variables }] : []),
+      ],
+    },
+  }
+}
