@@ -119,5 +119,6 @@ export const warn = (err: Pick<Screen, 'line' | 'paint'>, text: string): void =>
 /** Standard input; only a terminal has `setRawMode`. */
 export type Stdin = AsyncIterable<Uint8Array> & {
   isTTY?: boolean
+  iterator?(options: { destroyOnReturn: boolean }): AsyncIterable<Uint8Array>
   setRawMode?(on: boolean): unknown
 }

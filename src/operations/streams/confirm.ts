@@ -47,7 +47,8 @@ export const readAnswer = async (
 
 const readLine = async (stdin: OperationContext['stdin']): Promise<string | undefined> => {
   let text = ''
-  for await (const chunk of stdin) {
+  // The input stays open for the next question, or for the container of `run`.
+  for await (const chunk of stdin.iterator?.({ destroyOnReturn: false }) ?? stdin) {
     text += Buffer.from(chunk).toString()
     if (text.includes('\n')) break
   }
