@@ -19,8 +19,19 @@ export const createProgress = (screen: Screen): Progress => {
   const rewrites = screen.isTty && !screen.isDumb
   let last = ''
   let deservesLine = createTransferLineFilter()
+  let shown: AbortController | undefined
   const clear = (): void => {
-    if (rewrites && last) screen.write('\r\x1b[K')
+    if (!shown) return
+    shown.abort()
+    shown = undefined
+    last = ''
+    screen.write('\r\x1b[K')
+  }
+  const show = (message: string): void => {
+    screen.write(screen.paint('dim', truncate(message, (screen.columns ?? 80) - 1)))
+    shown = new AbortController()
+    // Other output, such as that of a build beside the node's start, takes the line.
+    screen.beforeWrite?.(clear, shown.signal)
   }
   return {
     rewrites,
@@ -28,7 +39,7 @@ export const createProgress = (screen: Screen): Progress => {
       if (message === last || screen.hidesProgress) return
       clear()
       last = message
-      if (rewrites) screen.write(screen.paint('dim', truncate(message, (screen.columns ?? 80) - 1)))
+      if (rewrites) show(message)
       else if (deservesLine(message)) screen.line(message)
     },
     done: () => {

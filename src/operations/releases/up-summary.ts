@@ -61,7 +61,7 @@ export const adviseOfWaiting = ({ released, services }: FinishedUp): string[] =>
   return names.length === 0
     ? []
     : [
-        `deployed later, without another up, once the cause is gone: ${names.join(', ')}; to cancel that, run up with the previous file`,
+        `the hosts will deploy ${names.join(', ')} by themselves once that is fixed; to prevent it, undo your change to the file and run up again`,
       ]
 }
 

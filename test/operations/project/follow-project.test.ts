@@ -115,6 +115,7 @@ describe('a rollout on a terminal', () => {
       [view('db', 'ready'), view('web', 'starting'), view('api', 'updating')],
       1_000,
       (live) => assert.match(`${live[1]}`, /^[⠀-⣿] web {2}0\/1 {3}0s {2}starting$/),
+      (_, err) => createProgress(err).update('starting the node'),
       (_, err) => warn(err, 'careful'),
       500,
       (_, err) => err.write('half a'),

@@ -57,7 +57,7 @@ describe('a finished up', () => {
       'release 1 of db has failed',
       'release 2 of web is waiting',
     ])
-    assert.match(`${adviseOfWaiting(finished)}`, /^deployed later, .*: web; to cancel/)
+    assert.match(`${adviseOfWaiting(finished)}`, /^the hosts will deploy web by themselves/)
     const failure = findServiceFailure(finished.services, new Map([['web', 'bbbbbbbb']]))
     assert.match(`${failure?.message}`, /^web is not updated yet and runs as before: cannot start/)
   })
