@@ -3,16 +3,16 @@
 import type { ApiBody } from '../api/schema/components.ts'
 import type { Table } from '../cluster/store/table.ts'
 import { readAlertSettings } from '../policies/alerts/alert-settings.ts'
-import {
-  listProjectSettings,
-  listProjectSpecs,
-  listServiceSettings,
-} from '../policies/list-settings.ts'
 import { readProjectHandlers } from '../scheduler/project-handlers.ts'
 import { type PreviewRequest, previewProject } from '../scheduler/releases/preview.ts'
 import type { ClusterView } from '../scheduler/view.ts'
 import type { ProjectSpec } from '../spec/service/service-spec.ts'
 import type { ServiceView } from '../views/service-view.ts'
+import {
+  listProjectSettings,
+  listProjectSpecs,
+  listServiceSettings,
+} from '../views/setting-view.ts'
 
 export const previewUp = (
   { table, view, services }: { table: Table; view: ClusterView; services: readonly ServiceView[] },

@@ -10,7 +10,7 @@ import {
   toAlertPayload,
   toTestPayload,
 } from '../../src/policies/alerts/format-alert.ts'
-import { listReceivers } from '../../src/policies/alerts/receivers.ts'
+import { listReceivers } from '../../src/spec/service/alert-receivers.ts'
 import { snippet } from '../support/docs.ts'
 
 const DOCUMENTED = JSON.parse(snippet('guides/alerts.md', 'The webhook', 'json'))

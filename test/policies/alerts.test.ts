@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { toAlertsView } from '../../src/policies/alerts/alert-view.ts'
-import { listReceivers } from '../../src/policies/alerts/receivers.ts'
+import { listReceivers } from '../../src/spec/service/alert-receivers.ts'
 import { spec } from '../runtime/replicas/fixtures.ts'
 import { SETTINGS, simulateAlerts } from './simulated-alerts.ts'
 import {

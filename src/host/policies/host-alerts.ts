@@ -9,9 +9,9 @@ import {
   toTestPayload,
 } from '../../policies/alerts/format-alert.ts'
 import { SEND_TIMEOUT_MS } from '../../policies/alerts/plan-alerts.ts'
-import { listReceivers } from '../../policies/alerts/receivers.ts'
 import { hostName } from '../../scheduler/state.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
+import { listReceivers } from '../../spec/service/alert-receivers.ts'
 import type { PolicyContext } from './policy-context.ts'
 
 export const createHostAlerts = (context: PolicyContext) => {

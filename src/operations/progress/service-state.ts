@@ -1,6 +1,5 @@
 import { THE_ROUTER } from '../../runtime/networks/start-gate.ts'
-import { ITS_RECORD } from '../../scheduler/jobs/job-assignment.ts'
-import { CRASH_LOOP, taskState } from '../../spec/task/task-state.ts'
+import { CRASH_LOOP, ITS_RECORD, taskState } from '../../spec/task/task-state.ts'
 import type { ServiceView } from '../../views/service-view.ts'
 
 /** How far an update or rollback is. An older node does not tell the replicas' versions. */

@@ -1,7 +1,7 @@
 import type { Table } from '../../cluster/store/table.ts'
+import type { AlertReceiver } from '../../spec/service/alert-receivers.ts'
 import type { ClusterProblem } from '../../views/diagnosis/problem.ts'
 import { readAlertRecords, readReceiverError } from './alert-records.ts'
-import type { AlertReceiver } from './receivers.ts'
 
 /** The response of `GET /v1/alerts`. */
 export const toAlertsView = (

@@ -4,6 +4,7 @@ import type { Table } from '../../cluster/store/table.ts'
 import { quorumMargin } from '../../scheduler/liveness.ts'
 import { hostName } from '../../scheduler/state.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
+import { type AlertReceiver, listReceivers } from '../../spec/service/alert-receivers.ts'
 import { ALERTS_CAPABILITY } from '../../spec/service/capabilities.ts'
 import type { ClusterProblem } from '../../views/diagnosis/problem.ts'
 import { rankHosts } from '../rank-hosts.ts'
@@ -15,7 +16,6 @@ import {
 } from './alert-records.ts'
 import { readAlertSettings } from './alert-settings.ts'
 import { type AlertMemory, planAlerts, recordFailure } from './plan-alerts.ts'
-import { type AlertReceiver, listReceivers } from './receivers.ts'
 
 /** A request to make. A heartbeat has no message. */
 export type AlertDelivery = {

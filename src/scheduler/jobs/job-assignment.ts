@@ -3,6 +3,7 @@
 
 import type { ServiceAssignment } from '../../runtime/replicas/assignments.ts'
 import type { ServiceSpec } from '../../spec/service/service-spec.ts'
+import { ITS_RECORD } from '../../spec/task/task-state.ts'
 import type { LocalContainer, LocalReplicas } from '../claims.ts'
 import { type DependencyChecker, formatDependency } from '../dependencies.ts'
 import { mayStillRun } from '../health/stalled-replicas.ts'
@@ -22,7 +23,6 @@ type JobContext = { view: ClusterView; dependencies: DependencyChecker; local: L
 
 const NEXT_UP = ['the next serfnode up']
 const PREVIOUS_RUN = ['its previous run to end']
-export const ITS_RECORD = 'its run to be recorded'
 const RECORDING = [ITS_RECORD]
 
 export const toJobAssignment = (

@@ -9,6 +9,9 @@ export type ReportedTask = {
 export const CRASH_LOOP = 'crash-loop'
 export const UNKNOWN = 'unknown'
 
+/** In `waiting_for` of a job, until its host has saved that it runs. */
+export const ITS_RECORD = 'its run to be recorded'
+
 /**
  * One word for the state of a child or replica. One that runs but gets no connections is `starting`
  * or `unhealthy`, and one that keeps crashing is in a crash loop also while it runs.

@@ -13,7 +13,13 @@ import { toServiceViews } from '../../../src/views/service-view.ts'
 import { createStockedHost, hostView } from '../../cli/stocked-host.ts'
 import { createSimulation } from '../../scheduler/simulation.ts'
 
-const IMAGE = { Id: 'sha256:1', Architecture: 'amd64', RepoDigests: [], RootFS: { Layers: [] }, Config: { Labels: {}, Volumes: {}, ExposedPorts: {} } }
+const IMAGE = {
+  Id: 'sha256:1',
+  Architecture: 'amd64',
+  RepoDigests: [],
+  RootFS: { Layers: [] },
+  Config: { Labels: {}, Volumes: {}, ExposedPorts: {} },
+}
 
 const openShop = async (t: TestContext) => {
   const [host, sim] = [createStockedHost(t), createSimulation(1)]
@@ -21,7 +27,9 @@ const openShop = async (t: TestContext) => {
   sim.run(8_000)
   await host.startNode()
   Object.assign(host.docker, { inspectImage: async () => IMAGE })
-  host.placement['hosts'] = [hostView('h1', { capabilities: advertisedCapabilities(capabilityLabels()) })]
+  host.placement['hosts'] = [
+    hostView('h1', { capabilities: advertisedCapabilities(capabilityLabels()) }),
+  ]
   host.answers['/v1/images/resolve'] = { images: [], architectures: ['amd64'] }
   const lastBody = () => JSON.parse(host.posts.at(-1)!.replace(/^\S+/, ''))
   const route = (action: string, toJSON: () => object) => {
@@ -43,7 +51,10 @@ const openShop = async (t: TestContext) => {
   const write = (name: string, text: string) => writeFileSync(path(name), text)
   /** The keys of `web` are on line 6. */
   const define = (web = '', rest = '') =>
-    write('compose.yaml', `name: shop\nservices:\n  web:\n    image: app\n    network_mode: none\n    ${web}\n${rest}`)
+    write(
+      'compose.yaml',
+      `name: shop\nservices:\n  web:\n    image: app\n    network_mode: none\n    ${web}\n${rest}`,
+    )
   const up = async (web = '', rest = '', line = 'up') => {
     define(web, rest)
     const output = await host.succeed(line)
@@ -61,7 +72,10 @@ describe('the plan of up', () => {
   test('has a line for each kind of change, and counts the unchanged services', async (t) => {
     const { up } = await openShop(t)
     assert.match(await up('', OTHER), /^will create (web, api|api, web)$/m)
-    assert.match(await up('user: ann', OTHER), /^will update web to release 2: user\n1 service unchanged$/m)
+    assert.match(
+      await up('user: ann', OTHER),
+      /^will update web to release 2: user\n1 service unchanged$/m,
+    )
     assert.match(await up('user: ann', '', 'up --yes'), /^will remove api$/m)
   })
 
@@ -93,15 +107,24 @@ describe('the plan of up', () => {
   test('names schedules and autoscaling', async (t) => {
     const { up } = await openShop(t)
     await up('x-serfnode: { schedule: 0 3 * * * }')
-    assert.match(await up('x-serfnode: { schedule: 0 4 * * * }'), /will change the schedule of web: 0 4 .*before: 0 3/)
-    assert.match(await up('x-serfnode: { autoscale: { min: 1, max: 4, cpu: 60 } }'), /will remove the schedule of web.*\nwill add the autoscaling of web: 1 to 4 replicas at 60% CPU/)
+    assert.match(
+      await up('x-serfnode: { schedule: 0 4 * * * }'),
+      /will change the schedule of web: 0 4 .*before: 0 3/,
+    )
+    assert.match(
+      await up('x-serfnode: { autoscale: { min: 1, max: 4, cpu: 60 } }'),
+      /will remove the schedule of web.*\nwill add the autoscaling of web: 1 to 4 replicas at 60% CPU/,
+    )
   })
 
   test('names the protection of volumes', async (t) => {
     const { up } = await openShop(t)
     const withVolume = (keys: string) => up('volumes: [data:/data]', `volumes: { data: {${keys}} }`)
     await withVolume('x-serfnode: { standby: { every: 5m, failover: { max_loss: 15m } } }')
-    assert.match(await withVolume('x-serfnode: { standby: 5m }'), /will change .* without failover; before: .* with failover/)
+    assert.match(
+      await withVolume('x-serfnode: { standby: 5m }'),
+      /will change .* without failover; before: .* with failover/,
+    )
     assert.match(await withVolume(''), /will remove the protection of volume shop_data/)
   })
 
@@ -127,7 +150,10 @@ describe('a variable that has lost its value', () => {
     const shop = await openShop(t)
     shop.write('.env', `KEY=${hook(1)}`)
     shop.write('app.env', 'URL=$KEY')
-    shop.write('more.yaml', 'services: { db: { image: app, network_mode: none, environment: [KEY] } }')
+    shop.write(
+      'more.yaml',
+      'services: { db: { image: app, network_mode: none, environment: [KEY] } }',
+    )
     await shop.up(web, rest)
     assert.doesNotMatch(await shop.up(web, rest), /had a value/)
     shop.remove('.env')
@@ -174,14 +200,25 @@ describe('a variable that has lost its value', () => {
     assert.match(await up('user: $KEY', OTHER), /had a value/)
   })
 
-  for (const [typed, yes, isDeployed] of [['\n', false, false], ['y\n', false, true], ['n\n', true, true]] as const) {
+  for (const [typed, yes, isDeployed] of [
+    ['\n', false, false],
+    ['y\n', false, true],
+    ['n\n', true, true],
+  ] as const) {
     test(`on a terminal, ${yes ? '--yes' : typed.trim() || 'Enter'} ${isDeployed ? 'deploys' : 'stops before any image'}`, async (t) => {
       const shop = await deployAndLose(t, 'user: $KEY')
       const context = shop.context(typed)
       shop.requests.length = 0
-      const result = upProject(await requireProject({}, context, 'up'), { services: [], yes }, context)
+      const result = upProject(
+        await requireProject({}, context, 'up'),
+        { services: [], yes },
+        context,
+      )
       await (isDeployed ? result : assert.rejects(result, /nothing was deployed/))
-      assert.equal(shop.requests.some((path) => /up$|images/.test(path)), isDeployed)
+      assert.equal(
+        shop.requests.some((path) => /up$|images/.test(path)),
+        isDeployed,
+      )
     })
   }
 })

@@ -1,6 +1,6 @@
 import { isIP } from 'node:net'
 import { stableHash } from '../../lib/hash.ts'
-import type { AlertSettings } from '../../spec/service/policies.ts'
+import type { AlertSettings } from './policies.ts'
 
 /** A URL that gets alerts or heartbeats. Projects that name the same one share it. */
 export type AlertReceiver = {

@@ -3,17 +3,17 @@
 import { stableHash } from '../lib/hash.ts'
 import { isInProject, splitServiceKey } from '../lib/replica-key.ts'
 import type { ClusterState } from '../scheduler/state.ts'
+import { listReceivers } from '../spec/service/alert-receivers.ts'
 import type { AlertSettings } from '../spec/service/policies.ts'
 import type { ProjectHandler } from '../spec/service/project-handlers.ts'
 import { isOneOffSpec, type ServiceSpec } from '../spec/service/service-spec.ts'
-import { listProtections, type ProtectionView, toProtectionView } from '../views/custody-view.ts'
+import { listProtections, type ProtectionView, toProtectionView } from './custody-view.ts'
 import {
   describeAutoscale,
   describeProtection,
   describeSchedule,
   formatPeriod,
-} from '../views/text/setting-texts.ts'
-import { listReceivers } from './alerts/receivers.ts'
+} from './text/setting-texts.ts'
 
 export type SettingView = {
   kind: 'alerts' | 'handler' | 'schedule' | 'autoscale' | 'protection'
