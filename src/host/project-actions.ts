@@ -215,6 +215,7 @@ export const createProjectActions = ({
     ...createRiskActions({ awaitHost, updateState }),
     rebalance: () => updateState(rebalance),
     images: async () => (await awaitHost(true)).host.images,
+    previousLogs: async () => (await awaitHost(false)).host.previousLogs(),
     engine: async (id, mayForward) => {
       const { host, view } = await awaitHost()
       if (!mayForward && id !== view.self)

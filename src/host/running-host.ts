@@ -6,6 +6,7 @@ import type { PersistedTable } from '../cluster/store/table-file.ts'
 import type { ReplicaRequestHandler } from '../runtime/replicas/request-handler.ts'
 import type { ClusterView } from '../scheduler/view.ts'
 import type { NetworkDefinition } from '../spec/service/networking.ts'
+import type { PreviousLogSource } from '../spec/task/previous-log.ts'
 import type { HostOneOffs } from './network/host-one-offs.ts'
 import type { HostPolicies } from './policies/host-policies.ts'
 
@@ -15,6 +16,7 @@ export type RunningHost = {
   peerFilter: PeerFilter
   policies: HostPolicies
   images: ImagesApi
+  previousLogs(): Promise<PreviousLogSource>
   /** Runs a pass now. */
   step(): void
   anchorsSettled(): Promise<void>

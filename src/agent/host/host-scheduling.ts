@@ -24,16 +24,18 @@ import type { RunningHost } from '../../host/running-host.ts'
 import { createWaker, runOnEachChange } from '../../lib/async.ts'
 import { canConnectTcp } from '../../lib/net.ts'
 import { monotonicNow } from '../../lib/time.ts'
+import { keepLogs } from '../../runtime/logs/keep-logs.ts'
 import { defaultLogConfig } from '../../runtime/replicas/log-config.ts'
 import { superviseReplicas } from '../../runtime/replicas/supervise-replicas.ts'
 import type { OwnPauses } from '../../runtime/volumes/copies/own-pauses.ts'
 import { findHostPath } from '../../runtime/volumes/shareable-mounts.ts'
 import { createStateDecoder } from '../../scheduler/records/state-reader.ts'
+import { findContainerRelease } from '../../scheduler/releases/container-release.ts'
 import { createScheduler } from '../../scheduler/scheduler.ts'
 import { isSyncing } from '../../scheduler/view.ts'
 import { readUsedAddresses } from '../network/proxy-service.ts'
 import { findProxyPort } from '../node/boot.ts'
-import { REPLICA_FILES } from '../node/paths.ts'
+import { REPLICA_FILES, SAVED_LOGS_DIR } from '../node/paths.ts'
 import { followDamageWarnings } from '../node/state-files.ts'
 import type { HostContext, IdentifiedHost } from './host-context.ts'
 import { SYSTEM_CLOCK } from './host-context.ts'
@@ -98,6 +100,7 @@ export const openHostScheduling = async (identified: IdentifiedHost) => {
     }),
     policies,
     images: parts.images.api,
+    previousLogs: parts.logs.open,
     step: pass.step,
     anchorsSettled: parts.anchors.settled,
     isTunnelPending: () => {
@@ -140,18 +143,29 @@ const openHostParts = async (context: HostContext) => {
   const image = inspect.Image
   const anchors = createHostAnchors({ docker, image, now: monotonicNow, onChange, onProblem })
   const health = await openHostHealth(context, network.routing)
-  return { staticFacts, engines, images, guard, network, extensions, anchors, health }
+  const logs = keepLogs({
+    docker,
+    folder: SAVED_LOGS_DIR,
+    releaseOf: (key, specHash) => {
+      const state = context.state.view?.state ?? context.saved
+      return findContainerRelease(state, { host: identity.self, key, specHash })
+    },
+    observed: () => context.state.observed,
+    log,
+    signal,
+  })
+  return { staticFacts, engines, images, guard, network, extensions, anchors, health, logs }
 }
 
 type HostParts = Awaited<ReturnType<typeof openHostParts>>
 
 const connectReplicas = (
   { node, engine: { inspect }, net, identity, saved, state, wake, signal }: HostContext,
-  { network, images, extensions, anchors, health }: HostParts,
+  { network, images, extensions, anchors, health, logs }: HostParts,
   assignmentsFor: HostPass['assignmentsFor'],
 ) =>
   superviseReplicas({
-    docker: network.nameServers.docker,
+    docker: logs.savingOn(network.nameServers.docker),
     node: inspect,
     dns: net.node,
     gateway: net.gateway,
@@ -184,7 +198,7 @@ const connectReplicas = (
     onPassFailed: health.onPassFailed,
   })
 
-const connectPolicies = (context: HostContext, { engines }: HostParts, pauses: OwnPauses) => {
+const connectPolicies = (context: HostContext, { engines, logs }: HostParts, pauses: OwnPauses) => {
   const { identity, state, problems, wake, signal } = context
   const { boot, catalog, channel, log } = context.node
   const { docker, inspect, socketPath } = context.engine
@@ -193,7 +207,7 @@ const connectPolicies = (context: HostContext, { engines }: HostParts, pauses: O
     self: identity.self,
     table: identity.table,
     cluster: boot.cluster,
-    engine: { docker, image: inspect.Image, socket },
+    engine: { docker: logs.savingOn(docker), image: inspect.Image, socket },
     readLogLines: (id, options) => logLines(docker.logs(id, options)),
     catalog,
     channel,

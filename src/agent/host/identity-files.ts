@@ -14,6 +14,7 @@ import {
   HOOK_JOURNAL_FILE,
   REPLICA_EXITS_FILE,
   REPLICA_OUTCOMES_FILE,
+  SAVED_LOGS_DIR,
   SERVICES_FILE,
   TUNNEL_PEERS_FILE,
 } from '../node/paths.ts'
@@ -24,6 +25,7 @@ const INHERITED_FILES = [
   REPLICA_EXITS_FILE,
   REPLICA_OUTCOMES_FILE,
   HOOK_JOURNAL_FILE,
+  SAVED_LOGS_DIR,
 ]
 
 export const openIdentityFiles = async (boot: BootRecord): Promise<IdentityStorage> => {

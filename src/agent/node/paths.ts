@@ -36,6 +36,8 @@ export const REPLICA_OUTCOMES_FILE = `${STATE_DIR}/service-outcomes.json`
 export const IMAGE_NAMES_FILE = `${STATE_DIR}/image-names.json`
 /** How far the lifecycle hooks of the replicas have come. */
 export const HOOK_JOURNAL_FILE = `${STATE_DIR}/hooks.json`
+/** The last lines of the replicas' containers that this host has removed. */
+export const SAVED_LOGS_DIR = `${STATE_DIR}/logs`
 export const RPC_AUTH_FILE = `${RUN_DIR}/rpc-auth`
 export const SERF_CONFIG_FILE = `${RUN_DIR}/serf/config.json`
 /** The desired gossip keys. Serf gets a copy each time it starts. */

@@ -13,6 +13,7 @@ import { keyRoutes } from './keys.ts'
 import { nodeRoutes } from './node.ts'
 import { channelsRoute, forwardRoute } from './peers.ts'
 import { policyRoutes } from './policies.ts'
+import { previousLogRoutes } from './previous-logs.ts'
 import { projectRoutes } from './projects.ts'
 import { recordRoutes } from './records.ts'
 import { replicaRoutes } from './replicas.ts'
@@ -34,6 +35,7 @@ export const createApiRouter = (metrics: ApiMetrics): Router => {
     ...archiveRoutes,
     ...imageRoutes,
     ...historyRoutes,
+    ...previousLogRoutes,
     ...recordRoutes,
     streamRoute,
     channelsRoute,

@@ -6,6 +6,7 @@ import { SecretRequestSchema } from '../../cluster/secret/replace/messages.ts'
 import type { InferReadonly } from '../../lib/described-schemas.ts'
 import { ConversionRequestSchema, ConversionSchema } from '../../spec/service/folder-conversion.ts'
 import { VolumeSetsSchema } from '../../spec/service/volume-sets.ts'
+import { PreviousLogSchema } from '../../spec/task/previous-log.ts'
 import { TaskStatusSchema } from '../../spec/task/status.ts'
 import { HostSchema, ReplicaSchema } from '../../views/schema/placement.ts'
 import { ClusterProblemSchema } from '../../views/schema/problem.ts'
@@ -86,6 +87,8 @@ export const components = {
   KvPut: requests.KvPutBodySchema,
   Moments: history.TimelineSchema,
   Usage: history.UsageSchema,
+  PreviousLog: PreviousLogSchema,
+  PreviousLogsDelete: requests.PreviousLogsDeleteBodySchema,
   ProjectReplicas: requests.ProjectReplicasBodySchema,
   ProjectFiles: requests.ProjectFilesBodySchema,
   ServiceFiles: projects.ServiceFilesSchema,

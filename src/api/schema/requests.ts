@@ -212,3 +212,8 @@ export const VolumeImportBodySchema = v.strictObject({
   id: TransferIdSchema,
   dry_run: v.optional(v.boolean()),
 })
+
+export const PreviousLogsDeleteBodySchema = v.strictObject({
+  project: ShortStringSchema,
+  services: v.optional(v.array(ShortStringSchema)),
+})

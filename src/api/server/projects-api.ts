@@ -3,6 +3,7 @@ import type { TimelineEntry } from '../../history/timeline.ts'
 import type { UpRequest } from '../../scheduler/desired-state.ts'
 import type { NewRelease } from '../../scheduler/releases/new-release.ts'
 import type { WhatIf } from '../../scheduler/simulate.ts'
+import type { PreviousLogSource } from '../../spec/task/previous-log.ts'
 import type { ClusterProblem, DiagnosedPlacement } from '../../views/diagnosis/problem.ts'
 import type { ReleaseFilter, ReleaseView } from '../../views/release-view.ts'
 import type { ServiceView } from '../../views/service-view.ts'
@@ -54,6 +55,7 @@ export type ProjectsApi = PoliciesApi & {
   forgetVolumes(volumes: ApiBody<'VolumesForget'>['volumes']): Promise<void>
   rebalance(): Promise<void>
   images(): Promise<ImagesApi>
+  previousLogs(): Promise<PreviousLogSource>
   /** Connects to the Docker engine of the host with this id; to another host only if `mayForward`. */
   engine(host: string, mayForward: boolean): Promise<Duplex>
 }

@@ -87,7 +87,9 @@ describe('the list of state files', () => {
       .map((file) => readFileSync(join(src, file), 'utf8'))
       .filter((text) => text.includes('STATE_DIR') && !text.includes('RUN_DIR ='))
       .flatMap((text) => [...text.matchAll(/_FILE = .*?([\w-]+\.json)/g)].map(([, name]) => name))
-    const inPaths = Object.values(paths).filter((path) => String(path).startsWith(STATE_DIR))
+    // A folder of logs, from which no decision is made; test/runtime/logs damages its files.
+    const { SAVED_LOGS_DIR: _, ...files } = paths
+    const inPaths = Object.values(files).filter((path) => String(path).startsWith(STATE_DIR))
     const listed = Object.keys(STATE_FILES).map((path) => basename(path))
     const unlisted = [...named, ...inPaths]
       .map((path) => basename(String(path)))

@@ -10,6 +10,7 @@ import { toJobHistories } from '../../../src/views/policy-views.ts'
 import { toReleaseViews } from '../../../src/views/release-view.ts'
 import { toServiceViews } from '../../../src/views/service-view.ts'
 import { diagnoseView } from '../../policies/simulated-policies.ts'
+import { previousLog } from '../../runtime/logs/previous-log.ts'
 import { placed, spec } from '../../runtime/replicas/fixtures.ts'
 import { createSimulation } from '../../scheduler/simulation.ts'
 
@@ -112,6 +113,12 @@ export const createFakeProjects = (
   }),
   markRisksReported: async (digest) => void actions.push(`reported ${digest}`),
   rebalance: async () => void actions.push('rebalance'),
+  previousLogs: async () => ({
+    async *read() {
+      yield previousLog()
+    },
+    delete: async () => {},
+  }),
   images: async () => ({
     resolve: async () => ({
       architectures: ['amd64'],

@@ -36,6 +36,8 @@ const ALLOWED: Record<string, string> = {
   // They include the token of the published API.
   'GET /v1/settings': 'run',
   'POST /v1/settings': 'run',
+  'GET /v1/previous-logs': 'run',
+  'POST /v1/previous-logs/delete': 'run',
   'GET /v1/services': 'read events control peer',
   'GET /v1/stream': 'read events control peer',
   'POST /v1/children/{child}/restart': 'control',

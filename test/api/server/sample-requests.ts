@@ -107,6 +107,12 @@ export const CASES: Record<
   get_images_archive: [
     { path: `/v1/images/archive?id=${'a'.repeat(64)}&omit=1`, type: 'application/octet-stream' },
   ],
+  get_previous_logs: [
+    { path: '/v1/previous-logs?project=shop&since=1.5', type: 'application/x-ndjson' },
+  ],
+  post_previous_logs_delete: [
+    { path: '/v1/previous-logs/delete', status: 204, request: { body: { project: 'shop' } } },
+  ],
   get_moments: [{ path: '/v1/moments' }],
   get_usage: [{ path: '/v1/usage' }, { path: '/v1/usage?only=machine' }],
   get_hosts: [{ path: '/v1/hosts' }],
