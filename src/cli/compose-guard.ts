@@ -22,7 +22,7 @@ const RULES: Readonly<Record<string, GuardRule>> = {
   explain: { from: ['replica'] },
   stop: { from: ['nodes'], takesNodes: true },
   exec: { from: ['service'], takesNodes: true },
-  logs: { from: ['target'], takesNodes: true, listsAllByDefault: true },
+  logs: { from: ['targets'], takesNodes: true, listsAllByDefault: true },
   ps: { from: [], takesNodes: true, listsAllByDefault: true },
   'jobs ls': { from: ['job'], listsAllByDefault: true },
   'jobs run': { from: ['job'] },

@@ -33,6 +33,7 @@ const SOURCES_BY_NAME: Record<string, CompletionSource> = {
   nodes: { type: 'names', of: 'nodes' },
   peer: { type: 'names', of: 'nodes' },
   target: { type: 'names', of: 'targets' },
+  targets: { type: 'names', of: 'targets' },
   service: { type: 'names', of: 'services' },
   services: { type: 'names', of: 'services' },
   dir: { type: 'files' },

@@ -3,6 +3,7 @@ import { printable } from '../../lib/terminal/printable.ts'
 import { restyle, type Screen, type Style, warn } from '../../lib/terminal/screen.ts'
 import { truncateMiddle } from '../../lib/terminal/text-width.ts'
 import { renderAgentLine } from '../../operations/logs/agent-line.ts'
+import type { HostedLog } from '../../operations/logs/previous-logs.ts'
 import { createProgramLineFormatter } from '../../operations/logs/program-line.ts'
 import type { LogSink } from '../../operations/logs/read-logs.ts'
 import type { LogSource } from '../../operations/logs/sources.ts'
@@ -12,6 +13,11 @@ export type SourcedLogLine = ContainerLogLine & { source: LogSource }
 
 const sourceName = ({ node, machine = node, child }: LogSource): string =>
   child === undefined ? machine : `${machine}/${child}`
+
+const toPreviousField = (log: HostedLog): object => {
+  const { id, host, release, release_name, hook, created, ended, exit_code, ending, failed } = log
+  return { id, host, release, release_name, hook, created, ended, exit_code, ending, failed }
+}
 
 /** Prints log lines, prefixed with their source unless there is only a single container. */
 export const createLogPrinter = (
@@ -35,10 +41,10 @@ export const createLogPrinter = (
       warn(screens.err, unreadableWarning(printable(sourceName(source))))
     },
     print({ source, stream, time, text }: SourcedLogLine): void {
-      const { node, child } = source
+      const { node, child, previous } = source
       if (json) {
         const record = { node, ...(child !== undefined && { child }), stream, time, line: text }
-        out.line(JSON.stringify(record))
+        out.line(JSON.stringify({ ...record, previous: previous && toPreviousField(previous) }))
         return
       }
       const name = sourceName(source)

@@ -87,6 +87,13 @@ export const createNodeClient = (
     follow: <Path extends keyof FollowRoutes>(path: Path, body?: object, query: Query = {}) =>
       send<FollowRoutes[Path]>(path + toQuery(query), { method: 'POST', body, accept: LINES }),
 
+    /** The replaced and failed containers of a host, not yet validated. */
+    previousLogs: (query: Query) =>
+      send<unknown>(`/v1/previous-logs${toQuery(query)}`, {
+        accept: LINES,
+        timeoutMs: timeoutMs ?? READ_TIMEOUT_MS,
+      }),
+
     /** The log of a child or, without one, of the node. */
     logs: (child: string | undefined, { tail, follow }: { tail: number; follow?: boolean }) => {
       const owner = child ? `/children/${encodeURIComponent(child)}` : ''

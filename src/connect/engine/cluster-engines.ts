@@ -72,10 +72,13 @@ export const listServiceViews = async ({
 export const warnOfPartialView = (reason: string, { err }: Pick<ConnectContext, 'err'>): void =>
   warn(err, `other hosts are left out: ${printable(reason)}`)
 
+/** With `needsIdleHosts`, a host that runs nothing is missed too. */
+export type HostCoverage = { needsIdleHosts?: boolean }
+
 /** Finds the engines of all hosts, and warns about those that are unreachable. */
 export const connectClusterEngines = async (
   context: ConnectContext,
-  options: HostEngineOptions = {},
+  { needsIdleHosts, ...options }: HostEngineOptions & HostCoverage = {},
 ): Promise<ClusterEngines> => {
   const { err, signal } = context
   const docker = await context.docker()
@@ -99,7 +102,8 @@ export const connectClusterEngines = async (
         state === UNREACHABLE || (state === 'degraded' && host.id !== placement.self)
       const name = printable(host.name)
       if (isLeftOut) warn(err, `the host ${name} is ${state}, so it is left out`)
-      if (state === 'node-stopped' && placement.replicas.some((each) => each.host === host.id))
+      const isMissed = needsIdleHosts || placement.replicas.some((each) => each.host === host.id)
+      if (state === 'node-stopped' && isMissed)
         warn(err, `the node of the host ${name} is stopped, so the host is left out`)
     }
     return { engines: toHostEngines(node, placement, options), node, placement }

@@ -11,6 +11,7 @@ import { createBridgeLink } from '../bridge/bridge.ts'
 import type { ConnectContext } from '../context.ts'
 import {
   connectClusterEngines,
+  type HostCoverage,
   type HostEngine,
   warnOfPartialView,
 } from '../engine/cluster-engines.ts'
@@ -36,10 +37,13 @@ export const reachMember = ({ docker, id, signal }: HostClient, member: string):
 /** The engines of all hosts, and this one. Unlike `connectClusterEngines`, also on a machine that is no host. */
 export const connectEnginesFromAnyMember = async (
   context: ConnectContext,
+  coverage: HostCoverage = {},
 ): Promise<HostEngine[]> => {
-  const { engines, node, isPartial } = await connectClusterEngines(context)
+  const { engines, node, isPartial } = await connectClusterEngines(context, coverage)
   // Where a host's node is only stopped, this engine would be among the hosts' too.
-  return node || isPartial ? engines : [...engines, ...(await connectThroughGateway(context))]
+  return node || isPartial
+    ? engines
+    : [...engines, ...(await connectThroughGateway(context, coverage))]
 }
 
 /** The listing is refused in a cluster without hosts, and by a node of an older release. */
@@ -49,13 +53,19 @@ const warnUnlessRefused = (error: unknown, context: ConnectContext): undefined =
   if (!hasAnswered) warnOfPartialView(describeError(error), context)
 }
 
-const connectThroughGateway = async (context: ConnectContext): Promise<HostEngine[]> => {
+const connectThroughGateway = async (
+  context: ConnectContext,
+  { needsIdleHosts }: HostCoverage,
+): Promise<HostEngine[]> => {
   const gateway = await findGateway(context)
   if (!gateway) return []
   const response = await gateway
     .get('/v1/listing')
     .catch((error) => warnUnlessRefused(error, context))
-  return (response?.listing.hosts ?? [])
+  const hosts = response?.listing.hosts ?? []
+  const absent = hosts.flatMap(({ name, state }) => (state === 'up' ? [] : name))
+  if (needsIdleHosts && absent.length > 0) warnOfPartialView(absent.join(', '), context)
+  return hosts
     .filter(({ state }) => state === 'up')
     .map((host) => ({
       docker: connectHostEngine(gateway, host),

@@ -22,6 +22,7 @@ import type { OperationContext } from '../context.ts'
 import { needsHostNetworking, removeHostNetworking } from '../hosts/host-networking.ts'
 import { HOST_NODE } from '../hosts/host-node.ts'
 import { listIdleHostData, removeHost, removeReplicas } from '../hosts/remove-host.ts'
+import { deleteSavedLogs } from '../logs/previous-logs.ts'
 import { listOneOffs, removeOneOffs } from '../one-off/one-offs.ts'
 import { takeLastCopies } from '../volumes/copy-now.ts'
 import { forgetVolumes } from '../volumes/forget-volumes.ts'
@@ -188,7 +189,7 @@ export const listDoomedOneOffs = async (
       services.includes(Labels['com.docker.compose.service'] ?? ''),
   )
 
-/** Removes the one-off containers, volumes and images that the flags ask for from one engine. */
+/** Removes the one-off containers, volumes, saved logs and images that the flags ask for from one engine. */
 const cleanEngine = async (
   docker: Docker,
   { name, project, volumes }: DownTarget,
@@ -200,7 +201,11 @@ const cleanEngine = async (
   await removeOneOffs(docker, oneOffs, { volumes: volumes !== undefined, timeoutS: timeout })
   for (const container of oneOffs.map(primaryContainerName))
     recordChange(context.err, { kind: 'Container', name: container, action: 'remove' })
-  if (volumes) await removeProjectVolumes(docker, volumes, context)
+  if (volumes) {
+    await removeProjectVolumes(docker, volumes, context)
+    const scope = { project: name, services: services.length > 0 ? services : undefined }
+    await deleteSavedLogs(docker, scope, context.signal)
+  }
   if (!project || !rmi) return
   const owners = services.length > 0 ? services : Object.keys(project.services)
   await removeImages(docker, selectImages(project, owners, rmi), context)

@@ -20,3 +20,7 @@ export async function* mergeOrdered<T>(
     heads[first] = await reader.next()
   }
 }
+
+export async function* toAsyncIterable<T>(items: readonly T[]): AsyncGenerator<T, void, undefined> {
+  yield* items
+}

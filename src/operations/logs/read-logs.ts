@@ -2,7 +2,7 @@ import { hasCause } from '../../drivers/docker/causes.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
 import { type ContainerLogLine, logLines } from '../../drivers/docker/log-lines.ts'
-import { mergeOrdered } from './merge.ts'
+import { mergeOrdered, toAsyncIterable } from './merge.ts'
 
 export type LoggingContainer = { containerId: string }
 
@@ -40,16 +40,21 @@ export async function* readLog<Source extends LoggingContainer>(
   }
 }
 
-/** Prints what the containers have logged so far, merged by time. */
+/** Prints what the containers have logged so far, merged by time. A removed one brings its `lines`. */
 export const printLogs = async <Source extends LoggingContainer>(
-  logs: readonly { docker: Docker; source: Source }[],
+  logs: readonly ({ source: Source } & (
+    | { docker: Docker }
+    | { lines: readonly ContainerLogLine[] }
+  ))[],
   range: LogRange,
   sink: LogSink<Source>,
   signal: AbortSignal,
 ): Promise<void> => {
   for (const { source } of logs) sink.announce(source)
-  const readers = logs.map(({ docker, source }) =>
-    readLog(docker, source, { ...range, signal }, sink),
+  const readers = logs.map(({ source, ...log }) =>
+    'lines' in log
+      ? toAsyncIterable(log.lines.map((line) => ({ ...line, source })))
+      : readLog(log.docker, source, { ...range, signal }, sink),
   )
   for await (const line of mergeOrdered(readers, (a, b) => a.time < b.time)) sink.print(line)
 }

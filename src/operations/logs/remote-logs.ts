@@ -4,7 +4,7 @@ import { createLogCursor } from '../../connect/log-cursor.ts'
 import type { ContainerLogLine } from '../../drivers/docker/log-lines.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { pause } from '../../lib/time.ts'
-import { mergeOrdered } from './merge.ts'
+import { mergeOrdered, toAsyncIterable } from './merge.ts'
 import type { LogRange, LogSink } from './read-logs.ts'
 import type { LogSource } from './sources.ts'
 
@@ -99,10 +99,6 @@ async function* readLines(
     const { time, stream, line } = record
     yield { time, stream, text: line, source }
   }
-}
-
-async function* toAsyncIterable<T>(items: readonly T[]): AsyncGenerator<T, void, undefined> {
-  yield* items
 }
 
 const hasNoContainer = (error: unknown): boolean => hasApiCode(error, 'conflict')

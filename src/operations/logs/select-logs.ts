@@ -1,90 +1,112 @@
-// Which logs a name stands for, and from where they are read.
-import { createMemberClient } from '../../connect/api/agent-client.ts'
+// Which logs the names stand for, and from where they are read.
+
+import { withTimeout } from '../../connect/api/host-client.ts'
+import { findHostNode, requireHost } from '../../connect/nodes/find-host.ts'
 import { findGateway, findMembers } from '../../connect/nodes/gateway.ts'
 import { isLocalNode } from '../../connect/nodes/local-node.ts'
 import { findNodes, isOnEngine } from '../../connect/nodes/nodes.ts'
-import { displayName } from '../../views/text/machines.ts'
+import { describeError } from '../../lib/errors.ts'
+import { printable } from '../../lib/terminal/printable.ts'
+import { warn } from '../../lib/terminal/screen.ts'
 import type { OperationContext } from '../context.ts'
-import { fetchMachines } from '../inspect/fetch-machines.ts'
-import { createLogFollower, type LogEngine } from './follower.ts'
-import { type LogRange, type LogSink, printLogs } from './read-logs.ts'
-import { printRemoteLogs } from './remote-logs.ts'
-import { findLogEngines, type LogSource, localLogEngines } from './sources.ts'
+import { type HostedLog, openPreviousLogs } from './previous-logs.ts'
+import type { LogSelection, MemberLog } from './print-selection.ts'
+import type { LogRange } from './read-logs.ts'
+import { openServiceLogs, type ServiceLogs } from './service-logs.ts'
+import { localLogEngine } from './sources.ts'
 
-type LoggingMember = { id: string; name: string }
-
-type LogSelection = {
-  /** A single child was named, so its lines need no prefix. */
-  isOneChild: boolean
-  read(range: LogRange & { follow: boolean }, sink: LogSink<LogSource>): Promise<void>
-}
+const OWN_NODE_TIMEOUT_MS = 10_000
 
 /** Only a node can ask other members, so the command has to run in one. */
 type LogDetour = { via: { node: string; allowsRemoteNode?: boolean } }
 
-/** With `node`, `target` is one of its children. */
+/** With `node`, `targets` are its children. With `since`, removed containers are selected too. */
 export const selectLogs = async (
-  { node, target }: { node?: string; target?: string },
+  { node, targets = [], since }: { node?: string; targets?: readonly string[]; since?: number },
   context: OperationContext,
 ): Promise<LogSelection | LogDetour> => {
-  if (node === undefined) return selectByName(target, context)
+  const names = [...new Set(targets)]
+  if (node === undefined)
+    return names.length > 0 ? selectByNames(names, since, context) : selectEngine(since, context)
+  const children = names.length > 0 ? names : [undefined]
   const isLocal = context.inNode
     ? await isLocalNode(node, context)
     : isOnEngine(await findNodes(await context.docker(), [node]), node)
-  if (isLocal) return selectByName(target === undefined ? node : `${node}/${target}`, context)
-  return context.inNode
-    ? fromMembers([{ id: node, name: node }], target, context)
-    : { via: { node, allowsRemoteNode: true } }
+  const paths = children.map((child) => (child === undefined ? node : `${node}/${child}`))
+  if (isLocal) return selectByNames(paths, undefined, context)
+  if (!context.inNode) return { via: { node, allowsRemoteNode: true } }
+  const members = children.map((child) => ({ id: node, name: node, child }))
+  return { isOneChild: names.length === 1, engines: [], members }
 }
 
-/** A node of this engine, else a service, else a role or a node of another engine. */
-const selectByName = async (
-  target: string | undefined,
+const selectEngine = async (
+  since: number | undefined,
+  context: OperationContext,
+): Promise<LogSelection> => {
+  const docker = await context.docker()
+  return {
+    isOneChild: false,
+    engines: [localLogEngine(docker, [undefined])],
+    members: [],
+    ...(since !== undefined && { readPrevious: (range) => readOwnPrevious(range, context) }),
+  }
+}
+
+/** A node that hangs must not keep its own log from being read. */
+const readOwnPrevious = async (
+  range: LogRange,
+  context: OperationContext,
+): Promise<HostedLog[]> => {
+  if (!(await findHostNode(await context.docker()))) return []
+  try {
+    const node = await requireHost(context)
+    const { self, hosts } = await withTimeout(node, OWN_NODE_TIMEOUT_MS).hosts()
+    const host = hosts.find(({ id }) => id === self)?.name ?? ''
+    return await openPreviousLogs([{ docker: node.docker, host }], context).query(range)
+  } catch (error) {
+    context.signal.throwIfAborted()
+    warn(context.err, printable(`replaced containers are left out: ${describeError(error)}`))
+    return []
+  }
+}
+
+/**
+ * Each is a node of this engine, else a service with a container, else a role or a node of another
+ * engine, else a service whose containers were removed.
+ */
+const selectByNames = async (
+  targets: readonly string[],
+  since: number | undefined,
   context: OperationContext,
 ): Promise<LogSelection | LogDetour> => {
-  const engines = await findLogEngines(target, context)
-  if (engines) return fromEngines(engines, target, context)
-  const [name = '', child] = target?.split('/') ?? []
-  const gateway = await findGateway(context)
-  const members = gateway ? await findMembers(gateway, name, context) : []
-  if (!gateway || members.length === 0)
-    return fromEngines(localLogEngines(await context.docker(), target), target, context)
-  return context.inNode ? fromMembers(members, child, context) : { via: { node: gateway.id } }
+  const docker = await context.docker()
+  const local: string[] = []
+  const members: MemberLog[] = []
+  let services: ServiceLogs | undefined
+  for (const target of targets) {
+    const [name = '', child] = target.split('/')
+    if (isOnEngine(await findNodes(docker, [name]), name)) {
+      local.push(target)
+      continue
+    }
+    services ??= await openServiceLogs(since, context)
+    if (services.selectExisting(target)) continue
+    const gateway = await findGateway(context)
+    const found = gateway ? await findMembers(gateway, name, context) : []
+    if (found.length === 0 && services.selectRemoved(target)) continue
+    await services.assertNotWaiting(target)
+    // The local engine explains an unknown name.
+    if (!gateway || found.length === 0) local.push(target)
+    else if (!context.inNode) return { via: { node: gateway.id } }
+    members.push(...found.map(({ id, name }) => ({ id, name, child })))
+  }
+  const nodes = local.length > 0 ? [localLogEngine(docker, local)] : []
+  // An unknown name fails here, before the others are followed.
+  if (targets.length > 1) await nodes[0]?.find()
+  return {
+    isOneChild: targets.length === 1 && members.length <= 1 && /\/./.test(targets[0] ?? ''),
+    engines: [...nodes, ...(services?.engines() ?? [])],
+    members,
+    readPrevious: services?.readPrevious,
+  }
 }
-
-const fromEngines = (
-  engines: readonly LogEngine<LogSource>[],
-  target: string | undefined,
-  { signal }: OperationContext,
-): LogSelection => ({
-  isOneChild: /\/./.test(target ?? ''),
-  read: async ({ follow, ...range }, sink) => {
-    if (follow) {
-      const followEngine = async (engine: LogEngine<LogSource>): Promise<void> =>
-        (await createLogFollower(range, sink).follow(engine, signal)).ended
-      await Promise.all(engines.map(followEngine))
-      return
-    }
-    const logsByEngine = engines.map(async ({ docker, find }) =>
-      (await find()).map((source) => ({ docker, source })),
-    )
-    await printLogs((await Promise.all(logsByEngine)).flat(), range, sink, signal)
-  },
-})
-
-const fromMembers = (
-  members: readonly LoggingMember[],
-  child: string | undefined,
-  context: OperationContext,
-): LogSelection => ({
-  isOneChild: child !== undefined && members.length === 1,
-  read: async (range, sink) => {
-    const machines = await fetchMachines(context)
-    const request = { child, ...range, signal: context.signal }
-    const readMember = ({ id, name }: LoggingMember): Promise<void> => {
-      const source = { node: name, machine: displayName(machines, name) }
-      return printRemoteLogs(createMemberClient(context, id), { ...request, ...source }, sink)
-    }
-    await Promise.all(members.map(readMember))
-  },
-})

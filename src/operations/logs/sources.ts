@@ -1,18 +1,10 @@
-import { readEachEngine } from '../../connect/engine/cluster-engines.ts'
-import { connectEnginesFromAnyMember } from '../../connect/nodes/gateway.ts'
-import { findNodes, isOnEngine, resolveNode } from '../../connect/nodes/nodes.ts'
+import { findNodes, resolveNode } from '../../connect/nodes/nodes.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { LABEL } from '../../runtime/labels.ts'
-import {
-  assertNotWaiting,
-  currentProjectName,
-  listReplicas,
-  matchReplicas,
-  type ReplicaContainer,
-} from '../containers/replicas.ts'
-import type { OperationContext } from '../context.ts'
+import { listReplicas, type ReplicaContainer } from '../containers/replicas.ts'
 import type { LogEngine } from './follower.ts'
+import type { HostedLog } from './previous-logs.ts'
 
 /** A container whose log is read. */
 export type LogSource = {
@@ -22,6 +14,8 @@ export type LogSource = {
   machine?: string | undefined
   /** Absent for the node's own log. */
   child?: string
+  /** Present if the container was replaced or has failed. */
+  previous?: HostedLog
 }
 
 /**
@@ -56,20 +50,20 @@ const findSources = async (docker: Docker, target: string | undefined): Promise<
   })
 }
 
-/** The containers of a service on this engine, if any. */
-const findServiceSources = async (
-  docker: Docker,
-  target: string,
-  project: string,
-): Promise<LogSource[]> => {
-  const replicas = (await listReplicas(docker)).filter((replica) => replica.project === project)
-  return matchReplicas(replicas, target, project).map(toLogSource)
-}
-
-const toLogSource = ({ containerId, project, service, number }: ReplicaContainer): LogSource => ({
+export const toLogSource = ({
+  containerId,
+  project,
+  service,
+  number,
+}: Pick<ReplicaContainer, 'containerId' | 'project' | 'service' | 'number'>): LogSource => ({
   containerId,
   node: project,
   child: `${service}-${number}`,
+})
+
+export const toPreviousSource = (log: HostedLog): LogSource => ({
+  ...toLogSource({ ...log, containerId: log.id }),
+  previous: log,
 })
 
 const splitTarget = (target: string | undefined): [string | undefined, string | undefined] => {
@@ -79,33 +73,14 @@ const splitTarget = (target: string | undefined): [string | undefined, string | 
     : [target.slice(0, slash), target.slice(slash + 1)]
 }
 
-/** This engine for a node; the engines of all hosts for a service. Undefined if `target` is neither. */
-export const findLogEngines = async (
-  target: string | undefined,
-  context: OperationContext,
-): Promise<LogEngine<LogSource>[] | undefined> => {
-  const local = await context.docker()
-  const forNodes = localLogEngines(local, target)
-  if (target === undefined) return forNodes
-  const [node = ''] = splitTarget(target)
-  if (isOnEngine(await findNodes(local, [node]), node)) return forNodes
-  const engines = await connectEnginesFromAnyMember(context)
-  const list = async ({ docker }: { docker: Docker }) => [
-    { docker, replicas: await listReplicas(docker) },
-  ]
-  const answers = await readEachEngine(engines, list, context)
-  const replicas = answers.flatMap((answer) => answer.replicas)
-  const project = await currentProjectName({}, context)
-  const [replica] = matchReplicas(replicas, target, project)
-  if (replica) {
-    const find = (docker: Docker) => findServiceSources(docker, target, replica.project)
-    return answers.map(({ docker }) => ({ docker, find: () => find(docker) }))
-  }
-  await assertNotWaiting(target, project, context)
-  return undefined
-}
-
-export const localLogEngines = (
+/** A container that several targets name is found once. */
+export const localLogEngine = (
   docker: Docker,
-  target: string | undefined,
-): LogEngine<LogSource>[] => [{ docker, find: () => findSources(docker, target) }]
+  targets: readonly (string | undefined)[],
+): LogEngine<LogSource> => ({
+  docker,
+  find: async () => {
+    const sources = await Promise.all(targets.map((target) => findSources(docker, target)))
+    return [...new Map(sources.flat().map((source) => [source.containerId, source])).values()]
+  },
+})

@@ -1,10 +1,39 @@
+import { stripVTControlCharacters } from 'node:util'
+import type { HostClient } from '../../connect/api/host-client.ts'
+import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { joinHostPort } from '../../lib/net.ts'
+import { serviceKeyOf } from '../../lib/replica-key.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { type Screen, warn } from '../../lib/terminal/screen.ts'
-import { hasCode } from '../../spec/task/reason-code.ts'
+import { codeOf, hasCode, type ReasonCode } from '../../spec/task/reason-code.ts'
 import type { ServiceView } from '../../views/service-view.ts'
 import { formatChildReason } from '../../views/text/task-reason.ts'
+import type { OperationContext } from '../context.ts'
+import { readFailureLogs } from '../logs/failure-logs.ts'
+import { namePreviousLog } from '../logs/previous-labels.ts'
+import type { HostedLog } from '../logs/previous-logs.ts'
+
+const MAX_LINE_LENGTH = 300
+/** With the other codes, no container has started. */
+const LOGGED_FAILURES: readonly ReasonCode[] = ['exit', 'hook', 'other']
+
+/** Like `findServiceFailure`, with what the failed containers have logged on their hosts. */
+export const readServiceFailure = async (
+  { host, context }: { host: HostClient; context: OperationContext },
+  services: readonly ServiceView[],
+  requestedVersions: ReadonlyMap<string, string>,
+  advice?: readonly string[],
+): Promise<CommandError | undefined> => {
+  const started = listFailed(services, requestedVersions).filter(
+    ({ trouble, is_blocked }) => !is_blocked && LOGGED_FAILURES.includes(codeOf(trouble)),
+  )
+  const logs = started.length > 0 ? await readFailureLogs(started, host) : []
+  return findServiceFailure(services, requestedVersions, advice, {
+    logs,
+    command: commandPrefix(context),
+  })
+}
 
 /**
  * An error for the services that did not reach their requested version, if any. A service that was
@@ -15,23 +44,43 @@ export const findServiceFailure = (
   services: readonly ServiceView[],
   requestedVersions: ReadonlyMap<string, string>,
   advice: readonly string[] = [],
+  { logs = [], command = 'serfnode' }: { logs?: readonly HostedLog[]; command?: string } = {},
 ): CommandError | undefined => {
+  const failed = listFailed(services, requestedVersions)
+  const rootCause = failed.find(({ trouble }) => !hasCode(trouble, 'dependency')) ?? failed[0]
+  if (!rootCause) return undefined
+  const logOf = ({ name }: ServiceView) => logs.find(({ service }) => service === name)
+  const lines = failed.flatMap((service) => [
+    `${service.name} ${describeFailure(service)}: ${service.trouble?.reason ?? 'reason unknown'}`,
+    ...listLastLines(service, logOf(service)).map((line) => `  ${line}`),
+  ])
+  const hasLog = rootCause.replicas.length > 0 && !rootCause.is_blocked
+  const more = logOf(rootCause)
+    ? `logs --previous ${serviceKeyOf(rootCause)}`
+    : `${hasLog ? 'logs' : 'explain'} ${rootCause.name}`
+  const hint = [`to see more: ${command} ${more}`, ...advice].join('\n')
+  return new CommandError('failed', lines.join('\n'), { hint })
+}
+
+const listFailed = (
+  services: readonly ServiceView[],
+  requestedVersions: ReadonlyMap<string, string>,
+): ServiceView[] => {
   const requested = services.filter(({ name }) => requestedVersions.has(name))
-  const failed = requested.filter(
+  return requested.filter(
     ({ name, state, trouble }) =>
       (state === 'failed' || trouble?.version === requestedVersions.get(name)) &&
       !isOptional(name, requested),
   )
-  const rootCause = failed.find(({ trouble }) => !hasCode(trouble, 'dependency')) ?? failed[0]
-  if (!rootCause) return undefined
-  const lines = failed.map((service) => {
-    const { name, trouble } = service
-    const logTail = (trouble?.lines ?? []).map((line) => `\n  ${line}`).join('')
-    return `${name} ${describeFailure(service)}: ${trouble?.reason ?? 'reason unknown'}${logTail}`
-  })
-  const hasLog = rootCause.replicas.length > 0 && !rootCause.is_blocked
-  const hint = `to see more: serfnode ${hasLog ? 'logs' : 'explain'} ${rootCause.name}`
-  return new CommandError('failed', lines.join('\n'), { hint: [hint, ...advice].join('\n') })
+}
+
+/** A host reports the lines before a crash itself, but none for a failed health check. */
+const listLastLines = ({ trouble }: ServiceView, log: HostedLog | undefined): readonly string[] => {
+  if (trouble?.lines.length || !log?.lines.length) return trouble?.lines ?? []
+  const lines = log.lines.map(({ text }) =>
+    stripVTControlCharacters(text).slice(0, MAX_LINE_LENGTH),
+  )
+  return [`the last lines of ${namePreviousLog(log)}:`, ...lines]
 }
 
 const describeFailure = (service: ServiceView): string => {

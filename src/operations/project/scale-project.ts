@@ -4,7 +4,7 @@ import { warn } from '../../lib/terminal/screen.ts'
 import type { ServiceView } from '../../views/service-view.ts'
 import type { OperationContext } from '../context.ts'
 import { followProject } from './follow-project.ts'
-import { findServiceFailure, warnOfDependencies } from './outcome.ts'
+import { readServiceFailure, warnOfDependencies } from './outcome.ts'
 
 /** By service name. */
 type ReplicaCounts = Readonly<Record<string, number>>
@@ -27,7 +27,8 @@ export const scaleProject = async (
     context,
   )
   const scaled = views.filter(({ name }) => Object.hasOwn(replicas, name))
-  const failure = findServiceFailure(
+  const failure = await readServiceFailure(
+    { host, context },
     scaled,
     new Map(scaled.map(({ name, version }) => [name, version])),
   )

@@ -9,7 +9,7 @@ import type { ServiceView } from '../../views/service-view.ts'
 import { formatRelease } from '../../views/text/release-id.ts'
 import type { OperationContext } from '../context.ts'
 import { followProject } from '../project/follow-project.ts'
-import { findServiceFailure } from '../project/outcome.ts'
+import { readServiceFailure } from '../project/outcome.ts'
 import { startScaling } from '../project/scale-project.ts'
 import { confirm } from '../streams/confirm.ts'
 import { findBegunRollbacks, planRollback, type RollbackPlan } from './plan-rollback.ts'
@@ -46,7 +46,7 @@ export async function* rollBackServices(
       ),
     )
     // This changes nothing, whereas even an empty `up` would accept the project's restored volumes.
-    yield* await awaitVersion(startScaling(host, project, {}), name, version, context)
+    yield* await awaitVersion(startScaling(host, project, {}), name, version, { host, context })
   }
   for (const { service, target, start } of rollbacks) {
     if (target) {
@@ -56,7 +56,7 @@ export async function* rollBackServices(
       for (const warning of release ? listUnrestoredFiles(release) : [])
         warn(context.err, printable(warning))
     }
-    yield* await awaitVersion(start(), service.name, target?.version ?? '', context)
+    yield* await awaitVersion(start(), service.name, target?.version ?? '', { host, context })
   }
 }
 
@@ -111,11 +111,11 @@ const awaitVersion = async (
   states: AsyncIterable<ProjectProgress>,
   name: string,
   version: string,
-  context: OperationContext,
+  { host, context }: { host: HostClient; context: OperationContext },
 ): Promise<ServiceView[]> => {
   const services = await followProject(states, createProgress(context.err), context)
   const results = services.filter((view) => view.name === name)
-  const failure = findServiceFailure(results, new Map([[name, version]]))
+  const failure = await readServiceFailure({ host, context }, results, new Map([[name, version]]))
   if (failure) throw failure
   return results
 }

@@ -20,7 +20,7 @@ import { reportRisks } from '../hosts/report-risks.ts'
 import type { ClusterConnection } from '../images/cluster-images.ts'
 import { lendLogins } from '../images/lend-logins.ts'
 import {
-  findServiceFailure,
+  readServiceFailure,
   warnOfCrashLoops,
   warnOfDependencies,
   warnOfMisplacement,
@@ -216,7 +216,8 @@ const storeAndAwait = async (
     warn(context.err, printable(warning))
   return {
     services: requested,
-    failure: findServiceFailure(
+    failure: await readServiceFailure(
+      deps,
       services,
       requestedVersions,
       finished && [...adviseAfterRollback(finished), ...adviseOfWaiting(finished)],

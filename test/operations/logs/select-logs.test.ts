@@ -15,8 +15,9 @@ test('logs reads a service from the engines, and a role or a remote node through
     const selection = await selectLogs(names, host.context())
     return 'via' in selection ? selection.via : undefined
   }
-  assert.equal(await detour({ target: 'web' }), undefined)
+  assert.equal(await detour({ targets: ['web'] }), undefined)
   assert.equal(await detour({ node: 'serfnode-host' }), undefined)
-  assert.deepEqual(await detour({ target: 'db/mysql' }), { node })
+  assert.deepEqual(await detour({ targets: ['db/mysql'] }), { node })
+  assert.deepEqual(await detour({ targets: ['web', 'db/mysql'] }), { node })
   assert.deepEqual(await detour({ node: 'db-1' }), { node: 'db-1', allowsRemoteNode: true })
 })
