@@ -162,6 +162,15 @@ export type DashboardLogLine = {
   replica?: string | undefined
 }
 
+export type DashboardPreviousLogs = {
+  containers: readonly { id: string; label: string; ended?: string | undefined }[]
+  /** The id of the container that `lines` are from. */
+  shown: string | undefined
+  lines: readonly DashboardLogLine[]
+  /** Which hosts or lines are missing. */
+  notes: readonly string[]
+}
+
 /** Compares as text, which keeps the nanoseconds of Docker's timestamps. */
 export const byTime = (a: { time: string }, b: { time: string }): number =>
   Number(a.time > b.time) - Number(a.time < b.time)

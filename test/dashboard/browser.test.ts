@@ -6,6 +6,7 @@ import { after, before, describe, test } from 'node:test'
 import type { Page } from 'playwright-core'
 import { DIST } from '../../scripts/setup/paths.ts'
 import { serveDashboard } from '../../src/dashboard/server/serve-dashboard.ts'
+import { previousLog } from '../runtime/logs/previous-log.ts'
 import { findRegion, findViolations, openBrowser, regionText } from '../support/browser.ts'
 import { untilEqual, untilMatch } from '../support/eventually.ts'
 import { fakeCluster, SINCE } from './fake-cluster.ts'
@@ -76,6 +77,7 @@ describe('the dashboard of a fake cluster, in a browser', () => {
     '/children/web-1/logs': logAt(1, 4),
     '/children/web-2/logs': logAt(2),
     '/children/web-3/logs': logAt(3),
+    '/previous-logs': () => [previousLog({ hook: MARKUP, truncated: true }, MARKUP)],
   })
   const end = new AbortController()
   let browser: Awaited<ReturnType<typeof openBrowser>>
@@ -177,6 +179,16 @@ describe('the dashboard of a fake cluster, in a browser', () => {
     assert.equal(await findRegion(page, 'Services').locator('.ok').count(), 0)
     await page.getByRole('button', { name: 'Copy serfnode host rm h3' }).click()
     await untilEqual(() => page.evaluate('navigator.clipboard.readText()'), 'serfnode host rm h3')
+    await assertSound()
+  })
+
+  test('shows the log of a failed container as text', async () => {
+    await visit('Services', 'shop/web')
+    await page.getByRole('button', { name: 'Previous containers' }).click()
+    await untilRegion(
+      'Log of shop/web',
+      /release 2: exited with code 1.* size limit .*<img src=x>$/,
+    )
     await assertSound()
   })
 })

@@ -5,7 +5,7 @@ import type { DashboardItem, ItemDetails, PortLink } from '../protocol.ts'
 import { Actions } from './actions.tsx'
 import { CommandText } from './command-text.tsx'
 import { Chip, formatRestarts, Gauges, Section, StatusIcon, useShowMore } from './components.tsx'
-import { Log } from './log.tsx'
+import { hasPreviousLogs, Log } from './log.tsx'
 import { Autoscaling, JobRuns, StandbyAge } from './policies.tsx'
 import { Relations } from './relations.tsx'
 import { Releases } from './releases.tsx'
@@ -137,7 +137,7 @@ export const ItemPage = ({
               <pre class="card">{lines.join('\n')}</pre>
             </Section>
           )}
-          {logItem && <Log item={logItem} />}
+          {(logItem || hasPreviousLogs(item)) && <Log item={logItem ?? item} isLive={!!logItem} />}
         </div>
         <div>
           {facts.length + ports.size > 0 && (

@@ -1,7 +1,9 @@
 import type { VNode } from 'preact'
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { byTime, type DashboardItem, type DashboardLogLine } from '../protocol.ts'
-import { formatTime, Section } from './components.tsx'
+import { Section } from './components.tsx'
+import { LogLine } from './log-line.tsx'
+import { PreviousLog } from './previous-log.tsx'
 import { streamJson, usePolling } from './requests.ts'
 
 const MAX_LINES = 500
@@ -9,21 +11,14 @@ const SEARCH_DEBOUNCE_MS = 250
 
 type Row = { time: string; element: VNode }
 
-const highlight = (line: string, search: string) => {
-  const index = search ? line.toLowerCase().indexOf(search.toLowerCase()) : -1
-  return index < 0 ? (
-    line
-  ) : (
-    <>
-      {line.slice(0, index)}
-      <mark>{line.slice(index, index + search.length)}</mark>
-      {line.slice(index + search.length)}
-    </>
-  )
-}
+export const hasPreviousLogs = ({ kind }: DashboardItem): boolean =>
+  kind === 'service' || kind === 'replica'
 
 /** Follows the log of an item. It stops scrolling while it is paused or scrolled up. */
-export const Log = ({ item: { id, kind, name } }: { item: DashboardItem }) => {
+export const Log = ({ item, isLive }: { item: DashboardItem; isLive: boolean }) => {
+  const { id, kind, name } = item
+  const [wantsPrevious, setWantsPrevious] = useState(false)
+  const showsPrevious = wantsPrevious || !isLive
   const [typed, setTyped] = useState('')
   const [search, setSearch] = useState('')
   const [rows, setRows] = useState<readonly Row[]>([])
@@ -35,10 +30,11 @@ export const Log = ({ item: { id, kind, name } }: { item: DashboardItem }) => {
     const timer = setTimeout(() => setSearch(typed), SEARCH_DEBOUNCE_MS)
     return () => clearTimeout(timer)
   }, [typed])
-  useEffect(() => setPausedRows(undefined), [id, search])
+  useEffect(() => setPausedRows(undefined), [id, search, showsPrevious])
   usePolling(
     2_000,
     async (signal) => {
+      if (showsPrevious) return
       let count = 0
       setRows([])
       for await (const lines of streamJson<DashboardLogLine[]>(
@@ -46,14 +42,9 @@ export const Log = ({ item: { id, kind, name } }: { item: DashboardItem }) => {
         { id, ...(search && { search }) },
         signal,
       )) {
-        const added = lines.map(({ time, stream, line, replica }) => ({
-          time,
-          element: (
-            <div key={count++} class={stream}>
-              <time>{formatTime(time)}</time> {replica && <b>{replica} </b>}
-              {highlight(line, search)}
-            </div>
-          ),
+        const added = lines.map((line) => ({
+          time: line.time,
+          element: <LogLine key={count++} {...line} search={search} />,
         }))
         setRows((before) => {
           const all = [...before, ...added]
@@ -62,7 +53,7 @@ export const Log = ({ item: { id, kind, name } }: { item: DashboardItem }) => {
         })
       }
     },
-    [id, search],
+    [id, search, showsPrevious],
   )
   useLayoutEffect(() => {
     if (pausedRows || !box.current) return
@@ -84,27 +75,38 @@ export const Log = ({ item: { id, kind, name } }: { item: DashboardItem }) => {
           maxLength={200}
           onInput={(event) => setTyped(event.currentTarget.value)}
         />
-        <button type="button" onClick={() => setPausedRows(pausedRows ? undefined : rows)}>
-          {pausedRows ? 'Follow' : 'Pause'}
-        </button>
-      </div>
-      <div
-        class="log"
-        role="log"
-        aria-live="off"
-        aria-label="Lines"
-        ref={box}
-        onScroll={onScroll}
-        // biome-ignore lint/a11y/noNoninteractiveTabindex: so that the keyboard can scroll it
-        tabIndex={0}
-      >
-        {(pausedRows ?? rows).map(({ element }) => element)}
-        {rows.length === 0 && (
-          <span class="quiet">
-            {search ? 'No recent line contains this text.' : 'No lines yet.'}
-          </span>
+        {!showsPrevious && (
+          <button type="button" onClick={() => setPausedRows(pausedRows ? undefined : rows)}>
+            {pausedRows ? 'Follow' : 'Pause'}
+          </button>
+        )}
+        {isLive && hasPreviousLogs(item) && (
+          <button type="button" onClick={() => setWantsPrevious(!wantsPrevious)}>
+            {wantsPrevious ? 'Current containers' : 'Previous containers'}
+          </button>
         )}
       </div>
+      {showsPrevious ? (
+        <PreviousLog id={id} search={search} />
+      ) : (
+        <div
+          class="log"
+          role="log"
+          aria-live="off"
+          aria-label="Lines"
+          ref={box}
+          onScroll={onScroll}
+          // biome-ignore lint/a11y/noNoninteractiveTabindex: so that the keyboard can scroll it
+          tabIndex={0}
+        >
+          {(pausedRows ?? rows).map(({ element }) => element)}
+          {rows.length === 0 && (
+            <span class="quiet">
+              {search ? 'No recent line contains this text.' : 'No lines yet.'}
+            </span>
+          )}
+        </div>
+      )}
     </Section>
   )
 }

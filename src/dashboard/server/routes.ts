@@ -10,6 +10,7 @@ import { checkControlAccess, runAction } from '../actions/run-action.ts'
 import { fetchDetails } from '../collect/details.ts'
 import { followLog } from '../collect/follow-log.ts'
 import type { ClusterMonitor } from '../collect/monitor.ts'
+import { fetchPreviousLogs } from '../collect/previous-logs.ts'
 import { childController } from '../collect/watch.ts'
 import type { ActionPreview, DashboardAction } from '../protocol.ts'
 import { streamUpdates } from './updates.ts'
@@ -28,6 +29,10 @@ const ItemBodySchema = v.strictObject({ id: ShortStringSchema })
 const LogBodySchema = v.strictObject({
   id: ShortStringSchema,
   search: v.optional(ShortStringSchema),
+})
+const PreviousLogsBodySchema = v.strictObject({
+  id: ShortStringSchema,
+  container: v.optional(ShortStringSchema),
 })
 const ActionBodySchema = v.strictObject({
   verb: v.string(),
@@ -72,6 +77,8 @@ export const createDashboardRoutes = ({
       const { id, search = '' } = parseBody(LogBodySchema, body)
       return stream(followLog(cluster, { id, search }, closed))
     },
+    '/previous-logs': async (body, closed) =>
+      json(await fetchPreviousLogs(cluster, parseBody(PreviousLogsBodySchema, body), closed)),
     '/preview': async (body, closed) => {
       const action = parseAction(body)
       const steps = await previewAction(action, cluster, closed)
