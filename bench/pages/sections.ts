@@ -54,7 +54,7 @@ export const SECTIONS: readonly FigureSection[] = [
   },
   {
     title: 'Compose services on one host',
-    scenarios: ['services', 'commands', 'down', 'ssh', 'node-list'],
+    scenarios: ['services', 'commands', 'down', 'ssh', 'dead-first-host', 'node-list'],
     about:
       '[`serfnode up`](../docs/guides/compose-apps.md) and Docker Compose start the same file on one host. The command runs from the files of its package.',
   },

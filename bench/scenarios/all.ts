@@ -10,6 +10,7 @@ import { dashboard } from './dashboard.ts'
 import { data } from './data.ts'
 import { dataFiles } from './data-files.ts'
 import { dataScattered } from './data-scattered.ts'
+import { deadFirstHost } from './dead-first-host.ts'
 import { deploy } from './deploy.ts'
 import { dns } from './dns.ts'
 import { events } from './events.ts'
@@ -75,6 +76,7 @@ export const SCENARIOS: readonly Scenario[] = [
   commands,
   largeDown,
   ssh,
+  deadFirstHost,
   nodeList,
   networks,
   takeover,

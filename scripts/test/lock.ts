@@ -1,6 +1,8 @@
+import { existsSync } from 'node:fs'
 import { readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { selectionPath } from '../../src/connect/clusters/config-files.ts'
 import { readFileIfExists } from '../../src/lib/files.ts'
 import { SetupError } from '../setup/errors.ts'
 
@@ -27,6 +29,12 @@ export const findLockHolder = async (): Promise<number | undefined> => {
  * Returns a function that releases the lock.
  */
 export const lockTests = async (): Promise<() => Promise<void>> => {
+  if (existsSync(selectionPath(process.env))) {
+    throw new SetupError(
+      'not_ready',
+      'a cluster is selected, and the tests would send commands to it; first: serfnode context use default',
+    )
+  }
   const other = await findLockHolder()
   if (other !== undefined) {
     const problem = `npm test or npm run bench is already using the engine (process ${other})`

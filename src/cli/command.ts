@@ -2,6 +2,7 @@
 // what it may use. Help, shell completion and docs/reference/cli.md derive from these declarations.
 
 import { Argument, Option } from 'commander'
+import type { OpenClusterSession } from '../connect/clusters/cluster-session.ts'
 import type { Docker } from '../drivers/docker/client.ts'
 import type { EngineChoice } from '../drivers/docker/endpoint/resolve.ts'
 import type { StreamingContext } from '../operations/context.ts'
@@ -14,6 +15,11 @@ export type CommandContext = StreamingContext & {
 /** The part of the context that exists before the command line is parsed. */
 export type ProcessContext = Omit<CommandContext, 'argv' | 'engine' | 'docker'> & {
   docker(choice: EngineChoice, env: NodeJS.ProcessEnv): Promise<Docker>
+  /** The remembered cluster that `choice` or this machine's selection means, if any. */
+  findCluster?(
+    choice: EngineChoice,
+    context: Pick<CommandContext, 'env' | 'err'>,
+  ): Promise<OpenClusterSession | undefined>
 }
 
 /** One command of `serfnode`: a file under `commands/`. */

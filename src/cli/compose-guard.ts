@@ -1,8 +1,8 @@
 // Which commands are refused for a project that Docker Compose runs.
 
-import type { Docker } from '../drivers/docker/client.ts'
 import { warn } from '../lib/terminal/screen.ts'
 import type { CommandSubject } from '../operations/take-over/guard.ts'
+import { beforeEngine } from './before-engine.ts'
 import type { CommandContext } from './command.ts'
 
 /** `from`: the arguments or options that may name services. The first that is given counts. */
@@ -38,7 +38,6 @@ const UNGUARDED = /^compose (build|config|ls|pull|push|version|up|create|run|sca
 const findRule = (command: string): GuardRule | undefined =>
   command.startsWith('compose ') && !UNGUARDED.test(command) ? WHOLE_PROJECT : RULES[command]
 
-/** The check runs when the command first asks for the engine, so mistakes of usage come first. */
 export const withComposeGuard = (
   command: string,
   options: Record<string, unknown>,
@@ -47,13 +46,11 @@ export const withComposeGuard = (
   const rule = findRule(command)
   if (!rule || context.inNode || options['node'] !== undefined) return context
   const names = [rule.from.map((key) => options[key]).find(Boolean) ?? []].flat().map(String)
-  const connect = async (): Promise<Docker> => {
+  const check = async (): Promise<void> => {
     const { findComposeConflict } = await import('../operations/take-over/guard.ts')
     const conflict = await findComposeConflict({ ...rule, names }, options, context)
     if (conflict && !(rule.listsAllByDefault && names.length === 0)) throw conflict
     if (conflict) warn(context.err, `${conflict.message}, so its containers are not shown`)
-    return context.docker()
   }
-  let connecting: Promise<Docker> | undefined
-  return { ...context, docker: () => (connecting ??= connect()) }
+  return beforeEngine(context, check)
 }

@@ -1,4 +1,6 @@
 import { existsSync } from 'node:fs'
+import { chooseCluster } from '../connect/clusters/choose-cluster.ts'
+import type { OpenClusterSession } from '../connect/clusters/cluster-session.ts'
 import type { ConnectedEngine } from '../connect/engine/connect.ts'
 import type { EngineChoice } from '../drivers/docker/endpoint/resolve.ts'
 import { createScreen } from '../lib/terminal/screen.ts'
@@ -14,6 +16,8 @@ export const createProcessContext = (
 ): ProcessContext & { close: () => Promise<void> } => {
   const { env, stdin, stdout, stderr } = process
   let opening: Promise<ConnectedEngine> | undefined
+  let session: OpenClusterSession | undefined
+  const isSilent = process.argv.includes('__complete')
   const closed = new AbortController()
 
   const open = async (choice: EngineChoice, env: NodeJS.ProcessEnv): Promise<ConnectedEngine> => {
@@ -23,7 +27,7 @@ export const createProcessContext = (
     return openEngine(await resolveEngineAddress({ engine: choice, env }), {
       logins: localRegistryLogins(env),
       signal: AbortSignal.any([signal, closed.signal]),
-      quiet: process.argv.includes('__complete'),
+      quiet: isSilent,
     })
   }
 
@@ -42,11 +46,19 @@ export const createProcessContext = (
       opening ??= open(choice, commandEnv)
       return (await opening).docker
     },
+    findCluster: async (choice, context) => {
+      const name = await chooseCluster(choice, context)
+      if (name === undefined) return undefined
+      const { openClusterSession } = await import('../connect/clusters/cluster-session.ts')
+      const mayPrompt = !isSilent && Boolean(stdin.isTTY || stderr.isTTY || env['SSH_ASKPASS'])
+      session = openClusterSession(name, { ...context, signal }, { mayPrompt, isSilent })
+      return session
+    },
     close: async () => {
       // Abort an ssh login that is still in progress.
       closed.abort()
       const opened = await opening?.catch(() => undefined)
-      await opened?.close()
+      await Promise.all([opened?.close(), session?.close()])
     },
   }
 }

@@ -5,6 +5,7 @@ import type { CommandLoader } from './command.ts'
 import { COMPOSE_COMMANDS } from './compose/registry.ts'
 
 const identityCommands = () => import('./commands/cluster/host-identity.ts')
+const contextCommands = () => import('./commands/cluster/context-clusters.ts')
 const hostCommands = () => import('./commands/cluster/host.ts')
 
 const CURRENT_COMMANDS = {
@@ -51,6 +52,9 @@ const CURRENT_COMMANDS = {
   keys: async () => (await import('./commands/cluster/keys.ts')).keys,
   kv: async () => (await import('./commands/cluster/kv.ts')).kv,
   'context ls': async () => (await import('./commands/cluster/context.ts')).contextLs,
+  'context add': async () => (await contextCommands()).contextAdd,
+  'context use': async () => (await contextCommands()).contextUse,
+  'context rm': async () => (await contextCommands()).contextRm,
 
   init: async () => (await import('./commands/node/init.ts')).init,
   validate: async () => (await import('./commands/node/validate.ts')).validate,
@@ -98,7 +102,7 @@ export const PARENT_COMMANDS: Readonly<Record<string, string>> = {
   compose: 'a drop-in for docker compose that acts on all hosts',
   host: 'manage the machines that share the services',
   volume: 'manage the volumes of services on all hosts',
-  context: 'show the Docker engines that you can choose by name',
+  context: 'manage the clusters and Docker engines that you can choose by name',
   plugin: 'use Serfnode as docker serfnode, or as docker compose',
   jobs: 'list the scheduled jobs, or run one now',
   alerts: 'list what is wrong, or test the receivers of alerts',

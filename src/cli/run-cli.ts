@@ -2,14 +2,18 @@
 // command that is about one node is forwarded into that node when it is called from outside.
 
 import { CommanderError, Command as Program } from 'commander'
+import type { OpenClusterSession } from '../connect/clusters/cluster-session.ts'
 import type { Screen } from '../lib/terminal/screen.ts'
 import { VERSION } from '../lib/version.ts'
 import { formatError } from '../operations/format-error.ts'
+import { chooseTarget } from './clusters/choose-target.ts'
+import { runOnTarget } from './clusters/run-on-target.ts'
 import type { Command, CommandContext, ProcessContext } from './command.ts'
 import { withComposeGuard } from './compose-guard.ts'
 import { toExitCode } from './exit-code.ts'
 import { renderOverview } from './help/overview.ts'
 import { applyConfigFlag, extractEngineFlags } from './options/engine-flags.ts'
+import { extractLateEngineFlags } from './options/late-engine-flags.ts'
 import { translateLegacyFlags } from './options/legacy-flags.ts'
 import { findPluginMetadata, withoutPluginName } from './plugin/plugin-line.ts'
 import {
@@ -29,7 +33,7 @@ export const runCli = async (
   args: readonly string[],
   processContext: ProcessContext,
 ): Promise<number> => {
-  const { out, signal, inNode, docker } = processContext
+  const { out, signal, inNode } = processContext
   let { err } = processContext
   let isCompose = args[0] === 'compose'
   try {
@@ -42,19 +46,31 @@ export const runCli = async (
     const given = extractEngineFlags(line).argv
     isCompose = given[0] === 'compose'
     if (isCompose) err = await chooseComposeStderr(given, processContext)
-    const { engine, argv } = extractEngineFlags(
+    const early = extractEngineFlags(
       isCompose ? [...line.slice(0, -given.length), ...(await translateCompose(given))] : line,
     )
+    const { engine, argv: words } = await extractLateEngineFlags(
+      early,
+      COMMANDS,
+      DEFAULT_SUBCOMMANDS,
+    )
+    // The translation of `exec` and `run` has stopped at such a flag.
+    const argv = isCompose && words !== early.argv ? await translateCompose(words) : words
     const env = applyConfigFlag(engine, processContext.env)
     // A command for another engine is not about the node that it runs in.
     const isDefaultEngine = engine.host === undefined && engine.context === undefined
-    return await dispatch({
+    const isDockerCompose = args[0] === 'compose' && line.length < args.length
+    const { session, ...target } = await chooseTarget(
+      engine,
+      { ...processContext, env, err },
+      isDockerCompose,
+    )
+    return await dispatch(session, {
       ...processContext,
       argv: translateLegacyFlags(argv),
-      engine,
+      ...target,
       env,
       err,
-      docker: () => docker(engine, env),
       inNode: inNode && isDefaultEngine,
     })
   } catch (error) {
@@ -81,7 +97,10 @@ const chooseComposeStderr = async (
 const translateCompose = async ([, ...words]: readonly string[]): Promise<string[]> =>
   (await import('./compose/translate-line.ts')).translateComposeLine(words)
 
-const dispatch = async (context: CommandContext): Promise<number> => {
+const dispatch = async (
+  session: OpenClusterSession | undefined,
+  context: CommandContext,
+): Promise<number> => {
   const { argv, out } = context
   // Called by the shell's completion, which must be fast and quiet.
   if (argv[0] === '__complete') {
@@ -103,7 +122,12 @@ const dispatch = async (context: CommandContext): Promise<number> => {
     const parser = register(program, name, command)
     parser.action(async () => {
       const options = parsedOptions(parser)
-      code = await execute(command, options, withComposeGuard(name, options, context))
+      const run = (checked: CommandContext): Promise<number> =>
+        execute(command, options, withComposeGuard(name, options, checked))
+      code = await runOnTarget(
+        { name: ALIASES[name] ?? name, command, options, session, run },
+        context,
+      )
     })
   }
   await program.parseAsync(expandSubcommandHelp(argv), { from: 'user' })

@@ -4,7 +4,7 @@ import type { SshAddress } from '../drivers/docker/endpoint/ssh-args.ts'
 import type { Screen } from '../lib/terminal/screen.ts'
 
 /** A command's connection to a remembered cluster, through whichever of its hosts answers. */
-export type ClusterConnection = {
+export type ClusterSession = {
   name: string
   /** Connects, and resolves to the address of the host in use. */
   address(): Promise<SshAddress>
@@ -18,7 +18,7 @@ export type ClusterConnection = {
 /** Where a command runs, and which engine it is for. Connections are opened on first use. */
 export type ConnectContext = {
   /** The options that choose the engine. With `cluster`, it is that of an arbitrary host. */
-  engine: EngineChoice & { cluster?: ClusterConnection }
+  engine: EngineChoice & { cluster?: ClusterSession }
   env: NodeJS.ProcessEnv
   /** For progress and warnings. */
   err: Screen

@@ -38,9 +38,10 @@ const linkThroughEngine = (
 export const openLinks = async (
   context: OperationContext,
   entryNode: NodeOnEngine,
-  machine: string | undefined,
+  entryMachine: string | undefined,
 ): Promise<NodeLinks> => {
-  const docker = await context.docker()
+  let docker = await context.docker()
+  let machine = entryMachine
   // By name, which a replaced node keeps.
   const getPeerClient = await openPeerAccess(
     async () => (await readNodeSecret(docker, entryNode.container))?.secret,
@@ -110,9 +111,21 @@ export const openLinks = async (
     published.set(member, ports)
   }
 
+  /** In a remembered cluster, another host's engine takes the place of one that is lost. */
+  const followCluster = async (): Promise<void> => {
+    const { cluster } = context.engine
+    if (!cluster) return
+    await cluster.reconnect()
+    docker = await context.docker()
+    machine = (await cluster.address()).host
+  }
+
   return {
-    machine,
+    get machine() {
+      return machine
+    },
     local: async (lost, signal) => {
+      await followCluster()
       const rank = ({ boot, container }: NodeOnEngine): number =>
         boot?.id === lost ? 2 : container === entryNode.container ? 0 : 1
       const [node] = (await listRunningNodes(docker))

@@ -1,5 +1,5 @@
 import { Readable } from 'node:stream'
-import type { CommandContext } from '../../src/cli/command.ts'
+import type { CommandContext, ProcessContext } from '../../src/cli/command.ts'
 import { runCli } from '../../src/cli/run-cli.ts'
 import { connectDocker } from '../../src/drivers/docker/client.ts'
 import { createScreen, type Screen } from '../../src/lib/terminal/screen.ts'
@@ -7,7 +7,7 @@ import { createScreen, type Screen } from '../../src/lib/terminal/screen.ts'
 export type CliResult = { code: number; stdout: string; stderr: string }
 
 type CliTestOptions = Partial<
-  Pick<CommandContext, 'cwd' | 'env' | 'docker' | 'inNode' | 'runDir' | 'signal'>
+  Pick<CommandContext, 'cwd' | 'env' | 'docker' | 'inNode' | 'runDir' | 'signal'> & Pick<ProcessContext, 'findCluster'>
 > & {
   columns?: number
   stdin?: string

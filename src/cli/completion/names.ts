@@ -51,5 +51,7 @@ const serviceNames = async (docker: Docker, signal: AbortSignal): Promise<string
 const contextNames = async (env: CommandContext['env']): Promise<string[]> => {
   const { listEngines } = await import('../../drivers/docker/endpoint/resolve.ts')
   const { found } = await listEngines(env)
-  return found.map(({ name }) => name).filter((name) => SAFE_NAME.test(name))
+  const { listClusterNames } = await import('../../connect/clusters/cluster-store.ts')
+  const names = [...found.map(({ name }) => name), ...(await listClusterNames(env))]
+  return names.filter((name) => SAFE_NAME.test(name))
 }

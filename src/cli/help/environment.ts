@@ -4,6 +4,7 @@ import { settingsHelp } from '../../spec/settings/settings-help.ts'
 export const CLI_VARIABLES: readonly [names: string, purpose: string][] = [
   ['DOCKER_HOST', 'the Docker engine, unless --host or --context is given'],
   ['DOCKER_CONTEXT', 'the Docker context; default: see docker context use'],
+  ['XDG_CONFIG_HOME', 'where clusters are remembered; default: ~/.config'],
   ['NO_COLOR, FORCE_COLOR', 'turn colours off or on'],
   ['COLUMNS', "the width of tables; default: the terminal's"],
 ]

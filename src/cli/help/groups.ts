@@ -22,14 +22,17 @@ export const HELP_GROUPS: readonly HelpGroup[] = [
   {
     title: 'Hosts',
     rows: [
-      [['host ls', 'host address'], 'list the hosts; show or change addresses'],
+      [['host ls', 'host address', 'host label'], 'list the hosts; their addresses and labels'],
       [['host add', 'host rm', 'leave'], 'add a machine; remove a lost one, or this one'],
       [['host drain', 'host undrain'], 'move the replicas off a host; use it again'],
       [['host set', 'host settings'], 'API, ports and log level of all hosts'],
       [['host reset', 'host takeover'], 'make a clone a new host, or the old one'],
       [['rebalance', 'what-if'], 'spread the replicas; simulate a dead host'],
       [['token', 'keys', 'kv'], 'the join token, gossip keys and shared values'],
-      [['host label', 'context ls'], 'label a host; list the Docker contexts'],
+      [
+        ['context add', 'context use', 'context ls', 'context rm'],
+        'connect to a cluster; select, list or forget',
+      ],
       [['move', 'promote', 'volume copy'], 'move data; use or renew its standby copy'],
       [
         ['volume ls', 'volume rm', 'volume convert'],
@@ -60,7 +63,7 @@ export const HELP_GROUPS: readonly HelpGroup[] = [
   },
 ]
 
-/** The options that go before the command. */
+/** The options that every command takes. */
 export const ENGINE_OPTIONS: readonly [flags: string, purpose: string][] = [
   ['-H, --host ADDRESS', 'unix:///PATH, tcp://HOST:PORT or ssh://USER@HOST'],
   ['-c, --context NAME', 'a name from: serfnode context ls'],

@@ -27,7 +27,7 @@ export const renderOverview = (): string => {
     [`Usage: ${USAGE}`, 'Runs Compose apps and node images on a cluster of Docker hosts.'],
     ...groups,
     [
-      'Another Docker engine (default: DOCKER_HOST, or the current Docker context):',
+      'Another cluster or Docker engine (default: DOCKER_HOST, or the current context):',
       ...ENGINE_OPTIONS.map(([flags, purpose]) => formatRow(flags, purpose)),
     ],
     [

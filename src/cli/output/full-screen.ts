@@ -40,12 +40,16 @@ export const withFullScreen = async (
   const isRaw = stdin.isTTY === true && stdin.setRawMode !== undefined
   if (isRaw) stdin.setRawMode?.(true)
   out.write(ENTER)
+  // A command whose host is lost is not waited for.
+  const leave = (): void => out.write(LEAVE)
+  process.once('exit', leave)
   try {
     if (isRaw) void waitForQuitKey(stdin).then(() => quit.abort())
     await show((text) => out.write(renderFrame(text, out)), stop)
   } finally {
     quit.abort()
-    out.write(LEAVE)
+    process.off('exit', leave)
+    leave()
     if (isRaw) stdin.setRawMode?.(false)
   }
 }

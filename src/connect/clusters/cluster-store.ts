@@ -106,3 +106,17 @@ export const forgetCluster = async (name: string, env: NodeJS.ProcessEnv): Promi
   await rm(clusterPath(name, env))
   return true
 }
+
+export const unknownClusterError = (name: string): CommandError =>
+  new CommandError('not-found', `this machine remembers no cluster ${name}`, {
+    hint: 'list them with: serfnode context ls; connect to one with: serfnode context add USER@HOST',
+  })
+
+export const requireCluster = async (
+  name: string,
+  env: NodeJS.ProcessEnv,
+): Promise<RememberedCluster> => {
+  const cluster = await readCluster(name, env)
+  if (!cluster) throw unknownClusterError(name)
+  return cluster
+}

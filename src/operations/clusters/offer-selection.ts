@@ -1,5 +1,6 @@
 import { existsSync, lstatSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
+import { findEngineVariable } from '../../connect/clusters/choose-cluster.ts'
 import { readSelection, selectCluster } from '../../connect/clusters/cluster-store.ts'
 import { selectionPath } from '../../connect/clusters/config-files.ts'
 import type { ConnectContext } from '../../connect/context.ts'
@@ -7,10 +8,6 @@ import { defaultSocketPath } from '../../connect/engine/default-socket.ts'
 import { getConfigFolders, listEngines } from '../../drivers/docker/endpoint/resolve.ts'
 
 const ENGINE_PROGRAMS = ['dockerd', 'podman', 'colima', 'orb', 'rdctl']
-
-/** The variable that chooses an engine, and so overrides a selected cluster. */
-export const findEngineVariable = (env: NodeJS.ProcessEnv): string | undefined =>
-  ['DOCKER_HOST', 'DOCKER_CONTEXT'].find((name) => env[name])
 
 /** An engine that is stopped counts too: it leaves a dangling link, a context, a folder or its program. */
 export const hasOwnEngine = async (

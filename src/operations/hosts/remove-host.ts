@@ -1,5 +1,6 @@
 import { STATE_DIR } from '../../cluster/secret/secret-file.ts'
 import { createHostClient, type HostClient } from '../../connect/api/host-client.ts'
+import { findClusterIdentity } from '../../connect/clusters/cluster-labels.ts'
 import { findHostNode } from '../../connect/nodes/find-host.ts'
 import { listNodes } from '../../connect/nodes/nodes.ts'
 import type { ContainerInspect, Docker } from '../../drivers/docker/client.ts'
@@ -52,6 +53,8 @@ export const listIdleHostData = async (host: HostClient): Promise<string[] | und
     host.docker.listContainers({ all: true, labels: [LABEL.replica] }),
     host.docker.listContainers({ labels: [LABEL.oneOff] }),
   ])
+  // Laptops and Compose files rely on a named cluster, also while it has no app.
+  if (findClusterIdentity(hosts)) return undefined
   if (hosts.length !== 1 || [services, containers, oneOffs].flat().length > 0) return undefined
   const [{ items }, shared] = await Promise.all([
     host.get('/v1/kv'),

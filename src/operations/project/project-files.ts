@@ -1,3 +1,4 @@
+import { stat } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import type { Stdin } from '../../lib/terminal/screen.ts'
 import { warn } from '../../lib/terminal/screen.ts'
@@ -21,7 +22,7 @@ export const withProjectFiles = async <Result>(
 ): Promise<Result> => {
   const diagnostics = createDiagnostics()
   const readFile = async (path: string): Promise<string | undefined> => {
-    const bytes = await (path === STDIN_FILE ? readStdinOnce(stdin) : readIfExists(path))
+    const bytes = await readSource(path, stdin)
     return bytes && decode(bytes)
   }
   try {
@@ -40,12 +41,17 @@ const readIfExists = (path: string): Promise<Buffer | undefined> =>
     throw error
   })
 
-/** A command may load its project more than once. */
-const stdinContents = new WeakMap<Stdin, Promise<Buffer>>()
+/** By command and path. A command may load its project more than once, but a pipe can be read only once. */
+const pipeContents = new WeakMap<Stdin, Map<string, Promise<Buffer | undefined>>>()
 
-const readStdinOnce = (stdin: Stdin): Promise<Buffer> => {
-  const content = stdinContents.get(stdin) ?? readUpToLimit(stdin)
-  stdinContents.set(stdin, content)
+const readSource = async (path: string, stdin: Stdin): Promise<Buffer | undefined> => {
+  const isStdin = path === STDIN_FILE
+  // Reading it says why it cannot be examined.
+  const isPipe = isStdin || (await stat(path).catch(() => undefined))?.isFIFO()
+  if (!isPipe) return readIfExists(path)
+  const contents = pipeContents.get(stdin) ?? new Map<string, Promise<Buffer | undefined>>()
+  const content = contents.get(path) ?? (isStdin ? readUpToLimit(stdin) : readIfExists(path))
+  pipeContents.set(stdin, contents.set(path, content))
   return content
 }
 

@@ -225,6 +225,8 @@ export type ServiceExtension = SerfnodeExtension & {
 
 export type ProjectExtension = SerfnodeExtension &
   SubnetPoolSetting & {
+    /** The only cluster on which commands may use the file. */
+    cluster?: string
     /** By the event's key as it is written. */
     handlers?: Record<string, ComposeHandler>
     alerts?: ComposeAlerts

@@ -63,7 +63,7 @@ describe('bash completion', () => {
     ]
     assert.deepEqual(await offered('serfnode', 'host', ''), subcommands)
     assert.deepEqual(await offered('serfnode', '-c', 'far', 'host', 'l'), ['ls', 'label'])
-    assert.deepEqual(await offered('serfnode', 'context', ''), ['ls'])
+    assert.deepEqual(await offered('serfnode', 'context', ''), ['ls', 'add', 'use', 'rm'])
     assert.deepEqual(await offered('serfnode', 'host', 'rm', 'h2', '--y'), ['--yes'])
     assert.deepEqual(await offered('serfnode', 'host', 'add', '--peer', 'w'), ['web1', 'web2'])
     assert.deepEqual(await offered('serfnode', 'host', 'ls', ''), [])

@@ -1,5 +1,6 @@
 import { findNodes, isOnEngine, resolveNode } from '../../../connect/nodes/nodes.ts'
 import { createProgress } from '../../../lib/terminal/progress.ts'
+import { oneMachineError } from '../../../operations/clusters/one-machine.ts'
 import { assertNoProblems } from '../../../operations/lifecycle/replica-control.ts'
 import { openTargetFinder } from '../../../operations/lifecycle/select-targets.ts'
 import { stopReplicas } from '../../../operations/lifecycle/stop-replicas.ts'
@@ -45,6 +46,9 @@ export const stop = defineCommand<StopCommandOptions>({
     const selectedNodes = [
       ...new Set(nodeNames.map((name) => resolveNode(nodes, name, { byHostName: false }))),
     ]
+    const { cluster } = context.engine
+    if (cluster && selectedNodes.length > 0)
+      throw await oneMachineError('stop NODE', cluster.name, context.env)
     const progress = createProgress(context.err)
     const containers = [...selectedNodes, ...replicas]
     progress.update(`stopping ${containers.map(({ container }) => container).join(', ')}`)

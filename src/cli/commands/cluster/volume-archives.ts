@@ -1,3 +1,4 @@
+import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
 import { askUnless } from '../../../operations/streams/confirm.ts'
 import {
   type ExportRequest,
@@ -50,7 +51,7 @@ export const volumeImport = defineCommand<ImportRequest & { yes?: boolean }>({
   ],
   runsIn: 'anywhere',
   run: async ({ yes, ...request }, context) => {
-    const consent = askUnless(yes, `serfnode ${context.argv.join(' ')}`, context)
+    const consent = askUnless(yes, `${commandPrefix(context)} ${context.argv.join(' ')}`, context)
     await importArchive(request, consent, context)
     return 0
   },

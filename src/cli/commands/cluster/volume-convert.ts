@@ -1,3 +1,4 @@
+import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
 import { askUnless } from '../../../operations/streams/confirm.ts'
 import {
   type ConvertOptions,
@@ -26,7 +27,7 @@ export const volumeConvert = defineCommand<ConvertOptions & { cancel?: boolean; 
   ],
   runsIn: 'anywhere',
   run: async ({ cancel, yes, ...options }, context) => {
-    const consent = askUnless(yes, `serfnode ${context.argv.join(' ')}`, context)
+    const consent = askUnless(yes, `${commandPrefix(context)} ${context.argv.join(' ')}`, context)
     await (cancel ? cancelConversion : convertFolder)(options, consent, context)
     return 0
   },

@@ -1,5 +1,6 @@
 // `serfnode volume ...`: the volumes of Compose services, on all hosts.
 
+import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
 import type { ProjectOptions } from '../../../operations/project/find-project.ts'
 import { askUnless } from '../../../operations/streams/confirm.ts'
@@ -93,7 +94,7 @@ export const volumeRm = defineCommand<{ name: string; on?: string; yes?: boolean
   examples: [['serfnode volume rm shop_data.superseded-20270115-020011-ab12', 'after a move']],
   runsIn: 'anywhere',
   run: async ({ name, on, yes }, context) => {
-    const consent = askUnless(yes, `serfnode ${context.argv.join(' ')}`, context)
+    const consent = askUnless(yes, `${commandPrefix(context)} ${context.argv.join(' ')}`, context)
     const host = await removeCopy({ name, on }, consent, context)
     context.err.line(printable(`deleted volume ${name} from ${host}`))
     return 0
@@ -111,7 +112,7 @@ export const volumeAccept = defineCommand<{ name: string; yes?: boolean }>({
   ],
   runsIn: 'anywhere',
   run: async ({ name, yes }, context) => {
-    const consent = askUnless(yes, `serfnode volume accept ${name}`, context)
+    const consent = askUnless(yes, `${commandPrefix(context)} volume accept ${name}`, context)
     const host = await acceptVolume(name, consent, context)
     context.err.line(printable(`accepted ${name} on ${host}`))
     return 0
@@ -127,7 +128,11 @@ export const volumeForget = defineCommand<{ name: string; yes?: boolean }>({
   examples: [['serfnode volume forget shop_data', 'there is no backup to restore']],
   runsIn: 'anywhere',
   run: async ({ name, yes }, context) => {
-    await forgetLostVolume(name, askUnless(yes, `serfnode volume forget ${name}`, context), context)
+    await forgetLostVolume(
+      name,
+      askUnless(yes, `${commandPrefix(context)} volume forget ${name}`, context),
+      context,
+    )
     context.err.line(printable(`forgot volume ${name}`))
     return 0
   },

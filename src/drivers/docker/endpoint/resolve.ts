@@ -97,7 +97,7 @@ export const resolveEngine = async (
   const location = existsSync(config) ? config : `${config}, which does not exist`
   throw new DockerError('bad-address', `there is no context ${name} in ${location}`, {
     facts: {
-      hint: 'serfnode context ls lists them; docker context create NAME --docker host=ssh://USER@HOST',
+      hint: 'serfnode context ls lists them; docker context create NAME --docker host=ssh://USER@HOST\nfor a cluster: serfnode context add USER@HOST',
     },
   })
 }

@@ -12,6 +12,8 @@ export type SshOptions = {
   acceptNew?: boolean
   /** Never prompt for a password. */
   quiet?: boolean
+  /** How often ssh asks a silent host whether it is still there. */
+  aliveIntervalS?: number
   signal?: AbortSignal
 }
 
@@ -40,13 +42,13 @@ const destinationArgs = ({ host, user, port }: SshAddress): string[] => [
 ]
 
 /** The arguments shared by every ssh process of one login. */
-const commonArgs = ({ key, acceptNew, quiet }: SshOptions): string[] => [
+const commonArgs = ({ key, acceptNew, quiet, aliveIntervalS = 10 }: SshOptions): string[] => [
   ...configFileArgs(),
   '-T',
   ...(key ? ['-i', key] : []),
   ...optionArgs({
     ConnectTimeout: CONNECT_TIMEOUT_S,
-    ServerAliveInterval: 10,
+    ServerAliveInterval: aliveIntervalS,
     ServerAliveCountMax: 3,
     ...(acceptNew && { StrictHostKeyChecking: 'accept-new' }),
     ...(quiet && { BatchMode: 'yes' }),

@@ -1,7 +1,9 @@
 import { spawn } from 'node:child_process'
+import { connect } from 'node:net'
 import type { Duplex } from 'node:stream'
+import { DockerError } from '../errors.ts'
 import { formatEngineAddress } from './address.ts'
-import { createHttpAgent } from './agent.ts'
+import { createHttpAgent, VirtualSocket } from './agent.ts'
 import type { EngineEndpoint } from './endpoint.ts'
 import { ProgramSocket } from './program-socket.ts'
 import { commandArgs, dialStdio, type SshAddress, type SshOptions } from './ssh-args.ts'
@@ -15,7 +17,7 @@ export type { SshOptions } from './ssh-args.ts'
 const MAX_POOLED_SESSIONS = 5
 
 /** A session takes round trips and two processes to start, so a command starts these together. */
-const EARLY_SESSIONS = 4
+export const EARLY_SESSIONS = 4
 /** Nothing would notice that the engine has closed an unused one. */
 const EARLY_SESSION_MS = 5_000
 
@@ -29,8 +31,13 @@ export type SshHost = {
   endpoint: EngineEndpoint
   /** Runs a script in the remote shell, streams its output by line, and resolves to its exit code. */
   run(script: string, onLine: (line: string) => void, signal?: AbortSignal): Promise<number>
+  /** Aborts when the login has ended. Calls to the engine then fail at once, instead of logging in again. */
+  watch(): AbortSignal
   close(): Promise<void>
 }
+
+const failingSocket = (error: Error): Duplex =>
+  new VirtualSocket({ read: () => {}, write: (_chunk, _encoding, done) => done(error) })
 
 /** Logs in once; all later commands share the connection. */
 export const connectSshHost = async (
@@ -53,7 +60,20 @@ export const connectSshHost = async (
     for (const session of early.splice(0)) session.destroy()
   }
   setTimeout(dropEarly, EARLY_SESSION_MS).unref()
+  const ended = new AbortController()
+  // The master keeps a client of its socket until it exits, and that takes none of sshd's sessions.
+  const watch = (): AbortSignal => {
+    const onEnd = () =>
+      ended.abort(
+        new DockerError('unreachable', `reach ${at}: the connection is lost`, {
+          facts: { hint: 'repeat the command' },
+        }),
+      )
+    connect(control).on('error', onEnd).on('close', onEnd).resume().unref()
+    return ended.signal
+  }
   const open = (): Duplex => {
+    if (ended.signal.aborted) return failingSocket(ended.signal.reason)
     const session = early.shift() ?? dial()
     return session.destroyed ? open() : session
   }
@@ -72,6 +92,7 @@ export const connectSshHost = async (
       close,
     },
     run: (script, onLine, signal) => runScript(start(['sh', '-s']), script, { onLine, signal }),
+    watch,
     close,
   }
 }

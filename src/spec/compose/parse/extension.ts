@@ -10,6 +10,7 @@ import { fieldsOf, recordOf, transform } from '../../yaml/combinators.ts'
 import { boolean, oneOf } from '../../yaml/scalars.ts'
 import { listOf, shortOrLong, type ValueParser } from '../../yaml/value-parser.ts'
 import { report } from '../../yaml/yaml-value.ts'
+import { CLUSTER_NAME_RULE, isClusterName } from '../cluster-name.ts'
 import type {
   ComposeHandler,
   ComposeTemplate,
@@ -23,6 +24,10 @@ import { alerts, autoscale, schedule } from './policies.ts'
 import { struct, unlessBlank } from './values.ts'
 
 const toDuration = (ms: number): string => formatGoDuration(ms * 1e6)
+
+const clusterName = transform(text, (name, at) =>
+  isClusterName(name) ? name : report(at, `expected ${CLUSTER_NAME_RULE}`),
+)
 
 const commonFields = {
   on_cut: unlessBlank(oneOf(['both', 'majority'] as const)),
@@ -44,6 +49,7 @@ export const serviceExtension = (context: ParseContext): ValueParser<ServiceExte
 export const projectExtension = (context: ParseContext): ValueParser<ProjectExtension> =>
   struct<ProjectExtension>({
     ...commonFields,
+    cluster: unlessBlank(clusterName),
     subnet_pool: subnetPool,
     handlers: handlers(context),
     alerts,

@@ -1,0 +1,45 @@
+// What each command is to a cluster. A command that is not listed changes it.
+import type { Command } from '../command.ts'
+
+export type CommandScope =
+  /** It has nothing to do with the chosen cluster, or with the cluster that a file names. */
+  | 'none'
+  | 'reads'
+  | 'changes'
+  /** It changes the engine's own machine, which must not be an arbitrary host. */
+  | 'machine'
+
+type Options = Record<string, unknown>
+
+const NONE = /^(config|compose (config|ls|version)|context .*|plugin .*|init|completion|version)$/
+
+const MACHINE = /^(run|rm|gc|build|deploy|lead|drain|undrain|host (reset|takeover))$/
+
+const READS = [
+  /^(ps|top|logs|status|doctor|members|explain|events|handlers|history|what-if)$/,
+  /^(exec|forward|query|token|validate|\w+ ls|host settings|volume export)$/,
+  /^compose (events|exec|images|logs|port|ps|stats|top|volumes|wait)$/,
+]
+
+const SCOPES_BY_OPTIONS: Readonly<Record<string, (options: Options) => CommandScope>> = {
+  kv: ({ action }) => (action === 'put' || action === 'rm' ? 'changes' : 'reads'),
+  keys: ({ action }) => (action === 'list' ? 'reads' : action === 'rejoin' ? 'machine' : 'changes'),
+  open: ({ control }) => (control ? 'changes' : 'reads'),
+  'host address': ({ address }) => (address ? 'changes' : 'reads'),
+  'host add': (options) => (options['new'] ? 'none' : 'changes'),
+}
+
+export const findScope = (command: string, options: Options): CommandScope => {
+  if (NONE.test(command)) return 'none'
+  if (MACHINE.test(command)) return 'machine'
+  if (options['dryRun'] || READS.some((names) => names.test(command))) return 'reads'
+  return SCOPES_BY_OPTIONS[command]?.(options) ?? 'changes'
+}
+
+export const usesComposeFile = (command: string, { options }: Command): boolean =>
+  /^volume (export|import)$/.test(command) ||
+  options.some(({ long }) => long === '--project-directory')
+
+/** These reconnect, or have logins of their own and work there to finish or undo. */
+export const survivesItsHost = (command: string): boolean =>
+  /^(open|forward|upgrade|leave|host (add|rm))$/.test(command)
