@@ -49,7 +49,7 @@ export const withSshEngine = async <T>(
 const withHostKeyHint = (error: unknown): unknown => {
   if (!isDockerError(error) || error.facts['hostKey'] !== 'unknown') return error
   return new CommandError('failed', error.message, {
-    hint: 'compare it with the fingerprint on that host: ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub\nthen add --accept-new, or mount your known hosts: -v ~/.ssh/known_hosts:/root/.ssh/known_hosts:ro',
+    hint: 'compare it with the fingerprint on that host: ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub\nthen add --accept-new, or in a container mount your known hosts: -v ~/.ssh/known_hosts:/root/.ssh/known_hosts:ro',
   })
 }
 

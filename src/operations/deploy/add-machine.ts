@@ -23,6 +23,8 @@ import { findProblem, isExcluded } from './machines/check-machines.ts'
 import { isInCluster } from './machines/judge-machines.ts'
 import { type OpenMachine, withMachine } from './machines/with-machines.ts'
 
+export const HOST_RESTART = 'unless-stopped'
+
 export type HostNodeOptions = Pick<
   DeployNodeOptions,
   'peer' | 'tokenFile' | 'cluster' | 'env' | 'timeout'
@@ -62,7 +64,8 @@ export const addMachine = async (
     if (problem) throw problem
     const { docker, facts, login } = machine
     const isKept =
-      facts.node?.Config.Labels[LABEL.deployed] === undefined &&
+      facts.node?.State.Running &&
+      facts.node.Config.Labels[LABEL.deployed] === undefined &&
       isInCluster(facts, clusterIds ?? []) &&
       !(await isExcluded(machine, signal))
     const address =
@@ -81,8 +84,6 @@ export const addMachine = async (
     return address
   })
 }
-
-export const HOST_RESTART = 'unless-stopped'
 
 /** A node from `up` or `docker run` has options that a replacement would lose. */
 const keepNode = async (
