@@ -14,8 +14,14 @@ import {
   listServiceSettings,
 } from '../views/setting-view.ts'
 
+type PreviewSource = {
+  table: Pick<Table, 'get' | 'now' | 'index'>
+  view: ClusterView
+  services: readonly ServiceView[]
+}
+
 export const previewUp = (
-  { table, view, services }: { table: Table; view: ClusterView; services: readonly ServiceView[] },
+  { table, view, services }: PreviewSource,
   project: string,
   spec: ProjectSpec,
   request: PreviewRequest,

@@ -2,8 +2,8 @@ import { PassThrough, Readable } from 'node:stream'
 import type { ProjectsApi } from '../../../src/api/server/projects-api.ts'
 import { observeCluster } from '../../../src/history/observe-cluster.ts'
 import { createTimeline } from '../../../src/history/timeline.ts'
+import { previewUp } from '../../../src/host/preview-up.ts'
 import { listVolumeSets } from '../../../src/policies/custody/archives/volume-sets.ts'
-import { previewProject } from '../../../src/scheduler/releases/preview.ts'
 import { toImageIdentity } from '../../../src/spec/service/image-identity.ts'
 import { toPlacementView } from '../../../src/views/placement-view.ts'
 import { toJobHistories } from '../../../src/views/policy-views.ts'
@@ -56,9 +56,9 @@ export const createFakeProjects = (
   },
   preview: async (project) => {
     const services = { web: spec({ version: 'bbbbbbbb' }), large: placed({ memory: 1e12 }) }
-    return previewProject(
-      { now: () => 0, index: () => '' },
-      simulatedView(),
+    const [table, view] = [{ now: () => 0, index: () => '', get: () => undefined }, simulatedView()]
+    return previewUp(
+      { table, view, services: toServiceViews(view, new Map()) },
       project,
       { services },
       {},

@@ -151,7 +151,7 @@ describe('operations on replicas', { skip: noLab() }, () => {
     await succeed('up')
     await clearMarks()
     await killInHook('rollback db web')
-    await command('rollback db web', { when: (output) => /^db: /m.test(output) })
+    await command('rollback db web', { when: (output) => /^(db|web)[:,] /m.test(output) })
     await release()
     await untilSettled(h1, 1)
     await succeed('rollback db web')
