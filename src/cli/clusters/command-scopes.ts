@@ -36,9 +36,16 @@ export const findScope = (command: string, options: Options): CommandScope => {
   return SCOPES_BY_OPTIONS[command]?.(options) ?? 'changes'
 }
 
-export const usesComposeFile = (command: string, { options }: Command): boolean =>
-  /^volume (export|import)$/.test(command) ||
-  options.some(({ long }) => long === '--project-directory')
+/** The options that find the command's Compose file; undefined if it uses none. */
+export const findProjectOptions = (
+  name: string,
+  command: Command,
+  options: Options,
+): Options | undefined => {
+  // They use the project of the folder, and their `file` is an archive.
+  if (/^volume (export|import)$/.test(name)) return {}
+  return command.options.some(({ long }) => long === '--project-directory') ? options : undefined
+}
 
 /** These reconnect, or have logins of their own and work there to finish or undo. */
 export const survivesItsHost = (command: string): boolean =>

@@ -7,7 +7,7 @@ import { restyle } from '../../lib/terminal/screen.ts'
 import { pause, untilAborted } from '../../lib/time.ts'
 import { beforeEngine } from '../before-engine.ts'
 import type { Command, CommandContext } from '../command.ts'
-import { findScope, survivesItsHost, usesComposeFile } from './command-scopes.ts'
+import { findProjectOptions, findScope, survivesItsHost } from './command-scopes.ts'
 
 /** The time for a command whose host is lost to end by itself, and restore the terminal. */
 const LOST_GRACE_MS = 2_000
@@ -44,11 +44,12 @@ const checkFile = async (
   { name, command, options }: Invocation,
   context: CommandContext,
 ): Promise<boolean> => {
-  if (!usesComposeFile(name, command)) return false
+  const project = findProjectOptions(name, command, options)
+  if (!project) return false
   const { checkFileCluster } = await import('../../operations/clusters/file-cluster.ts')
   const mayHoldSecrets = command.passThrough || options['buildArg'] !== undefined
   const line = mayHoldSecrets ? `${name} ...` : context.argv.map(shellQuote).join(' ')
-  return checkFileCluster(options, line, context)
+  return checkFileCluster(project, line, context)
 }
 
 /** A machine that knows only its own engine is spared the question for the cluster's name. */

@@ -1,3 +1,4 @@
+import { listUserLabels } from '../../connect/clusters/cluster-labels.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import type { Screen } from '../../lib/terminal/screen.ts'
 import { formatAge } from '../../spec/units.ts'
@@ -33,10 +34,7 @@ const hostColumns = (machines: Machines): Column<HostView>[] => [
   { title: 'REPLICAS', value: ({ replicas }) => `${replicas}`, rank: 2 },
   {
     title: 'LABELS',
-    value: ({ labels }) =>
-      Object.entries(labels)
-        .map((pair) => pair.join('='))
-        .join(' '),
+    value: ({ labels }) => listUserLabels(labels).join(' '),
     rank: 4,
     optional: true,
   },

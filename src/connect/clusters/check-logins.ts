@@ -3,7 +3,7 @@ import type { SshOptions } from '../../drivers/docker/endpoint/ssh-args.ts'
 import { describeError } from '../../lib/errors.ts'
 import { shellQuote } from '../../lib/strings.ts'
 import type { RememberedHost } from './cluster-store.ts'
-import { hasChangedKey, hasUnknownKey, needsPrompt, type OpenHostLogin } from './host-login.ts'
+import { hasChangedKey, hasUnknownKey, needsPassword, type OpenHostLogin } from './host-login.ts'
 
 /** Resolves to why the login fails; undefined if it works. */
 export const findLoginError = (
@@ -28,7 +28,7 @@ export const describeLoginError = (
   if (hasChangedKey(error)) return `${problem}; unless it was reinstalled, this may be an attack`
   if (hasUnknownKey(error))
     return `${problem}; compare that with its key, and confirm it on a terminal or with --accept-new: ${add(login)}`
-  if (needsPrompt(error))
+  if (needsPassword(error))
     return `${name} needs a password, a passphrase, or another user or key: ${reason}`
   return `${problem}; if it has another address: ${add('USER@ADDRESS')}`
 }

@@ -32,3 +32,9 @@ export const findClusterIdentity = (
 
 export const findRecordedLogin = ({ labels }: LabelledHost): SshAddress | undefined =>
   parseLogin(labels[LOGIN_LABEL])
+
+/** As `KEY=VALUE`, without the two in which a cluster keeps its name and its logins. */
+export const listUserLabels = (labels: Readonly<Record<string, string>>): string[] =>
+  Object.entries(labels)
+    .filter(([key]) => key !== CLUSTER_LABEL && key !== LOGIN_LABEL)
+    .map((pair) => pair.join('='))

@@ -45,3 +45,6 @@ export const hasChangedKey = (error: unknown): boolean =>
 /** Whether ssh might get further by asking for a password, a passphrase, or trust in a new host. */
 export const needsPrompt = (error: unknown): boolean =>
   isDockerError(error, 'denied') && !hasChangedKey(error)
+
+export const needsPassword = (error: unknown): boolean =>
+  needsPrompt(error) && !hasUnknownKey(error)

@@ -6,7 +6,7 @@ import { deadlineSignal } from '../../lib/time.ts'
 import type { ConnectContext } from '../context.ts'
 import { describeLoginError, findLoginError } from './check-logins.ts'
 import { type RememberedCluster, saveCluster } from './cluster-store.ts'
-import type { OpenHostLogin } from './host-login.ts'
+import { needsPassword, type OpenHostLogin } from './host-login.ts'
 import { learnHosts } from './learn-hosts.ts'
 import { mayBeBehind } from './probe-host.ts'
 import type { ReachedHost } from './reach-cluster.ts'
@@ -21,7 +21,8 @@ export const updateMemory = async (
   { env, err, signal }: Pick<ConnectContext, 'env' | 'err' | 'signal'>,
 ): Promise<void> => {
   for (const [{ name }, error] of failures)
-    warn(err, printable(`${name} is passed over: ${describeError(error)}`))
+    if (!needsPassword(error))
+      warn(err, printable(`${name} is passed over: ${describeError(error)}`))
   const hosts = mayBeBehind(roster)
     ? [host, ...cluster.hosts.filter((other) => other !== host)]
     : learnHosts(cluster, roster)

@@ -1,5 +1,6 @@
 import type { Member } from '../../api/client/api-types.ts'
 import { hostDisplayState } from '../../cluster/catalog/display-state.ts'
+import { listUserLabels } from '../../connect/clusters/cluster-labels.ts'
 import type { MachineUsage } from '../../history/machine-usage.ts'
 import type { HostView } from '../../views/placement-view.ts'
 import { type ClusterData, isAlive, machineAddress } from '../cluster-data.ts'
@@ -59,9 +60,7 @@ const hostItem = (
     address,
     facts: toFacts({
       Address: address,
-      Labels: Object.entries(host.labels)
-        .map((pair) => pair.join('='))
-        .join(', '),
+      Labels: listUserLabels(host.labels).join(', '),
       'Fetching images': host.fetching.join(', '),
       Serfnode: data.nodes.get(host.member)?.status?.version,
     }),

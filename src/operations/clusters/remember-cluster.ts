@@ -70,7 +70,9 @@ export const rememberCluster = async (
   const before = await findRemembered(identity, env)
   const own = typed.map((login) => toTypedHost(login, roster, cwd))
   const hosts = [...own, ...(before?.hosts ?? [])]
-  const user = own.map(findOwnUser).find(Boolean) ?? before?.user
+  // The login of a new host is its record, and says nothing about this machine's account on the others.
+  const isRetyped = own.some(({ id }) => before?.hosts.some((host) => host.id === id))
+  const user = own.map(findOwnUser).find(Boolean) ?? (isRetyped ? undefined : before?.user)
   const known = { hosts, ...(user && { user }) }
   const cluster = { ...identity, ...known, hosts: learnHosts(known, roster) }
   await saveCluster(cluster, env)
