@@ -34,6 +34,7 @@ const CURRENT_COMMANDS = {
   'host settings': async () => (await import('./commands/cluster/host-settings.ts')).hostSettings,
   'host reset': async () => (await identityCommands()).hostReset,
   'host takeover': async () => (await identityCommands()).hostTakeover,
+  upgrade: async () => (await import('./commands/cluster/upgrade.ts')).upgrade,
   leave: async () => (await import('./commands/cluster/leave.ts')).leave,
   rebalance: async () => (await import('./commands/cluster/rebalance.ts')).rebalance,
   'what-if': async () => (await import('./commands/cluster/what-if.ts')).whatIf,

@@ -5,6 +5,7 @@ import { STATE_TABLE } from '../cluster/catalog/tags.ts'
 import type { ProbeResults, ProbeState } from '../cluster/rpc/prober.ts'
 import type { Docker } from '../drivers/docker/client.ts'
 import { parseReplicaId, replicaKey } from '../lib/replica-key.ts'
+import { VERSION } from '../lib/version.ts'
 import type { ObservedContainer } from '../runtime/observed-container.ts'
 import type { ProjectPorts } from '../runtime/replicas/legacy/port-publisher.ts'
 import type { ReplicaReport } from '../runtime/replicas/replica-report.ts'
@@ -13,7 +14,7 @@ import type { LocalContainer, LocalReplicas } from '../scheduler/claims.ts'
 import type { ObservedMember } from '../scheduler/liveness.ts'
 import type { HostFacts, HostRecord } from '../scheduler/state.ts'
 import type { LocalVolumes } from '../scheduler/volumes/volume-records.ts'
-import { capabilityLabels } from '../spec/service/capabilities.ts'
+import { capabilityLabels, VERSION_LABEL } from '../spec/service/capabilities.ts'
 
 export type GossipedMember = Pick<Member, 'id' | 'addr' | 'tags' | 'refused'> &
   Pick<ObservedMember, 'status'>
@@ -39,7 +40,11 @@ export const readStaticFacts = async (
     memory: info.MemTotal,
     cpus: info.NCPU,
     ...(proxyPort !== undefined && { proxyPort }),
-    engineLabels: { ...Object.fromEntries(labels), ...capabilityLabels() },
+    engineLabels: {
+      ...Object.fromEntries(labels),
+      ...capabilityLabels(),
+      [VERSION_LABEL]: VERSION,
+    },
   }
 }
 

@@ -31,6 +31,9 @@ export const LABEL = {
   madeOf: 'io.serfnode.made-of',
   /** On a node created by `serfnode deploy`: the hash of its configuration. */
   deployed: 'io.serfnode.deployed',
+  /** On such a node after `serfnode upgrade`: the fingerprints of the image in that hash, and of its own. */
+  upgradedFrom: 'io.serfnode.upgraded-from',
+  upgradedTo: 'io.serfnode.upgraded-to',
   /** Marks a node that `up` started, so that `up` may upgrade it and `down` may remove it. */
   byUp: 'io.serfnode.by-up',
   /**

@@ -1,7 +1,7 @@
 // Turns Serf's member statuses into the liveness of hosts. The delays keep a short outage or a
-// restarted node from moving replicas. All times are milliseconds of a monotonic clock.
+// restarted node from moving replicas. Except for `unixMs`, times are milliseconds of a monotonic clock.
 import { hasDepartures, isLeaveAgreed } from './departed-hosts.ts'
-import type { ClusterState, HostRecord } from './state.ts'
+import type { ClusterState, HostRecord, HostSpec } from './state.ts'
 
 /**
  * - `up`: alive, and its record was written by its current node.
@@ -26,6 +26,19 @@ const LEFT_GRACE_MS = 10_000
 const STARTUP_GRACE_MS = 20_000
 /** The record of a host that has returned may be stale. A fresh one arrives within this time. */
 const FRESH_RECORD_MS = 1_500
+
+/**
+ * A host with this label is having its node replaced, and is waited for until the time in the value.
+ * It is a label because the node of any version can set one.
+ */
+export const UPGRADE_LABEL = 'io.serfnode.upgrading-until'
+export const UPGRADE_GRACE_MS = 300_000
+
+/** 0 without the label. A time far ahead comes from a wrong clock, and must not prevent failovers. */
+export const remainingUpgradeMs = (labels: HostSpec['labels'], unixMs: number): number => {
+  const remainingMs = Date.parse(labels?.[UPGRADE_LABEL] ?? '') - unixMs
+  return remainingMs > 0 && remainingMs <= 2 * UPGRADE_GRACE_MS ? remainingMs : 0
+}
 
 export const isDown = (liveness: HostLiveness | undefined): boolean =>
   liveness === 'down' || liveness === 'unattended' || isFenced(liveness)
@@ -97,7 +110,7 @@ export const createLivenessTracker = ({ self, hasPeer, hasSynced }: LivenessOpti
     return { liveness: now >= downAt ? 'down' : 'suspect', deadlines: [downAt] }
   }
 
-  return (state: ClusterState, members: readonly ObservedMember[], now: number) => {
+  return (state: ClusterState, members: readonly ObservedMember[], now: number, unixMs: number) => {
     startedAt ??= now
     const statuses = new Map(members.map(({ id, status }) => [id, status]))
     const aliveMembers = members.filter(({ status }) => status === 'alive')
@@ -110,7 +123,9 @@ export const createLivenessTracker = ({ self, hasPeer, hasSynced }: LivenessOpti
         return assessPresent(id, record, status, now)
       // The outage is timed in any case, since an older host that joins ends the agreement.
       const absence = assessAbsent(id, record, status, now)
-      return isLeaveAgreed(state, id) ? { liveness: 'left', deadlines: [] } : absence
+      if (isLeaveAgreed(state, id)) return { liveness: 'left', deadlines: [] }
+      const upgradeMs = remainingUpgradeMs(state.hostSpecs.get(id)?.labels, unixMs)
+      return upgradeMs > 0 ? { liveness: 'suspect', deadlines: [now + upgradeMs] } : absence
     }
 
     const syncDeadline = startedAt + STARTUP_GRACE_MS

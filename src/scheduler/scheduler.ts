@@ -105,7 +105,7 @@ export const createScheduler = ({ self, table, hasPeer }: SchedulerOptions) => {
     rejections = advanceRejections(rejections, record, state, clock)
     if (Object.keys(rejections).length > 0) record.rejections = rejections
     const peers = members.filter((member) => !isRemovedMember(state, member))
-    const presence = trackLiveness(state, peers, now)
+    const presence = trackLiveness(state, peers, now, clock)
     const { liveness, wakeAt } = trackFencing(state, presence.liveness, now)
     record.isSyncing = presence.isSyncing && !isRemovedHost(state, self)
     const unknownProjects = [...local.containers.keys()]

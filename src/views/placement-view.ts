@@ -17,7 +17,7 @@ import { isDown } from '../scheduler/liveness.ts'
 import type { Slot } from '../scheduler/slots.ts'
 import type { ClusterState, HostRecord } from '../scheduler/state.ts'
 import { type ClusterView, isWorking } from '../scheduler/view.ts'
-import { advertisedCapabilities } from '../spec/service/capabilities.ts'
+import { advertisedCapabilities, VERSION_LABEL } from '../spec/service/capabilities.ts'
 import { HOST_BINDING_OPTION } from '../spec/service/host-ports.ts'
 import { toCustodyView } from './custody-view.ts'
 import { toAutoscalerViews, toJobViews } from './policy-views.ts'
@@ -69,10 +69,12 @@ export const currentNotices = ({ state }: ClusterView, clock: number): Placement
 const toHostView = (id: string, host: HostRecord, view: ClusterView): HostView => {
   const isUp = view.liveness.get(id) === 'up'
   const state = toHostState(id, host, view)
+  const version = host.engineLabels[VERSION_LABEL]
   return {
     id,
     name: host.name,
     member: host.member,
+    ...(version !== undefined && { version }),
     labels: view.state.hostSpecs.get(id)?.labels ?? {},
     capabilities: advertisedCapabilities(host.engineLabels),
     state,

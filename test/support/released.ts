@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs'
 import { appendFile, mkdir, mkdtemp, rm, symlink } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
+import { findEngineHost } from '../../scripts/setup/engine-socket.ts'
 import { CACHE, DIST, ROOT } from '../../scripts/setup/paths.ts'
 import { connectDocker } from '../../src/drivers/docker/client.ts'
 import { buildBaseImage } from '../../src/operations/base-image/build-base-image.ts'
@@ -62,7 +63,8 @@ export const buildRelease = async (commit: string, image: string): Promise<Relea
     const control = { note: () => {}, signal: AbortSignal.timeout(STEP_MS) }
     const arch = LOCAL_ARCH
     const node = await fetchNodeRuntime({ root, folder: CACHE, arch }, control)
-    const docker = connectDocker({ socketPath: '/var/run/docker.sock' })
+    const socketPath = (await findEngineHost(process.env)).replace('unix://', '')
+    const docker = connectDocker({ socketPath })
     await buildBaseImage(docker, { name: image, root, base: BASE, arch, node }, control)
     return { cli: join(root, 'dist/cli.cjs'), remove }
   } catch (error) {

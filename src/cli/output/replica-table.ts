@@ -1,6 +1,7 @@
 import { listUserLabels } from '../../connect/clusters/cluster-labels.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import type { Screen } from '../../lib/terminal/screen.ts'
+import type { VersionedHost } from '../../operations/hosts/host-versions.ts'
 import { formatAge } from '../../spec/units.ts'
 import {
   describeHandover,
@@ -22,7 +23,15 @@ import { type Column, renderTable } from './table.ts'
 
 const NONE = '-'
 
-const hostColumns = (machines: Machines): Column<HostView>[] => [
+export const VERSION_COLUMNS: Column<VersionedHost>[] = [
+  { title: 'VERSION', value: ({ version = NONE }) => version, rank: 2, overflow: 'never' },
+  { title: 'ADDRESS', value: ({ address = NONE }) => address, rank: 2, overflow: 'never' },
+]
+
+const hostColumns = (
+  machines: Machines,
+  extra: readonly Column<HostView>[],
+): Column<HostView>[] => [
   { title: 'HOST', value: ({ name }) => name, rank: 0 },
   {
     title: 'STATE',
@@ -32,6 +41,7 @@ const hostColumns = (machines: Machines): Column<HostView>[] => [
     overflow: 'never',
   },
   { title: 'REPLICAS', value: ({ replicas }) => `${replicas}`, rank: 2 },
+  ...extra,
   {
     title: 'LABELS',
     value: ({ labels }) => listUserLabels(labels).join(' '),
@@ -84,8 +94,12 @@ const replicaColumns = (nowMs: number): Column<ReplicaRow>[] => [
   { title: 'NOTE', value: ({ note = '' }) => note, rank: 8, overflow: 'below', optional: true },
 ]
 
-export const renderHosts = (machines: Machines, screen: Screen): string =>
-  renderTable(hostColumns(machines), machines.hosts, screen) +
+export const renderHosts = (
+  machines: Machines,
+  screen: Screen,
+  extra: readonly Column<HostView>[] = [],
+): string =>
+  renderTable(hostColumns(machines, extra), machines.hosts, screen) +
   listOverloads(machines.hosts)
     .map((line) => `${screen.paint('yellow', printable(line))}\n`)
     .join('')

@@ -3,6 +3,6 @@ export const COMMAND_NAMES: readonly string[] = `
   alerts build completion compose config context deploy doctor down drain event events exec explain
   forget gc handlers history host hosts init jobs keys kv label lead leave logs members move open
   plugin promote ps query rebalance restart rm rollback run scale start status stop token top
-  undrain up validate version volume what-if`
+  undrain up upgrade validate version volume what-if`
   .trim()
   .split(/\s+/)

@@ -16,6 +16,7 @@ import {
   supersedesBuild,
 } from './build-identity.ts'
 import { type Arch, fetchNodeRuntime } from './node-runtime.ts'
+import { RENEWED_BASE, renewPackages } from './renew-packages.ts'
 
 /** The image that nodes are built on. */
 export const SERFNODE_IMAGE = 'serfnode'
@@ -84,15 +85,17 @@ export const buildSerfnodeImage = async (
   docker: Docker,
   root: string,
   { env, err, signal }: BuildEnvironment,
+  { name = SERFNODE_IMAGE, renewsPackages = false } = {},
 ): Promise<void> => {
   const progress = createProgress(err)
   const folder = await mkdtemp(join(tmpdir(), 'serfnode-image-'))
   try {
     const arch = await engineArch(docker)
-    const base = await findBase(docker, env['SERFNODE_BASE'], { progress, signal })
+    const found = await findBase(docker, env['SERFNODE_BASE'], { progress, signal, renewsPackages })
     const control = { note: progress.update, signal }
     const node = await fetchNodeRuntime({ root, folder, arch }, control)
-    await buildBaseImage(docker, { name: SERFNODE_IMAGE, root, base, arch, node }, control)
+    const base = renewsPackages ? await renewPackages(docker, found, control) : found
+    await buildBaseImage(docker, { name, root, base, arch, node }, control)
     progress.update(`built the image ${SERFNODE_IMAGE}`)
   } catch (cause) {
     signal.throwIfAborted()
@@ -116,8 +119,15 @@ const engineArch = async (docker: Docker): Promise<Arch> => {
 const findBase = async (
   docker: Docker,
   requested: string | undefined,
-  { progress, signal }: { progress: Progress; signal: AbortSignal },
+  {
+    progress,
+    signal,
+    renewsPackages,
+  }: { progress: Progress; signal: AbortSignal; renewsPackages: boolean },
 ): Promise<string> => {
+  // Otherwise the next version would get the older packages back, from the build cache.
+  if (!requested && !renewsPackages && (await docker.inspectImage(RENEWED_BASE)))
+    return RENEWED_BASE
   const names = requested ? [requested] : DEBIAN_IMAGES
   for (const name of names) if ((await docker.inspectImage(name)) !== undefined) return name
   const [name = ''] = names

@@ -63,7 +63,7 @@ export const buildBaseImage = async (
 }
 
 /** Removes the previous image, now untagged. Docker keeps it while containers use it. */
-const removeReplaced = async (docker: Docker, id: string): Promise<void> => {
+export const removeReplaced = async (docker: Docker, id: string): Promise<void> => {
   const image = await docker.inspectImage(id)
   if (image === undefined || image.RepoTags.length > 0) return
   await docker.removeImage(id).catch((error: unknown) => {

@@ -5,6 +5,8 @@ import { hashImageInputs, listImageFiles } from './image-files.ts'
 import { readNodePin } from './node-runtime.ts'
 
 export const CONTENT_LABEL = 'io.serfnode.content'
+/** When `upgrade --routers` fetched Debian's packages for an image. */
+export const PACKAGES_LABEL = 'io.serfnode.packages'
 
 /** Identifies a build of Serfnode, alike on every machine, processor and base image. */
 export type BuildIdentity = {
@@ -33,6 +35,10 @@ export const buildIdentityOf = ({
   version: Config.Labels[LABEL.image] ?? '',
   content: Config.Labels[CONTENT_LABEL],
 })
+
+/** In Unix ms; 0 if that is unknown. */
+export const packagesFetchedAt = ({ Config }: Parameters<typeof buildIdentityOf>[0]): number =>
+  Date.parse(Config.Labels[PACKAGES_LABEL] ?? '') || 0
 
 export const isSameBuild = (a: BuildIdentity, b: BuildIdentity): boolean =>
   a.version === b.version && a.content === b.content

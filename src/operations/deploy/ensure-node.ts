@@ -63,15 +63,19 @@ export const hashDeployment = ({ node, images, cluster }: NodeDeployment): strin
     .digest('hex')
     .slice(0, 16)
 
-/** Whether the node was deployed like this, possibly before its cluster's secret was replaced. */
+/** Whether the node was deployed like this, possibly before an upgrade, or before its cluster's secret was replaced. */
 export const isDeployedAs = async (
   docker: Pick<Docker, 'readText'>,
   { Id, Config }: ContainerInspect,
   deployment: NodeDeployment,
 ): Promise<boolean> => {
   const { cluster } = deployment
+  const { [LABEL.upgradedFrom]: from, [LABEL.upgradedTo]: to } = Config.Labels
+  if (to !== undefined && to !== deployment.images[0]) return false
+  const images = from === undefined ? deployment.images : [from, ...deployment.images.slice(1)]
   const matches = (id: string | undefined): boolean =>
-    Config.Labels[LABEL.deployed] === hashDeployment({ ...deployment, cluster: { ...cluster, id } })
+    Config.Labels[LABEL.deployed] ===
+    hashDeployment({ ...deployment, images, cluster: { ...cluster, id } })
   if (matches(cluster.id)) return true
   // A node whose secret cannot be read is replaced, and so gets the token again.
   const saved = await readNodeSecret(docker, Id).catch(() => undefined)

@@ -1,5 +1,6 @@
 import { STATE_DIR } from '../../cluster/secret/secret-file.ts'
 import { createHostClient, type HostClient } from '../../connect/api/host-client.ts'
+import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
 import { resolveEngineAddress } from '../../connect/engine/connect.ts'
 import { assertNoOutage, findHostNode, runsServices } from '../../connect/nodes/find-host.ts'
 import { isNode, listNodes } from '../../connect/nodes/nodes.ts'
@@ -31,13 +32,14 @@ import { createNodeSession, type NodeSession } from '../replace-node/session.ts'
 import { findEngineAccess } from '../run-node/engine-access.ts'
 import { assertRunsNodes } from '../run-node/security-modes.ts'
 import { fetchNodeStatus } from '../run-node/watch-children.ts'
+import { isUpgradeFor, lagsBehindImage } from '../upgrade/plan-upgrade.ts'
 
 /** The name of the container that `up` starts, and of the volume with its state. */
 export const HOST_NODE = HOST_VOLUME_SCOPE
 export const HOST_VOLUME = `${HOST_NODE}:${STATE_DIR}`
 export const HOST_ENV = ['SERFNODE_HOST=1', 'ROLE=host', 'NODE_NAME={host}']
 
-const UPGRADE_TIMEOUT_MS = 120_000
+export const UPGRADE_TIMEOUT_MS = 120_000
 
 /** Returns this engine's host node, after starting, creating or upgrading it as needed. */
 export const ensureHostNode = async (
@@ -136,8 +138,18 @@ const findUpgrade = async (
   existing: ImageInspect | undefined,
   context: OperationContext,
 ): Promise<ImageInspect | undefined> => {
-  if (node.Config.Labels[LABEL.byUp] === undefined) return undefined
   const { version } = buildIdentityOf(node)
+  if (node.Config.Labels[LABEL.byUp] === undefined) {
+    // `up` names the hosts of an older version together.
+    if (version === VERSION && lagsBehindImage({ node, tagged: existing })) {
+      const advice = `upgrade it with: ${commandPrefix(context)} upgrade`
+      warn(
+        context.err,
+        `the image ${SERFNODE_IMAGE} has changed since the node of this host was started; ${advice}`,
+      )
+    }
+    return undefined
+  }
   if (isNewerVersion(version, VERSION)) {
     warn(
       context.err,
@@ -150,11 +162,6 @@ const findUpgrade = async (
   const image = await renewSerfnodeImage(docker, existing, context)
   return image && isUpgradeFor(node, image) ? image : undefined
 }
-
-/** The image may still be older than the node: the command inside an image cannot rebuild it. */
-export const isUpgradeFor = (node: ContainerInspect, image: ImageInspect): boolean =>
-  image.Id !== node.Image &&
-  !isNewerVersion(buildIdentityOf(node).version, buildIdentityOf(image).version)
 
 /** The variables that say which cluster to join, passed on from the caller's environment. */
 const clusterEnv = (env: NodeJS.ProcessEnv): string[] =>

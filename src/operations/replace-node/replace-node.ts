@@ -6,6 +6,7 @@ import { describeError } from '../../lib/errors.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { ignoreNotFound } from '../../runtime/remove-container.ts'
 import { withRemovalHint } from '../run-node/explain-failure.ts'
+import { withAnnouncement } from './announce-replacement.ts'
 import { backUpNode, discardNode, restoreNode, stopNode } from './backup-node.ts'
 import type { NodeSession } from './session.ts'
 import { removeBackups, type Successor, takeOver } from './take-over.ts'
@@ -17,11 +18,19 @@ type NodeReplacement = Omit<Successor, 'id'> & {
   order: 'stop-first' | 'start-first'
   /** Creates and starts the new node, and resolves to its id. */
   start(): Promise<string>
+  /** A further check of the new node, while the old one can still be restored. */
+  confirm?(id: string): Promise<void>
 }
 
 /** Must run inside `withRecoveredNode`. If it rejects, the old node runs again. */
-export const replaceNode = async (
-  { oldId, order, start, ...successor }: NodeReplacement,
+export const replaceNode = (
+  replacement: NodeReplacement,
+  session: NodeSession,
+): Promise<{ id: string; address: string }> =>
+  withAnnouncement(replacement, session, () => replaceOrUndo(replacement, session))
+
+const replaceOrUndo = async (
+  { oldId, order, start, confirm, ...successor }: NodeReplacement,
   session: NodeSession,
 ): Promise<{ id: string; address: string }> => {
   const { docker } = session
@@ -34,6 +43,7 @@ export const replaceNode = async (
     }
     id = await start()
     const address = await takeOver({ ...successor, id }, backupIds, session)
+    await confirm?.(id)
     await removeBackups(backupIds, session)
     return { id, address }
   } catch (error) {

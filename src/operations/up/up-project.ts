@@ -2,6 +2,7 @@
 // the cluster is to store, and `applyUp` stores it and waits.
 
 import { createHostClient, type HostClient } from '../../connect/api/host-client.ts'
+import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
 import { localRegistryLogins } from '../../connect/engine/connect.ts'
 import type { ContainerSummary, Docker } from '../../drivers/docker/client.ts'
 import type { CommandError } from '../../lib/command-error.ts'
@@ -16,6 +17,7 @@ import type { OperationContext } from '../context.ts'
 import type { ServiceDeps } from '../down/remove-services.ts'
 import { awaitCluster } from '../hosts/await-cluster.ts'
 import { ensureHostNode } from '../hosts/host-node.ts'
+import { describeOutdatedHosts } from '../hosts/host-versions.ts'
 import { reportRisks } from '../hosts/report-risks.ts'
 import type { ClusterConnection } from '../images/cluster-images.ts'
 import { lendLogins } from '../images/lend-logins.ts'
@@ -147,7 +149,13 @@ const connect = async (
 ): Promise<ClusterConnection> => {
   const node = await ensureHostNode(docker, context, progress, containers)
   const host = createHostClient(docker, node.Id, context.signal)
-  return { host, cluster: await awaitCluster(host) }
+  const cluster = await awaitCluster(host)
+  const outdated = describeOutdatedHosts(cluster.hosts, commandPrefix(context))
+  if (outdated) {
+    progress.done()
+    warn(context.err, printable(outdated))
+  }
+  return { host, cluster }
 }
 
 const reportProtection = async (

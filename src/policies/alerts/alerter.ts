@@ -1,7 +1,7 @@
 // Applies `planAlerts` to each receiver, and records what was sent. A receiver has one request in
 // flight at most, and nothing waits for it.
 import type { Table } from '../../cluster/store/table.ts'
-import { quorumMargin } from '../../scheduler/liveness.ts'
+import { quorumMargin, remainingUpgradeMs } from '../../scheduler/liveness.ts'
 import { hostName } from '../../scheduler/state.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
 import { type AlertReceiver, listReceivers } from '../../spec/service/alert-receivers.ts'
@@ -79,6 +79,7 @@ export const createAlerter = (table: Table) => {
         problems: problems.filter(({ project }) => !project || receiver.projects.includes(project)),
         records,
         canSee: (problem) => canSee(problem, view),
+        isPlanned: (problem) => isCausedByUpgrade(problem, view, table.now()),
         rank,
         peerSentAt: state.peerSentAt,
         resolveAfterMs: receiver.periodMs,
@@ -108,6 +109,14 @@ export const createAlerter = (table: Table) => {
     return { deliveries, wakeAt: Math.min(...wakeTimes) }
   }
 }
+
+const isCausedByUpgrade = (
+  { kind, host = '' }: ClusterProblem,
+  { state }: ClusterView,
+  unixMs: number,
+): boolean =>
+  (kind === 'node-stopped' || kind === 'host-lost') &&
+  remainingUpgradeMs(state.hostSpecs.get(host)?.labels, unixMs) > 0
 
 /** No all-clear comes from a minority, or for the disk or the links of a host that is away. */
 const canSee = ({ kind, host = '' }: ClusterProblem, { liveness }: ClusterView): boolean => {

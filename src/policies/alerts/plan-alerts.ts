@@ -26,6 +26,8 @@ export type AlertInput = {
   records: ReadonlyMap<string, AlertRecord>
   /** Whether this host could see the problem if it were still there. */
   canSee(problem: ClusterProblem): boolean
+  /** Whether a user's command causes it for the moment. Its alert waits for as long. */
+  isPlanned?(problem: ClusterProblem): boolean
   /** How many hosts send before this one. */
   rank: number
   /** When another host last got a message through. The turns start over, as it may have more. */
@@ -145,6 +147,7 @@ const findNextMessage = (
 ): { at: number; message: AlertRecord } | undefined => {
   const { clock: sentAt } = input
   const [problem, last] = [input.problems.find((each) => each.id === id), input.records.get(id)]
+  if (problem && input.isPlanned?.(problem)) return undefined
   if (last?.status !== 'firing' || (problem && episode.abandonedAlert === last.sentAt)) {
     const relapses =
       last && sentAt - last.sentAt < 10 * quietPeriodMs(last, input) ? last.relapses + 1 : 0

@@ -64,6 +64,12 @@ export const ADDRESS_CAPABILITY = 'address'
 /** The host fetches and mounts copies of project files, and heeds which hosts lack a path. */
 export const PROJECT_FILES_CAPABILITY = 'project-files'
 
+/** The host tells its version, and waits for a host that has announced the replacement of its node. */
+export const UPGRADE_CAPABILITY = 'upgrade'
+
+/** The engine label in a host's record with its version of Serfnode. */
+export const VERSION_LABEL = 'io.serfnode.version'
+
 /** The names are stored and sent to other hosts. Add an entry for each feature that hosts must understand. */
 const CAPABILITIES: Readonly<Record<string, Capability>> = {
   [OUTCOMES_CAPABILITY]: {
@@ -98,6 +104,7 @@ const CAPABILITIES: Readonly<Record<string, Capability>> = {
   [CONVERSION_CAPABILITY]: { feature: 'serfnode volume convert', isNeededBy: () => false },
   [LIFECYCLE_CAPABILITY]: { feature: 'stops and restarts by the host', isNeededBy: () => false },
   [ADDRESS_CAPABILITY]: { feature: 'choosing the address of a host', isNeededBy: () => false },
+  [UPGRADE_CAPABILITY]: { feature: 'waiting for an upgrade', isNeededBy: () => false },
   templates: {
     feature: 'x-serfnode.templates',
     isNeededBy: (spec) => spec.templates !== undefined,

@@ -17,6 +17,7 @@ export const HostSchema = v.strictObject({
   id: v.string(),
   name: v.string(),
   member: describedString("The id of the host's node."),
+  version: v.optional(describedString('Its version of Serfnode, if that is 1.7.0 or later.')),
   /**
    * `degraded`: its node works, but its engine does not answer. `missing`: unreachable, but not yet
    * for long enough that other hosts take over.

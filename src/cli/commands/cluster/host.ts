@@ -5,23 +5,26 @@ import { CommandError } from '../../../lib/command-error.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
 import { drainHost } from '../../../operations/hosts/drain-host.ts'
 import { followMoves, hostPath, setHostDrained } from '../../../operations/hosts/follow-moves.ts'
+import { listVersionedHosts } from '../../../operations/hosts/host-versions.ts'
 import { argument, defineCommand, jsonOption } from '../../command.ts'
 import { withDataOption } from '../../options/hosts.ts'
-import { renderHosts } from '../../output/replica-table.ts'
+import { renderHosts, VERSION_COLUMNS } from '../../output/replica-table.ts'
 
 export const hostLs = defineCommand<{ json?: boolean }>({
   summary: 'list the hosts of the cluster',
   description:
-    'A host is up, starting, drained, degraded, unreachable or node-stopped, or has left. --json prints the hosts as GET /v1/hosts returns them.',
+    'A host is up, starting, drained, degraded, unreachable or node-stopped, or has left. --json prints the hosts as GET /v1/hosts returns them, with version and address.',
   arguments: [],
   options: [jsonOption()],
-  examples: [['serfnode host ls', 'each host with its state, replicas and labels']],
+  examples: [
+    ['serfnode host ls', 'each host with its state, replicas, version, address and labels'],
+  ],
   runsIn: 'anywhere',
   run: async ({ json }, context) => {
     const host = await requireHost(context)
-    const { hosts } = await host.hosts()
+    const hosts = await listVersionedHosts(host)
     if (json) context.out.line(JSON.stringify(hosts, null, 2))
-    else context.out.write(renderHosts(await host.machines(hosts), context.out))
+    else context.out.write(renderHosts(await host.machines(hosts), context.out, VERSION_COLUMNS))
     return 0
   },
 })

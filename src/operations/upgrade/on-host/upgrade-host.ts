@@ -1,0 +1,100 @@
+// What the container `serfnode-upgrade` does on its host.
+import { createHostClient } from '../../../connect/api/host-client.ts'
+import { requireHostNode } from '../../../connect/nodes/find-host.ts'
+import { readNodeIdentity } from '../../../connect/nodes/nodes.ts'
+import type { ContainerInspect, ImageInspect } from '../../../drivers/docker/client.ts'
+import { imageFingerprint } from '../../../drivers/docker/image-fingerprint.ts'
+import { describeError } from '../../../lib/errors.ts'
+import { printable } from '../../../lib/terminal/printable.ts'
+import { restyle, warn } from '../../../lib/terminal/screen.ts'
+import { deadlineSignal } from '../../../lib/time.ts'
+import { SERFNODE_IMAGE } from '../../base-image/base-image.ts'
+import { removeReplaced } from '../../base-image/build-base-image.ts'
+import { buildIdentityOf } from '../../base-image/build-identity.ts'
+import type { OperationContext } from '../../context.ts'
+import { findImageToDeploy } from '../../deploy/local-image.ts'
+import { withUndoLog } from '../../deploy/undo-log.ts'
+import { awaitCluster } from '../../hosts/await-cluster.ts'
+import { UPGRADE_TIMEOUT_MS } from '../../hosts/host-node.ts'
+import { assertNoDowngrade } from '../../replace-node/assert-no-downgrade.ts'
+import { withRecoveredNode } from '../../replace-node/recover-node.ts'
+import { replaceNode } from '../../replace-node/replace-node.ts'
+import { createNodeSession, type NodeSession } from '../../replace-node/session.ts'
+import { originalName, STAGED_IMAGE } from '../read-installation.ts'
+import { confirmReturn, listMovedReplicas } from './confirm-return.ts'
+import { preparePlaceholder } from './placeholder.ts'
+import { prepareRouterRenewal } from './renew-router.ts'
+import { startSuccessor } from './start-successor.ts'
+import { successorConfig } from './successor-config.ts'
+
+const THIS_HOST = 'this host'
+
+/** If it rejects, the host has its old node and its old image `serfnode` again. */
+export const upgradeHost = async (
+  { imageName, renewsRouter }: { imageName: string; renewsRouter: boolean },
+  context: OperationContext,
+): Promise<void> => {
+  const docker = await context.docker()
+  // The command prints this container's log only afterwards.
+  const err = restyle(context.err, { hidesProgress: true })
+  const session = createNodeSession(docker, UPGRADE_TIMEOUT_MS, { ...context, err })
+  const { image } = await findImageToDeploy(docker, imageName)
+  const name = originalName(await requireHostNode(docker, THIS_HOST))
+  await withRecoveredNode({ name, image: image.Id }, session, async () => {
+    await assertNoDowngrade(docker, THIS_HOST, buildIdentityOf(image).version)
+    const old = await docker.inspectContainer(name)
+    const router = renewsRouter ? await prepareRouterRenewal(session) : undefined
+    const renewRouter = async (): Promise<void> => router?.renew(image.Id)
+    await withUndoLog(THIS_HOST, session, async (undo) => {
+      undo.add(`image ${SERFNODE_IMAGE}`, () => docker.tagImage(old.Image, SERFNODE_IMAGE))
+      await docker.tagImage(image.Id, SERFNODE_IMAGE)
+      if (old.Image === image.Id) return renewRouter()
+      if (router) undo.add('the router', () => router.undo(old.Image))
+      await replaceHostNode(old, image, renewRouter, session)
+    })
+    try {
+      if (imageName === STAGED_IMAGE) await docker.removeImage(STAGED_IMAGE)
+      await removeReplaced(docker, old.Image)
+    } catch (error) {
+      warn(err, printable(`an image that is no longer needed stays: ${describeError(error)}`))
+    }
+  })
+}
+
+const replaceHostNode = async (
+  old: ContainerInspect,
+  image: ImageInspect,
+  renewRouter: () => Promise<void>,
+  session: NodeSession,
+): Promise<void> => {
+  const { docker, err, timeoutMs, signal } = session
+  const clientOf = (id: string) => createHostClient(docker, id, deadlineSignal(timeoutMs, signal))
+  const before = await awaitCluster(clientOf(old.Id))
+  const oldImage = await docker.inspectImage(old.Image)
+  const config = successorConfig(old, {
+    nodeName: (await readNodeIdentity(docker, old.Id))?.name,
+    from: oldImage && imageFingerprint(oldImage),
+    to: imageFingerprint(image),
+  })
+  const confirm = async (id: string): Promise<void> => {
+    await confirmReturn(id, before, session)
+    await renewRouter()
+    const moved = listMovedReplicas(before, await clientOf(id).hosts()).join(', ')
+    if (moved) warn(err, printable(`another host has taken over ${moved} meanwhile`))
+  }
+  const ended = new AbortController()
+  const holding = (await preparePlaceholder(clientOf(old.Id), before))?.(ended.signal)
+  try {
+    const start = () => startSuccessor(docker, old, config)
+    const node = { name: originalName(old), oldId: old.Id, requiresChildren: false }
+    await replaceNode({ ...node, order: 'stop-first', start, confirm }, session)
+  } catch (error) {
+    await confirmReturn(old.Id, before, session).catch((cause: unknown) =>
+      warn(err, printable(`the old node is not back either: ${describeError(cause)}`)),
+    )
+    throw error
+  } finally {
+    ended.abort()
+    await holding
+  }
+}

@@ -1,0 +1,92 @@
+// Decides what `serfnode upgrade` does on each host, and which image it takes. Pure.
+import type { ContainerInspect, ImageInspect } from '../../drivers/docker/client.ts'
+import { isSwarmTask } from '../../runtime/swarm-task.ts'
+import {
+  type BuildIdentity,
+  buildIdentityOf,
+  isNewerVersion,
+  isSameBuild,
+  packagesFetchedAt,
+} from '../base-image/build-identity.ts'
+
+/** What a host's engine has of Serfnode. */
+export type Installation = {
+  arch: string
+  node: ContainerInspect
+  /** The image that is named `serfnode`. */
+  tagged: ImageInspect | undefined
+  /** That one, the node's, and those that were sent or loaded for an upgrade. */
+  images: readonly ImageInspect[]
+  /** The id of the router's image. */
+  routerImage: string | undefined
+  /** A killed replacement has left the backup of a node. */
+  hasBackup: boolean
+}
+
+export type UpgradeTarget = BuildIdentity & {
+  /** With `--routers`: Debian's packages must have been fetched since then, in Unix ms. */
+  packagesSince?: number | undefined
+}
+
+/** What is to be replaced. Neither, if the host is up to date. */
+export type UpgradeSteps = { node: boolean; router: boolean }
+
+const STOCK_IMAGE = /^(docker\.io\/library\/|localhost\/)?serfnode(:[\w.-]+)?$/
+
+/** Why this command cannot replace the node, with the next step. */
+export const findUpgradeObstacle = (
+  { node, tagged }: Pick<Installation, 'node' | 'tagged'>,
+  version: string,
+): string | undefined => {
+  const newer = [node, tagged ?? node]
+    .map((each) => buildIdentityOf(each).version)
+    .find((installed) => isNewerVersion(installed, version))
+  if (newer) return `it has Serfnode ${newer}, which is newer than this command; install ${newer}`
+  if (isSwarmTask(node.Config.Labels))
+    return 'Docker Swarm runs its node; give that service the new image with docker service update'
+  if (!STOCK_IMAGE.test(node.Config.Image))
+    return `its node runs your image ${node.Config.Image}; build that on Serfnode ${version}, and replace the node as you started it`
+  return node.HostConfig.AutoRemove
+    ? 'its node was started with --rm, so a failed upgrade could not be undone; start it without --rm'
+    : undefined
+}
+
+export const meetsTarget = (
+  subject: ContainerInspect | ImageInspect,
+  target: UpgradeTarget,
+): boolean =>
+  isSameBuild(buildIdentityOf(subject), target) &&
+  packagesFetchedAt(subject) >= (target.packagesSince ?? 0)
+
+/** The image may still be older than the node: the command inside an image cannot rebuild it. */
+export const isUpgradeFor = (node: ContainerInspect, image: ImageInspect): boolean =>
+  image.Id !== node.Image &&
+  !isNewerVersion(buildIdentityOf(node).version, buildIdentityOf(image).version)
+
+/** Whether the image `serfnode` has changed under a node that was started from it. */
+export const lagsBehindImage = ({ node, tagged }: Pick<Installation, 'node' | 'tagged'>): boolean =>
+  tagged !== undefined && STOCK_IMAGE.test(node.Config.Image) && isUpgradeFor(node, tagged)
+
+export const hasOlderRouter = ({ node, routerImage }: Installation): boolean =>
+  routerImage !== undefined && routerImage !== node.Image
+
+export const planSteps = (host: Installation, target: UpgradeTarget): UpgradeSteps => {
+  const node = !meetsTarget(host.node, target) || lagsBehindImage(host) || host.hasBackup
+  const renewsRouter = target.packagesSince !== undefined && host.routerImage !== undefined
+  return { node, router: renewsRouter && (node || hasOlderRouter(host)) }
+}
+
+/** Of the fitting images on all hosts, the one with the latest packages. Undefined: it must be built. */
+export const chooseImage = <Host extends { installation: Pick<Installation, 'images'> }>(
+  hosts: readonly Host[],
+  arch: string,
+  target: UpgradeTarget,
+): { holder: Host; image: ImageInspect } | undefined =>
+  hosts
+    .flatMap((holder) => holder.installation.images.map((image) => ({ holder, image })))
+    .filter(({ image }) => image.Architecture === arch && meetsTarget(image, target))
+    .sort(
+      ({ image: a }, { image: b }) =>
+        packagesFetchedAt(b) - packagesFetchedAt(a) ||
+        Date.parse(b.Created) - Date.parse(a.Created),
+    )[0]

@@ -1,0 +1,40 @@
+import { requireHostNode } from '../../connect/nodes/find-host.ts'
+import { backupSuffix, listNodes } from '../../connect/nodes/nodes.ts'
+import type { ContainerInspect, Docker } from '../../drivers/docker/client.ts'
+import { inspectIfExists } from '../../drivers/docker/inspect.ts'
+import { ROUTER_NAME, ROUTER_VERSION_LABEL } from '../../network/router/router-container.ts'
+import { SERFNODE_IMAGE } from '../base-image/base-image.ts'
+import { findBackups } from '../replace-node/leftovers.ts'
+import type { Installation } from './plan-upgrade.ts'
+
+/** The name of the new image until a node runs it. Until then, `serfnode` stays the old one. */
+export const STAGED_IMAGE = `${SERFNODE_IMAGE}:upgrade`
+
+const IMAGE_NAMES = [SERFNODE_IMAGE, STAGED_IMAGE]
+
+export const readInstallation = async (docker: Docker, hostName: string): Promise<Installation> => {
+  const node = await requireHostNode(docker, hostName)
+  const [{ Arch: arch }, router, nodes, images] = await Promise.all([
+    docker.version(),
+    findRouter(docker),
+    listNodes(docker),
+    Promise.all([...IMAGE_NAMES, node.Image].map((name) => docker.inspectImage(name))),
+  ])
+  return {
+    arch,
+    node,
+    tagged: images[0],
+    images: images.filter((image) => image !== undefined),
+    routerImage: router?.Image,
+    hasBackup: findBackups(nodes, originalName(node)).length > 0,
+  }
+}
+
+export const findRouter = async (docker: Docker): Promise<ContainerInspect | undefined> => {
+  const container = await inspectIfExists(docker, ROUTER_NAME)
+  return container && ROUTER_VERSION_LABEL in container.Config.Labels ? container : undefined
+}
+
+/** The name of a node's container, also while it is a backup. */
+export const originalName = ({ Id, Name }: ContainerInspect): string =>
+  Name.slice(1).replace(backupSuffix(Id), '')

@@ -1,0 +1,99 @@
+import { createHostClient, type HostClient } from '../../connect/api/host-client.ts'
+import { describeUnreachable, isHostReachable } from '../../connect/engine/host-engines.ts'
+import { findHostNode, requireHost } from '../../connect/nodes/find-host.ts'
+import { listNodes } from '../../connect/nodes/nodes.ts'
+import { inspectIfExists } from '../../drivers/docker/inspect.ts'
+import { CommandError } from '../../lib/command-error.ts'
+import { describeError } from '../../lib/errors.ts'
+import { printable } from '../../lib/terminal/printable.ts'
+import { createProgress } from '../../lib/terminal/progress.ts'
+import { deadlineSignal, pollUntil } from '../../lib/time.ts'
+import { remainingUpgradeMs, UPGRADE_GRACE_MS } from '../../scheduler/liveness.ts'
+import type { OperationContext } from '../context.ts'
+import {
+  type AddressedHost,
+  engineOf,
+  listAddressedHosts,
+} from '../hosts/address/host-addresses.ts'
+import { awaitCluster } from '../hosts/await-cluster.ts'
+import { UPGRADE_TIMEOUT_MS } from '../hosts/host-node.ts'
+import { listLeftovers } from '../replace-node/leftovers.ts'
+import { recoverNode } from '../replace-node/recover-node.ts'
+import { createNodeSession } from '../replace-node/session.ts'
+import type { Installation } from './plan-upgrade.ts'
+import { originalName, readInstallation } from './read-installation.ts'
+import { UPGRADER_NAME } from './run-upgrader.ts'
+
+export type InstalledHost = AddressedHost & { installation: Installation }
+export type SurveyedHost = InstalledHost | (AddressedHost & { problem: string })
+
+const READ_TIMEOUT_MS = 60_000
+const WAIT = { timeoutMs: 2 * UPGRADE_GRACE_MS, intervalMs: 1_000 }
+
+/** The node through which all hosts are reached. The client outlasts its replacement. */
+export const openGateway = async (context: OperationContext): Promise<HostClient> => {
+  const { docker, id, signal } = await requireHost(context)
+  const gateway = createHostClient(
+    docker,
+    (await docker.inspectContainer(id)).Name.slice(1),
+    signal,
+  )
+  const { excluded } = await awaitCluster(gateway)
+  if (excluded !== undefined) throw new CommandError('conflict', excluded)
+  return gateway
+}
+
+/** An interrupted upgrade may have left the command's own host without a running node. */
+export const recoverGateway = async (context: OperationContext): Promise<void> => {
+  const session = createNodeSession(await context.docker(), UPGRADE_TIMEOUT_MS, context)
+  const { docker } = session
+  await awaitUpgrade(
+    async () => ((await inspectIfExists(docker, UPGRADER_NAME))?.State.Running ? 'this host' : ''),
+    context,
+  )
+  const node = await findHostNode(docker)
+  if (!node) return
+  const [leftover] = listLeftovers(await listNodes(docker), originalName(node))
+  if (leftover) await recoverNode(originalName(node), leftover, session)
+}
+
+/** The upgrade of a host goes on after its command was killed. */
+export const awaitOtherUpgrades = (gateway: HostClient, context: OperationContext): Promise<void> =>
+  awaitUpgrade(async () => {
+    const { hosts } = await gateway.hosts()
+    return hosts.find(({ labels }) => remainingUpgradeMs(labels, Date.now()) > 0)?.name
+  }, context)
+
+const awaitUpgrade = async (
+  findBusyHost: () => Promise<string | undefined>,
+  { err, signal }: OperationContext,
+): Promise<void> => {
+  const progress = createProgress(err)
+  const isFree = async (): Promise<boolean> => {
+    const name = await findBusyHost()
+    if (name) progress.update(printable(`waiting for the upgrade that is under way on ${name}`))
+    return !name
+  }
+  if (await pollUntil(isFree, { ...WAIT, signal }).finally(progress.done)) return
+  signal.throwIfAborted()
+  throw new CommandError('conflict', 'another upgrade is still under way', {
+    hint: 'run this again when it has ended',
+  })
+}
+
+/** In the order of their upgrade: the gateway is last, since all others are reached through it. */
+export const surveyHosts = async (gateway: HostClient): Promise<SurveyedHost[]> => {
+  const hosts = (await listAddressedHosts(gateway)).filter(({ left }) => !left)
+  const survey = async (host: AddressedHost): Promise<SurveyedHost> => {
+    if (!isHostReachable(host)) return { ...host, problem: `it ${describeUnreachable(host)}` }
+    const signal = deadlineSignal(READ_TIMEOUT_MS, gateway.signal)
+    try {
+      const docker = engineOf({ ...gateway, signal }, host)
+      return { ...host, installation: await readInstallation(docker, host.name) }
+    } catch (error) {
+      gateway.signal.throwIfAborted()
+      return { ...host, problem: `its engine cannot be asked: ${describeError(error)}` }
+    }
+  }
+  return Promise.all(hosts.sort((a, b) => Number(a.isSelf) - Number(b.isSelf)).map(survey))
+}

@@ -1,0 +1,118 @@
+import type { HostClient } from '../../connect/api/host-client.ts'
+import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
+import { CommandError } from '../../lib/command-error.ts'
+import { printable } from '../../lib/terminal/printable.ts'
+import { VERSION } from '../../lib/version.ts'
+import { findImageSources } from '../base-image/base-image.ts'
+import {
+  type BuildIdentity,
+  buildIdentityOf,
+  readBuildIdentity,
+} from '../base-image/build-identity.ts'
+import type { StreamingContext } from '../context.ts'
+import { engineOf } from '../hosts/address/host-addresses.ts'
+import { listVersionedHosts } from '../hosts/host-versions.ts'
+import {
+  describePlan,
+  describeVersions,
+  isPending,
+  type PlannedHost,
+  planHosts,
+} from './plan-hosts.ts'
+import { hasOlderRouter } from './plan-upgrade.ts'
+import { removeEndedUpgrader, runUpgrader } from './run-upgrader.ts'
+import { stageImage } from './stage-image.ts'
+import {
+  awaitOtherUpgrades,
+  type InstalledHost,
+  openGateway,
+  recoverGateway,
+  surveyHosts,
+} from './survey-hosts.ts'
+
+export type UpgradeOptions = { hosts: readonly string[]; routers?: boolean; dryRun?: boolean }
+
+/** Packages count as current for this long, so that a repeated `--routers` continues the first. */
+const CURRENT_PACKAGES_MS = 3_600_000
+
+/** Throws CommandError unless all chosen hosts are up to date afterwards. */
+export const upgradeCluster = async (
+  { hosts: names, routers, dryRun }: UpgradeOptions,
+  context: StreamingContext,
+): Promise<void> => {
+  const { out, err } = context
+  if (!dryRun) await recoverGateway(context)
+  const gateway = await openGateway(context)
+  if (!dryRun) await awaitOtherUpgrades(gateway, context)
+  const surveyed = await surveyHosts(gateway)
+  const all = surveyed.filter((host) => 'installation' in host)
+  const packagesSince = routers ? Date.now() - CURRENT_PACKAGES_MS : undefined
+  const target = { ...(await findOwnBuild(all)), packagesSince }
+  const plans = planHosts(surveyed, names, target)
+  for (const plan of plans) out.line(printable(describePlan(plan, target)))
+  const hosts = plans.filter((plan) => 'steps' in plan)
+  if (hosts.some(({ steps }) => steps.router))
+    err.line('connections through a router end once, when it is replaced')
+  if (!dryRun) {
+    for (const host of hosts) await removeEndedUpgrader(engineOf(gateway, host))
+    await stageImage(
+      hosts.filter(({ steps }) => steps.node),
+      { gateway, all, target },
+      context,
+    )
+    await upgradeInTurn(hosts.filter(isPending), gateway, context)
+  }
+  if (!routers) noteOlderRouters(hosts, context)
+  const skipped = plans.filter((plan) => 'problem' in plan)
+  if (skipped.length === 0) return
+  const lines = skipped.map(({ name, problem }) => `${name} cannot be upgraded: ${problem}`)
+  throw new CommandError('failed', lines.join('\n'))
+}
+
+/** The command inside the image has no sources, and passes on an image of its version. */
+const findOwnBuild = async (hosts: readonly InstalledHost[]): Promise<BuildIdentity> => {
+  const root = findImageSources()
+  if (root !== undefined) return readBuildIdentity(root)
+  const images = hosts.find(({ isSelf }) => isSelf)?.installation.images ?? []
+  return (
+    images.map(buildIdentityOf).find(({ version }) => version === VERSION) ?? { version: VERSION }
+  )
+}
+
+const upgradeInTurn = async (
+  hosts: readonly PlannedHost[],
+  gateway: HostClient,
+  context: StreamingContext,
+): Promise<void> => {
+  const { out, err, signal } = context
+  try {
+    for (const [index, host] of hosts.entries()) {
+      await awaitOtherUpgrades(gateway, context)
+      err.line(printable(`upgrading ${host.name} (${index + 1} of ${hosts.length})`))
+      await runUpgrader(gateway, host, context)
+      const router = host.steps.router ? ', with a new router' : ''
+      out.line(printable(`${host.name} runs ${VERSION}${router}`))
+    }
+  } catch (error) {
+    // The first error matters, also if the gateway no longer answers.
+    const now = signal.aborted ? [] : await listVersionedHosts(gateway).catch(() => [])
+    if (now.length > 0) err.line(printable(describeVersions(now)))
+    throw error
+  }
+}
+
+const noteOlderRouters = (hosts: readonly PlannedHost[], context: StreamingContext): void => {
+  const names = hosts
+    .filter(({ steps, installation }) =>
+      steps.node ? installation.routerImage : hasOlderRouter(installation),
+    )
+    .map(({ name }) => name)
+    .sort()
+  if (names.length === 0) return
+  const command = `${commandPrefix(context)} upgrade --routers`
+  context.err.line(
+    printable(
+      `the router keeps an older image on ${names.join(', ')}; to give it Debian's fixes, which ends its connections once: ${command}`,
+    ),
+  )
+}
