@@ -3,7 +3,7 @@ import { isSupportedArch, SERFNODE_IMAGE } from '../base-image/base-image.ts'
 import { type BuildIdentity, isSameBuild } from '../base-image/build-identity.ts'
 
 /** An image of Serfnode. `arch` is Docker's name, such as `arm64`. */
-export type ImageBuild = BuildIdentity & { arch: string }
+export type ImageBuild = BuildIdentity & { arch: string; packagesAt?: number }
 
 export type HostImageFacts = {
   host: { name: string; arch: string }
@@ -24,6 +24,8 @@ export const chooseHostImage = (facts: HostImageFacts): HostImageSource => {
   const { host, local, variant, remote, buildableVersion } = facts
   const fits = (image: ImageBuild | undefined): boolean =>
     image?.arch === host.arch && isSameBuild(image, local)
+  // `upgrade --routers` may have given it newer packages than this engine has.
+  if (fits(remote) && (remote?.packagesAt ?? 0) > (local.packagesAt ?? 0)) return 'remote'
   if (fits(local)) return 'local'
   if (!isSupportedArch(host.arch)) throw unsupportedProcessor(host)
   if (fits(variant)) return 'variant'

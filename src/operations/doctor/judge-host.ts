@@ -70,7 +70,7 @@ export const judgeVersion = (
   if (newest === version) return ok(version)
   return warning(
     `it runs Serfnode ${version}, and another host ${newest}`,
-    `on a host with ${newest}, run: serfnode host add ${host.address ?? host.name}`,
+    `with the command of ${newest}, run: serfnode upgrade ${host.name}`,
   )
 }
 

@@ -1,4 +1,3 @@
-import type { Member } from '../../api/client/api-types.ts'
 import type { HostClient } from '../../connect/api/host-client.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import {
@@ -16,12 +15,11 @@ type MissingCapability = { service: string; capability: string; host: HostView }
 type Cluster = Pick<PlacementView, 'hosts' | 'replicas'>
 
 /** Throws CommandError `conflict` if a host is too old for one of the services. */
-export const checkCapabilities = async (
-  client: HostClient,
+export const checkCapabilities = (
   cluster: Cluster,
   project: string,
   specs: Specs,
-): Promise<void> => {
+): void => {
   // A project that has its networks keeps them when an old host joins, and stays off that host.
   const missing = findMissingCapabilities(cluster, project, specs).filter(
     ({ service, host }) => !specs[service]?.networking || hasCapability(host, NETWORKS_CAPABILITY),
@@ -31,7 +29,7 @@ export const checkCapabilities = async (
     ({ service, capability, host }) =>
       `${service} uses ${describeCapability(capability)}, but the Serfnode on ${host.name} is too old for that`,
   )
-  const hint = await describeUpdates([...new Set(missing.map(({ host }) => host))], client)
+  const hint = describeUpdates([...new Set(missing.map(({ host }) => host))])
   throw new CommandError('conflict', lines.join('\n'), { hint })
 }
 
@@ -73,17 +71,16 @@ export const findHostsWithout = (
  * Whether to send a setting of a whole project: an older node refuses even an empty one. Throws
  * CommandError `conflict` if the project uses it, and a host would ignore it.
  */
-export const checkProjectSupport = async (
+export const checkProjectSupport = (
   { capability, isUsed }: { capability: string; isUsed: boolean },
-  client: HostClient,
   cluster: Cluster & Pick<PlacementView, 'self'>,
   project: string,
-): Promise<boolean> => {
+): boolean => {
   const outdated = findHostsWithout(capability, cluster, project)
   if (!isUsed || outdated.length === 0) return outdated.every(({ id }) => id !== cluster.self)
   const names = outdated.map(({ name }) => name).join(', ')
   const message = `${project} uses ${describeCapability(capability)}, but the Serfnode on ${names} is too old for that`
-  throw new CommandError('conflict', message, { hint: await describeUpdates(outdated, client) })
+  throw new CommandError('conflict', message, { hint: describeUpdates(outdated) })
 }
 
 /** Throws CommandError `conflict` if this host's node lacks the capability, which `feature` names. */
@@ -96,7 +93,7 @@ export const requireOwnCapability = async (
   const own = hosts.filter((host) => host.id === self && !hasCapability(host, capability))
   if (own.length === 0) return client
   throw new CommandError('conflict', `the Serfnode on this host is too old for ${feature}`, {
-    hint: await describeUpdates(own, client),
+    hint: describeUpdates(own),
   })
 }
 
@@ -104,16 +101,9 @@ export const hasCapability = ({ capabilities = [] }: HostView, capability: strin
   capabilities.includes(capability)
 
 /** How to bring these hosts up to date. */
-export const describeUpdates = async (
-  hosts: readonly HostView[],
-  client: Pick<HostClient, 'get'>,
-): Promise<string> => {
-  const { members } = await client.get('/v1/members')
-  return hosts.map((host) => describeUpdate(host, members)).join('; ')
-}
+export const describeUpdates = (hosts: readonly HostView[]): string => hosts.map(describeUpdate).join('; ')
 
-const describeUpdate = ({ name, member, state }: HostView, members: readonly Member[]): string => {
-  const address = members.find(({ id }) => id === member)?.addr ?? name
-  const update = `update ${name} with: serfnode host add ${address}`
+const describeUpdate = ({ name, state }: HostView): string => {
+  const update = `update ${name} with: serfnode upgrade ${name}`
   return state === 'gone' ? `${update}, or forget it with: serfnode host rm ${name}` : update
 }

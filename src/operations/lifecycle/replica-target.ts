@@ -131,6 +131,6 @@ export const hostTooOld = (target: ReplicaTarget, what: string): ReplicaProblem 
   return {
     target,
     message: `${targetName(target)}: the Serfnode on ${host} is too old to ${what}`,
-    hint: `update it with: serfnode host add ${host}`,
+    hint: `update it with: serfnode upgrade ${host}`,
   }
 }

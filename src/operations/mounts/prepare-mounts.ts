@@ -54,9 +54,8 @@ export const prepareMounts = async (
   const problems = locateMessages(project, plans, 'problem')
   if (problems.length > 0) throw new ConfigError(problems)
   const isUsed = plans.some(({ result }) => result.copy)
-  await checkProjectSupport(
+  checkProjectSupport(
     { capability: PROJECT_FILES_CAPABILITY, isUsed },
-    host,
     cluster,
     project.name,
   )

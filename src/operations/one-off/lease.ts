@@ -81,7 +81,7 @@ const startGuard = async (nodeId: string, { target, slug, needsHeartbeats }: Lea
 const explainGuardFailure = (hostName: string, stderr: string): CommandError =>
   isUnknownOption(stderr)
     ? new CommandError('conflict', `the Serfnode on ${hostName} is too old for run --rm`, {
-        hint: `update it with: serfnode host add ${hostName}`,
+        hint: `update it with: serfnode upgrade ${hostName}`,
       })
     : new CommandError(
         'failed',

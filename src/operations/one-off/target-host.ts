@@ -43,7 +43,7 @@ export const chooseTargetHost = async (
   const local = hosts.find(({ id }) => id === self)
   if (local && !local.capabilities) {
     throw new CommandError('conflict', `the Serfnode on ${local.name} is too old for compose run`, {
-      hint: `update it with: serfnode host add ${local.name}`,
+      hint: `update it with: serfnode upgrade ${local.name}`,
     })
   }
   const body = { service, spec, uses_local_path: usesLocalPath }

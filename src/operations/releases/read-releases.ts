@@ -22,7 +22,7 @@ export const requireHistory = (
 ): void => {
   if (keepsReleases(cluster)) return
   throw new CommandError('conflict', `the node of this host is of an older version, and ${lack}`, {
-    hint: 'serfnode up upgrades it; or run this command on a host that is upgraded',
+    hint: 'update it with: serfnode upgrade; or run this command on a host that is upgraded',
   })
 }
 

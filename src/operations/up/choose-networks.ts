@@ -42,7 +42,7 @@ export const checkNetworksWithoutNode = async (
 export const chooseNetworks = async (
   project: LoadedProject,
   cluster: PlacementView,
-  host: Pick<HostClient, 'get' | 'services'> & { docker: NetworkReader },
+  host: Pick<HostClient, 'services'> & { docker: NetworkReader },
 ): Promise<NetworkChoice> => {
   const oldHosts = findHostsWithout(NETWORKS_CAPABILITY, cluster, project.name)
   const local = await readLocalNetworks(host.docker, project)

@@ -19,11 +19,11 @@ export const chooseForOldHosts = async (
   project: LoadedProject,
   oldHosts: readonly HostView[],
   cluster: PlacementView,
-  host: Pick<HostClient, 'get' | 'services'>,
+  host: Pick<HostClient, 'services'>,
 ): Promise<{ convert?: SpecConverter; warning: string }> => {
   const names = oldHosts.map(({ name }) => name).join(', ')
   const cause = `the Serfnode on ${names} is too old for Compose networks`
-  const hint = await describeUpdates(oldHosts, host)
+  const hint = describeUpdates(oldHosts)
   if (isRuledOutHere(project.name, cluster)) {
     throw new CommandError('conflict', `${project.name} has its own networks, but ${cause}`, {
       hint: `${hint}; or run this command on another host`,

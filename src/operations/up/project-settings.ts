@@ -24,15 +24,15 @@ export const readProjectSettings = async (
 }
 
 /** Leaves out those that are unused, and unknown to this host's node. Throws CommandError `conflict`. */
-export const selectSupportedSettings = async (
+export const selectSupportedSettings = (
   { handlers, alerts }: ProjectSettings,
   project: string,
-  { host, cluster }: ClusterConnection,
-): Promise<Partial<ProjectSettings>> => {
-  const isSupported = (capability: string, isUsed: boolean): Promise<boolean> =>
-    checkProjectSupport({ capability, isUsed }, host, cluster, project)
+  { cluster }: ClusterConnection,
+): Partial<ProjectSettings> => {
+  const isSupported = (capability: string, isUsed: boolean): boolean =>
+    checkProjectSupport({ capability, isUsed }, cluster, project)
   return {
-    ...((await isSupported(HANDLERS_CAPABILITY, handlers.length > 0)) && { handlers }),
-    ...((await isSupported(ALERTS_CAPABILITY, hasReceivers(alerts))) && { alerts }),
+    ...((isSupported(HANDLERS_CAPABILITY, handlers.length > 0)) && { handlers }),
+    ...((isSupported(ALERTS_CAPABILITY, hasReceivers(alerts))) && { alerts }),
   }
 }

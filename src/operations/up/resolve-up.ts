@@ -101,13 +101,13 @@ export const resolveUp = async (
     host,
   )
   throwIfAny(project, findSelectionConflicts(project, narrowed, cluster.replicas))
-  await checkCapabilities(host, cluster, project.name, specs)
+  checkCapabilities(cluster, project.name, specs)
   if (cluster.custody?.conversions?.length) {
     const { assertNoStaleVolumes } = await import('../volumes/convert/stale-volumes.ts')
     await assertNoStaleVolumes({ local: host, placement: cluster }, Object.values(specs))
   }
   await checkPorts(project, specs, host, cluster, containers)
-  const settings = await selectSupportedSettings(declared, project.name, { host, cluster })
+  const settings = selectSupportedSettings(declared, project.name, { host, cluster })
   const renewable = Object.entries(built).filter(([name]) => isForced(name, options))
   return {
     host,

@@ -40,11 +40,11 @@ const requestCopy = async (
   force: boolean | undefined,
   { err }: OperationContext,
 ): Promise<void> => {
-  const { local, placement } = cluster
+  const { placement } = cluster
   const host = findHostView(placement, standby.from)
   if (!hasCapability(host, RECOVERY_CAPABILITY)) {
     const message = `the Serfnode on ${host.name} is too old to copy on request`
-    throw new CommandError('conflict', message, { hint: await describeUpdates([host], local) })
+    throw new CommandError('conflict', message, { hint: describeUpdates([host]) })
   }
   if (standby.to === undefined)
     throw new CommandError('conflict', `no host can take a copy: ${standby.error}`)

@@ -58,7 +58,7 @@ export const openHostAccess = async (
     const outdated = placement.hosts.filter((each) => !hasCapability(each, CUSTODY_CAPABILITY))
     if (outdated.length > 0) {
       const message = `the Serfnode on ${outdated.map(({ name }) => name).join(', ')} is too old to move or copy volumes`
-      throw new CommandError('conflict', message, { hint: await describeUpdates(outdated, local) })
+      throw new CommandError('conflict', message, { hint: describeUpdates(outdated) })
     }
     const { id = '' } = await connect(local.signal).post(`/v1/volumes/${action}`, body)
     return id

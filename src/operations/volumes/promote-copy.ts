@@ -30,7 +30,7 @@ export const promoteCopies = async (
   const cluster = await openVolumeCluster(context)
   const { local, placement } = cluster
   const isNamed = copyName !== undefined
-  if (isNamed) await assertUpdated(cluster, placement.self)
+  if (isNamed) assertUpdated(cluster, placement.self)
   const promotions: CheckedPromotion[] = []
   for (const name of services) {
     const { service } = await locateService(name, options, context, cluster)
@@ -60,7 +60,7 @@ export const checkPromotion = async (
   // A host that returns while the user reads the question keeps its data.
   const replace =
     isNamed && placement.hosts.some((host) => host.id === from && isHostReporting(host))
-  if (replace || state !== 'standby') await assertUpdated(cluster, to)
+  if (replace || state !== 'standby') assertUpdated(cluster, to)
   const body = hasCapability(findHostView(placement, to), RECOVERY_CAPABILITY)
     ? { id, volume: volumes[0], replace }
     : { id }
@@ -87,12 +87,12 @@ export const startPromotions = async (
   return ids
 }
 
-const assertUpdated = async ({ local, placement }: VolumeCluster, id: string): Promise<void> => {
+const assertUpdated = ({ placement }: VolumeCluster, id: string): void => {
   const host = findHostView(placement, id)
   if (hasCapability(host, RECOVERY_CAPABILITY)) return
   throw new CommandError(
     'conflict',
     `the Serfnode on ${host.name} can promote only the current standby copy of a lost host`,
-    { hint: await describeUpdates([host], local) },
+    { hint: describeUpdates([host]) },
   )
 }

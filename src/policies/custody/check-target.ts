@@ -18,7 +18,7 @@ export const checkMovable = (
 ): string | undefined => {
   const outdated = findOutdatedHost(state)
   if (outdated)
-    return `the Serfnode on ${outdated} is too old to move volumes; update it with serfnode host add`
+    return `the Serfnode on ${outdated} is too old to move volumes; update it with serfnode upgrade`
   for (const [index, spec] of listSpecs(state, services).entries()) {
     const { placement } = spec
     if (placement.is_global)

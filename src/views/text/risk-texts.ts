@@ -12,7 +12,7 @@ const FAILOVER = 'failover: { max_loss: 15m }'
 export const RISK_TEXTS = {
   'no-other-host': ['no other host is up', 'start one, or run: serfnode host add'],
   'old-spec': ['deployed before Serfnode 1.6', 'run again: serfnode up'],
-  'old-host': ['an older Serfnode on SUBJECT', 'update it with: serfnode host add'],
+  'old-host': ['an older Serfnode on SUBJECT', 'update it with: serfnode upgrade'],
   'writable-folder': [
     'writable mount of SUBJECT',
     'add :ro if it is only read; otherwise make it a volume, which can have a standby copy; in its project: serfnode volume convert SUBJECT',

@@ -38,7 +38,7 @@ const RESPONSES: Record<string, object> = {
     notices: [],
   },
   '/v1/projects': { services: [] },
-  '/v1/members': { members: [{ id: 'host-h4.000001', name: 'host-h4', status: 'left' }] },
+  '/v1/members': { members: [{ id: 'host-h4.000001', name: 'host-h4', status: 'left', addr: '192.0.2.4' }] },
 }
 
 /**
@@ -59,7 +59,7 @@ const run = async (...argv: string[]) => {
       Id: id('a'),
       Name: '/serfnode-host',
       State: { Running: true },
-      Config: { Env: ['SERFNODE_HOST=1'] },
+      Config: { Env: ['SERFNODE_HOST=1'], Labels: { 'io.serfnode.image': '1.6.0' } },
     }),
     version: async () => ({}),
     execStream: fakeBridge(({ method, path, body }) => {
@@ -76,12 +76,12 @@ describe('serfnode host', () => {
     assert.equal(code, 0)
     assert.match(
       stdout,
-      /^HOST +STATE +REPLICAS\nh1 +drained .*\nh2 +unreachable .*\nh3 +unreachable .*\nh4 +node-stopped /,
+      /^HOST +STATE +REPLICAS +VERSION +ADDRESS\nh1 +drained +0 +1.6.0 +-\nh2 +unreachable .*\nh3 +unreachable .*\nh4 +node-stopped /,
     )
   })
 
-  test('ls --json prints the hosts as the API has them', async () => {
-    assert.deepEqual(JSON.parse((await run('host', 'ls', '--json')).stdout), HOSTS)
+  test('ls --json prints the hosts as the API has them, with the version and address that are known', async () => {
+    assert.deepEqual(JSON.parse((await run('host', 'ls', '--json')).stdout), [{ ...HOSTS[0], version: '1.6.0' }, HOSTS[1], HOSTS[2], { ...HOSTS[3], address: '192.0.2.4' }])
   })
 
   const operations: [current: string, older: string, post: string][] = [
@@ -135,9 +135,9 @@ describe('serfnode host', () => {
 })
 
 describe('serfnode ps on a host', () => {
-  test("begins with the table of host ls, which stands for the host's node", async () => {
+  test("begins with the table of hosts, which stands for the host's node", async () => {
     const { stdout } = await run('ps')
-    assert.ok(stdout.startsWith((await run('host', 'ls')).stdout))
+    assert.match(stdout, /^HOST +STATE +REPLICAS\nh1 +drained +0\n(h[23] +unreachable +0\n){2}h4 +node-stopped +0\n/)
     assert.equal(stdout, (await run('ps', '--services')).stdout)
     assert.doesNotMatch(stdout, /host-h1|gone|missing/)
   })

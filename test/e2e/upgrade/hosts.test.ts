@@ -157,7 +157,7 @@ describe('a project on two hosts of version 1.0.0', { skip: noLab() }, () => {
     ]) {
       await assert.rejects(upOtherProject(services), ({ message }) => {
         assert.match(message, /the Serfnode on h2 is too old/)
-        assert.ok(message.includes(`serfnode host add ${h2.address}`), message)
+        assert.ok(message.includes('serfnode upgrade h2'), message)
         return true
       })
     }

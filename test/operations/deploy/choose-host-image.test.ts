@@ -16,8 +16,12 @@ const saying =
     text.test(`${message}\n${facts['hint']}`)
 
 describe('the image of a new host', () => {
-  test('is the local one for the same processor, whatever the host has', () => {
+  test('is the local one for the same processor', () => {
     assert.equal(choose('amd64', { remote: amd, variant: amd }), 'local')
+  })
+
+  test('is its own if that has newer packages', () => {
+    assert.equal(choose('amd64', { remote: { ...amd, packagesAt: 1 } }), 'remote')
   })
 
   test('is otherwise copied, found there or built there, in that order', () => {

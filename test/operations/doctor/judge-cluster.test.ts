@@ -47,7 +47,7 @@ describe('the judgement of hosts', () => {
       'h1 load': /^warning: it is overloaded: CPU pressure 93 %/,
       'h1 disk': /^warning: the disk is nearly full; 50\.0 GB/,
       'h2 disk': /^failed/,
-      'h2 version': /^warning: .*1\.5\.0.*1\.10\.0.*serfnode host add 192\.0\.2\.2$/,
+      'h2 version': /^warning: .*1\.5\.0.*1\.10\.0.*serfnode upgrade h2$/,
     })
   })
 

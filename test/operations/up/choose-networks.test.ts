@@ -31,12 +31,11 @@ const choose = async (
   const cluster = { self: 'h1', hosts: [hostView('h1')], replicas: [], notices: [], ...state }
   const host = {
     docker: { listNetworks: async () => local },
-    get: async () => ({ members: [{ id: 'h2', addr: '10.0.0.2' }] }),
     services: async () => services,
   } as unknown as HostClient
   const { convert, warnings } = await chooseNetworks(project, cluster, host)
   const web = withCapabilityConstraints(convert(project, 'web', { image: IMAGE, files: [] }))
-  await checkCapabilities(host, cluster, 'shop', { web })
+  checkCapabilities(cluster, 'shop', { web })
   return { web, warnings: warnings.join('\n') }
 }
 
@@ -46,7 +45,7 @@ describe('up in a cluster with an old host', () => {
   test('builds legacy specs, and says what does not hold and what to do', async () => {
     const { web, warnings } = await choose('', { hosts })
     assert.deepEqual([web.networking, web.placement.constraints], [undefined, []])
-    assert.match(warnings, /on h2 is too old.* not isolated.* serfnode host add 10\.0\.0\.2/)
+    assert.match(warnings, /on h2 is too old.* not isolated.* serfnode upgrade h2/)
   })
 
   for (const keys of [

@@ -22,7 +22,7 @@ const STATE_TEXTS: Readonly<Record<HostStatus['state'], string | undefined>> = {
   applied: undefined,
   pending: 'has not applied the settings yet',
   unreachable: 'does not answer, and applies the settings when it is back',
-  'too-old': 'runs an older Serfnode, and applies the settings once it is updated',
+  'too-old': 'runs an older Serfnode, and applies the settings after: serfnode upgrade',
 }
 
 const reportHosts = (hosts: readonly HostStatus[], { err }: CommandContext): void => {

@@ -15,7 +15,7 @@ const printRisks = async (host: HostClient, json: boolean | undefined, out: Scre
   const { hosts, risks } = await host.get('/v1/risks').catch((error: unknown) => {
     if (!hasApiCode(error, 'no-route')) throw error
     throw new CommandError('failed', 'the node of this host is too old to list what would stop', {
-      hint: 'update it with: serfnode up; or name a host with --kill',
+      hint: 'update it with: serfnode upgrade; or name a host with --kill',
     })
   })
   if (json) {

@@ -67,7 +67,7 @@ export const changeHostAddress = async (
 ): Promise<string> => {
   const hosts = await listAddressedHosts(client)
   const host = findNamedHost(hosts, name)
-  await assertChangeable(host, wanted, client)
+  assertChangeable(host, wanted)
   const others = hosts.filter((other) => other !== host && isHostReachable(other))
   const docker = engineOf(client, host)
   const node = await requireHostNode(docker, host.name)
@@ -133,7 +133,7 @@ const describeExposed = ({ name }: AddressedHost): string =>
 const describeAbsent = (host: AddressedHost): string =>
   `${host.name} ${describeUnreachable(host)}, so it has not tried this; if its own address changes too, connect it again with: serfnode host add ITS_ADDRESS`
 
-const assertChangeable = async (host: AddressedHost, address: string, client: HostClient) => {
+const assertChangeable = (host: AddressedHost, address: string): void => {
   const { name } = host
   if (!isHostReachable(host)) {
     throw new CommandError('failed', printable(`${name} ${describeUnreachable(host)}`), {
@@ -144,7 +144,7 @@ const assertChangeable = async (host: AddressedHost, address: string, client: Ho
   }
   if (hasCapability(host, ADDRESS_CAPABILITY)) return
   throw new CommandError('conflict', printable(`the Serfnode on ${name} is too old for this`), {
-    hint: await describeUpdates([host], client),
+    hint: describeUpdates([host]),
   })
 }
 

@@ -18,24 +18,24 @@ export const newTransferId = (): string => toTransferId(Date.now(), randomBytes(
 export const knowsSets = ({ placement }: VolumeCluster, host: string): boolean =>
   hasCapability(findHostView(placement, host), RECOVERY_CAPABILITY)
 
-export const assertKnowsSets = async (cluster: VolumeCluster, id: string): Promise<void> => {
+export const assertKnowsSets = (cluster: VolumeCluster, id: string): void => {
   if (knowsSets(cluster, id)) return
   const host = findHostView(cluster.placement, id)
   throw new CommandError(
     'conflict',
     `the Serfnode on ${host.name} is too old for archives of a service or project`,
-    { hint: await describeUpdates([host], cluster.local) },
+    { hint: describeUpdates([host]) },
   )
 }
 
 export const readVolumeSets = async (cluster: VolumeCluster): Promise<VolumeSets> => {
-  await assertKnowsSets(cluster, cluster.placement.self)
+  assertKnowsSets(cluster, cluster.placement.self)
   return cluster.local.get('/v1/volumes/sets')
 }
 
 export const openSetHost = async (cluster: VolumeCluster, host: string): Promise<HostAccess> => {
   const access = await openHostAccess(cluster, host)
-  await assertKnowsSets(cluster, host)
+  assertKnowsSets(cluster, host)
   return access
 }
 

@@ -69,7 +69,7 @@ const chooseHost = async (cluster: VolumeCluster, set: RestoredSet, on: string |
   const refusals = new Set<string>()
   for (const host of candidates) {
     try {
-      await assertKnowsSets(cluster, host)
+      assertKnowsSets(cluster, host)
       return { host, target: await openImportTarget(cluster, host, set.volumes, set.constraints) }
     } catch (error) {
       if (candidates.length === 1 || cluster.local.signal.aborted) throw error

@@ -97,7 +97,7 @@ const copyToVolume = async (
   consent: Consent,
   context: StreamingContext,
 ) => {
-  await assertHostsCanConvert(cluster)
+  assertHostsCanConvert(cluster)
   const request = {
     id: newTransferId(),
     project: project.name,
@@ -123,9 +123,9 @@ const copyToVolume = async (
 const listServices = ({ mounts }: Pick<FolderConversion, 'mounts'>): string =>
   [...new Set(mounts.map(({ service }) => service))].join(', ')
 
-const assertHostsCanConvert = async ({ placement, local }: VolumeCluster): Promise<void> => {
+const assertHostsCanConvert = ({ placement }: VolumeCluster): void => {
   const outdated = placement.hosts.filter((host) => !hasCapability(host, CONVERSION_CAPABILITY))
   if (outdated.length === 0) return
   const message = `the Serfnode on ${outdated.map(({ name }) => name).join(', ')} is too old to convert a folder`
-  throw new CommandError('conflict', message, { hint: await describeUpdates(outdated, local) })
+  throw new CommandError('conflict', message, { hint: describeUpdates(outdated) })
 }

@@ -113,7 +113,7 @@ const listHosts = (view: ClusterView, serviceKey: string): string[] => {
 const checkHosts = (state: ClusterState): string | undefined => {
   const old = [...state.hosts.keys()].find((id) => !hostSupports(state, id, CONVERSION_CAPABILITY))
   return (
-    old && `the Serfnode on ${hostName(state, old)} is too old; update it with serfnode host add`
+    old && `the Serfnode on ${hostName(state, old)} is too old; update it with serfnode upgrade`
   )
 }
 

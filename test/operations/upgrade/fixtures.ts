@@ -1,0 +1,22 @@
+import type { ContainerInspect, ImageInspect } from '../../../src/drivers/docker/client.ts'
+import { LABEL } from '../../../src/runtime/labels.ts'
+
+export const imageOf = (version: string, labels: object = {}, fields: object = {}) =>
+  ({
+    Id: `image-${version}`,
+    Architecture: 'amd64',
+    Created: '2026-01-01T00:00:00Z',
+    Config: { Labels: { [LABEL.image]: version, ...labels } },
+    ...fields,
+  }) as unknown as ImageInspect
+
+export const nodeOf = (image: ImageInspect, { Config, HostConfig, ...fields }: Record<string, object> = {}) =>
+  ({
+    Id: 'a'.repeat(64),
+    Image: image.Id,
+    Config: { ...image.Config, Image: 'serfnode', Hostname: 'a'.repeat(12), Env: [], ...Config },
+    HostConfig: { NetworkMode: 'default', ...HostConfig },
+    Mounts: [],
+    NetworkSettings: { Networks: { bridge: {}, serfnode: {} } },
+    ...fields,
+  }) as unknown as ContainerInspect

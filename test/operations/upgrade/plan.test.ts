@@ -1,0 +1,83 @@
+import assert from 'node:assert/strict'
+import { describe, test } from 'node:test'
+import type { ImageInspect } from '../../../src/drivers/docker/client.ts'
+import { VERSION } from '../../../src/lib/version.ts'
+import { CONTENT_LABEL, PACKAGES_LABEL } from '../../../src/operations/base-image/build-identity.ts'
+import { describeOutdatedHosts } from '../../../src/operations/hosts/host-versions.ts'
+import { describePlan, planHosts } from '../../../src/operations/upgrade/plan-hosts.ts'
+import { chooseImage, type Installation, type UpgradeTarget } from '../../../src/operations/upgrade/plan-upgrade.ts'
+import type { InstalledHost } from '../../../src/operations/upgrade/survey-hosts.ts'
+import { SWARM_TASK_LABEL } from '../../../src/runtime/swarm-task.ts'
+import type { HostView } from '../../../src/views/placement-view.ts'
+import { imageOf, nodeOf } from './fixtures.ts'
+
+const TARGET = { version: '1.9.0' }
+const ROUTERS = { ...TARGET, packagesSince: Date.parse('2026-06-01') }
+const [old, current, newer] = [imageOf('1.6.0'), imageOf('1.9.0'), imageOf('1.10.0')]
+const renewed = imageOf('1.9.0', { [PACKAGES_LABEL]: '2026-06-02' }, { Id: 'renewed' })
+
+const hostOf = (image: ImageInspect, changes: Partial<Installation> = {}) => {
+  const installation = { node: nodeOf(image), tagged: image, images: [image], routerImage: old.Id }
+  return { id: 'id', name: 'h1', installation: { ...installation, ...changes } } as InstalledHost
+}
+
+const plan = (host: InstalledHost, target: UpgradeTarget = TARGET): string =>
+  planHosts([host], [], target).map((each) => ('problem' in each ? each.problem : describePlan(each, target))).join()
+
+describe('the plan of an upgrade', () => {
+  test('replaces an older node, and keeps a current one with its router', () => {
+    assert.equal(plan(hostOf(old)), 'h1: 1.6.0 -> 1.9.0')
+    assert.equal(plan(hostOf(current)), 'h1: 1.9.0, up to date')
+  })
+
+  test('replaces another build, a node whose image has changed, and one with a backup', () => {
+    for (const host of [
+      hostOf(imageOf('1.9.0', { [CONTENT_LABEL]: 'other' })),
+      hostOf(current, { tagged: renewed }),
+      hostOf(current, { hasBackup: true }),
+    ])
+      assert.equal(plan(host), 'h1: 1.9.0, new image')
+  })
+
+  test('with --routers wants current packages in the node, and then in the router', () => {
+    assert.equal(plan(hostOf(current, { routerImage: current.Id }), ROUTERS), 'h1: 1.9.0, new image, new router')
+    assert.equal(plan(hostOf(renewed), ROUTERS), 'h1: 1.9.0, new router')
+    for (const routerImage of [renewed.Id, undefined])
+      assert.equal(plan(hostOf(renewed, { routerImage }), ROUTERS), 'h1: 1.9.0, up to date')
+  })
+
+  test('never downgrades a node or an image', () => {
+    for (const host of [hostOf(newer, { tagged: old }), hostOf(old, { tagged: newer })])
+      assert.match(plan(host), /1\.10\.0, which is newer than this command/)
+  })
+
+  test('leaves out a node that it could not replace or restore', () => {
+    const planNode = (fields: Record<string, object>) => plan(hostOf(old, { node: nodeOf(old, fields) }))
+    assert.match(planNode({ Config: { Image: 'acme/serfnode' } }), /your image acme\/serfnode/)
+    assert.match(planNode({ Config: { Labels: { [SWARM_TASK_LABEL]: '1' } } }), /Docker Swarm/)
+    assert.match(planNode({ HostConfig: { AutoRemove: true } }), /--rm/)
+  })
+
+  test('refuses an unknown host', () => {
+    assert.throws(() => planHosts([hostOf(old)], ['h1', 'h9'], TARGET), /no host h9; there are: h1/)
+  })
+
+  test('takes the fitting image with the latest packages from any host', () => {
+    const hosts = [old, current, renewed, newer].map((image) => hostOf(image))
+    assert.equal(chooseImage(hosts, 'amd64', TARGET)?.image, renewed)
+    assert.equal(chooseImage(hosts, 'arm64', TARGET), undefined)
+    assert.equal(chooseImage([hostOf(current)], 'amd64', ROUTERS), undefined)
+  })
+})
+
+test('up names the hosts of an older version, and the command', () => {
+  const hosts = [
+    { name: 'h1', version: VERSION },
+    { name: 'h2', capabilities: ['upgrade'] },
+    { name: 'h3', left: true },
+    { name: 'h4' },
+    { name: 'h5', version: '1.0.1' },
+  ] as unknown as HostView[]
+  assert.equal(describeOutdatedHosts(hosts.slice(0, 3), 'serfnode'), undefined)
+  assert.match(describeOutdatedHosts(hosts, 'serfnode -c shop') ?? '', /on h4, h5 is older.*: serfnode -c shop upgrade$/)
+})
