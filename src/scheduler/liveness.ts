@@ -1,7 +1,9 @@
 // Turns Serf's member statuses into the liveness of hosts. The delays keep a short outage or a
 // restarted node from moving replicas. Except for `unixMs`, times are milliseconds of a monotonic clock.
+
+import { remainingUpgradeMs } from '../spec/service/capabilities.ts'
 import { hasDepartures, isLeaveAgreed } from './departed-hosts.ts'
-import type { ClusterState, HostRecord, HostSpec } from './state.ts'
+import type { ClusterState, HostRecord } from './state.ts'
 
 /**
  * - `up`: alive, and its record was written by its current node.
@@ -26,19 +28,6 @@ const LEFT_GRACE_MS = 10_000
 const STARTUP_GRACE_MS = 20_000
 /** The record of a host that has returned may be stale. A fresh one arrives within this time. */
 const FRESH_RECORD_MS = 1_500
-
-/**
- * A host with this label is having its node replaced, and is waited for until the time in the value.
- * It is a label because the node of any version can set one.
- */
-export const UPGRADE_LABEL = 'io.serfnode.upgrading-until'
-export const UPGRADE_GRACE_MS = 300_000
-
-/** 0 without the label. A time far ahead comes from a wrong clock, and must not prevent failovers. */
-export const remainingUpgradeMs = (labels: HostSpec['labels'], unixMs: number): number => {
-  const remainingMs = Date.parse(labels?.[UPGRADE_LABEL] ?? '') - unixMs
-  return remainingMs > 0 && remainingMs <= 2 * UPGRADE_GRACE_MS ? remainingMs : 0
-}
 
 export const isDown = (liveness: HostLiveness | undefined): boolean =>
   liveness === 'down' || liveness === 'unattended' || isFenced(liveness)

@@ -8,7 +8,7 @@ import {
   findImageSources,
   SERFNODE_IMAGE,
 } from '../base-image/base-image.ts'
-import { packagesFetchedAt, buildIdentityOf } from '../base-image/build-identity.ts'
+import { buildIdentityOf, packagesFetchedAt } from '../base-image/build-identity.ts'
 import type { OperationContext } from '../context.ts'
 import { assertNoDowngrade } from '../replace-node/assert-no-downgrade.ts'
 import { checkInbound } from './check-inbound.ts'
@@ -88,7 +88,13 @@ const findSource = async (
 
 const findBuild = async (docker: Docker, name: string): Promise<ImageBuild | undefined> => {
   const image = await docker.inspectImage(name)
-  return image && { arch: image.Architecture, packagesAt: packagesFetchedAt(image), ...buildIdentityOf(image) }
+  return (
+    image && {
+      arch: image.Architecture,
+      packagesAt: packagesFetchedAt(image),
+      ...buildIdentityOf(image),
+    }
+  )
 }
 
 const copyVariant = async (

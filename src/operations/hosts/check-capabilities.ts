@@ -15,11 +15,7 @@ type MissingCapability = { service: string; capability: string; host: HostView }
 type Cluster = Pick<PlacementView, 'hosts' | 'replicas'>
 
 /** Throws CommandError `conflict` if a host is too old for one of the services. */
-export const checkCapabilities = (
-  cluster: Cluster,
-  project: string,
-  specs: Specs,
-): void => {
+export const checkCapabilities = (cluster: Cluster, project: string, specs: Specs): void => {
   // A project that has its networks keeps them when an old host joins, and stays off that host.
   const missing = findMissingCapabilities(cluster, project, specs).filter(
     ({ service, host }) => !specs[service]?.networking || hasCapability(host, NETWORKS_CAPABILITY),
@@ -101,7 +97,8 @@ export const hasCapability = ({ capabilities = [] }: HostView, capability: strin
   capabilities.includes(capability)
 
 /** How to bring these hosts up to date. */
-export const describeUpdates = (hosts: readonly HostView[]): string => hosts.map(describeUpdate).join('; ')
+export const describeUpdates = (hosts: readonly HostView[]): string =>
+  hosts.map(describeUpdate).join('; ')
 
 const describeUpdate = ({ name, state }: HostView): string => {
   const update = `update ${name} with: serfnode upgrade ${name}`

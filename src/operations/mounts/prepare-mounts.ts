@@ -54,11 +54,7 @@ export const prepareMounts = async (
   const problems = locateMessages(project, plans, 'problem')
   if (problems.length > 0) throw new ConfigError(problems)
   const isUsed = plans.some(({ result }) => result.copy)
-  checkProjectSupport(
-    { capability: PROJECT_FILES_CAPABILITY, isUsed },
-    cluster,
-    project.name,
-  )
+  checkProjectSupport({ capability: PROJECT_FILES_CAPABILITY, isUsed }, cluster, project.name)
   if (!means.isDryRun) {
     for (const [index, plan] of plans.entries()) plans[index] = await deliverCopy(plan, facts, deps)
     for (const step of data.flatMap(({ steps }) => steps)) await applyFolderStep(step, facts, deps)

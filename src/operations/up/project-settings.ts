@@ -32,7 +32,7 @@ export const selectSupportedSettings = (
   const isSupported = (capability: string, isUsed: boolean): boolean =>
     checkProjectSupport({ capability, isUsed }, cluster, project)
   return {
-    ...((isSupported(HANDLERS_CAPABILITY, handlers.length > 0)) && { handlers }),
-    ...((isSupported(ALERTS_CAPABILITY, hasReceivers(alerts))) && { alerts }),
+    ...(isSupported(HANDLERS_CAPABILITY, handlers.length > 0) && { handlers }),
+    ...(isSupported(ALERTS_CAPABILITY, hasReceivers(alerts)) && { alerts }),
   }
 }

@@ -21,6 +21,8 @@ export type Installation = {
   routerImage: string | undefined
   /** A killed replacement has left the backup of a node. */
   hasBackup: boolean
+  /** The helper of another command is at work. */
+  isUpgrading: boolean
 }
 
 export type UpgradeTarget = BuildIdentity & {

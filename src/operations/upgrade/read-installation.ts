@@ -1,4 +1,5 @@
 import { requireHostNode } from '../../connect/nodes/find-host.ts'
+import { LABEL } from '../../runtime/labels.ts'
 import { backupSuffix, listNodes } from '../../connect/nodes/nodes.ts'
 import type { ContainerInspect, Docker } from '../../drivers/docker/client.ts'
 import { inspectIfExists } from '../../drivers/docker/inspect.ts'
@@ -10,9 +11,14 @@ import type { Installation } from './plan-upgrade.ts'
 /** The name of the new image until a node runs it. Until then, `serfnode` stays the old one. */
 export const STAGED_IMAGE = `${SERFNODE_IMAGE}:upgrade`
 
+/** The container that upgrades a host. */
+export const UPGRADER_NAME = 'serfnode-upgrade'
+
 const IMAGE_NAMES = [SERFNODE_IMAGE, STAGED_IMAGE]
 
 export const readInstallation = async (docker: Docker, hostName: string): Promise<Installation> => {
+  // First, so that all else is final if it has ended.
+  const isUpgrading = await isUpgraderRunning(docker)
   const node = await requireHostNode(docker, hostName)
   const [{ Arch: arch }, router, nodes, images] = await Promise.all([
     docker.version(),
@@ -27,7 +33,13 @@ export const readInstallation = async (docker: Docker, hostName: string): Promis
     images: images.filter((image) => image !== undefined),
     routerImage: router?.Image,
     hasBackup: findBackups(nodes, originalName(node)).length > 0,
+    isUpgrading,
   }
+}
+
+export const isUpgraderRunning = async (docker: Docker): Promise<boolean> => {
+  const container = await inspectIfExists(docker, UPGRADER_NAME)
+  return container?.State.Running === true && LABEL.helper in container.Config.Labels
 }
 
 export const findRouter = async (docker: Docker): Promise<ContainerInspect | undefined> => {

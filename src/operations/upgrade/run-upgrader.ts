@@ -19,9 +19,8 @@ import { nameTakenError } from '../replace-node/node-lock.ts'
 import { DEFAULT_DOCKER_SOCKET } from '../run-node/host-path.ts'
 import { readVariable } from './on-host/successor-config.ts'
 import type { Installation, UpgradeSteps } from './plan-upgrade.ts'
-import { STAGED_IMAGE } from './read-installation.ts'
+import { STAGED_IMAGE, UPGRADER_NAME } from './read-installation.ts'
 
-export const UPGRADER_NAME = 'serfnode-upgrade'
 const PURPOSE = 'upgrade'
 const SOCKET = '/run/docker.sock'
 const FOLLOW = { timeoutMs: 900_000, intervalMs: 1_500 }

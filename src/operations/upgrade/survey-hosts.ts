@@ -2,13 +2,12 @@ import { createHostClient, type HostClient } from '../../connect/api/host-client
 import { describeUnreachable, isHostReachable } from '../../connect/engine/host-engines.ts'
 import { findHostNode, requireHost } from '../../connect/nodes/find-host.ts'
 import { listNodes } from '../../connect/nodes/nodes.ts'
-import { inspectIfExists } from '../../drivers/docker/inspect.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { describeError } from '../../lib/errors.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
 import { deadlineSignal, pollUntil } from '../../lib/time.ts'
-import { remainingUpgradeMs, UPGRADE_GRACE_MS } from '../../scheduler/liveness.ts'
+import { remainingUpgradeMs, UPGRADE_GRACE_MS } from '../../spec/service/capabilities.ts'
 import type { OperationContext } from '../context.ts'
 import {
   type AddressedHost,
@@ -21,8 +20,7 @@ import { listLeftovers } from '../replace-node/leftovers.ts'
 import { recoverNode } from '../replace-node/recover-node.ts'
 import { createNodeSession } from '../replace-node/session.ts'
 import type { Installation } from './plan-upgrade.ts'
-import { originalName, readInstallation } from './read-installation.ts'
-import { UPGRADER_NAME } from './run-upgrader.ts'
+import { isUpgraderRunning, originalName, readInstallation } from './read-installation.ts'
 
 export type InstalledHost = AddressedHost & { installation: Installation }
 export type SurveyedHost = InstalledHost | (AddressedHost & { problem: string })
@@ -48,7 +46,7 @@ export const recoverGateway = async (context: OperationContext): Promise<void> =
   const session = createNodeSession(await context.docker(), UPGRADE_TIMEOUT_MS, context)
   const { docker } = session
   await awaitUpgrade(
-    async () => ((await inspectIfExists(docker, UPGRADER_NAME))?.State.Running ? 'this host' : ''),
+    async () => ((await isUpgraderRunning(docker)) ? 'this host' : ''),
     context,
   )
   const node = await findHostNode(docker)
@@ -59,10 +57,23 @@ export const recoverGateway = async (context: OperationContext): Promise<void> =
 
 /** The upgrade of a host goes on after its command was killed. */
 export const awaitOtherUpgrades = (gateway: HostClient, context: OperationContext): Promise<void> =>
-  awaitUpgrade(async () => {
-    const { hosts } = await gateway.hosts()
-    return hosts.find(({ labels }) => remainingUpgradeMs(labels, Date.now()) > 0)?.name
+  awaitUpgrade(() => findAnnounced(gateway), context)
+
+/** A host's helper starts before it announces the upgrade, and ends after that is withdrawn. */
+export const surveyIdleHosts = async (gateway: HostClient, context: OperationContext): Promise<SurveyedHost[]> => {
+  let hosts: SurveyedHost[] = []
+  await awaitUpgrade(async () => {
+    const announced = await findAnnounced(gateway)
+    if (announced) return announced
+    hosts = await surveyHosts(gateway)
+    const busy = hosts.find((host) => 'installation' in host && host.installation.isUpgrading)
+    return busy?.name ?? findAnnounced(gateway)
   }, context)
+  return hosts
+}
+
+const findAnnounced = async (gateway: HostClient): Promise<string | undefined> =>
+  (await gateway.hosts()).hosts.find(({ labels }) => remainingUpgradeMs(labels, Date.now()) > 0)?.name
 
 const awaitUpgrade = async (
   findBusyHost: () => Promise<string | undefined>,

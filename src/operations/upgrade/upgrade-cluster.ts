@@ -28,6 +28,7 @@ import {
   openGateway,
   recoverGateway,
   surveyHosts,
+  surveyIdleHosts,
 } from './survey-hosts.ts'
 
 export type UpgradeOptions = { hosts: readonly string[]; routers?: boolean; dryRun?: boolean }
@@ -43,8 +44,7 @@ export const upgradeCluster = async (
   const { out, err } = context
   if (!dryRun) await recoverGateway(context)
   const gateway = await openGateway(context)
-  if (!dryRun) await awaitOtherUpgrades(gateway, context)
-  const surveyed = await surveyHosts(gateway)
+  const surveyed = await (dryRun ? surveyHosts(gateway) : surveyIdleHosts(gateway, context))
   const all = surveyed.filter((host) => 'installation' in host)
   const packagesSince = routers ? Date.now() - CURRENT_PACKAGES_MS : undefined
   const target = { ...(await findOwnBuild(all)), packagesSince }

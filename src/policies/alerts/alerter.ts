@@ -1,11 +1,11 @@
 // Applies `planAlerts` to each receiver, and records what was sent. A receiver has one request in
 // flight at most, and nothing waits for it.
 import type { Table } from '../../cluster/store/table.ts'
-import { quorumMargin, remainingUpgradeMs } from '../../scheduler/liveness.ts'
+import { quorumMargin } from '../../scheduler/liveness.ts'
 import { hostName } from '../../scheduler/state.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
 import { type AlertReceiver, listReceivers } from '../../spec/service/alert-receivers.ts'
-import { ALERTS_CAPABILITY } from '../../spec/service/capabilities.ts'
+import { ALERTS_CAPABILITY, remainingUpgradeMs } from '../../spec/service/capabilities.ts'
 import type { ClusterProblem } from '../../views/diagnosis/problem.ts'
 import { rankHosts } from '../rank-hosts.ts'
 import {

@@ -81,7 +81,12 @@ describe('serfnode host', () => {
   })
 
   test('ls --json prints the hosts as the API has them, with the version and address that are known', async () => {
-    assert.deepEqual(JSON.parse((await run('host', 'ls', '--json')).stdout), [{ ...HOSTS[0], version: '1.6.0' }, HOSTS[1], HOSTS[2], { ...HOSTS[3], address: '192.0.2.4' }])
+    assert.deepEqual(JSON.parse((await run('host', 'ls', '--json')).stdout), [
+      { ...HOSTS[0], version: '1.6.0' },
+      HOSTS[1],
+      HOSTS[2],
+      { ...HOSTS[3], address: '192.0.2.4' },
+    ])
   })
 
   const operations: [current: string, older: string, post: string][] = [
@@ -137,7 +142,10 @@ describe('serfnode host', () => {
 describe('serfnode ps on a host', () => {
   test("begins with the table of hosts, which stands for the host's node", async () => {
     const { stdout } = await run('ps')
-    assert.match(stdout, /^HOST +STATE +REPLICAS\nh1 +drained +0\n(h[23] +unreachable +0\n){2}h4 +node-stopped +0\n/)
+    assert.match(
+      stdout,
+      /^HOST +STATE +REPLICAS\nh1 +drained +0\n(h[23] +unreachable +0\n){2}h4 +node-stopped +0\n/,
+    )
     assert.equal(stdout, (await run('ps', '--services')).stdout)
     assert.doesNotMatch(stdout, /host-h1|gone|missing/)
   })

@@ -58,7 +58,10 @@ describe('the views of a cluster', { skip: noLab() }, () => {
       new Set(peers.map(({ addr, hasDeparted }) => `${addr} ${hasDeparted}`)),
       new Set([h1, lab.host('h3')].map(({ address }) => `${address} true`)),
     )
-    assert.match(await run(h2, 'host', 'ls'), /^HOST +STATE +REPLICAS +VERSION +ADDRESS\nh1 +left +0 .*\nh2 +up +\d +\S+ +\S+$/)
+    assert.match(
+      await run(h2, 'host', 'ls'),
+      /^HOST +STATE +REPLICAS +VERSION +ADDRESS\nh1 +left +0 .*\nh2 +up +\d +\S+ +\S+$/,
+    )
   }
 
   before(async () => {

@@ -54,7 +54,10 @@ describe('the addresses of hosts that have joined with version 1.4.0', { skip: n
 
   test('an old host cannot change its address, and cannot try that of another', async () => {
     const change = (host: LabHost) => ['host', 'address', host.name, secondAddress(host)]
-    assert.match(await refusal(h1, ...change(h2)), /on h2 is too old for this.*serfnode upgrade h2/s)
+    assert.match(
+      await refusal(h1, ...change(h2)),
+      /on h2 is too old for this.*serfnode upgrade h2/s,
+    )
     assert.match(await refusal(h1, ...change(h1)), /on h2 is too old to try.*add --force/s)
     await run(h1, ...change(h1), '--force')
     assert.equal((await listAddresses(h2))[0], `h1 ${secondAddress(h1)} all`)

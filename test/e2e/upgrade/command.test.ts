@@ -64,16 +64,12 @@ describe(`serfnode upgrade, on hosts of ${OLD} that joined in three ways`, {
   const tags = () => onEach((host) => host.docker('image', 'inspect', '-f', '{{.Id}}', 'serfnode'))
   /** Only h1 is reached by ssh, and the command's own engine is not used. */
   const overSsh = (...argv: string[]) => ['-H', `ssh://root@${h1.address}`, 'upgrade', ...argv]
-  const upgrade = async (...argv: string[]) => {
-    const result = await commandOn(h3, overSsh(...argv), ENV)
-    console.log(new Date(), argv, result.stdout, result.stderr) // DEBUG
-    return result
-  }
+  const upgrade = (...argv: string[]) => commandOn(h3, overSsh(...argv), ENV)
 
-  /** The lab cannot reach Debian, so h1 gets an image as if it had been built there. */
-  const stage = async (instruction: string): Promise<void> => {
-    await h1.write('/srv/image/Dockerfile', `FROM ${NEW_IMAGE}\n${instruction}\n`)
-    await h1.docker('build', '-t', STAGED_IMAGE, '/srv/image')
+  /** The lab cannot reach Debian, so a host gets an image as if it had been built there. */
+  const stage = async (host: LabHost, instruction: string): Promise<void> => {
+    await host.write('/srv/image/Dockerfile', `FROM ${NEW_IMAGE}\n${instruction}\n`)
+    await host.docker('build', '-t', STAGED_IMAGE, '/srv/image')
   }
 
   const assertUndisturbed = async (): Promise<void> => {
@@ -88,7 +84,7 @@ describe(`serfnode upgrade, on hosts of ${OLD} that joined in three ways`, {
     lab = await openLab({ hosts: 3, images: [IMAGE, OLD_IMAGE, BASE] })
     ;[h1, h2, h3] = [lab.host('h1'), lab.host('h2'), lab.host('h3')]
     receiver = await startReceiver(h3)
-    await h1.docker('tag', IMAGE, NEW_IMAGE)
+    for (const host of [h1, h2]) await host.docker('tag', IMAGE, NEW_IMAGE)
     await onEach((host) => host.docker('tag', OLD_IMAGE, 'serfnode'))
     const ssh = await openSsh(lab)
     for (const host of [h1, h3]) await installSshKey(host, ssh)
@@ -125,7 +121,7 @@ describe(`serfnode upgrade, on hosts of ${OLD} that joined in three ways`, {
   })
 
   test('restores a node whose successor fails slowly, while the old hosts wait for it', async () => {
-    await stage(`RUN sed -i '1a sleep 15; echo no luck; exit 3' /usr/lib/serfnode/entry`)
+    await stage(h1, `RUN sed -i '1a sleep 15; echo no luck; exit 3' /usr/lib/serfnode/entry`)
     const earlier = [await nodes(), await tags()]
     const { code, stderr } = await upgrade('h3', 'h1')
     assert.match(stderr, /no luck.*the old node is running again.*the upgrade of h3 has failed/s)
@@ -135,7 +131,7 @@ describe(`serfnode upgrade, on hosts of ${OLD} that joined in three ways`, {
   })
 
   test('finishes a host without the command, and continues with the others', async () => {
-    await stage('LABEL attempt=2')
+    await stage(h1, 'LABEL attempt=2')
     const killed = await spawnCommand(h3, overSsh(), ENV)
     await untilMatch(() => h2.docker('ps', '-a', '--format', '{{.Names}}'), /_before_/)
     await Promise.all([once(killed, 'exit'), signalCommand(killed, 'SIGKILL')])
@@ -169,11 +165,11 @@ describe(`serfnode upgrade, on hosts of ${OLD} that joined in three ways`, {
 
   test('--routers replaces a router, and new hosts wait for a node that starts slowly', async () => {
     const slow = `RUN sed -i '1a sleep 15' /usr/lib/serfnode/entry`
-    await stage(`${slow}\nLABEL ${PACKAGES_LABEL}=${new Date().toISOString()}`)
+    await stage(h2, `${slow}\nLABEL ${PACKAGES_LABEL}=${new Date().toISOString()}`)
+    const staged = await h2.docker('inspect', '-f', '{{.Id}}', STAGED_IMAGE)
     const { code, stderr } = await upgrade('--routers', 'h2')
     assert.equal(code, 0, stderr)
     assert.match(stderr, /connections through a router end once/)
-    const staged = await h1.docker('inspect', '-f', '{{.Id}}', STAGED_IMAGE)
     assert.deepEqual(
       (await readRouters('{{.Image}}')).map((id) => id === staged),
       [false, true, false],

@@ -10,7 +10,10 @@ export const imageOf = (version: string, labels: object = {}, fields: object = {
     ...fields,
   }) as unknown as ImageInspect
 
-export const nodeOf = (image: ImageInspect, { Config, HostConfig, ...fields }: Record<string, object> = {}) =>
+export const nodeOf = (
+  image: ImageInspect,
+  { Config, HostConfig, ...fields }: Record<string, object> = {},
+) =>
   ({
     Id: 'a'.repeat(64),
     Image: image.Id,

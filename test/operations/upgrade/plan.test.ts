@@ -5,7 +5,11 @@ import { VERSION } from '../../../src/lib/version.ts'
 import { CONTENT_LABEL, PACKAGES_LABEL } from '../../../src/operations/base-image/build-identity.ts'
 import { describeOutdatedHosts } from '../../../src/operations/hosts/host-versions.ts'
 import { describePlan, planHosts } from '../../../src/operations/upgrade/plan-hosts.ts'
-import { chooseImage, type Installation, type UpgradeTarget } from '../../../src/operations/upgrade/plan-upgrade.ts'
+import {
+  chooseImage,
+  type Installation,
+  type UpgradeTarget,
+} from '../../../src/operations/upgrade/plan-upgrade.ts'
 import type { InstalledHost } from '../../../src/operations/upgrade/survey-hosts.ts'
 import { SWARM_TASK_LABEL } from '../../../src/runtime/swarm-task.ts'
 import type { HostView } from '../../../src/views/placement-view.ts'
@@ -22,7 +26,9 @@ const hostOf = (image: ImageInspect, changes: Partial<Installation> = {}) => {
 }
 
 const plan = (host: InstalledHost, target: UpgradeTarget = TARGET): string =>
-  planHosts([host], [], target).map((each) => ('problem' in each ? each.problem : describePlan(each, target))).join()
+  planHosts([host], [], target)
+    .map((each) => ('problem' in each ? each.problem : describePlan(each, target)))
+    .join()
 
 describe('the plan of an upgrade', () => {
   test('replaces an older node, and keeps a current one with its router', () => {
@@ -40,7 +46,10 @@ describe('the plan of an upgrade', () => {
   })
 
   test('with --routers wants current packages in the node, and then in the router', () => {
-    assert.equal(plan(hostOf(current, { routerImage: current.Id }), ROUTERS), 'h1: 1.9.0, new image, new router')
+    assert.equal(
+      plan(hostOf(current, { routerImage: current.Id }), ROUTERS),
+      'h1: 1.9.0, new image, new router',
+    )
     assert.equal(plan(hostOf(renewed), ROUTERS), 'h1: 1.9.0, new router')
     for (const routerImage of [renewed.Id, undefined])
       assert.equal(plan(hostOf(renewed, { routerImage }), ROUTERS), 'h1: 1.9.0, up to date')
@@ -52,7 +61,8 @@ describe('the plan of an upgrade', () => {
   })
 
   test('leaves out a node that it could not replace or restore', () => {
-    const planNode = (fields: Record<string, object>) => plan(hostOf(old, { node: nodeOf(old, fields) }))
+    const planNode = (fields: Record<string, object>) =>
+      plan(hostOf(old, { node: nodeOf(old, fields) }))
     assert.match(planNode({ Config: { Image: 'acme/serfnode' } }), /your image acme\/serfnode/)
     assert.match(planNode({ Config: { Labels: { [SWARM_TASK_LABEL]: '1' } } }), /Docker Swarm/)
     assert.match(planNode({ HostConfig: { AutoRemove: true } }), /--rm/)
@@ -79,5 +89,8 @@ test('up names the hosts of an older version, and the command', () => {
     { name: 'h5', version: '1.0.1' },
   ] as unknown as HostView[]
   assert.equal(describeOutdatedHosts(hosts.slice(0, 3), 'serfnode'), undefined)
-  assert.match(describeOutdatedHosts(hosts, 'serfnode -c shop') ?? '', /on h4, h5 is older.*: serfnode -c shop upgrade$/)
+  assert.match(
+    describeOutdatedHosts(hosts, 'serfnode -c shop') ?? '',
+    /on h4, h5 is older.*: serfnode -c shop upgrade$/,
+  )
 })
