@@ -3,6 +3,7 @@
 
 import { CommanderError, Command as Program } from 'commander'
 import type { OpenClusterSession } from '../connect/clusters/cluster-session.ts'
+import { commandPrefix } from '../connect/clusters/command-prefix.ts'
 import type { Screen } from '../lib/terminal/screen.ts'
 import { VERSION } from '../lib/version.ts'
 import { formatError } from '../operations/format-error.ts'
@@ -36,6 +37,7 @@ export const runCli = async (
   const { out, signal, inNode } = processContext
   let { err } = processContext
   let isCompose = args[0] === 'compose'
+  let prefix = 'serfnode'
   try {
     const metadata = findPluginMetadata(args)
     if (metadata) {
@@ -65,6 +67,7 @@ export const runCli = async (
       { ...processContext, env, err },
       isDockerCompose,
     )
+    prefix = commandPrefix(target)
     return await dispatch(session, {
       ...processContext,
       argv: translateLegacyFlags(argv),
@@ -77,7 +80,12 @@ export const runCli = async (
     // Commander has already printed its message.
     if (error instanceof CommanderError) return error.exitCode === 0 ? 0 : isCompose ? 1 : 2
     if (signal.aborted) return 130
-    printError(formatError(error, err).join('\n'), err)
+    // Nodes give this advice too. Without -H or -c it would upgrade another cluster.
+    const text = formatError(error, err).join('\n')
+    printError(
+      text.replace(/(?<=with:? )serfnode(?= upgrade\b)/g, () => prefix),
+      err,
+    )
     return isCompose ? 1 : toExitCode(error)
   }
 }

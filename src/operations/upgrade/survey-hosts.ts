@@ -45,10 +45,7 @@ export const openGateway = async (context: OperationContext): Promise<HostClient
 export const recoverGateway = async (context: OperationContext): Promise<void> => {
   const session = createNodeSession(await context.docker(), UPGRADE_TIMEOUT_MS, context)
   const { docker } = session
-  await awaitUpgrade(
-    async () => ((await isUpgraderRunning(docker)) ? 'this host' : ''),
-    context,
-  )
+  await awaitUpgrade(async () => ((await isUpgraderRunning(docker)) ? 'this host' : ''), context)
   const node = await findHostNode(docker)
   if (!node) return
   const [leftover] = listLeftovers(await listNodes(docker), originalName(node))
@@ -60,7 +57,10 @@ export const awaitOtherUpgrades = (gateway: HostClient, context: OperationContex
   awaitUpgrade(() => findAnnounced(gateway), context)
 
 /** A host's helper starts before it announces the upgrade, and ends after that is withdrawn. */
-export const surveyIdleHosts = async (gateway: HostClient, context: OperationContext): Promise<SurveyedHost[]> => {
+export const surveyIdleHosts = async (
+  gateway: HostClient,
+  context: OperationContext,
+): Promise<SurveyedHost[]> => {
   let hosts: SurveyedHost[] = []
   await awaitUpgrade(async () => {
     const announced = await findAnnounced(gateway)
@@ -73,7 +73,8 @@ export const surveyIdleHosts = async (gateway: HostClient, context: OperationCon
 }
 
 const findAnnounced = async (gateway: HostClient): Promise<string | undefined> =>
-  (await gateway.hosts()).hosts.find(({ labels }) => remainingUpgradeMs(labels, Date.now()) > 0)?.name
+  (await gateway.hosts()).hosts.find(({ labels }) => remainingUpgradeMs(labels, Date.now()) > 0)
+    ?.name
 
 const awaitUpgrade = async (
   findBusyHost: () => Promise<string | undefined>,

@@ -38,7 +38,9 @@ const RESPONSES: Record<string, object> = {
     notices: [],
   },
   '/v1/projects': { services: [] },
-  '/v1/members': { members: [{ id: 'host-h4.000001', name: 'host-h4', status: 'left', addr: '192.0.2.4' }] },
+  '/v1/members': {
+    members: [{ id: 'host-h4.000001', name: 'host-h4', status: 'left', addr: '192.0.2.4' }],
+  },
 }
 
 /**
@@ -87,6 +89,11 @@ describe('serfnode host', () => {
       HOSTS[2],
       { ...HOSTS[3], address: '192.0.2.4' },
     ])
+  })
+
+  test('the advice to upgrade an old host keeps the engine of the command', async () => {
+    const { stderr } = await run('-H', 'unix:///h1.sock', 'host', 'settings')
+    assert.match(stderr, /update h1 with: serfnode -H unix:\/\/\/h1.sock upgrade h1$/m)
   })
 
   const operations: [current: string, older: string, post: string][] = [
