@@ -9,7 +9,6 @@ import {
   applyProject,
   deleteServices,
   refreshServiceFiles,
-  rollbackService,
   SchedulerError,
   scaleServices,
 } from '../scheduler/desired-state.ts'
@@ -25,6 +24,8 @@ import { recordDeployedImages } from '../scheduler/images/deployed-images.ts'
 import { placeOneOff } from '../scheduler/place-one-off.ts'
 import { setProjectHandlers } from '../scheduler/project-handlers.ts'
 import { rebalance } from '../scheduler/rebalance.ts'
+import { readDeploys, trimDeploys } from '../scheduler/releases/deploys.ts'
+import { revertServices, rollbackService } from '../scheduler/releases/roll-back.ts'
 import { simulate } from '../scheduler/simulate.ts'
 import { hostName } from '../scheduler/state.ts'
 import type { ClusterView } from '../scheduler/view.ts'
@@ -43,7 +44,7 @@ import {
 } from '../spec/service/schema.ts'
 import type { ServiceSpec } from '../spec/service/service-spec.ts'
 import type { DiagnosedPlacement } from '../views/diagnosis/problem.ts'
-import { toReleaseViews } from '../views/release-view.ts'
+import { toDeployView, toReleaseViews } from '../views/release-view.ts'
 import type { ServiceView } from '../views/service-view.ts'
 import type { Quarantine } from './identity/quarantine.ts'
 import { createPolicyActions } from './policy-actions.ts'
@@ -107,19 +108,22 @@ export const createProjectActions = ({
   }
 
   return {
-    up: async (project, services, { handlers, alerts, ...update }) => {
+    up: async (project, services, { handlers, alerts, removed, ...update }) => {
       const [name, spec] = [checkProjectName(project), parseProjectSpec(services)]
       const parsedHandlers = handlers === undefined ? undefined : parseProjectHandlers(handlers)
       const alertSettings = alerts === undefined ? undefined : parseAlertSettings(alerts)
       await learnRoutes(Object.values(spec.services))
       await acceptVolumes(name)
-      return updateState((table, view) => {
-        const releases = applyProject(table, view, name, spec, update)
-        recordDeployedImages(table, view, name, spec)
-        if (parsedHandlers) setProjectHandlers(table, name, parsedHandlers)
-        if (alertSettings) setAlertSettings(table, name, alertSettings)
-        return releases
-      })
+      const { recordDeploy } = await import('../scheduler/releases/record-deploy.ts')
+      return updateState((table, view) =>
+        recordDeploy(table, view, { ...update, project: name, removed }, (deploy) => {
+          const releases = applyProject(table, view, name, spec, { ...update, deploy })
+          recordDeployedImages(table, view, name, spec)
+          if (parsedHandlers) setProjectHandlers(table, name, parsedHandlers)
+          if (alertSettings) setAlertSettings(table, name, alertSettings)
+          return releases
+        }),
+      )
     },
     preview: async (project, { services, replicas = {}, ...request }) => {
       const [name, spec] = [checkProjectName(project), parseProjectSpec(services)]
@@ -153,6 +157,7 @@ export const createProjectActions = ({
         if (only) return
         setProjectHandlers(table, project, [])
         setAlertSettings(table, project)
+        trimDeploys(table, project, 0)
       }),
     refreshFiles: (project, { service, files }) =>
       updateState((table, view) =>
@@ -162,6 +167,10 @@ export const createProjectActions = ({
       updateState((table, view) =>
         rollbackService(table, view, toServiceKey(project, service), request),
       ),
+    revert: (project, request) =>
+      updateState((table, view) => revertServices(table, view, project, request)),
+    deploys: async (project) =>
+      readDeploys((await awaitHost(true)).host.table, project).map(toDeployView),
     releases: async (filter) =>
       toReleaseViews((await awaitHost(true)).view.state, serviceViews(), filter),
     controlReplicas: async (project, { replicas, after_dependencies, timeout_s, ...rest }) => {

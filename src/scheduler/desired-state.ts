@@ -1,9 +1,9 @@
-// A user's edits of the desired state of services: `up`, `scale`, `rollback` and `down`. Each
+// A user's edits of the desired state of services: `up`, `scale` and `down`. Each
 // validates first and throws SchedulerError or AddressError before it writes anything.
 
 import type { Table } from '../cluster/store/table.ts'
 import { SerfnodeError } from '../lib/errors.ts'
-import { projectOfKey, splitServiceKey, toServiceKey } from '../lib/replica-key.ts'
+import { splitServiceKey, toServiceKey } from '../lib/replica-key.ts'
 import { clampReplicas } from '../spec/service/policies.ts'
 import {
   findScalingObstacle,
@@ -16,7 +16,7 @@ import {
 import { canRollBack, withNetworks } from './addresses/plan-edits.ts'
 import { withoutRollbackTarget, wouldBypassOwner, wouldLeaveVolume } from './automatic-rollback.ts'
 import { checkConversions, recordSwitches } from './custody/conversions.ts'
-import { recordProtection, withStandbyOf } from './custody/protection.ts'
+import { recordProtection } from './custody/protection.ts'
 import { checkDataLoss } from './data-locality.ts'
 import { isServingFirstVersion } from './held-update.ts'
 import { bindRuns } from './jobs/bind-runs.ts'
@@ -25,9 +25,7 @@ import { withPendingRestarts } from './pending-restarts.ts'
 import { findPortConflict } from './port-conflicts.ts'
 import { resolveUpdate, type UpdateOptions } from './recreate.ts'
 import { type FileContent, type RefreshedFiles, refreshFiles } from './refresh-files.ts'
-import { type NewRelease, recordReleases } from './releases/new-release.ts'
-import { queueRollbacks } from './releases/rollback-queue.ts'
-import { findRollbackTarget } from './releases/rollback-target.ts'
+import { type NewRelease, type ReleaseSource, recordReleases } from './releases/new-release.ts'
 import {
   type ClusterState,
   type DesiredService,
@@ -41,18 +39,7 @@ import { writeEdits } from './write-edits.ts'
 /** The codes are those of the HTTP API. */
 export class SchedulerError extends SerfnodeError<'not-found' | 'conflict' | 'payload'> {}
 
-/** `user` is for the history. */
-export type UpRequest = UpdateOptions & { user?: string | undefined }
-
-export type RollbackRequest = {
-  /** The id of the release to return to. Default: the previous stable version. */
-  release?: string | undefined
-  /** The rollback is refused unless it returns to this version. */
-  version?: string | undefined
-  /** The keys of the services that the same command rolls back next. */
-  queue?: readonly string[] | undefined
-  user?: string | undefined
-}
+export type UpRequest = UpdateOptions & ReleaseSource
 
 /**
  * Creates or updates the services of a project, and returns the releases that this makes.
@@ -69,7 +56,7 @@ export const applyProject = (
   writeEdits(table, view.self, withPendingRestarts(edits, view))
   recordProtection(table, view.state, project, Object.values(spec.services))
   recordSwitches(table, view.state, edits)
-  return recordReleases(table, view, edits, options.user)
+  return recordReleases(table, view, edits, options)
 }
 
 /** The edits that `applyProject` makes. */
@@ -133,43 +120,6 @@ export const refreshServiceFiles = (
   return refreshed
 }
 
-/** Updates a service to an earlier version, keeping the current replica count. */
-export const rollbackService = (
-  table: Table,
-  view: ClusterView,
-  serviceKey: string,
-  { release, version: expectedVersion, queue = [], user }: RollbackRequest = {},
-): void => {
-  const current = requireService(serviceKey, view.state)
-  if (isJob(current.spec)) {
-    const reason = `${serviceKey} is a job, and a rollback would run its old version`
-    throw new SchedulerError(
-      'conflict',
-      `${reason}; to do that, change the file and run serfnode up`,
-    )
-  }
-  const target = findRollbackTarget(serviceKey, current, view.state, release)
-  if ('obstacle' in target) throw new SchedulerError('conflict', target.obstacle)
-  const [spec, { home }] = [withStandbyOf(current.spec, target.spec), target]
-  if (spec.version !== (expectedVersion ?? spec.version)) {
-    throw new SchedulerError('conflict', `${serviceKey} has changed meanwhile; check it and retry`)
-  }
-  const replicas = findScalingObstacle(spec) ? spec.replicas : current.spec.replicas
-  // The paths in that version refer to the host where it was deployed.
-  const planned = planUpdate(serviceKey, { ...spec, replicas }, home, view)
-  const service: DesiredService = {
-    ...planned,
-    isRollback: true,
-    ...(planned.converged && { isReverting: true }),
-    ...(current.fileReplicas !== undefined && { fileReplicas: current.fileReplicas }),
-  }
-  const edits: ServiceEdit[] = [[serviceKey, service]]
-  assertNoPortConflict(edits, view.state, projectOfKey(serviceKey))
-  writeEdits(table, view.self, withNetworks(edits, view.state, { clock: table.now() }))
-  writeEdits(table, view.self, queueRollbacks(queue, serviceKey, view.state))
-  recordReleases(table, view, edits, user)
-}
-
 /** Deletes the services `names` of a project, or all of them. */
 export const deleteServices = (
   table: Table,
@@ -196,7 +146,7 @@ const hasRunningEndpoint = (serviceKey: string, { hosts }: ClusterState): boolea
   )
 
 /** The service after `serfnode up` with `requested` on the host `origin`. */
-const planUpdate = (
+export const planUpdate = (
   serviceKey: string,
   requested: ServiceSpec,
   origin: string,
@@ -259,12 +209,12 @@ const chooseHome = (
   throw new SchedulerError('conflict', `${reason}; run serfnode up on ${home}`)
 }
 
-const assertNoPortConflict = (...args: Parameters<typeof findPortConflict>): void => {
+export const assertNoPortConflict = (...args: Parameters<typeof findPortConflict>): void => {
   const conflict = findPortConflict(...args)
   if (conflict) throw new SchedulerError('conflict', conflict)
 }
 
-const requireService = (serviceKey: string, { services }: ClusterState): ServiceRecord => {
+export const requireService = (serviceKey: string, { services }: ClusterState): ServiceRecord => {
   const service = services.get(serviceKey)
   if (service && !service.deleting) return service
   throw new SchedulerError('not-found', `there is no service ${serviceKey}`)

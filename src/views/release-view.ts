@@ -2,6 +2,7 @@
 
 import type { InferReadonly } from '../lib/described-schemas.ts'
 import { splitServiceKey } from '../lib/replica-key.ts'
+import type { Deploy } from '../scheduler/releases/deploys.ts'
 import { findCurrent, findLineage, findSpec } from '../scheduler/releases/lineage.ts'
 import {
   hasOutcome,
@@ -12,12 +13,14 @@ import {
 import type { ClusterState, ServiceRecord } from '../scheduler/state.ts'
 import { diffSecrets } from '../spec/service/diff-specs.ts'
 import { isJob } from '../spec/service/service-spec.ts'
-import type { ReleaseSchema } from './schema/release.ts'
+import type { DeploySchema, ReleaseSchema } from './schema/release.ts'
 import type { ServiceView } from './service-view.ts'
 
 export type ReleaseOutcome = ReleaseView['outcome']
 
 export type ReleaseView = InferReadonly<typeof ReleaseSchema>
+
+export type DeployView = InferReadonly<typeof DeploySchema>
 
 export type ReleaseFilter = { project?: string | undefined; service?: string | undefined }
 
@@ -57,16 +60,36 @@ export const toReleaseViews = (
       }))
     })
 
+export const toDeployView = (deploy: Deploy): DeployView => {
+  const { project, number, id, at, released, removed, settings } = deploy
+  return {
+    project,
+    number,
+    id,
+    time: new Date(at).toISOString(),
+    ...describeSource(deploy),
+    released,
+    removed,
+    settings,
+  }
+}
+
+const describeSource = ({ host, user, git }: Release | Deploy) => ({
+  ...(host !== undefined && { host }),
+  ...(user !== undefined && { user }),
+  ...(git && { git: { commit: git.commit, dirty: git.dirty } }),
+})
+
 const describeRelease = (release: Release) => {
-  const { number, id, version, at, host, user, image, changes, rollbackTo } = release
+  const { number, id, version, at, deploy, image, changes, rollbackTo } = release
   const { name, mark, digest } = image
   return {
     number,
     id,
     version,
     ...(at !== undefined && { time: new Date(at).toISOString() }),
-    ...(host !== undefined && { host }),
-    ...(user !== undefined && { user }),
+    ...describeSource(release),
+    ...(deploy !== undefined && { deploy }),
     image: { name, id: image.id, mark, ...(digest !== undefined && { digest }) },
     ...(changes && { changes }),
     ...(rollbackTo !== undefined && { rollback_to: rollbackTo }),

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { rollbackService } from '../../src/scheduler/desired-state.ts'
+import { rollbackService } from '../../src/scheduler/releases/roll-back.ts'
 import type { ServiceSpec } from '../../src/spec/service/service-spec.ts'
 import { placed, spec } from '../runtime/replicas/fixtures.ts'
 import { createSimulation } from './simulation.ts'

@@ -10,7 +10,7 @@ export const historyRoutes: readonly Route[] = [
     method: 'GET',
     path: '/v1/releases',
     right: 'read',
-    summary: 'The last ten releases of each service, the newest first.',
+    summary: 'The last ten releases of each service and deploys of each project, the newest first.',
     query: {
       ...WATCH_PARAMS,
       project: { pattern: NAME_PATTERN, description: 'Only the project with this name.' },
@@ -23,6 +23,7 @@ export const historyRoutes: readonly Route[] = [
       const { project, service } = request.query
       return longPollValue<ApiBody<'Releases'>>(request, projects, async () => ({
         releases: await projects.releases({ project, service }),
+        deploys: await projects.deploys(project),
       }))
     },
   },

@@ -5,6 +5,7 @@ import {
   ProjectPreviewBodySchema,
   ProjectReplicasBodySchema,
   ProjectReserveBodySchema,
+  ProjectRevertBodySchema,
   ProjectRollbackBodySchema,
   ProjectScaleBodySchema,
   ProjectUpBodySchema,
@@ -146,6 +147,12 @@ export const projectRoutes: readonly Route[] = [
     body: { schema: ProjectRollbackBodySchema, maxBytes: MAX_BODY_BYTES },
     handle: (request, body) =>
       runAction(request, (projects, project) => projects.rollback(project, body)),
+  }),
+  routeWithBody({
+    ...describeAction('revert', 'Rolls back several services together, or refuses all of them.'),
+    body: { schema: ProjectRevertBodySchema, maxBytes: MAX_BODY_BYTES },
+    handle: (request, body) =>
+      runAction(request, (projects, project) => projects.revert(project, body)),
   }),
   routeWithBody({
     method: 'POST',

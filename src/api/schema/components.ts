@@ -92,6 +92,7 @@ export const components = {
   ProjectReplicas: requests.ProjectReplicasBodySchema,
   ProjectFiles: requests.ProjectFilesBodySchema,
   ServiceFiles: projects.ServiceFilesSchema,
+  ProjectRevert: requests.ProjectRevertBodySchema,
   ProjectRollback: requests.ProjectRollbackBodySchema,
   ProjectPlace: requests.ProjectPlaceBodySchema,
   OneOffHost: projects.OneOffHostSchema,

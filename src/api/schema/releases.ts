@@ -1,12 +1,13 @@
 import * as v from 'valibot'
 import { CountSchema, described, describedString } from '../../lib/described-schemas.ts'
-import { ReleaseSchema } from '../../views/schema/release.ts'
+import { DeploySchema, ReleaseSchema } from '../../views/schema/release.ts'
 import { ProjectServiceSchema } from '../../views/schema/service.ts'
 import { IndexSchema } from './common.ts'
 
 export const ReleasesSchema = v.strictObject({
   index: IndexSchema,
   releases: v.array(ReleaseSchema),
+  deploys: v.optional(v.array(DeploySchema)),
 })
 
 const SettingSchema = v.strictObject({

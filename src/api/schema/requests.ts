@@ -86,10 +86,25 @@ export const ProjectUpBodySchema = v.strictObject({
     described(v.looseObject({}), 'Replaces the receivers of its alerts. Without it they stay.'),
   ),
   user: UserSchema,
+  git: v.optional(
+    described(
+      v.strictObject({
+        commit: v.pipe(v.string(), v.regex(/^[0-9a-f]{40,64}$/)),
+        dirty: v.boolean(),
+      }),
+      "The state of the project's folder, for the history.",
+    ),
+  ),
+  removed: v.optional(
+    described(
+      v.array(ShortStringSchema),
+      'The services that the caller has just removed, for the history.',
+    ),
+  ),
 })
 
 export const ProjectPreviewBodySchema = v.strictObject({
-  ...v.omit(ProjectUpBodySchema, ['user', 'handlers', 'alerts']).entries,
+  ...v.omit(ProjectUpBodySchema, ['user', 'git', 'removed', 'handlers', 'alerts']).entries,
   without: v.optional(described(v.array(v.string()), 'The services that are removed first.')),
   replicas: v.optional(
     described(v.record(v.string(), CountSchema), 'The counts that `scale` sets afterwards.'),
@@ -131,6 +146,17 @@ export const ProjectRollbackBodySchema = v.strictObject({
       v.array(ShortStringSchema),
       'The services, as `PROJECT/NAME`, that the caller rolls back next. They are only marked as `queued`.',
     ),
+  ),
+  user: UserSchema,
+})
+
+export const ProjectRevertBodySchema = v.strictObject({
+  services: v.array(
+    v.strictObject({
+      service: ShortStringSchema,
+      release: described(ShortStringSchema, 'The `id` of the release to return to.'),
+      from: described(ShortStringSchema, 'All is refused unless the service has this version.'),
+    }),
   ),
   user: UserSchema,
 })

@@ -5,7 +5,7 @@ import type { NewRelease } from '../../scheduler/releases/new-release.ts'
 import type { WhatIf } from '../../scheduler/simulate.ts'
 import type { PreviousLogSource } from '../../spec/task/previous-log.ts'
 import type { ClusterProblem, DiagnosedPlacement } from '../../views/diagnosis/problem.ts'
-import type { ReleaseFilter, ReleaseView } from '../../views/release-view.ts'
+import type { DeployView, ReleaseFilter, ReleaseView } from '../../views/release-view.ts'
 import type { ServiceView } from '../../views/service-view.ts'
 import type { ApiBody } from '../schema/components.ts'
 import { HttpError } from './http-error.ts'
@@ -24,7 +24,11 @@ export type ProjectsApi = PoliciesApi & {
   up(
     project: string,
     services: unknown,
-    options: UpRequest & { handlers?: unknown; alerts?: unknown },
+    options: UpRequest & {
+      handlers?: unknown
+      alerts?: unknown
+      removed?: readonly string[] | undefined
+    },
   ): Promise<readonly NewRelease[]>
   preview(project: string, request: ApiBody<'ProjectPreview'>): Promise<ApiBody<'UpPreview'>>
   /** Chooses the host for a one-off container, and changes nothing. */
@@ -39,6 +43,8 @@ export type ProjectsApi = PoliciesApi & {
   down(project: string, only?: readonly string[]): Promise<void>
   refreshFiles(project: string, request: ApiBody<'ProjectFiles'>): Promise<ApiBody<'ServiceFiles'>>
   rollback(project: string, request: ApiBody<'ProjectRollback'>): Promise<void>
+  revert(project: string, request: ApiBody<'ProjectRevert'>): Promise<void>
+  deploys(project: string | undefined): Promise<readonly DeployView[]>
   releases(filter: ReleaseFilter): Promise<readonly ReleaseView[]>
   /** Acts on replicas of this host only. */
   controlReplicas(project: string, request: ApiBody<'ProjectReplicas'>): Promise<void>

@@ -76,7 +76,9 @@ export type ProjectProgress = {
 /** POST routes that respond with lines. */
 export type FollowRoutes = {
   '/v1/queries': WireQueryRecord
-  [path: `/v1/projects/${string}/${'up' | 'down' | 'scale' | 'rollback'}`]: ProjectProgress
+  [
+    path: `/v1/projects/${string}/${'up' | 'down' | 'scale' | 'rollback' | 'revert'}`
+  ]: ProjectProgress
 }
 
 export type LogRecord =

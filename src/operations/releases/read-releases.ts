@@ -1,6 +1,11 @@
 import type { HostClient } from '../../connect/api/host-client.ts'
 import { CommandError } from '../../lib/command-error.ts'
-import { LIFECYCLE_CAPABILITY, RELEASES_CAPABILITY } from '../../spec/service/capabilities.ts'
+import type { GitState } from '../../scheduler/releases/release.ts'
+import {
+  DEPLOYS_CAPABILITY,
+  LIFECYCLE_CAPABILITY,
+  RELEASES_CAPABILITY,
+} from '../../spec/service/capabilities.ts'
 import type { PlacementView } from '../../views/placement-view.ts'
 import type { ReleaseView } from '../../views/release-view.ts'
 import type { OperationContext } from '../context.ts'
@@ -13,14 +18,17 @@ const ownHostHas =
 /** Whether the node that answers keeps a history. An older one refuses its routes and fields. */
 export const keepsReleases = ownHostHas(RELEASES_CAPABILITY)
 
+export const keepsDeploys = ownHostHas(DEPLOYS_CAPABILITY)
+
 export const queuesRollbacks = ownHostHas(LIFECYCLE_CAPABILITY)
 
 /** Throws CommandError `conflict` on an older node. `lack` is what it does not do: `keeps no history`. */
 export const requireHistory = (
   cluster: Pick<PlacementView, 'self' | 'hosts'>,
   lack: string,
+  isSupported = keepsReleases,
 ): void => {
-  if (keepsReleases(cluster)) return
+  if (isSupported(cluster)) return
   throw new CommandError('conflict', `the node of this host is of an older version, and ${lack}`, {
     hint: 'update it with: serfnode upgrade; or run this command on a host that is upgraded',
   })
@@ -37,3 +45,20 @@ export const describeCaller = ({ env }: Pick<OperationContext, 'env'>): { user?:
   const user = env['SUDO_USER'] || env['USER'] || env['LOGNAME']
   return user ? { user: user.slice(0, 64) } : {}
 }
+
+/** The fields of an `up` that are only for the history. */
+export type DeploySource = {
+  user?: string
+  git?: GitState | undefined
+  removed?: readonly string[]
+}
+
+/** Leaves out what an older node would refuse. */
+export const describeDeploySource = (
+  cluster: Pick<PlacementView, 'self' | 'hosts'>,
+  { git, removed }: DeploySource,
+  context: Pick<OperationContext, 'env'>,
+): DeploySource => ({
+  ...(keepsReleases(cluster) && describeCaller(context)),
+  ...(keepsDeploys(cluster) && { git, ...(removed?.length && { removed }) }),
+})

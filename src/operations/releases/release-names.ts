@@ -2,7 +2,7 @@
 
 import { CommandError } from '../../lib/command-error.ts'
 import type { ReleaseView } from '../../views/release-view.ts'
-import { releaseName } from '../../views/text/release-id.ts'
+import { releaseName, SHORT_VERSION_LENGTH } from '../../views/text/release-id.ts'
 
 /** Finds a release of one service by the name that `history` shows. Throws CommandError. */
 export const requireRelease = (
@@ -27,6 +27,10 @@ export const requireRelease = (
       },
     )
   }
+  // A node of an older version shows the start of a version in its place.
+  const ofVersion =
+    name.length >= SHORT_VERSION_LENGTH && releases.find(({ version }) => version.startsWith(name))
+  if (ofVersion) return ofVersion
   throw new CommandError('not-found', `${service} has no release ${name}`, {
     hint: `its history has: ${list(releases) || 'none'}`,
   })

@@ -89,6 +89,9 @@ export const prepareRollbacks = async (
   })
 }
 
+export const listOldSecrets = (service: string, names: readonly string[] = []): string[] =>
+  names.length > 0 ? [`this brings back old values in ${service}: ${names.join(', ')}`] : []
+
 /** Without a terminal it only warns, so that scripts go on. */
 const confirmOldSecrets = async (
   plans: readonly RollbackPlan[],
@@ -96,9 +99,7 @@ const confirmOldSecrets = async (
   context: OperationContext,
 ): Promise<void> => {
   const warnings = plans.flatMap(({ service, target }) =>
-    target?.oldSecrets.length
-      ? `this brings back old values in ${service.name}: ${target.oldSecrets.join(', ')}`
-      : [],
+    listOldSecrets(service.name, target?.oldSecrets),
   )
   for (const warning of warnings) warn(context.err, printable(warning))
   if (warnings.length === 0 || yes || (await confirm('Roll back?', context)) !== false) return

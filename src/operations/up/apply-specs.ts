@@ -7,6 +7,7 @@ import type { ServiceView } from '../../views/service-view.ts'
 import type { ServiceDeps } from '../down/remove-services.ts'
 import { prepareResume } from '../lifecycle/resume-replicas.ts'
 import { type Follow, withRollout } from '../project/follow-project.ts'
+import type { DeploySource } from '../releases/read-releases.ts'
 import type { Specs } from './adjust-specs.ts'
 import { guardRuns } from './guard-runs.ts'
 import { parseScale, type UpOptions } from './options.ts'
@@ -15,10 +16,9 @@ import { prepareDependentRestarts } from './restart-dependents.ts'
 
 export type ApplyOptions = Pick<UpOptions, 'start' | 'scale' | 'waitTimeout'> & UpdateOptions
 
-/** `user` is for the history. An older node refuses it. */
 type StoreOptions = ApplyOptions & {
   current: readonly ServiceView[] | undefined
-  user?: string
+  source?: DeploySource
   settings?: Partial<ProjectSettings>
   /** Called once the node has the specs, before any wait. */
   onStored?(): Promise<void>
@@ -89,7 +89,7 @@ const storeAndStart = async (
     ...(options.recreate === false && { recreate: false }),
     ...(options.rollback === false && { rollback: false }),
     ...options.settings,
-    ...(options.user !== undefined && { user: options.user }),
+    ...options.source,
   })
   const replicas = findOverriddenCounts(services, specs, options)
   if (Object.keys(replicas).length > 0) services = await send('scale', { replicas })

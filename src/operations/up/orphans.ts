@@ -65,6 +65,7 @@ export const createOrphanRemover = (
   const { removeOrphans, asksAboutOrphans } = options
   const isIgnoring = ignoresOrphans(project, options)
   const handled = new Set<string>()
+  const removed: string[] = []
 
   const removeAmong = async (running: readonly NamedService[]): Promise<void> => {
     const unhandled = running.filter(({ name }) => !handled.has(name))
@@ -72,9 +73,10 @@ export const createOrphanRemover = (
     if (orphans.length === 0 || isIgnoring) return
     for (const name of orphans) handled.add(name)
     const question = `${orphans.join(', ')}: no longer in the file. Remove?`
-    if (removeOrphans || (asksAboutOrphans && (await confirm(question, context))))
+    if (removeOrphans || (asksAboutOrphans && (await confirm(question, context)))) {
       await removeServices(project.name, orphans, deps)
-    else warnOfOrphans(orphans, context)
+      removed.push(...orphans)
+    } else warnOfOrphans(orphans, context)
   }
 
   /** For Compose, a one-off container that has exited is an orphan too. */
@@ -86,6 +88,7 @@ export const createOrphanRemover = (
   }
 
   return {
+    removed,
     removeAmong,
     /** Querying all hosts is slow, so without `deployed` or --remove-orphans only this engine is checked. */
     removeKnown: async (

@@ -28,7 +28,8 @@ import {
   warnOfMisplacement,
 } from '../project/outcome.ts'
 import { selectServices } from '../project/select-services.ts'
-import { describeCaller, keepsReleases } from '../releases/read-releases.ts'
+import { readGitState } from '../releases/git-state.ts'
+import { type DeploySource, describeDeploySource } from '../releases/read-releases.ts'
 import { adviseAfterRollback, adviseOfWaiting, summarizeUp } from '../releases/up-summary.ts'
 import type { Specs } from './adjust-specs.ts'
 import { announcePlan } from './announce-plan.ts'
@@ -56,6 +57,7 @@ export type PreparedUp = {
   current: readonly ServiceView[] | undefined
   /** Whether Docker Compose has the project until `applyUp`. */
   takesOver: boolean
+  source: DeploySource
   recordChanges(): Promise<void>
 }
 
@@ -101,6 +103,8 @@ export const prepareUp = async (
   options: UpOptions,
   context: OperationContext,
 ): Promise<PreparedUp> => {
+  // Read now, because the user may edit or commit during a long build.
+  const git = readGitState(project.source.directory, context)
   const progress = createProgress(context.err)
   const resolved = await resolveUp(project, selected, options, context, {
     docker: context.docker,
@@ -136,6 +140,7 @@ export const prepareUp = async (
     orphans,
     current: hasReplicas ? fresh : [],
     takesOver,
+    source: describeDeploySource(cluster, { git: await git, removed: orphans.removed }, context),
     recordChanges,
   }
 }
@@ -189,7 +194,7 @@ export const applyUp = async (
 }
 
 const storeAndAwait = async (
-  { project, host, cluster, specs, settings, orphans, current, recordChanges }: PreparedUp,
+  { project, host, cluster, specs, settings, orphans, current, source, recordChanges }: PreparedUp,
   options: ApplyOptions,
   context: OperationContext,
   onStored?: () => void,
@@ -205,7 +210,7 @@ const storeAndAwait = async (
       onStored?.()
       return reportProtection(specs, cluster, deps)
     },
-    ...(keepsReleases(cluster) && describeCaller(context)),
+    source,
   }
   const { services, released } = await applySpecs(project.name, specs, request, deps)
   await orphans.removeAmong(services)

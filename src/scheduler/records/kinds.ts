@@ -22,6 +22,7 @@ import {
   ScheduleRecordSchema,
 } from '../policy-records.ts'
 import {
+  DeploySchema,
   isHistoryName,
   KeptSpecSchema,
   ReleaseSchema,
@@ -143,6 +144,12 @@ export const keptSpecCodec = defineRecord({
   schema: KeptSpecSchema,
   acceptsName: (name, { spec }) =>
     isHistoryName(name) && splitHistoryName(name).id === spec.version,
+})
+
+export const deployCodec = defineRecord({
+  prefix: 'deploy/',
+  schema: DeploySchema,
+  isKeptIfInvalid: true,
 })
 
 export const imagesCodec = defineRecord({

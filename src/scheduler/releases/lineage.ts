@@ -52,12 +52,6 @@ export const findRelease = (
   return lineage.findLast(hasVersion) ?? releases.findLast(hasVersion)
 }
 
-export const findReleaseNumber = (
-  state: ClusterState,
-  serviceKey: string,
-  version: string,
-): number | undefined => findRelease(state, serviceKey, version)?.number
-
 /** The versions that a service's record holds, the desired one first. */
 export const versionsInRecord = (service: ServiceRecord): ServiceVersion[] => {
   const { spec, home, rollbackTarget, rollbackHome = home, lastStable } = service

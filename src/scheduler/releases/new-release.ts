@@ -20,6 +20,9 @@ import { type Release, TimeSchema } from './release.ts'
 
 export type NewRelease = { service: string; number: number; version: string }
 
+/** What the history records about the command. */
+export type ReleaseSource = Pick<Release, 'user' | 'git' | 'deploy'>
+
 const MAX_CHANGES = 20
 const MAX_NAME_LENGTH = 100
 
@@ -32,13 +35,14 @@ export const recordReleases = (
   table: Table,
   { self, state }: ClusterView,
   edits: readonly ServiceEdit[],
-  user: string | undefined,
+  { user, deploy, ...source }: ReleaseSource,
 ): NewRelease[] =>
   edits
     .filter((edit) => isRelease(edit, state))
     .map(([serviceKey, { spec, isRollback }]) => {
       const number = nextReleaseNumber(state, serviceKey)
       const origin = isRollback ? findRelease(state, serviceKey, spec.version) : undefined
+      const { git } = origin ?? source
       putRelease(table, serviceKey, {
         id: `${number}.${self}`,
         number,
@@ -46,6 +50,8 @@ export const recordReleases = (
         at: Math.round(table.now()),
         host: hostName(state, self),
         ...(user && { user }),
+        ...(git && { git }),
+        ...(deploy !== undefined && { deploy }),
         ...describeVersion(spec, deployedSpec(serviceKey, state)),
         ...(origin && { rollbackTo: origin.number }),
       })
@@ -118,7 +124,7 @@ export const toReleaseImage = (spec: ServiceSpec): Release['image'] => ({
   ...(spec.image_digest !== undefined && { digest: spec.image_digest }),
 })
 
-const limitChanges = (names: readonly string[]): string[] => [
+export const limitChanges = (names: readonly string[]): string[] => [
   ...names.slice(0, MAX_CHANGES).map((name) => name.slice(0, MAX_NAME_LENGTH)),
   ...(names.length > MAX_CHANGES ? [`${names.length - MAX_CHANGES} more`] : []),
 ]

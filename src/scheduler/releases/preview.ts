@@ -145,14 +145,14 @@ const previewService = (
   }
 }
 
-const listRenewedCopies = (current: ServiceSpec, { paths = [] }: ServiceSpec): string[] =>
+export const listRenewedCopies = (current: ServiceSpec, { paths = [] }: ServiceSpec): string[] =>
   paths.flatMap(({ path, copy }) =>
     copy && !current.paths?.some((other) => other.path === path && other.copy === copy)
       ? `the copy of ${path}`
       : [],
   )
 
-const diffScheduling = (first: ServiceSpec, second: ServiceSpec): string[] => {
+export const diffScheduling = (first: ServiceSpec, second: ServiceSpec): string[] => {
   const [a, b] = [schedulingSettings(first), schedulingSettings(second)]
   return Object.keys(a).filter((name) => !isDeepStrictEqual(a[name], b[name]))
 }

@@ -14,6 +14,11 @@ export const TimeSchema = v.pipe(v.number(), v.minValue(0), v.maxValue(1e14))
 
 const ReleaseNumberSchema = v.pipe(IntegerSchema, v.minValue(1))
 
+const GitStateSchema = v.object({ commit: v.string(), dirty: v.boolean() })
+
+/** Of the folder in which `up` ran. `dirty`: it had uncommitted changes. */
+export type GitState = v.InferOutput<typeof GitStateSchema>
+
 export const ReleaseSchema = v.object({
   /** One above the highest that its host knew. Two sides of a partition may give the same. */
   number: ReleaseNumberSchema,
@@ -25,6 +30,10 @@ export const ReleaseSchema = v.object({
   /** The name of the host that took the command. */
   host: v.optional(v.string()),
   user: v.optional(v.string()),
+  /** A rollback has that of the release that it returned to. */
+  git: v.optional(GitStateSchema),
+  /** The number of the deploy that made it. Absent for a rollback, and from an older host. */
+  deploy: v.optional(ReleaseNumberSchema),
   image: v.object({
     name: v.string(),
     id: v.string(),
@@ -48,6 +57,29 @@ export type ReleaseRecord = v.InferOutput<typeof ReleaseSchema>
 export type Release = ReleaseRecord & { id: string }
 
 export type StoredOutcome = 'deployed' | 'failed' | 'rolled-back' | 'overruled'
+
+export const DeploySchema = v.object({
+  number: ReleaseNumberSchema,
+  at: TimeSchema,
+  host: v.string(),
+  user: v.optional(v.string()),
+  git: v.optional(GitStateSchema),
+  /** `before` is the version that was stable until then. A service that was added has none. */
+  released: v.array(
+    v.object({
+      service: v.string(),
+      number: ReleaseNumberSchema,
+      version: v.string(),
+      before: v.optional(v.string()),
+    }),
+  ),
+  removed: StringListSchema,
+  /** What it changed without a release, by name. */
+  settings: StringListSchema,
+})
+
+/** `deploy/PROJECT/ID`: an `up` that changed something. It has no secret. */
+export type DeployRecord = v.InferOutput<typeof DeploySchema>
 
 export const KeptSpecSchema = v.object({ spec: ServiceSpecSchema, home: v.string() })
 

@@ -24,6 +24,9 @@ export const REMOVAL_CAPABILITY = 'removal'
 /** The host keeps a history of releases, and can preview an `up`. */
 export const RELEASES_CAPABILITY = 'releases'
 
+/** The host records each deploy with its git commit, and rolls back several services in one edit. */
+export const DEPLOYS_CAPABILITY = 'deploys'
+
 /** The host records which image each name was deployed as, and takes logins for pulls. */
 export const IMAGES_CAPABILITY = 'images'
 
@@ -98,6 +101,7 @@ const CAPABILITIES: Readonly<Record<string, Capability>> = {
   },
   [REMOVAL_CAPABILITY]: { feature: 'shutting out a removed host', isNeededBy: () => false },
   [RELEASES_CAPABILITY]: { feature: 'the history of releases', isNeededBy: () => false },
+  [DEPLOYS_CAPABILITY]: { feature: 'the history of deploys', isNeededBy: () => false },
   [IMAGES_CAPABILITY]: { feature: 'image names that all hosts share', isNeededBy: () => false },
   [HEALTH_CAPABILITY]: { feature: 'moving replicas off a failing host', isNeededBy: () => false },
   [IMAGE_LOCALITY_CAPABILITY]: { feature: 'failing over to an image', isNeededBy: () => false },

@@ -5,6 +5,7 @@ import type { TaskStatus } from '../../spec/task/status.ts'
 import { CRASH_LOOP, UNKNOWN } from '../../spec/task/task-state.ts'
 import type { HostView, ReplicaView } from '../placement-view.ts'
 import type { ServiceView } from '../service-view.ts'
+import { formatRelease } from '../text/release-id.ts'
 import { type DiagnosisInput, hostFaultId, type LinkedFault } from './problem.ts'
 import { diagnoseReplica, isHostReporting } from './replica-diagnosis.ts'
 
@@ -161,7 +162,7 @@ const findRollback = (service: ServiceView): LinkedFault | undefined => {
     kind: 'rolled-back',
     severity: 'warning',
     summary: `the update of ${serviceKeyOf(service)} was rolled back`,
-    detail: withLastLine(trouble.reason, trouble.lines),
+    detail: `${formatRelease(trouble)}: ${withLastLine(trouble.reason, trouble.lines)}`,
     steps: [{ text: 'correct the Compose file or the image, then', command: 'serfnode up' }],
   }
 }

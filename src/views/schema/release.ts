@@ -1,4 +1,4 @@
-// An item of `GET /v1/releases`.
+// The items of `GET /v1/releases`.
 import * as v from 'valibot'
 import {
   CountSchema,
@@ -13,6 +13,11 @@ export const releaseReferenceEntries = {
   release_name: v.optional(describedString('Such as `5@h1`, if two releases have that number.')),
 }
 
+const GitSchema = v.strictObject({
+  commit: describedString('As the client gave it. It is not verified.'),
+  dirty: described(v.boolean(), 'The repository had uncommitted changes.'),
+})
+
 export const ReleaseSchema = v.strictObject({
   project: v.string(),
   service: v.string(),
@@ -22,6 +27,8 @@ export const ReleaseSchema = v.strictObject({
   time: v.optional(TimestampSchema),
   host: v.optional(describedString('The name of the host that took the command.')),
   user: v.optional(describedString('The login name that the client gave. It is not verified.')),
+  git: v.optional(GitSchema),
+  deploy: v.optional(described(CountSchema, 'The number of the deploy that made it.')),
   image: v.strictObject({
     name: v.string(),
     id: describedString('On the engine that took the command.'),
@@ -68,5 +75,22 @@ export const ReleaseSchema = v.strictObject({
       }),
       'Present if its settings are kept, so that a rollback can return to it.',
     ),
+  ),
+})
+
+export const DeploySchema = v.strictObject({
+  ...v.pick(ReleaseSchema, ['project', 'host', 'user', 'git']).entries,
+  number: described(CountSchema, 'Both sides of a partition may give a deploy the same number.'),
+  id: describedString('Unique within the project.'),
+  time: TimestampSchema,
+  released: v.array(
+    v.strictObject({
+      ...v.pick(ReleaseSchema, ['service', 'number', 'version']).entries,
+      before: v.optional(describedString('The stable version until then. Absent if it was added.')),
+    }),
+  ),
+  removed: v.array(describedString('A service that it removed.')),
+  settings: v.array(
+    describedString('A change that no rollback undoes: `alert receivers removed`.'),
   ),
 })

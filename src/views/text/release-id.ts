@@ -14,9 +14,9 @@ export const SHORT_VERSION_LENGTH = 6
 /** Its number, or `5@h1` if the other side of a partition has given the service the same one. */
 export const nameAmong = (
   { id, number, host }: NumberedRelease,
-  ofService: readonly NumberedRelease[],
+  siblings: readonly NumberedRelease[],
 ): string => {
-  const twins = ofService.filter((other) => other.id !== id && other.number === number)
+  const twins = siblings.filter((other) => other.id !== id && other.number === number)
   if (twins.length === 0) return String(number)
   return host === undefined || twins.some((twin) => twin.host === host) ? id : `${number}@${host}`
 }
@@ -45,3 +45,16 @@ export const formatRelease = (
     ? `release ${id}`
     : `version ${subject.version?.slice(0, SHORT_VERSION_LENGTH) ?? 'unknown'}`
 }
+
+export const deployName = <Item extends NumberedRelease & { project: string }>(
+  deploy: Item,
+  all: readonly Item[],
+): string =>
+  nameAmong(
+    deploy,
+    all.filter(({ project }) => project === deploy.project),
+  )
+
+/** As `git describe --always --dirty` has it. */
+export const formatCommit = ({ commit, dirty }: { commit: string; dirty: boolean }): string =>
+  `${commit.slice(0, 7)}${dirty ? '-dirty' : ''}`

@@ -64,6 +64,8 @@ export const createFakeProjects = (
       {},
     )
   },
+  revert: async (project) => void actions.push(`revert ${project}`),
+  deploys: async () => [],
   releases: async (filter) => toReleaseViews(simulatedView().state, [], filter),
   reserve: async () => ({ id: 'shop/one-off.1/2', networks: [] }),
   place: async () => ({ id: 'h1', name: 'h1', is_local: true }),

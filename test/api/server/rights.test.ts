@@ -94,6 +94,7 @@ const ALLOWED: Record<string, string> = {
   'POST /v1/projects/{project}/replicas': 'run',
   'POST /v1/projects/{project}/reserve': 'run',
   'POST /v1/projects/{project}/rollback': 'run',
+  'POST /v1/projects/{project}/revert': 'run',
   'POST /v1/projects/{project}/scale': 'run',
   'POST /v1/projects/{project}/up': 'run',
 }

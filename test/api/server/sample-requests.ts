@@ -94,6 +94,13 @@ export const CASES: Record<
       request: { body: { service: 'web' } },
     },
   ],
+  post_projects_project_revert: [
+    {
+      path: '/v1/projects/shop/revert',
+      type: 'application/x-ndjson',
+      request: { body: { services: [{ service: 'web', release: '1.h1', from: 'b' }] } },
+    },
+  ],
   get_releases: [{ path: '/v1/releases?project=shop' }],
   post_images_resolve: [{ path: '/v1/images/resolve', request: { body: { names: ['web'] } } }],
   post_images_logins: [

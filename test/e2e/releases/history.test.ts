@@ -12,7 +12,14 @@ import { commandOn, commandOnTerminal } from '../../support/lab/command.ts'
 import type { LabHost } from '../../support/lab/host.ts'
 import { type Lab, openLab } from '../../support/lab/lab.ts'
 import { noLab } from '../../support/lab/requirements.ts'
-import { fetchShop, joinHosts, run, SHOP_FILE, serving } from '../../support/lab/shop.ts'
+import {
+  fetchShop,
+  joinHosts,
+  run,
+  runForMessages,
+  SHOP_FILE,
+  serving,
+} from '../../support/lab/shop.ts'
 
 const ENV = { HOME: '/srv/home/root', TMPDIR: '/srv', USER: 'ann', SUDO_USER: '' }
 const BUILD = { dockerfile_inline: `FROM ${BASE}\nLABEL edition=first` }
@@ -181,5 +188,80 @@ describe('the releases of a project', { skip: noLab() }, () => {
     const { code, stderr } = await serfnode(h2, 'rollback', 'api')
     assert.equal(code, 1)
     assert.match(stderr, /no reachable host has the image of release 4 any more/)
+    const whole = await serfnode(h2, 'rollback', '-p', 'shop', '--yes')
+    assert.match(whole.stderr, /no reachable host has the image of release 4 any more/)
+    assert.equal((await history(h2, 'api')).length, 5)
+  })
+
+  describe('from a git repository', () => {
+    const file = '/srv/blog/compose.yaml'
+    const write = (web: string, db: string, more: object, settings: object = {}) => {
+      const services = {
+        web: serving(web),
+        db: { ...serving(db), volumes: ['data:/data'] },
+        ...more,
+      }
+      return h1.write(file, JSON.stringify({ services, volumes: { data: {} }, ...settings }))
+    }
+    const git = (line: string) =>
+      h1.exec(['env', `HOME=${ENV.HOME}`, 'git', '-C', '/srv/blog', ...line.split(' ')])
+    const commit = async (): Promise<string> => {
+      await git('add .')
+      await git('-c user.name=ann -c user.email=ann@example.com commit --allow-empty -m next')
+      return (await git('rev-parse HEAD')).slice(0, 7)
+    }
+    const deploy = () => runForMessages(h1, 'up', '-f', file, '--remove-orphans')
+    let first: string
+
+    test('record the commit, which alone makes no release', async () => {
+      const alerts = { webhook: 'http://127.0.0.1:8080/' }
+      await write('one', 'one', { old: serving('x') }, { 'x-serfnode': { alerts } })
+      await git('init')
+      first = await commit()
+      await deploy()
+      await commit()
+      assert.match(await deploy(), /^no new release$/m)
+      assert.match(await run(h2, 'history', 'blog/web'), new RegExp(` 1 .* deployed +${first}$`))
+      assert.equal(JSON.parse(await run(h2, 'history', 'blog', '--deploys', '--json')).length, 1)
+    })
+
+    test('are undone as a whole deploy, once, with the data and its protection kept', async () => {
+      const volumes = { data: { 'x-serfnode': { standby: '1h' } } }
+      await write('two', 'two', { cache: serving('x') }, { volumes })
+      await deploy()
+      await run(h1, 'exec', 'blog/db', 'touch', '/data/row')
+      assert.match(
+        await run(h2, 'history', '-p', 'blog'),
+        /^blog +2 .*-dirty .*web 2.*; old removed; alert receivers removed, standby of db$/m,
+      )
+
+      const asked = await serfnode(h1, 'rollback', '-f', file)
+      assert.equal(asked.code, 1)
+      assert.match(asked.stderr, /^ {2}web: from release 2 back to 1, /m)
+      assert.match(
+        asked.stderr,
+        /not undone:\n {2}cache: was added.*\n {2}old: was removed.*\n {2}alert/,
+      )
+      assert.equal((await history(h1, 'blog/web')).length, 2)
+
+      const advice = /^to confirm: serfnode (.*)/m.exec(asked.stderr)?.[1] ?? asked.stderr
+      assert.deepEqual((await run(h2, ...advice.split(' '))).split('\n').sort(), [
+        'db  ready',
+        'web  ready',
+      ])
+      assert.match(await runForMessages(h2, 'rollback', '-p', 'blog'), /is undone already/)
+      assert.equal(
+        await run(h2, 'exec', 'blog/db', 'sh', '-c', 'echo $TEXT /data/*'),
+        'one /data/row',
+      )
+      assert.match(
+        await run(h2, 'history', 'blog/web'),
+        new RegExp(` 3 .* ${first} +rollback to 1`),
+      )
+      assert.match(
+        await run(h2, 'ps'),
+        /^blog\/web\.1 +\S+ +3 +running.*^blog_data: [no ]*standby copy/ms,
+      )
+    })
   })
 })

@@ -1,5 +1,5 @@
 // What operators ordinarily do to the service `db`, in the steps that the commands take.
-import { rollbackService } from '../../../src/scheduler/desired-state.ts'
+import { rollbackService } from '../../../src/scheduler/releases/roll-back.ts'
 import { down } from '../simulated-policies.ts'
 import type { CustodySimulation } from './simulated-custody.ts'
 

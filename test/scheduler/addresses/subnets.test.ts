@@ -2,11 +2,8 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { contains, overlaps, prefixLength } from '../../../src/lib/ip.ts'
 import { localAssignments } from '../../../src/scheduler/assignments.ts'
-import {
-  applyProject,
-  rollbackService,
-  scaleServices,
-} from '../../../src/scheduler/desired-state.ts'
+import { applyProject, scaleServices } from '../../../src/scheduler/desired-state.ts'
+import { rollbackService } from '../../../src/scheduler/releases/roll-back.ts'
 import { createSimulation } from '../simulation.ts'
 import {
   addressOf,

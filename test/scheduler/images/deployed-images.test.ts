@@ -1,10 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import {
-  applyProject,
-  deleteServices,
-  rollbackService,
-} from '../../../src/scheduler/desired-state.ts'
+import { applyProject, deleteServices } from '../../../src/scheduler/desired-state.ts'
 import {
   findDeployedImages,
   readServiceImages,
@@ -12,6 +8,7 @@ import {
 } from '../../../src/scheduler/images/deployed-images.ts'
 import { findRetainedImages } from '../../../src/scheduler/images/retained-images.ts'
 import type { UpdateOptions } from '../../../src/scheduler/recreate.ts'
+import { rollbackService } from '../../../src/scheduler/releases/roll-back.ts'
 import type { ServiceSpec } from '../../../src/spec/service/service-spec.ts'
 import { placed, spec } from '../../runtime/replicas/fixtures.ts'
 import { createSimulation, type Simulation } from '../simulation.ts'

@@ -77,6 +77,15 @@ const writeProject = (table: Table): void => {
   const { version } = spec
   const image = { name: 'app', id: 'sha256:1', mark: 'mark' }
   putRelease(table, 'shop/web', { id: 'r1', number: 1, version, versionVector: { h1: 1 }, image })
+  const released = [{ service: 'web', number: 1, version: 'b', before: 'a' }]
+  putRecord(table, kinds.deployCodec, 'shop/1.h1', {
+    number: 1,
+    at,
+    host: 'h1',
+    released,
+    removed: [],
+    settings: [],
+  })
   putKeptSpec(table, 'shop/web', version, { spec, home: 'h1' })
   recordDeployedImages(table, viewOf(table), 'shop', { services: { web: spec } })
   setProjectHandlers(table, 'shop', [

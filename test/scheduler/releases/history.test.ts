@@ -4,12 +4,12 @@ import {
   applyProject,
   deleteServices,
   refreshServiceFiles,
-  rollbackService,
   scaleServices,
 } from '../../../src/scheduler/desired-state.ts'
-import { findReleaseNumber } from '../../../src/scheduler/releases/lineage.ts'
+import { findRelease } from '../../../src/scheduler/releases/lineage.ts'
 import { restorableImages } from '../../../src/scheduler/releases/release-images.ts'
 import { MAX_SPEC_BYTES, REMOVED_HISTORY_MS } from '../../../src/scheduler/releases/retention.ts'
+import { rollbackService } from '../../../src/scheduler/releases/roll-back.ts'
 import { placed } from '../../runtime/replicas/fixtures.ts'
 import { createSimulation, type Simulation } from '../simulation.ts'
 import { broken, deploy, releasesOn, storedText, summarize, version } from './fixtures.ts'
@@ -67,8 +67,8 @@ describe('the history of a service', () => {
       ['exited with code 1', undefined, 'exited with code 1'],
     )
     const { state } = sim.host('h2').view!
-    const numbers = ['b', 'c', 'd'].map((name) =>
-      findReleaseNumber(state, 'shop/web', name.repeat(8)),
+    const numbers = ['b', 'c', 'd'].map(
+      (name) => findRelease(state, 'shop/web', name.repeat(8))?.number,
     )
     assert.deepEqual(numbers, [2, 3, undefined])
   })

@@ -3,30 +3,33 @@ import { CommandError } from '../../../lib/command-error.ts'
 import { toServiceKey } from '../../../lib/replica-key.ts'
 import { currentProjectName, matchReplicas } from '../../../operations/containers/replicas.ts'
 import type { ProjectOptions } from '../../../operations/project/find-project.ts'
-import { readReleases, requireHistory } from '../../../operations/releases/read-releases.ts'
-import { argument, defineCommand, jsonOption } from '../../command.ts'
+import { requireHistory } from '../../../operations/releases/read-releases.ts'
+import { argument, defineCommand, jsonOption, option } from '../../command.ts'
 import { projectOptions } from '../../options/project.ts'
-import { renderReleases } from '../../output/release-table.ts'
+import { renderDeploys, renderReleases } from '../../output/release-table.ts'
 
-type HistoryCommandOptions = ProjectOptions & { service?: string; json?: boolean }
+type HistoryCommandOptions = ProjectOptions & {
+  service?: string
+  deploys?: boolean
+  json?: boolean
+}
 
 export const history = defineCommand<HistoryCommandOptions>({
-  summary: 'list the last ten releases of each service',
+  summary: 'list the last ten releases of each service, and the last deploys',
   description:
-    'Shows when each release was made and from where, its image, the names of the settings that it changed, and how it went. Without a service: those of the project in this folder, or else of all projects. See docs/guides/updates.md.',
+    'Shows when each release was made and from where, its image and git commit, the names of the settings that it changed, and how it went. Without a service: those of the project in this folder, or else of all projects, and below them each serfnode up that changed something. See docs/guides/updates.md.',
   arguments: [argument('[service]', 'SERVICE, PROJECT/SERVICE or PROJECT')],
-  options: [...projectOptions(), jsonOption()],
+  options: [...projectOptions(), option('--deploys', 'list only the deploys'), jsonOption()],
   examples: [['serfnode history web', 'the newest release comes first']],
   runsIn: 'anywhere',
-  run: async ({ service, json, ...options }, context) => {
+  run: async ({ service, deploys: onlyDeploys, json, ...options }, context) => {
     const { out, err } = context
     const host = await requireHost(context)
     requireHistory(await host.hosts(), 'keeps no history')
     const project = await currentProjectName(options, context)
     const scope = service === undefined ? project : options.projectName
-    const all = (await readReleases(host)).filter(
-      (each) => each.project === (scope ?? each.project),
-    )
+    const history = await host.get('/v1/releases', {})
+    const all = history.releases.filter((each) => each.project === (scope ?? each.project))
     const releases =
       service === undefined
         ? all
@@ -41,9 +44,18 @@ export const history = defineCommand<HistoryCommandOptions>({
         hint: known.length > 0 ? `known services: ${known.join(', ')}` : 'make one: serfnode up',
       })
     }
-    if (json) out.line(JSON.stringify(releases, null, 2))
-    else if (releases.length > 0) out.write(renderReleases(releases, out, Date.now()))
-    else err.line(`${scope ?? 'this cluster'} has no releases; to make one: serfnode up`)
+    const deploys = (history.deploys ?? []).filter((deploy) =>
+      releases.some((release) => release.project === deploy.project),
+    )
+    const showsDeploys = deploys.length > 0 && (onlyDeploys || service === undefined)
+    const tables = [
+      ...(releases.length > 0 && !onlyDeploys ? [renderReleases(releases, out, Date.now())] : []),
+      ...(showsDeploys ? [renderDeploys(deploys, all, out, Date.now())] : []),
+    ]
+    const kind = onlyDeploys ? 'recorded deploys' : 'releases'
+    if (json) out.line(JSON.stringify(onlyDeploys ? deploys : releases, null, 2))
+    else if (tables.length > 0) out.write(tables.join('\n'))
+    else err.line(`${scope ?? 'this cluster'} has no ${kind}; to make one: serfnode up`)
     return 0
   },
 })

@@ -1,0 +1,107 @@
+import type { HostClient } from '../../connect/api/host-client.ts'
+import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
+import { CommandError } from '../../lib/command-error.ts'
+import { printable } from '../../lib/terminal/printable.ts'
+import { createProgress } from '../../lib/terminal/progress.ts'
+import { warn } from '../../lib/terminal/screen.ts'
+import { formatAge } from '../../spec/units.ts'
+import type { ServiceView } from '../../views/service-view.ts'
+import { formatCommit, formatRelease } from '../../views/text/release-id.ts'
+import type { OperationContext } from '../context.ts'
+import { followProject } from '../project/follow-project.ts'
+import { findServiceFailure } from '../project/outcome.ts'
+import { confirm } from '../streams/confirm.ts'
+import { planUndo, type UndoPlan } from './plan-undo.ts'
+import { describeCaller, keepsDeploys, requireHistory } from './read-releases.ts'
+import { assertFilesExist, listUnrestoredFiles } from './release-files.ts'
+import { assertImageExists } from './release-image.ts'
+import { formatImage } from './release-names.ts'
+import { listOldSecrets } from './roll-back-services.ts'
+
+type UndoOptions = { deploy?: string | undefined; yes?: boolean | undefined }
+
+/**
+ * Resolves to the services that the deploy updated, once they are ready in their earlier versions.
+ * A repetition finds nothing left to change, and only waits.
+ */
+export const undoDeploy = async (
+  project: string,
+  { deploy, yes }: UndoOptions,
+  host: HostClient,
+  context: OperationContext,
+): Promise<ServiceView[]> => {
+  const cluster = await host.hosts()
+  requireHistory(cluster, 'rolls back only services that you name', keepsDeploys)
+  const services = (await host.services()).filter((each) => each.project === project)
+  if (services.length === 0) throw new CommandError('not-found', `${project} is not deployed`)
+  const { releases, deploys = [] } = await host.get('/v1/releases', { project })
+  const plan = planUndo({ project, deploys, releases, services }, deploy, commandPrefix(context))
+  for (const { release } of plan.returns) {
+    await assertImageExists(host, release)
+    await assertFilesExist({ host, cluster }, release)
+  }
+  printPlan(plan, context)
+  if (plan.returns.length > 0 && !yes && !(await confirm('Roll back?', context))) {
+    throw new CommandError('failed', 'nothing was rolled back', {
+      hint: `to confirm: ${commandPrefix(context)} rollback -p ${project} --deploy ${plan.deploy.name} --yes`,
+    })
+  }
+  return revert(plan, host, context)
+}
+
+const printPlan = ({ deploy, returns, back, kept }: UndoPlan, { err }: OperationContext): void => {
+  const { name, project, time, user, git } = deploy
+  const origin = [
+    `${formatAge(Date.now() - Date.parse(time))} ago`,
+    user && `by ${user}`,
+    git && `commit ${formatCommit(git)}`,
+  ]
+  const subject = `deploy ${name} of ${project} (${origin.filter(Boolean).join(', ')})`
+  const lines = [
+    returns.length > 0
+      ? `undoing ${subject}:`
+      : `${subject} is undone already; for an earlier one: --deploy`,
+    ...returns.map(
+      ({ service, release }) =>
+        `  ${service.name}: from ${formatRelease(service)} back to ${release.name}, image ${formatImage(release.image)}`,
+    ),
+    ...back.map((service) => `  ${service.name}: is back already, in ${formatRelease(service)}`),
+    ...(kept.length > 0 ? ['not undone:', ...kept.map((line) => `  ${line}`)] : []),
+    'data and the protection of volumes stay as they are',
+  ]
+  for (const line of lines) err.line(printable(line))
+  for (const { release } of returns) {
+    const secrets = listOldSecrets(release.service, release.restore?.old_secrets)
+    for (const warning of [...secrets, ...listUnrestoredFiles(release)])
+      warn(err, printable(warning))
+  }
+}
+
+const revert = async (
+  { deploy, returns, back }: UndoPlan,
+  host: HostClient,
+  context: OperationContext,
+): Promise<ServiceView[]> => {
+  const states = host.follow(`/v1/projects/${deploy.project}/revert`, {
+    services: returns.map(({ service, release }) => ({
+      service: service.name,
+      release: release.id,
+      from: service.version,
+    })),
+    ...describeCaller(context),
+  })
+  const services = await followProject(states, createProgress(context.err), context)
+  const versions = new Map([
+    ...returns.map(({ release }) => [release.service, release.version] as const),
+    ...back.map(({ name, version }) => [name, version] as const),
+  ])
+  const failure = findServiceFailure(services, versions)
+  if (failure) throw failure
+  return [...versions].map(([name, version]) => {
+    const service = services.find((each) => each.name === name)
+    if (service?.version === version) return service
+    throw new CommandError('failed', `${name} has not returned to its earlier release`, {
+      hint: `see why: ${commandPrefix(context)} history ${deploy.project}/${name}`,
+    })
+  })
+}
