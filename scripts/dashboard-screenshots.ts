@@ -41,7 +41,7 @@ try {
   await lab.kill('h2')
   await untilMatch(
     regionText(page, 'Summary'),
-    /^h2 is lost, so shop\/db is down Why .*has its data/,
+    /^h2 is unreachable, so shop\/db is down .* Why .*has its data/,
   )
   await untilMatch(regionText(page, 'Services'), /2 of 2 ready/)
   await take('trouble')

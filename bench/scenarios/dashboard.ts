@@ -50,7 +50,7 @@ const live = (context: ScenarioContext): Promise<Figure[]> =>
         await lab.kill(connectedHost)
         await waitForHeading(page, /Looking for a node/)
         switches.push(((await waitForHeading(page, /^(?!Looking)/)) - startedAt) / 1000)
-        await waitForHeading(page, /is lost/)
+        await waitForHeading(page, /is unreachable/)
         await lab.boot(connectedHost)
       }
     } finally {

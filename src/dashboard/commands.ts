@@ -48,3 +48,6 @@ const describeLoss = (command: string): string | undefined => {
     return 'Its copy may be newer. If the other host has taken over, what is written here from now on is set aside later.'
   return undefined
 }
+
+/** The names in a step's command come from members, so a shell must find nothing to expand in it. */
+export const isPlainCommand = (command: string): boolean => /^[\w ./@:=-]+$/.test(command)

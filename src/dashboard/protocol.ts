@@ -2,6 +2,7 @@
 
 import type { StatusLevel, TimelineEntry } from '../history/timeline.ts'
 import type { UsageMinute } from '../history/usage.ts'
+import type { NextStep } from '../views/diagnosis/steps.ts'
 
 export type ActionVerb = 'restart' | 'scale' | 'rollback' | 'drain' | 'undrain'
 
@@ -44,6 +45,8 @@ export type DashboardRelease = {
   user?: string
   image: { name: string }
   changes?: readonly string[]
+  git?: { commit: string; dirty: boolean }
+  deploy?: number
   rollback_to?: number
   outcome: string
   reason?: string
@@ -64,10 +67,12 @@ export type DashboardRisks = {
 /** `fraction` is the share that is in use, from 0 to 1. */
 export type Gauge = { label: string; fraction: number; text: string }
 
+export const isFull = ({ fraction }: Gauge): boolean => fraction >= 0.9
+
 /** A cause with its symptoms, as the summary shows it. */
 export type DashboardProblem = Pick<
   DashboardItem,
-  'id' | 'level' | 'reason' | 'since' | 'advice' | 'affects'
+  'id' | 'level' | 'reason' | 'since' | 'steps' | 'affects'
 > & {
   title: string
   /** The id of the item that it is about. */
@@ -87,8 +92,7 @@ export type DashboardItem = {
   state: string
   reason?: string | undefined
   since?: string | undefined
-  /** A hint about what to do next. */
-  advice?: string | undefined
+  steps?: readonly NextStep[] | undefined
   /** This item's problem explains all others, so it is shown first. */
   isCause?: boolean
   /** The id of the diagnosed fault that its state describes. */
@@ -99,6 +103,8 @@ export type DashboardItem = {
   lacksDependency?: boolean
   address?: string | undefined
   gauges?: readonly Gauge[] | undefined
+  /** For a host: why it is overloaded. */
+  overload?: string | undefined
   restarts?: number | undefined
   job?:
     | { schedule: string; next_run?: string | undefined; runs: readonly DashboardRun[] }
@@ -143,6 +149,10 @@ export type DashboardUpdate = {
   moments?: readonly TimelineEntry[]
   /** All problems, if any has changed. The first is the headline. */
   problems?: readonly DashboardProblem[]
+  /** How much is down: `2 of 5 services down`. */
+  counts?: readonly string[]
+  /** How a command begins that is to act on this cluster: `serfnode -c shop`. */
+  commandPrefix?: string | undefined
   alerts?: DashboardAlerts | undefined
   risks?: DashboardRisks | undefined
 }

@@ -101,6 +101,7 @@ describe('the dashboard of a fake cluster, in a browser', () => {
       listenAddress: { host: '127.0.0.1', port: 0 },
       assetDir: join(DIST, 'page'),
       mayControl: true,
+      commandPrefix: 'serfnode -c shop',
       onAction: () => {},
       signal: end.signal,
     })
@@ -126,7 +127,10 @@ describe('the dashboard of a fake cluster, in a browser', () => {
 
   test('shows alerts, releases and the figures of hosts', async () => {
     await untilRegion('Summary', /^All is well 3 hosts · 2 services · 1 job/)
-    await untilRegion('Alerts', /lost · open, sent .* resolving, not sent .*ntfy.* failed: <img/)
+    await untilRegion(
+      'Alerts',
+      /unreachable · open, sent .* resolving, not sent .*ntfy.* failed: <img/,
+    )
     await untilRegion('Releases', /shop\/web release 2: deployed, current .* web:2/)
     await untilRegion(
       'Hosts',
@@ -173,12 +177,15 @@ describe('the dashboard of a fake cluster, in a browser', () => {
     await page.keyboard.press('Escape')
     const text = await untilRegion(
       'Summary',
-      /^h3 is lost, so shop\/db is down Why .* has its data .* host rm h3 Copy Loses any data on h3/,
+      /^h3 is unreachable, so shop\/db is down .* host rm h3 Copy gives up .* Why .* has its data/,
     )
-    assert.deepEqual(text.match(/is lost|db is down/g), ['is lost', 'db is down'])
+    assert.deepEqual(text.match(/is unreachable|db is down/g), ['is unreachable', 'db is down'])
     assert.equal(await findRegion(page, 'Services').locator('.ok').count(), 0)
-    await page.getByRole('button', { name: 'Copy serfnode host rm h3' }).click()
-    await untilEqual(() => page.evaluate('navigator.clipboard.readText()'), 'serfnode host rm h3')
+    await page.getByRole('button', { name: 'Copy serfnode -c shop host rm h3' }).click()
+    await untilEqual(
+      () => page.evaluate('navigator.clipboard.readText()'),
+      'serfnode -c shop host rm h3',
+    )
     await assertSound()
   })
 
@@ -190,5 +197,25 @@ describe('the dashboard of a fake cluster, in a browser', () => {
       /release 2: exited with code 1.* size limit .*<img src=x>$/,
     )
     await assertSound()
+  })
+
+  test("has all steps for two databases on a phone's first screen, each with its warning", async () => {
+    shop.addDatabases('orders')
+    cluster.changed()
+    await page.setViewportSize({ width: 375, height: 667 })
+    await untilRegion('Summary', /orders are down 2 of 3 services down · 1 of 3 hosts unreachable/)
+    await page.evaluate('scrollTo(0, 0)')
+    const steps = page.getByRole('list', { name: 'To do' }).first()
+    const { y = 0, height = Infinity } = (await steps.boundingBox()) ?? {}
+    assert.ok(y + height <= 667, `they end at ${y + height}`)
+    const withCommand = await steps.locator('li:has(code)').all()
+    assert.ok(withCommand.length > 1)
+    for (const step of withCommand) assert.equal(await step.locator('.loss').count(), 1)
+  })
+
+  test('says in words that a CPU is full', async () => {
+    machine.minutes = [{ ...minutes[0]!, cpu: 100 }]
+    await untilRegion('Hosts', /h2 is up, but overloaded · \S+ CPU 100 % of 4 cores full Memory/)
+    await untilRegion('Summary', /h2 is overloaded: CPU at 100 %/)
   })
 })

@@ -40,7 +40,7 @@ describe('the dashboard model', () => {
     )
     assert.deepEqual(
       ['host/@10.0.0.1', 'host/@10.0.0.2', 'child/db/app'].map((id) => items.get(id)?.state),
-      ['is up', 'is unreachable', 'is in an unknown state'],
+      ['is up', 'is unreachable', 'is unknown'],
     )
   })
 

@@ -27,7 +27,7 @@ const build = (change: (shop: ReturnType<typeof createShop>) => unknown) => {
 describe('the problems of the dashboard', () => {
   test('state a cause once, and take the tick from what depends on it', () => {
     const { titles, problems, state, items } = build((shop) => shop.loseH3())
-    assert.deepEqual(titles, ['down: h3 is lost, so shop/db is down'])
+    assert.deepEqual(titles, ['down: h3 is unreachable, so shop/db is down'])
     assert.deepEqual(problems[0]?.affects, ['service/shop/db', 'service/shop/web'])
     assert.equal(state('service/shop/web'), 'warn: has 2 of 2 ready, but needs shop/db')
     const web = items.get('replica/shop/web/1')!
@@ -44,7 +44,7 @@ describe('the problems of the dashboard', () => {
       }).titles
     assert.deepEqual(
       lose(() => {}),
-      ['warn: h3 is lost'],
+      ['warn: h3 is unreachable'],
     )
     assert.deepEqual(
       lose(({ h3 }) => Object.assign(h3, { drained: true })),
@@ -53,7 +53,7 @@ describe('the problems of the dashboard', () => {
     const mail = member('mail', { addr: '10.0.0.3', status: 'failed' })
     assert.deepEqual(
       lose(({ members }) => members.push(mail)),
-      ['down: h3 is lost'],
+      ['down: h3 is unreachable'],
     )
   })
 
@@ -76,7 +76,7 @@ describe('the problems of the dashboard', () => {
     )!
     assert.deepEqual(
       [titles, state(id), reason],
-      [[], 'ok: is up, but overloaded', 'CPU pressure 93 %'],
+      [[], 'warn: is up, but overloaded', 'CPU pressure 93 %'],
     )
   })
 

@@ -1,4 +1,5 @@
 import type { TaskStatus } from '../../src/spec/task/status.ts'
+import type { StandbyView } from '../../src/views/custody-view.ts'
 import type { HostView, ReplicaView } from '../../src/views/placement-view.ts'
 import type { AutoscalerView, JobView } from '../../src/views/policy-views.ts'
 import type { ServiceView } from '../../src/views/service-view.ts'
@@ -47,6 +48,18 @@ export const replica = (
   status: child(`${name}-${number}`, { restarts }) as TaskStatus,
 })
 
+const standbyOf = (name: string): StandbyView => ({
+  id: name,
+  volumes: [`shop_${name}`],
+  services: [`shop/${name}`],
+  from: 'h3',
+  to: 'h2',
+  since: SINCE,
+  max_age_ms: 60_000,
+  failover: false,
+  copy: { taken: '2020-01-15T08:00:00Z', sent_bytes: 1, pause_ms: 1 },
+})
+
 /** A healthy shop on three hosts, whose parts a test may change. */
 export const createShop = () => {
   const [h1, h2, h3] = [host('h1'), host('h2'), host('h3')]
@@ -74,6 +87,8 @@ export const createShop = () => {
     steps: [{ time: SINCE, from: 1, to: 2, reason: 'CPU was at 95 %' }],
   }
   const replicas = [replica('web', 1, 'h1', 2), replica('web', 2, 'h2', 1), dbReplica]
+  const services = [service('web', { needs: ['db'] }), db, backup]
+  const standbys: StandbyView[] = []
   return {
     h3,
     db,
@@ -81,7 +96,7 @@ export const createShop = () => {
     backup,
     job,
     members,
-    services: [service('web', { needs: ['db'] }), db, backup],
+    services,
     hosts: {
       self: 'h1',
       hosts: [h1, h2, h3],
@@ -89,6 +104,13 @@ export const createShop = () => {
       notices: [],
       jobs: [job],
       autoscalers: [autoscaler],
+      custody: { moves: [], handovers: [], standbys },
+    },
+    /** They are in the state of `db`, and all of them get a standby copy on h2. */
+    addDatabases: (...names: string[]): void => {
+      services.push(...names.map((name) => service(name)))
+      replicas.push(...names.map((name) => ({ ...dbReplica, service: name })))
+      standbys.push(...['db', ...names].map(standbyOf))
     },
     loseH3: (): void => {
       Object.assign(h3, { state: 'gone' })

@@ -1,9 +1,16 @@
-import { useRef, useState } from 'preact/hooks'
-import { splitCommands } from '../commands.ts'
+import { createContext } from 'preact'
+import { useContext, useRef, useState } from 'preact/hooks'
+import type { NextStep } from '../../views/diagnosis/steps.ts'
+import { isPlainCommand, splitCommands } from '../commands.ts'
+import { formatTime, StatusIcon } from './components.tsx'
 
 const FEEDBACK_MS = 2_000
 
-const Command = ({ text }: { text: string }) => {
+export const CommandPrefix = createContext('serfnode')
+
+const Command = ({ command }: { command: string }) => {
+  const prefix = useContext(CommandPrefix)
+  const text = command.replace(/^serfnode\b/, () => prefix)
   const [label, setLabel] = useState('Copy')
   const code = useRef<HTMLElement>(null)
   const copy = async (): Promise<void> => {
@@ -42,8 +49,28 @@ export const LossWarnings = ({ text }: { text: string }) => (
 export const CommandText = ({ text = '' }: { text: string | undefined }) => (
   <>
     {splitCommands(text).map((segment) =>
-      segment.isCommand ? <Command text={segment.text} /> : segment.text,
+      segment.isCommand ? <Command command={segment.text} /> : segment.text,
     )}
     <LossWarnings text={text} />
   </>
+)
+
+export const Steps = ({ steps }: { steps: readonly NextStep[] }) => (
+  <ul class="steps" aria-label="To do">
+    {steps.map(({ text, command, warning }) => (
+      <li key={text}>
+        <p>
+          <CommandText text={text} />
+          {command && ':'}
+        </p>
+        {command && (isPlainCommand(command) ? <Command command={command} /> : <p>{command}</p>)}
+        {warning && (
+          <strong class="loss">
+            <StatusIcon level="warn" />
+            {warning.replace(/\d{4}-\d\d-\d\dT[\d:]+Z/g, formatTime)}
+          </strong>
+        )}
+      </li>
+    ))}
+  </ul>
 )

@@ -1,7 +1,7 @@
 import type { ComponentChildren } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import type { StatusLevel } from '../../history/timeline.ts'
-import type { DashboardItem, Gauge } from '../protocol.ts'
+import { type DashboardItem, type Gauge, isFull } from '../protocol.ts'
 
 export const itemHref = (id: string): string =>
   `#/${id.split('/').map(encodeURIComponent).join('/')}`
@@ -44,10 +44,17 @@ export const Fact = ({ label, children }: { label: string; children: ComponentCh
 
 export const Gauges = ({ gauges }: { gauges: readonly Gauge[] }) => (
   <dl class="gauges">
-    {gauges.map(({ label, fraction, text }) => (
-      <Fact key={label} label={label}>
-        {text}
-        <progress value={fraction} aria-hidden="true" />
+    {gauges.map((gauge) => (
+      <Fact key={gauge.label} label={gauge.label}>
+        {gauge.text}
+        {isFull(gauge) && (
+          <strong>
+            {' '}
+            <StatusIcon level="warn" />
+            {gauge.fraction >= 0.98 ? 'full' : 'nearly full'}
+          </strong>
+        )}
+        <progress class={isFull(gauge) ? 'warn' : ''} value={gauge.fraction} aria-hidden="true" />
       </Fact>
     ))}
   </dl>

@@ -1,5 +1,6 @@
 import { render } from 'preact'
 import { useEffect, useMemo } from 'preact/hooks'
+import { CommandPrefix } from './command-text.tsx'
 import { itemHref, StatusIcon } from './components.tsx'
 import { ItemPage } from './item-page.tsx'
 import { Overview } from './overview.tsx'
@@ -27,7 +28,7 @@ const App = () => {
   }, [hash])
 
   return (
-    <>
+    <CommandPrefix.Provider value={dashboard.commandPrefix ?? 'serfnode'}>
       <header>
         <a href="#/" class="home">
           {hash ? '← Overview' : 'Serfnode'}
@@ -57,7 +58,7 @@ const App = () => {
           )}
         </div>
       </main>
-    </>
+    </CommandPrefix.Provider>
   )
 }
 

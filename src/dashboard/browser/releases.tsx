@@ -1,4 +1,5 @@
 import type { StatusLevel } from '../../history/timeline.ts'
+import { formatCommit, releaseName } from '../../views/text/release-id.ts'
 import { byTime, type DashboardRelease } from '../protocol.ts'
 import { CommandText } from './command-text.tsx'
 import { formatTime, itemHref, Section, StatusIcon, useShowMore } from './components.tsx'
@@ -17,10 +18,21 @@ export const listReleases = (items: ItemMap): DashboardRelease[] =>
     .flatMap(({ releases = [] }) => releases)
     .sort((a, b) => byTime({ time: b.time ?? '' }, { time: a.time ?? '' }))
 
-const describeRelease = ({ time, image, user, host, changes, rollback_to }: DashboardRelease) =>
+const describeRelease = ({
+  time,
+  image,
+  user,
+  host,
+  git,
+  deploy,
+  changes,
+  rollback_to,
+}: DashboardRelease) =>
   [
     time && formatTime(time),
     image.name,
+    git && `commit ${formatCommit(git)}`,
+    deploy && `deploy ${deploy}`,
     [user, host].filter(Boolean).join('@'),
     rollback_to && `back to release ${rollback_to}`,
     changes?.length && `changed ${changes.join(', ')}`,
@@ -35,13 +47,13 @@ export const Releases = ({ releases }: { releases: readonly DashboardRelease[] }
     <Section title="Releases">
       <ol class="parts">
         {visible.map((release) => {
-          const { project, service, id, number, outcome, is_current, reason } = release
+          const { project, service, id, outcome, is_current, reason } = release
           const name = `${project}/${service}`
           return (
             <li key={`${name}/${id}`}>
               <StatusIcon level={OUTCOME_LEVELS.get(outcome) ?? 'off'} />
-              <a href={itemHref(`service/${name}`)}>{name}</a> release {number}:{' '}
-              {outcome.replace('-', ' ')}
+              <a href={itemHref(`service/${name}`)}>{name}</a> release{' '}
+              {releaseName(release, releases)}: {outcome.replace('-', ' ')}
               {is_current && ', current'}
               <p class="quiet">{describeRelease(release)}</p>
               <CommandText text={reason} />

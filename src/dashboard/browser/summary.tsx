@@ -1,10 +1,12 @@
 import { isProblem, type StatusLevel } from '../../history/timeline.ts'
 import type { DashboardItem, DashboardProblem } from '../protocol.ts'
-import { CommandText } from './command-text.tsx'
+import { CommandText, Steps } from './command-text.tsx'
 import { Chip, itemHref, pluralize, StatusIcon, TimeAgo, useShowMore } from './components.tsx'
 import { type DashboardState, displayKind, getItems, type ItemMap } from './state.ts'
 
 const TOP_LEVEL_KINDS: readonly DashboardItem['kind'][] = ['service', 'node', 'host']
+
+const MAX_OVERLOADS = 3
 
 type ClusterSummary = {
   level: StatusLevel
@@ -60,9 +62,9 @@ export const summarize = ({
   )
 }
 
-/** The reason for an item's state, its start, its impact and the next step. */
+/** The next steps, then the reason for an item's state, its start and its impact. */
 export const StatusDetails = ({
-  item: { reason, since, affects, advice, symptoms = [], lacksDependency },
+  item: { reason, since, affects, steps = [], symptoms = [], lacksDependency },
   items,
 }: {
   item: Omit<DashboardProblem, 'title'> & Pick<DashboardItem, 'lacksDependency'>
@@ -71,48 +73,43 @@ export const StatusDetails = ({
   const [affected, moreButton] = useShowMore(getItems(items, affects), 5)
   const [reasons, moreReasons] = useShowMore(reason ? [reason, ...symptoms] : symptoms, 3)
   return (
-    <dl>
-      {reasons.length > 0 && (
-        <>
-          <dt>Why</dt>
-          <dd>
-            {reasons.map((text) => (
-              <p key={text} class="reason">
-                <CommandText text={text} />
-              </p>
-            ))}
-            {moreReasons}
-          </dd>
-        </>
-      )}
-      {since && !lacksDependency && (
-        <>
-          <dt>Since</dt>
-          <dd>
-            <TimeAgo time={since} />
-          </dd>
-        </>
-      )}
-      {affected.length > 0 && (
-        <>
-          <dt>Affects</dt>
-          <dd class="chips">
-            {affected.map((dependent) => (
-              <Chip key={dependent.id} item={dependent} />
-            ))}
-            {moreButton}
-          </dd>
-        </>
-      )}
-      {advice && (
-        <>
-          <dt>To do</dt>
-          <dd>
-            <CommandText text={advice} />
-          </dd>
-        </>
-      )}
-    </dl>
+    <div class="status">
+      {steps.length > 0 && <Steps steps={steps} />}
+      <dl>
+        {reasons.length > 0 && (
+          <>
+            <dt>Why</dt>
+            <dd>
+              {reasons.map((text) => (
+                <p key={text} class="reason">
+                  <CommandText text={text} />
+                </p>
+              ))}
+              {moreReasons}
+            </dd>
+          </>
+        )}
+        {since && !lacksDependency && (
+          <>
+            <dt>Since</dt>
+            <dd>
+              <TimeAgo time={since} />
+            </dd>
+          </>
+        )}
+        {affected.length > 0 && (
+          <>
+            <dt>Affects</dt>
+            <dd class="chips">
+              {affected.map((dependent) => (
+                <Chip key={dependent.id} item={dependent} />
+              ))}
+              {moreButton}
+            </dd>
+          </>
+        )}
+      </dl>
+    </div>
   )
 }
 
@@ -128,6 +125,8 @@ export const Summary = ({
 }) => {
   const [headline, ...others] = summary.problems
   const [problems, moreButton] = useShowMore(others, 3)
+  const { counts = [], items } = dashboard
+  const overloaded = [...items.values()].filter(({ overload }) => overload)
   const lastProblem = summary.level === 'ok' && dashboard.moments.findLast(isProblem)
   return (
     <section class={`summary ${summary.level}`} aria-label="Summary">
@@ -135,8 +134,15 @@ export const Summary = ({
         <StatusIcon level={summary.level} />
         {headline ? <Title problem={headline} /> : summary.text}
       </h1>
+      {headline && counts.length > 0 && <p class="counts">{counts.join(' · ')}</p>}
       {headline && <StatusDetails item={headline} items={dashboard.items} />}
       {summary.more && <p>{summary.more}</p>}
+      {overloaded.slice(0, MAX_OVERLOADS).map(({ id, name, overload }) => (
+        <p key={id}>
+          <StatusIcon level="warn" />
+          <strong>{name} is overloaded:</strong> {overload}
+        </p>
+      ))}
       {lastProblem && (
         <p class="quiet">
           Last problem: {lastProblem.text}, <TimeAgo time={lastProblem.time} />

@@ -5,6 +5,7 @@ import { pause } from '../../lib/time.ts'
 import { emptyClusterData, hostToQuery, isAlive } from '../cluster-data.ts'
 import { type ClusterLink, DashboardError, type NodeLinks } from '../link.ts'
 import { buildModel, type DashboardModel } from '../model/model.ts'
+import { toRootCause } from '../plain-text.ts'
 import type { DashboardItem, DashboardUpdate } from '../protocol.ts'
 import { collect } from './collect.ts'
 import { maintainLink } from './maintain-link.ts'
@@ -63,7 +64,7 @@ export const createClusterMonitor = (links: NodeLinks, signal: AbortSignal) => {
 
   const onLost = (reason: string): void => {
     link = undefined
-    lost = reason
+    lost = toRootCause(reason)
     feed.publish(['changed'])
   }
 

@@ -27,21 +27,28 @@ export const subjectId = ({ project, service, host }: Fault): string =>
 
 export const groupFaults = (problems: readonly ClusterProblem[]): ModelContext['faults'] => {
   const rank = (fault: Fault): number => Number(fault.id !== subjectId(fault))
-  const faults = problems.flatMap((problem) => [problem, ...problem.symptoms])
+  const faults = problems.flatMap((problem) => [
+    problem,
+    ...problem.symptoms.map((each) => withStepsOf(problem, each)),
+  ])
   return groupBy(
     faults.sort((a, b) => rank(a) - rank(b)),
     (fault) => [subjectId(fault)],
   )
 }
 
+/** What helps a service is what helps its host. */
+const withStepsOf = ({ host, steps }: ClusterProblem, symptom: Fault): Fault =>
+  host && steps && symptom.service ? { ...symptom, steps } : symptom
+
 export const faultLevel = ({ severity }: Fault): StatusLevel =>
   severity === 'critical' ? 'down' : 'warn'
 
 /** The status of the item called `name`, in the words of its fault. */
 export const faultStatus = (fault: Fault, name: string): ItemStatus => {
-  const { id, summary, detail, advice } = fault
+  const { id, summary, detail, steps } = fault
   const subject = [`${name} `, `the job ${name} `].find((start) => summary.startsWith(start))
   const predicate = subject ? summary.slice(subject.length) : ''
   const state = /^(is|has) /.test(predicate) ? predicate : `has a problem: ${summary}`
-  return { fault: id, level: faultLevel(fault), state, reason: detail, advice }
+  return { fault: id, level: faultLevel(fault), state, reason: detail, steps }
 }

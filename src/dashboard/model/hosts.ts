@@ -5,13 +5,13 @@ import type { MachineUsage } from '../../history/machine-usage.ts'
 import type { HostView } from '../../views/placement-view.ts'
 import { type ClusterData, isAlive, machineAddress } from '../cluster-data.ts'
 import { formatBytes } from '../format.ts'
-import type { DashboardItem, Gauge } from '../protocol.ts'
+import { type DashboardItem, type Gauge, isFull } from '../protocol.ts'
 import { faultStatus, type ModelContext } from './faults.ts'
 import {
   groupBy,
   type ItemStatus,
-  joinReasons,
   memberProblem,
+  statePhrase,
   toFacts,
   warningStatus,
 } from './item-status.ts'
@@ -67,7 +67,7 @@ const hostItem = (
     ...(!isUnreachable(host) &&
       !host.left && {
         verbs: [host.state === 'drained' ? 'undrain' : 'drain'],
-        gauges: member && toGauges(data.machines.get(machineAddress(member, data))),
+        ...describeLoad(member && data.machines.get(machineAddress(member, data)), host.overload),
         source: { member: host.member, usage: '' },
       }),
   }
@@ -85,23 +85,22 @@ const hostStatus = (
   if (!fault) {
     if (host.drained) return { level: 'off', state: `is drained and ${state}` }
     const level = state === 'up' ? 'ok' : state === 'drained' ? 'off' : 'busy'
-    const load = host.overload && { state: `is ${state}, but overloaded`, reason: host.overload }
-    return undiagnosedWarning(host, context) ?? { level, state: `is ${state}`, ...load }
+    return undiagnosedWarning(host, context) ?? { level, state: statePhrase(state) }
   }
   const status = faultStatus(fault, host.name)
-  if (!isUnreachable(host)) return state === 'degraded' ? { ...status, level: 'down' } : status
-  const { since, advice } = (member && memberProblem(member, data)) ?? {}
+  const down = { ...status, level: 'down' as const, state: statePhrase(state) }
+  if (!isUnreachable(host)) return state === 'degraded' ? down : status
+  const { since, steps } = (member && memberProblem(member, data)) ?? {}
   const missing = data.nodes.get(data.self)?.status?.partition?.missing
   const lacksGossip = missing?.some((node) => node.id === host.member && node.state === 'no gossip')
-  // A loss that is only a symptom, as of a partition, is no reason to remove the host.
-  const removal = 'symptoms' in fault && `if it is gone for good: serfnode host rm ${host.name}`
-  return {
-    ...status,
-    level: 'down',
-    since,
-    advice: lacksGossip ? advice : joinReasons([status.advice, removal]),
-  }
+  return { ...down, since, ...(lacksGossip && { steps }) }
 }
+
+/** An overloaded host loses its tick. It is no problem of the summary, as it is no alert. */
+export const withStrain = (item: DashboardItem): DashboardItem =>
+  item.overload && item.level === 'ok'
+    ? { ...item, level: 'warn', state: `${item.state}, but overloaded`, reason: item.overload }
+    : item
 
 /** What is wrong with a reachable host or its node, apart from what the diagnosis says. */
 export const undiagnosedWarning = (
@@ -121,6 +120,15 @@ export const undiagnosedWarning = (
     warnings.filter((text) => !diagnosed.some((known) => text.includes(known))),
     data,
   )
+}
+
+const describeLoad = (
+  usage: MachineUsage | undefined,
+  reported?: string,
+): Pick<DashboardItem, 'gauges' | 'overload'> => {
+  const gauges = toGauges(usage)
+  const cpu = gauges?.find((gauge) => gauge.label === 'CPU' && isFull(gauge))
+  return { gauges, overload: reported ?? (cpu && `CPU at ${cpu.text}`) }
 }
 
 const sizeGauge = (label: string, used: number, total: number): Gauge => ({
@@ -155,7 +163,7 @@ const machineItem = (
     id: `host/@${address}`,
     kind: 'host',
     name: address || (isUp ? (localMachine ?? 'this machine') : 'unknown'),
-    gauges: isUp ? toGauges(data.machines.get(address)) : undefined,
+    ...(isUp && describeLoad(data.machines.get(address))),
     ...((!isUp && memberProblem(nodes[0]!, data)) || { level: 'ok', state: 'is up' }),
   }
 }

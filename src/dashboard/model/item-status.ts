@@ -8,11 +8,12 @@ import { joinHostPort } from '../../lib/net.ts'
 import { CRASH_LOOP, taskState, UNKNOWN } from '../../spec/task/task-state.ts'
 import { listOverloads } from '../../views/text/machines.ts'
 import { type ClusterData, getPeerPort, hostToQuery, isAlive } from '../cluster-data.ts'
+import { toRootCause } from '../plain-text.ts'
 import type { DashboardItem } from '../protocol.ts'
 
 export type ItemStatus = Pick<
   DashboardItem,
-  'level' | 'state' | 'reason' | 'since' | 'advice' | 'isCause' | 'fault' | 'isUnavailable'
+  'level' | 'state' | 'reason' | 'since' | 'steps' | 'isCause' | 'fault' | 'isUnavailable'
 >
 
 /** By item id: when its current problem began. */
@@ -42,21 +43,34 @@ export const oldestProblem = (parts: readonly DashboardItem[]): DashboardItem | 
   parts.filter(isProblem).sort((a, b) => ((a.since ?? '~') < (b.since ?? '~') ? -1 : 1))[0]
 
 /** Explains a parent's status by that of a failing part. */
-export const causedBy = ({ name, state, reason, since, advice }: DashboardItem) => ({
+export const causedBy = ({ name, state, reason, since, steps }: DashboardItem) => ({
   reason: `${name} ${state}${reason ? `: ${reason}` : ''}`,
   since,
-  advice,
+  steps,
 })
 
-const CONTAINER_STATES = new Map<string, [StatusLevel, string, string?]>([
-  ['running', ['ok', 'is running']],
-  ['done', ['off', 'has finished']],
-  ['backoff', ['down', 'keeps failing', 'Read its log. It is retried automatically.']],
-  [CRASH_LOOP, ['down', 'is in a crash loop', 'Read its log. It is restarted automatically.']],
-  [UNKNOWN, ['warn', 'is in an unknown state', 'See what is wrong with its host.']],
-  ['failed', ['down', 'has failed', 'Read its log, then restart it. It is not retried.']],
-  ['stopped', ['warn', 'is stopped', 'Restart it, unless this is intended.']],
-  ['paused', ['warn', 'is paused', 'On its host, run docker unpause.']],
+export const toSteps = (advice: string | undefined): ItemStatus['steps'] =>
+  advice ? [{ text: advice }] : undefined
+
+const STATE_VERBS = new Map([
+  ['failed', 'has'],
+  ['left', 'has'],
+  ['backoff', 'is in'],
+  [CRASH_LOOP, 'is in a'],
+])
+
+/** Puts a verb before the word that `ps` and `host ls` print for a state. */
+export const statePhrase = (state: string): string => `${STATE_VERBS.get(state) ?? 'is'} ${state}`
+
+const CONTAINER_STATES = new Map<string, [StatusLevel, advice?: string]>([
+  ['running', ['ok']],
+  ['done', ['off']],
+  ['backoff', ['down', 'Read its log. It is retried automatically.']],
+  [CRASH_LOOP, ['down', 'Read its log. It is restarted automatically.']],
+  [UNKNOWN, ['warn', 'See what is wrong with its host.']],
+  ['failed', ['down', 'Read its log, then restart it. It is not retried.']],
+  ['stopped', ['warn', 'Restart it, unless this is intended.']],
+  ['paused', ['warn', 'On its host, run docker unpause.']],
 ])
 
 /** For a child that waits for something in its `needs`, which may never come by itself. */
@@ -76,10 +90,10 @@ export const containerItemStatus = (
     const advice = 'Read its log and the output of its health check.'
     return {
       level: 'down',
-      state: 'is unhealthy',
-      reason: health.output,
+      state: statePhrase(state),
+      reason: health.output && `“${health.output.trim()}”`,
       since: health.since,
-      advice,
+      steps: toSteps(advice),
     }
   }
   if (waiting_for.length > 0) {
@@ -88,18 +102,19 @@ export const containerItemStatus = (
     )?.[1]
     return {
       level: advice ? 'warn' : 'busy',
-      state: `waits for ${waiting_for.join(', ')}`,
+      state: `${statePhrase(state)}${state === 'waiting' ? '' : ', and waits'} for ${waiting_for.join(', ')}`,
       since,
-      advice,
+      steps: toSteps(advice),
     }
   }
-  const [level, text, advice] = CONTAINER_STATES.get(state) ?? ['busy', `is ${state}`]
+  const [level, advice] = CONTAINER_STATES.get(state) ?? ['busy']
+  const text = statePhrase(state)
   if (level === 'ok' || level === 'off') return { level, state: text, since }
   const lastLine = level === 'down' && last_lines?.at(-1)
   return {
     level,
     state: text,
-    advice,
+    steps: toSteps(advice),
     since: (level !== 'busy' && problemSince) || since,
     reason: joinReasons([last_reason, lastLine && `“${lastLine}”`]),
   }
@@ -120,7 +135,7 @@ const UNREACHABLE_STATUS = {
   level: 'down',
   state: `is ${UNREACHABLE}`,
   reason: 'it is down, or the network is partitioned',
-  advice: CHECK_MACHINE,
+  steps: toSteps(CHECK_MACHINE),
 } as const satisfies ItemStatus
 
 /** A problem with the member itself, regardless of what it runs. */
@@ -136,7 +151,7 @@ export const memberProblem = (member: Member, data: ClusterData): ItemStatus | u
       ...UNREACHABLE_STATUS,
       reason: 'it reaches no other node',
       since: partition.missing[0]?.since,
-      advice,
+      steps: toSteps(advice),
       // If only one other machine is unreachable, that one may just as well be dead.
       isCause: new Set(failedMembers.map(({ addr }) => addr)).size > 1,
     }
@@ -152,7 +167,7 @@ export const memberProblem = (member: Member, data: ClusterData): ItemStatus | u
       ...UNREACHABLE_STATUS,
       reason: 'it is running, but no gossip reaches it',
       since,
-      advice,
+      steps: toSteps(advice),
     }
   }
   if (member.status === 'failed') return { ...UNREACHABLE_STATUS, since }
@@ -161,20 +176,26 @@ export const memberProblem = (member: Member, data: ClusterData): ItemStatus | u
       level: 'warn',
       state: 'is refused',
       reason: `it advertises an invalid ${member.refused}`,
-      advice: 'Correct that setting, and start it again.',
+      steps: toSteps('Correct that setting, and start it again.'),
     }
   }
   const { problem } = nodes.get(member.id) ?? {}
   if (!problem && servicesProblem && hostToQuery(data)?.id === member.id) {
-    return { level: 'warn', state: 'does not report its services', reason: servicesProblem }
+    return {
+      level: 'warn',
+      state: 'does not report its services',
+      reason: toRootCause(servicesProblem),
+    }
   }
   if (!isAlive(member) || !(problem || state)) return undefined
   return {
     level: 'warn',
     state: 'does not respond',
-    reason: problem,
+    reason: problem && toRootCause(problem),
     since,
-    advice: `If this persists, check its machine, and that TCP port ${getPeerPort(member)} is open.`,
+    steps: toSteps(
+      `If this persists, check its machine, and that TCP port ${getPeerPort(member)} is open.`,
+    ),
   }
 }
 

@@ -2,6 +2,7 @@
 
 import { isProblem, MAX_TIMELINE_ENTRIES, type TimelineEntry } from '../../history/timeline.ts'
 import { type ClusterData, displayName } from '../cluster-data.ts'
+import { toPlainText } from '../plain-text.ts'
 import type {
   DashboardAlerts,
   DashboardItem,
@@ -10,10 +11,12 @@ import type {
 } from '../protocol.ts'
 import { eventTimeline } from './event-timeline.ts'
 import { diagnose, groupFaults } from './faults.ts'
-import { hostItems } from './hosts.ts'
+import { hostItems, withStrain } from './hosts.ts'
 import { createImpactFinder, isOut, markDependents } from './impact.ts'
 import { groupBy } from './item-status.ts'
 import { nodeItems } from './nodes.ts'
+import { countDownServices, listOutageCounts } from './outage-counts.ts'
+import { toPlainAlerts, toPlainItem, toPlainProblem } from './plain-model.ts'
 import { listProblems } from './problems.ts'
 import { toDashboardRisks } from './risks.ts'
 import { serviceItems } from './services.ts'
@@ -23,6 +26,7 @@ export type DashboardModel = {
   via: string
   items: ReadonlyMap<string, DashboardItem>
   problems: readonly DashboardProblem[]
+  counts: readonly string[]
   alerts: DashboardAlerts | undefined
   risks: DashboardRisks | undefined
   /** Oldest first. */
@@ -81,15 +85,17 @@ export const buildModel = (data: ClusterData, clock: number, machine?: string): 
   // Listed first, because a dependent is no problem of its own.
   const problems = listProblems(diagnosis, items, context)
   markDependents(items)
+  for (const item of items.values()) items.set(item.id, toPlainItem(withStrain(item)))
   const { cluster = '' } = data.nodes.get(data.self)?.status ?? {}
   const connected = data.members.find(({ id }) => id === data.self)
   return {
     cluster,
     via: connected ? displayName(connected, data) : '',
     items,
-    moments,
-    problems,
-    alerts: data.alerts,
-    risks: toDashboardRisks(data),
+    moments: moments.map((entry) => ({ ...entry, text: toPlainText(entry.text) })),
+    problems: problems.map(toPlainProblem),
+    counts: listOutageCounts(data, items),
+    alerts: data.alerts && toPlainAlerts(data.alerts),
+    risks: toDashboardRisks(data, countDownServices(data, items)),
   }
 }

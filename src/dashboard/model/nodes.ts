@@ -122,7 +122,7 @@ const nodeItem = (
   const id = `node/${key}`
   const status = data.nodes.get(member.id)?.status
   const problem = memberProblem(member, data)
-  const isDownOnLiveHost = problem?.advice === CHECK_MACHINE && host.level !== 'down'
+  const isDownOnLiveHost = problem?.steps?.[0]?.text === CHECK_MACHINE && host.level !== 'down'
   return {
     id,
     kind: 'node',
@@ -134,7 +134,13 @@ const nodeItem = (
       ? { ...problem, since: problem.since ?? problemStarts.get(id) }
       : nodeStatus(member, data, children)),
     ...(isDownOnLiveHost && {
-      advice: `Start its container on ${host.name} again; serfnode ps names it. If it is gone for good, run in any node: serf force-leave ${member.id}`,
+      steps: [
+        { text: `start its container on ${host.name} again; for its name`, command: 'serfnode ps' },
+        {
+          text: 'if it is gone for good, run in any node',
+          command: `serf force-leave ${member.id}`,
+        },
+      ],
     }),
     parents: [...(member.role === 'no_role' ? [] : [`role/${member.role}`]), host.id],
     needs: (status?.needs ?? []).flatMap((name) => dependencyIds(name, data)),

@@ -2,6 +2,7 @@
 
 import { isProblem } from '../../history/timeline.ts'
 import type { ClusterProblem } from '../../views/diagnosis/problem.ts'
+import { toPlainText } from '../plain-text.ts'
 import type { DashboardItem, DashboardProblem } from '../protocol.ts'
 import { faultLevel, type ModelContext, subjectId } from './faults.ts'
 import { undiagnosedWarning } from './hosts.ts'
@@ -57,7 +58,7 @@ const listFurtherWarnings = (items: Items, context: ModelContext): DashboardItem
   })
 
 const fromItem = (item: DashboardItem): DashboardProblem => {
-  const { id, name, state, level, reason, since, advice, affects = [] } = item
+  const { id, name, state, level, reason, since, steps, affects = [] } = item
   return {
     id: `item/${id}`,
     item: id,
@@ -65,13 +66,13 @@ const fromItem = (item: DashboardItem): DashboardProblem => {
     level,
     reason,
     since,
-    advice,
+    steps,
     affects,
   }
 }
 
 const fromDiagnosis = (problem: ClusterProblem, items: Items): DashboardProblem => {
-  const { id, title, detail, advice, symptoms } = problem
+  const { id, title, detail, steps, symptoms } = problem
   const item = items.get(subjectId(problem))
   const status = item?.fault === id ? item : undefined
   const subjects = [...(status ? [status] : []), ...lookUp(items, symptoms.map(subjectId))]
@@ -88,11 +89,11 @@ const fromDiagnosis = (problem: ClusterProblem, items: Items): DashboardProblem 
     level: hasLostRole ? 'down' : faultLevel(problem),
     reason: detail,
     since: subjects.find(({ since }) => since)?.since,
-    advice: status?.advice ?? advice,
+    steps: status?.steps ?? steps,
     affects: affected.map((other) => other.id),
     symptoms: symptoms.flatMap((symptom) =>
       symptom.service && symptom.detail
-        ? `${symptom.project}/${symptom.service}: ${symptom.detail}`
+        ? `${symptom.project}/${symptom.service}: ${toPlainText(symptom.detail)}`
         : [],
     ),
   }

@@ -4,7 +4,7 @@ import type { JobView } from '../../views/policy-views.ts'
 import type { ServiceView } from '../../views/service-view.ts'
 import type { DashboardItem } from '../protocol.ts'
 import { faultStatus, type ModelContext } from './faults.ts'
-import { causedBy, type ItemStatus, oldestProblem } from './item-status.ts'
+import { causedBy, type ItemStatus, oldestProblem, statePhrase } from './item-status.ts'
 
 type ServiceSubject = {
   service: ServiceView
@@ -56,6 +56,7 @@ const undiagnosedStatus = ({ service, replicas, parts }: ServiceSubject): ItemSt
   if (state === 'updating') return { level: 'busy', state: 'is being updated' }
   if (replicas.some(({ moving }) => moving)) return { level: 'busy', state: 'is placing replicas' }
   if (replicas.length === 0) return { level: 'off', state: 'is scaled to 0' }
-  if (parts.every(({ level }) => level === 'off')) return { level: 'off', state: 'has finished' }
+  if (parts.every(({ level }) => level === 'off'))
+    return { level: 'off', state: statePhrase('done') }
   return { level: state === 'ready' ? 'ok' : 'busy', state: readiness }
 }

@@ -10,19 +10,20 @@ import {
 import type { HostView, ReplicaView } from '../../views/placement-view.ts'
 import type { VersionView } from '../../views/replica-details.ts'
 import type { ServiceView } from '../../views/service-view.ts'
+import { hostState } from '../../views/text/machines.ts'
 import { formatRelease, releaseId } from '../../views/text/release-id.ts'
 import { machineAddress } from '../cluster-data.ts'
 import type { DashboardItem, PortLink } from '../protocol.ts'
 import { custodyFacts, findStandby } from './custody.ts'
 import type { ModelContext } from './faults.ts'
 import {
-  CHECK_MACHINE,
   containerFacts,
   containerItemStatus,
   groupBy,
   type ItemStatus,
-  type ProblemStarts,
+  statePhrase,
   toFacts,
+  toSteps,
 } from './item-status.ts'
 import { serviceStatus } from './service-status.ts'
 
@@ -38,7 +39,7 @@ export const replicaName = ({ project, service, number }: ReplicaView): string =
 
 /** The items of Compose services and their replicas. */
 export const serviceItems = (context: ModelContext): DashboardItem[] => {
-  const { data, problemStarts, machine } = context
+  const { data, machine } = context
   const releases = groupBy(data.releases ?? [], ({ project, service }) => [
     toServiceKey(project, service),
   ])
@@ -52,7 +53,7 @@ export const serviceItems = (context: ModelContext): DashboardItem[] => {
     const ports = portLinks(service, portHost)
     const replicas = replicasByService.get(serviceKeyOf(service)) ?? []
     const parts = replicas.map((replica) => ({
-      ...adaptToJob(replicaItem(replica, hosts, problemStarts), service),
+      ...adaptToJob(replicaItem(replica, hosts, context), service),
       ports,
     }))
     const item = serviceItem(service, replicas, parts, context)
@@ -64,7 +65,7 @@ export const serviceItems = (context: ModelContext): DashboardItem[] => {
 const adaptToJob = (replica: DashboardItem, { run, schedule }: ServiceView): DashboardItem => ({
   ...replica,
   ...((run || schedule) && replica.level === 'down' && { level: 'warn' }),
-  ...(schedule && { verbs: [], advice: undefined }),
+  ...(schedule && { verbs: [], steps: undefined }),
 })
 
 const portLinks = ({ open_at }: ServiceView, machine: string | undefined): PortLink[] =>
@@ -77,7 +78,7 @@ const portLinks = ({ open_at }: ServiceView, machine: string | undefined): PortL
 const replicaItem = (
   replica: ReplicaView,
   hosts: ReadonlyMap<string, HostView>,
-  problemStarts: ProblemStarts,
+  context: ModelContext,
 ): DashboardItem => {
   const { project, service, number, image, pending, why, stuck, unfit } = replica
   const diagnosis = diagnoseReplica(replica, [...hosts.values()])
@@ -94,7 +95,7 @@ const replicaItem = (
     kind: 'replica',
     name: replicaName(replica),
     source,
-    ...replicaStatus(replica, diagnosis, problemStarts),
+    ...replicaStatus(replica, diagnosis, context),
     where: host?.name,
     parents: [`service/${project}/${service}`, ...(host ? [`host/${host.id}`] : [])],
     facts: toFacts({
@@ -116,30 +117,29 @@ const replicaItem = (
 const replicaStatus = (
   replica: ReplicaView,
   { state, host, status }: ReplicaDiagnosis,
-  problemStarts: ProblemStarts,
+  { problemStarts, faults, data }: ModelContext,
 ): ItemStatus => {
   const { stuck } = replica
   const since = problemStarts.get(replicaId(replica))
   if (host && state === UNKNOWN && !status) {
     return {
       level: 'down',
-      reason: stuck,
-      state: `was on ${host.name}, which is ${UNREACHABLE}`,
+      reason:
+        stuck ?? `its host ${statePhrase(hostState({ hosts: [], members: data.members }, host))}`,
+      state: statePhrase(state),
       since: problemStarts.get(`host/${host.id}`) ?? since,
-      advice: stuck
-        ? `Bring ${host.name} back. If it is gone for good: serfnode host rm ${host.name}`
-        : CHECK_MACHINE,
+      steps: faults.get(`host/${host.id}`)?.[0]?.steps,
     }
   }
   if (status) return containerItemStatus(status, since, state)
-  if (state === 'running') return { level: 'ok', state: 'is running' }
-  if (!stuck) return { level: 'busy', state: 'is being placed' }
+  if (state === 'running') return { level: 'ok', state: statePhrase(state) }
+  if (!stuck) return { level: 'busy', state: statePhrase(state) }
   return {
     level: 'down',
-    state: 'is not running',
+    state: statePhrase(state),
     reason: stuck,
     since,
-    advice: 'Add or undrain a host that fits, or change the Compose file.',
+    steps: toSteps('Add or undrain a host that fits, or change the Compose file.'),
   }
 }
 

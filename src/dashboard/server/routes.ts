@@ -4,7 +4,6 @@ import { HttpError } from '../../api/server/http-error.ts'
 import { parseBody } from '../../api/server/parse-body.ts'
 import { json, NDJSON_TYPE, type RouteResponse } from '../../api/server/route.ts'
 import { CountSchema } from '../../lib/described-schemas.ts'
-import { describeError } from '../../lib/errors.ts'
 import { previewAction } from '../actions/preview.ts'
 import { checkControlAccess, runAction } from '../actions/run-action.ts'
 import { fetchDetails } from '../collect/details.ts'
@@ -12,12 +11,14 @@ import { followLog } from '../collect/follow-log.ts'
 import type { ClusterMonitor } from '../collect/monitor.ts'
 import { fetchPreviousLogs } from '../collect/previous-logs.ts'
 import { childController } from '../collect/watch.ts'
+import { explainError, shortenIds } from '../plain-text.ts'
 import type { ActionPreview, DashboardAction } from '../protocol.ts'
 import { streamUpdates } from './updates.ts'
 
 export type DashboardRoutesOptions = {
   cluster: ClusterMonitor
   mayControl: boolean
+  commandPrefix?: string
   /** Called with a description of each action that a user starts, such as `restart shop/web`. */
   onAction(text: string): void
   signal: AbortSignal
@@ -55,6 +56,7 @@ const stream = (values: AsyncIterable<unknown>): RouteResponse => {
 export const createDashboardRoutes = ({
   cluster,
   mayControl,
+  commandPrefix,
   onAction,
   signal,
 }: DashboardRoutesOptions): ReadonlyMap<string, DashboardRoute> => {
@@ -70,7 +72,7 @@ export const createDashboardRoutes = ({
   }
 
   const routes: Record<string, DashboardRoute> = {
-    '/news': (_, closed) => stream(streamUpdates(cluster, mayControl, closed)),
+    '/news': (_, closed) => stream(streamUpdates(cluster, { mayControl, commandPrefix }, closed)),
     '/details': async (body, closed) =>
       json(await fetchDetails(cluster, parseBody(ItemBodySchema, body).id, closed)),
     '/log': (body, closed) => {
@@ -85,10 +87,10 @@ export const createDashboardRoutes = ({
       const refusal = mayControl
         ? await checkControlAccess(cluster.item(action.id), cluster, closed).then(
             () => undefined,
-            describeError,
+            explainError,
           )
         : READ_ONLY_MESSAGE
-      return json({ steps, refusal } satisfies ActionPreview)
+      return json({ steps: steps.map(shortenIds), refusal } satisfies ActionPreview)
     },
     '/act': async (body) => {
       if (!mayControl) throw new HttpError('forbidden', READ_ONLY_MESSAGE)

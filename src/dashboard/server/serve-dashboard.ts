@@ -13,11 +13,11 @@ import { toProblem } from '../../api/server/problem.ts'
 import { readJson } from '../../api/server/read-body.ts'
 import { json, type RouteResponse } from '../../api/server/route.ts'
 import { sendResponse } from '../../api/server/send.ts'
-import { describeError } from '../../lib/errors.ts'
 import { joinHostPort } from '../../lib/net.ts'
 import { createClusterMonitor } from '../collect/monitor.ts'
 import { childController } from '../collect/watch.ts'
 import type { NodeLinks } from '../link.ts'
+import { explainError } from '../plain-text.ts'
 import { createDashboardRoutes, type DashboardRoutesOptions } from './routes.ts'
 import { createSessions } from './sessions.ts'
 
@@ -99,7 +99,7 @@ export const serveDashboard = async (options: DashboardOptions): Promise<{ invit
     const closed = childController(signal)
     response.on('close', () => closed.abort())
     const result = await handle(request, closed.signal).catch((error: unknown) => ({
-      ...json({ detail: describeError(error) }),
+      ...json({ detail: explainError(error) }),
       status: toProblem(error).status,
     }))
     await sendResponse(

@@ -6,12 +6,14 @@ import { findStaleCopies } from './custody-notes.ts'
 import { adviseRemoval, findHostFaults } from './host-faults.ts'
 import { findPolicyFaults } from './policy-faults.ts'
 import {
+  bySeverity,
   type ClusterProblem,
   type DiagnosisInput,
   type Fault,
-  joinWords,
+  isCritical,
   type LinkedFault,
 } from './problem.ts'
+import { toProblemTitle } from './problem-title.ts'
 import { findServiceFaults } from './service-faults.ts'
 import { withAdvice } from './steps.ts'
 import { findBlockedTakeovers, findPromotions } from './takeover-faults.ts'
@@ -73,18 +75,9 @@ const withRemoval = (problem: ClusterProblem, { placement }: DiagnosisInput): Cl
 
 const unlink = ({ causes: _, ...fault }: LinkedFault): Fault => fault
 
-const isCritical = ({ severity }: Fault): boolean => severity === 'critical'
-
-const bySeverity = (a: Fault, b: Fault): number => Number(isCritical(b)) - Number(isCritical(a))
-
-const toProblem = (cause: Fault, symptoms: readonly Fault[]): ClusterProblem => {
-  // The summary of a partition already names its hosts.
-  const effects = symptoms.filter(({ service }) => service !== undefined).sort(bySeverity)
-  const clause = joinWords(effects.map(({ summary }) => summary))
-  return {
-    ...cause,
-    severity: symptoms.some(isCritical) ? 'critical' : cause.severity,
-    title: clause ? `${cause.summary}, so ${clause}` : cause.summary,
-    symptoms,
-  }
-}
+const toProblem = (cause: Fault, symptoms: readonly Fault[]): ClusterProblem => ({
+  ...cause,
+  severity: symptoms.some(isCritical) ? 'critical' : cause.severity,
+  title: toProblemTitle(cause.summary, symptoms),
+  symptoms,
+})

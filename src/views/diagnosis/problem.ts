@@ -54,6 +54,11 @@ export type DiagnosisInput = {
 
 export const hostFaultId = (hostId: string): string => `host/${hostId}`
 
+export const isCritical = ({ severity }: Fault): boolean => severity === 'critical'
+
+export const bySeverity = (a: Fault, b: Fault): number =>
+  Number(isCritical(b)) - Number(isCritical(a))
+
 const MAX_LISTED = 3
 
 /** `a, b and c`, or `a, b, c and 2 more`. */

@@ -72,7 +72,7 @@ describe('the dashboard of two hosts, in a browser on a third machine', { skip: 
     await untilRegion('Services', /shop\/db has 1 of 1 ready db\.1 on h2/)
     await untilRegion(
       'Hosts',
-      /h2 is up(, but overloaded)? · [\d.]+ CPU \d+ % of \d+ cores? Memory .* Disk [\d.]+ /,
+      /h2 is up(, but overloaded)? · [\d.]+ CPU \d+ % of \d+ cores? (nearly )?(full )?Memory .* Disk [\d.]+ /,
     )
     await untilRegion('Releases', /shop\/\w+ release \d+: deployed, current/)
     const files = responses.filter((response) => response.request().method() === 'GET')
@@ -210,7 +210,7 @@ describe('the dashboard of two hosts, in a browser on a third machine', { skip: 
     })
     await untilRegion(
       'Summary',
-      /^post is not serving .*mailer is in a crash loop: .*code 3.*no password/,
+      /^post is not serving .*mailer is in a crash-loop: .*code 3.*no password/,
     )
     await visit('Nodes', /^mailer /)
     await untilRegion('Log of mailer', /no password/)
@@ -244,7 +244,7 @@ describe('the dashboard of two hosts, in a browser on a third machine', { skip: 
     await lab.split(['h1'], ['h2'])
     await untilRegion(
       'Summary',
-      /^h2 is lost, so shop\/db is down Why .* waits for h2, which has its data Since .*ago\) Affects shop\/db shop\/api shop\/web To do check that h2 .* host rm h2 Copy Loses any data on h2/,
+      /^h2 is unreachable, so shop\/db is down 1 of 3 services down · 1 of 2 hosts unreachable check that h2 .* host rm h2 Copy gives up .* Why .* waits for h2, which has its data Since .*ago\) Affects shop\/db shop\/api shop\/web/,
     )
     const { y = 0, height = Infinity } = (await findRegion(page, 'Summary').boundingBox()) ?? {}
     assert.ok(y + height <= 768, `it ends at ${y + height}`)
@@ -258,14 +258,17 @@ describe('the dashboard of two hosts, in a browser on a third machine', { skip: 
     const banner = () => page.getByRole('banner').innerText()
     await lab.cut({ host: 'h1', how: 'input' })
     await untilMatch(banner, /as h2 sees it/)
-    await untilRegion('Summary', /h1 is lost/)
+    await untilRegion('Summary', /h1 is unreachable/)
     await lab.heal()
     await untilMatch(banner, /All is well\s+cluster default, as h1 sees it/)
   })
 
   test('fails over when its host dies, and still accepts actions', async () => {
     await lab.kill('h1')
-    await untilRegion('Summary', /^h1 is lost Why it is down, or the network is partitioned/)
+    await untilRegion(
+      'Summary',
+      /^h1 is unreachable .* Why it is down, or the network is partitioned/,
+    )
     assert.match(await page.getByRole('banner').innerText(), /as h2 sees it/)
     await visit('Services', 'shop/web')
     await untilRegion('History', /web\.\d goes to h2: h1 was unreachable/)
@@ -277,7 +280,7 @@ describe('the dashboard of two hosts, in a browser on a third machine', { skip: 
     await lab.kill('h2')
     await overview(/^Looking for a node that answers/)
     await lab.boot('h2')
-    await untilRegion('Summary', /h1 is lost/)
+    await untilRegion('Summary', /h1 is unreachable/)
     assert.deepEqual(errors, [])
   })
 })

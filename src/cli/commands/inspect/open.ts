@@ -1,6 +1,7 @@
 import { spawn } from 'node:child_process'
 import { X509Certificate } from 'node:crypto'
 import { renderANSI } from 'uqr'
+import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
 import { resolveEngineAddress } from '../../../connect/engine/connect.ts'
 import { findNodes, selectRunningNode } from '../../../connect/nodes/nodes.ts'
 import { openLinks } from '../../../dashboard/links.ts'
@@ -67,6 +68,7 @@ export const open = defineCommand<OpenCommandOptions>({
       listenAddress,
       certificate,
       mayControl: control,
+      commandPrefix: commandPrefix(context),
       onAction,
       signal,
     }).catch((cause: unknown) => {
