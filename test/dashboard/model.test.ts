@@ -81,6 +81,6 @@ describe('the dashboard model', () => {
       b: { children: [child('db', { health })] },
     })
     assert.equal(items.get('node/a')?.level, 'ok')
-    assert.equal(items.get('node/b')?.reason, 'db is unhealthy: disk full')
+    assert.equal(items.get('node/b')?.reason, 'db is unhealthy: “disk full”')
   })
 })

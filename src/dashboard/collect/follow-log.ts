@@ -6,6 +6,7 @@ import { describeError } from '../../lib/errors.ts'
 import { pause } from '../../lib/time.ts'
 import { connectMember, DashboardError } from '../link.ts'
 import { byOwnProblem } from '../model/impact.ts'
+import { toRootCause } from '../plain-text.ts'
 import { byTime, type DashboardLogLine } from '../protocol.ts'
 import type { ClusterMonitor } from './monitor.ts'
 import { LogLineSchema } from './schemas.ts'
@@ -140,7 +141,7 @@ const openLog = (
           error instanceof DashboardError ||
           (error instanceof NodeError && error.failure.status > 0)
         if (hasReason && cluster.current().lost === undefined)
-          note(`The log is unavailable: ${describeError(error)}`)
+          note(`The log is unavailable: ${toRootCause(describeError(error))}`)
       })
       reading?.controller.abort()
     }

@@ -2,6 +2,7 @@ import type { Member, Service } from '../../api/client/api-types.ts'
 import { memberDisplayState } from '../../cluster/catalog/display-state.ts'
 import { getHostId } from '../../cluster/catalog/host-id.ts'
 import { matchServices } from '../../cluster/catalog/replicas/service-entries.ts'
+import { UNKNOWN } from '../../spec/task/task-state.ts'
 import { type ClusterData, isAlive, isInternalPort, startTimeMs } from '../cluster-data.ts'
 import type { DashboardItem, PortLink } from '../protocol.ts'
 import {
@@ -14,6 +15,7 @@ import {
   memberProblem,
   oldestProblem,
   type ProblemStarts,
+  statePhrase,
   toFacts,
   warningStatus,
 } from './item-status.ts'
@@ -109,7 +111,7 @@ const childItems = (
             verbs: ['restart'],
             source: { member: member.id, child: child.name, usage: child.name },
           }
-        : { level: 'off', state: 'is in an unknown state' }),
+        : { level: 'off', state: statePhrase(UNKNOWN) }),
     }
   })
 

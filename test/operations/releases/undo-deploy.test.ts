@@ -34,6 +34,10 @@ const createShop = (hosts = 1) => {
       recordDeploy(table, view, { project: 'shop', removed }, (deploy) => {
         setAlertSettings(table, 'shop', {
           destinations: webhook ? [{ format: 'webhook', url: webhook }] : [],
+          heartbeats: [],
+          heartbeat_interval: 60_000,
+          resolve_after: 60_000,
+          variables: 60_000,
         })
         return applyProject(table, view, 'shop', { services }, { deploy })
       }),
