@@ -57,10 +57,13 @@ const findStableVersion = (service: ServiceRecord | undefined): string | undefin
     ? ((!service.converged && service.rollbackTarget) || service.spec).version
     : undefined
 
-const readProjectSettings = (table: Table, project: string): ProjectSettings => ({
-  'alert receivers': getRecord(table, alertSettingsCodec, project),
-  handlers: getRecord(table, handlersCodec, project),
-})
+const readProjectSettings = (table: Table, project: string): ProjectSettings => {
+  const alerts = getRecord(table, alertSettingsCodec, project)
+  return {
+    'alert receivers': alerts && [alerts.destinations, alerts.heartbeats],
+    handlers: getRecord(table, handlersCodec, project),
+  }
+}
 
 const diffProjectSettings = (before: ProjectSettings, after: ProjectSettings): string[] =>
   Object.keys(before)

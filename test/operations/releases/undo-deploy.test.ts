@@ -37,7 +37,6 @@ const createShop = (hosts = 1) => {
           heartbeats: [],
           heartbeat_interval: 60_000,
           resolve_after: 60_000,
-          variables: 60_000,
         })
         return applyProject(table, view, 'shop', { services }, { deploy })
       }),
