@@ -9,7 +9,7 @@ import type { ServiceView } from '../../views/service-view.ts'
 import { formatCommit, formatRelease } from '../../views/text/release-id.ts'
 import type { OperationContext } from '../context.ts'
 import { followProject } from '../project/follow-project.ts'
-import { findServiceFailure } from '../project/outcome.ts'
+import { readServiceFailure } from '../project/outcome.ts'
 import { confirm } from '../streams/confirm.ts'
 import { planUndo, type UndoPlan } from './plan-undo.ts'
 import { describeCaller, keepsDeploys, requireHistory } from './read-releases.ts'
@@ -95,7 +95,7 @@ const revert = async (
     ...returns.map(({ release }) => [release.service, release.version] as const),
     ...back.map(({ name, version }) => [name, version] as const),
   ])
-  const failure = findServiceFailure(services, versions)
+  const failure = await readServiceFailure({ host, context }, services, versions)
   if (failure) throw failure
   return [...versions].map(([name, version]) => {
     const service = services.find((each) => each.name === name)
