@@ -39,7 +39,7 @@ export const splitCommands = (text: string): TextSegment[] => {
 const describeLoss = (command: string): string | undefined => {
   const name = command.split(' ').at(-1)
   if (command.startsWith('serfnode host rm '))
-    return `Loses any data on ${name}: its services start elsewhere with empty volumes, or wait if they have a copy.`
+    return `Loses any data on ${name} that has no copy. It shows a plan and asks first.`
   if (command.startsWith('serfnode volume forget '))
     return `Loses the data of ${name}: its service starts with an empty volume.`
   if (command.startsWith('serfnode promote '))

@@ -22,12 +22,14 @@ export type AddHostOptions = HostNodeOptions & {
   installsDocker: boolean
   /** Whether this machine may become a host without a question. */
   yes?: boolean | undefined
+  /** False for a command that goes on to change the cluster. */
+  reportsRisks?: boolean
 }
 
 /** Makes machines hosts, or upgrades their nodes. Prints the `ip:port` of each node. */
 export const addHosts = async (
   logins: readonly SshLoginOptions[],
-  { installsDocker, yes, ...options }: AddHostOptions,
+  { installsDocker, yes, reportsRisks = true, ...options }: AddHostOptions,
   context: StreamingContext,
 ): Promise<void> => {
   const hasToken = (options.peer ?? options.tokenFile) !== undefined
@@ -52,7 +54,12 @@ export const addHosts = async (
     await askConsent({ machines, installsDocker, alternative }, context)
     const add = async (machine: (typeof all)[number]): Promise<void> => {
       const companions = context.engine.cluster && listCompanions(machine, all)
-      const addition = { options, clusterIds, companions, reportsRisks: machine === all.at(-1) }
+      const addition = {
+        options,
+        clusterIds,
+        companions,
+        reportsRisks: reportsRisks && machine === all.at(-1),
+      }
       context.out.line(await addMachine(machine, addition, context))
     }
     await addInTurn({ all }, add, context)

@@ -39,3 +39,12 @@ export const explainPin = (
     ? `${first.name} ${unfit[first.id]}`
     : undefined
 }
+
+/** Only the host's record says that they were stopped, so they start elsewhere when it is removed. */
+export const listStoppedServices = ({ replicas }: PlacementView, hostId: string): string[] => {
+  const stopped = replicas.filter(
+    ({ host, status, only, run }) =>
+      host === hostId && status?.state === 'stopped' && !only && !run,
+  )
+  return [...new Set(stopped.map(serviceOf))]
+}

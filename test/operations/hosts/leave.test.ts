@@ -1,5 +1,8 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
+import { requireHost } from '../../../src/connect/nodes/find-host.ts'
+import { dropHost } from '../../../src/operations/hosts/leave/drop-host.ts'
+import type { KeptData } from '../../../src/operations/hosts/leave/kept-data.ts'
 import { isEngineOf } from '../../../src/operations/hosts/leave/leave-named-host.ts'
 import { LABEL } from '../../../src/runtime/labels.ts'
 import { createStockedHost, hostView } from '../../cli/stocked-host.ts'
@@ -70,6 +73,44 @@ describe('leave', () => {
     await host.refuses('leave h2', /can then no longer be promoted/)
     await lose(sim, 'h3')
     await host.refuses('leave --yes', /no other host is up.*host rm h1/s)
+  })
+
+  test('drops a host from the list only if it keeps nothing that a service would miss', async (t) => {
+    const sim = await simulateCustody({ db: withStandby() }, { hosts: 4 })
+    await lose(sim, 'h1', 'h2', 'h3')
+    const { context, hostIds } = await commandsOn(t, sim, 'h4')
+    const drop = async (id: string, kept: KeptData[] = []) =>
+      dropHost(await requireHost(context()), id, { type: 'drained', kept }, context())
+    await drop('h1')
+    await drop('h2')
+    await drop('h3', [{ type: 'folder', name: '/srv/serfnode/blog', content: '' }])
+    assert.equal(hostIds(), 'h1 h2 h3 h4')
+    await drop('h3')
+    assert.equal(hostIds(), 'h1 h2 h4')
+  })
+
+  test('moves the data of a stopped service too, which only host rm then starts', async (t) => {
+    const sim = await simulateCustody({ db: withData() }, { hosts: 2 })
+    sim.host('h1').containers.get('shop/db/1')!.isStopped = true
+    sim.host('h1').wakeAt = 0
+    await sim.run(3_000)
+    assert.doesNotMatch(
+      await (await commandsOn(t, sim, 'h1')).succeed('leave --yes'),
+      /stays listed/,
+    )
+    assert.deepEqual(sim.having(), ['h2'])
+    await lose(sim, 'h1')
+    const { context, succeed } = await commandsOn(t, sim, 'h2')
+    const { stopped } = await dropHost(
+      await requireHost(context()),
+      'h1',
+      { type: 'drained', kept: [] },
+      context(),
+    )
+    await sim.run(5_000)
+    assert.deepEqual([stopped, sim.where('db')], [['shop/db'], []])
+    assert.match(await succeed('host rm h1 --promote --yes'), /will not stay stopped/)
+    assert.deepEqual(sim.where('db'), ['h2'])
   })
 
   test('names the way for a host without a login, and tells another machine from it', async (t) => {

@@ -6,7 +6,7 @@ import {
   inheritedLabels,
   planRemoval,
 } from '../../../src/operations/hosts/lost/plan-removal.ts'
-import { checkEngine } from '../../../src/operations/hosts/lost/replacement.ts'
+import { assertDockerState, checkEngine } from '../../../src/operations/hosts/lost/replacement.ts'
 import { diagnoseCluster } from '../../../src/views/diagnosis/cluster-diagnosis.ts'
 import { createStockedHost } from '../../cli/stocked-host.ts'
 import { findVolume, lose, placementOf } from '../../policies/custody/promoting.ts'
@@ -196,6 +196,18 @@ describe('host rm of a dead host', () => {
     assert.equal(await check(), undefined)
     await machine.docker.createVolume('data')
     await assert.rejects(check, /still has the volume data/)
+  })
+
+  test('takes no replacement whose engine it cannot look into, and installs Docker only on request', () => {
+    assert.throws(
+      () => assertDockerState({ at: 'new', docker: 'unusable' }, true, ''),
+      /cannot see/,
+    )
+    assert.throws(
+      () => assertDockerState({ at: 'new', docker: 'missing' }, false, ''),
+      /is missing/,
+    )
+    assertDockerState({ at: 'new', docker: 'missing' }, true, '')
   })
 
   test('is named by the diagnosis and by ps, except in a minority', async (t) => {

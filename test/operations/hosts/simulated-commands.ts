@@ -16,6 +16,8 @@ export const commandsOn = async (t: TestContext, sim: CustodySimulation, id: str
   const host = createStockedHost(t)
   await host.startNode()
   const view = () => sim.host(id).view!
+  // A second mock would restore the first, and not the clock.
+  t.mock.reset()
   t.mock.method(performance, 'now', () => sim.time.now)
   /** Called before each request that changes something. */
   const hooks = { beforeChange: (_path: string): unknown => undefined }

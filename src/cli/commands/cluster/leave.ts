@@ -56,7 +56,7 @@ const leaveHere = async (consent: Consent, context: CommandContext): Promise<Dep
 }
 
 const describeDeparture = (
-  { type, name, needed = [], forgotten }: Departure,
+  { type, name, needed = [], stopped = [], forgotten }: Departure,
   context: CommandContext,
 ): string => {
   const event = `${name ?? 'this host'} has left`
@@ -64,7 +64,11 @@ const describeDeparture = (
   if (type === 'dropped') return `${event}, and is no longer listed`
   if (type === 'last')
     return `${event}, and the cluster has ended${forgotten ? `; this machine has forgotten ${forgotten}` : ''}`
+  if (forgotten)
+    return `${event}; this machine knew no other host of ${forgotten}, and has forgotten it`
   const removal = `${context.engine.cluster ? `: ${commandPrefix(context)}` : ', run on another host: serfnode'} host rm ${name ?? 'NAME'}`
+  if (needed.length === 0 && stopped.length > 0)
+    return `${event}, and stays listed, so that ${stopped.join(', ')} stays stopped; to start that elsewhere${removal}`
   return needed.length > 0
     ? `${event}, and stays listed, so that no service starts without ${needed.join(', ')}; to give that up${removal}`
     : `${event}; to remove it from the list of hosts${removal}`

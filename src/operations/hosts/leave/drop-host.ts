@@ -4,13 +4,14 @@ import { pollUntil } from '../../../lib/time.ts'
 import { isHostReporting } from '../../../views/diagnosis/replica-diagnosis.ts'
 import { refreshCluster } from '../../clusters/remember-cluster.ts'
 import type { OperationContext } from '../../context.ts'
+import { listStoppedServices } from '../bound-to-host.ts'
 import { hostPath } from '../follow-moves.ts'
 import type { Departure } from './leave-cluster.ts'
 import { listNeededData } from './plan-leave.ts'
 
 const WAIT = { timeoutMs: 60_000, intervalMs: 300 }
 
-/** Has `other` remove a host that has left, unless a service could then start empty. */
+/** Has `other` remove a host that has left, unless a service could then start empty, or although it was stopped. */
 export const dropHost = async (
   other: HostClient,
   hostId: string,
@@ -28,7 +29,9 @@ export const dropHost = async (
   // The cluster has no record of the folders of a project that is down.
   const folders = departure.kept.flatMap(({ type, name }) => (type === 'folder' ? name : []))
   const needed = recorded.length > 0 ? recorded : folders
-  if (needed.length === 0) await other.post(hostPath(hostId), { forget: true })
+  const stopped = listStoppedServices(placement, hostId)
+  const isFree = needed.length + stopped.length === 0
+  if (isFree) await other.post(hostPath(hostId), { forget: true })
   await refreshCluster(other, [], context)
-  return needed.length === 0 ? { ...departure, type: 'dropped' } : { ...departure, needed }
+  return isFree ? { ...departure, type: 'dropped' } : { ...departure, needed, stopped }
 }

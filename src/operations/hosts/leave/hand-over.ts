@@ -6,14 +6,12 @@ import { isUnderWay, nameOfHost } from '../../../views/diagnosis/custody-notes.t
 import type { PlacementView, ReplicaView } from '../../../views/placement-view.ts'
 import { replicaName } from '../../../views/text/replica-labels.ts'
 import type { StreamingContext } from '../../context.ts'
-import { listCurrentVolumes } from '../../volumes/current-volumes.ts'
 import { followTransfer } from '../../volumes/follow-transfer.ts'
 import { findHostView } from '../../volumes/host-access.ts'
 import { moveService } from '../../volumes/move-service.ts'
-import { serviceOf } from '../bound-to-host.ts'
 import { hasCapability } from '../check-capabilities.ts'
 import { followMoves, hostPath } from '../follow-moves.ts'
-import { type LeavePlan, listHeldReplicas } from './plan-leave.ts'
+import { type LeavePlan, listRemaining } from './plan-leave.ts'
 
 /** Gives a host's replicas to the others, and announces that it leaves. Only those of `stopping` may remain. */
 export const handOver = async (
@@ -66,17 +64,3 @@ const listOpenTransfers = ({ self, custody }: PlacementView): string[] =>
     ...(custody?.moves ?? []).filter(isUnderWay),
     ...(custody?.handovers ?? []).filter(({ installed }) => !installed),
   ].flatMap(({ id, from }) => (from === self ? id : []))
-
-/** A stopped replica stays on its host after its data has moved. */
-const listRemaining = (placement: PlacementView): string[] => {
-  const { self, custody } = placement
-  const here = listCurrentVolumes(placement).filter(({ host }) => host === self)
-  const hasMoved = (replica: ReplicaView): boolean =>
-    !replica.ready &&
-    !here.some((volume) => serviceOf(volume) === serviceOf(replica)) &&
-    custody?.handovers.findLast(({ services }) => services.includes(serviceOf(replica)))?.from ===
-      self
-  return listHeldReplicas(placement).flatMap((replica) =>
-    hasMoved(replica) ? [] : serviceOf(replica),
-  )
-}

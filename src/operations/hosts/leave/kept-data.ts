@@ -82,9 +82,11 @@ export const describeKeptData = (kept: readonly KeptData[], host: string): strin
     `kept on ${host}, beside its images:`,
     ...kept.map(({ type, name, content }) => `  ${type} ${name}: ${content}`),
     ...(has('volume')
-      ? ['nothing keeps docker volume prune from deleting the data in volumes now']
+      ? [
+          'without their anchors, the volumes of services are no longer safe from docker volume prune',
+        ]
       : []),
-    'a new cluster on that machine finds the data of a project with the same name; for copies, see docs/operate/uninstalling.md',
+    'to use it: a new cluster on that machine finds current data by the name of its project; for copies and older data, see docs/operate/uninstalling.md',
     `to delete data for good, on that machine: ${deletions.filter(Boolean).join(', or ')}`,
   ]
 }

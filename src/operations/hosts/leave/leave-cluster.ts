@@ -30,6 +30,8 @@ export type Departure = {
   kept: KeptData[]
   /** The data there that services would miss if the host were removed. */
   needed?: string[]
+  /** The stopped services that would start then. */
+  stopped?: string[]
   /** The cluster that this machine no longer remembers. */
   forgotten?: string | undefined
 }

@@ -87,7 +87,7 @@ const leaveOnlyHost = async (
   )
   if (departure.type !== 'without-node') return departure
   await forgetCluster(cluster.name, env)
-  return { ...departure, type: 'last', forgotten: cluster.name }
+  return { ...departure, forgotten: cluster.name }
 }
 
 const leaveOverSsh = async (

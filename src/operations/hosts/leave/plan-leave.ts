@@ -30,7 +30,7 @@ export const isLastHost = ({ self, hosts }: PlacementView): boolean =>
   hosts.every(({ id, left }) => id === self || left)
 
 /** The replicas that a drain leaves on the host. */
-export const listHeldReplicas = ({ self, replicas }: PlacementView): ReplicaView[] =>
+const listHeldReplicas = ({ self, replicas }: PlacementView): ReplicaView[] =>
   replicas.filter(({ host, stuck }) => host === self && stuck !== undefined)
 
 /** `drained` is the placement after a drain of the host. */
@@ -100,6 +100,21 @@ export const listNeededData = ({ placement, services }: ClusterFacts, hostId: st
     ...folders,
   ]
   if (data.length > 0) return [...new Set(data)]
-  const held = listHeldReplicas({ ...placement, self: hostId }).filter(({ only }) => !only)
-  return listServices(held).map((service) => `what ${service} keeps there`)
+  return [...new Set(listRemaining({ ...placement, self: hostId }))]
+    .filter((service) => !isGlobalService(placement, service))
+    .map((service) => `what ${service} keeps there`)
+}
+
+/** The services that the host still holds. A stopped replica stays on its host after its data has moved. */
+export const listRemaining = (placement: PlacementView): string[] => {
+  const { self, custody } = placement
+  const here = listCurrentVolumes(placement).filter(({ host }) => host === self)
+  const hasMoved = (replica: ReplicaView): boolean =>
+    !replica.ready &&
+    !here.some((volume) => serviceOf(volume) === serviceOf(replica)) &&
+    custody?.handovers.findLast(({ services }) => services.includes(serviceOf(replica)))?.from ===
+      self
+  return listHeldReplicas(placement).flatMap((replica) =>
+    hasMoved(replica) ? [] : serviceOf(replica),
+  )
 }

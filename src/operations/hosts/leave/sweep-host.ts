@@ -5,6 +5,7 @@ import { removeHelper } from '../../../drivers/docker/helpers/lifecycle.ts'
 import { LABEL } from '../../../runtime/labels.ts'
 import { DEFAULT_GRACE_S, ignoreNotFound } from '../../../runtime/remove-container.ts'
 import { listNetworkHelpers } from '../../../runtime/replicas/stop-host.ts'
+import { removeStaleMarkers } from '../../../runtime/volumes/leftover-volumes.ts'
 import { removeVolumeIfFree } from '../../../runtime/volumes/remove-volume.ts'
 import { parseCopyName } from '../../../spec/service/volume-copies.ts'
 import { TAKE_OVER_HELPER } from '../../take-over/compose-containers.ts'
@@ -23,7 +24,9 @@ export const sweepHost = async (docker: Docker): Promise<void> => {
     if (isOneOff || (isHostHelper(Labels, containers) && !networking.includes(Id)))
       await removeHelper(docker, Id)
   }
-  const names = (await docker.listVolumes()).map(({ Name }) => Name)
+  const volumes = await docker.listVolumes()
+  await removeStaleMarkers(docker, volumes, new Set())
+  const names = volumes.map(({ Name }) => Name)
   for (const name of names) {
     const { role, volume = '' } = parseCopyName(name) ?? {}
     if ((role === 'stage' || role === 'export') && names.includes(volume))

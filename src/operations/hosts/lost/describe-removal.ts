@@ -34,11 +34,12 @@ export const describeRemoval = (plan: RemovalPlan, wording: PlanWording): string
 
 export const describeEffect = (
   effect: RemovalEffect,
-  { placement, lost }: RemovalPlan,
+  { placement, lost, effects }: RemovalPlan,
   { serfnode, clock, replacement }: PlanWording,
 ): string => {
   const [services, data] = [effect.services.join(', '), listVolumes({ volumes: effect.data })]
   const promote = `${serfnode} promote ${effect.services[0] ?? 'SERVICE'}`
+  const isPinned = effects.some((each) => each.type === 'pinned' && each.services[0] === services)
   switch (effect.type) {
     case 'promote':
       return `${describeCopyStart(effect.copy, placement, clock)}${effect.afterRemoval ? `; it needs a majority, so ${lost.name} is ${replacement ? 'replaced' : 'removed'} first` : ''}`
@@ -47,13 +48,15 @@ export const describeEffect = (
     case 'wait':
       return `${services} has a copy, and will wait${effect.copy.services.length > 0 ? '' : ' after its next up'} (${describeCopy(effect.copy, placement)}) until you run: ${promote}`
     case 'empty':
-      return `${services} will start elsewhere with empty volumes${effect.copy ? `; to use the copy instead, first run: ${promote}` : data && `: ${data} has no copy`}`
+      return `${services} will start elsewhere with empty volumes${isPinned ? ', once a host fits' : ''}${effect.copy ? `; to use the copy instead, first run: ${promote}` : data && `: ${data} has no copy`}`
     case 'return':
       return `${services || data} will stay on ${nameOfHost(placement, effect.host)}, which still has the data that ${lost.name} was to take over`
     case 'lose-volume':
       return `${services} loses ${data}, which has no copy; if a later up needs that volume, it is empty`
     case 'lose-folder':
       return `${services} loses the folder ${data}, which has no copy; put a backup at that path on another host, or the next up creates it anew`
+    case 'start':
+      return `${services} was stopped on ${lost.name}, and will not stay stopped`
     case 'pinned':
       return `${services} cannot run ${replacement ? 'unless the new host fits it' : 'on any other host'}: ${effect.reason}`
     case 'standby':

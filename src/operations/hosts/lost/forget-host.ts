@@ -16,6 +16,7 @@ import { type CheckedPromotion, startPromotions } from '../../volumes/promote-co
 import { hasCapability } from '../check-capabilities.ts'
 import { describeHostData } from '../describe-host-data.ts'
 import { followMoves, hostPath, printMoves } from '../follow-moves.ts'
+import { reportRisks } from '../report-risks.ts'
 import {
   awaitRecovery,
   describeMissing,
@@ -175,6 +176,7 @@ const awaitServices = async (
     const copies = await awaitRecovery(local, (each) => listUnprotected(each, volumes), context)
     for (const step of copies.missing)
       warn(context.err, printable(`still missing: ${describeMissing(step)}`))
+    await reportRisks(local, context)
   }
   if (missing.length === 0) return
   const names = missing.map(({ subject }) => subject).join(', ')

@@ -12,6 +12,7 @@ import {
   explainPin,
   isGlobalService,
   listDataFolders,
+  listStoppedServices,
   serviceOf,
 } from '../bound-to-host.ts'
 import { hasCapability } from '../check-capabilities.ts'
@@ -25,7 +26,7 @@ export type RemovalEffect = { services: readonly string[]; data: readonly string
   | { type: 'return'; host: string }
   | { type: 'pinned'; reason: string }
   | { type: 'standby'; namesHost: boolean }
-  | { type: 'lose-volume' | 'lose-folder' }
+  | { type: 'lose-volume' | 'lose-folder' | 'start' }
 )
 
 export const planRemoval = (
@@ -51,6 +52,9 @@ export const planRemoval = (
         services: [service],
         data: [path],
       }),
+    ),
+    ...listStoppedServices(placement, lost.id).map(
+      (service): RemovalEffect => ({ type: 'start', services: [service], data: [] }),
     ),
     ...listPinned(placement, lost),
     ...listLostStandbys(placement, lost),

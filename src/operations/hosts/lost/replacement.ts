@@ -2,17 +2,19 @@
 import { createHostClient, type HostClient } from '../../../connect/api/host-client.ts'
 import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
 import { type SshLoginOptions, withSshEngine } from '../../../connect/engine/ssh-engine.ts'
+import { requireHostNode } from '../../../connect/nodes/find-host.ts'
 import type { Docker } from '../../../drivers/docker/client.ts'
 import { CommandError } from '../../../lib/command-error.ts'
+import { shortVolumeName } from '../../../views/diagnosis/custody-notes.ts'
 import type { HostView } from '../../../views/placement-view.ts'
 import { labelHost } from '../../clusters/name-cluster.ts'
 import type { StreamingContext } from '../../context.ts'
 import { findProblem, readJoinedCluster } from '../../deploy/machines/check-machines.ts'
 import { findTakenName } from '../../deploy/machines/judge-machines.ts'
+import type { MachineFacts } from '../../deploy/machines/machine-facts.ts'
 import { withMachine } from '../../deploy/machines/with-machines.ts'
 import { addHost } from '../../deploy/over-ssh.ts'
 import { listCurrentVolumes } from '../../volumes/current-volumes.ts'
-import { HOST_NODE } from '../host-node.ts'
 import { identifyHost } from '../identify-host.ts'
 import type { RemovalPlan } from './check-removal.ts'
 import { inheritedLabels } from './plan-removal.ts'
@@ -35,14 +37,27 @@ export const checkReplacement = async (
       (await findProblem(machine, { installsDocker, clusterIds }, context.signal)) ??
       findTakenName(facts, liveNames)
     if (problem) throw problem
-    if (facts.docker !== 'usable') {
-      if (installsDocker) return `${facts.at} gets Docker, and`
-      throw new CommandError('failed', `${facts.at} has no Docker that this user may use`, {
-        hint: "to set it up from the distribution's packages, repeat this command with --docker",
-      })
-    }
+    assertDockerState(facts, installsDocker, commandPrefix(context))
+    if (facts.docker === 'missing') return `${facts.at} gets Docker, and`
     const member = await checkEngine({ docker, at: facts.at }, plan, context)
     return member ? `${member.name}, which is a host already,` : facts.at
+  })
+}
+
+/** An engine that cannot be asked may be that of the lost host, with all its data. */
+export const assertDockerState = (
+  { at, docker }: Pick<MachineFacts, 'at' | 'docker'>,
+  installsDocker: boolean,
+  serfnode: string,
+): void => {
+  if (docker === 'usable' || (docker === 'missing' && installsDocker)) return
+  if (docker === 'missing') {
+    throw new CommandError('failed', `Docker is missing on ${at}`, {
+      hint: "to set it up from the distribution's packages, repeat this command with --docker",
+    })
+  }
+  throw new CommandError('failed', `${at} has Docker, but this user cannot see what data it has`, {
+    hint: `add the machine first, and then repeat this command: ${serfnode} host add ${at} --docker`,
   })
 }
 
@@ -60,7 +75,9 @@ export const checkEngine = async (
     ({ host, name }) => host === lost.id && present.includes(name),
   )
   if (id !== lost.id && !kept) return undefined
-  const finding = kept ? `has the volume ${kept.name} of ${lost.name}` : `is ${lost.name}`
+  const finding = kept
+    ? `has the volume ${shortVolumeName(kept.name)} of ${lost.name}`
+    : `is ${lost.name}`
   const serfnode = commandPrefix(context)
   throw new CommandError('conflict', `${at} still ${finding}, so it is no new machine`, {
     hint: `to bring it back with its data: ${serfnode} host add ${at}\nthen see what is left to do: ${serfnode} ps`,
@@ -74,11 +91,11 @@ export const addReplacement = async (
   { login, installsDocker }: Replacement,
   context: StreamingContext,
 ): Promise<void> => {
-  await addHost(login, { installsDocker, timeout: START_TIMEOUT_MS }, context)
+  await addHost(login, { installsDocker, timeout: START_TIMEOUT_MS, reportsRisks: false }, context)
   const labels = inheritedLabels(lost)
   if (Object.keys(labels).length === 0) return
-  const { self } = await withSshEngine(login, context, ({ docker }) =>
-    createHostClient(docker, HOST_NODE, context.signal).hosts(),
+  const { self } = await withSshEngine(login, context, async ({ docker }) =>
+    createHostClient(docker, (await requireHostNode(docker, login.ip)).Id, context.signal).hosts(),
   )
   await labelHost(local, self, labels)
 }
