@@ -26,7 +26,8 @@ export const createFencingTracker = () => {
     silentSince = new Map()
 
     const assess = (id: string, liveness: HostLiveness): HostLiveness => {
-      if (liveness === 'up' || liveness === 'left') return liveness
+      // No router is probed during an upgrade, so that time is no silence.
+      if (liveness === 'up' || liveness === 'left' || liveness === 'upgrading') return liveness
       if (unattended.has(id) && isDown(liveness)) return 'unattended'
       const hasReturned = isDown(lastPresence.get(id)) && !isDown(liveness)
       const since = hasReturned ? now : (previous.get(id) ?? now)

@@ -8,13 +8,21 @@ import type { ClusterState, HostRecord } from './state.ts'
 /**
  * - `up`: alive, and its record was written by its current node.
  * - `suspect`: keeps its replicas but gets no new ones.
+ * - `upgrading`: would be down, but has announced a new node. Like `suspect`, without a vote.
  * - `down`: other hosts take over its replicas.
  * - `unattended`: down, but only its node is: its router answers, and its replicas go on.
  * - `fenced`: down for so long that, if it is only partitioned away, it has stopped the replicas
  *   that need a quorum. `fencing.ts` finds these two.
  * - `left`: it has left the cluster, so nothing waits for it and it has no part in a quorum.
  */
-export type HostLiveness = 'up' | 'suspect' | 'down' | 'unattended' | 'fenced' | 'left'
+export type HostLiveness =
+  | 'up'
+  | 'suspect'
+  | 'upgrading'
+  | 'down'
+  | 'unattended'
+  | 'fenced'
+  | 'left'
 
 export type LivenessMap = ReadonlyMap<string, HostLiveness>
 
@@ -39,7 +47,7 @@ export const isFenced = (liveness: HostLiveness | undefined): boolean =>
 /** Positive if more than half of all hosts are reachable, negative if fewer than half are. */
 export const quorumMargin = (liveness: LivenessMap): number => {
   const voters = [...liveness.values()].filter((host) => host !== 'left')
-  return 2 * voters.filter((host) => !isDown(host)).length - voters.length
+  return 2 * voters.filter((host) => host === 'up' || host === 'suspect').length - voters.length
 }
 
 type LivenessOptions = {
@@ -114,7 +122,8 @@ export const createLivenessTracker = ({ self, hasPeer, hasSynced }: LivenessOpti
       const absence = assessAbsent(id, record, status, now)
       if (isLeaveAgreed(state, id)) return { liveness: 'left', deadlines: [] }
       const upgradeMs = remainingUpgradeMs(state.hostSpecs.get(id)?.labels, unixMs)
-      return upgradeMs > 0 ? { liveness: 'suspect', deadlines: [now + upgradeMs] } : absence
+      if (upgradeMs <= 0 || absence.liveness !== 'down') return absence
+      return { liveness: 'upgrading', deadlines: [now + upgradeMs] }
     }
 
     const syncDeadline = startedAt + STARTUP_GRACE_MS

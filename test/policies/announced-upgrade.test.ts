@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { updateHostSpec } from '../../src/scheduler/host-spec.ts'
+import { quorumMargin } from '../../src/scheduler/liveness.ts'
 import { UPGRADE_GRACE_MS, UPGRADE_LABEL } from '../../src/spec/service/capabilities.ts'
 import { placed, spec } from '../runtime/replicas/fixtures.ts'
 import { simulateAlerts } from './simulated-alerts.ts'
@@ -27,6 +28,21 @@ describe('a host that has announced its upgrade', () => {
     sim.run(70_000)
     assert.equal(sim.starts.length, 2)
     assert.match(sim.received().join(), new RegExp(`${id} is lost`))
+  })
+
+  test('has no vote meanwhile, so that a host which is cut off knows that it is in a minority', () => {
+    const { sim, id } = stopNode(UPGRADE_GRACE_MS)
+    const [alone = '', other = ''] = sim.where('web').filter((each) => each !== id)
+    sim.host(other).isOn = false
+    sim.run(20_000)
+    sim.on(alone, (_, { liveness }) => assert.equal(quorumMargin(liveness), -1))
+  })
+
+  test('is not fenced as soon as its time is up, since its router may still answer', () => {
+    const { sim, id } = stopNode(UPGRADE_GRACE_MS)
+    const [other = ''] = sim.where('web').filter((each) => each !== id)
+    sim.run(65_000)
+    sim.on(other, (_, { liveness }) => assert.equal(liveness.get(id), 'down'))
   })
 
   test('is not waited for if that time has passed, or is a day ahead', () => {

@@ -1,3 +1,4 @@
+import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
 import { requireConsent } from '../../../operations/streams/confirm.ts'
 import { type PromoteRequest, promoteCopies } from '../../../operations/volumes/promote-copy.ts'
@@ -41,7 +42,12 @@ export const promote = defineCommand<PromoteRequest & { yes?: boolean }>({
   run: async ({ yes, ...request }, context) => {
     const consent = async (consequence: string): Promise<void> => {
       if (yes) context.err.line(printable(consequence))
-      else await requireConsent(consequence, `serfnode ${context.argv.join(' ')}`, context)
+      else
+        await requireConsent(
+          consequence,
+          `${commandPrefix(context)} ${context.argv.join(' ')}`,
+          context,
+        )
     }
     await promoteCopies(request, consent, context)
     return 0
