@@ -3,10 +3,10 @@
 
 import { CommanderError, Command as Program } from 'commander'
 import type { OpenClusterSession } from '../connect/clusters/cluster-session.ts'
-import { commandPrefix } from '../connect/clusters/command-prefix.ts'
 import type { Screen } from '../lib/terminal/screen.ts'
 import { VERSION } from '../lib/version.ts'
 import { formatError } from '../operations/format-error.ts'
+import { type AimAdvice, createAimAdvice } from './clusters/aim-advice.ts'
 import { chooseTarget } from './clusters/choose-target.ts'
 import { runOnTarget } from './clusters/run-on-target.ts'
 import type { Command, CommandContext, ProcessContext } from './command.ts'
@@ -37,7 +37,7 @@ export const runCli = async (
   const { out, signal, inNode } = processContext
   let { err } = processContext
   let isCompose = args[0] === 'compose'
-  let prefix = 'serfnode'
+  let aim: AimAdvice = (text) => text
   try {
     const metadata = findPluginMetadata(args)
     if (metadata) {
@@ -67,7 +67,7 @@ export const runCli = async (
       { ...processContext, env, err },
       isDockerCompose,
     )
-    prefix = commandPrefix(target)
+    aim = await createAimAdvice({ ...target, env })
     return await dispatch(session, {
       ...processContext,
       argv: translateLegacyFlags(argv),
@@ -80,12 +80,7 @@ export const runCli = async (
     // Commander has already printed its message.
     if (error instanceof CommanderError) return error.exitCode === 0 ? 0 : isCompose ? 1 : 2
     if (signal.aborted) return 130
-    // Nodes give this advice too. Without -H or -c it would upgrade another cluster.
-    const text = formatError(error, err).join('\n')
-    printError(
-      text.replace(/(?<=with:? )serfnode(?= upgrade\b)/g, () => prefix),
-      err,
-    )
+    printError(aim(formatError(error, err).join('\n')), err)
     return isCompose ? 1 : toExitCode(error)
   }
 }

@@ -4,6 +4,7 @@ import { createHash } from 'node:crypto'
 import { symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describe, test } from 'node:test'
+import { createAimAdvice } from '../../src/cli/clusters/aim-advice.ts'
 import { clusterPath, selectionPath } from '../../src/connect/clusters/config-files.ts'
 import { saveJson } from '../../src/lib/files.ts'
 import { adoptCluster } from '../../src/operations/clusters/add-cluster.ts'
@@ -63,14 +64,29 @@ describe('the selection of a cluster', () => {
     }
   })
 
-  test("ends for good when Docker's context changes", async (t) => {
+  test("has to be made again when Docker's context changes", async (t) => {
     const laptop = await createLaptop(t)
     await laptop.command('context use shop')
     const config = join(laptop.cwd, '.docker/config.json')
     await saveJson(config, { currentContext: 'desktop-linux' })
-    assert.match((await laptop.command('rebalance')).stderr, /shop is no longer selected/)
-    await saveJson(config, {})
-    assert.ok(!(await goesToShop(laptop)))
+    await createDockerContext(laptop, 'desktop-linux')
+    await laptop.command('--version')
+    const { code, stderr } = await laptop.command('down -v -p app')
+    assert.equal(code, 2)
+    assert.match(stderr, /changed to desktop-linux.*context use shop/s)
+    await laptop.command('context use shop')
+    assert.ok(await goesToShop(laptop))
+  })
+
+  test('does not attract the advice of a command that went elsewhere', async (t) => {
+    const { command, env } = await createLaptop(t)
+    assert.match((await command('-c shop rollback none')).stderr, /: serfnode -c shop up$/m)
+    await command('context use shop')
+    env['DOCKER_HOST'] = 'unix:///x'
+    assert.match((await command('rebalance')).stderr, /: serfnode -H unix:\/+x up$/m)
+    const aim = await createAimAdvice({ engine: { context: 'test' }, env })
+    const advice = 'serfnode down -v; run on h2: serfnode ps; serfnode leave'
+    assert.equal(aim(advice), advice.replace('down', '-c test down'))
   })
 
   test('is automatic only for the first cluster of a machine without an engine, even a stopped one', async (t) => {
@@ -143,7 +159,7 @@ describe('a file that names its cluster', () => {
           /compose.yaml:4:12: x-serfnode.cluster: this file is for the cluster blog/,
         )
         assert.match(stderr, reason)
-        assert.ok(code > 0 && stderr.endsWith(`use: serfnode -c blog ${line}\n`), stderr)
+        assert.ok(code > 0 && stderr.includes('choose it with -c blog;'), stderr)
       }
     }
     await assertRefused('-c shop ', /goes to shop/)
@@ -161,6 +177,12 @@ describe('a file that names its cluster', () => {
       fileFor('blog').replace('image: app', `image: "$\{A:?}"`),
     )
     assert.match((await command('-c shop stop web')).stderr, /is for the cluster blog/)
+  })
+
+  test('stops commands while it cannot be read', async (t) => {
+    const { command, h1 } = await createLaptop(t, `${fileFor('blog')}<<<<<<< [`)
+    assert.match((await command('-c shop rollback web')).stderr, /compose.yaml:\d/)
+    assert.deepEqual(h1.posts, [])
   })
 
   test('works on a host of its cluster, also from a pipe, and down keeps the last node', async (t) => {

@@ -25,7 +25,8 @@ describe('a host that has announced its upgrade', () => {
   test('causes no failover and no alert, until its time is up', () => {
     const { sim, id } = stopNode(UPGRADE_GRACE_MS)
     assert.deepEqual([sim.starts, sim.received()], [[], []])
-    sim.run(70_000)
+    // The singleton then waits for the host to be fenced.
+    sim.run(100_000)
     assert.equal(sim.starts.length, 2)
     assert.match(sim.received().join(), new RegExp(`${id} is lost`))
   })

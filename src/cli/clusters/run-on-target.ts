@@ -2,12 +2,17 @@
 import { existsSync } from 'node:fs'
 import type { OpenClusterSession } from '../../connect/clusters/cluster-session.ts'
 import { clustersFolder } from '../../connect/clusters/config-files.ts'
-import { shellQuote } from '../../lib/strings.ts'
 import { restyle } from '../../lib/terminal/screen.ts'
 import { pause, untilAborted } from '../../lib/time.ts'
 import { beforeEngine } from '../before-engine.ts'
 import type { Command, CommandContext } from '../command.ts'
-import { findProjectOptions, findScope, survivesItsHost } from './command-scopes.ts'
+import { createAimAdvice, withAimedAdvice } from './aim-advice.ts'
+import {
+  findProjectOptions,
+  findScope,
+  listAdviceScreens,
+  survivesItsHost,
+} from './command-scopes.ts'
 
 /** The time for a command whose host is lost to end by itself, and restore the terminal. */
 const LOST_GRACE_MS = 2_000
@@ -36,7 +41,7 @@ export const runOnTarget = async (call: Invocation, context: CommandContext): Pr
     const err = restyle(context.err, { hidesProgress })
     await announceCluster(await session?.reach(), { ...context, err })
   }
-  const running = run(beforeEngine(context, prepare))
+  const running = run(beforeEngine(await aimScreens(call, context), prepare))
   return session && !survivesItsHost(name) ? unlessLost(running, session.lost) : running
 }
 
@@ -47,9 +52,19 @@ const checkFile = async (
   const project = findProjectOptions(name, command, options)
   if (!project) return false
   const { checkFileCluster } = await import('../../operations/clusters/file-cluster.ts')
-  const mayHoldSecrets = command.passThrough || options['buildArg'] !== undefined
-  const line = mayHoldSecrets ? `${name} ...` : context.argv.map(shellQuote).join(' ')
-  return checkFileCluster(project, line, context)
+  return checkFileCluster(project, context)
+}
+
+const aimScreens = async (
+  { name, options }: Invocation,
+  context: CommandContext,
+): Promise<CommandContext> => {
+  const aim = await createAimAdvice(context)
+  const screens = listAdviceScreens(name, options).map((key) => [
+    key,
+    withAimedAdvice(context[key], aim),
+  ])
+  return { ...context, ...Object.fromEntries(screens) }
 }
 
 /** A machine that knows only its own engine is spared the question for the cluster's name. */

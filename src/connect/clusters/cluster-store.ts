@@ -39,7 +39,7 @@ const RememberedClusterSchema = v.object({
 
 const SelectionSchema = v.object({
   cluster: NameSchema,
-  /** Docker's current context at that time. A later `docker context use` ends the selection. */
+  /** Docker's current context at that time. After a change, the user has to choose again. */
   dockerContext: v.string(),
 })
 

@@ -16,12 +16,14 @@ import { type ProjectOptions, toLoadOptions } from '../project/find-project.ts'
 import { withProjectFiles } from '../project/project-files.ts'
 import { findShellFolder } from '../project/shell-folder.ts'
 
+/** Finds the key in a file that may not parse. */
+const CLUSTER_KEY = /^x-serfnode:(.*\n+[ \t#])*.*\bcluster *:/m
+
 type FileCluster = { name: string; at: SourceLocation }
 
 /** Resolves to whether the project names a cluster. Throws ConfigError if the command goes elsewhere. */
 export const checkFileCluster = async (
   options: ProjectOptions,
-  command: string,
   context: OperationContext,
 ): Promise<boolean> => {
   // Behind a symlink, the project may be found from either path.
@@ -38,8 +40,9 @@ export const checkFileCluster = async (
   if (!mismatch) return true
   const isKnown = existsSync(clusterPath(name, context.env))
   const first = isKnown ? '' : 'connect to it with: serfnode context add USER@HOST, then '
+  // No line to paste: `down -v` may have been meant for the target that it had.
   throw refusal(
-    `this file is for the cluster ${name}, but ${mismatch}\n${first}use: serfnode -c ${name} ${command}`,
+    `this file is for the cluster ${name}, but ${mismatch}\nif you mean ${name}, ${first}choose it with -c ${name}; for any other target, use a file without this key`,
   )
 }
 
@@ -48,13 +51,26 @@ const readFileCluster = async (
   options: ProjectOptions,
   context: OperationContext,
 ): Promise<FileCluster | undefined> => {
-  const sources = await withProjectFiles(
-    context,
-    (files) =>
-      loadSources({ ...files, ...toLoadOptions(options), diagnostics: createDiagnostics() }),
-    // A command that needs the file reports why it cannot be read.
-  ).catch(() => undefined)
+  const diagnostics = createDiagnostics()
+  let hasKey = false
+  const sources = await withProjectFiles(context, (files) => {
+    const readFile = async (path: string): Promise<string | undefined> => {
+      const text = await files.readFile(path)
+      hasKey ||= CLUSTER_KEY.test(text?.replaceAll('\r', '') ?? '')
+      return text
+    }
+    return loadSources({
+      ...files,
+      ...toLoadOptions(options),
+      readFile,
+      diagnostics,
+    })
+  }).catch((error: unknown) => {
+    // Some commands go on without a file that they cannot read.
+    if (hasKey) throw error
+  })
   const node = childOf(childOf(sources?.root, 'x-serfnode'), 'cluster')
+  if (hasKey && !node) diagnostics.throwIfAny()
   const name = node ? String(toComposeValue(node) ?? '') : ''
   if (!sources || name === '') return undefined
   return { name, at: locate(sources.root, ['x-serfnode', 'cluster']) }

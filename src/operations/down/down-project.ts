@@ -6,10 +6,12 @@ import { connectHostEngine, isHostReachable } from '../../connect/engine/host-en
 import { findHostNode } from '../../connect/nodes/find-host.ts'
 import { primaryContainerName } from '../../connect/nodes/nodes.ts'
 import type { ContainerSummary, Docker, DockerNetwork } from '../../drivers/docker/client.ts'
+import { describeError } from '../../lib/errors.ts'
 import { splitServiceKey } from '../../lib/replica-key.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
 import { recordChange } from '../../lib/terminal/resource-change.ts'
+import { warn } from '../../lib/terminal/screen.ts'
 import { removeUnusedFileVolumes } from '../../runtime/files/file-volume.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import { listAnchors } from '../../runtime/volumes/anchors/anchor-container.ts'
@@ -204,7 +206,16 @@ const cleanEngine = async (
   if (volumes) {
     await removeProjectVolumes(docker, volumes, context)
     const scope = { project: name, services: services.length > 0 ? services : undefined }
-    await deleteSavedLogs(docker, scope, context.signal)
+    await deleteSavedLogs(docker, scope, context.signal).catch((error: unknown) => {
+      // The cluster has forgotten the volumes, so those of the other hosts must still go.
+      context.signal.throwIfAborted()
+      warn(
+        context.err,
+        printable(
+          `a host keeps its saved logs until you repeat this command: ${describeError(error)}`,
+        ),
+      )
+    })
   }
   if (!project || !rmi) return
   const owners = services.length > 0 ? services : Object.keys(project.services)

@@ -44,6 +44,12 @@ const selectEngine = async (
   context: OperationContext,
 ): Promise<LogSelection> => {
   const docker = await context.docker()
+  const address = await context.engine.cluster?.address()
+  if (address)
+    warn(
+      context.err,
+      `these are only the logs of ${address.host}; for all hosts, name a project or services`,
+    )
   return {
     isOneChild: false,
     engines: [localLogEngine(docker, [undefined])],

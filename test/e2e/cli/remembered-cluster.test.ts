@@ -77,7 +77,7 @@ describe('a laptop that remembers a cluster', { skip: noLab() }, () => {
 
   test("the file is refused on the laptop's engine, and replaces nothing on its cluster", async () => {
     const replicas = await replicasOn([h1])
-    assert.match(await command('up', 2), /use: serfnode -c shop up/)
+    assert.match(await command('up', 2), /choose it with -c shop/)
     assert.equal(await laptop.docker('ps', '-aq'), '')
     assert.match(await command('-c shop up'), /^cluster shop, through h1\n/)
     assert.deepEqual(await replicasOn([h1]), replicas)

@@ -231,7 +231,7 @@ describe('the releases of a project', { skip: noLab() }, () => {
       await deploy()
       await run(h1, 'exec', 'blog/db', 'touch', '/data/row')
       assert.match(
-        await run(h2, 'history', '-p', 'blog'),
+        await run(h2, 'history', '-p', 'blog', '--deploys'),
         /^blog +2 .*-dirty .*web 2.*; old removed; alert receivers removed, standby of db$/m,
       )
 

@@ -17,7 +17,7 @@ type HistoryCommandOptions = ProjectOptions & {
 export const history = defineCommand<HistoryCommandOptions>({
   summary: 'list the last ten releases of each service, and the last deploys',
   description:
-    'Shows when each release was made and from where, its image and git commit, the names of the settings that it changed, and how it went. Without a service: those of the project in this folder, or else of all projects, and below them each serfnode up that changed something. See docs/guides/updates.md.',
+    'Shows when each release was made and from where, its image and git commit, the names of the settings that it changed, and how it went. Without a service: those of the project in this folder, or else of all projects, and on a terminal also each serfnode up that changed something. See docs/guides/updates.md.',
   arguments: [argument('[service]', 'SERVICE, PROJECT/SERVICE or PROJECT')],
   options: [...projectOptions(), option('--deploys', 'list only the deploys'), jsonOption()],
   examples: [['serfnode history web', 'the newest release comes first']],
@@ -47,7 +47,8 @@ export const history = defineCommand<HistoryCommandOptions>({
     const deploys = (history.deploys ?? []).filter((deploy) =>
       releases.some((release) => release.project === deploy.project),
     )
-    const showsDeploys = deploys.length > 0 && (onlyDeploys || service === undefined)
+    // A script expects one table.
+    const showsDeploys = deploys.length > 0 && (onlyDeploys || (out.isTty && service === undefined))
     const tables = [
       ...(releases.length > 0 && !onlyDeploys ? [renderReleases(releases, out, Date.now())] : []),
       ...(showsDeploys ? [renderDeploys(deploys, all, out, Date.now())] : []),
