@@ -10,6 +10,7 @@ import { warn } from '../../lib/terminal/screen.ts'
 import { pollUntil } from '../../lib/time.ts'
 import { waitUntilUp } from '../run-node/wait-until-up.ts'
 import { watchChildren } from '../run-node/watch-children.ts'
+import { withdrawAnnouncement } from './announce-replacement.ts'
 import { backUpNode, discardNode, restoreNode } from './backup-node.ts'
 import {
   findBackups,
@@ -68,6 +69,7 @@ const recover = async (name: string, session: NodeSession): Promise<void> => {
     await restoreNode(docker, newestId, name)
     await settle(newestId, session)
   }
+  await withdrawAnnouncement(docker, name)
   progress.done()
 }
 
