@@ -27,6 +27,7 @@ import {
   type InstalledHost,
   openGateway,
   recoverGateway,
+  type SurveyedHost,
   surveyHosts,
   surveyIdleHosts,
 } from './survey-hosts.ts'
@@ -62,7 +63,8 @@ export const upgradeCluster = async (
     )
     await upgradeInTurn(hosts.filter(isPending), gateway, context)
   }
-  if (!routers) noteOlderRouters(hosts, context)
+  const hasChanged = !dryRun && hosts.some(isPending)
+  if (!routers) noteOlderRouters(hasChanged ? await surveyHosts(gateway) : surveyed, context)
   const skipped = plans.filter((plan) => 'problem' in plan)
   if (skipped.length === 0) return
   const lines = skipped.map(({ name, problem }) => `${name} cannot be upgraded: ${problem}`)
@@ -101,11 +103,9 @@ const upgradeInTurn = async (
   }
 }
 
-const noteOlderRouters = (hosts: readonly PlannedHost[], context: StreamingContext): void => {
+const noteOlderRouters = (hosts: readonly SurveyedHost[], context: StreamingContext): void => {
   const names = hosts
-    .filter(({ steps, installation }) =>
-      steps.node ? installation.routerImage : hasOlderRouter(installation),
-    )
+    .filter((host) => 'installation' in host && hasOlderRouter(host.installation))
     .map(({ name }) => name)
     .sort()
   if (names.length === 0) return
