@@ -30,6 +30,11 @@ describe('the format of an alert', () => {
     assert.deepEqual(JSON.parse(body), { ...DOCUMENTED, detail: HOSTILE })
   })
 
+  test('as text keeps the last of many steps, which covers the whole host', () => {
+    const steps = [...Array(9).fill({ text: 'promote one' }), DOCUMENTED.steps.at(-1)]
+    assert.match(formatAlert('ntfy', { ...DOCUMENTED, steps }).body, /: serfnode host rm h1$/m)
+  })
+
   test('for Slack mentions nobody, and keeps a log inside its code block', () => {
     const message: string = JSON.parse(
       formatAlert('slack', { ...DOCUMENTED, title: HOSTILE, detail: HOSTILE }).body,

@@ -77,7 +77,10 @@ const toDetailLines = (payload: AlertPayload): string[] => {
     detail,
     ...symptoms.map((each) => each.service && each.detail && `${each.summary}: ${each.detail}`),
   ]
-  const steps = listStepLines(payload).slice(0, MAX_STEP_LINES)
+  // The last step for a lost host covers all its services, so it is never the one left out.
+  const steps = listStepLines(payload).filter(
+    (_, index, { length }) => index < MAX_STEP_LINES - 1 || index === length - 1,
+  )
   const lines =
     status === 'firing' ? [...details.filter(Boolean).slice(0, MAX_DETAIL_LINES), ...steps] : []
   return [...lines, `cluster ${cluster}, sent by ${sender}`].flatMap((line) =>
