@@ -200,6 +200,7 @@ describe('the dashboard of a fake cluster, in a browser', () => {
   })
 
   test("has all steps for two databases on a phone's first screen, each with its warning", async () => {
+    await page.keyboard.press('Escape')
     shop.addDatabases('orders')
     cluster.changed()
     await page.setViewportSize({ width: 375, height: 667 })

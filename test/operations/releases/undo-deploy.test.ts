@@ -90,7 +90,7 @@ describe('undoing a deploy', () => {
 
   test('skips a version that never got ready', () => {
     const { up, undo } = createShop()
-    up({ web: broken('b') }, { ms: 100 })
+    up({ web: b }, { ms: 0 })
     up({ web: c })
     assert.equal(undo(), 'api:a db:a web:a')
   })
