@@ -56,7 +56,7 @@ describe('the format of an alert', () => {
       symptoms,
     })
     assert.deepEqual(headers, formatAlert('ntfy', DOCUMENTED).headers)
-    assert.deepEqual([headers.priority, body.split('\n').length], ['high', 5])
+    assert.deepEqual([headers.priority, body.split('\n').length], ['high', 6])
     assert.ok(Buffer.byteLength(body) < 4_096)
   })
 })
