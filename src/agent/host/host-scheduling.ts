@@ -146,9 +146,9 @@ const openHostParts = async (context: HostContext) => {
   const logs = keepLogs({
     docker,
     folder: SAVED_LOGS_DIR,
-    releaseOf: (key, specHash) => {
+    releaseOf: (key, specHash, createdAt) => {
       const state = context.state.view?.state ?? context.saved
-      return findContainerRelease(state, { host: identity.self, key, specHash })
+      return findContainerRelease(state, { host: identity.self, key, specHash, createdAt })
     },
     observed: () => context.state.observed,
     log,

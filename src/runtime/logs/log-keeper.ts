@@ -23,7 +23,7 @@ export type ContainerRelease = Pick<PreviousLog, 'version' | 'release' | 'releas
 export type LogKeeperOptions = {
   docker: Pick<RuntimeDocker, 'listContainers' | 'inspectContainer' | 'logs'>
   folder: string
-  releaseOf(replicaKey: string, specHash: string): ContainerRelease
+  releaseOf(replicaKey: string, specHash: string, createdAt: number): ContainerRelease
   observed(): Pick<ObservedReplicas, 'rollout' | 'replicas'> | undefined
 }
 
@@ -127,7 +127,7 @@ const describeContainer = async (
     container: Name.replace(/^\//, ''),
     ...slot,
     ...(owner && { hook: hookName('pre_start', Number(hookIndex)) }),
-    ...releaseOf(replicaKey(slot), specHash),
+    ...releaseOf(replicaKey(slot), specHash, parseEngineTime(Created)),
     created: Created,
     ...describeContainerEnding(container),
     removed: false,
