@@ -1,7 +1,9 @@
 // A cluster keeps its name and its hosts' ssh logins in labels of the hosts. Nodes of every release
 // store and replicate those, and only the control socket may write them.
+
 import type { SshAddress } from '../../drivers/docker/endpoint/ssh-args.ts'
 import { isClusterName } from '../../spec/compose/cluster-name.ts'
+import { UPGRADE_LABEL } from '../../spec/service/capabilities.ts'
 import type { HostView } from '../../views/placement-view.ts'
 import { parseLogin } from './ssh-logins.ts'
 
@@ -33,8 +35,11 @@ export const findClusterIdentity = (
 export const findRecordedLogin = ({ labels }: LabelledHost): SshAddress | undefined =>
   parseLogin(labels[LOGIN_LABEL])
 
-/** As `KEY=VALUE`, without the two in which a cluster keeps its name and its logins. */
-export const listUserLabels = (labels: Readonly<Record<string, string>>): string[] =>
-  Object.entries(labels)
-    .filter(([key]) => key !== CLUSTER_LABEL && key !== LOGIN_LABEL)
-    .map((pair) => pair.join('='))
+const OWN_LABELS = [CLUSTER_LABEL, LOGIN_LABEL, UPGRADE_LABEL]
+
+export const pickUserLabels = (labels: HostView['labels']): Record<string, string> =>
+  Object.fromEntries(Object.entries(labels).filter(([key]) => !OWN_LABELS.includes(key)))
+
+/** As `KEY=VALUE`. */
+export const listUserLabels = (labels: HostView['labels']): string[] =>
+  Object.entries(pickUserLabels(labels)).map((pair) => pair.join('='))

@@ -1,12 +1,12 @@
 import type { HostClient } from '../../connect/api/host-client.ts'
 import { CommandError } from '../../lib/command-error.ts'
-import { toServiceKey } from '../../lib/replica-key.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { listVolumes } from '../../views/diagnosis/custody-notes.ts'
-import type { PlacementView, ReplicaView } from '../../views/placement-view.ts'
+import type { PlacementView } from '../../views/placement-view.ts'
 import type { VolumeView } from '../../views/volume-view.ts'
 import type { StreamingContext } from '../context.ts'
 import { formatError } from '../format-error.ts'
+import { serviceOf } from '../hosts/bound-to-host.ts'
 import { listCurrentVolumes } from './current-volumes.ts'
 import { followTransfer } from './follow-transfer.ts'
 import { findHostView, openHostAccess, type VolumeCluster } from './host-access.ts'
@@ -26,14 +26,11 @@ export const moveService = async (
   }
 }
 
-const keyOf = ({ project, service }: Pick<ReplicaView, 'project' | 'service'>): string =>
-  toServiceKey(project, service)
-
 /** The volumes that a drain takes along. Those of a global service belong to their host. */
 const listMovableVolumes = (placement: PlacementView, from: string): VolumeView[] => {
-  const globals = placement.replicas.filter(({ only }) => only).map(keyOf)
+  const globals = placement.replicas.filter(({ only }) => only).map(serviceOf)
   return listCurrentVolumes(placement).filter(
-    (volume) => volume.host === from && !globals.includes(keyOf(volume)),
+    (volume) => volume.host === from && !globals.includes(serviceOf(volume)),
   )
 }
 
@@ -46,8 +43,8 @@ const listMoves = (placement: PlacementView, from: string) => {
       ({ host, stuck, status, only }) =>
         host === from && stuck && !only && status?.state === 'running',
     ),
-  ].map(keyOf)
-  const unused = volumes.filter(({ state }) => state === 'unused').map(keyOf)
+  ].map(serviceOf)
+  const unused = volumes.filter(({ state }) => state === 'unused').map(serviceOf)
   return [
     ...deployed.map((service) => ({ service, key: service })),
     ...unused.map((service) => ({ service, key: `${service} unused` })),

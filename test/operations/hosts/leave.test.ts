@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { requireHost } from '../../../src/connect/nodes/find-host.ts'
+import { CommandError } from '../../../src/lib/command-error.ts'
 import { dropHost } from '../../../src/operations/hosts/leave/drop-host.ts'
 import type { KeptData } from '../../../src/operations/hosts/leave/kept-data.ts'
+import { leaveCluster } from '../../../src/operations/hosts/leave/leave-cluster.ts'
 import { isEngineOf } from '../../../src/operations/hosts/leave/leave-named-host.ts'
 import { LABEL } from '../../../src/runtime/labels.ts'
 import { createStockedHost, hostView } from '../../cli/stocked-host.ts'
@@ -122,6 +124,18 @@ describe('leave', () => {
     assert.deepEqual([await matches('h1'), await matches('h2')], [true, false])
   })
 
+  test('asks before it removes the replicas of a named host whose node does not start', async (t) => {
+    const host = createStockedHost(t)
+    await host.docker.stopContainer(await host.startNode(), { timeoutS: 0 })
+    host.docker.startContainer = () => Promise.reject(new CommandError('failed', 'no space'))
+    const consent = (consequence: string) => Promise.reject(new Error(consequence))
+    await assert.rejects(
+      leaveCluster(host.docker, { consent, isNamed: true }, host.context()),
+      /without a handover/,
+    )
+    assert.equal(host.containers().length, 1)
+  })
+
   test('removes helpers, one-offs and the state under any name, and lists the data', async (t) => {
     const host = createStockedHost(t)
     await host.run(
@@ -130,7 +144,8 @@ describe('leave', () => {
       { Env: ['SERFNODE_HOST=1'], mounts: ['state:/var/lib/serfnode'] },
     )
     await host.oneOff('shop/web')
-    for (const purpose of ['lock', 'copy']) await host.run(purpose, { [LABEL.helper]: purpose })
+    for (const purpose of ['lock', 'copy', 'cli'])
+      await host.run(purpose, { [LABEL.helper]: purpose })
     await host.run('relay', { [LABEL.helper]: 'relay', [LABEL.owner]: await host.run('mine') })
     const id = '20270115-020011-ab12'
     for (const name of [
@@ -143,7 +158,8 @@ describe('leave', () => {
       await host.docker.createVolume(name)
     host.placement['volumes'] = [{ name: 'data', host: 'h1', project: 'shop', service: 'db' }]
     const said = await host.succeed('leave --yes')
-    assert.deepEqual(host.containers().sort(), ['mine', 'relay'])
+    // With `/alias`, the command itself runs in the helper `cli`.
+    assert.deepEqual(host.containers().sort(), ['cli', 'mine', 'relay'])
     assert.deepEqual(host.volumes().sort(), [
       'data',
       `data.standby-${id}`,

@@ -1,12 +1,14 @@
 import assert from 'node:assert/strict'
 import { describe, type TestContext, test } from 'node:test'
 import { formatRemovalAdvice } from '../../../src/cli/output/problems.ts'
+import { findLostHost } from '../../../src/operations/hosts/lost/find-lost-host.ts'
 import {
   findWorsening,
   inheritedLabels,
   planRemoval,
 } from '../../../src/operations/hosts/lost/plan-removal.ts'
 import { assertDockerState, checkEngine } from '../../../src/operations/hosts/lost/replacement.ts'
+import { UPGRADE_LABEL } from '../../../src/spec/service/capabilities.ts'
 import { diagnoseCluster } from '../../../src/views/diagnosis/cluster-diagnosis.ts'
 import { createStockedHost } from '../../cli/stocked-host.ts'
 import { findVolume, lose, placementOf } from '../../policies/custody/promoting.ts'
@@ -176,11 +178,30 @@ describe('host rm of a dead host', () => {
       plan({ handovers }).map(({ type }) => type),
       ['return'],
     )
+    const [copy] = placement.custody!.copies!
+    const [newestIsAway] = plan({
+      copies: [
+        { ...copy, to: 'away' },
+        { ...copy, taken: '1960' },
+      ],
+    })
+    assert.equal(newestIsAway?.type, 'wait')
     const older = plan({ copies: [{ ...placement.custody!.copies![0], taken: '1960' }] })
     assert.deepEqual(
       [findWorsening(plan({}), older), findWorsening(older, plan({}))],
       [older[0], undefined],
     )
+  })
+
+  test('refuses a host whose node is being replaced', async (t) => {
+    const placement = placementOf((await loseFirst(t, { db })).sim)
+    const labels = { [UPGRADE_LABEL]: new Date(Date.now() + 200_000).toISOString() }
+    const host = { ...placement.hosts[0]!, labels }
+    assert.throws(
+      () => findLostHost({ ...placement, hosts: [host] }, 'h1', 'serfnode'),
+      /being upgraded/,
+    )
+    assert.deepEqual(inheritedLabels(host), {})
   })
 
   test('takes no machine with its disk for a replacement, and passes on no login', async (t) => {
@@ -195,6 +216,8 @@ describe('host rm of a dead host', () => {
     machine.placement['self'] = 'other'
     assert.equal(await check(), undefined)
     await machine.docker.createVolume('data')
+    await assert.rejects(check, /still has the volume data/)
+    machine.placement['self'] = 'h3'
     await assert.rejects(check, /still has the volume data/)
   })
 

@@ -1,8 +1,6 @@
 // The checks of `host add` that come before any change.
 import { createHostClient, type HostClient } from '../../../connect/api/host-client.ts'
 import { isHostReachable } from '../../../connect/engine/host-engines.ts'
-import type { SshLoginOptions } from '../../../connect/engine/ssh-engine.ts'
-import { requireHost } from '../../../connect/nodes/find-host.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import type { OperationContext } from '../../context.ts'
 import { formatError } from '../../format-error.ts'
@@ -13,8 +11,8 @@ import {
   isInOtherCluster,
   otherClusterError,
 } from './judge-machines.ts'
-import { type MachineFacts, readClusterIds } from './machine-facts.ts'
-import { type OpenMachine, withMachine } from './with-machines.ts'
+import { readClusterIds } from './machine-facts.ts'
+import type { OpenMachine } from './with-machines.ts'
 
 /** The cluster that machines are to join. `size` counts the hosts that have not left. */
 export type JoinedCluster = { ids: string[]; liveNames: string[]; size: number }
@@ -68,22 +66,5 @@ export const assertNoProblems = (
   for (const line of problems.flatMap((problem) => formatError(problem, err))) err.line(line)
   throw new CommandError('failed', `found ${problems.length} problems, and changed no machine`, {
     hint: 'after fixing them, repeat this command',
-  })
-}
-
-/**
- * Throws if `addHost` would refuse the machine at its first checks. Changes and asks nothing: unless
- * `docker` is `usable` in the result, `addHost` needs `installsDocker`.
- */
-export const checkMachine = async (
-  login: SshLoginOptions,
-  { installsDocker }: { installsDocker: boolean },
-  context: OperationContext,
-): Promise<MachineFacts> => {
-  const { ids: clusterIds } = await readJoinedCluster(await requireHost(context))
-  return withMachine(login, context, async (machine) => {
-    const problem = await findProblem(machine, { installsDocker, clusterIds }, context.signal)
-    if (problem) throw problem
-    return machine.facts
   })
 }

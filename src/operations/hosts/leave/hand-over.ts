@@ -6,6 +6,7 @@ import { isUnderWay, nameOfHost } from '../../../views/diagnosis/custody-notes.t
 import type { PlacementView, ReplicaView } from '../../../views/placement-view.ts'
 import { replicaName } from '../../../views/text/replica-labels.ts'
 import type { StreamingContext } from '../../context.ts'
+import { takeLastCopies } from '../../volumes/copy-now.ts'
 import { followTransfer } from '../../volumes/follow-transfer.ts'
 import { findHostView } from '../../volumes/host-access.ts'
 import { moveService } from '../../volumes/move-service.ts'
@@ -49,6 +50,11 @@ export const handOver = async (
   }
   const held = listRemaining(await local.hosts()).find((service) => !stopping.includes(service))
   if (held) throw refuse(held)
+  await takeLastCopies(
+    { local, placement: await local.hosts() },
+    ({ from, services }) => from === self && services.some((service) => stopping.includes(service)),
+    context,
+  )
   // An older node refuses the request.
   if (hasCapability(findHostView(before, self), REMOVAL_CAPABILITY))
     await local.post(hostPath(self), { leaving: true })

@@ -1,4 +1,5 @@
 // Looks at a machine after `leave`, so that the command reports what is there and not what should be.
+
 import { STATE_DIR } from '../../../cluster/secret/secret-file.ts'
 import { primaryContainerName } from '../../../connect/nodes/nodes.ts'
 import type { ContainerInspect, Docker } from '../../../drivers/docker/client.ts'
@@ -16,6 +17,7 @@ import { MANAGED_ROOT } from '../../mounts/path-facts.ts'
 import type { ClusterFacts } from '../bound-to-host.ts'
 import { HOST_NODE } from '../host-node.ts'
 import { type KeptData, listKeptData } from './kept-data.ts'
+import { COMMAND_HELPER } from './sweep-host.ts'
 
 const TIMEOUT_MS = 60_000
 
@@ -29,7 +31,9 @@ export const inspectRemains = async (
     docker.listContainers({ all: true }),
     docker.listVolumes(),
   ])
-  const ours = containers.filter(({ Labels }) => LABEL.image in Labels).map(primaryContainerName)
+  const ours = containers
+    .filter(({ Labels }) => LABEL.image in Labels && Labels[LABEL.helper] !== COMMAND_HELPER)
+    .map(primaryContainerName)
   if (ours.length > 0)
     warn(
       err,

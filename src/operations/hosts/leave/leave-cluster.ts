@@ -48,6 +48,10 @@ export const leaveCluster = async (
   const node = await findHostNode(docker)
   const placement = node && (await reviveNode(docker, node.Id, context.signal))
   if (!placement) {
+    if (node && options.isNamed)
+      await options.consent(
+        'its node does not start, so its services will stop without a handover; volumes and data folders stay',
+      )
     if (!(await removeDeadHost(docker, node, context))) return undefined
     return { type: 'without-node', kept: await inspectRemains(docker, { node }, context) }
   }

@@ -13,6 +13,9 @@ import { TAKE_OVER_HELPER } from '../../take-over/compose-containers.ts'
 /** These have no owner's label, and may be at work for a node of the user's. */
 const NODE_HELPERS = ['after', 'founding', 'lock', 'reading']
 
+/** With the image's `/alias`, this command runs in such a container, which ends with it. */
+export const COMMAND_HELPER = 'cli'
+
 /** Removes one-off containers, helpers and working copies. The node and its replicas must be gone. */
 export const sweepHost = async (docker: Docker): Promise<void> => {
   const containers = await docker.listContainers({ all: true })
@@ -41,6 +44,7 @@ const isHostHelper = (
   const { [LABEL.helper]: purpose, [LABEL.owner]: owner } = labels
   // Only the journal of an unfinished take-over can give Compose its containers back.
   if (purpose === undefined || purpose === TAKE_OVER_HELPER) return false
+  if (purpose === COMMAND_HELPER) return false
   if (owner !== undefined) return !all.some(({ Id }) => Id === owner)
   return !(
     NODE_HELPERS.includes(purpose) && all.some((each) => LABEL.image in each.Labels && isNode(each))

@@ -1,5 +1,7 @@
 // The waits of `host rm`. Each ends by itself, and says what is still missing then.
+
 import type { HostClient } from '../../../connect/api/host-client.ts'
+import { isInProject } from '../../../lib/replica-key.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
 import { createProgress } from '../../../lib/terminal/progress.ts'
 import { listVolumes, nameOfHost } from '../../../views/diagnosis/custody-notes.ts'
@@ -8,6 +10,7 @@ import type { PlacementView, ReplicaView } from '../../../views/placement-view.t
 import { replicaName, replicaReason } from '../../../views/text/replica-labels.ts'
 import type { OperationContext } from '../../context.ts'
 import { serviceOf } from '../bound-to-host.ts'
+import type { RemovalPlan } from './check-removal.ts'
 
 /** `patienceMs`: for how long it is worth waiting while nothing else comes about. */
 export type PendingStep = { subject: string; reason: string; patienceMs: number }
@@ -80,8 +83,16 @@ export const listUninstalled = (
 const isAway = ({ hosts }: PlacementView, hostId: string | undefined): boolean =>
   hosts.some((host) => host.id === hostId && !isHostReporting(host))
 
-export const listUnready = (view: PlacementView): PendingStep[] =>
+/** Its data or a replica was on the lost host, or a replica has yet to find a new one. */
+const isAffected = (project: string, { effects, placement, lost }: RemovalPlan): boolean =>
+  effects.some(({ services }) => services.some((key) => isInProject(key, project))) ||
+  placement.replicas.some(
+    (each) => each.project === project && (each.moving || (each.host ?? lost.id) === lost.id),
+  )
+
+export const listUnready = (view: PlacementView, plan: RemovalPlan): PendingStep[] =>
   view.replicas
+    .filter(({ project }) => isAffected(project, plan))
     .filter(({ ready, run, only }) => !ready && !run && !isAway(view, only))
     .filter(({ status }) => status?.state !== 'stopped' && status?.state !== 'done')
     .map((replica) => ({

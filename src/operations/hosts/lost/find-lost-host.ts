@@ -1,4 +1,5 @@
 import { CommandError } from '../../../lib/command-error.ts'
+import { remainingUpgradeMs } from '../../../spec/service/capabilities.ts'
 import { listCopies } from '../../../views/diagnosis/copy-notes.ts'
 import { isHostReporting } from '../../../views/diagnosis/replica-diagnosis.ts'
 import type { HostView, PlacementView } from '../../../views/placement-view.ts'
@@ -14,6 +15,16 @@ export const findLostHost = (
   const absent = named.filter((host) => !isHostReporting(host))
   const departed = absent.filter(({ left }) => left)
   const [lost, other] = departed.length > 0 ? departed : absent
+  const upgradeS = Math.ceil(remainingUpgradeMs(lost?.labels, Date.now()) / 1000)
+  if (upgradeS > 0 && !lost?.left) {
+    throw new CommandError(
+      'conflict',
+      `${name} is being upgraded, and its services may still run`,
+      {
+        hint: `if it has died meanwhile, repeat this command in ${upgradeS} s`,
+      },
+    )
+  }
   if (lost && !other) return lost
   if (lost) {
     const ids = absent.map(({ id }) => id).join(', ')

@@ -169,7 +169,7 @@ const awaitServices = async (
   { local, plan, replacement, wording }: HostRemoval,
   context: StreamingContext,
 ): Promise<void> => {
-  const { view, missing } = await awaitRecovery(local, listUnready, context)
+  const { view, missing } = await awaitRecovery(local, (each) => listUnready(each, plan), context)
   printMoves(plan.placement, view, context)
   if (replacement) {
     const volumes = plan.effects.flatMap(({ data }) => data)

@@ -1,5 +1,5 @@
 // What the removal of a lost host means for all projects. Pure.
-import { CLUSTER_LABEL, LOGIN_LABEL } from '../../../connect/clusters/cluster-labels.ts'
+import { pickUserLabels } from '../../../connect/clusters/cluster-labels.ts'
 import { CUSTODY_CAPABILITY, RECOVERY_CAPABILITY } from '../../../spec/service/capabilities.ts'
 import type { CopyView, HandoverView } from '../../../views/custody-view.ts'
 import { findNewestCopy, listCopies } from '../../../views/diagnosis/copy-notes.ts'
@@ -80,11 +80,9 @@ const listUnfinishedArrivals = (
 const isUsable = (copy: CopyView, placement: PlacementView): boolean =>
   copy.services.length > 0 && findNewestCopy(placement, [copy]) !== undefined
 
-/** The complete copies of the host's data: those that `promote` would take first, then by age. */
+/** The complete copies of the host's data, the newest first. Only `promote` goes back to an older one. */
 const rankCopies = (placement: PlacementView, { id }: HostView): CopyView[] =>
-  listCopies(placement)
-    .filter(({ from, to, lacks }) => from === id && to !== id && !lacks)
-    .sort((a, b) => Number(isUsable(b, placement)) - Number(isUsable(a, placement)))
+  listCopies(placement).filter(({ from, to, lacks }) => from === id && to !== id && !lacks)
 
 const planCopy = (
   copy: CopyView,
@@ -160,7 +158,5 @@ export const findWorsening = (
 }
 
 /** Those that a replacement gets. It has a login of its own. */
-export const inheritedLabels = ({ labels }: HostView): Record<string, string> => {
-  const { [CLUSTER_LABEL]: _cluster, [LOGIN_LABEL]: _login, ...own } = labels
-  return own
-}
+export const inheritedLabels = ({ labels }: HostView): Record<string, string> =>
+  pickUserLabels(labels)

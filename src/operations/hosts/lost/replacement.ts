@@ -1,4 +1,5 @@
 // The new machine of `host rm --replace`.
+
 import { createHostClient, type HostClient } from '../../../connect/api/host-client.ts'
 import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
 import { type SshLoginOptions, withSshEngine } from '../../../connect/engine/ssh-engine.ts'
@@ -15,6 +16,7 @@ import type { MachineFacts } from '../../deploy/machines/machine-facts.ts'
 import { withMachine } from '../../deploy/machines/with-machines.ts'
 import { addHost } from '../../deploy/over-ssh.ts'
 import { listCurrentVolumes } from '../../volumes/current-volumes.ts'
+import { isGlobalService, serviceOf } from '../bound-to-host.ts'
 import { identifyHost } from '../identify-host.ts'
 import type { RemovalPlan } from './check-removal.ts'
 import { inheritedLabels } from './plan-removal.ts'
@@ -69,18 +71,22 @@ export const checkEngine = async (
 ): Promise<HostView | undefined> => {
   const id = await identifyHost(docker, context.signal)
   const member = placement.hosts.find((host) => host.id === id && id !== lost.id)
-  if (member) return member
   const present = (await docker.listVolumes()).map(({ Name }) => Name)
   const kept = listCurrentVolumes(placement).find(
-    ({ host, name }) => host === lost.id && present.includes(name),
+    (volume) =>
+      volume.host === lost.id &&
+      present.includes(volume.name) &&
+      !(member && isGlobalService(placement, serviceOf(volume))),
   )
-  if (id !== lost.id && !kept) return undefined
+  if (id !== lost.id && !kept) return member
   const finding = kept
     ? `has the volume ${shortVolumeName(kept.name)} of ${lost.name}`
     : `is ${lost.name}`
   const serfnode = commandPrefix(context)
   throw new CommandError('conflict', `${at} still ${finding}, so it is no new machine`, {
-    hint: `to bring it back with its data: ${serfnode} host add ${at}\nthen see what is left to do: ${serfnode} ps`,
+    hint: member
+      ? `that data may be newer than any copy, so save it first; then remove the host without --replace: ${serfnode} host rm ${lost.name}`
+      : `to bring it back with its data: ${serfnode} host add ${at}\nthen see what is left to do: ${serfnode} ps`,
   })
 }
 
