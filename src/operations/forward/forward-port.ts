@@ -21,6 +21,7 @@ export const forwardPort = async (
   const { signal, err } = context
   let { projectName } = options
   const findTargets = async (): Promise<DialTarget[]> => {
+    await context.engine.cluster?.reconnect()
     const replicas = await selectReplicas(
       service,
       { ...options, ...(projectName && { projectName }) },
