@@ -28,7 +28,7 @@ const live = (context: ScenarioContext): Promise<Figure[]> =>
       const [page, h2] = [await browser.window(), lab.host('h2')]
       await page.goto(await (await open())())
       for (let run = 0; run < context.runs(20); run++) {
-        await waitForHeading(page, /All is well/)
+        await waitForHeading(page, /(All is well|Running under heavy load)/)
         await pause(1_000)
         const [at] = await Promise.all([
           waitForHeading(page, /shop.db is (stopped|down)/),
@@ -42,7 +42,7 @@ const live = (context: ScenarioContext): Promise<Figure[]> =>
         await h2.docker('start', 'shop-db-1')
       }
       for (let run = 0; run < context.runs(5); run++) {
-        await waitForHeading(page, /All is well/)
+        await waitForHeading(page, /(All is well|Running under heavy load)/)
         const connectedHost = (await page.getByRole('banner').innerText()).includes('as h1 sees')
           ? 'h1'
           : 'h2'
@@ -161,7 +161,9 @@ const large = async ({ runs }: ScenarioContext): Promise<Figure[]> => {
     for (let run = 0; run < runs(3); run++) {
       const [page, startedAt] = [await browser.window(), Date.now()]
       await page.goto(served.invite())
-      loads.push(((await waitForHeading(page, /All is well/)) - startedAt) / 1000)
+      loads.push(
+        ((await waitForHeading(page, /(All is well|Running under heavy load)/)) - startedAt) / 1000,
+      )
       frames.push(...(await page.evaluate<number[]>(SCROLL)).map(Math.round))
       await page.close()
     }

@@ -125,6 +125,12 @@ describe('the dashboard of a fake cluster, in a browser', () => {
     await assertSound()
   })
 
+  test('does not say that all is well while a CPU is full', async () => {
+    machine.minutes = [{ ...minutes[0]!, cpu: 100 }]
+    await untilRegion('Summary', /^Running under heavy load/)
+    machine.minutes = minutes
+  })
+
   test('shows alerts, releases and the figures of hosts', async () => {
     await untilRegion('Summary', /^All is well 3 hosts · 2 services · 1 job/)
     await untilRegion(

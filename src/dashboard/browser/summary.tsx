@@ -6,6 +6,7 @@ import { type DashboardState, displayKind, getItems, type ItemMap } from './stat
 
 const TOP_LEVEL_KINDS: readonly DashboardItem['kind'][] = ['service', 'node', 'host']
 
+const UNDER_LOAD = 'Running under heavy load'
 const MAX_OVERLOADS = 3
 
 type ClusterSummary = {
@@ -55,6 +56,8 @@ export const summarize = ({
     const { length } = allItems.filter((item) => displayKind(item) === kind)
     return length > 0 ? pluralize(length, kind) : []
   })
+  if (!first && allItems.some(({ overload }) => overload))
+    return withoutProblems('warn', UNDER_LOAD, counts.join(' · '))
   return withoutProblems(
     first ? 'busy' : 'ok',
     first ? `${first.name} ${first.state}` : 'All is well',
@@ -127,7 +130,8 @@ export const Summary = ({
   const [problems, moreButton] = useShowMore(others, 3)
   const { counts = [], items } = dashboard
   const overloaded = [...items.values()].filter(({ overload }) => overload)
-  const lastProblem = summary.level === 'ok' && dashboard.moments.findLast(isProblem)
+  const lastProblem =
+    (summary.level === 'ok' || summary.text === UNDER_LOAD) && dashboard.moments.findLast(isProblem)
   return (
     <section class={`summary ${summary.level}`} aria-label="Summary">
       <h1 tabIndex={-1}>

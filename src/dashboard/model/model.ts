@@ -1,5 +1,6 @@
 // Builds everything that the dashboard shows from the nodes' responses. It has no side effects.
 
+import { findClusterIdentity } from '../../connect/clusters/cluster-labels.ts'
 import { isProblem, MAX_TIMELINE_ENTRIES, type TimelineEntry } from '../../history/timeline.ts'
 import { type ClusterData, displayName } from '../cluster-data.ts'
 import { toPlainText } from '../plain-text.ts'
@@ -89,7 +90,7 @@ export const buildModel = (data: ClusterData, clock: number, machine?: string): 
   const { cluster = '' } = data.nodes.get(data.self)?.status ?? {}
   const connected = data.members.find(({ id }) => id === data.self)
   return {
-    cluster,
+    cluster: findClusterIdentity(data.hosts?.hosts ?? [])?.name ?? cluster,
     via: connected ? displayName(connected, data) : '',
     items,
     moments: moments.map((entry) => ({ ...entry, text: toPlainText(entry.text) })),

@@ -68,7 +68,10 @@ describe('the dashboard of two hosts, in a browser on a third machine', { skip: 
   })
 
   test('shows a healthy cluster at once, loading at most 150 KB from one origin', async () => {
-    await untilRegion('Summary', /^All is well 2 hosts · 3 services · 4 replicas/)
+    await untilRegion(
+      'Summary',
+      /^(All is well|Running under heavy load) 2 hosts · 3 services · 4 replicas/,
+    )
     await untilRegion('Services', /shop\/db has 1 of 1 ready db\.1 on h2/)
     await untilRegion(
       'Hosts',
@@ -87,7 +90,7 @@ describe('the dashboard of two hosts, in a browser on a third machine', { skip: 
 
   test('survives a reload, but is closed to a second browser and to other machines', async () => {
     await page.reload()
-    await untilRegion('Summary', /^All is well/)
+    await untilRegion('Summary', /^(All is well|Running under heavy load)/)
     const other = await workstation.browser.window()
     await other.goto(address)
     await untilMatch(regionText(other, 'Summary'), /^This address has expired/)
@@ -163,7 +166,7 @@ describe('the dashboard of two hosts, in a browser on a third machine', { skip: 
       'Restart',
       /shop\/api is unavailable in the meantime\.\s+This affects shop\/web/,
     )
-    await overview(/^All is well/)
+    await overview(/^(All is well|Running under heavy load)/)
   })
 
   test('scales, restarts, rolls back and drains as previewed', async () => {
@@ -195,7 +198,7 @@ describe('the dashboard of two hosts, in a browser on a third machine', { skip: 
     await performAction('Drain', /db\.1 remains on h2[\s\S]*web\.\d moves from h2 to h1/)
     await untilRegion('Runs here', /^Runs here shop\/db\.1 is running$/)
     await performAction('Undrain', /takes new replicas/)
-    await overview(/^All is well/)
+    await overview(/^(All is well|Running under heavy load)/)
   })
 
   test('shows a node with a failing child, the reason, and how to remove the node', async () => {
@@ -218,7 +221,7 @@ describe('the dashboard of two hosts, in a browser on a third machine', { skip: 
     const [suggestedCommand = ''] =
       /serf force-leave \S+/.exec(await overview(/^post is unreachable.*force-leave/)) ?? []
     await h1.docker('exec', 'serfnode-host', ...suggestedCommand.split(' '))
-    await overview(/^All is well/)
+    await overview(/^(All is well|Running under heavy load)/)
   })
 
   test('fits a phone, which gets it over HTTPS and read-only', async () => {
@@ -250,7 +253,7 @@ describe('the dashboard of two hosts, in a browser on a third machine', { skip: 
     assert.ok(y + height <= 768, `it ends at ${y + height}`)
     assert.deepEqual(await findViolations(page), [])
     await lab.heal()
-    await untilRegion('Summary', /^All is well.* Last problem/)
+    await untilRegion('Summary', /^(All is well|Running under heavy load).* Last problem/)
     await untilRegion('Recent changes', /h2 is up.* h2 is unreachable/)
   })
 
@@ -260,7 +263,10 @@ describe('the dashboard of two hosts, in a browser on a third machine', { skip: 
     await untilMatch(banner, /as h2 sees it/)
     await untilRegion('Summary', /h1 is unreachable/)
     await lab.heal()
-    await untilMatch(banner, /All is well\s+cluster default, as h1 sees it/)
+    await untilMatch(
+      banner,
+      /(All is well|Running under heavy load)\s+cluster default, as h1 sees it/,
+    )
   })
 
   test('fails over when its host dies, and still accepts actions', async () => {

@@ -144,6 +144,7 @@ describe('a cluster that is run from a laptop', { skip: noLab() }, () => {
     await page.goto(/^http\S+/m.exec(await untilMatch(dashboard.output, /^http\S+\s/m))![0])
     const step = await page.getByText('host rm h1').first().boundingBox()
     assert.ok(step && step.y + step.height < 667, JSON.stringify(step))
+    await page.getByText('cluster shop,').waitFor()
     dashboard.type('\u0003')
   })
 

@@ -81,7 +81,10 @@ describe('nodes of the first release', () => {
       const page = await browser.window()
       await untilMatch(command.output, /^http\S+\n/m)
       await page.goto(/^http\S+/m.exec(command.output())![0])
-      await untilMatch(regionText(page, 'Summary'), /^All is well .*3 nodes/)
+      await untilMatch(
+        regionText(page, 'Summary'),
+        /^(All is well|Running under heavy load) .*3 nodes/,
+      )
       await findRegion(page, 'Nodes')
         .getByRole('link', { name: /^db( |$)/ })
         .click()

@@ -10,8 +10,7 @@ test('a container keeps its release when a rollback brings its version back', ()
   }))
   const state = {
     histories: new Map([['shop/web', { releases }]]),
-    runs: new Map(),
-    hosts: new Map(),
+    runLogs: new Map(),
   } as never
   const releaseAt = (createdAt: number) =>
     findContainerRelease(state, { host: 'h1', key: 'shop/web/1', specHash: 'a', createdAt }).release
