@@ -23,9 +23,9 @@ export const HELP_GROUPS: readonly HelpGroup[] = [
     title: 'Hosts',
     rows: [
       [['host ls', 'host address', 'host label'], 'list the hosts; their addresses and labels'],
-      [['host add', 'host rm', 'leave'], 'add a machine; remove a lost one, or this one'],
+      [['host add', 'host rm', 'leave'], 'add servers; remove a dead one; uninstall one'],
       [['host drain', 'host undrain'], 'move the replicas off a host; use it again'],
-      [['host set', 'host settings', 'upgrade'], 'the settings of all hosts; their version'],
+      [['host set', 'host settings', 'upgrade'], 'configure all hosts; upgrade Serfnode on them'],
       [['host reset', 'host takeover'], 'make a clone a new host, or the old one'],
       [['rebalance', 'what-if'], 'spread the replicas; simulate a dead host'],
       [['token', 'keys', 'kv'], 'the join token, gossip keys and shared values'],
