@@ -7,7 +7,8 @@ import { createScreen, type Screen } from '../../src/lib/terminal/screen.ts'
 export type CliResult = { code: number; stdout: string; stderr: string }
 
 type CliTestOptions = Partial<
-  Pick<CommandContext, 'cwd' | 'env' | 'docker' | 'inNode' | 'runDir' | 'signal'> & Pick<ProcessContext, 'findCluster'>
+  Pick<CommandContext, 'cwd' | 'env' | 'docker' | 'inNode' | 'runDir' | 'signal'> &
+    Pick<ProcessContext, 'findCluster'>
 > & {
   columns?: number
   stdin?: string

@@ -1,4 +1,5 @@
 // What `leave` does to the services of a host, and whether the cluster may forget that host. Pure.
+import { isHeldByData } from '../../../spec/task/legacy-reasons.ts'
 import { listCopies } from '../../../views/diagnosis/copy-notes.ts'
 import { listVolumes, shortVolumeName } from '../../../views/diagnosis/custody-notes.ts'
 import { isHostReporting } from '../../../views/diagnosis/replica-diagnosis.ts'
@@ -44,9 +45,8 @@ export const planLeave = (
     return { isLast: true, moving: [], stopping, rescuable: [] }
   }
   const folders = listDataFolders(services, self)
-  // The words are those of `held-by-data.ts`, for which released nodes have no code.
   const canMove = (replica: ReplicaView): boolean =>
-    replica.stuck?.startsWith('stays with') === true &&
+    isHeldByData(replica.stuck) &&
     !replica.only &&
     !explainPin(drained, replica, self) &&
     !folders.some(({ service }) => service === serviceOf(replica))

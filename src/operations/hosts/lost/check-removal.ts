@@ -1,7 +1,9 @@
 // Plans the removal of a lost host, and asks the hosts of the copies whether they would take over.
+
 import type { HostClient } from '../../../connect/api/host-client.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { pollUntil } from '../../../lib/time.ts'
+import { parseMissingQuorum } from '../../../spec/task/legacy-reasons.ts'
 import { isHostReporting } from '../../../views/diagnosis/replica-diagnosis.ts'
 import type { HostView, PlacementView } from '../../../views/placement-view.ts'
 import { type CheckedPromotion, checkPromotion } from '../../volumes/promote-copy.ts'
@@ -44,12 +46,13 @@ export const checkRemoval = async (
   return { placement, lost, effects, promotions }
 }
 
-/** Only the lost host's vote is in the way. Released nodes say so only in the words of `check-takeover.ts`. */
+/** Only the lost host's vote is in the way. */
 const endsWithRemoval = (refusal: string, placement: PlacementView, lost: HostView): boolean => {
-  if (!refusal.includes('too few are up without') || !waitsForCopies(placement, lost)) return false
+  const quorum = parseMissingQuorum(refusal)
+  if (!quorum || !waitsForCopies(placement, lost)) return false
   const voters = placement.hosts.filter(({ id, left }) => id !== lost.id && !left)
   const margin = 2 * voters.filter(isHostReporting).length - voters.length
-  return refusal.includes('on_cut: majority') ? margin > 0 : margin >= 0
+  return quorum === 'majority' ? margin > 0 : margin >= 0
 }
 
 const REMOVAL_SYNC = { timeoutMs: 15_000, intervalMs: 300 }
