@@ -29,6 +29,7 @@ export const openClusterSession = (
   const signal = AbortSignal.any([context.signal, closed.signal])
   /** By login. One that was used stays open, since a host that was only slow may still carry streams. */
   const used = new Map<string, HostLogin>()
+  let firstId: string | undefined
   let closingUnused: Promise<unknown> | undefined
   let current: Promise<ReachedHost> | undefined
   let reconnecting: Promise<void> | undefined
@@ -48,6 +49,12 @@ export const openClusterSession = (
 
   const connect = async (mayPrompt: boolean): Promise<ReachedHost> => {
     const cluster = await requireCluster(name, context.env)
+    firstId ??= cluster.id
+    if (cluster.id !== firstId)
+      throw new CommandError(
+        'conflict',
+        `${name} is now the name of another cluster; start this command again`,
+      )
     const opened: Promise<HostLogin>[] = []
     const reuseOrOpen: OpenHostLogin = async (host, options) => {
       const login = used.get(host.login)

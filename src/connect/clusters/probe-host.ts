@@ -1,12 +1,12 @@
 // Whether a machine may answer for a remembered cluster.
 import type { Docker } from '../../drivers/docker/client.ts'
 import { CommandError } from '../../lib/command-error.ts'
+import { type ClusterIdentity, findClusterIdentity } from '../../spec/compose/cluster-name.ts'
 import type { PlacementView } from '../../views/placement-view.ts'
 import { createHostClient } from '../api/host-client.ts'
 import { REMOTE_TIMEOUT_MS } from '../engine/connect.ts'
 import { isHostReachable } from '../engine/host-engines.ts'
 import { assertNoOutage, requireHostNode } from '../nodes/find-host.ts'
-import { type ClusterIdentity, findClusterIdentity } from './cluster-labels.ts'
 import { readRoster } from './read-roster.ts'
 
 type HostsView = Pick<PlacementView, 'self' | 'hosts' | 'excluded' | 'clone'>

@@ -1,7 +1,7 @@
 // Builds everything that the dashboard shows from the nodes' responses. It has no side effects.
 
-import { findClusterIdentity } from '../../connect/clusters/cluster-labels.ts'
 import { isProblem, MAX_TIMELINE_ENTRIES, type TimelineEntry } from '../../history/timeline.ts'
+import { findClusterIdentity } from '../../spec/compose/cluster-name.ts'
 import { type ClusterData, displayName } from '../cluster-data.ts'
 import { toPlainText } from '../plain-text.ts'
 import type {

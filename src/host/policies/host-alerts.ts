@@ -11,6 +11,7 @@ import {
 import { SEND_TIMEOUT_MS } from '../../policies/alerts/plan-alerts.ts'
 import { hostName } from '../../scheduler/state.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
+import { findClusterIdentity } from '../../spec/compose/cluster-name.ts'
 import { listReceivers } from '../../spec/service/alert-receivers.ts'
 import type { PolicyContext } from './policy-context.ts'
 
@@ -20,7 +21,7 @@ export const createHostAlerts = (context: PolicyContext) => {
   const limits = { timeoutMs: SEND_TIMEOUT_MS, signal }
   const receivers = ({ state }: ClusterView) => listReceivers(readAlertSettings(table, state))
   const toOrigin = ({ state, self }: ClusterView): AlertOrigin => ({
-    cluster,
+    cluster: findClusterIdentity([...state.hostSpecs.values()])?.name ?? cluster,
     sender: hostName(state, self),
   })
 

@@ -1,9 +1,9 @@
 import { createHostClient } from '../../connect/api/host-client.ts'
-import { findClusterIdentity } from '../../connect/clusters/cluster-labels.ts'
 import { type HostProbe, mayBeBehind, probeHost } from '../../connect/clusters/probe-host.ts'
 import type { ConnectContext } from '../../connect/context.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { deadlineSignal } from '../../lib/time.ts'
+import { findClusterIdentity } from '../../spec/compose/cluster-name.ts'
 import { spreadClusterName } from './name-cluster.ts'
 
 const TIMEOUT_MS = 5_000

@@ -1,8 +1,13 @@
 // `x-serfnode.cluster`: a Compose file that names its cluster is refused on any other.
+
 import { existsSync } from 'node:fs'
 import { clusterPath } from '../../connect/clusters/config-files.ts'
 import { describeError } from '../../lib/errors.ts'
-import { CLUSTER_NAME_RULE, isClusterName } from '../../spec/compose/cluster-name.ts'
+import {
+  CLUSTER_NAME_RULE,
+  findClusterIdentity,
+  isClusterName,
+} from '../../spec/compose/cluster-name.ts'
 import { loadSources } from '../../spec/compose/load/load-sources.ts'
 import {
   childOf,
@@ -92,7 +97,6 @@ const findMismatch = async (
 
 const readEngineCluster = async (context: OperationContext): Promise<string | undefined> => {
   const { probeHost } = await import('../../connect/clusters/probe-host.ts')
-  const { findClusterIdentity } = await import('../../connect/clusters/cluster-labels.ts')
   const { roster } = await probeHost(await context.docker(), context.signal)
   return findClusterIdentity(roster.hosts)?.name
 }

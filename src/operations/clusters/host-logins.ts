@@ -1,11 +1,6 @@
 // Records and finds the ssh logins of a cluster's hosts.
 import type { HostClient } from '../../connect/api/host-client.ts'
-import {
-  CLUSTER_LABEL,
-  findClusterIdentity,
-  formatClusterLabel,
-  LOGIN_LABEL,
-} from '../../connect/clusters/cluster-labels.ts'
+import { LOGIN_LABEL } from '../../connect/clusters/cluster-labels.ts'
 import { learnHosts } from '../../connect/clusters/learn-hosts.ts'
 import { readRoster } from '../../connect/clusters/read-roster.ts'
 import { formatLogin, parseLogin } from '../../connect/clusters/ssh-logins.ts'
@@ -14,6 +9,11 @@ import { resolveEngineAddress } from '../../connect/engine/connect.ts'
 import type { SshLoginOptions } from '../../connect/engine/ssh-engine.ts'
 import type { SshAddress } from '../../drivers/docker/endpoint/ssh-args.ts'
 import { resolveSshAlias } from '../../drivers/docker/endpoint/ssh-config.ts'
+import {
+  CLUSTER_LABEL,
+  findClusterIdentity,
+  formatClusterLabel,
+} from '../../spec/compose/cluster-name.ts'
 import { labelHost } from './name-cluster.ts'
 import { findRemembered, type TypedLogin } from './remember-cluster.ts'
 

@@ -1,14 +1,15 @@
 import { randomBytes } from 'node:crypto'
 import type { HostClient } from '../../connect/api/host-client.ts'
+import { isHostReachable } from '../../connect/engine/host-engines.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import {
   CLUSTER_LABEL,
+  CLUSTER_NAME_RULE,
   type ClusterIdentity,
   findClusterIdentity,
   formatClusterLabel,
-} from '../../connect/clusters/cluster-labels.ts'
-import { isHostReachable } from '../../connect/engine/host-engines.ts'
-import { CommandError } from '../../lib/command-error.ts'
-import { CLUSTER_NAME_RULE, isClusterName } from '../../spec/compose/cluster-name.ts'
+  isClusterName,
+} from '../../spec/compose/cluster-name.ts'
 import type { HostView } from '../../views/placement-view.ts'
 
 export const assertClusterName = (name: string): void => {

@@ -1,10 +1,6 @@
 import { resolve } from 'node:path'
 import type { HostClient } from '../../connect/api/host-client.ts'
-import {
-  type ClusterIdentity,
-  findClusterIdentity,
-  findRecordedLogin,
-} from '../../connect/clusters/cluster-labels.ts'
+import { findRecordedLogin } from '../../connect/clusters/cluster-labels.ts'
 import {
   type RememberedCluster,
   type RememberedHost,
@@ -17,6 +13,7 @@ import { formatLogin, parseLogin } from '../../connect/clusters/ssh-logins.ts'
 import type { SshLoginOptions } from '../../connect/engine/ssh-engine.ts'
 import { listEngines } from '../../drivers/docker/endpoint/resolve.ts'
 import { CommandError } from '../../lib/command-error.ts'
+import { type ClusterIdentity, findClusterIdentity } from '../../spec/compose/cluster-name.ts'
 import type { OperationContext } from '../context.ts'
 import { assertClusterName } from './name-cluster.ts'
 

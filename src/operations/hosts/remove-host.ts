@@ -1,6 +1,5 @@
 import { STATE_DIR } from '../../cluster/secret/secret-file.ts'
 import { createHostClient, type HostClient } from '../../connect/api/host-client.ts'
-import { findClusterIdentity } from '../../connect/clusters/cluster-labels.ts'
 import { findHostNode } from '../../connect/nodes/find-host.ts'
 import { listNodes } from '../../connect/nodes/nodes.ts'
 import type { ContainerInspect, Docker } from '../../drivers/docker/client.ts'
@@ -29,6 +28,7 @@ import {
   unmarkHostRemoval,
 } from '../../runtime/volumes/removal-marker.ts'
 import { removeVolumeIfFree } from '../../runtime/volumes/remove-volume.ts'
+import { findClusterIdentity } from '../../spec/compose/cluster-name.ts'
 import { SETTINGS_CAPABILITY } from '../../spec/service/capabilities.ts'
 import { toConvertCommand } from '../../spec/service/folder-conversion.ts'
 import { HOST_SETTING_NAMES } from '../../spec/settings/host-settings.ts'

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
+import { requireCluster, saveCluster } from '../../../src/connect/clusters/cluster-store.ts'
 import { untilAborted } from '../../../src/lib/time.ts'
 import { untilEqual } from '../../support/eventually.ts'
 import { createLaptop, type Laptop, namedHost } from './laptop.ts'
@@ -100,6 +101,14 @@ describe('a remembered cluster', () => {
     h1.cable.abort()
     await session.reconnect()
     assert.equal((await session.address()).host, 'h2')
+  })
+
+  test('does not reconnect to a new cluster with the same name', async (t) => {
+    const { connect, env } = await createLaptop(t)
+    const session = connect()
+    await session.reach()
+    await saveCluster({ ...(await requireCluster('shop', env)), id: 'new' }, env)
+    await assert.rejects(session.reconnect(), /now the name of another cluster/)
   })
 
   test('fails a command whose host is lost, and does not repeat it elsewhere', async (t) => {

@@ -136,7 +136,8 @@ describe('a cluster that is run from a laptop', { skip: noLab() }, () => {
 
     await lab.kill('h1')
     await untilMatch(() => serfnode('host ls'), /^h1 +unreachable/m)
-    await untilMatch(alerts, /serfnode (-c shop )?host rm h1/)
+    await untilMatch(alerts, /serfnode host rm h1/)
+    assert.match(await alerts(), /"cluster":"shop"/)
     const dashboard = await laptop.terminal('serfnode open --no-browser')
     const browser = await openBrowser(await laptop.host.pid())
     t.after(browser.close)

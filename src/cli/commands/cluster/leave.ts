@@ -60,7 +60,8 @@ const describeDeparture = (
   context: CommandContext,
 ): string => {
   const event = `${name ?? 'this host'} has left`
-  if (type === 'excluded') return event
+  if (type === 'excluded')
+    return `${event}; the cluster had gone on without it, so any data here may be outdated`
   if (type === 'dropped') return `${event}, and is no longer listed`
   if (type === 'last')
     return `${event}, and the cluster has ended${forgotten ? `; this machine has forgotten ${forgotten}` : ''}`

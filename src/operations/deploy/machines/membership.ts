@@ -1,13 +1,10 @@
 // Where `host add --new` begins, or continues what an earlier run began.
 import { createHostClient } from '../../../connect/api/host-client.ts'
-import {
-  type ClusterIdentity,
-  findClusterIdentity,
-} from '../../../connect/clusters/cluster-labels.ts'
 import { findNodeOutage } from '../../../connect/nodes/find-host.ts'
 import type { ContainerInspect, Docker } from '../../../drivers/docker/client.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { LABEL } from '../../../runtime/labels.ts'
+import { type ClusterIdentity, findClusterIdentity } from '../../../spec/compose/cluster-name.ts'
 import { awaitCluster } from '../../hosts/await-cluster.ts'
 
 /** `blank`: `host add` has started its node, and was interrupted before it named the cluster. */

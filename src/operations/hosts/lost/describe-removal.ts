@@ -25,6 +25,8 @@ export const describeRemoval = (plan: RemovalPlan, wording: PlanWording): string
     effects.length === 0 && !data && 'no service waits for its data',
     has('empty', 'lose-volume') &&
       `to restore a volume from a backup, best before the removal: ${wording.serfnode} volume import PROJECT/SERVICE ARCHIVE`,
+    has('empty') &&
+      `a service whose image or project files only ${lost.name} had starts after the next: ${wording.serfnode} up`,
     ...lost.warnings.map((warning) => `note that ${warning}`),
     !lost.left &&
       `if ${lost.name} is only rebooting or cut off, wait for it instead: that loses nothing`,
