@@ -134,7 +134,7 @@ describe('a project on two hosts of version 1.0.0', { skip: noLab() }, () => {
       const { hosts, replicas } = JSON.parse(await command(cli, host)('ps', '--services', '--json'))
       // Only a new node reports these fields.
       return {
-        hosts: hosts.map(({ capabilities, overload, ...rest }: HostView) => rest),
+        hosts: hosts.map(({ capabilities, overload, version, ...rest }: HostView) => rest),
         replicas: replicas.map(({ image, version, release, ports, ...rest }: ReplicaView) => rest),
       }
     }
