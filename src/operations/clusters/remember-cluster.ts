@@ -22,7 +22,7 @@ export type TypedLogin = SshLoginOptions & { hostId: string }
 
 type RememberContext = Pick<OperationContext, 'env' | 'cwd'>
 
-/** A damaged file counts as none, so that it can be written anew. */
+/** Undefined if the file is missing or damaged, so that the caller overwrites it. */
 const readIntact = (name: string, env: NodeJS.ProcessEnv) =>
   readCluster(name, env).catch(() => undefined)
 

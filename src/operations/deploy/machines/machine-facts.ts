@@ -53,7 +53,7 @@ main() {
 main </dev/null 2>/dev/null
 `
 
-/** Throws CommandError if the script has not run, as where a cloud image only tells root whom to log in as. */
+/** Throws CommandError if the script did not run: some cloud images answer a root login only with a message. */
 export const parseSystemFacts = (at: string, lines: readonly string[]): SystemFacts => {
   const read = (name: string): string =>
     printable(lines.findLast((line) => line.startsWith(`${name}=`))?.slice(name.length + 1) ?? '')

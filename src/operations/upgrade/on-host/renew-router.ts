@@ -11,8 +11,8 @@ type RouterHealth = { isConfigured: boolean; tunnels: number }
 const HAS_RULES_AND_DNS = 'nft list tables | grep -q . && grep -qsx unbound /proc/[0-9]*/comm'
 
 /**
- * Returns a function that has the node make the router anew, unless it runs `image` already, and
- * waits until it does what the present one does. `image` must be that of the running node.
+ * Returns a function that makes the node recreate the router, unless the router already runs `image`,
+ * and waits until the new router works as the old one did. `image` must be that of the running node.
  */
 export const prepareRouterRenewal = async (session: NodeSession) => {
   const { docker } = session
