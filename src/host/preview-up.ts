@@ -3,6 +3,7 @@
 import type { ApiBody } from '../api/schema/components.ts'
 import type { Table } from '../cluster/store/table.ts'
 import { readAlertSettings } from '../policies/alerts/alert-settings.ts'
+import { locateVolume } from '../scheduler/data-locality.ts'
 import { readProjectHandlers } from '../scheduler/project-handlers.ts'
 import { type PreviewRequest, previewProject } from '../scheduler/releases/preview.ts'
 import type { ClusterView } from '../scheduler/view.ts'
@@ -32,6 +33,7 @@ export const previewUp = (
   return {
     ...preview,
     settings: listServiceSettings(state, project),
+    volume_hosts: listVolumeNames(view).map((name) => ({ name, hosts: locateVolume(name, view) })),
     deployed: {
       services: services.filter((service) => service.project === project),
       settings: [
@@ -47,3 +49,9 @@ export const previewUp = (
     },
   }
 }
+
+/** A host's `data` also has the keys of replicas with anonymous volumes, such as `shop/db/1`. */
+const listVolumeNames = ({ state }: ClusterView): string[] =>
+  [...new Set([...state.hosts.values()].flatMap(({ data }) => data))].filter(
+    (name) => !name.includes('/'),
+  )

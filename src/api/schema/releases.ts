@@ -54,6 +54,14 @@ export const UpPreviewSchema = v.strictObject({
     }),
   ),
   volumes: v.array(describedString('A named volume that no host has yet.')),
+  volume_hosts: v.optional(
+    v.array(
+      v.strictObject({
+        name: describedString('A named volume that a host has now.'),
+        hosts: v.array(describedString('The id of a host on which a service could use it.')),
+      }),
+    ),
+  ),
   data_elsewhere: v.optional(
     v.array(
       describedString(

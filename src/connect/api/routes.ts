@@ -61,7 +61,7 @@ export type PostRoutes = Record<PathWithoutResponse, undefined> &
     [path: `/v1/projects/${string}/files`]: ApiBody<'ServiceFiles'>
     [path: `/v1/projects/${string}/place`]: ApiBody<'OneOffHost'>
     [path: `/v1/projects/${string}/preview`]: ProjectPreview &
-      Pick<ApiBody<'UpPreview'>, 'deployed' | 'settings'>
+      Pick<ApiBody<'UpPreview'>, 'deployed' | 'settings' | 'volume_hosts'>
     [path: `/v1/projects/${string}/reserve`]: ApiBody<'OneOffReservation'>
   }
 

@@ -24,14 +24,13 @@ import { assertNoProblems, findProblems } from './machines/check-machines.ts'
 import { otherClusterError } from './machines/judge-machines.ts'
 import { readClusterIds } from './machines/machine-facts.ts'
 import { findBegun, isBegun, readMembership } from './machines/membership.ts'
-import { assertNoRivalVolumes } from './machines/rival-volumes.ts'
 import { listCompanions, type OpenMachine, withMachines } from './machines/with-machines.ts'
 
 /** Founds the cluster on the first machine, adds the others, and remembers it. May be repeated. */
 export const foundCluster = async (
   name: string,
   logins: readonly SshLoginOptions[],
-  { installsDocker, yes, ...options }: AddHostOptions,
+  { installsDocker, yes: _, ...options }: AddHostOptions,
   context: StreamingContext,
 ): Promise<void> => {
   assertClusterName(name)
@@ -42,7 +41,6 @@ export const foundCluster = async (
   }
   await withMachines(logins, context, async (given, failures) => {
     const first = await chooseFirst(given, { name, installsDocker, failures }, context)
-    if (!yes && !first.facts.node) await assertNoRivalVolumes(given)
     await askConsent({ machines: given.map(({ facts }) => facts), installsDocker }, context)
     const all = [first, ...given.filter((machine) => machine !== first)]
     announceMachine(first, all, context)

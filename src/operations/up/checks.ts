@@ -1,4 +1,3 @@
-import type { Docker } from '../../drivers/docker/client.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import type { ComposeProject } from '../../spec/compose/model.ts'
@@ -33,15 +32,6 @@ export const checkProject = (project: LoadedProject, enabled = project.services)
 export const throwIfAny = ({ source }: LoadedProject, findings: readonly Finding[]): void => {
   const problems = findings.map((finding) => locateFinding(finding, source.locate))
   if (problems.length > 0) throw new ConfigError(problems)
-}
-
-/**
- * Fails early on conflicts that the engine would report only after half the project has started.
- */
-export const checkEngine = async (docker: Docker, project: ComposeProject): Promise<void> => {
-  if (!Object.values(project.volumes ?? {}).some(({ external }) => external)) return
-  const volumes = (await docker.listVolumes()).map(({ Name }) => ({ name: Name }))
-  assertExternalsExist(project, 'volumes', volumes)
 }
 
 export const assertExternalsExist = (

@@ -17,7 +17,8 @@ import { decideTakeOver } from '../take-over/decide-take-over.ts'
 import { adjustSpec, isForced, type Specs, withoutIdleDependencies } from './adjust-specs.ts'
 import { warnOfChangedVolumes } from './changed-volumes.ts'
 import { findSelectionConflicts, narrowProject } from './check-selection.ts'
-import { checkEngine, checkFlags, checkProject, throwIfAny } from './checks.ts'
+import { checkDuplicateVolumes, checkExternalVolumes } from './check-volumes.ts'
+import { checkFlags, checkProject, throwIfAny } from './checks.ts'
 import { checkNetworksWithoutNode, chooseNetworks } from './choose-networks.ts'
 import type { UpOptions } from './options.ts'
 import { checkPorts } from './ports/check-ports.ts'
@@ -71,11 +72,13 @@ export const resolveUp = async (
   const docker = await means.docker()
   const containers = await docker.listContainers({ all: true })
   const takenOver = await decideTakeOver(project, selected, containers, options, context)
-  await checkEngine(docker, narrowed)
+  const isInCluster = await mayBeInCluster(docker, containers, context.env)
+  if (!isInCluster) await checkExternalVolumes(docker, narrowed)
   await checkNetworksWithoutNode(docker, narrowed, context.env)
   await warnOfChangedVolumes(docker, narrowed, context.err)
-  const isInCluster = await mayBeInCluster(docker, containers, context.env)
   const connecting = means.connect(docker, containers)
+  if (isInCluster) await checkExternalVolumes(docker, narrowed, connecting)
+  await checkDuplicateVolumes(narrowed, connecting, context)
   // Before any build or pull, which would move an image's name even if the user then declines.
   const missingVariables = isInCluster
     ? await readMissingVariables(project, selected, connecting)

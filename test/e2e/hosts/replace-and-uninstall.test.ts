@@ -126,13 +126,10 @@ describe('a dead server is replaced, and then all are uninstalled', { skip: noLa
 
   test('a new cluster on the last machine finds the data', async () => {
     await h2.docker('volume', 'create', '--label', 'com.docker.compose.project=shop', 'shop_data')
-    assert.match(
-      await serfnode(`host add --new shop ${h2.address} ${h3.address}`, 1),
-      /outdated data: .*shop_data/,
-    )
-    await serfnode(`host add --new shop ${h3.address}`)
-    await serfnode('-c shop up db files')
-    await serfnode(`-c shop host add ${h2.address}`)
+    await serfnode(`host add --new shop ${h2.address} ${h3.address}`)
+    const refusal = await serfnode('-c shop up db files', 2)
+    assert.match(refusal, /shop_data is on h2 and h3, so a service could start on outdated data/)
+    await serfnode(`${/h3: (-H \S+)/.exec(refusal)?.[1]} up db files`)
     await serfnode('-c shop up db files')
     assert.equal(await inDb('cat /data/rows /anonymous/rows'), 'latest\nlatest')
     assert.equal(await h3.docker('exec', 'shop-files-1', 'cat', '/data/logo'), 'uploaded')

@@ -37,7 +37,7 @@ export const hostAdd = defineCommand<HostAddCommandOptions>({
     ).conflicts(['peer', 'tokenFile']),
     ...sshLoginOptions(),
     option('--docker', 'install Docker where it is missing, without asking (Debian, Ubuntu)'),
-    option('-y, --yes', 'let this machine be a host too; with --new, accept duplicate volumes'),
+    option('-y, --yes', 'let this machine be a host too, without asking'),
     option('--peer <peer>', 'an address in this cluster, or the token of another cluster'),
     option('--token-file <path>', 'a file with the token of another cluster'),
     option('--cluster <name>', 'SERFNODE_CLUSTER of the nodes; rarely needed'),
