@@ -2,13 +2,12 @@
 // command that is about one node is forwarded into that node when it is called from outside.
 
 import { CommanderError, Command as Program } from 'commander'
-import type { OpenClusterSession } from '../connect/clusters/cluster-session.ts'
 import type { Screen } from '../lib/terminal/screen.ts'
 import { VERSION } from '../lib/version.ts'
 import { formatError } from '../operations/format-error.ts'
 import { type AimAdvice, createAimAdvice } from './clusters/aim-advice.ts'
 import { chooseTarget } from './clusters/choose-target.ts'
-import { runOnTarget } from './clusters/run-on-target.ts'
+import { type Invocation, runOnTarget } from './clusters/run-on-target.ts'
 import type { Command, CommandContext, ProcessContext } from './command.ts'
 import { withComposeGuard } from './compose-guard.ts'
 import { toExitCode } from './exit-code.ts'
@@ -68,14 +67,17 @@ export const runCli = async (
       isDockerCompose,
     )
     aim = await createAimAdvice({ ...target, env })
-    return await dispatch(session, {
-      ...processContext,
-      argv: translateLegacyFlags(argv),
-      ...target,
-      env,
-      err,
-      inNode: inNode && isDefaultEngine,
-    })
+    return await dispatch(
+      { session, aim },
+      {
+        ...processContext,
+        argv: translateLegacyFlags(argv),
+        ...target,
+        env,
+        err,
+        inNode: inNode && isDefaultEngine,
+      },
+    )
   } catch (error) {
     // Commander has already printed its message.
     if (error instanceof CommanderError) return error.exitCode === 0 ? 0 : isCompose ? 1 : 2
@@ -101,7 +103,7 @@ const translateCompose = async ([, ...words]: readonly string[]): Promise<string
   (await import('./compose/translate-line.ts')).translateComposeLine(words)
 
 const dispatch = async (
-  session: OpenClusterSession | undefined,
+  target: Pick<Invocation, 'session' | 'aim'>,
   context: CommandContext,
 ): Promise<number> => {
   const { argv, out } = context
@@ -128,7 +130,7 @@ const dispatch = async (
       const run = (checked: CommandContext): Promise<number> =>
         execute(command, options, withComposeGuard(name, options, checked))
       code = await runOnTarget(
-        { name: ALIASES[name] ?? name, command, options, session, run },
+        { name: ALIASES[name] ?? name, command, options, run, ...target },
         context,
       )
     })

@@ -87,6 +87,8 @@ describe('the selection of a cluster', () => {
     const aim = await createAimAdvice({ engine: { context: 'test' }, env })
     const advice = 'serfnode down -v; run on h2: serfnode ps; serfnode leave'
     assert.equal(aim(advice), advice.replace('down', '-c test down'))
+    const additions = 'serfnode host add h4, or: serfnode host add --new NAME'
+    assert.equal(aim(additions), additions.replace('host', '-c test host'))
   })
 
   test('is automatic only for the first cluster of a machine without an engine, even a stopped one', async (t) => {

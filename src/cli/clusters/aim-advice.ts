@@ -11,7 +11,7 @@ export type AimAdvice = (text: string) => string
 
 /** The commands that have the same effect through any host. */
 const CLUSTER_COMMAND =
-  /(?<![\w/-])serfnode(?= (up|upgrade|down|start|stop|restart|scale|rollback|history|promote|move|volume|rebalance|ps|logs|explain|doctor|what-if|jobs|alerts|compose|keys replace-secret|host (ls|rm|drain|undrain|label|set))\b)/g
+  /(?<![\w/-])serfnode(?= (up|upgrade|down|start|stop|restart|scale|rollback|history|promote|move|volume|rebalance|ps|logs|explain|doctor|what-if|jobs|alerts|compose|keys replace-secret|host (add(?! --new)|address|ls|rm|drain|undrain|label|set))\b)/g
 const UPGRADE_COMMAND = /(?<=with:? )serfnode(?= upgrade\b)/g
 const ON_ANOTHER_MACHINE = /\brun (there|on [^:;]+): $/
 

@@ -6,7 +6,7 @@ import { restyle } from '../../lib/terminal/screen.ts'
 import { pause, untilAborted } from '../../lib/time.ts'
 import { beforeEngine } from '../before-engine.ts'
 import type { Command, CommandContext } from '../command.ts'
-import { createAimAdvice, withAimedAdvice } from './aim-advice.ts'
+import { type AimAdvice, withAimedAdvice } from './aim-advice.ts'
 import {
   findProjectOptions,
   findScope,
@@ -17,11 +17,12 @@ import {
 /** The time for a command whose host is lost to end by itself, and restore the terminal. */
 const LOST_GRACE_MS = 2_000
 
-type Invocation = {
+export type Invocation = {
   name: string
   command: Command
   options: Record<string, unknown>
   session: OpenClusterSession | undefined
+  aim: AimAdvice
   run(context: CommandContext): Promise<number>
 }
 
@@ -41,7 +42,7 @@ export const runOnTarget = async (call: Invocation, context: CommandContext): Pr
     const err = restyle(context.err, { hidesProgress })
     await announceCluster(await session?.reach(), { ...context, err })
   }
-  const running = run(beforeEngine(await aimScreens(call, context), prepare))
+  const running = run(beforeEngine(aimScreens(call, context), prepare))
   return session && !survivesItsHost(name) ? unlessLost(running, session.lost) : running
 }
 
@@ -55,11 +56,10 @@ const checkFile = async (
   return checkFileCluster(project, context)
 }
 
-const aimScreens = async (
-  { name, options }: Invocation,
+const aimScreens = (
+  { name, options, aim }: Invocation,
   context: CommandContext,
-): Promise<CommandContext> => {
-  const aim = await createAimAdvice(context)
+): CommandContext => {
   const screens = listAdviceScreens(name, options).map((key) => [
     key,
     withAimedAdvice(context[key], aim),
