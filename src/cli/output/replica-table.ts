@@ -11,6 +11,7 @@ import {
   listVolumes,
 } from '../../views/diagnosis/custody-notes.ts'
 import type { DiagnosedPlacement } from '../../views/diagnosis/problem.ts'
+import { withHostState } from '../../views/diagnosis/problem-title.ts'
 import type { HostView, PlacementView } from '../../views/placement-view.ts'
 import { formatUtc } from '../../views/text/format.ts'
 import { hostState, listOverloads, type Machines } from '../../views/text/machines.ts'
@@ -140,7 +141,7 @@ export const renderPlacement = (
     problems
       .map(
         (problem) =>
-          `${formatProblemLine(problem, screen)}\n${formatRemovalAdvice(problem, placement.hosts, serfnode)}`,
+          `${formatProblemLine({ ...problem, title: withHostState(problem.title) }, screen)}\n${formatRemovalAdvice(problem, placement.hosts, serfnode)}`,
       )
       .join(''),
   ]

@@ -1,10 +1,6 @@
-import { UNREACHABLE } from '../../cluster/catalog/display-state.ts'
+import { withHostState } from '../../views/diagnosis/problem-title.ts'
 import { shortenIds, toPlainText } from '../plain-text.ts'
 import type { DashboardAlerts, DashboardItem, DashboardProblem } from '../protocol.ts'
-
-/** Alerts say `lost`, which users' filters rely on. The state in `ps` and `host ls` is another word. */
-const withHostState = (summary: string): string =>
-  summary.replace(/^(\S+ is) lost\b/, `$1 ${UNREACHABLE}`)
 
 export const withPlainReason = <Subject extends { reason?: string | undefined }>(
   subject: Subject,

@@ -1,3 +1,4 @@
+import { UNREACHABLE } from '../../cluster/catalog/display-state.ts'
 import { bySeverity, type Fault, joinWords } from './problem.ts'
 
 const MAX_NAMED = 3
@@ -29,3 +30,7 @@ const describeDown = (names: readonly string[]): string[] => {
   if (names.length <= 1) return names.map((name) => `${name} is down`)
   return [`${names.length > MAX_NAMED ? `${names.length} services` : joinWords(names)} are down`]
 }
+
+/** Alerts say `lost`, which users' filters rely on. The state in `ps` and `host ls` is another word. */
+export const withHostState = (summary: string): string =>
+  summary.replace(/^(\S+ is) lost\b/, `$1 ${UNREACHABLE}`)

@@ -159,7 +159,7 @@ describe('two hosts with PostgreSQL under a writer', { skip: noLab() }, () => {
     await pruneHost(h1, { images: false })
     await untilMatch(
       () => run(h1, 'ps'),
-      /waits for h2, which may have newer data; .*serfnode volume accept shop_pg.*h2 is lost/s,
+      /waits for h2, which may have newer data; .*serfnode volume accept shop_pg.*h2 is unreachable/s,
     )
     assert.deepEqual(await app.where('pg'), [])
     await run(h1, 'volume', 'accept', 'shop_pg', '--yes')

@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict'
 import { describe, type TestContext, test } from 'node:test'
 import { formatRemovalAdvice } from '../../../src/cli/output/problems.ts'
+import { renderPlacement } from '../../../src/cli/output/replica-table.ts'
+import { createScreen } from '../../../src/lib/terminal/screen.ts'
+import { listUnready } from '../../../src/operations/hosts/lost/await-recovery.ts'
 import { findLostHost } from '../../../src/operations/hosts/lost/find-lost-host.ts'
 import {
   findWorsening,
@@ -49,6 +52,18 @@ describe('host rm of a dead host', () => {
       assert.notEqual(sim.rows('h2') & sim.rows('h1'), 0n)
       assert.doesNotMatch(hostIds(), /h1/)
     })
+
+  test('does not wait for a broken project that had nothing on that host', async (t) => {
+    const { sim } = await loseFirst(t, { db })
+    const view = placementOf(sim)
+    const waiting = { ...view.replicas[0]!, ready: false, moving: false }
+    const placement = { ...view, replicas: [waiting, { ...waiting, project: 'blog', host: 'h3' }] }
+    const plan = { placement, lost: findLostHost(view, 'h1', ''), effects: [], promotions: [] }
+    assert.deepEqual(
+      listUnready(placement, plan).map(({ subject }) => subject),
+      ['shop/db.1'],
+    )
+  })
 
   test('changes nothing in a dry run, or without an answer', async (t) => {
     const { command, refuses, running } = await loseFirst(t, { db, cache })
@@ -241,6 +256,12 @@ describe('host rm of a dead host', () => {
     assert.match(
       formatRemovalAdvice(diagnose()[0]!, placementOf(sim).hosts, 'serfnode -c shop'),
       /: serfnode -c shop host rm h1\n/,
+    )
+    const placement = { ...placementOf(sim), problems: diagnose() }
+    const screen = createScreen({} as never, {})
+    assert.match(
+      renderPlacement(placement, { hosts: placement.hosts, members: [] }, screen, 0),
+      /^h1 +unreachable.*: h1 is unreachable/ms,
     )
     await lose(sim, 'h3')
     assert.doesNotMatch(JSON.stringify(diagnose()), /host rm/)
