@@ -22,6 +22,7 @@ import { routedAttachments } from '../spec/service/networking.ts'
 import { isOneOffSpec, type ServiceSpec } from '../spec/service/service-spec.ts'
 import { CRASH_LOOP, taskState, UNKNOWN } from '../spec/task/task-state.ts'
 import { deriveReplicaState, trustSuspectHost } from './replica-state.ts'
+import { nameAmong } from './text/release-id.ts'
 
 /** By member name. */
 type MemberAddresses = ReadonlyMap<string, string>
@@ -95,14 +96,24 @@ const findEndedRelease = (
   service: ServiceRecord,
   { state }: ClusterView,
 ): Pick<CatalogService, 'release'> => {
-  const lineage = findLineage(historyOf(state, serviceKey).releases, service)
-  const ended = lineage.findLast(({ outcome }) => outcome !== undefined)
+  const { releases } = historyOf(state, serviceKey)
+  const ended = findLineage(releases, service).findLast(({ outcome }) => outcome !== undefined)
   if (!ended?.outcome) return {}
   const { id, number, at, rollbackTo } = ended
   const isUsersRollback = rollbackTo !== undefined && ended.outcome === 'deployed'
   const outcome = isUsersRollback ? 'rolled-back' : ended.outcome
   const reason = isUsersRollback ? `a user returned to release ${rollbackTo}` : ended.reason
-  return { release: { id, number, outcome, ...(at && { at }), ...(reason && { reason }) } }
+  const name = nameAmong(ended, releases)
+  return {
+    release: {
+      id,
+      number,
+      ...(name !== `${number}` && { name }),
+      outcome,
+      ...(at && { at }),
+      ...(reason && { reason }),
+    },
+  }
 }
 
 const groupEndpoints = ({ state }: ClusterView): ListingContext['endpoints'] => {

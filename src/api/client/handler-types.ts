@@ -150,6 +150,8 @@ export type HandlerSubject = {
   readonly from_host?: string
   /** The number of the release. */
   readonly release?: number
+  /** Such as `5@h1`, if two releases have that number. */
+  readonly release_name?: string
   readonly reason?: string
 }
 

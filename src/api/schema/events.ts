@@ -6,6 +6,7 @@ import {
   TimestampSchema,
 } from '../../lib/described-schemas.ts'
 import { SERVICE_EVENTS } from '../../spec/event-names.ts'
+import { releaseReferenceEntries } from '../../views/schema/release.ts'
 import { MemberIdSchema, MemberStatusSchema } from './catalog.ts'
 import { IndexSchema, ProblemSchema } from './common.ts'
 
@@ -65,6 +66,7 @@ export const EventSchema = v.strictObject({
           host: v.optional(v.string()),
           from_host: v.optional(v.string()),
           release: v.optional(CountSchema),
+          release_name: releaseReferenceEntries.release_name,
           reason: v.optional(v.string()),
         }),
       ),

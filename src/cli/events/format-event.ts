@@ -36,10 +36,17 @@ const formatSubjects = (subjects: readonly EventSubject[], unlisted = 0): string
   return printable([...listed, ...(more > 0 ? [`and ${more} more`] : [])].join(', '))
 }
 
-const formatSubject = ({ id, host, from_host, release, reason }: EventSubject): string =>
+const formatSubject = ({
+  id,
+  host,
+  from_host,
+  release,
+  release_name,
+  reason,
+}: EventSubject): string =>
   [
     id,
-    release !== undefined && formatRelease({ release }),
+    release !== undefined && formatRelease({ release, release_name }),
     from_host && `from ${from_host}`,
     host && host !== id && `${from_host ? 'to' : 'on'} ${host}`,
     reason && `(${reason})`,

@@ -193,6 +193,7 @@ const diffReleases = (known: KnownReleases, after: ReplicaSnapshot): SubjectChan
     if (!release || !type || release.number < (was?.number ?? 0)) return []
     if (was?.id === release.id && was.outcome === release.outcome) return []
     const { number, reason } = release
-    return [[type, { id, project, service: name, release: number, ...(reason && { reason }) }]]
+    const reference = { release: number, ...(release.name && { release_name: release.name }) }
+    return [[type, { id, project, service: name, ...reference, ...(reason && { reason }) }]]
   })
 }

@@ -49,6 +49,8 @@ export type EventSubject = Readonly<{
   from_host?: string
   /** The number of the release. */
   release?: number
+  /** Such as `5@h1`, if two releases have that number. */
+  release_name?: string
   reason?: string
 }>
 

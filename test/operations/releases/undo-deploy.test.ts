@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
+import { createServiceDiffer } from '../../../src/events/bus/service-events.ts'
 import { planUndo } from '../../../src/operations/releases/plan-undo.ts'
 import { requireRelease } from '../../../src/operations/releases/release-names.ts'
 import { setAlertSettings } from '../../../src/policies/alerts/alert-settings.ts'
@@ -9,6 +10,7 @@ import { recordDeploy } from '../../../src/scheduler/releases/record-deploy.ts'
 import { revertServices } from '../../../src/scheduler/releases/roll-back.ts'
 import type { ServiceSpec } from '../../../src/spec/service/service-spec.ts'
 import { toDeployView } from '../../../src/views/release-view.ts'
+import { toReplicaListing } from '../../../src/views/replica-listing.ts'
 import { toServiceViews } from '../../../src/views/service-view.ts'
 import { releaseId } from '../../../src/views/text/release-id.ts'
 import { createStockedHost } from '../../cli/stocked-host.ts'
@@ -171,6 +173,12 @@ describe('undoing a deploy', () => {
 
   test('takes the side that won a partition, whose release has one id in all views', () => {
     const { sim, up, plan, history } = createShop(2)
+    const snapshot = () => ({
+      ...toReplicaListing(sim.host('h1').view!, new Map()),
+      version: 1,
+      stale: false,
+    })
+    const before = snapshot()
     sim.partition({ side: ['h2'] })
     sim.run(20_000)
     up({ web: b })
@@ -182,6 +190,11 @@ describe('undoing a deploy', () => {
       '2@h2',
       '2@h2',
     ])
+    const events = createServiceDiffer(before, 0)(snapshot())
+    assert.deepEqual(
+      events.flatMap(({ subjects }) => subjects.flatMap((subject) => releaseId(subject) ?? [])),
+      ['2@h2'],
+    )
     const releases = history().releases.filter(({ service }) => service === 'web')
     for (const id of ['2@h2', 'cccccc']) assert.ok(requireRelease('web', releases, id).is_current)
   })

@@ -65,6 +65,8 @@ const CatalogServiceSchema = v.object({
     v.object({
       id: v.string(),
       number: CountSchema,
+      /** Such as `5@h1`, if two releases have that number. */
+      name: v.optional(v.string()),
       outcome: v.string(),
       at: v.optional(v.number()),
       reason: v.optional(v.string()),
