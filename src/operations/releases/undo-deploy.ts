@@ -49,6 +49,9 @@ export const undoDeploy = async (
   return revert(plan, host, context)
 }
 
+const RESTORING_THE_REST =
+  'to restore those too, deploy the earlier commit, which also runs its jobs: serfnode up --build --remove-orphans'
+
 const printPlan = ({ deploy, returns, back, kept }: UndoPlan, { err }: OperationContext): void => {
   const { name, project, time, user, git } = deploy
   const origin = [
@@ -66,7 +69,9 @@ const printPlan = ({ deploy, returns, back, kept }: UndoPlan, { err }: Operation
         `  ${service.name}: from ${formatRelease(service)} back to ${release.name}, image ${formatImage(release.image)}`,
     ),
     ...back.map((service) => `  ${service.name}: is back already, in ${formatRelease(service)}`),
-    ...(kept.length > 0 ? ['not undone:', ...kept.map((line) => `  ${line}`)] : []),
+    ...(kept.length > 0
+      ? ['not undone:', ...kept.map((line) => `  ${line}`), RESTORING_THE_REST]
+      : []),
     'data and the protection of volumes stay as they are',
   ]
   for (const line of lines) err.line(printable(line))
