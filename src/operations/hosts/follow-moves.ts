@@ -49,14 +49,19 @@ const describeMove = (replica: ReplicaView, count: number): string => {
   return `moving ${replicaName(replica)}${others}${reason && `: ${reason}`}`
 }
 
+type FollowOptions = {
+  /** The names of replicas that need not become ready. */
+  ignored?: readonly string[]
+  report?: typeof printMoves
+}
+
 /** Posts an operation on hosts, waits until the replicas have moved, and prints where they went. */
 export const followMoves = async (
   host: HostClient,
   path: HostPath | '/v1/rebalance',
   body: object | undefined,
   context: StreamingContext,
-  /** The names of replicas that need not become ready. */
-  ignored: readonly string[] = [],
+  { ignored = [], report = printMoves }: FollowOptions = {},
 ): Promise<PlacementView> => {
   const before = await host.hosts()
   await host.post(path, body)
@@ -79,7 +84,7 @@ export const followMoves = async (
       return undefined
     }
     progress.done()
-    printMoves(before, current, context)
+    report(before, current, context)
     const unready = failing ?? first
     if (!unready) return current
     throw new CommandError(

@@ -25,7 +25,7 @@ describe('leave', () => {
       const [id = ''] = sim.where('db')
       const host = await commandsOn(t, sim, id)
       await host.refuses('leave', question)
-      assert.doesNotMatch(await host.succeed('leave --yes'), /stays listed/)
+      assert.doesNotMatch(await host.succeed('leave --yes'), /stays (listed|with)|no replica moves/)
       assert.deepEqual([host.containers(), sim.rows(sim.where('db')[0]!) & 1n], [[], 1n])
       await sim.run(2_000)
       await lose(sim, id)

@@ -10,8 +10,9 @@ import { takeLastCopies } from '../../volumes/copy-now.ts'
 import { followTransfer } from '../../volumes/follow-transfer.ts'
 import { findHostView } from '../../volumes/host-access.ts'
 import { moveService } from '../../volumes/move-service.ts'
+import { serviceOf } from '../bound-to-host.ts'
 import { hasCapability } from '../check-capabilities.ts'
-import { followMoves, hostPath } from '../follow-moves.ts'
+import { findMoves, followMoves, hostPath, printMoves } from '../follow-moves.ts'
 import { type LeavePlan, listRemaining } from './plan-leave.ts'
 
 /** Gives a host's replicas to the others, and announces that it leaves. Only those of `stopping` may remain. */
@@ -36,8 +37,10 @@ export const handOver = async (
         ].join('\n'),
       },
     )
-  const broken = before.replicas.filter(isBroken).map(replicaName)
-  await followMoves(local, hostPath(self), { drained: true }, context, broken)
+  await followMoves(local, hostPath(self), { drained: true }, context, {
+    ignored: before.replicas.filter(isBroken).map(replicaName),
+    report: printOtherMoves(moving),
+  })
   for (const id of listOpenTransfers(await local.hosts())) await followTransfer(local, id, context)
   for (const service of moving) {
     const placement = await local.hosts()
@@ -59,6 +62,16 @@ export const handOver = async (
   if (hasCapability(findHostView(before, self), REMOVAL_CAPABILITY))
     await local.post(hostPath(self), { leaving: true })
 }
+
+/** The drain leaves these services with their data, but they move next. */
+const printOtherMoves =
+  (moving: readonly string[]): typeof printMoves =>
+  (before, after, context) => {
+    const replicas = after.replicas.filter((replica) => !moving.includes(serviceOf(replica)))
+    const others = { ...after, replicas }
+    if (moving.length === 0 || findMoves(before, others).length > 0)
+      printMoves(before, others, context)
+  }
 
 /** It would not become ready on another host either, as when its database has left before. */
 const isBroken = ({ ready, moving, predecessor }: ReplicaView): boolean =>
