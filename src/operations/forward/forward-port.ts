@@ -20,8 +20,10 @@ export const forwardPort = async (
 ): Promise<string> => {
   const { signal, err } = context
   let { projectName } = options
+  let hasSearched = false
   const findTargets = async (): Promise<DialTarget[]> => {
-    await context.engine.cluster?.reconnect()
+    if (hasSearched) await context.engine.cluster?.reconnect()
+    hasSearched = true
     const replicas = await selectReplicas(
       service,
       { ...options, ...(projectName && { projectName }) },

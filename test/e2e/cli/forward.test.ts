@@ -8,7 +8,7 @@ import { commandOn, commandOnTerminal } from '../../support/lab/command.ts'
 import type { LabHost } from '../../support/lab/host.ts'
 import { type Lab, openLab } from '../../support/lab/lab.ts'
 import { noLab } from '../../support/lab/requirements.ts'
-import { fetchShop, joinHosts, run, serving, up } from '../../support/lab/shop.ts'
+import { fetchShop, joinHosts, run, SHOP_FILE, serving, up } from '../../support/lab/shop.ts'
 
 const HOME = { HOME: '/srv/home/root' }
 
@@ -81,5 +81,15 @@ describe('serfnode forward', { skip: noLab() }, () => {
     const { code, stdout, stderr } = await commandOn(h1, ['forward', 'admin', '8081'], HOME)
     assert.deepEqual([code, stdout], [1, ''])
     assert.match(stderr, /connect to shop-admin-1:8081: Connection refused/)
+  })
+
+  test("does not turn to another project's service of that name when its own is removed", async () => {
+    const terminal = await forward('offline')
+    await run(h1, 'up', '-f', SHOP_FILE, '-p', 'blog', 'offline')
+    await run(h1, 'down', '-f', SHOP_FILE, 'offline')
+    await assert.rejects(fetchShop(h1))
+    await untilMatch(terminal.output, /warning.*offline/)
+    terminal.type('\u0003')
+    await terminal.ended
   })
 })

@@ -108,6 +108,19 @@ describe('forward', { skip: process.platform !== 'linux' }, () => {
     assert.deepEqual(errors, ['connect to db: Connection refused'])
   })
 
+  test('closes a connection beyond the 500th, and says so', async (t) => {
+    const replica = await startReplica(t, (socket) => socket.write('hello'))
+    const { open, errors } = await forwardTo(t, [replica])
+    for (let count = 0; count < 500; count++)
+      await once(
+        open().on('error', () => {}),
+        'data',
+      )
+    const refused = open()
+    await Promise.race([once(refused, 'data'), once(refused, 'close')])
+    assert.deepEqual(errors, ['refused a connection: 500 are open already'])
+  })
+
   test('listens on no other address than 127.0.0.1', async (t) => {
     const { open } = await forwardTo(t, [])
     await assert.rejects(text(open('127.0.0.3')), { code: 'ECONNREFUSED' })
