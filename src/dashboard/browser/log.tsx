@@ -2,6 +2,7 @@ import type { VNode } from 'preact'
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { byTime, type DashboardItem, type DashboardLogLine } from '../protocol.ts'
 import { Section } from './components.tsx'
+import { LogBox } from './log-box.tsx'
 import { LogLine } from './log-line.tsx'
 import { PreviousLog } from './previous-log.tsx'
 import { streamJson, usePolling } from './requests.ts'
@@ -89,23 +90,12 @@ export const Log = ({ item, isLive }: { item: DashboardItem; isLive: boolean }) 
       {showsPrevious ? (
         <PreviousLog id={id} search={search} />
       ) : (
-        <div
-          class="log"
-          role="log"
-          aria-live="off"
-          aria-label="Lines"
-          ref={box}
+        <LogBox
+          lines={(pausedRows ?? rows).map(({ element }) => element)}
+          placeholder={search ? 'No recent line contains this text.' : 'No lines yet.'}
+          box={box}
           onScroll={onScroll}
-          // biome-ignore lint/a11y/noNoninteractiveTabindex: so that the keyboard can scroll it
-          tabIndex={0}
-        >
-          {(pausedRows ?? rows).map(({ element }) => element)}
-          {rows.length === 0 && (
-            <span class="quiet">
-              {search ? 'No recent line contains this text.' : 'No lines yet.'}
-            </span>
-          )}
-        </div>
+        />
       )}
     </Section>
   )

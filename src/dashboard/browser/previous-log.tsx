@@ -1,6 +1,7 @@
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import type { DashboardPreviousLogs } from '../protocol.ts'
 import { formatTime } from './components.tsx'
+import { LogBox } from './log-box.tsx'
 import { LogLine } from './log-line.tsx'
 import { postJson } from './requests.ts'
 
@@ -52,17 +53,11 @@ export const PreviousLog = ({ id, search }: { id: string; search: string }) => {
           {note}
         </p>
       ))}
-      {/* biome-ignore lint/a11y/noNoninteractiveTabindex: so that the keyboard can scroll it */}
-      <div class="log" role="log" aria-live="off" aria-label="Lines" ref={box} tabIndex={0}>
-        {lines.map((line, index) => (
-          <LogLine key={index} {...line} search={search} />
-        ))}
-        {lines.length === 0 && (
-          <span class="quiet">
-            {status || (search ? 'No line contains this text.' : 'No lines.')}
-          </span>
-        )}
-      </div>
+      <LogBox
+        lines={lines.map((line, index) => <LogLine key={index} {...line} search={search} />)}
+        placeholder={status || (search ? 'No line contains this text.' : 'No lines.')}
+        box={box}
+      />
     </>
   )
 }
