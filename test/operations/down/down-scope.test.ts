@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
+import { NodeError } from '../../../src/connect/api/node-error.ts'
 import { DockerError } from '../../../src/drivers/docker/errors.ts'
 import { LABEL } from '../../../src/runtime/labels.ts'
 import { forwarderContainer } from '../../../src/runtime/ports/forwarder-container.ts'
@@ -47,6 +48,18 @@ describe('down', () => {
     assert.deepEqual(await host.removes('down -p shop -v web'), ['shop-web-1', 'shop_uploads'])
     assert.deepEqual(await host.removes('down -p shop --rmi all db'), ['shop-db-1'])
     assert.deepEqual(await host.removes('down -p shop -f deleted.yaml old'), ['shop-old-1'])
+  })
+
+  test('-v deletes the volumes although a host cannot delete its saved logs, and says so', async (t) => {
+    const host = createStockedHost(t)
+    await host.startNode()
+    Object.defineProperty(host.answers, '/v1/previous-logs/delete', {
+      get: () =>
+        Promise.reject(new NodeError({ status: 500, code: 'internal', detail: 'read-only disk' })),
+    })
+    await host.docker.createVolume('blog_data', { labels: { [PROJECT_LABEL]: 'blog' } })
+    assert.match(await host.succeed('down -p blog -v'), /keeps its saved logs.*read-only disk/)
+    assert.ok(!host.volumes().includes('blog_data'))
   })
 
   test('names the orphans that it leaves', async (t) => {
