@@ -10,6 +10,7 @@ import { CommandError } from '../../lib/command-error.ts'
 import { shellQuote } from '../../lib/strings.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import type { OperationContext, StreamingContext } from '../context.ts'
+import { reportRisks } from '../hosts/report-risks.ts'
 import { assertRunsRemoteNodes } from '../run-node/security-modes.ts'
 import { addInTurn } from './add-in-turn.ts'
 import { addMachine, type HostNodeOptions } from './add-machine.ts'
@@ -42,6 +43,11 @@ export const addHosts = async (
     ? undefined
     : await readJoinedCluster(await requireCluster(logins, context))
   const clusterIds = cluster?.ids
+  const conclude = async (added: HostClient): Promise<void> => {
+    if (!hasToken)
+      context.err.line(`to spread the running replicas: ${commandPrefix(context)} rebalance`)
+    if (reportsRisks) await reportRisks(added, context)
+  }
   await withMachines(logins, context, async (all, failures) => {
     const machines = all.map(({ facts }) => facts)
     const problems = await findProblems(all, { installsDocker, clusterIds }, context.signal)
@@ -58,14 +64,12 @@ export const addHosts = async (
         options,
         clusterIds,
         companions,
-        reportsRisks: reportsRisks && machine === all.at(-1),
+        onAdded: machine === all.at(-1) ? conclude : undefined,
       }
       context.out.line(await addMachine(machine, addition, context))
     }
     await addInTurn({ all }, add, context)
   })
-  if (!hasToken)
-    context.err.line(`to spread the running replicas: ${commandPrefix(context)} rebalance`)
 }
 
 const isLocalEngine = async (context: OperationContext): Promise<boolean> =>

@@ -1,6 +1,6 @@
 // Adds one machine that has been checked.
 
-import { createHostClient } from '../../connect/api/host-client.ts'
+import { createHostClient, type HostClient } from '../../connect/api/host-client.ts'
 import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
 import { requireHost, requireHostNode } from '../../connect/nodes/find-host.ts'
 import type { ContainerInspect } from '../../drivers/docker/client.ts'
@@ -11,7 +11,6 @@ import { LABEL } from '../../runtime/labels.ts'
 import { recordHostLogin } from '../clusters/host-logins.ts'
 import { refreshCluster } from '../clusters/remember-cluster.ts'
 import type { OperationContext } from '../context.ts'
-import { reportRisks } from '../hosts/report-risks.ts'
 import { createNodeSession } from '../replace-node/session.ts'
 import { awaitJoined } from './await-joined.ts'
 import type { DeployNodeOptions } from './deploy.ts'
@@ -36,7 +35,8 @@ export type MachineAddition = {
   clusterIds: string[] | undefined
   /** See `NewHostFacts`. */
   companions?: HostInterface[][] | undefined
-  reportsRisks: boolean
+  /** Gets the client of the new host, while its login is open. */
+  onAdded?: ((added: HostClient) => Promise<void>) | undefined
 }
 
 /** Sets Docker up if necessary. Only a later login gets the rights of the group `docker`. */
@@ -53,7 +53,7 @@ export const withDocker = async <T>(
 /** Resolves to the `ip:port` of its node. */
 export const addMachine = async (
   given: OpenMachine,
-  { options, clusterIds, companions, reportsRisks }: MachineAddition,
+  { options, clusterIds, companions, onAdded }: MachineAddition,
   context: OperationContext,
 ): Promise<string> => {
   const checked = await checkBareMachine(given, triesAddresses(options), context)
@@ -80,7 +80,7 @@ export const addMachine = async (
     const typed = { ...login, hostId: (await added.hosts()).self }
     await recordHostLogin(cluster, typed)
     await refreshCluster(cluster, [typed], context)
-    if (reportsRisks) await reportRisks(added, context)
+    await onAdded?.(added)
     return address
   })
 }

@@ -50,7 +50,7 @@ export const foundCluster = async (
       const clusterIds = await readClusterIds(client.docker, client.id)
       const add = async (machine: OpenMachine): Promise<void> => {
         const companions = listCompanions(machine, all)
-        await addMachine(machine, { options, clusterIds, companions, reportsRisks: false }, onFirst)
+        await addMachine(machine, { options, clusterIds, companions }, onFirst)
       }
       await addInTurn({ all, done: [first] }, add, context)
       await reportCluster(client, name, context)
