@@ -46,9 +46,11 @@ describe('a project of Docker Compose, with PostgreSQL on an anonymous volume', 
   const write = (text: string) => h1.write(SHOP_FILE, JSON.stringify(shop(text)))
   const sql = (query: string) =>
     h1.docker('exec', 'the-db', 'psql', '-h', '10.99.0.50', '-U', 'postgres', '-Atc', query)
+  /** Without the helper that the node runs for a moment after a change of ports. */
   const describeEngine = () =>
     shell.run(`docker volume ls -q
-      docker inspect -f '{{.Id}} {{.Name}} {{.State.Status}} {{.HostConfig.RestartPolicy.Name}}' $(docker ps -aq)`)
+      docker inspect -f '{{.Id}} {{.Name}} {{.State.Status}} {{.HostConfig.RestartPolicy.Name}}' \\
+        $(docker ps -a --format '{{.Names}}' | grep -vx serfnode-port-table)`)
   const assertServes = async (rows: string) => {
     await untilEqual(() => sql('select count(*) from orders'), rows)
     await untilMatch(() => fetchShop(h1, '/api'), /^api /)

@@ -158,7 +158,7 @@ describe('three hosts that share a Compose file', { skip: noLab() }, () => {
     assert.equal(await h2.docker('inspect', '-f', '{{.State.Running}}', 'serfnode-host'), 'true')
   })
 
-  test('let a host leave without ssh and without leftovers, unless it is the last one', async () => {
+  test('let a host leave without ssh and without leftovers, unless no other is up', async () => {
     assert.match(await run(h3, 'leave'), /shop\/web\.\d +h3 -> h2/)
     const listLeftovers = 'docker ps -a --format {{.Names}}; docker volume ls -q'
     await untilEqual(() => h3.exec(['sh', '-ec', listLeftovers]), '')
@@ -172,7 +172,7 @@ describe('three hosts that share a Compose file', { skip: noLab() }, () => {
     assert.match(stderr, /^error: .*h3/)
     assert.doesNotMatch(stderr, /host-/)
     await run(h2, 'forget', 'h3', '--yes')
-    await assert.rejects(run(h2, 'leave'), /h2 is the last host/)
+    await assert.rejects(run(h2, 'leave'), /no other host is up.*host rm h1/s)
     assert.match(await fetchShop(h2), /^two /)
   })
 })
