@@ -10,7 +10,7 @@ import { ansibleImage } from './images.ts'
 
 const LABEL = ['--label', `${TEST_LABEL}=bare`]
 
-/** Boots a chroot with its own mounts and sshd. It ends with the shell that starts it. */
+/** Boots a root folder with its own mounts and sshd, until this shell ends. In a chroot, `docker exec` would fail. */
 const START = `
 set -e
 mount --bind "$1" "$1"
@@ -21,7 +21,10 @@ mount -t tmpfs tmpfs "$1/run"
 mkdir -p "$1/run/sshd" "$1/run/lock"
 hostname bare
 cp /etc/resolv.conf "$1/etc/resolv.conf"
-chroot "$1" /usr/sbin/sshd -D`
+cd "$1"
+pivot_root . mnt
+umount -l /mnt
+/usr/sbin/sshd -D`
 
 /** A Debian machine without Docker or Python, on a network from which it can reach Debian's archive. */
 export type BareHost = {
