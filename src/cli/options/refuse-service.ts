@@ -1,4 +1,5 @@
 import type { Option } from 'commander'
+import { isDockerError } from '../../drivers/docker/errors.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { isSerfnodeImage } from '../../operations/base-image/base-image.ts'
 import { LABEL } from '../../runtime/labels.ts'
@@ -29,7 +30,13 @@ export const refuseServiceAsImage = async (
   const name = firstOperand(words, options)
   if (!name || !SERVICE_NAME_PATTERN.test(name) || isSerfnodeImage(name)) return
   if (!(await isService(name, context))) return
-  const image = await (await context.docker()).inspectImage(name)
+  // In `run web sh -c true`, the flag of the shell reads as a context that does not exist.
+  const docker = await context
+    .docker()
+    .catch((error: unknown) =>
+      isDockerError(error, 'bad-address') ? undefined : Promise.reject(error),
+    )
+  const image = await docker?.inspectImage(name)
   if (image?.Config.Labels[LABEL.image] !== undefined) return
   throw new CommandError(
     'usage',
