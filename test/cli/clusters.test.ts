@@ -91,6 +91,14 @@ describe('the selection of a cluster', () => {
     assert.equal(aim(additions), additions.replace('host', '-c test host'))
   })
 
+  test('does not send the advice for a lost host through one host', async (t) => {
+    const { env, connect } = await createLaptop(t)
+    const advice = 'after a loss run: serfnode promote db'
+    const aimed = async (engine: object) => (await createAimAdvice({ engine, env }))(advice)
+    assert.equal(await aimed({ host: 'ssh://h1' }), advice)
+    assert.match(await aimed({ context: 'shop', cluster: connect() }), /-c shop promote/)
+  })
+
   test('is automatic only for the first cluster of a machine without an engine, even a stopped one', async (t) => {
     const { context, cwd, env } = await createLaptop(t)
     const [missing, dangling] = [join(cwd, 'missing'), join(cwd, 'docker.sock')]

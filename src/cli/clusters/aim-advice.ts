@@ -14,6 +14,8 @@ const CLUSTER_COMMAND =
   /(?<![\w/-])serfnode(?= (up|upgrade|down|start|stop|restart|scale|rollback|history|promote|move|volume|rebalance|ps|logs|explain|doctor|what-if|jobs|alerts|compose|keys replace-secret|host (add(?! --new)|address|ls|rm|drain|undrain|label|set))\b)/g
 const UPGRADE_COMMAND = /(?<=with:? )serfnode(?= upgrade\b)/g
 const ON_ANOTHER_MACHINE = /\brun (there|on [^:;]+): $/
+/** `-H` may name the very host that is lost by then. */
+const AFTER_A_LOSS = /\bafter a loss run: $/
 
 export const createAimAdvice = async ({
   engine,
@@ -23,9 +25,10 @@ export const createAimAdvice = async ({
     !engine.cluster && !engine.host && !engine.context && existsSync(selectionPath(env))
   const prefix = commandPrefix({ engine: bypassesSelection ? await toFlags(env) : engine })
   const commands = existsSync(clustersFolder(env)) ? CLUSTER_COMMAND : UPGRADE_COMMAND
+  const exceptions = engine.cluster ? [ON_ANOTHER_MACHINE] : [ON_ANOTHER_MACHINE, AFTER_A_LOSS]
   return (text) =>
     text.replace(commands, (word, ...rest) =>
-      ON_ANOTHER_MACHINE.test(text.slice(0, rest.at(-2))) ? word : prefix,
+      exceptions.some((pattern) => pattern.test(text.slice(0, rest.at(-2)))) ? word : prefix,
     )
 }
 
