@@ -64,19 +64,26 @@ export const describeStandby = (standby: StandbyView, placement: Hosts, clock: n
     .join('; ')
 }
 
-export const listKeptPlaces = ({ kept }: Pick<HandoverView, 'kept'>, placement: Hosts): string =>
+/** A move also sets aside what other hosts have under that name, which was not in use. */
+export const listKeptPlaces = (
+  { kept, via, from }: Pick<HandoverView, 'kept' | 'via' | 'from'>,
+  placement: Hosts,
+): string =>
   kept
-    .map(({ name, host }) => `${shortVolumeName(name)} on ${nameOfHost(placement, host)}`)
+    .map(({ name, host }) => {
+      const note = via === 'move' && host !== from ? ' (unused before, of unknown age)' : ''
+      return `${shortVolumeName(name)} on ${nameOfHost(placement, host)}${note}`
+    })
     .join(', ')
 
 const HANDOVER_EVENTS = { move: 'moved to', promotion: 'promoted on', import: 'imported on' }
 
 export const describeHandover = (
-  { via, to, taken, final, kept, installed, error }: HandoverView,
+  { via, from, to, taken, final, kept, installed, error }: HandoverView,
   placement: Hosts,
 ): string => {
   const host = nameOfHost(placement, to)
-  const places = listKeptPlaces({ kept }, placement)
+  const places = listKeptPlaces({ kept, via, from }, placement)
   const event = `${HANDOVER_EVENTS[via]} ${host}${taken ? ` from the copy of ${taken.slice(0, 19)}Z` : ''}`
   const rest =
     taken && !final
