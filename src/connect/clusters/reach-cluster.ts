@@ -88,6 +88,7 @@ const noHostError = (
     ...hosts.map((host) => `  ${host.name}: ${describeError(failures.get(host))}`),
     `to look at one machine: serfnode -H ${address} status`,
     'to connect through another address, or to confirm host keys: serfnode context add USER@HOST',
+    `if the cluster was uninstalled: serfnode context rm ${name}`,
   ]
   return new CommandError('no-engine', `no host of the cluster ${name} can be used`, {
     hint: lines.join('\n'),
