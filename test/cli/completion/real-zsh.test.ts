@@ -59,7 +59,7 @@ describe('the tab key in zsh', () => {
       'serfnode host rm h2 --y': 'serfnode host rm h2 --yes',
       'serfnode compose -p shop lo': 'serfnode compose -p shop logs',
       'serfnode compose -p shop logs --fol': 'serfnode compose -p shop logs --follow',
-      'serfnode context ': 'serfnode context ls',
+      'serfnode context l': 'serfnode context ls',
       'serfnode help env': 'serfnode help environment',
     }))
 
