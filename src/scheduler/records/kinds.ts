@@ -16,6 +16,8 @@ import {
   ProtectionSchema,
 } from '../custody/records.ts'
 import { ServiceImagesSchema } from '../images/records.ts'
+import { CertificateSchema, OrderFailureSchema } from '../ingress/certificate-records.ts'
+import { ProxyReportSchema, ServiceRoutesSchema } from '../ingress/route-records.ts'
 import {
   AlertRecordSchema,
   AutoscaleRecordSchema,
@@ -198,5 +200,23 @@ export const alertErrorCodec = defineRecord({
   prefix: 'alert-error/',
   schema: v.object({ error: v.string() }),
   isTransient: true,
+  isKeptIfInvalid: true,
+})
+
+// Ingress
+
+export const routeCodec = defineRecord({ prefix: 'route/', schema: ServiceRoutesSchema })
+
+export const proxyReportCodec = defineRecord({
+  prefix: 'proxy/',
+  schema: ProxyReportSchema,
+  isKeptIfInvalid: true,
+})
+
+export const certificateCodec = defineRecord({ prefix: 'certificate/', schema: CertificateSchema })
+
+export const orderFailureCodec = defineRecord({
+  prefix: 'certificate-failure/',
+  schema: OrderFailureSchema,
   isKeptIfInvalid: true,
 })

@@ -70,6 +70,9 @@ export const PROJECT_FILES_CAPABILITY = 'project-files'
 /** The host tells its version, and waits for a host that has announced the replacement of its node. */
 export const UPGRADE_CAPABILITY = 'upgrade'
 
+/** The host runs the proxy for `x-serfnode.ingress`, and orders certificates. */
+export const INGRESS_CAPABILITY = 'ingress'
+
 /** The engine label in a host's record with its version of Serfnode. */
 export const VERSION_LABEL = 'io.serfnode.version'
 
@@ -125,6 +128,7 @@ const CAPABILITIES: Readonly<Record<string, Capability>> = {
   [LIFECYCLE_CAPABILITY]: { feature: 'stops and restarts by the host', isNeededBy: () => false },
   [ADDRESS_CAPABILITY]: { feature: 'choosing the address of a host', isNeededBy: () => false },
   [UPGRADE_CAPABILITY]: { feature: 'waiting for an upgrade', isNeededBy: () => false },
+  [INGRESS_CAPABILITY]: { feature: 'x-serfnode.ingress', isNeededBy: () => false },
   templates: {
     feature: 'x-serfnode.templates',
     isNeededBy: (spec) => spec.templates !== undefined,

@@ -1,0 +1,18 @@
+import * as v from 'valibot'
+import { readonlyArray, UnixTimeSchema } from '../../lib/json-schemas.ts'
+import { RouteSchema } from '../../spec/ingress/routes.ts'
+
+/** `route/PROJECT/SERVICE`. `since` is when the service got the URL: of two services the older keeps it. */
+export const ServiceRoutesSchema = v.object({
+  routes: readonlyArray(v.object({ ...RouteSchema.entries, since: UnixTimeSchema })),
+})
+
+/** `proxy/HOST`: what the proxy of that host has loaded. Written only by that host. */
+export const ProxyReportSchema = v.object({
+  /** Of the routes, certificates and settings. */
+  digest: v.string(),
+  /** Of the account whose challenges it answers. */
+  thumbprint: v.optional(v.string()),
+  /** Why it has not loaded the current ones. */
+  problem: v.optional(v.string()),
+})
