@@ -1,6 +1,6 @@
 // The checks of volumes that exist before `up`. The host that takes the command may not be the one that has them.
 
-import { requireCluster } from '../../connect/clusters/cluster-store.ts'
+import { type RememberedHost, requireCluster } from '../../connect/clusters/cluster-store.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import type { ComposeProject } from '../../spec/compose/model.ts'
@@ -21,7 +21,8 @@ export const checkExternalVolumes = async (
     docker.listVolumes(),
     connection?.then(async (connected) =>
       (await locateVolumes(project, connected)).filter(
-        ({ hosts }) => hosts.length > 0 && !hosts.includes(connected.cluster.self),
+        ({ hosts, hasGlobalUser }) =>
+          !hasGlobalUser && hosts.length > 0 && !hosts.includes(connected.cluster.self),
       ),
     ),
   ])
@@ -50,10 +51,9 @@ export const checkDuplicateVolumes = async (
     const holders = connected.cluster.hosts.filter(({ id }) => hosts.includes(id))
     const lines = [
       `${name} is on ${holders.map((host) => host.name).join(' and ')}, so a service could start on outdated data`,
-      'repeat this command once, without -c, through the host that has the current data:',
+      'deploy once without -c, through the host that has the current data:',
       ...holders.map(
-        (host) =>
-          `  ${host.name}: -H ssh://${logins.find(({ id }) => id === host.id)?.login ?? 'USER@ADDRESS'}`,
+        (host) => `  ${host.name}: ${describeLogin(logins.find(({ id }) => id === host.id))}`,
       ),
     ]
     return findIf(holders.length > 1 && !isUsed({ name }), ['volumes', key], lines.join('\n'))
@@ -61,15 +61,19 @@ export const checkDuplicateVolumes = async (
   throwIfAny(project, findings)
 }
 
+const describeLogin = ({ login = 'USER@ADDRESS', key }: Partial<RememberedHost> = {}): string =>
+  `-H ssh://${login}${key ? `, with the key ${key} in your ssh agent` : ''}`
+
 /** The volumes that decide where their services run. A global service has one on each host. */
-const listPlacedVolumes = ({ volumes = {}, services }: ComposeProject) => {
-  const ofGlobals = Object.values(services).flatMap((service) =>
-    service.deploy?.mode === 'global' ? (service.volumes ?? []) : [],
-  )
-  return Object.entries(volumes).flatMap(([key, { name }]) =>
-    ofGlobals.some(({ source }) => source === key) ? [] : { key, name },
-  )
-}
+const listPlacedVolumes = ({ volumes = {}, services }: ComposeProject) =>
+  Object.entries(volumes).flatMap(([key, { name }]) => {
+    const users = Object.values(services).filter((service) =>
+      service.volumes?.some(({ source }) => source === key),
+    )
+    const globals = users.filter(({ deploy }) => deploy?.mode === 'global')
+    const hasGlobalUser = globals.length > 0
+    return hasGlobalUser && globals.length === users.length ? [] : { key, name, hasGlobalUser }
+  })
 
 /** With the ids of the hosts among which the scheduler would choose. A node before 1.7.1 names none. */
 const locateVolumes = async (project: ComposeProject, { host, cluster }: ClusterConnection) => {

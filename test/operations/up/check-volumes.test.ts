@@ -15,11 +15,17 @@ const IMAGE = {
   Config: { Labels: {}, Volumes: {}, ExposedPorts: {} },
 }
 
-const openCluster = async (t: TestContext, holders: string[], volume = '', service = '') => {
+const openCluster = async (
+  t: TestContext,
+  holders: string[],
+  volume = '',
+  service = '',
+  others = '',
+) => {
   const { h1, command, cwd } = await createLaptop(
     t,
     `name: shop
-services: { db: { image: app, network_mode: none, volumes: ["data:/data"], ${service} } }
+services: { db: { image: app, network_mode: none, volumes: ["data:/data"], ${service} }, ${others} }
 volumes:
   data: { name: rows, ${volume} }`,
   )
@@ -64,6 +70,14 @@ describe('a volume that several hosts have from before the cluster', () => {
     }
     await upOnH1()
     assert.deepEqual([(await command('-c shop up')).code, hostsOfDb()], [0, ['h1']])
+  })
+
+  test('is refused too if a global service shares it with the database', async (t) => {
+    const backup =
+      'backup: { image: app, network_mode: none, volumes: ["data:/data:ro"], deploy: {mode: global} }'
+    const { command, hostsOfDb } = await openCluster(t, ['h1', 'h3'], '', '', backup)
+    assert.match((await command('-c shop up')).stderr, /rows is on h1 and h3/)
+    assert.deepEqual(hostsOfDb(), [])
   })
 
   test('is no obstacle to a global service', async (t) => {
