@@ -45,6 +45,9 @@ describe('the gossip key of three nodes', () => {
   test('is rotated during a stream of events without losing an event or a member', async () => {
     const [a = '', b = '', c = ''] = nodes
     await untilEqual(async () => (await listKeys(a)).keys, [{ epoch: 0, members: 3, in_use: 3 }])
+    // While the cluster formed, a node may have tried to join one that was still starting.
+    const countFailures = async (node: string) => countLines(await readLog(node), /failed/)
+    const earlier = await Promise.all(nodes.map(countFailures))
     const script = 'for i in $(seq 40); do serfnode event load "$i"; sleep 0.1; done'
     const emitting = inside(c, 'sh', '-c', script)
     const output = await inside(b, 'serfnode', 'keys', 'rotate')
@@ -60,7 +63,7 @@ describe('the gossip key of three nodes', () => {
         { every: 200 },
       )
       await untilMembers(node, 3)
-      assert.equal(countLines(await readLog(node), /failed/), 0, await readLog(node))
+      assert.equal(await countFailures(node), earlier[nodes.indexOf(node)], await readLog(node))
       await untilEqual(async () => {
         const { epoch, epochs } = await secretFile(node)
         return [epoch, epochs]
