@@ -17,6 +17,22 @@ export const HOST_SETTING_NAMES = [
 /** `api_token` is generated when a port first needs it. */
 export const STORED_SETTING_NAMES = [...HOST_SETTING_NAMES, 'api_token'] as const
 
+/** Also set by `host set`, but no node restarts for them. `spec/ingress/settings.ts` parses them. */
+export const INGRESS_SETTING_NAMES = [
+  'acme_directory',
+  'acme_ca',
+  'acme_email',
+  'ingress_ports',
+  'ingress_ipv6',
+  'floating_address',
+  'trusted_proxies',
+] as const
+
+export type IngressSettingName = (typeof INGRESS_SETTING_NAMES)[number]
+
+export const isIngressSetting = (name: string): name is IngressSettingName =>
+  INGRESS_SETTING_NAMES.some((each) => each === name)
+
 export type HostSettingName = (typeof STORED_SETTING_NAMES)[number]
 export type HostSettings = Readonly<Partial<Record<HostSettingName, string>>>
 
