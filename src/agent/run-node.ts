@@ -162,6 +162,7 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
     apiCallers: compose.apiCallers,
     isAgentRestart,
     kv: records.kv,
+    secret: trust.identifySecret,
     shared: options.shared,
     restart: options.restart,
     assignHandlers: handlers.assign,

@@ -22,6 +22,7 @@ const setUp = (t: TestContext, services?: Record<string, ServiceSpec>) => {
     self: 'h1',
     table: { ...createMemoryTable(), ...table },
     cluster: 'default',
+    secret: () => ({ id: undefined, wasReplaced: false }),
     engine: { docker: createFakeEngine().docker as Docker, image: 'node', socket: '' },
     readLogLines: async function* () {},
     catalog: createCatalog({ self: 'h1.1' }),

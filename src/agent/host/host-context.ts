@@ -11,6 +11,7 @@ import { monotonicNow } from '../../lib/time.ts'
 import type { RouterStatus } from '../../network/router/router-config.ts'
 import type { HostLoadWatch } from '../../runtime/health/watch-load.ts'
 import type { HostSubnet } from '../../runtime/replicas/service-addresses.ts'
+import type { SecretIdentity } from '../../scheduler/ingress/exposed-keys.ts'
 import type { ClusterState } from '../../scheduler/state.ts'
 import type { SharedSettings } from '../../spec/settings/host-settings.ts'
 import type { Settings } from '../../spec/types.ts'
@@ -31,6 +32,7 @@ export type NodeForHost = {
   catalog: Catalog
   replicas: ReplicaCatalog
   kv: Kv
+  secret(): SecretIdentity
   probes: ProbeResults
   channel: Pick<PeerChannel, 'tunnel' | 'get' | 'fetch'>
   records: Omit<SharedTables, 'kv' | 'table' | 'run'>

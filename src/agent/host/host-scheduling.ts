@@ -207,6 +207,7 @@ const connectPolicies = (context: HostContext, { engines, logs }: HostParts, pau
     self: identity.self,
     table: identity.table,
     cluster: boot.cluster,
+    secret: context.node.secret,
     engine: { docker: logs.savingOn(docker), image: inspect.Image, socket },
     readLogLines: (id, options) => logLines(docker.logs(id, options)),
     catalog,

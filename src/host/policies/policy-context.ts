@@ -6,6 +6,7 @@ import type { ContainerLogLine } from '../../drivers/docker/log-lines.ts'
 import type { Logger } from '../../lib/log.ts'
 import type { AlertRequest } from '../../policies/alerts/format-alert.ts'
 import type { OwnPauses } from '../../runtime/volumes/copies/own-pauses.ts'
+import type { SecretIdentity } from '../../scheduler/ingress/exposed-keys.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
 import type { ClusterProblem } from '../../views/diagnosis/problem.ts'
 import type { HostState } from '../host-state.ts'
@@ -16,6 +17,7 @@ export type PolicyContext = {
   table: PersistedTable
   /** The name of the cluster. */
   cluster: string
+  secret(): SecretIdentity
   /** `image` is that of the node, and `socket` the engine's socket as a path on the host. */
   engine: { docker: Docker; image: string; socket: string }
   readLogLines(...request: Parameters<Docker['logs']>): AsyncIterable<ContainerLogLine>

@@ -220,3 +220,14 @@ export const orderFailureCodec = defineRecord({
   schema: OrderFailureSchema,
   isKeptIfInvalid: true,
 })
+
+/** `local-authority/ID`: a root for local names and its key, both in PEM. */
+export const localAuthorityCodec = defineRecord({
+  prefix: 'local-authority/',
+  schema: v.object({
+    root: v.string(),
+    key: v.string(),
+    createdAt: UnixTimeSchema,
+    secretId: v.optional(v.string()),
+  }),
+})

@@ -15,6 +15,7 @@ import {
   createSecretWatcher,
   LEFT_BEHIND_MESSAGE,
 } from '../../../cluster/secret/replace/secret-watcher.ts'
+import { clusterId } from '../../../cluster/secret/secret.ts'
 import { saveSecret } from '../../../cluster/secret/secret-file.ts'
 import { createSecretStore, type SecretStore } from '../../../cluster/secret/secret-store.ts'
 import { createSerialQueue, deferred } from '../../../lib/async.ts'
@@ -171,6 +172,10 @@ export const createNodeTrust = (options: NodeTrustOptions) => {
       await secretSwitch.open(store?.current())
       if (acquired) opened.resolve(acquired.from)
     },
+    identifySecret: () => ({
+      id: store && clusterId(store.current().secret),
+      wasReplaced: Boolean(store?.current().retired?.length),
+    }),
     onSerfLine: keys.onSerfLine,
     onRetired: watcher.onRetired,
     api: {
