@@ -13,12 +13,6 @@ import {
   scaleServices,
 } from '../scheduler/desired-state.ts'
 import { isRemovedHost, REMOVED_HOST_MESSAGE } from '../scheduler/host-removal.ts'
-import {
-  planHostSettings,
-  readHostSettings,
-  toSettingsStatuses,
-  writeHostSettings,
-} from '../scheduler/host-settings.ts'
 import { updateHostSpec } from '../scheduler/host-spec.ts'
 import { recordDeployedImages } from '../scheduler/images/deployed-images.ts'
 import { placeOneOff } from '../scheduler/place-one-off.ts'
@@ -205,14 +199,14 @@ export const createProjectActions = ({
       activeQuarantine()?.decide(name, changes) ??
       updateState((table, view) => updateHostSpec(table, view, name, changes)),
     settings: async () => {
+      const { toSettingsView } = await import('./settings-view.ts')
       const { host, view } = await awaitHost()
-      const settings = readHostSettings(host.table)
-      return { settings, hosts: toSettingsStatuses(view, settings) }
+      return toSettingsView(host.table, view)
     },
     updateSettings: async (changes) => {
+      const { planSettings } = await import('../scheduler/ingress/plan-settings.ts')
       const { host, view } = await awaitEditableHost()
-      const next = await planHostSettings(readHostSettings(host.table), changes, view.state)
-      await updateState((table) => writeHostSettings(table, next))
+      await updateState(await planSettings(host.table, changes, view.state))
     },
     forgetVolumes: (volumes) =>
       updateState((table, view) =>

@@ -16,6 +16,7 @@ import { isApiToken } from '../spec/settings/api-settings.ts'
 import {
   HOST_SETTING_NAMES,
   type HostSettings,
+  INGRESS_SETTING_NAMES,
   listHostPorts,
   needsToken,
   STORED_SETTING_NAMES,
@@ -38,7 +39,7 @@ export type HostSettingsStatus = {
 }
 
 /** A host's node or its tunnel listens on these. */
-const RESERVED_PORTS = [53, 7840, 7841, 7947, CONSUL_DNS_PORT]
+export const RESERVED_PORTS = [53, 7840, 7841, 7947, CONSUL_DNS_PORT]
 
 export const readHostSettings = (table: Pick<Table, 'get'>): HostSettings =>
   Object.fromEntries(
@@ -62,7 +63,7 @@ export const planHostSettings = async (
     (name) => !STORED_SETTING_NAMES.some((each) => each === name),
   )
   if (unknown !== undefined) {
-    const message = `there is no setting ${unknown.slice(0, 40)}; there are: ${STORED_SETTING_NAMES.join(', ')}`
+    const message = `there is no setting ${unknown.slice(0, 40)}; there are: ${[...STORED_SETTING_NAMES, ...INGRESS_SETTING_NAMES].join(', ')}`
     throw new SchedulerError('payload', message)
   }
   const entries = Object.entries({ ...current, ...changes }).filter(([, value]) => value !== '')

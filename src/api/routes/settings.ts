@@ -21,7 +21,8 @@ export const settingsRoutes: readonly Route[] = [
     method: 'POST',
     path: '/v1/settings',
     right: 'run',
-    summary: 'Changes those settings. The agent of each host restarts to apply them.',
+    summary:
+      'Changes those settings. The agent of each host restarts to apply them, except those of ingress.',
     body: { schema: HostSettingsBodySchema },
     statuses: { ...NO_HOST, 204: 'The hosts are applying the change.' },
     handle: async (request, { settings }) => {

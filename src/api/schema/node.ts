@@ -104,13 +104,24 @@ export const KeysSchema = v.strictObject({
 
 export const HealthSchema = v.strictObject({ status: v.picklist(['ok']) })
 
+const SettingsStatusesSchema = v.array(
+  v.strictObject({
+    name: v.string(),
+    state: v.picklist(['applied', 'pending', 'unreachable', 'too-old']),
+    problems: v.array(describedString('What it could not apply.')),
+  }),
+)
+
 export const HostSettingsSchema = v.strictObject({
   settings: described(v.record(v.string(), v.string()), 'Those that differ from the default.'),
-  hosts: v.array(
-    v.strictObject({
-      name: v.string(),
-      state: v.picklist(['applied', 'pending', 'unreachable', 'too-old']),
-      problems: v.array(describedString('What it could not apply.')),
-    }),
+  hosts: SettingsStatusesSchema,
+  ingress: v.optional(
+    described(
+      v.strictObject({
+        hosts: SettingsStatusesSchema,
+        floating_holders: v.array(describedString('A host that has the floating address.')),
+      }),
+      'The same for the settings of ingress. Absent while there is no route.',
+    ),
   ),
 })

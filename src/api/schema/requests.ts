@@ -4,6 +4,7 @@
 import * as v from 'valibot'
 import { CountSchema, described, describedString } from '../../lib/described-schemas.ts'
 import { TRANSFER_ID_PATTERN, VOLUME_NAME_PATTERN } from '../../spec/service/volume-copies.ts'
+import { MAX_SETTING_LENGTH } from '../../spec/settings/host-settings.ts'
 
 const MAX_STRING_LENGTH = 512
 const BASE64 = /^[A-Za-z0-9+/]*={0,2}$/
@@ -202,7 +203,7 @@ export const KvPutBodySchema = v.strictObject({
 
 export const HostSettingsBodySchema = v.strictObject({
   settings: described(
-    v.record(v.string(), v.pipe(v.string(), v.maxLength(1_024))),
+    v.record(v.string(), v.pipe(v.string(), v.maxLength(MAX_SETTING_LENGTH))),
     'The settings to change. An empty value restores the default.',
   ),
 })

@@ -5,10 +5,12 @@ import { printable } from '../../lib/terminal/printable.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
 import { pollUntil } from '../../lib/time.ts'
 import { SETTINGS_CAPABILITY } from '../../spec/service/capabilities.ts'
+import { isIngressSetting } from '../../spec/settings/host-settings.ts'
 import type { OperationContext } from '../context.ts'
 import { watchDefaultBinding } from './address/default-binding.ts'
 import { requireOwnCapability } from './check-capabilities.ts'
 import { startHost } from './host-node.ts'
+import { checkIngressChanges, loadIngressChanges } from './ingress-settings.ts'
 
 export type SettingsView = ApiBody<'HostSettings'>
 
@@ -21,21 +23,45 @@ export const readHostSettings = async (context: OperationContext): Promise<Setti
 
 /** Stores settings for all hosts, and resolves when they have applied them or the time is up. */
 export const applyHostSettings = async (
-  settings: Record<string, string>,
+  changes: Record<string, string>,
   context: OperationContext,
 ): Promise<SettingsView> => {
+  const settings = await loadIngressChanges(changes, context.cwd)
   const client = await checkRelease(await startHost(context))
+  await checkIngressChanges(client, settings)
   await client.post('/v1/settings', { settings })
   const listRebinding = settings['cluster_bind'] === '' ? watchDefaultBinding(client) : undefined
   const read = async (): Promise<SettingsView> => {
     const view = await client.get('/v1/settings')
     const rebinding = (await listRebinding?.()) ?? []
-    const hosts = view.hosts.map((host) =>
+    const hosts = selectStatuses(view, Object.keys(settings)).map((host) =>
       rebinding.includes(host.name) ? { ...host, state: 'pending' as const } : host,
     )
     return { ...view, hosts }
   }
   return awaitApplied(read, context)
+}
+
+/** When a setting that no host applies now takes effect. Undefined for the others. */
+export const findLaterEffect = (name: string, { ingress }: SettingsView): string | undefined => {
+  if (!isIngressSetting(name)) return undefined
+  if (!ingress) return 'the first route'
+  return name.startsWith('acme_') ? 'the next order of a certificate' : undefined
+}
+
+/** How far each host has come with these settings. Empty if they all take effect later. */
+export const selectStatuses = (
+  view: SettingsView,
+  names: readonly string[],
+): SettingsView['hosts'] => {
+  const due = names.filter((name) => !findLaterEffect(name, view))
+  const ofIngress = due.some(isIngressSetting) ? (view.ingress?.hosts ?? []) : []
+  if (due.every(isIngressSetting)) return ofIngress
+  return view.hosts.map((host) => {
+    const other = ofIngress.find(({ name }) => name === host.name)
+    if (!other || host.state !== 'applied') return host
+    return { ...other, problems: [...host.problems, ...other.problems] }
+  })
 }
 
 const checkRelease = (client: HostClient): Promise<HostClient> =>

@@ -31,7 +31,7 @@ import { removeVolumeIfFree } from '../../runtime/volumes/remove-volume.ts'
 import { findClusterIdentity } from '../../spec/compose/cluster-name.ts'
 import { SETTINGS_CAPABILITY } from '../../spec/service/capabilities.ts'
 import { toConvertCommand } from '../../spec/service/folder-conversion.ts'
-import { HOST_SETTING_NAMES } from '../../spec/settings/host-settings.ts'
+import { HOST_SETTING_NAMES, INGRESS_SETTING_NAMES } from '../../spec/settings/host-settings.ts'
 import type { OperationContext, StreamingContext } from '../context.ts'
 import { discardNode } from '../replace-node/backup-node.ts'
 import { findNamed, listLeftovers } from '../replace-node/leftovers.ts'
@@ -62,7 +62,9 @@ export const listIdleHostData = async (host: HostClient): Promise<string[] | und
       ? host.get('/v1/settings')
       : undefined,
   ])
-  const resets = HOST_SETTING_NAMES.flatMap((name) => (shared?.settings[name] ? `${name}=` : []))
+  const resets = [...HOST_SETTING_NAMES, ...INGRESS_SETTING_NAMES].flatMap((name) =>
+    shared?.settings[name] ? `${name}=` : [],
+  )
   return [
     ...(items.length > 0 ? ['shared values (serfnode kv rm KEY)'] : []),
     // Only its records keep `up` from an outdated folder or volume.

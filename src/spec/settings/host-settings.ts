@@ -28,6 +28,9 @@ export const INGRESS_SETTING_NAMES = [
   'trusted_proxies',
 ] as const
 
+/** `acme_ca` holds certificates. */
+export const MAX_SETTING_LENGTH = 16_384
+
 export type IngressSettingName = (typeof INGRESS_SETTING_NAMES)[number]
 
 export const isIngressSetting = (name: string): name is IngressSettingName =>

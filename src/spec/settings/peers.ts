@@ -4,7 +4,7 @@ import type { PeerSetting } from '../types.ts'
 import { parsePort } from '../yaml/scalars.ts'
 import { Hint, listOf, scalar, type ValueParser } from '../yaml/value-parser.ts'
 
-const GOSSIP_PORT = 7946
+export const GOSSIP_PORT = 7946
 
 /** The value of PEER. A malformed value that may be a damaged token is masked in messages. */
 export const peers: ValueParser<PeerSetting[]> = peersParser(

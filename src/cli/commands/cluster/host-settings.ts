@@ -3,10 +3,21 @@ import { printable } from '../../../lib/terminal/printable.ts'
 import { warn } from '../../../lib/terminal/screen.ts'
 import {
   applyHostSettings,
+  findLaterEffect,
   readHostSettings,
   type SettingsView,
+  selectStatuses,
 } from '../../../operations/hosts/host-settings.ts'
-import { HOST_SETTING_NAMES } from '../../../spec/settings/host-settings.ts'
+import {
+  findPemCertificates,
+  INGRESS_SYNTAX,
+  listInvalidSettings,
+} from '../../../spec/ingress/settings.ts'
+import {
+  HOST_SETTING_NAMES,
+  INGRESS_SETTING_NAMES,
+  isIngressSetting,
+} from '../../../spec/settings/host-settings.ts'
 import { settingList } from '../../../spec/settings/settings.ts'
 import { argument, type CommandContext, defineCommand, jsonOption, option } from '../../command.ts'
 
@@ -34,7 +45,7 @@ const reportHosts = (hosts: readonly HostStatus[], { err }: CommandContext): voi
 
 export const hostSet = defineCommand<{ settings: string[] }>({
   summary: 'change settings of the nodes of all hosts',
-  description: `The settings are ${HOST_SETTING_NAMES.join(', ')}, with the values that they have in serfnode.yml, and api_token. Each host publishes the ports itself. The settings outlast upgrades, and new hosts get them too. Containers keep running.`,
+  description: `The settings are ${HOST_SETTING_NAMES.join(', ')}, with the values that they have in serfnode.yml, and api_token. Each host publishes the ports itself. The settings outlast upgrades, and new hosts get them too. Containers keep running. For x-serfnode.ingress there are ${INGRESS_SETTING_NAMES.join(', ')}; acme_ca names a file on this machine, and new ports or IPv6 replace the proxies.`,
   arguments: [
     argument('<settings...>', 'NAME=VALUE; NAME= restores the default, or makes a new api_token'),
   ],
@@ -42,23 +53,50 @@ export const hostSet = defineCommand<{ settings: string[] }>({
   examples: [
     ['serfnode host set consul=on', "Consul's API, for services with x-serfnode.api"],
     ['serfnode host set metrics_publish=9380', 'metrics at this port of every host'],
+    ['serfnode host set ingress_ports=8080,8443', 'serve routes at these ports'],
+    ['serfnode host set floating_address=192.168.1.50', 'one living host has this address'],
     ['serfnode host set log_level=', 'back to the default'],
   ],
   runsIn: 'anywhere',
   run: async (options, context) => {
     const settings = Object.fromEntries(options.settings.map(parseAssignment))
-    const { hosts } = await applyHostSettings(settings, context)
+    const view = await applyHostSettings(settings, context)
+    const { hosts } = view
     reportHosts(hosts, context)
     const applied = hosts.filter(
       ({ state, problems }) => state === 'applied' && problems.length === 0,
     )
     if (applied.length > 0)
       context.err.line(printable(`applied on ${applied.map(({ name }) => name).join(', ')}`))
+    for (const [name, value] of Object.entries(settings)) {
+      const effect = findLaterEffect(name, view)
+      if (effect)
+        context.err.line(
+          `${name} is ${value ? 'stored' : 'reset'}, and takes effect with ${effect}`,
+        )
+      else if (name === 'floating_address' && value)
+        context.err.line(printable(`floating_address is ${describeSetting(name, view)}`))
+    }
     return hosts.some(({ state, problems }) => state === 'pending' || problems.length > 0) ? 1 : 0
   },
 })
 
+const SHOWN_NAMES = [...HOST_SETTING_NAMES, ...INGRESS_SETTING_NAMES]
+
+const describeSetting = (name: string, { settings, ingress }: SettingsView): string => {
+  const value = settings[name]
+  if (value === undefined) return describeDefault(name)
+  if (isIngressSetting(name) && listInvalidSettings({ [name]: value }).length > 0)
+    return `invalid; set it to ${INGRESS_SYNTAX[name].expected}`
+  if (name === 'acme_ca')
+    return findPemCertificates(value).length === 1 ? 'a certificate' : 'certificates'
+  if (name !== 'floating_address') return value
+  if (!ingress) return `${value}, unused until there is a route`
+  return `${value}, held by ${ingress.floating_holders.join(' and ') || 'no host'}`
+}
+
 const describeDefault = (name: string): string => {
+  if (isIngressSetting(name)) return `${INGRESS_SYNTAX[name].defaultText} (default)`
   const setting = settingList.find((each) => each.name === name)
   return `${setting?.defaultText ?? setting?.default} (default)`
 }
@@ -78,14 +116,12 @@ export const hostSettings = defineCommand<{ json?: boolean; token?: boolean }>({
       })
     }
     if (token) context.out.line(printable(api_token ?? ''))
-    else if (json) context.out.line(JSON.stringify({ settings, hosts: view.hosts }, null, 2))
+    else if (json) context.out.line(JSON.stringify({ ...view, settings }, null, 2))
     else {
-      const width = Math.max(...HOST_SETTING_NAMES.map(({ length }) => length))
-      for (const name of HOST_SETTING_NAMES)
-        context.out.line(
-          printable(`${name.padEnd(width)}  ${settings[name] ?? describeDefault(name)}`),
-        )
-      reportHosts(view.hosts, context)
+      const width = Math.max(...SHOWN_NAMES.map(({ length }) => length))
+      for (const name of SHOWN_NAMES)
+        context.out.line(printable(`${name.padEnd(width)}  ${describeSetting(name, view)}`))
+      reportHosts(selectStatuses(view, SHOWN_NAMES), context)
     }
     return 0
   },
