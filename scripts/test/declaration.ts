@@ -34,6 +34,8 @@ export type Need =
   | 'rsync'
   | 'wireguard'
   | 'python3'
+  | 'openssl'
+  | 'curl'
   | 'ansible'
   | 'arm64'
   | 'newest-engine'
@@ -52,6 +54,8 @@ const NEEDS: readonly Need[] = [
   'rsync',
   'wireguard',
   'python3',
+  'openssl',
+  'curl',
   'ansible',
   'arm64',
   'newest-engine',
