@@ -1,7 +1,9 @@
 // Every kind of record in the table that hosts share. Hosts of different releases read them, so
 // prefixes and stored names are fixed. The exports of this file are the list that `find-kind.ts` uses.
+
 import * as v from 'valibot'
 import { partlyChecked, UnixTimeSchema } from '../../lib/json-schemas.ts'
+import { AcmeDnsSchema } from '../../spec/ingress/acme-dns.ts'
 import {
   type FolderConversion,
   StoredConversionSchema,
@@ -206,6 +208,8 @@ export const alertErrorCodec = defineRecord({
 // Ingress
 
 export const routeCodec = defineRecord({ prefix: 'route/', schema: ServiceRoutesSchema })
+
+export const acmeDnsCodec = defineRecord({ prefix: 'acme-dns/', schema: AcmeDnsSchema })
 
 export const proxyReportCodec = defineRecord({
   prefix: 'proxy/',
