@@ -11,16 +11,45 @@ export const CertificateSchema = v.object({
   notBefore: UnixTimeSchema,
   notAfter: UnixTimeSchema,
   renewAt: UnixTimeSchema,
+  /** Later than that of the name's earlier ones. Authorities backdate `notBefore`. */
+  issuedAt: v.optional(UnixTimeSchema),
+  /** Of the cluster's secret when the key was first stored. */
+  secretId: v.optional(v.string()),
 })
 
 export type Certificate = v.InferOutput<typeof CertificateSchema>
 
-/** `certificate-failure/NAME`: the last order has failed. */
+/** `certificate-failure/NAME`. It is written before an order, so the back-off also holds after a crash. */
 export const OrderFailureSchema = v.object({
   /** For people, with the cause. */
   reason: v.string(),
-  /** In a row. */
+  /** In a row, without an order in progress. */
   count: IntegerSchema,
   at: UnixTimeSchema,
   retryAt: UnixTimeSchema,
+  issuer: v.string(),
+  /** The host that has ordered last. */
+  host: v.string(),
+  /** The deadline of its order, while that is in progress. */
+  orderingUntil: v.optional(UnixTimeSchema),
+  /** A digest of the order's settings. If present, a change of them ends the wait. */
+  setup: v.optional(v.string()),
 })
+
+export type OrderFailure = v.InferOutput<typeof OrderFailureSchema>
+
+/** `acme-account/cluster`: one key in PEM, for any directory. Of two that hosts create, the later stays. */
+export const AcmeAccountSchema = v.object({
+  key: v.string(),
+  secretId: v.optional(v.string()),
+  /** Stored before the authority is asked to change to it. */
+  nextKey: v.optional(v.string()),
+})
+
+export type AcmeAccount = v.InferOutput<typeof AcmeAccountSchema>
+
+/** `acme-budget/cluster`: a token bucket for new orders, as the time at which it is full again. */
+export const OrderBudgetSchema = v.object({ fullAt: UnixTimeSchema })
+
+/** The name of the only account and the only budget. */
+export const CLUSTER_RECORD = 'cluster'

@@ -18,7 +18,12 @@ import {
   ProtectionSchema,
 } from '../custody/records.ts'
 import { ServiceImagesSchema } from '../images/records.ts'
-import { CertificateSchema, OrderFailureSchema } from '../ingress/certificate-records.ts'
+import {
+  AcmeAccountSchema,
+  CertificateSchema,
+  OrderBudgetSchema,
+  OrderFailureSchema,
+} from '../ingress/certificate-records.ts'
 import { ProxyReportSchema, ServiceRoutesSchema } from '../ingress/route-records.ts'
 import {
   AlertRecordSchema,
@@ -222,6 +227,14 @@ export const certificateCodec = defineRecord({ prefix: 'certificate/', schema: C
 export const orderFailureCodec = defineRecord({
   prefix: 'certificate-failure/',
   schema: OrderFailureSchema,
+  isKeptIfInvalid: true,
+})
+
+export const acmeAccountCodec = defineRecord({ prefix: 'acme-account/', schema: AcmeAccountSchema })
+
+export const orderBudgetCodec = defineRecord({
+  prefix: 'acme-budget/',
+  schema: OrderBudgetSchema,
   isKeptIfInvalid: true,
 })
 
