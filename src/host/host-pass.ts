@@ -1,5 +1,6 @@
 // One pass of a host: gives the scheduler the members and the local containers, and hands its result
 // to the other parts, in an order on which they rely.
+
 import { isDeepStrictEqual } from 'node:util'
 import { STATE_TABLE } from '../cluster/catalog/tags.ts'
 import type { HostAssignments } from '../runtime/replicas/assignments.ts'
@@ -20,11 +21,14 @@ import type { HostState } from './host-state.ts'
 import type { HostLegacy } from './network/host-legacy.ts'
 import type { HostNetwork } from './network/host-network.ts'
 import type { HostPorts } from './network/host-ports.ts'
+import { bindNodeImage } from './node-image.ts'
 import type { HostPolicy } from './policies/policy-context.ts'
 
 export type HostPassParts = {
   schedule: ReturnType<typeof createScheduler>
   clock: HostClock
+  /** The id of the image that this host's node runs. */
+  nodeImage: string
   members(): readonly GossipedMember[]
   probes: ReachResults
   /** Those facts that none of the parts below supplies. */
@@ -47,6 +51,7 @@ export type HostPassParts = {
 
 export const createHostPass = (state: HostState, parts: HostPassParts) => {
   const { clock, probes, anchors, legacy, network } = parts
+  const { toLocalAssignments, toSharedReports } = bindNodeImage(parts.nodeImage)
   let desired: HostAssignments = {}
 
   const schedule = (local: NonNullable<HostState['local']>, members: readonly GossipedMember[]) => {
@@ -63,7 +68,7 @@ export const createHostPass = (state: HostState, parts: HostPassParts) => {
         ports: { ...legacyPorts, ...network.ports.facts() },
         network: network.facts(health.replicas),
       },
-      local: { ...local, reports: health.reports },
+      local: { ...local, reports: health.reports && toSharedReports(health.reports) },
       members: observeMembers(members, probes),
       now: clock.now(),
       clock: clock.wall(),
@@ -76,7 +81,9 @@ export const createHostPass = (state: HostState, parts: HostPassParts) => {
     members: readonly GossipedMember[],
   ): void => {
     const { observed } = state
-    const assignments = localAssignments(view, { containers, isSaved: parts.isRunLogSaved })
+    const assignments = toLocalAssignments(
+      localAssignments(view, { containers, isSaved: parts.isRunLogSaved }),
+    )
     const memberAddresses = new Map(
       members.flatMap(({ id, addr, refused }) => (refused ? [] : [[id, addr] as const])),
     )

@@ -8,6 +8,7 @@ import {
 } from '../spec/service/capabilities.ts'
 import {
   hostBoundResources,
+  isSystemSpec,
   maxReplicasPerHost,
   type PlacementConstraint,
 } from '../spec/service/service-spec.ts'
@@ -68,8 +69,8 @@ export const checkConstraints = (
 export const checkCapacity = (input: CapacityInput): string | undefined =>
   firstRejection(CAPACITY_FILTERS, input)
 
-const drainFilter: Filter<ConstraintInput> = ({ hostId, state }) =>
-  isDrained(state, hostId) ? 'is drained' : undefined
+const drainFilter: Filter<ConstraintInput> = ({ service, hostId, state }) =>
+  isDrained(state, hostId) && !isSystemSpec(service.spec) ? 'is drained' : undefined
 
 const placementConstraintFilter: Filter<ConstraintInput> = (input) =>
   checkPlacementConstraints(input.service.spec.placement.constraints, input)

@@ -2,8 +2,9 @@
 // one kind of record in the table that hosts share; `records/kinds.ts` lists them all.
 
 import type { Machine } from '../lib/machine.ts'
-import { projectOfKey } from '../lib/replica-key.ts'
+import { projectOfKey, siblingServiceKey } from '../lib/replica-key.ts'
 import type { ReplicaFailure, ReplicaReport } from '../runtime/replicas/replica-report.ts'
+import type { Route } from '../spec/ingress/routes.ts'
 import type { ServiceSpec } from '../spec/service/service-spec.ts'
 import type { HostNetworkFacts, NetworkMembership, Slice } from './addresses/records.ts'
 import type { CustodyState } from './custody/records.ts'
@@ -237,6 +238,8 @@ export type ClusterState = {
   custody: CustodyState
   schedules: ReadonlyMap<string, ScheduleRecord>
   autoscalers: ReadonlyMap<string, AutoscaleRecord>
+  /** By service key. May include removed services. */
+  routes?: ReadonlyMap<string, { routes: readonly Route[] }>
   /** By service key. Includes removed services. */
   histories: ReadonlyMap<string, ServiceHistory>
 }
@@ -256,3 +259,14 @@ export const hostName = ({ hosts }: ClusterState, id: string): string => hosts.g
 export const listDeployedProjects = ({ services }: ClusterState): string[] => [
   ...new Set([...services].flatMap(([key, { deleting }]) => (deleting ? [] : projectOfKey(key)))),
 ]
+
+/** By the key of each deployed service with a route: its own, or that of the service whose network it shares. */
+export const findRouteTargets = ({ services, routes }: ClusterState): Map<string, string> =>
+  new Map(
+    [...(routes ?? [])].flatMap(([key, record]) => {
+      const service = services.get(key)
+      if (!service || service.deleting || record.routes.length === 0) return []
+      const owner = service.spec.networking?.namespaces?.network
+      return [[key, owner === undefined ? key : siblingServiceKey(key, owner)]]
+    }),
+  )

@@ -14,6 +14,7 @@ export const NOTHING_OBSERVED: ObservedReplicas = {
 
 /** Parts of a pass that have nothing to do or to report. */
 export const IDLE_PARTS = {
+  nodeImage: 'sha256:node',
   members: () => [],
   probes: { isolatedSince: () => undefined, of: () => ({ reach: 'reachable' }) },
   watchRemoval: () => true,

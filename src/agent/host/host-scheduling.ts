@@ -232,6 +232,7 @@ const connectPass = (context: HostContext, parts: HostParts, policies: HostPolic
   return createHostPass(state, {
     schedule: createScheduler({ self, table, hasPeer }),
     clock: SYSTEM_CLOCK,
+    nodeImage: context.engine.inspect.Image,
     members: () => catalog.snapshot().members,
     probes,
     facts: () => ({ ...staticFacts, ...guard.facts(), ...extensions.facts() }),

@@ -1,7 +1,9 @@
 // The one exception to isolation: roles and services on a default network have an address in the
-// `exportRange` of every other network, which the router translates.
+// `exportRange` of every other network, which the router translates. The network of the
+// ingress proxies has the services with a route there, and nothing else.
 
 import { serviceKeyOf } from '../../lib/replica-key.ts'
+import { INGRESS_NETWORK } from '../../spec/ingress/system-project.ts'
 import { type AddressesByKey, assignAddresses } from './assign-addresses.ts'
 import type { ExportAddresses, ProxyTarget, RouterContext } from './router-context.ts'
 import { findAttachment, findExportedAttachment, type NetworksByName } from './services.ts'
@@ -50,6 +52,8 @@ const listExports = (
   known: { topology: Topology; networks: NetworksByName; proxyTargets: readonly ProxyTarget[] },
 ): string[] => {
   const { topology, networks } = known
+  if (name === INGRESS_NETWORK)
+    return topology.services.filter(({ hasRoute }) => hasRoute).map(serviceKeyOf)
   const proxyTargets = known.proxyTargets.filter(
     (target) => target.networks?.includes(name) ?? true,
   )

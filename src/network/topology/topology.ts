@@ -69,6 +69,8 @@ export type TopologyService = {
   firstPort?: number
   /** It may call the APIs of its host's node. */
   usesApi?: boolean
+  /** The proxies of ingress may reach it, on any of its networks. */
+  hasRoute?: boolean
   endpoints: readonly TopologyEndpoint[]
 }
 

@@ -1,4 +1,5 @@
 import { serviceKeyOf } from '../../lib/replica-key.ts'
+import { INGRESS_NETWORK } from '../../spec/ingress/system-project.ts'
 import type { VirtualAddress } from '../router/router-config.ts'
 import type { RouterContext } from './router-context.ts'
 import { selectBackends } from './select-endpoints.ts'
@@ -14,7 +15,7 @@ export const planVirtualAddresses = (
   context: RouterContext,
 ): VirtualAddress[] => [
   ...services.flatMap((service) => planOwnAddresses(service, context)),
-  ...services.flatMap((service) => planLinkAddress(service, networks, context)),
+  ...services.flatMap((service) => planEntryAddresses(service, networks, context)),
   ...Object.entries(context.links.endpoints).map(([ipv4, address]) => ({
     address,
     backends: [ipv4],
@@ -36,13 +37,14 @@ const planOwnAddresses = (service: TopologyService, context: RouterContext): Vir
   })
 }
 
-const planLinkAddress = (
+/** The addresses by which the node and the ingress proxy reach a service, on whichever network. */
+const planEntryAddresses = (
   service: TopologyService,
   networks: NetworksByName,
   context: RouterContext,
 ): VirtualAddress[] => {
-  const address = context.links.ofService(serviceKeyOf(service))
-  if (address === undefined) return []
+  const key = serviceKeyOf(service)
+  const entries = [context.links.ofService(key), context.exports[INGRESS_NETWORK]?.[key]]
   const isInternal = (network: string): number => Number(networks.get(network)?.isInternal ?? true)
   const candidates = service.attachments
     .map(({ network }) => network)
@@ -54,7 +56,9 @@ const planLinkAddress = (
     return own ? { ...endpoint, addresses: own } : []
   })
   const backends = selectBackends([...replicas, ...findLegacyBackend(service, context)])
-  return [{ address, backends: ofFamily(backends, 'ipv4') }]
+  return entries.flatMap((address) =>
+    address ? { address, backends: ofFamily(backends, 'ipv4') } : [],
+  )
 }
 
 const planExportAddresses = (
@@ -69,8 +73,10 @@ const planExportAddresses = (
     const backends = findBackends(service, network, context, isReplica)
     backendsByKey.set(serviceKeyOf(service), ofFamily(backends, 'ipv4'))
   }
-  return Object.values(context.exports)
-    .flatMap((addresses) => Object.entries(addresses))
+  return Object.entries(context.exports)
+    .flatMap(([network, addresses]) =>
+      network === INGRESS_NETWORK ? [] : Object.entries(addresses),
+    )
     .map(([key, address]) => ({ address, backends: backendsByKey.get(key) ?? [] }))
 }
 

@@ -29,6 +29,7 @@ import {
 } from '../../runtime/volumes/removal-marker.ts'
 import { removeVolumeIfFree } from '../../runtime/volumes/remove-volume.ts'
 import { findClusterIdentity } from '../../spec/compose/cluster-name.ts'
+import { INGRESS_PROJECT } from '../../spec/ingress/system-project.ts'
 import { SETTINGS_CAPABILITY } from '../../spec/service/capabilities.ts'
 import { toConvertCommand } from '../../spec/service/folder-conversion.ts'
 import { HOST_SETTING_NAMES, INGRESS_SETTING_NAMES } from '../../spec/settings/host-settings.ts'
@@ -55,7 +56,9 @@ export const listIdleHostData = async (host: HostClient): Promise<string[] | und
   ])
   // Laptops and Compose files rely on a named cluster, also while it has no app.
   if (findClusterIdentity(hosts)) return undefined
-  if (hosts.length !== 1 || [services, containers, oneOffs].flat().length > 0) return undefined
+  const replicas = containers.map(({ Labels }) => parseReplicaId(Labels[LABEL.replica] ?? ''))
+  const hasApp = [...services, ...replicas].some(({ project }) => project !== INGRESS_PROJECT)
+  if (hosts.length !== 1 || hasApp || oneOffs.length > 0) return undefined
   const [{ items }, shared] = await Promise.all([
     host.get('/v1/kv'),
     hosts.every((own) => hasCapability(own, SETTINGS_CAPABILITY))

@@ -8,7 +8,7 @@ import { simulate } from '../../scheduler/simulate.ts'
 import { groupByService, isAtRest, type Slot } from '../../scheduler/slots.ts'
 import { hostName } from '../../scheduler/state.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
-import { isJob, isSuspended } from '../../spec/service/service-spec.ts'
+import { isJob, isSuspended, isSystemSpec } from '../../spec/service/service-spec.ts'
 import type { Risk } from '../../views/schema/risk.ts'
 import type { RiskCause, StrandedUnit } from './cause.ts'
 import { findDataCauses, hasData } from './data-causes.ts'
@@ -42,7 +42,7 @@ const QUORUM: RiskCause = { code: 'quorum' }
 
 /** A job counts only if it is scheduled, with the slot of its next run. */
 const listSlots = (view: ClusterView, serviceKeys: readonly string[]): Slot[] => [
-  ...view.slots.filter(({ service }) => !isJob(service.spec)),
+  ...view.slots.filter(({ service }) => !isJob(service.spec) && !isSystemSpec(service.spec)),
   ...serviceKeys.flatMap((key) => {
     const spec = view.state.services.get(key)?.spec
     return (spec?.schedule && !isSuspended(spec) && placeScheduledRun(key, view)?.slot) || []

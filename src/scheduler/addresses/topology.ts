@@ -17,7 +17,7 @@ import { PHASE_RANKS } from '../claim-precedence.ts'
 import { isLeftBehind } from '../custody/handovers.ts'
 import { isDown } from '../liveness.ts'
 import { isOwnerUp } from '../slots.ts'
-import type { Claim, HostRecord, ServiceRecord } from '../state.ts'
+import { type Claim, findRouteTargets, type HostRecord, type ServiceRecord } from '../state.ts'
 import type { ClusterView } from '../view.ts'
 import { attachmentsOf, type ClusterNetwork, clusterNetworks } from './cluster-networks.ts'
 import { isDirect } from './demand.ts'
@@ -46,13 +46,15 @@ export const toTopology = (view: ClusterView): Topology => {
   }
   const context = { view, networks, addressHosts: findAddressHosts(view, networks) }
   const endpoints = collectEndpoints(context)
+  const routed = new Set(findRouteTargets(state).values())
   return {
     networks: [...networks.values()]
       .map((network) => toNetwork(network, view))
       .sort((a, b) => (a.name < b.name ? -1 : 1)),
-    services: [...state.services].flatMap(
-      ([key, service]) => toService(key, service, endpoints.get(key) ?? [], context) ?? [],
-    ),
+    services: [...state.services].flatMap(([key, record]) => {
+      const service = toService(key, record, endpoints.get(key) ?? [], context)
+      return service && routed.has(key) ? { ...service, hasRoute: true } : (service ?? [])
+    }),
     peers: toPeers(context),
   }
 }

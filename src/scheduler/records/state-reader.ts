@@ -19,6 +19,7 @@ import {
   noticeCodec,
   protectionCodec,
   releaseCodec,
+  routeCodec,
   runLogCodec,
   scheduleCodec,
   serviceCodec,
@@ -89,6 +90,7 @@ export const createStateDecoder = () => {
       },
       schedules,
       autoscalers: decodeAll(sorted, autoscaleCodec),
+      routes: decodeAll(sorted, routeCodec),
       histories: toHistories(decodeAll(entries, releaseCodec), decodeAll(entries, keptSpecCodec)),
     }
   }

@@ -1,7 +1,7 @@
 // Brings each service's history in line with its record. Any host does that, from the records alone,
 // so the history is also right after edits by hosts that keep none.
 import type { Table } from '../../cluster/store/table.ts'
-import { isOneOffSpec } from '../../spec/service/service-spec.ts'
+import { isOneOffSpec, isSystemSpec } from '../../spec/service/service-spec.ts'
 import { serviceCodec } from '../records/kinds.ts'
 import { groupByService, type Slot } from '../slots.ts'
 import type { ClusterState, ServiceRecord } from '../state.ts'
@@ -25,7 +25,7 @@ export const updateHistories = (table: Table, { state, slots }: ClusterView): bo
   const slotsByService = groupByService(slots)
   for (const serviceKey of new Set([...state.services.keys(), ...state.histories.keys()])) {
     const service = state.services.get(serviceKey)
-    if (service && isOneOffSpec(service.spec)) continue
+    if (service && (isOneOffSpec(service.spec) || isSystemSpec(service.spec))) continue
     const { written, deleted, specs } =
       service && !service.deleting
         ? followService(serviceKey, service, state, {

@@ -4,7 +4,12 @@
 // A capability is stored as an engine label of the host, and a need as a placement constraint on
 // that label. Every release evaluates those, so even an old host that joins later stays away.
 import { isCopyUseless } from '../container/file-targets.ts'
-import { type PlacementConstraint, runsAtUp, type ServiceSpec } from './service-spec.ts'
+import {
+  isSystemSpec,
+  type PlacementConstraint,
+  runsAtUp,
+  type ServiceSpec,
+} from './service-spec.ts'
 
 type Capability = {
   /** What the user wrote, for messages: `post_start`. */
@@ -128,7 +133,7 @@ const CAPABILITIES: Readonly<Record<string, Capability>> = {
   [LIFECYCLE_CAPABILITY]: { feature: 'stops and restarts by the host', isNeededBy: () => false },
   [ADDRESS_CAPABILITY]: { feature: 'choosing the address of a host', isNeededBy: () => false },
   [UPGRADE_CAPABILITY]: { feature: 'waiting for an upgrade', isNeededBy: () => false },
-  [INGRESS_CAPABILITY]: { feature: 'x-serfnode.ingress', isNeededBy: () => false },
+  [INGRESS_CAPABILITY]: { feature: 'x-serfnode.ingress', isNeededBy: isSystemSpec },
   templates: {
     feature: 'x-serfnode.templates',
     isNeededBy: (spec) => spec.templates !== undefined,

@@ -177,6 +177,8 @@ export const ServiceSpecSchema = v.object({
   variables: v.optional(VariableNamesSchema),
   /** The name of a service of the project; see `isOneOffSpec`. */
   one_off_of: v.optional(v.string()),
+  /** What its version is derived from; see `isSystemSpec`. */
+  system: v.optional(v.object({ inputs: v.string(), revision: IntegerSchema })),
 })
 
 export type ServiceSpec = v.InferOutput<typeof ServiceSpecSchema>
@@ -212,6 +214,9 @@ export const isSuspended = ({ replicas, no_start }: ServiceSpec): boolean =>
 
 /** It is no service of a user, and only holds the networks of one-off containers. */
 export const isOneOffSpec = ({ one_off_of }: ServiceSpec): boolean => one_off_of !== undefined
+
+/** The hosts deploy it themselves. Each runs it from its node's image, also while it is drained. */
+export const isSystemSpec = ({ system }: ServiceSpec): boolean => system !== undefined
 
 /** The default, without `restart_unhealthy`: what is to run once is not restarted for its health. */
 export const isRestartedWhenUnhealthy = (spec: ServiceSpec): boolean =>

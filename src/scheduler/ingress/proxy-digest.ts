@@ -1,0 +1,39 @@
+// Names what the proxies should have loaded. It hashes the versions of records and not their content,
+// so it is cheap, reveals no key, and is the same on hosts that render different configurations.
+import type { Table } from '../../cluster/store/table.ts'
+import { stableHash } from '../../lib/hash.ts'
+import { groupByService, isAtRest, type Slot } from '../slots.ts'
+import { findRouteTargets } from '../state.ts'
+import type { ClusterView } from '../view.ts'
+
+/** Hosts compare their digests, so this list is fixed. */
+const INPUT_KEYS = /^(?:route|certificate|local-authority|acme-account|setting)\//
+
+export const computeProxyDigest = (table: Pick<Table, 'records'>, view: ClusterView): string => {
+  const versions = table
+    .records()
+    .flatMap(({ key, epoch, by }) => (INPUT_KEYS.test(key) ? `${key} ${epoch} ${by}` : []))
+  return stableHash(
+    [versions.sort(), [...findRouteTargets(view.state)], [...findServingTargets(view).keys()]].join(
+      '\n',
+    ),
+  )
+}
+
+/** `findRouteTargets` without the services that are stopped or scaled to 0. */
+export const findServingTargets = ({ state, slots }: ClusterView): Map<string, string> => {
+  const slotsByService = groupByService(slots)
+  return new Map(
+    [...findRouteTargets(state)].filter(([key]) => slotsByService.get(key)?.some(mayServe)),
+  )
+}
+
+/** Requests wait for a replica that is starting, restarting or moving. */
+const mayServe = ({ owner, service }: Slot): boolean => {
+  const report = owner?.claim.report
+  return (
+    !owner ||
+    !isAtRest(owner.claim, service) ||
+    Boolean(report?.serves || report?.status.restarting)
+  )
+}
