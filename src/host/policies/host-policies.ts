@@ -6,6 +6,9 @@ import { readAlertSettings } from '../../policies/alerts/alert-settings.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
 import type { HostPolicy, PolicyContext } from './policy-context.ts'
 
+/** Certificates outlast their routes, and are removed when they expire. */
+const CERTIFICATE_KEYS = /^(?:route|certificate|certificate-failure|acme-account)\//
+
 export const createHostPolicies = (context: PolicyContext) => {
   const { table, log } = context
   const active = new Set<HostPolicy>()
@@ -30,6 +33,9 @@ export const createHostPolicies = (context: PolicyContext) => {
   )
   const alerts = onDemand(async () => (await import('./host-alerts.ts')).createHostAlerts)
   const custody = onDemand(async () => (await import('./host-custody.ts')).createHostCustody)
+  const certificates = onDemand(
+    async () => (await import('./host-certificates.ts')).createHostCertificates,
+  )
 
   /** A fault in one policy must not stop the scheduler, or the others. */
   const updateOne = (policy: HostPolicy, view: ClusterView): number => {
@@ -49,6 +55,7 @@ export const createHostPolicies = (context: PolicyContext) => {
     }
     if (view.state.custody.hosts.size + view.state.custody.conversions.size > 0) void custody()
     if (readAlertSettings(table, view.state).length > 0) void alerts()
+    if (table.records().some(({ key }) => CERTIFICATE_KEYS.test(key))) void certificates()
     return Math.min(...[...active].map((policy) => updateOne(policy, view)))
   }
 
