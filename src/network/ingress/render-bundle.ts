@@ -1,0 +1,64 @@
+// Renders all files of the proxy as one text, so that they change together. A line `=== NAME` starts a file.
+import { isValidRoute, routeNames } from './check-input.ts'
+import type { ProxyInput } from './proxy-input.ts'
+import { renderCertificates } from './render-certificates.ts'
+import { renderFrontend } from './render-frontend.ts'
+import { BACKEND_DEFAULTS, renderRoutes } from './render-routes.ts'
+
+export const renderProxyBundle = (input: ProxyInput): string => {
+  const routes = renderRoutes(input.routes)
+  const files: Record<string, readonly string[]> = {
+    'haproxy.cfg': [GLOBAL, renderFrontend(input), BACKEND_DEFAULTS, ...routes.sections],
+    ...routes.files,
+    ...renderCertificates(input.certificates).files,
+    // Shows that the bundle is complete.
+    end: [],
+  }
+  const lines = Object.entries(files).flatMap(([name, content]) => [`=== ${name}`, ...content])
+  return `${lines.join('\n')}\n`
+}
+
+/** What the bundle does not serve, for people. */
+export const listRefused = ({ routes, certificates }: ProxyInput): string[] => [
+  ...routes
+    .filter((route) => !isValidRoute(route))
+    .map((route) => `a route of ${routeNames(route)[0] ?? 'an unknown name'} is invalid`),
+  ...renderCertificates(certificates).refused.map(
+    (name) => `the certificate of ${name} is damaged, too weak, or not that of its key`,
+  ),
+]
+
+const GLOBAL = `global
+  maxconn 10000
+  no strict-limits
+  nbthread "$THREADS"
+  stats socket "$CONTROL_SOCKET" mode 600 level admin expose-fd listeners
+  stats timeout 1m
+  # After a reload the old process stays for its connections, such as WebSockets.
+  hard-stop-after 4h
+  # For large cookies.
+  tune.bufsize 32768
+  tune.pattern.cache-size 0
+  # Most clients resume with a ticket, which needs no cache.
+  tune.ssl.cachesize 1000
+  # Or the unused HTTP client would load all root certificates.
+  httpclient.ssl.verify none
+  ssl-load-extra-files none
+  ssl-default-bind-options ssl-min-ver TLSv1.2
+  ssl-default-bind-ciphers ECDHE+AESGCM:ECDHE+CHACHA20
+  h2-workaround-bogus-websocket-clients
+defaults common
+  mode http
+  timeout connect 4s
+  timeout http-request 30s
+  # Longer than the minute after which most load balancers close an idle connection.
+  timeout http-keep-alive 75s
+  timeout client 1h
+  timeout client-fin 30s
+  timeout server 1h
+  timeout tunnel 24h
+  option idle-close-on-response
+  option srvtcpka
+  srvtcpka-idle 2s
+  srvtcpka-intvl 1s
+  srvtcpka-cnt 5`

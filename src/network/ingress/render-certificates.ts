@@ -1,0 +1,43 @@
+import { toProxyPem } from '../../spec/ingress/proxy-accepts.ts'
+import type { KeyPair } from '../../spec/ingress/routes.ts'
+import { isValidName } from './check-input.ts'
+
+/** A file for each certificate, and their list. Each serves only the name that it is given for. */
+export const renderCertificates = (certificates: ReadonlyMap<string, KeyPair>) => {
+  const pems = encodeAll(certificates)
+  const names = [...pems.keys()].filter(isValidName).sort()
+  const served = names.filter((name) => pems.get(name))
+  const distinct = [...new Set(served.map((name) => pems.get(name) ?? ''))]
+  const list = served.map((name) =>
+    [`${distinct.indexOf(pems.get(name) ?? '')}.pem`, name, ...exceptions(name, served)].join(' '),
+  )
+  const files = Object.fromEntries(distinct.map((pem, index) => [`${index}.pem`, [pem.trimEnd()]]))
+  return {
+    files: { 'certificates.list': list, ...files },
+    refused: names.filter((name) => !pems.get(name)),
+  }
+}
+
+/** A line of the list may have 64 KB. Further names may get the wildcard's certificate, which covers them. */
+const MAX_EXCEPTIONS = 250
+
+/** HAProxy would prefer a wildcard's ECDSA certificate to a name's own RSA certificate. */
+const exceptions = (wildcard: string, names: readonly string[]): string[] =>
+  (wildcard.startsWith('*') ? names : [])
+    .filter((name) => name !== wildcard && name.replace(/^[^.]+/, '*') === wildcard)
+    .slice(0, MAX_EXCEPTIONS)
+    .map((name) => `!${name}`)
+
+/** Of the last call: OpenSSL takes milliseconds for each pair, and few of them change. */
+let encoded = new Map<string, KeyPair & { pem: string | undefined }>()
+
+const encodeAll = (certificates: ReadonlyMap<string, KeyPair>): Map<string, string | undefined> => {
+  encoded = new Map(
+    [...certificates].map(([name, { chain, key }]) => {
+      const known = encoded.get(name)
+      const isSame = known?.chain === chain && known.key === key
+      return [name, isSame ? known : { chain, key, pem: toProxyPem({ chain, key }) }]
+    }),
+  )
+  return new Map([...encoded].map(([name, { pem }]) => [name, pem]))
+}

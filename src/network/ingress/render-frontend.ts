@@ -1,0 +1,156 @@
+// The rules that every request passes. They leave these variables for the backends: `name`, `visitor`,
+// `is_hidden`, `scheme`, and for redirects `http_port` and `https_port` (`:8443`, or unset).
+import { HEALTH_PATH } from '../../spec/ingress/system-project.ts'
+import { isValidRange, isValidThumbprint } from './check-input.ts'
+import { PROXY_PORTS } from './proxy-command.ts'
+import type { ProxyInput } from './proxy-input.ts'
+
+type ProxySettings = ProxyInput['settings']
+
+export const renderFrontend = (input: ProxyInput): string =>
+  [
+    'frontend visitors from common',
+    ...binds(input.settings),
+    ...visitorRules(input),
+    `${answer(200, 'ok')} if { path ${HEALTH_PATH} }`,
+    ...nameRules(),
+    ...challengeRules(input.thumbprint),
+    ...lookUp('route', 'path', 'routes.map'),
+    `${notFound()} unless { var(req.route) -m found }`,
+    ...ambiguousPathRules(),
+    ...redirectPortRules(input.settings),
+    ...HEADER_RULES,
+    'use_backend %[var(req.route),field(1,:)]-pooled if { method GET HEAD } !{ req.hdr(upgrade) -m found }',
+    'use_backend %[var(req.route),field(1,:)]-fresh',
+  ].join('\n  ')
+
+export const answer = (status: number, text: string): string =>
+  `http-request return status ${status} content-type text/plain string "${text}\\n" hdr cache-control no-store`
+
+const notFound = (): string => answer(404, 'No service has this URL.')
+
+const set = (name: string, value: string): string => `http-request set-var(req.${name}) ${value}`
+
+/** One socket for both families would show IPv4 visitors as `::ffff:10.0.0.1`. `strict-sni` needs no certificate. */
+const binds = ({ hasIpv6 }: ProxySettings): string[] =>
+  [
+    `${PROXY_PORTS.http}`,
+    `${PROXY_PORTS.https} ssl crt-list certificates.list strict-sni alpn h2,http/1.1`,
+  ].flatMap((rest) => [`bind 0.0.0.0:${rest}`, ...(hasIpv6 ? [`bind :::${rest} v6only`] : [])])
+
+const UNKNOWN_ADDRESS = '0.0.0.0'
+
+const visitorRules = ({ settings, hiddenRanges }: ProxyInput): string[] => {
+  const { via, ranges = [] } = settings.trustedProxies ?? {}
+  const hidden = [`${UNKNOWN_ADDRESS}/32`, ...hiddenRanges]
+  return [
+    ...rangeAcls('hidden', hidden),
+    ...rangeAcls('trusted', ranges),
+    ...(via === 'proxy-protocol'
+      ? ['tcp-request connection expect-proxy layer4 if trusted_peer !hidden_peer']
+      : []),
+    set('visitor', 'src'),
+    set('scheme', 'ssl_fc,iif(https,http)'),
+    'acl is_proxied var(req.is_proxied) -m found',
+    ...(via === 'proxy-protocol' ? proxyProtocolRules() : []),
+    ...(via === 'x-forwarded-for' ? forwardedForRules() : []),
+    `${set('is_hidden', 'bool(1)')} if hidden_visitor`,
+  ]
+}
+
+const rangeAcls = (name: string, ranges: readonly string[]): string[] =>
+  Object.entries({ peer: 'src', visitor: 'var(req.visitor) -m ip' }).flatMap(([who, fetch]) => [
+    `acl ${name}_${who} always_false`,
+    ...ranges.filter(isValidRange).map((range) => `acl ${name}_${who} ${fetch} ${range}`),
+  ])
+
+/** A load balancer that ends TLS itself shows that by the port which the visitor has connected to. */
+const proxyProtocolRules = (): string[] => [
+  `${set('is_proxied', 'bool(1)')} if { fc_rcvd_proxy }`,
+  `${set('scheme', 'str(https)')} if is_proxied { dst_port 443 }`,
+]
+
+/** The visitor is the last address that is no trusted proxy, behind up to three of them. */
+const forwardedForRules = (): string[] => [
+  `${set('is_proxied', 'bool(1)')} if trusted_peer !hidden_peer`,
+  `${set('scheme', 'str(https)')} if is_proxied { req.hdr(x-forwarded-proto,-1) -i https }`,
+  ...[1, 2, 3].flatMap((hop) => [
+    // An entry that is no address leaves the variable as it is.
+    set('hop', `ipv4(${UNKNOWN_ADDRESS})`),
+    set('hop', `req.hdr_ip(x-forwarded-for,-${hop})`),
+    `${set('visitor', 'var(req.hop)')} if trusted_visitor !hidden_visitor { req.hdr_cnt(x-forwarded-for) ge ${hop} }`,
+  ]),
+]
+
+/** A name with a slash would choose the route of another path. */
+const nameRules = (): string[] => [
+  `${notFound()} unless { req.fhdr(host) -m reg '^[\\w.-]+(:\\d+)?$' } { url_beg / http:// https:// }`,
+  set('name', 'req.fhdr(host),host_only,rtrim(.)'),
+  set('domain', 'var(req.name),field(2,.,0)'),
+  set('path', 'path'),
+]
+
+/** HTTP-01 (RFC 8555, 8.3) needs no state: the answer is the token and the account's thumbprint. */
+const challengeRules = (thumbprint: string | undefined): string[] =>
+  isValidThumbprint(thumbprint)
+    ? [
+        `acl is_challenge path_reg '^/\\.well-known/acme-challenge/[\\w-]{1,256}$'`,
+        `http-request return status 200 content-type text/plain lf-string %[path,field(4,/)].${thumbprint} if is_challenge { var(req.name) -m str -f https.list }`,
+      ]
+    : []
+
+/** The name, and then its wildcard. The final slash makes a prefix match whole segments. */
+const lookUp = (result: string, path: string, map: string, condition = 'TRUE'): string[] =>
+  ['var(req.name)', 'str(*.),concat(,req.domain)'].map(
+    (name) =>
+      `${set(result, `${name},concat(,req.${path},/),map_beg(${map})`)} if ${condition} !{ var(req.${result}) -m found }`,
+  )
+
+/**
+ * A service gets the path as it was sent, and may take `/%61dmin`, `//admin`, `/admin;x` or `/ADMIN` for `/admin`.
+ * So on a name with a password or `allow`, the loosest reading of a path must lead to the same route as the literal one.
+ */
+const ambiguousPathRules = (): string[] => {
+  const refuse = answer(400, 'This path is ambiguous.')
+  const slash = String.raw`/|\\|%(25)*(2f|5c)`
+  const decode = String.raw`regsub("%(25)+(?=[2-7][0-9a-f])",%,gi),url_dec,lower`
+  const tidy = String.raw`regsub("\x5c",/,g),regsub(";[^/]*",,g),regsub("/+",/,g)`
+  return [
+    `${refuse} if { path_reg -i '(${slash})(\\.|%(25)*2e){1,2}($|;|%3b|${slash})' }`,
+    `${set('is_guarded', 'bool(1)')} if { var(req.name) -m str -f guarded.list } || { str(*.),concat(,req.domain) -m str -f guarded.list }`,
+    'acl is_guarded var(req.is_guarded) -m found',
+    // Parsers differ on these: `//x/admin` may start with a host, a parameter may hide a slash, and NUL may end the path.
+    `${refuse} if is_guarded { path_reg -i '^/(${slash})|;[^/]*(?!/)(${slash})|%00' }`,
+    `${set('loose_path', `'path,${decode},${tidy}'`)} if is_guarded`,
+    ...lookUp(
+      'loose_route',
+      'loose_path',
+      'loose.map',
+      'is_guarded { var(req.loose_path) -m found }',
+    ),
+    `${refuse} if is_guarded !{ var(req.route),field(2,:),strcmp(req.loose_route) eq 0 }`,
+  ]
+}
+
+/** Visitors reach a load balancer at the standard ports. */
+const redirectPortRules = ({ ports }: ProxySettings): string[] =>
+  (['http', 'https'] as const)
+    .filter((scheme) => ports[scheme] !== { http: 80, https: 443 }[scheme])
+    .map((scheme) => `${set(`${scheme}_port`, `str(:${Number(ports[scheme])})`)} unless is_proxied`)
+
+const HEADER_RULES = [
+  // CGI and its heirs read an underscore as a hyphen.
+  ...['x-forwarded', 'x_forwarded', 'x_real', 'x-real_ip'].map(
+    (start) => `http-request del-header ${start} -m beg`,
+  ),
+  'http-request del-header forwarded',
+  // Requests in such a tunnel would pass no rule.
+  'http-request del-header upgrade if { req.hdr(upgrade) -i -m beg h2 }',
+  'http-request set-header x-real-ip %[var(req.visitor)]',
+  'http-request add-header x-forwarded-for %[var(req.visitor)]',
+  'http-request add-header x-forwarded-proto %[var(req.scheme)]',
+  'http-request add-header x-forwarded-host %[req.fhdr(host)]',
+  'http-request set-var(req.port) str(https),strcmp(req.scheme),iif(80,443)',
+  'http-request set-var(req.port) req.fhdr(host),port_only if { req.fhdr(host) -m sub : }',
+  'http-request add-header x-forwarded-port %[var(req.port)]',
+]

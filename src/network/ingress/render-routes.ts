@@ -1,0 +1,104 @@
+// A request finds its route in a map, and the route's rules are in its backends, so the number of
+// routes does not slow a request down. The variables are those of render-frontend.ts.
+import { isValidRoute, type ProxiedRoute, routeNames } from './check-input.ts'
+import { answer } from './render-frontend.ts'
+
+/** What becomes of the requests of a URL. */
+type RouteTarget = { rules: string[]; server?: string; users?: ProxiedRoute['users'] }
+
+export const renderRoutes = (routes: readonly ProxiedRoute[]) => {
+  const backends = new Map<string, { id: string; target: RouteTarget }>()
+  const routeMap = listTargets(routes).map(([prefix, target]) => {
+    // Equal targets share their backends, and so their connections.
+    const key = JSON.stringify(target)
+    const backend = backends.get(key) ?? { id: `route${backends.size}`, target }
+    backends.set(key, backend)
+    return { prefix, loose: prefix.toLowerCase(), id: backend.id }
+  })
+  const namesOf = (some: readonly ProxiedRoute[]) => [...new Set(some.flatMap(routeNames))].sort()
+  return {
+    sections: [...backends.values()].flatMap(({ id, target }) => renderBackends(id, target)),
+    files: {
+      'routes.map': routeMap.map(({ prefix, loose, id }) => `${prefix} ${id}:${loose}`),
+      'loose.map': routeMap.map(({ loose }) => `${loose} ${loose}`),
+      'guarded.list': namesOf(routes.filter(({ users, allow }) => users || allow)),
+      'https.list': namesOf(routes.filter(({ scheme }) => scheme === 'https')),
+    },
+  }
+}
+
+/** By `NAME/PATH/`, a longer path first. The first route of a URL keeps it, also against a redirect. */
+const listTargets = (routes: readonly ProxiedRoute[]): [string, RouteTarget][] => {
+  const served: [string, RouteTarget][] = []
+  const redirected: typeof served = []
+  for (const route of routes) {
+    const [name, ...others] = routeNames(route)
+    if (name) served.push([`${name}${route.path}/`, toServiceTarget(route)])
+    for (const other of others) redirected.push([`${other}${route.path}/`, toRedirectTarget(route)])
+  }
+  return [...new Map([...served, ...redirected].reverse())].sort(([a], [b]) => (a < b ? 1 : -1))
+}
+
+const toServiceTarget = (route: ProxiedRoute): RouteTarget => {
+  // It keeps its URL, or a shorter route would serve that without a password.
+  if (!isValidRoute(route)) return { rules: [answer(503, 'This route is invalid.')] }
+  const { scheme, path, address, port, allow, users } = route
+  const rules = [
+    ...(scheme === 'https'
+      ? [`${redirect('https', '%[var(req.name)]')} unless { var(req.scheme) -m str https }`]
+      : []),
+    ...(allow ? allowRules(allow) : []),
+    ...(users ? ['http-request auth realm Restricted unless is_user'] : []),
+    ...(route.strip_path && path ? stripRules(path) : []),
+  ]
+  return address
+    ? { rules, users, server: `${address}:${port}` }
+    : { rules: [...rules, answer(503, 'This service is stopped.')], users }
+}
+
+const toRedirectTarget = ({ scheme, name }: ProxiedRoute): RouteTarget => ({
+  rules: [redirect(scheme === 'http' ? 'http' : 'https', name)],
+})
+
+const redirect = (scheme: ProxiedRoute['scheme'], name: string): string =>
+  `http-request redirect code 308 location ${scheme}://${name}%[var(req.${scheme}_port)]%[pathq]`
+
+const allowRules = (ranges: readonly string[]): string[] => [
+  'acl is_allowed always_false',
+  ...ranges.map((range) => `acl is_allowed var(req.visitor) -m ip ${range}`),
+  `${answer(403, 'Your address is not allowed.')} if !is_allowed || { var(req.is_hidden) -m found }`,
+]
+
+const stripRules = (path: string): string[] => [
+  `http-request replace-path ^.{${path.length}}/*(.*) '/\\1'`,
+  `http-request set-header x-forwarded-prefix ${path}`,
+]
+
+// The server is the router, which chooses a replica for each connection. A connection that is kept
+// would stick to a draining replica, so `pooled` reuses one only within the second that opened it.
+// `fresh` is for requests that must not be sent twice; its `tcp-ut` also ends an upload that is not read.
+export const BACKEND_DEFAULTS = `defaults pooled from common
+  http-reuse always
+  retry-on conn-failure empty-response
+  retries 3
+defaults fresh from common
+  http-reuse never
+  option http-server-close
+  retries 20`
+
+const SERVER_OPTIONS = {
+  pooled: 'pool-conn-name date pool-low-conn 256 pool-purge-delay 1s tcp-ut 3s',
+  fresh: 'tcp-ut 60s',
+}
+
+const renderBackends = (id: string, { rules, server, users }: RouteTarget): string[] => [
+  ...(users
+    ? [`userlist ${id}`, ...users.map(({ name, hash }) => `  user ${name} password '${hash}'`)]
+    : []),
+  ...Object.entries(SERVER_OPTIONS).flatMap(([kind, options]) => [
+    `backend ${id}-${kind} from ${kind}`,
+    ...(users ? [`  acl is_user http_auth(${id})`] : []),
+    ...rules.map((rule) => `  ${rule}`),
+    ...(server ? [`  server router ${server} ${options}`] : []),
+  ]),
+]
