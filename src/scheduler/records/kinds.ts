@@ -248,3 +248,9 @@ export const localAuthorityCodec = defineRecord({
     secretId: v.optional(v.string()),
   }),
 })
+
+/** `retired-key/ID`: a former key of the ACME account, which the authority at `directory` may still accept. */
+export const retiredKeyCodec = defineRecord({
+  prefix: 'retired-key/',
+  schema: v.object({ key: v.string(), directory: v.string() }),
+})
