@@ -31,6 +31,8 @@ const setUp = (t: TestContext, services?: Record<string, ServiceSpec>) => {
       sent.push(url)
       return 'it answered 503'
     },
+    deliverFile: async () => undefined,
+    ingressExports: { addresses: () => ({}), isApplied: () => true },
     remoteEngines: () => [],
     pauses: createOwnPauses(),
     state,

@@ -87,6 +87,27 @@ export const createTemplateDelivery = (options: TemplateDeliveryOptions) => {
   }
 }
 
+/** Delivers a text that is rendered already. Resolves to undefined, or to why that has failed. */
+export const deliverFile = async (
+  { Id, Name }: { Id: string; Name: string },
+  file: Omit<TemplateSettings, 'every'>,
+  options: Pick<TemplateDeliveryOptions, 'docker' | 'log' | 'signal'>,
+): Promise<string | undefined> => {
+  let outcome: string | undefined = 'the node is stopping'
+  const { deliver } = createTemplateDelivery({
+    ...options,
+    kind: 'replica',
+    findContainer: async () => Id,
+    onProblem: (_, problem) => {
+      outcome = problem
+    },
+  })
+  return deliver({ ...file, child: Name.slice(1), every: 0 }, file.text).then(
+    () => outcome,
+    describeError,
+  )
+}
+
 const toTopic = ({ child, path }: ChildTemplate): string => `template ${child} ${path}`
 
 export const toFile = (

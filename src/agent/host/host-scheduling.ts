@@ -23,6 +23,7 @@ import { createRunLogSaver } from '../../host/run-log-saver.ts'
 import type { RunningHost } from '../../host/running-host.ts'
 import { createWaker, runOnEachChange } from '../../lib/async.ts'
 import { canConnectTcp } from '../../lib/net.ts'
+import { toServiceKey } from '../../lib/replica-key.ts'
 import { monotonicNow } from '../../lib/time.ts'
 import { keepLogs } from '../../runtime/logs/keep-logs.ts'
 import { defaultLogConfig } from '../../runtime/replicas/log-config.ts'
@@ -33,6 +34,8 @@ import { createStateDecoder } from '../../scheduler/records/state-reader.ts'
 import { findContainerRelease } from '../../scheduler/releases/container-release.ts'
 import { createScheduler } from '../../scheduler/scheduler.ts'
 import { isSyncing } from '../../scheduler/view.ts'
+import { PROXY_SERVICE } from '../../spec/ingress/system-project.ts'
+import { deliverFile } from '../events/template-delivery.ts'
 import { readUsedAddresses } from '../network/proxy-service.ts'
 import { findProxyPort } from '../node/boot.ts'
 import { REPLICA_FILES, SAVED_LOGS_DIR } from '../node/paths.ts'
@@ -67,8 +70,13 @@ export const openHostScheduling = async (identified: IdentifiedHost) => {
   const { docker } = context.engine
   const parts = await openHostParts(context)
   const { network, guard, health } = parts
-  const replicas = connectReplicas(context, parts, (local) => pass.assignmentsFor(local))
-  const policies = connectPolicies(context, parts, replicas.pauses)
+  const replicas = connectReplicas(
+    context,
+    parts,
+    (local) => pass.assignmentsFor(local),
+    () => policies.ingress(),
+  )
+  const policies: HostPolicies = connectPolicies(context, parts, replicas.pauses)
   const pass: HostPass = connectPass(context, parts, policies)
 
   const runPasses = async (): Promise<void> => {
@@ -163,6 +171,7 @@ const connectReplicas = (
   { node, engine: { inspect }, net, identity, saved, state, wake, signal }: HostContext,
   { network, images, extensions, anchors, health, logs }: HostParts,
   assignmentsFor: HostPass['assignmentsFor'],
+  ingress: HostPolicies['ingress'],
 ) =>
   superviseReplicas({
     docker: logs.savingOn(network.nameServers.docker),
@@ -182,7 +191,10 @@ const connectReplicas = (
     waitForPorts: network.waitForPorts,
     logConfig: () => defaultLogConfig(inspect),
     fetching: images.fetching,
-    renderFiles: extensions.renderFiles,
+    renderFiles: async (replica) =>
+      toServiceKey(replica.project, replica.service) === PROXY_SERVICE
+        ? (await ingress()).startFiles()
+        : extensions.renderFiles(replica),
     assignments: (containers, { data, names }) => {
       images.onContainers(containers.map(({ id }) => id))
       const volumes = toLocalVolumes(containers, names)
@@ -198,7 +210,11 @@ const connectReplicas = (
     onPassFailed: health.onPassFailed,
   })
 
-const connectPolicies = (context: HostContext, { engines, logs }: HostParts, pauses: OwnPauses) => {
+const connectPolicies = (
+  context: HostContext,
+  { engines, logs, network }: HostParts,
+  pauses: OwnPauses,
+) => {
   const { identity, state, problems, wake, signal } = context
   const { boot, catalog, channel, log } = context.node
   const { docker, inspect, socketPath } = context.engine
@@ -214,6 +230,8 @@ const connectPolicies = (context: HostContext, { engines, logs }: HostParts, pau
     channel,
     sendAlert: async (...request) => (await import('./send-alert.ts')).sendAlert(...request),
     remoteEngines: engines.remoteEngines,
+    deliverFile: (container, file) => deliverFile(container, file, { docker, log, signal }),
+    ingressExports: network.ingressExports,
     pauses,
     state,
     now: monotonicNow,

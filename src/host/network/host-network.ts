@@ -4,6 +4,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { Router } from '../../network/router/router.ts'
 import type { RouterConfig, TunnelConfig } from '../../network/router/router-config.ts'
+import type { AddressesByKey } from '../../network/topology/assign-addresses.ts'
 import type { LinkAddresses } from '../../network/topology/link-addresses.ts'
 import {
   awaitsBackends,
@@ -28,6 +29,7 @@ import {
 import { toTopology } from '../../scheduler/addresses/topology.ts'
 import { findAbsentPeers } from '../../scheduler/fencing.ts'
 import { type ClusterView, lacksRecords } from '../../scheduler/view.ts'
+import { INGRESS_NETWORK, PROXY_SERVICE } from '../../spec/ingress/system-project.ts'
 import type { HostNames } from './host-names.ts'
 import type { PortSupervisor } from './host-ports.ts'
 import { createHostPorts } from './host-ports.ts'
@@ -81,6 +83,7 @@ export const createHostNetwork = (options: HostNetworkOptions) => {
   const planRouter = createRouterPlanner()
   let planned: RouterConfig | undefined
   let links: LinkAddresses | undefined
+  let ingressAddresses: AddressesByKey = {}
   let problems: readonly string[] = []
   let unroutedPeers = options.savedFacts?.unroutedPeers ?? []
   let tunnelConfig: TunnelConfig | undefined
@@ -98,6 +101,7 @@ export const createHostNetwork = (options: HostNetworkOptions) => {
       dockerIds: observed?.networks ?? new Map(),
     })
     links = context.links
+    ingressAddresses = context.exports[INGRESS_NETWORK] ?? {}
     // A router that outlived the previous node keeps its configuration until this one knows as much.
     if (!observed || lacksRecords(view)) return
     const { applied } = router.status()
@@ -177,7 +181,22 @@ export const createHostNetwork = (options: HostNetworkOptions) => {
     },
   }
 
-  return { update, facts, routing, ports, isTunnelPending }
+  const ingressExports = {
+    /** By service key: where this host's proxy reaches the services with a route. */
+    addresses: (): AddressesByKey => ingressAddresses,
+    /** Whether the router has these addresses, and the host's ports lead to the proxy. */
+    isApplied: (): boolean => {
+      const applied = new Set(
+        router.status().applied?.virtualAddresses.map(({ address }) => address),
+      )
+      return (
+        Object.values(ingressAddresses).every((address) => applied.has(address)) &&
+        !ports.statuses().get(PROXY_SERVICE)?.isRerouting
+      )
+    },
+  }
+
+  return { update, facts, ingressExports, routing, ports, isTunnelPending }
 }
 
 export type HostNetwork = ReturnType<typeof createHostNetwork>

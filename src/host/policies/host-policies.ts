@@ -1,9 +1,12 @@
 // Runs the policies after each pass of the scheduler, while its view matches the table. Each is
 // loaded when a project first uses it.
+
 import { describeError } from '../../lib/errors.ts'
 import { RESYNC_MS } from '../../lib/time.ts'
 import { readAlertSettings } from '../../policies/alerts/alert-settings.ts'
+import { proxyReportCodec } from '../../scheduler/records/kinds.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
+import { PROXY_SERVICE } from '../../spec/ingress/system-project.ts'
 import type { HostPolicy, PolicyContext } from './policy-context.ts'
 
 /** Certificates outlast their routes, and are removed when they expire. */
@@ -32,6 +35,7 @@ export const createHostPolicies = (context: PolicyContext) => {
     async () => (await import('./host-autoscaling.ts')).createHostAutoscaling,
   )
   const alerts = onDemand(async () => (await import('./host-alerts.ts')).createHostAlerts)
+  const ingress = onDemand(async () => (await import('./host-ingress.ts')).createHostIngress)
   const custody = onDemand(async () => (await import('./host-custody.ts')).createHostCustody)
   const certificates = onDemand(
     async () => (await import('./host-certificates.ts')).createHostCertificates,
@@ -54,12 +58,15 @@ export const createHostPolicies = (context: PolicyContext) => {
       if (spec.standby) void custody()
     }
     if (view.state.custody.hosts.size + view.state.custody.conversions.size > 0) void custody()
+    const hasProxy =
+      view.state.services.has(PROXY_SERVICE) || table.get(proxyReportCodec.key(view.self))?.value
+    if (view.state.routes?.size || hasProxy) void ingress()
     if (readAlertSettings(table, view.state).length > 0) void alerts()
     if (table.records().some(({ key }) => CERTIFICATE_KEYS.test(key))) void certificates()
     return Math.min(...[...active].map((policy) => updateOne(policy, view)))
   }
 
-  return { update, schedules, autoscaling, alerts, custody }
+  return { update, schedules, autoscaling, alerts, custody, ingress }
 }
 
 export type HostPolicies = ReturnType<typeof createHostPolicies>

@@ -3,7 +3,7 @@
 import type { FileToWrite } from '../../drivers/docker/api/archive.ts'
 import { DEFAULT_UNHEALTHY_RESTARTS } from '../../spec/container/restart.ts'
 import { boundHostPorts, canPublish, type HostPort } from '../../spec/service/host-ports.ts'
-import { isJob, isRestartedWhenUnhealthy } from '../../spec/service/service-spec.ts'
+import { isJob, isRestartedWhenUnhealthy, isSystemSpec } from '../../spec/service/service-spec.ts'
 import type { UnhealthyRestarts } from '../../spec/types.ts'
 import type { ImageFetchProgress } from '../images/image-fetcher.ts'
 import { withNetworks } from '../networks/container-networks.ts'
@@ -57,7 +57,8 @@ export const toReplicaTask = (replica: Replica, context: ReplicaTaskContext): Ta
     desiredState: intent === 'run' ? context.desiredStates?.get(id) : 'created',
     restartUnhealthy: toUnhealthyRestarts(replica),
     preStart: intent === 'run' ? toPreStart(replica, context) : undefined,
-    ...(spec.templates && renderFiles && { renderedFiles: () => renderFiles(replica) }),
+    ...((spec.templates || isSystemSpec(spec)) &&
+      renderFiles && { renderedFiles: () => renderFiles(replica) }),
     sharesNodeNetwork: false,
     persistsManualStop: true,
   }

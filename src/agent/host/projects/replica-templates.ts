@@ -128,7 +128,8 @@ export const createReplicaTemplates = (options: ReplicaTemplatesOptions) => {
 
   return {
     /** The files that a replica gets before it starts. */
-    filesOf: (replica: Replica): Promise<FileToWrite[]> => ensureRenderer(replica).files(),
+    filesOf: async (replica: Replica): Promise<FileToWrite[]> =>
+      replica.spec.templates ? ensureRenderer(replica).files() : [],
     onObserved: (next: ObservedReplicas): void => {
       observed = next
       const current = next.rollout.replicas.filter(({ spec }) => spec.templates)
