@@ -1,0 +1,39 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { assignExportAddresses } from '../../../src/network/topology/export-addresses.ts'
+import { assignLinkAddresses } from '../../../src/network/topology/link-addresses.ts'
+import { planRouter } from '../../../src/network/topology/plan-router.ts'
+import { INGRESS_NETWORK } from '../../../src/spec/ingress/system-project.ts'
+import { service, topologyOf } from './topologies.ts'
+
+test("the proxies' network leads only to routed services, even on an internal network that the host lacks", () => {
+  const plain = topologyOf([
+    service('shop/web', 10, {
+      hasRoute: true,
+      on: { inner: {} },
+      containers: { 11: { location: 'remote' }, 12: { location: 'remote', state: 'draining' } },
+    }),
+    service('shop/db', 20, { containers: { 21: {} } }),
+    service('blog/web', 30, { containers: { 31: {} } }),
+  ])
+  const networks = plain.networks.map((each) =>
+    each.name === 'outer' ? { ...each, name: INGRESS_NETWORK } : each,
+  )
+  const topology = { ...plain, networks }
+  const known = {
+    dockerIds: new Map([
+      [INGRESS_NETWORK, 'a'],
+      ['blog_default', 'b'],
+    ]),
+    proxyTargets: [{ key: 'role cache', names: ['cache.serf'], address: '10.9.0.1' }],
+    legacyBackends: new Map(),
+    links: assignLinkAddresses(topology),
+  }
+  const { exports } = assignExportAddresses(topology, known)
+  const { virtualAddresses } = planRouter(topology, { ...known, exports })
+  assert.deepEqual(
+    virtualAddresses.filter(({ address }) => address.startsWith('10.4.')),
+    [{ address: exports[INGRESS_NETWORK]?.['shop/web'], backends: ['10.3.0.11'] }],
+  )
+  assert.deepEqual(Object.keys(exports['blog_default'] ?? {}), ['role cache', 'shop/db'])
+})
