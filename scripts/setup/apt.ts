@@ -44,6 +44,9 @@ export const aptInstall = async (
   )
 }
 
+/** Of the programs whose package has another name. */
+const PACKAGES: Readonly<Record<string, string>> = { certutil: 'libnss3-tools' }
+
 /** Installs the package of a program that is missing, if we are root. Otherwise its users report it. */
 export const ensureAptProgram = async (
   name: string,
@@ -54,6 +57,6 @@ export const ensureAptProgram = async (
   const isInstalled = (await tryRun('sh', ['-c', `command -v ${name}`])).code === 0
   if (isInstalled || process.getuid?.() !== 0 || !(await hasApt())) return
   await step(`install ${name} from the distribution`, (note) =>
-    aptInstall([name, ...companions], { note, signal }),
+    aptInstall([PACKAGES[name] ?? name, ...companions], { note, signal }),
   )
 }

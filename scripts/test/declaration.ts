@@ -36,6 +36,8 @@ export type Need =
   | 'python3'
   | 'openssl'
   | 'curl'
+  | 'pebble'
+  | 'certutil'
   | 'ansible'
   | 'arm64'
   | 'newest-engine'
@@ -56,6 +58,8 @@ const NEEDS: readonly Need[] = [
   'python3',
   'openssl',
   'curl',
+  'pebble',
+  'certutil',
   'ansible',
   'arm64',
   'newest-engine',

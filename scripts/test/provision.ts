@@ -6,6 +6,7 @@ import { ensureProgram, isCondaProgram } from '../setup/conda.ts'
 import { type BuildContext, EXAMPLES, ensureExample } from '../setup/example.ts'
 import { ensureImage } from '../setup/image.ts'
 import { ensureNewestEngine } from '../setup/newest-engine.ts'
+import { ensurePebble } from '../setup/pebble.ts'
 import { ensureVm } from '../setup/vm.ts'
 import type { Need } from './declaration.ts'
 
@@ -24,6 +25,11 @@ export const provide = async (
   if (isCondaProgram(need)) await ensureProgram(need, context.steps, signal)
   if (need === 'compose') await ensureCompose(context.steps, signal)
   if (need === 'newest-engine') await ensureNewestEngine(context, signal)
+  if (need === 'certutil') await ensureAptProgram(need, context.steps, signal)
+  if (need === 'pebble') {
+    for (const tool of ['openssl', 'curl']) await ensureAptProgram(tool, context.steps, signal)
+    await ensurePebble(context, signal)
+  }
   if (need === 'vm') await ensureVm(context.steps, signal)
   if (need === 'arm64') await ensureImage({ ...context, arch: 'arm64' }, signal)
   if (need === 'ansible') {

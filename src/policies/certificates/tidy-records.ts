@@ -3,6 +3,7 @@
 import type { Table } from '../../cluster/store/table.ts'
 import { CLUSTER_RECORD, type OrderFailure } from '../../scheduler/ingress/certificate-records.ts'
 import { LOCAL_ISSUER, listCertificates } from '../../scheduler/ingress/certificates.ts'
+import { failureEnd } from '../../scheduler/ingress/kept-certificates.ts'
 import { readRecords, updateRecord } from '../../scheduler/records/define-record.ts'
 import {
   acmeAccountCodec,
@@ -11,7 +12,6 @@ import {
   orderFailureCodec,
 } from '../../scheduler/records/kinds.ts'
 import { type ClusterState, hostName } from '../../scheduler/state.ts'
-import { HOUR_MS } from './limits.ts'
 import type { ManagedName } from './managed-names.ts'
 import { readBudget } from './order-records.ts'
 
@@ -55,13 +55,9 @@ export const removeExpiredRecords = (table: Table, names: readonly ManagedName[]
   updateRecord(table, orderBudgetCodec, CLUSTER_RECORD, undefined)
 }
 
-const isOver = (
-  { at, retryAt, orderingUntil }: OrderFailure,
-  name: ManagedName | undefined,
-  clock: number,
-): boolean => {
-  if (orderingUntil !== undefined) return false
+const isOver = (failure: OrderFailure, name: ManagedName | undefined, clock: number): boolean => {
+  if (failure.orderingUntil !== undefined) return false
   // The other side of a partition may have succeeded.
-  if (name?.failure) return (name.current?.renewAt ?? 0) > Math.max(at, clock)
-  return clock >= Math.max(retryAt, at + HOUR_MS)
+  if (name?.failure) return (name.current?.renewAt ?? 0) > Math.max(failure.at, clock)
+  return clock >= failureEnd(failure)
 }
