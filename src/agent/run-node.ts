@@ -166,6 +166,7 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
     shared: options.shared,
     restart: options.restart,
     assignHandlers: handlers.assign,
+    publishEvent: events.publishServiceEvent,
     probes: partition.probes,
     stop,
     onChildren: children.setReplicas,

@@ -14,6 +14,7 @@ export const SERVICE_EVENTS = [
   'release-finished',
   'release-rolled-back',
   'release-failed',
+  'ingress-changed',
 ] as const
 
 export type ServiceEventType = (typeof SERVICE_EVENTS)[number]

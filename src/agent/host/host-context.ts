@@ -2,6 +2,7 @@ import type { Catalog } from '../../cluster/catalog/catalog.ts'
 import type { ReplicaCatalog } from '../../cluster/catalog/replicas/replica-catalog.ts'
 import type { ProbeResults } from '../../cluster/rpc/prober.ts'
 import type { Kv } from '../../cluster/store/kv.ts'
+import type { ServiceEvent } from '../../events/bus/types.ts'
 import type { HostClock, ProblemReporter } from '../../host/environment.ts'
 import type { ServicesSession } from '../../host/host-services.ts'
 import type { HostState } from '../../host/host-state.ts'
@@ -40,6 +41,7 @@ export type NodeForHost = {
   proxy: Pick<NodeProxy, 'names' | 'serveServices'>
   apiCallers: Pick<ApiCallers, 'update'>
   assignHandlers(assignment: HandlerAssignment): void
+  publishEvent(event: ServiceEvent): void
   /** Leaves the cluster. */
   leave(): Promise<void>
   /** Exits the agent, so that its supervisor restarts it. */

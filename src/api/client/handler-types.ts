@@ -137,6 +137,7 @@ export type ServiceEventName =
   | 'release-finished'
   | 'release-rolled-back'
   | 'release-failed'
+  | 'ingress-changed'
 
 /** A replica, a service or a host that an event is about. */
 export type HandlerSubject = {
@@ -153,6 +154,9 @@ export type HandlerSubject = {
   /** Such as `5@h1`, if two releases have that number. */
   readonly release_name?: string
   readonly reason?: string
+  /** For `ingress-changed`: the host's address in the cluster, and what `serfnode host label` has set. */
+  readonly address?: string
+  readonly labels?: Readonly<Record<string, string>>
 }
 
 /** Replicas, releases or hosts that changed in the same way at the same moment. */

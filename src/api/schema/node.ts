@@ -119,6 +119,7 @@ export const HostSettingsSchema = v.strictObject({
     described(
       v.strictObject({
         hosts: SettingsStatusesSchema,
+        floating_hosts: described(SettingsStatusesSchema, 'For `floating_address`.'),
         floating_holders: v.array(describedString('A host that has the floating address.')),
       }),
       'The same for the settings of ingress. Absent while there is no route.',

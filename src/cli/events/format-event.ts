@@ -57,6 +57,7 @@ const formatSubject = ({
 const formatDetails = (record: EventRecord, machines: Machines): string[] => {
   const formatName = (name: string): string => printable(displayName(machines, name))
   const { name, payload, payload_base64, members = [], more_members = 0 } = record
+  if (record.subjects?.length === 0) return ['no host']
   if (record.subjects) return [formatSubjects(record.subjects, record.more_subjects)]
   if (name === undefined) {
     const listed = members.slice(0, MAX_NAMES).map((member) => formatName(member.name))

@@ -52,6 +52,9 @@ export type EventSubject = Readonly<{
   /** Such as `5@h1`, if two releases have that number. */
   release_name?: string
   reason?: string
+  /** Of a host, for `ingress-changed`. */
+  address?: string
+  labels?: Readonly<Record<string, string>>
 }>
 
 /** Replicas, releases or hosts that changed in the same way, grouped by moment. */

@@ -43,25 +43,32 @@ const NEWLINE = 0x0a
 
 /**
  * What Serf writes to a handler's stdin: a line per member, or the payload with a final newline.
- * The events of services have a line per subject in the same style: its id, host and reason.
+ * The events of services have a line per subject in the same style: its id, host and reason, or for
+ * `ingress-changed` a host's name, address and labels.
  */
 export const serfInput = (event: NodeEvent): Buffer => {
   if ('members' in event) {
     const lines = event.members.map(({ id, addr, role, tags }) => {
-      const pairs = Object.entries(tags).map(([name, value]) => `${name}=${value}`)
-      return `${[escapeField(id), addr, escapeField(role), escapeField(pairs.join())].join('\t')}\n`
+      const pairs = formatPairs(tags)
+      return `${[escapeField(id), addr, escapeField(role), escapeField(pairs)].join('\t')}\n`
     })
     return Buffer.from(lines.join(''))
   }
   if ('subjects' in event) {
-    const lines = event.subjects.map(
-      ({ id, host = '', reason = '' }) => `${[id, host, reason].map(escapeField).join('\t')}\n`,
-    )
+    const lines = event.subjects.map(({ id, host = '', reason = '', address, labels = {} }) => {
+      const fields = address ? [id, address, formatPairs(labels)] : [id, host, reason]
+      return `${fields.map(escapeField).join('\t')}\n`
+    })
     return Buffer.from(lines.join(''))
   }
   if (!('payload' in event) || event.payload.length === 0) return Buffer.alloc(0)
   const endsWithNewline = event.payload.at(-1) === NEWLINE
   return Buffer.concat([event.payload, Buffer.from(endsWithNewline ? '' : '\n')])
 }
+
+const formatPairs = (pairs: Readonly<Record<string, string>>): string =>
+  Object.entries(pairs)
+    .map(([name, value]) => `${name}=${value}`)
+    .join()
 
 const escapeField = (text: string): string => text.replaceAll('\t', '\\t').replaceAll('\n', '\\n')

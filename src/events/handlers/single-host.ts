@@ -22,7 +22,8 @@ export const createSingleHostFilter = (self: string, now: () => number) => {
     )
     held = held.filter(({ at }) => at > now() - TAKEOVER_WINDOW_MS).slice(-MAX_HELD_EVENTS)
     if (responsible?.id !== self) {
-      held.push({ event, host: responsible?.name, at: now() })
+      // A takeover brings a new list of its own, which an older one must not follow.
+      if (event.type !== 'ingress-changed') held.push({ event, host: responsible?.name, at: now() })
       return []
     }
     if (event.type !== 'host-lost') return [event]
@@ -34,7 +35,7 @@ export const createSingleHostFilter = (self: string, now: () => number) => {
 
 /** A project hears of its own replicas and releases only. Undefined if none of them is left. */
 export const forProject = (event: NodeEvent, project: string): NodeEvent | undefined => {
-  if (!('subjects' in event)) return event
+  if (!('subjects' in event) || event.type === 'ingress-changed') return event
   const subjects = event.subjects.filter((subject) => (subject.project ?? project) === project)
   return subjects.length > 0 ? { ...event, subjects } : undefined
 }

@@ -36,6 +36,7 @@ export const createHostPolicies = (context: PolicyContext) => {
   )
   const alerts = onDemand(async () => (await import('./host-alerts.ts')).createHostAlerts)
   const ingress = onDemand(async () => (await import('./host-ingress.ts')).createHostIngress)
+  const floating = onDemand(async () => (await import('./host-floating.ts')).createHostFloating)
   const custody = onDemand(async () => (await import('./host-custody.ts')).createHostCustody)
   const certificates = onDemand(
     async () => (await import('./host-certificates.ts')).createHostCertificates,
@@ -55,6 +56,7 @@ export const createHostPolicies = (context: PolicyContext) => {
     for (const { spec } of view.state.services.values()) {
       if (spec.schedule) void schedules()
       if (spec.autoscale) void autoscaling()
+      if (spec.system && spec.host.NetworkMode === 'host') void floating()
       if (spec.standby) void custody()
     }
     if (view.state.custody.hosts.size + view.state.custody.conversions.size > 0) void custody()

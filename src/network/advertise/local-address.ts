@@ -26,6 +26,12 @@ export const isDockerBridge = (name: string): boolean =>
   /^(docker\d+|docker_gwbridge|br-[0-9a-f]{12})$/.test(name)
 
 /**
+ * The label that the script `floating-address` gives its address, and that Node.js lists as an
+ * interface. That address moves between hosts, so it is never a host's own.
+ */
+export const isFloatingLabel = (name: string): boolean => name.endsWith(':snfl')
+
+/**
  * The address at which other hosts reach this one: the first of `towards` that belongs to this host
  * and not to a Docker bridge, or else that of the default route. Undefined if there is neither.
  */
@@ -53,10 +59,10 @@ export const findHostAddress = async (targets: readonly string[]): Promise<strin
   return chooseHostAddress(networkInterfaces(), await readRoutes(), towards)
 }
 
-/** All IPv4 addresses of this network namespace, except loopback. */
+/** All IPv4 addresses of this network namespace, except loopback and the floating address. */
 export const localAddresses = (interfaces: Interfaces = networkInterfaces()): string[] =>
-  Object.values(interfaces).flatMap((infos) =>
-    (infos ?? []).filter(isExternalIPv4).map(({ address }) => address),
+  Object.entries(interfaces).flatMap(([name, infos = []]) =>
+    isFloatingLabel(name) ? [] : infos.filter(isExternalIPv4).map(({ address }) => address),
   )
 
 /** Whether an IP address, in any notation, belongs to this network namespace. */

@@ -4,8 +4,8 @@ import type { SshHost } from '../../drivers/docker/endpoint/ssh.ts'
 import { normalizeIp } from '../../lib/ip.ts'
 import { deadlineSignal, pause } from '../../lib/time.ts'
 import type { HostInterface } from '../../network/advertise/host-address/host-network.ts'
-import { isDockerBridge } from '../../network/advertise/local-address.ts'
-import { noIpv4Error } from '../hosts/address/refusals.ts'
+import { isDockerBridge, isFloatingLabel } from '../../network/advertise/local-address.ts'
+import { floatingAddressError, noIpv4Error } from '../hosts/address/refusals.ts'
 
 /** What an ssh login tells about a machine's network, even if it has no Docker. */
 export type LoginFacts = {
@@ -22,7 +22,7 @@ const TIMEOUT_MS = 60_000
 const LOOKUP_TIMEOUT_MS = 5_000
 
 export const parseLoginFacts = (lines: readonly string[]): Omit<LoginFacts, 'given'> => {
-  const text = lines.join('\n')
+  const text = lines.filter((line) => !isFloatingLine(line)).join('\n')
   const interfaces = [...text.matchAll(/^\d+: (\S+)\s+inet ([\d.]+)(\/\d+)?/gm)]
     .map(([, name = '', address = '', prefix = '/32']) => ({
       name,
@@ -36,7 +36,16 @@ export const parseLoginFacts = (lines: readonly string[]): Omit<LoginFacts, 'giv
   }
 }
 
-/** Throws CommandError if the machine has only IPv6. */
+const isFloatingLine = (line: string): boolean => line.split(/[ \\]/).some(isFloatingLabel)
+
+/** The address of the login, if it is a floating one. */
+const findFloatingLogin = (lines: readonly string[]): string | undefined => {
+  const { loggedInAt } = parseLoginFacts(lines)
+  const isFloating = lines.some((line) => isFloatingLine(line) && line.includes(` ${loggedInAt}/`))
+  return isFloating ? loggedInAt : undefined
+}
+
+/** Throws CommandError if the machine has only IPv6, or was reached at a floating address. */
 export const checkLogin = async (host: SshHost, signal: AbortSignal): Promise<LoginFacts> => {
   const lines: string[] = []
   const [given] = await Promise.all([
@@ -45,6 +54,8 @@ export const checkLogin = async (host: SshHost, signal: AbortSignal): Promise<Lo
   ])
   const facts = parseLoginFacts(lines)
   if (facts.interfaces?.length === 0) throw noIpv4Error(host.at)
+  const address = findFloatingLogin(lines)
+  if (address) throw floatingAddressError(address)
   return { ...facts, given }
 }
 

@@ -55,12 +55,16 @@ export const selectStatuses = (
   names: readonly string[],
 ): SettingsView['hosts'] => {
   const due = names.filter((name) => !findLaterEffect(name, view))
-  const ofIngress = due.some(isIngressSetting) ? (view.ingress?.hosts ?? []) : []
-  if (due.every(isIngressSetting)) return ofIngress
-  return view.hosts.map((host) => {
-    const other = ofIngress.find(({ name }) => name === host.name)
-    if (!other || host.state !== 'applied') return host
-    return { ...other, problems: [...host.problems, ...other.problems] }
+  const { hosts = [], floating_hosts = [] } = view.ingress ?? {}
+  const statuses = [
+    ...(due.every(isIngressSetting) ? [] : view.hosts),
+    ...(due.some(isIngressSetting) ? hosts : []),
+    ...(due.includes('floating_address') ? floating_hosts : []),
+  ]
+  return [...new Set(statuses.map(({ name }) => name))].map((name) => {
+    const own = statuses.filter((status) => status.name === name)
+    const state = own.find((status) => status.state !== 'applied')?.state ?? 'applied'
+    return { name, state, problems: own.flatMap(({ problems }) => problems) }
   })
 }
 

@@ -222,6 +222,18 @@ export const proxyReportCodec = defineRecord({
   isKeptIfInvalid: true,
 })
 
+/** `floating/HOST`: what the script of the floating address sees there. `other` answers for it. */
+export const floatingReportCodec = defineRecord({
+  prefix: 'floating/',
+  schema: v.object({
+    address: v.string(),
+    state: v.string(),
+    mac: v.string(),
+    other: v.optional(v.pipe(v.string(), v.regex(/^[\da-f:]{17}$/))),
+  }),
+  isKeptIfInvalid: true,
+})
+
 export const certificateCodec = defineRecord({ prefix: 'certificate/', schema: CertificateSchema })
 
 export const orderFailureCodec = defineRecord({

@@ -3,8 +3,10 @@
 
 import { createHostSettings } from '../../../host/host-settings.ts'
 import type { ObservedReplicas } from '../../../runtime/replicas/observed-replicas.ts'
+import type { createIngressDiffer } from '../../../scheduler/ingress/serving-hosts.ts'
 import { rankHandlerHosts, readProjectHandlers } from '../../../scheduler/project-handlers.ts'
 import { type ClusterView, isSyncing } from '../../../scheduler/view.ts'
+import { INGRESS_PROJECT } from '../../../spec/ingress/system-project.ts'
 import { toReplicaListing } from '../../../views/replica-listing.ts'
 import type { HostContext } from '../host-context.ts'
 import { publishApiPorts } from '../settings/publish-api-ports.ts'
@@ -38,6 +40,14 @@ export const createHostExtensions = (context: HostContext) => {
     log,
     signal,
   })
+  let diffIngress: ReturnType<typeof createIngressDiffer> | undefined
+  let loading: Promise<void> | undefined
+  const loadIngressDiffer = async (): Promise<void> => {
+    diffIngress = (
+      await import('../../../scheduler/ingress/serving-hosts.ts')
+    ).createIngressDiffer()
+    wake()
+  }
   return {
     /** `addresses` is by member name. */
     update: (view: ClusterView, addresses: ReadonlyMap<string, string>): void => {
@@ -46,12 +56,16 @@ export const createHostExtensions = (context: HostContext) => {
       const { members } = catalog.snapshot()
       const startedAt = new Map(members.map(({ id, tags }) => [id, Number(tags['timestamp']) || 0]))
       // The handlers come first, so that they hear of this change.
-      node.assignHandlers({
+      const assignment = {
         handlers: readProjectHandlers(table, view),
         self: view.self,
         hosts: rankHandlerHosts(view, startedAt),
-      })
+      }
+      node.assignHandlers(assignment)
       replicas.apply(toReplicaListing(view, addresses))
+      if (view.state.projects.has(INGRESS_PROJECT)) loading ??= loadIngressDiffer()
+      const event = diffIngress?.(view, addresses, assignment)
+      if (event) node.publishEvent(event)
     },
     onObserved: (observed: ObservedReplicas): void => {
       templates.onObserved(observed)

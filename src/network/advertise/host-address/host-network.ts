@@ -1,12 +1,12 @@
 import { networkInterfaces } from 'node:os'
 import { normalizeIp } from '../../../lib/ip.ts'
-import { findHostAddress, isDockerBridge } from '../local-address.ts'
+import { findHostAddress, isDockerBridge, isFloatingLabel } from '../local-address.ts'
 import { dial } from './dial.ts'
 
 /** `network` is a range such as 10.0.0.0/24. */
 export type HostInterface = { name: string; address: string; network: string }
 
-/** The IPv4 addresses of a host, without those of loopback and of Docker's bridges. */
+/** The IPv4 addresses of a host, without those of loopback and Docker's bridges, or a floating one. */
 export type HostNetwork = {
   interfaces: HostInterface[]
   /** That of the default route. */
@@ -46,7 +46,7 @@ export const readHostNetwork = async ({
 /** An address that was added to `lo` counts, although Node.js calls it internal. */
 export const listInterfaces = (): HostInterface[] =>
   Object.entries(networkInterfaces())
-    .filter(([name]) => !isDockerBridge(name))
+    .filter(([name]) => !isDockerBridge(name) && !isFloatingLabel(name))
     .flatMap(([name, infos = []]) =>
       infos
         .filter(({ family, address }) => family === 'IPv4' && !address.startsWith('127.'))

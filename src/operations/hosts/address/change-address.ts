@@ -11,7 +11,7 @@ import { printable } from '../../../lib/terminal/printable.ts'
 import { createProgress } from '../../../lib/terminal/progress.ts'
 import { warn } from '../../../lib/terminal/screen.ts'
 import { describeHostNetwork } from '../../../network/advertise/host-address/helper.ts'
-import { ADDRESS_CAPABILITY } from '../../../spec/service/capabilities.ts'
+import { ADDRESS_CAPABILITY, INGRESS_CAPABILITY } from '../../../spec/service/capabilities.ts'
 import type { OperationContext } from '../../context.ts'
 import { GOSSIP_PORT } from '../../run-node/gossip-port.ts'
 import { describeUpdates, hasCapability } from '../check-capabilities.ts'
@@ -23,6 +23,7 @@ import {
   listAddressedHosts,
   readListeners,
 } from './host-addresses.ts'
+import { floatingAddressError } from './refusals.ts'
 import {
   openHostMachine,
   type TrialMachine,
@@ -68,6 +69,11 @@ export const changeHostAddress = async (
   const hosts = await listAddressedHosts(client)
   const host = findNamedHost(hosts, name)
   assertChangeable(host, wanted)
+  // It would pass for 1:1 NAT, for as long as this host holds it.
+  if (hosts.some((each) => each.isSelf && hasCapability(each, INGRESS_CAPABILITY))) {
+    const { settings } = await client.get('/v1/settings')
+    if (wanted === settings['floating_address']) throw floatingAddressError(wanted)
+  }
   const others = hosts.filter((other) => other !== host && isHostReachable(other))
   const docker = engineOf(client, host)
   const node = await requireHostNode(docker, host.name)

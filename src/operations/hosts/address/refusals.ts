@@ -45,3 +45,8 @@ export const membersUnreachableError = (
   new CommandError('failed', `${machine} cannot connect to any host: ${targets.join(', ')}`, {
     hint: `${firewallHint(port)}\nif it has no route to these addresses, give the hosts others (serfnode host address), or ${VPN_HINT}`,
   })
+
+export const floatingAddressError = (address: string): CommandError =>
+  new CommandError('conflict', `${address} is the floating address, which moves between hosts`, {
+    hint: 'use an address that only this machine has',
+  })

@@ -1,0 +1,54 @@
+// Which hosts visitors should be sent to, and when handlers hear of that.
+import { isDeepStrictEqual } from 'node:util'
+import type { EventSubject, ServiceEvent } from '../../events/bus/types.ts'
+import { INGRESS_PROJECT } from '../../spec/ingress/system-project.ts'
+import { UPGRADE_LABEL } from '../../spec/service/capabilities.ts'
+import { isDown } from '../liveness.ts'
+import type { ClusterState } from '../state.ts'
+import type { ClusterView } from '../view.ts'
+
+/** Undefined while a new node of that host has not looked at its containers. */
+export const runsProxy = ({ hosts }: ClusterState, id: string): boolean | undefined => {
+  const claim = hosts.get(id)?.claims[`${INGRESS_PROJECT}/proxy/1`]
+  if (!claim || claim.phase === 'releasing') return false
+  return claim.report && (claim.report.serves === 'ready' || claim.report.wasReady === true)
+}
+
+/** `addresses` is by member name. Drained hosts count only if there is no other. */
+const listServingHosts = (
+  { state, liveness }: ClusterView,
+  addresses: ReadonlyMap<string, string>,
+  previous: readonly EventSubject[],
+): EventSubject[] => {
+  const serving = [...state.hosts].flatMap(([id, { name, member }]) => {
+    const known = previous.find(({ host }) => host === name)
+    const address = addresses.get(member) ?? known?.address
+    if (!address || isDown(liveness.get(id)) || !(runsProxy(state, id) ?? known)) return []
+    const spec = state.hostSpecs.get(id)
+    const { [UPGRADE_LABEL]: _, ...labels } = spec?.labels ?? {}
+    return { isDrained: spec?.isDrained, subject: { id: name, host: name, address, labels } }
+  })
+  const undrained = serving.filter(({ isDrained }) => !isDrained)
+  return (undrained.length > 0 ? undrained : serving)
+    .map(({ subject }) => subject)
+    .sort((a, b) => (a.id < b.id ? -1 : 1))
+}
+
+/**
+ * Returns a function from a view to `ingress-changed`, if it is due. The event has the whole list, so
+ * it is repeated for a new `audience`: other handlers, or other hosts that run them.
+ */
+export const createIngressDiffer = () => {
+  let last: { subjects: readonly EventSubject[]; audience?: unknown } = { subjects: [] }
+  return (
+    view: ClusterView,
+    addresses: ReadonlyMap<string, string>,
+    audience: unknown,
+  ): ServiceEvent | undefined => {
+    const subjects = listServingHosts(view, addresses, last.subjects)
+    const next = subjects.length > 0 ? { subjects, audience } : { subjects }
+    if (isDeepStrictEqual(next, last)) return undefined
+    last = next
+    return { type: 'ingress-changed', subjects }
+  }
+}
