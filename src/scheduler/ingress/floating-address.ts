@@ -78,5 +78,5 @@ const CAUSES = new Map([
   ['no-lan', 'the host is not on that LAN; if it should be, choose an address of its subnet'],
   ['reserved', "it is the host's own, or a broadcast address; choose an unused address"],
   ['no-proxy', 'the proxy does not answer; see: serfnode ingress'],
-  ['failed', `see why with: serfnode logs -p ${INGRESS_PROJECT} ${FLOATING_SERVICE}`],
+  ['failed', `see why on that host: docker logs ${INGRESS_PROJECT}-${FLOATING_SERVICE}-1`],
 ])
