@@ -9,25 +9,26 @@ import { DEFAULT_PLACEMENT, type ServiceSpec } from '../../spec/service/service-
  */
 const REVISION = 1
 
-export type SystemService = Pick<ServiceSpec, 'container' | 'host'> &
+export type SystemService = Pick<ServiceSpec, 'host'> &
   Partial<Pick<ServiceSpec, 'in_place' | 'listens' | 'networking'>> & {
     name: string
+    container: Omit<ServiceSpec['container'], 'Image'>
     /** The settings that the spec depends on, as a text that is the same in every release. */
     inputs: string
   }
 
 export const toSystemSpec = (service: SystemService): ServiceSpec => {
   const { name, inputs, container: config, host: HostConfig, ...rest } = service
-  const {
-    Image: image,
-    HostConfig: host,
-    ...container
-  } = helperConfig({ ...config, Image: 'serfnode-node-image', HostConfig })
+  const { HostConfig: host, ...container } = helperConfig({
+    ...config,
+    Image: 'serfnode-node-image',
+    HostConfig,
+  })
   return withCapabilityConstraints({
     version: stableHash([name, inputs, REVISION]).slice(0, 16),
     system: { inputs, revision: REVISION },
     replicas: 1,
-    image,
+    image: container.Image,
     // An image without an id is neither fetched nor tagged.
     image_id: '',
     image_mark: '',
