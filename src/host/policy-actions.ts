@@ -37,6 +37,7 @@ export const createPolicyActions = ({
     alerts: async () => (await (await policies()).alerts()).list((await awaitHost()).view),
     testAlerts: async () => (await (await policies()).alerts()).test(await syncedView()),
     load: async () => (await (await policies()).autoscaling()).readLocal(),
+    ingressKeys: async () => (await policies()).describeKeys(await syncedView()),
     custody: {
       move: ({ service, host }) => editCustody(({ move }, view) => move(view, service, host)),
       cancel: ({ id }) => editCustody(({ cancel }) => cancel(id)),

@@ -2,6 +2,7 @@ import { SecretRequestSchema } from '../../cluster/secret/replace/messages.ts'
 import { MAX_MESSAGE_BYTES, SECRET_PATH } from '../../cluster/secret/replace/send-request.ts'
 import type { ApiBody } from '../schema/components.ts'
 import { RejoinBodySchema, ReplaceSecretBodySchema } from '../schema/keys.ts'
+import { requireProjects } from '../server/projects-api.ts'
 import { JSON_TYPE, json, type Route, routeWithBody } from '../server/route.ts'
 
 export const keyRoutes: readonly Route[] = [
@@ -14,6 +15,16 @@ export const keyRoutes: readonly Route[] = [
     produces: { [JSON_TYPE]: 'Keys' },
     statuses: { 409: 'Gossip is not encrypted, so there is no key.' },
     handle: ({ api }) => json(api.trust.keys()),
+  },
+  {
+    method: 'GET',
+    path: '/v1/keys/ingress',
+    right: 'read',
+    isNeededByPeers: true,
+    summary: 'Which keys of ingress are yet to be replaced after the secret was, without the keys.',
+    produces: { [JSON_TYPE]: 'IngressKeys' },
+    statuses: { 404: 'This node runs no services.' },
+    handle: async (request) => json(await requireProjects(request).ingressKeys()),
   },
   {
     method: 'POST',

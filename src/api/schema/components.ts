@@ -45,6 +45,7 @@ export const components = {
   Channels: node.ChannelsSchema,
   Keys: node.KeysSchema,
   ReplaceSecret: keys.ReplaceSecretBodySchema,
+  IngressKeys: keys.IngressKeysSchema,
   ReplacedSecret: keys.ReplacedSecretSchema,
   Rejoin: keys.RejoinBodySchema,
   SecretRequest: SecretRequestSchema,

@@ -26,3 +26,25 @@ export const ReplacedSecretSchema = v.strictObject({
   ),
   shut_out: described(v.array(v.string()), 'Removed or excluded members that were running.'),
 })
+
+const namesOf = (description: string) => described(v.array(v.string()), description)
+
+export const IngressKeysSchema = v.strictObject({
+  cluster: v.optional(describedString('The public id of the secret that this host uses.')),
+  ingress: v.optional(
+    described(
+      v.strictObject({
+        pending: described(
+          v.array(v.strictObject({ step: v.string(), failure: v.optional(v.string()) })),
+          'What the hosts have yet to do, and why the last attempt has failed.',
+        ),
+        unreachable: namesOf('Hosts whose proxies may still use the old keys.'),
+        own_certificates: namesOf("Names with a certificate of the user's own."),
+        basic_auth: namesOf('URLs with passwords.'),
+        acme_dns: namesOf('Projects with credentials for DNS.'),
+        has_local_root: described(v.boolean(), 'Whether the cluster has a local authority.'),
+      }),
+      'Absent if the secret was never replaced, or if there are no routes and no keys.',
+    ),
+  ),
+})

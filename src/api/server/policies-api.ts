@@ -8,6 +8,7 @@ export type PoliciesApi = {
   testAlerts(): Promise<ApiBody<'AlertTest'>['receivers']>
   /** Measures this host's autoscaled replicas. */
   load(): Promise<object>
+  ingressKeys(): Promise<ApiBody<'IngressKeys'>>
   custody: CustodyApi
 }
 

@@ -31,6 +31,7 @@ export type GetRoutes = WatchRoutes & {
   '/v1/children': { children: readonly Child[] }
   '/v1/handlers': { handlers: HandlerReport[] }
   '/v1/keys': Keys
+  '/v1/keys/ingress': ApiBody<'IngressKeys'>
   '/v1/listing': { listing: ReplicaListing }
   '/v1/settings': ApiBody<'HostSettings'>
   '/v1/usage': ApiBody<'Usage'>

@@ -11,6 +11,7 @@ import type { HostPolicy, PolicyContext } from './policy-context.ts'
 
 /** Certificates outlast their routes, and are removed when they expire. */
 const CERTIFICATE_KEYS = /^(?:route|certificate|certificate-failure|acme-account)\//
+const RECORDS_WITH_KEYS = /^(?:route|certificate|acme-\w+|local-authority|retired-key)\//
 
 export const createHostPolicies = (context: PolicyContext) => {
   const { table, log } = context
@@ -41,6 +42,15 @@ export const createHostPolicies = (context: PolicyContext) => {
   const certificates = onDemand(
     async () => (await import('./host-certificates.ts')).createHostCertificates,
   )
+  const keyReplacement = onDemand(
+    async () => (await import('./host-key-replacement.ts')).createHostKeyReplacement,
+  )
+  const mayHaveExposedKeys = (): boolean =>
+    context.secret().wasReplaced && table.records().some(({ key }) => RECORDS_WITH_KEYS.test(key))
+  const describeKeys = async (view: ClusterView) => ({
+    cluster: context.secret().id,
+    ingress: mayHaveExposedKeys() ? (await keyReplacement()).describe(view) : undefined,
+  })
 
   /** A fault in one policy must not stop the scheduler, or the others. */
   const updateOne = (policy: HostPolicy, view: ClusterView): number => {
@@ -65,10 +75,11 @@ export const createHostPolicies = (context: PolicyContext) => {
     if (view.state.routes?.size || hasProxy) void ingress()
     if (readAlertSettings(table, view.state).length > 0) void alerts()
     if (table.records().some(({ key }) => CERTIFICATE_KEYS.test(key))) void certificates()
+    if (mayHaveExposedKeys()) void keyReplacement()
     return Math.min(...[...active].map((policy) => updateOne(policy, view)))
   }
 
-  return { update, schedules, autoscaling, alerts, custody, ingress }
+  return { update, describeKeys, schedules, autoscaling, alerts, custody, ingress }
 }
 
 export type HostPolicies = ReturnType<typeof createHostPolicies>

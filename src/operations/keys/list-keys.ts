@@ -1,12 +1,14 @@
 import { parseMember } from '../../cluster/catalog/member.ts'
 import { createKeyCommands } from '../../cluster/keys/key-commands.ts'
 import { advertisedKeyEpoch } from '../../cluster/keys/keyring.ts'
+import { clusterId } from '../../cluster/secret/secret.ts'
 import { readSecret, type SavedSecret } from '../../cluster/secret/secret-file.ts'
 import { type AgentContext, createAgentClient } from '../../connect/api/agent-client.ts'
 import { isAgentDown } from '../../connect/api/node-error.ts'
 import { openSerf } from '../../connect/open-serf.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import type { OperationContext } from '../context.ts'
+import { fetchIngressKeys, type IngressKeysReport } from './ingress-keys.ts'
 
 export type ListedKey = {
   epoch: number
@@ -23,6 +25,8 @@ export type KeyList = {
    * Unreachable members for which older keys are kept; absent if the agent does not report them.
    */
   kept_for?: readonly string[]
+  /** Only if the secret has been replaced. */
+  ingress?: IngressKeysReport
 }
 
 const NO_SECRET_HINT =
@@ -36,8 +40,10 @@ export const requireSecret = async (): Promise<SavedSecret> => {
   })
 }
 
+export const readSecretId = async (): Promise<string> => clusterId((await requireSecret()).secret)
+
 export const listKeys = async (context: OperationContext): Promise<KeyList> => {
-  const { secret, epoch, epochs } = await requireSecret()
+  const { secret, epoch, epochs, retired } = await requireSecret()
   using serf = await openSerf(context)
   const allMembers = (await serf.members()).map((listed) => parseMember(listed).member)
   // A plain Serf agent does not report which key it uses.
@@ -51,7 +57,8 @@ export const listKeys = async (context: OperationContext): Promise<KeyList> => {
     in_use: epochsInUse.filter((used) => used === keyEpoch).length,
   }))
   const kept_for = await fetchKeyHoldouts(context)
-  return { epoch, members, keys, ...(kept_for && { kept_for }) }
+  const ingress = retired?.length ? await fetchIngressKeys(context, readSecretId) : undefined
+  return { epoch, members, keys, ...(kept_for && { kept_for }), ...(ingress && { ingress }) }
 }
 
 /** The members for which older gossip keys are kept; undefined if the agent is down. */

@@ -81,6 +81,7 @@ export const createFakeProjects = (
     alerts: simulatedProblems().map((problem) => ({ ...problem, state: 'open' })),
     receivers: [{ name: 'ntfy at example.com', projects: ['shop'] }],
   }),
+  ingressKeys: async () => ({ cluster: '0123456789abcdef' }),
   testAlerts: async () => {
     actions.push('test alerts')
     return []

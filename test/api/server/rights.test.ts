@@ -22,6 +22,7 @@ const ALLOWED: Record<string, string> = {
   'GET /v1/events': 'read events control peer',
   'GET /v1/handlers': 'read events control peer',
   'GET /v1/keys': 'read events control peer gossip',
+  'GET /v1/keys/ingress': 'read events control peer gossip',
   'GET /v1/leaders': 'read events control peer',
   'GET /v1/logs': 'read events control peer',
   'GET /v1/members': 'read events control peer',

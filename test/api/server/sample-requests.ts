@@ -197,6 +197,7 @@ export const CASES: Record<
   get_bodies_digest: [{ path: `/v1/bodies/${'d'.repeat(43)}`, type: 'application/octet-stream' }],
   get_nodes_node_path: [{ path: '/v1/nodes/web-1/handlers' }],
   get_keys: [{ path: '/v1/keys' }],
+  get_keys_ingress: [{ path: '/v1/keys/ingress' }],
   post_keys_rotate: [{ path: '/v1/keys/rotate' }],
   post_keys_replace: [{ path: '/v1/keys/replace', request: { body: { exclude: ['h3'] } } }],
   post_keys_rejoin: [{ path: '/v1/keys/rejoin', status: 204, request: { body: { token: 'SN1' } } }],

@@ -20,7 +20,7 @@ import {
   nodeOption,
 } from '../../command.ts'
 import { type Column, renderTable } from '../../output/table.ts'
-import { rejoin, replaceSecret } from './replace-secret.ts'
+import { describeKeyProgress, rejoin, replaceSecret } from './replace-secret.ts'
 
 const ACTIONS = ['list', 'rotate', 'export', 'replace-secret', 'rejoin'] as const
 
@@ -41,11 +41,12 @@ const formatHoldouts = async (
 }
 
 const printKeys = async (
-  { keys, kept_for = [] }: KeyList,
+  { keys, kept_for = [], ingress }: KeyList,
   context: CommandContext,
 ): Promise<void> => {
   const { out } = context
   out.write(renderTable(COLUMNS, keys, out))
+  for (const line of describeKeyProgress(ingress)) out.line(printable(line))
   if (keys.length < 2) return
   out.line(
     kept_for.length === 0
@@ -79,7 +80,7 @@ const rotate = async (json: boolean, context: CommandContext): Promise<void> => 
 export const keys = defineCommand<KeysCommandOptions>({
   summary: 'list, rotate or export the gossip keys, or replace the secret',
   description:
-    'Gossip keys encrypt the traffic between members. `rotate` gives all members a new key while they run. The old key is removed once all members use the new one and none is unreachable. `export` prints the keys as a keyring file for a plain serf agent. Keys are numbered; the number is called the epoch. `replace-secret` gives the members a new secret and new keys while services run; the old token then opens nothing. `rejoin` brings back a member that was away at that time, with the new token on stdin. See docs/operate/security.md.',
+    'Gossip keys encrypt the traffic between members. `rotate` gives all members a new key while they run. The old key is removed once all members use the new one and none is unreachable. `export` prints the keys as a keyring file for a plain serf agent. Keys are numbered; the number is called the epoch. `replace-secret` gives the members a new secret and new keys while services run; the old token then opens nothing. The hosts then replace the keys of HTTPS, and the command exits with 1 if they have not finished within 5 minutes; `list` shows what remains. `rejoin` brings back a member that was away at that time, with the new token on stdin. See docs/operate/security.md.',
   arguments: [argument('[action]', 'what to do').choices(ACTIONS).default('list')],
   options: [
     listOption(

@@ -6,11 +6,19 @@ import { createAgentClient } from '../../../connect/api/agent-client.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { describeError } from '../../../lib/errors.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
+import {
+  awaitIngressKeys,
+  fetchIngressKeys,
+  type IngressKeysReport,
+  isFinished,
+} from '../../../operations/keys/ingress-keys.ts'
+import { readSecretId } from '../../../operations/keys/list-keys.ts'
 import type { CommandContext } from '../../command.ts'
 import { readStdin } from '../../input/stdin.ts'
 
 /** Long enough to finish an interrupted replacement first. */
 const TIMEOUT_MS = 240_000
+const INGRESS_WAIT = { timeoutMs: 300_000, intervalMs: 1_000 }
 
 export const replaceSecret = async (
   { exclude, json }: { exclude?: string[]; json?: boolean },
@@ -21,16 +29,62 @@ export const replaceSecret = async (
     hint: 'it is safe to run the command again, which finishes the replacement',
   })
   const report = await agent.post('/v1/keys/replace', { exclude })
-  if (json) context.out.line(JSON.stringify(report, null, 2))
-  else for (const line of describeReplacement(report)) context.out.line(printable(line))
+  const print = (lines: readonly string[]): void => {
+    if (!json) for (const line of lines) context.out.line(printable(line))
+  }
+  print(describeReplacement(report))
+  const ingress = await awaitIngressKeys(() => fetchIngressKeys(context, readSecretId), {
+    ...INGRESS_WAIT,
+    signal: context.signal,
+    onPending: () => context.err.line('waiting for the hosts to replace the keys of HTTPS'),
+  })
+  print([...describeKeyProgress(ingress), ...describeUserSteps(ingress)])
+  if (json) context.out.line(JSON.stringify({ ...report, ingress }, null, 2))
+  if (isFinished(ingress)) return
+  throw new CommandError('failed', 'the secret is replaced, but old keys of HTTPS may still work', {
+    hint: 'the hosts keep trying, so do not repeat this command; follow them with: serfnode keys',
+  })
+}
+
+const about = (names: readonly string[], title: string, ...steps: string[]): string[] =>
+  names.length === 0 ? [] : [`${title}: ${names.join(', ')}`, ...steps.map((step) => `  ${step}`)]
+
+export const describeKeyProgress = (report: IngressKeysReport): string[] => {
+  if (!report) return []
+  if ('error' in report) return [`HTTPS: the state of its keys is unknown: ${report.error}`]
+  if (isFinished(report))
+    return ['HTTPS: all keys that the cluster has made are newer than its secret']
+  return [
+    'HTTPS: the hosts have yet to',
+    ...report.pending.map(
+      ({ step, failure }) => `  ${step}${failure ? `; failed: ${failure}` : ''}`,
+    ),
+  ]
+}
+
+export const describeUserSteps = (report: IngressKeysReport): string[] => {
+  if (!report || 'error' in report) return []
+  const root = [
+    'remove the old local root wherever it is trusted',
+    '  print the new one with:  serfnode ingress root',
+  ]
+  return [
+    ...about(
+      report.unreachable,
+      'hosts whose proxies may still use the old keys',
+      'take them out of DNS and load balancers until they are back',
+    ),
+    ...about(report.own_certificates, 'replace and revoke your own certificates of'),
+    ...about(report.acme_dns, 'change the credentials of acme_dns in'),
+    ...about(report.basic_auth, 'change the passwords of basic_auth for'),
+    ...(report.has_local_root ? root : []),
+  ]
 }
 
 const describeReplacement = (report: ReplacementReport): string[] => {
   const { members, pending, away, shut_out } = report
   const awayOf = (...kinds: string[]): string[] =>
     away.filter(({ kind }) => kinds.includes(kind)).map(({ name }) => name)
-  const about = (names: readonly string[], title: string, ...steps: string[]): string[] =>
-    names.length === 0 ? [] : [`${title}: ${names.join(', ')}`, ...steps.map((step) => `  ${step}`)]
   return [
     `replaced the secret on ${members} ${members === 1 ? 'member' : 'members'}; print the new token with: serfnode token`,
     ...about(pending, 'accept the old token until they have switched, which they do by themselves'),

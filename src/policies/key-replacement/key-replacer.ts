@@ -1,0 +1,94 @@
+// Applies `planKeyReplacement` to the table, and hands out the requests to authorities. The hosts take
+// turns, since the first may be unable to reach one. A request that is made twice does no harm.
+import type { Table } from '../../cluster/store/table.ts'
+import { backoffMs } from '../../lib/time.ts'
+import { LOCAL_ISSUER } from '../../scheduler/ingress/certificates.ts'
+import { certificateCodec, retiredKeyCodec } from '../../scheduler/records/kinds.ts'
+import { DAY_MS, HOUR_MS } from '../certificates/limits.ts'
+import type { FailedOrder } from '../certificates/order-records.ts'
+import { PROXY_GRACE_MS, TURN_MS } from '../certificates/plan-orders.ts'
+import {
+  type KeyReplacementPlan,
+  planKeyReplacement,
+  type ReplacementInput,
+} from './plan-key-replacement.ts'
+import { replaceRecords } from './replace-records.ts'
+
+/** `record` is the key in the table that is removed once the authority has agreed. */
+export type AuthorityRequest = { record: string; directory: string; key: string } & (
+  | { type: 'change-key' }
+  | { type: 'revoke'; name: string; chain: string }
+)
+
+const RETRY = { firstMs: 15_000, maxMs: HOUR_MS }
+/** Every host tries soon, so that each can tell a user why it fails. */
+const MAX_TURNS = 6
+
+/** Times are of a monotonic clock. */
+export const createKeyReplacer = (table: Table) => {
+  const failures = new Map<string, { reason: string; count: number; retryAt: number }>()
+  const pausedUntil = new Map<string, number>()
+  let turn = { records: '', since: 0 }
+
+  return {
+    /** `rank` is this host's among those that can act. The requests are due now. */
+    advance: (input: ReplacementInput, rank: number, now: number) => {
+      const idle = { requests: [], waitMs: Number.POSITIVE_INFINITY }
+      if (rank < 0) return idle
+      const [plan, index] = [planKeyReplacement(table, input), table.index()]
+      if (rank === 0) replaceRecords(table, plan, input.secret)
+      // The state of the proxies is out of date after a write.
+      if (table.index() !== index) return { ...idle, waitMs: 0 }
+      const requests = listRequests(plan)
+      // The turns start over for as long as any host makes progress.
+      const records = requests.map(({ record }) => record).join()
+      if (records !== turn.records) turn = { records, since: now }
+      const dueAt = ({ type, record, directory }: AuthorityRequest): number => {
+        const isEarly = type === 'change-key' && plan.withOldThumbprint.length > 0
+        const delayMs = Math.min(rank, MAX_TURNS) * TURN_MS + (isEarly ? PROXY_GRACE_MS : 0)
+        const retryAt = failures.get(record)?.retryAt ?? 0
+        return Math.max(turn.since + delayMs, retryAt, pausedUntil.get(directory) ?? 0)
+      }
+      return {
+        requests: requests.filter((request) => dueAt(request) <= now),
+        waitMs: Math.min(...requests.map(dueAt).filter((at) => at > now)) - now,
+      }
+    },
+
+    finish: (request: AuthorityRequest, failure: FailedOrder | undefined, now: number): void => {
+      const count = failures.get(request.record)?.count ?? 0
+      failures.delete(request.record)
+      if (failure) {
+        const { reason, retryAfterMs = 0 } = failure
+        const retryAt = now + backoffMs(count, RETRY)
+        failures.set(request.record, { reason, count: count + 1, retryAt })
+        pausedUntil.set(request.directory, now + Math.min(retryAfterMs, DAY_MS))
+      } else table.put(request.record, undefined)
+    },
+
+    /** Why this host's last request about a record has failed. */
+    findFailure: (record: string): string | undefined => failures.get(record)?.reason,
+  }
+}
+
+/** None while the account's key is exposed: an account must not be changed to that one. */
+const listRequests = (plan: KeyReplacementPlan): AuthorityRequest[] => {
+  if (plan.exposedAccount) return []
+  const changes = plan.retiredKeys.map(({ id, key, directory }) => ({
+    type: 'change-key' as const,
+    record: retiredKeyCodec.key(id),
+    directory,
+    key,
+  }))
+  const revocations = plan.certificates
+    .filter(({ awaits, issuer }) => !awaits && issuer !== LOCAL_ISSUER)
+    .map(({ id, issuer, name, chain, key }) => ({
+      type: 'revoke' as const,
+      record: certificateCodec.key(id),
+      directory: issuer,
+      name,
+      chain,
+      key,
+    }))
+  return [...changes, ...revocations]
+}
