@@ -15,6 +15,7 @@ import {
 import { isRemovedHost, REMOVED_HOST_MESSAGE } from '../scheduler/host-removal.ts'
 import { updateHostSpec } from '../scheduler/host-spec.ts'
 import { recordDeployedImages } from '../scheduler/images/deployed-images.ts'
+import { concernsIngress, dropUnusedRoutes } from '../scheduler/ingress/drop-routes.ts'
 import { placeOneOff } from '../scheduler/place-one-off.ts'
 import { setProjectHandlers } from '../scheduler/project-handlers.ts'
 import { rebalance } from '../scheduler/rebalance.ts'
@@ -30,6 +31,7 @@ import {
 } from '../scheduler/volumes/volume-edits.ts'
 import {
   checkProjectName,
+  checkUserProject,
   parseAlertSettings,
   parseProjectHandlers,
   parseProjectSpec,
@@ -102,16 +104,26 @@ export const createProjectActions = ({
   }
 
   return {
-    up: async (project, services, { handlers, alerts, removed, ...update }) => {
+    up: async (project, services, { handlers, alerts, ingress, removed, ...update }) => {
       const [name, spec] = [checkProjectName(project), parseProjectSpec(services)]
       const parsedHandlers = handlers === undefined ? undefined : parseProjectHandlers(handlers)
       const alertSettings = alerts === undefined ? undefined : parseAlertSettings(alerts)
       await learnRoutes(Object.values(spec.services))
       await acceptVolumes(name)
       const { recordDeploy } = await import('../scheduler/releases/record-deploy.ts')
+      const routeEdits = concernsIngress((await awaitHost(true)).host.table, ingress)
+        ? await import('../scheduler/ingress/route-edits.ts')
+        : undefined
       return updateState((table, view) =>
         recordDeploy(table, view, { ...update, project: name, removed }, (deploy) => {
+          dropUnusedRoutes(table, name)
+          const storeRoutes = routeEdits?.prepareRoutes(table, view.state, {
+            ...spec,
+            project: name,
+            ingress,
+          })
           const releases = applyProject(table, view, name, spec, { ...update, deploy })
+          storeRoutes?.()
           recordDeployedImages(table, view, name, spec)
           if (parsedHandlers) setProjectHandlers(table, name, parsedHandlers)
           if (alertSettings) setAlertSettings(table, name, alertSettings)
@@ -119,13 +131,17 @@ export const createProjectActions = ({
         }),
       )
     },
-    preview: async (project, { services, replicas = {}, ...request }) => {
+    preview: async (project, { services, replicas = {}, ingress, ...request }) => {
       const [name, spec] = [checkProjectName(project), parseProjectSpec(services)]
       const counts = parseReplicaCounts(replicas)
       const { previewUp } = await import('./preview-up.ts')
       const { host, view } = await awaitEditableHost()
       const current = { table: host.table, view, services: serviceViews() }
-      return previewUp(current, name, spec, { ...request, replicas: counts })
+      const preview = previewUp(current, name, spec, { ...request, replicas: counts })
+      if (!concernsIngress(host.table, ingress)) return preview
+      const { withIngress } = await import('./preview-ingress.ts')
+      const change = { ...spec, project: name, ingress, without: request.without }
+      return withIngress(preview, host.table, view.state, change)
     },
     place: async (project, { service, spec, uses_local_path: usesLocalPath = false }) => {
       const serviceKey = toServiceKey(checkProjectName(project), service)
@@ -143,11 +159,12 @@ export const createProjectActions = ({
     },
     scale: (project, replicas) =>
       updateState((table, view) =>
-        scaleServices(table, view, project, parseReplicaCounts(replicas)),
+        scaleServices(table, view, checkUserProject(project), parseReplicaCounts(replicas)),
       ),
     down: (project, only) =>
       updateState((table, view) => {
-        deleteServices(table, view, project, only)
+        deleteServices(table, view, checkUserProject(project), only)
+        dropUnusedRoutes(table, project)
         if (only) return
         setProjectHandlers(table, project, [])
         setAlertSettings(table, project)
@@ -155,20 +172,21 @@ export const createProjectActions = ({
       }),
     refreshFiles: (project, { service, files }) =>
       updateState((table, view) =>
-        refreshServiceFiles(table, view, toServiceKey(project, service), files),
+        refreshServiceFiles(table, view, toServiceKey(checkUserProject(project), service), files),
       ),
     rollback: (project, { service, ...request }) =>
       updateState((table, view) =>
-        rollbackService(table, view, toServiceKey(project, service), request),
+        rollbackService(table, view, toServiceKey(checkUserProject(project), service), request),
       ),
     revert: (project, request) =>
-      updateState((table, view) => revertServices(table, view, project, request)),
+      updateState((table, view) => revertServices(table, view, checkUserProject(project), request)),
     deploys: async (project) =>
       readDeploys((await awaitHost(true)).host.table, project).map(toDeployView),
     releases: async (filter) =>
       toReleaseViews((await awaitHost(true)).view.state, serviceViews(), filter),
     controlReplicas: async (project, { replicas, after_dependencies, timeout_s, ...rest }) => {
       const request = { ...rest, awaitsDependencies: after_dependencies, timeoutS: timeout_s }
+      if (request.action !== 'restart' && request.action !== 'start') checkUserProject(project)
       const keys = replicas.map(({ service, number }) => replicaKey({ project, service, number }))
       const { host, view } = await awaitHost()
       const unknown = keys.find((key) => !view.slots.some((slot) => slot.key === key))

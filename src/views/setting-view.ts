@@ -16,7 +16,7 @@ import {
 } from './text/setting-texts.ts'
 
 export type SettingView = {
-  kind: 'alerts' | 'handler' | 'schedule' | 'autoscale' | 'protection'
+  kind: 'alerts' | 'handler' | 'schedule' | 'autoscale' | 'protection' | 'route' | 'acme_dns'
   name: string
   /** For people, and without secrets. */
   value: string

@@ -11,8 +11,18 @@ export const ReleasesSchema = v.strictObject({
 })
 
 const SettingSchema = v.strictObject({
-  kind: v.picklist(['alerts', 'handler', 'schedule', 'autoscale', 'protection']),
-  name: describedString('Its receiver, file, service or volume. A URL is never shown.'),
+  kind: v.picklist([
+    'alerts',
+    'handler',
+    'schedule',
+    'autoscale',
+    'protection',
+    'route',
+    'acme_dns',
+  ]),
+  name: describedString(
+    "Its receiver, file, service, volume, URL or provider. A receiver's URL is never shown.",
+  ),
   value: describedString('For people, and without secrets.'),
   hash: describedString('Changes with what `value` leaves out.'),
 })
@@ -22,7 +32,7 @@ const DeployedProjectSchema = v.strictObject({
   settings: v.array(SettingSchema),
   variables: v.array(
     v.strictObject({
-      service: v.optional(describedString('Absent for the alerts.')),
+      service: v.optional(describedString('Absent for the alerts and `acme_dns`.')),
       names: described(
         v.array(v.object({ name: v.string(), env_file: v.optional(v.string()) })),
         'The variables that had a value at `up`.',
@@ -34,7 +44,10 @@ const DeployedProjectSchema = v.strictObject({
 export const UpPreviewSchema = v.strictObject({
   deployed: v.optional(described(DeployedProjectSchema, 'The project as it is now.')),
   settings: v.optional(
-    described(v.array(SettingSchema), 'Schedules, autoscaling and protection after that `up`.'),
+    described(
+      v.array(SettingSchema),
+      'Schedules, autoscaling, protection and routes after that `up`.',
+    ),
   ),
   services: v.array(
     v.strictObject({
@@ -61,6 +74,22 @@ export const UpPreviewSchema = v.strictObject({
         hosts: v.array(describedString('The id of a host on which a service could use it.')),
       }),
     ),
+  ),
+  ingress: v.optional(
+    v.strictObject({
+      ports: described(v.array(CountSchema), 'What each host publishes while any route exists.'),
+      problems: described(
+        v.array(
+          v.strictObject({
+            service: v.string(),
+            index: CountSchema,
+            key: v.string(),
+            message: v.string(),
+          }),
+        ),
+        'The routes that `up` would refuse, each with the key of the Compose file that has to change.',
+      ),
+    }),
   ),
   data_elsewhere: v.optional(
     v.array(

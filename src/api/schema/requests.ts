@@ -86,6 +86,12 @@ export const ProjectUpBodySchema = v.strictObject({
   alerts: v.optional(
     described(v.looseObject({}), 'Replaces the receivers of its alerts. Without it they stay.'),
   ),
+  ingress: v.optional(
+    described(
+      v.looseObject({}),
+      'Replaces the `routes` of the services that it names, and the `acme_dns` of the project. Without it they stay.',
+    ),
+  ),
   user: UserSchema,
   git: v.optional(
     described(

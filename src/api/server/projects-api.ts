@@ -27,6 +27,7 @@ export type ProjectsApi = PoliciesApi & {
     options: UpRequest & {
       handlers?: unknown
       alerts?: unknown
+      ingress?: unknown
       removed?: readonly string[] | undefined
     },
   ): Promise<readonly NewRelease[]>

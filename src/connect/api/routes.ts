@@ -62,7 +62,7 @@ export type PostRoutes = Record<PathWithoutResponse, undefined> &
     [path: `/v1/projects/${string}/files`]: ApiBody<'ServiceFiles'>
     [path: `/v1/projects/${string}/place`]: ApiBody<'OneOffHost'>
     [path: `/v1/projects/${string}/preview`]: ProjectPreview &
-      Pick<ApiBody<'UpPreview'>, 'deployed' | 'settings' | 'volume_hosts'>
+      Pick<ApiBody<'UpPreview'>, 'deployed' | 'settings' | 'volume_hosts' | 'ingress'>
     [path: `/v1/projects/${string}/reserve`]: ApiBody<'OneOffReservation'>
   }
 

@@ -17,6 +17,7 @@ import { LABEL } from '../../runtime/labels.ts'
 import { listAnchors } from '../../runtime/volumes/anchors/anchor-container.ts'
 import { findHostRemoval } from '../../runtime/volumes/removal-marker.ts'
 import type { ComposeProject } from '../../spec/compose/model.ts'
+import { checkUserProject } from '../../spec/service/schema.ts'
 import type { PlacementView } from '../../views/placement-view.ts'
 import { trackChanges } from '../changes/track-changes.ts'
 import { listReplicas } from '../containers/replicas.ts'
@@ -66,6 +67,7 @@ export const downProject = async (
   context: OperationContext,
 ): Promise<void> => {
   const { name, select, volumes } = target
+  checkUserProject(name)
   const docker = await context.docker()
   const node = await findHostNode(docker)
   const host = node && createHostClient(docker, node.Id, context.signal)

@@ -17,6 +17,8 @@ const SETTING_NOUNS: Record<SettingChange['kind'], string> = {
   schedule: 'the schedule of',
   autoscale: 'the autoscaling of',
   protection: 'the protection of volume',
+  route: 'the route',
+  acme_dns: 'the DNS provider',
 }
 
 /** For a dry run: one line for each change, in the order in which `up` makes them. */
@@ -110,5 +112,7 @@ const describeValues = ({ kind, action, from, to }: SettingChange): string => {
   if (action === 'replace') return ' by one with another URL'
   if (action !== 'change') return kind === 'alerts' ? '' : `: ${to ?? from}`
   if (from !== to) return `: ${to}; before: ${from}`
+  if (kind === 'route') return ': its users or its certificate'
+  if (kind === 'acme_dns') return ': the values of its variables'
   return kind === 'handler' ? ': its code or options' : ': other keys of its standby'
 }

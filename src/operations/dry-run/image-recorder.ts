@@ -48,8 +48,10 @@ export const createImageRecorder = (project: LoadedProject, engine: Docker) => {
   }
 }
 
+export const PENDING_IMAGE_ID = `sha256:${'0'.repeat(64)}`
+
 const emptyImage = (arch: string): ImageInspect => ({
-  Id: `sha256:${'0'.repeat(64)}`,
+  Id: PENDING_IMAGE_ID,
   RepoTags: [],
   RepoDigests: [],
   Created: new Date(0).toISOString(),

@@ -5,6 +5,7 @@ import { primaryContainerName } from '../../connect/nodes/nodes.ts'
 import type { ContainerSummary, Docker } from '../../drivers/docker/client.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import type { PlacementView } from '../../views/placement-view.ts'
+import { listRouteSettings } from '../../views/route-settings.ts'
 import type { ServiceView } from '../../views/service-view.ts'
 import { listProjectSettings, listSpecSettings } from '../../views/setting-view.ts'
 import { hookImages, mainImage, mountedImages } from '../images/service-images.ts'
@@ -60,11 +61,12 @@ export const readPlan = async (
   const preview = hasNode
     ? await host.post(`/v1/projects/${project.name}/preview`, {
         services: specs,
+        ...(settings.ingress && { ingress: settings.ingress }),
         recreate: options.recreate,
         without: [...removed, ...renewed],
         replicas: Object.fromEntries((options.scale ?? []).map(parseScale)),
       })
-    : await previewWithoutNode(specs, host.docker)
+    : await previewWithoutNode(specs, settings, host.docker)
   const deployed =
     preview.deployed?.services ??
     (await host.services()).filter((view) => view.project === project.name)
@@ -89,10 +91,22 @@ export const readPlan = async (
   return { plan, deployed }
 }
 
-const previewWithoutNode = async (specs: Specs, docker: Docker): Promise<UpPreview> => ({
+const previewWithoutNode = async (
+  specs: Specs,
+  { ingress }: ResolvedUp['settings'],
+  docker: Docker,
+): Promise<UpPreview> => ({
   services: previewFirstUp(specs),
   volumes: await findNewVolumes(specs, docker),
-  settings: listSpecSettings(Object.entries(specs)),
+  settings: [
+    ...listSpecSettings(Object.entries(specs)),
+    ...listRouteSettings(
+      Object.entries(ingress?.routes ?? {}).flatMap(([service, routes]) =>
+        routes.map((route) => ({ ...route, service })),
+      ),
+      ingress?.acme_dns,
+    ),
+  ],
   deployed: { services: [], settings: [], variables: [] },
 })
 

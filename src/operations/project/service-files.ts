@@ -49,6 +49,20 @@ export const readFilesFromDisk = (
   )
 }
 
+/** For a secret that no container gets. The files of a folder are joined. */
+export const readSecretText = async (
+  project: ComposeProject,
+  name: string,
+  variables: VariablesFor,
+): Promise<string> => {
+  const entry = { label: `secrets.${name}`, definition: project.secrets?.[name] ?? {} }
+  return (await readSource(entry, variables)).map(({ content }) => decodeText(content)).join('\n')
+}
+
+/** Windows PowerShell redirects output as UTF-16. */
+const decodeText = (content: Buffer): string =>
+  content.toString(content[0] === 0xff && content[1] === 0xfe ? 'utf16le' : 'utf8')
+
 export const checkTotalFileSize = (specs: readonly Pick<ServiceSpec, 'files'>[]): void => {
   const files = specs.flatMap((spec) => spec.files)
   if (files.reduce((sum, { content }) => sum + content.length, 0) <= MAX_ENCODED_BYTES) return
@@ -100,7 +114,10 @@ const toReplicaFile = (
 }
 
 const readSource = async (
-  { label, definition: { file = '', content, environment } }: FileEntry,
+  {
+    label,
+    definition: { file = '', content, environment },
+  }: Pick<FileEntry, 'label' | 'definition'>,
   variables: VariablesFor,
 ): Promise<SourceFile[]> => {
   const text = content ?? (environment === undefined ? undefined : variables(label)[environment])

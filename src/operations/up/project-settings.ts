@@ -1,6 +1,7 @@
 import { type Screen, warn } from '../../lib/terminal/screen.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import { listEmptyReceivers, toAlertSettings } from '../../spec/compose/policies.ts'
+import type { IngressRequest } from '../../spec/ingress/ingress-request.ts'
 import { ALERTS_CAPABILITY, HANDLERS_CAPABILITY } from '../../spec/service/capabilities.ts'
 import { type AlertSettings, hasReceivers } from '../../spec/service/policies.ts'
 import type { ProjectHandler } from '../../spec/service/project-handlers.ts'
@@ -10,8 +11,12 @@ import { readHandlers } from './project-code.ts'
 import { withVariableNames } from './variables/missing-variables.ts'
 import { findAlertSources } from './variables/variable-sources.ts'
 
-/** What `up` stores for a project as a whole. */
-export type ProjectSettings = { handlers: readonly ProjectHandler[]; alerts: AlertSettings }
+/** What `up` stores besides the specs of services. */
+export type ProjectSettings = {
+  handlers: readonly ProjectHandler[]
+  alerts: AlertSettings
+  ingress?: IngressRequest
+}
 
 export const readProjectSettings = async (
   project: LoadedProject,

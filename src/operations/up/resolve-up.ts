@@ -27,6 +27,8 @@ import {
   readProjectSettings,
   selectSupportedSettings,
 } from './project-settings.ts'
+import { readDeclaredRoutes } from './routes/read-routes.ts'
+import { resolveIngress } from './routes/resolve-ingress.ts'
 import { buildServiceSpecs, type SpecConverter } from './service-specs.ts'
 import {
   confirmMissingVariables,
@@ -69,6 +71,7 @@ export const resolveUp = async (
   const narrowed = narrowProject(project, selected, options.oneOff)
   checkProject(narrowed, project.services)
   checkFlags(project, selected, options)
+  const routes = await readDeclaredRoutes(project, selected)
   const docker = await means.docker()
   const containers = await docker.listContainers({ all: true })
   const takenOver = await decideTakeOver(project, selected, containers, options, context)
@@ -95,8 +98,11 @@ export const resolveUp = async (
     converter,
     buildServiceSpecs(project, selected, options, converter, imageDeps),
   ])
-  if (warnings.length > 0) progress.done()
-  for (const warning of warnings) warn(context.err, printable(warning))
+  const warnOf = (lines: readonly string[]): void => {
+    if (lines.length > 0) progress.done()
+    for (const line of lines) warn(context.err, printable(line))
+  }
+  warnOf(warnings)
   const specs = await applyFlags(
     project,
     await selectJobs(project.name, built, options, host),
@@ -109,14 +115,21 @@ export const resolveUp = async (
     const { assertNoStaleVolumes } = await import('../volumes/convert/stale-volumes.ts')
     await assertNoStaleVolumes({ local: host, placement: cluster }, Object.values(specs))
   }
-  await checkPorts(project, specs, host, cluster, containers)
+  const { ingress, ...routing } = await resolveIngress(
+    project,
+    { declared: routes, specs },
+    { host, cluster },
+    options,
+  )
+  warnOf(routing.warnings)
+  await checkPorts(project, specs, host, cluster, containers, routing.ports)
   const settings = selectSupportedSettings(declared, project.name, { host, cluster })
   const renewable = Object.entries(built).filter(([name]) => isForced(name, options))
   return {
     host,
     cluster,
     specs,
-    settings,
+    settings: { ...settings, ...(ingress && { ingress }) },
     missingVariables,
     convert,
     containers,

@@ -50,6 +50,10 @@ export const listReferences = (service: ComposeService): Reference[] => {
     ...to('configs', sources(configs)),
     ...to('secrets', sources(secrets)),
     ...to('secrets', sources(build?.secrets ?? []), ['build', 'secrets']),
+    ...(service['x-serfnode']?.ingress ?? []).flatMap(
+      ({ basic_auth = [], certificate = [] }, index) =>
+        to('secrets', [basic_auth, certificate].flat(), ['x-serfnode', 'ingress', `${index}`]),
+    ),
     ...to('models', Object.keys(models)),
   ]
 }

@@ -1,4 +1,10 @@
-import type { ComposeAlerts, ComposeAutoscale, ComposeSchedule } from './policy-model.ts'
+import type {
+  ComposeAcmeDns,
+  ComposeAlerts,
+  ComposeAutoscale,
+  ComposeRoute,
+  ComposeSchedule,
+} from './policy-model.ts'
 // The values that the keys of a Compose service take, in canonical form. See model.ts.
 
 /** As Go prints it, such as `1m30s`. `parseDurationNs` reads it. */
@@ -221,6 +227,7 @@ export type ServiceExtension = SerfnodeExtension & {
   templates?: ComposeTemplate[]
   schedule?: ComposeSchedule
   autoscale?: ComposeAutoscale
+  ingress?: ComposeRoute[]
 }
 
 export type ProjectExtension = SerfnodeExtension &
@@ -230,6 +237,7 @@ export type ProjectExtension = SerfnodeExtension &
     /** By the event's key as it is written. */
     handlers?: Record<string, ComposeHandler>
     alerts?: ComposeAlerts
+    acme_dns?: ComposeAcmeDns
   }
 
 /** It has `source`, which is absolute, or `content`. `mode` is octal. */

@@ -37,3 +37,20 @@ export type ComposeStandby = {
   hook?: { service: string; before: string[]; after?: string[] }
   failover?: { max_loss: string; after?: string }
 }
+
+/** `url` has its scheme. `basic_auth` and `certificate` name secrets. */
+export type ComposeRoute = {
+  url: string
+  port?: number
+  strip_path?: boolean
+  redirect_from?: string[]
+  basic_auth?: string
+  allow?: string[]
+  certificate?: string
+}
+
+export type ComposeAcmeDns = {
+  provider: string
+  environment?: Record<string, string>
+  image?: string
+}

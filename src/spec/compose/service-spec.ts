@@ -13,6 +13,7 @@ import type { ExistingNetworks } from './networks/network-definition.ts'
 import { portPublisher, toAttachments, toNamespaces, toNetworking } from './networks/networking.ts'
 import { toServicePort } from './networks/ports.ts'
 import { replicaCount } from './placement.ts'
+import { withRoutedPorts } from './route-ports.ts'
 
 export type { ServiceImageInfo } from './assemble-spec.ts'
 
@@ -50,7 +51,7 @@ export const toServiceSpec = (
     fingerprint: { ...networking, attachments: attachments.map(withoutSubnetPool) },
   })
   return {
-    ...spec,
+    ...withRoutedPorts(service, spec),
     networking,
     // The ports may be those of a service that joins it, which starts only once this one is ready.
     ...(lendsNetwork && { listens: [] }),

@@ -1,6 +1,7 @@
 // Finds what Compose may accept but Serfnode cannot run. Only `config` and the commands that create
 // containers refuse it, so that such a project can still be inspected and removed.
 
+import { INGRESS_PROJECT, RESERVED_PROJECT_MESSAGE } from '../ingress/system-project.ts'
 import { supportRows } from '../keys/table.ts'
 import { MAX_REPLICAS, SERVICE_NAME_PATTERN } from '../service/service-spec.ts'
 import { getPath } from './compose-value.ts'
@@ -22,6 +23,11 @@ export const findUnsupported = (project: ComposeProject, enabled = project.servi
   ),
   ...findNetworkProblems(project, enabled),
   ...findSwarmFiles(project),
+  ...findIf(
+    project.name === INGRESS_PROJECT,
+    ['name'],
+    `${RESERVED_PROJECT_MESSAGE}; choose another name`,
+  ),
 ]
 
 const findRejectedKeys = (service: ComposeService): Finding[] =>

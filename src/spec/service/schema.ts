@@ -3,6 +3,7 @@
 import * as v from 'valibot'
 import { SerfnodeError } from '../../lib/errors.ts'
 import { dictionary, isJsonObject } from '../../lib/json-schemas.ts'
+import { INGRESS_PROJECT, RESERVED_PROJECT_MESSAGE } from '../ingress/system-project.ts'
 import { type AlertSettings, AlertSettingsSchema } from './policies.ts'
 import { type ProjectHandler, ProjectHandlersSchema } from './project-handlers.ts'
 import {
@@ -31,9 +32,18 @@ export const isServiceKey = (key: string): boolean => {
   )
 }
 
+/** Throws SpecError for the project that only hosts may change. */
+export const checkUserProject = (name: string): string => {
+  if (name !== INGRESS_PROJECT) return name
+  throw new SpecError(
+    'name',
+    `${RESERVED_PROJECT_MESSAGE}; to end it, remove the routes that serfnode ingress lists`,
+  )
+}
+
 /** Throws SpecError. */
 export const checkProjectName = (name: string): string => {
-  if (PROJECT_NAME_PATTERN.test(name)) return name
+  if (PROJECT_NAME_PATTERN.test(name)) return checkUserProject(name)
   const expected = 'expected lowercase letters, digits, _ and -, beginning with a letter or digit'
   throw new SpecError('name', `project ${quote(name)}: ${expected}`)
 }

@@ -8,6 +8,8 @@ import { printable } from '../../../lib/terminal/printable.ts'
 import { deadlineSignal } from '../../../lib/time.ts'
 import type { LoadedProject } from '../../../spec/compose/load/open-project.ts'
 import { locateFinding } from '../../../spec/compose/parse/context.ts'
+import { MOVE_INGRESS } from '../../../spec/ingress/check-routes.ts'
+import { INGRESS_PROJECT } from '../../../spec/ingress/system-project.ts'
 import {
   formatHostPort,
   type HostPort,
@@ -20,10 +22,21 @@ import type { PlacementView } from '../../../views/placement-view.ts'
 import { isComposeContainer } from '../../take-over/compose-containers.ts'
 import type { Specs } from '../adjust-specs.ts'
 import { findProgram, readListeners } from './listeners.ts'
-import { findNewPorts, indexByPort, toPortOwners, type WantedPort } from './port-owners.ts'
+import {
+  findNewPorts,
+  handsOver,
+  indexByPort,
+  toPortOwners,
+  type WantedPort,
+} from './port-owners.ts'
 
 /** `takenBy` is undefined for a program that this user may not see. */
-type Conflict = { port: WantedPort; takenBy: string | undefined; host: string }
+type Conflict = {
+  port: WantedPort
+  takenBy: string | undefined
+  host: string
+  project?: string | undefined
+}
 
 const TIMEOUT_MS = 10_000
 
@@ -33,13 +46,14 @@ export const checkPorts = async (
   node: HostClient,
   cluster: PlacementView,
   localContainers: readonly ContainerSummary[],
+  ofIngress: readonly WantedPort[] = [],
 ): Promise<void> => {
   const listPorts = (portsOf: (spec: ServiceSpec, name: string) => HostPort[]): WantedPort[] =>
     Object.entries(specs).flatMap(([service, spec]) =>
       // As in Compose, a container that is only created takes no port.
       spec.no_start ? [] : portsOf(spec, service).map((port) => ({ ...port, service })),
     )
-  const everywhere = listPorts(portsOnEveryHost)
+  const everywhere = [...listPorts(portsOnEveryHost), ...ofIngress]
   const here = listPorts((spec, service) =>
     runsElsewhere(project.name, service, cluster) ? [] : portsOnOwnHost(spec),
   )
@@ -86,7 +100,7 @@ const findConflict = async (
   const added = findNewPorts(wanted, owners, project)
   for (const port of added) {
     const owner = findOwner(port)
-    if (owner) return { port, takenBy: owner.description, host: where }
+    if (owner) return { port, takenBy: owner.description, host: where, project: owner.project }
   }
 
   const listeners = await readListeners(docker, containers, signal)
@@ -104,13 +118,27 @@ const isStarting = async (docker: HostEngine['docker'], project: string, port: W
   const owners = toPortOwners(containers)
   return (
     findNewPorts([port], owners, project).length === 0 ||
-    containers.some(({ State }, index) => State === 'created' && owners[index]?.project === project)
+    containers.some(
+      ({ State }, index) => State === 'created' && handsOver(owners[index], port, project),
+    )
   )
 }
 
-const toError = ({ source }: LoadedProject, { port, takenBy, host }: Conflict): CommandError => {
+const advise = ({ port, project }: Conflict): string => {
+  if (port.isForIngress) return `free the port, or ${MOVE_INGRESS}`
+  return project === INGRESS_PROJECT
+    ? `publish another port, remove all routes first, or ${MOVE_INGRESS}`
+    : 'publish another port, or free this one'
+}
+
+const toError = ({ source }: LoadedProject, conflict: Conflict): CommandError => {
+  const { port, takenBy, host } = conflict
   const finding = {
-    path: ['services', port.service, 'ports'],
+    path: [
+      'services',
+      port.service,
+      ...(port.isForIngress ? ['x-serfnode', 'ingress'] : ['ports']),
+    ],
     message: `port ${formatHostPort(port)} is taken on ${host} by ${takenBy ?? 'a program'}`,
   }
   const search = takenBy === undefined ? '; to find the program: sudo ss -ltnup' : ''
@@ -118,7 +146,7 @@ const toError = ({ source }: LoadedProject, { port, takenBy, host }: Conflict): 
     'conflict',
     printable(formatProblem(locateFinding(finding, source.locate))),
     {
-      hint: `no service was changed; publish another port, or free this one${search}`,
+      hint: `no service was changed; ${advise(conflict)}${search}`,
     },
   )
 }

@@ -8,9 +8,10 @@ import { findForwarders } from '../../../runtime/ports/forwarder-container.ts'
 import { heldPorts } from '../../../runtime/ports/plan-forwarders.ts'
 import { boundPorts } from '../../../runtime/ports/taken-ports.ts'
 import { PORT_PUBLISHER } from '../../../runtime/replicas/rollout.ts'
+import { INGRESS_PROJECT } from '../../../spec/ingress/system-project.ts'
 import { type HostPort, portsCollide } from '../../../spec/service/host-ports.ts'
 
-export type WantedPort = HostPort & { service: string }
+export type WantedPort = HostPort & { service: string; isForIngress?: boolean }
 
 export type PortOwner = {
   /** Absent unless it belongs to a project of the cluster. */
@@ -54,7 +55,17 @@ export const findNewPorts = (
   owners: readonly PortOwner[],
   project: string,
 ): WantedPort[] => {
-  const own = owners.filter((owner) => owner.project === project)
+  const own = owners.filter(
+    (owner) => owner.project === project || owner.project === INGRESS_PROJECT,
+  )
   const findOwner = indexByPort(own, ({ ports }) => ports)
-  return wanted.filter((port) => !findOwner(port))
+  return wanted.filter((port) => !handsOver(findOwner(port), port, project))
 }
+
+/** A proxy may still be stopping after the last route, or starting for another `up`. */
+export const handsOver = (
+  owner: PortOwner | undefined,
+  port: WantedPort,
+  project: string,
+): boolean =>
+  owner?.project === project || (port.isForIngress === true && owner?.project === INGRESS_PROJECT)

@@ -14,6 +14,7 @@ import { confirm } from '../../streams/confirm.ts'
 import type { UpOptions } from '../options.ts'
 import {
   findAlertSources,
+  findDnsSources,
   findMissing,
   findServiceSources,
   type MissingVariable,
@@ -37,16 +38,17 @@ export const readMissingVariables = async (
   connection: Promise<ClusterConnection>,
 ): Promise<MissingVariable[]> => {
   const services = new Map(selected.map((name) => [name, findServiceSources(project, name)]))
-  const alerts = findAlertSources(project)
-  if (services.size === 0 || ![...services.values(), alerts].some(mayMissVariables)) return []
+  const projectWide = [findAlertSources(project), findDnsSources(project)]
+  if (services.size === 0 || ![...services.values(), ...projectWide].some(mayMissVariables))
+    return []
   const { host, cluster } = await connection
   if (!keepsReleases(cluster)) return []
   const { deployed } = await host.post(`/v1/projects/${project.name}/preview`, { services: {} })
   const namesOf = (owner?: string) =>
-    deployed?.variables.find(({ service }) => service === owner)?.names
+    deployed?.variables.flatMap(({ service, names }) => (service === owner ? names : []))
   const missing = [
     ...[...services].flatMap(([name, sources]) => findMissing(sources, namesOf(name))),
-    ...findMissing(alerts, namesOf()),
+    ...projectWide.flatMap((sources) => findMissing(sources, namesOf())),
   ]
   return missing.filter((each) => each === missing.find(({ name }) => name === each.name))
 }

@@ -27,6 +27,18 @@ export type VariableSources = {
 /** `file` and `line` are where the Compose file uses it, or names its `env_file`. */
 export type MissingVariable = VariableNames[number] & Omit<SourceLocation, 'column'>
 
+export const findDnsSources = ({ source }: LoadedProject): VariableSources => ({
+  references: [
+    ...listInterpolated(source.nodeAt(['x-serfnode', 'acme_dns'])),
+    ...listPassedThrough(
+      source.nodeAt(['x-serfnode', 'acme_dns', 'environment']),
+      source.variables,
+    ),
+  ],
+  envFiles: [],
+  provided: [],
+})
+
 export const findAlertSources = ({ source }: LoadedProject): VariableSources => ({
   references: listInterpolated(source.nodeAt(['x-serfnode', 'alerts'])),
   envFiles: [],

@@ -1,3 +1,4 @@
+import { parseRouteUrl } from '../../ingress/route-url.ts'
 import type { KeyPath } from '../compose-value.ts'
 import {
   childOf,
@@ -129,6 +130,18 @@ const mergeAddressPools: Merge = (base, override, path) => {
   return withValue(override, pools)
 }
 
+/** In two lists, the override's route replaces the base's with the same name and path. */
+const mergeRoutes: Merge = (base, override, path) => {
+  if (!isListNode(base) || !isListNode(override)) return mergeByType(base, override, path)
+  const keyOf = (route: SourceNode): unknown => {
+    const url = parseRouteUrl(textOf(childOf(route, 'url') ?? route))
+    return 'problem' in url ? route : `${url.name}${url.path}`
+  }
+  const replaced = new Set(itemsOf(override).map(keyOf))
+  const kept = itemsOf(base).filter((route) => !replaced.has(keyOf(route)))
+  return withValue(override, [...kept, ...itemsOf(override)])
+}
+
 /** Keys that take a list, or instead a map or a single value. */
 const LIST_LIKE_KEYS = [
   'annotations',
@@ -170,4 +183,5 @@ const MERGE_RULES = new Map<string, Merge>([
   ['services.*.healthcheck.test', replace],
   ['services.*.logging', mergeLogging],
   ['services.*.ulimits.*', replace],
+  ['services.*.x-serfnode.ingress', mergeRoutes],
 ])

@@ -18,6 +18,7 @@ import type {
   ServiceExtension,
 } from '../model-parts.ts'
 import type { ParseContext } from './context.ts'
+import { acmeDns, ingress } from './ingress.ts'
 import { fileMode } from './mounts.ts'
 import { subnetPool } from './network.ts'
 import { alerts, autoscale, schedule } from './policies.ts'
@@ -44,6 +45,7 @@ export const serviceExtension = (context: ParseContext): ValueParser<ServiceExte
     templates: listOf(template(context)),
     schedule,
     autoscale,
+    ingress,
   })
 
 export const projectExtension = (context: ParseContext): ValueParser<ProjectExtension> =>
@@ -53,6 +55,7 @@ export const projectExtension = (context: ParseContext): ValueParser<ProjectExte
     subnet_pool: subnetPool,
     handlers: handlers(context),
     alerts,
+    acme_dns: acmeDns(context),
   })
 
 const template = ({ resolve }: ParseContext): ValueParser<ComposeTemplate> =>

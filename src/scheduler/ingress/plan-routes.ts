@@ -1,0 +1,128 @@
+// How the routes of an `up` fit with the rest of the cluster. Pure.
+import { projectOfKey, toServiceKey } from '../../lib/replica-key.ts'
+import { findPublishedPort, MOVE_INGRESS } from '../../spec/ingress/check-routes.ts'
+import type { IngressRequest, RouteProblem } from '../../spec/ingress/ingress-request.ts'
+import { findRouteConflict, listRouteNames } from '../../spec/ingress/route-conflicts.ts'
+import { isLocalName, type Route } from '../../spec/ingress/routes.ts'
+import type { IngressSettings } from '../../spec/ingress/settings.ts'
+import { INGRESS_PROJECT } from '../../spec/ingress/system-project.ts'
+import type { ClusterState } from '../state.ts'
+import { resolveRoutes, routeOwner, type ServiceRoute, withAges } from './routes.ts'
+
+/** In a cluster, and as many names. */
+export const MAX_ROUTES = 1_000
+
+export type RouteSurroundings = Pick<ClusterState, 'services'> & {
+  stored: readonly ServiceRoute[]
+  settings: IngressSettings
+  nowMs: number
+}
+
+type Fault = Pick<RouteProblem, 'key' | 'message'>
+
+/** `routes` are all of the cluster afterwards. `without` are the services that are removed first. */
+export const planRoutes = (
+  { stored, services, settings, nowMs }: RouteSurroundings,
+  project: string,
+  request: IngressRequest,
+  without: readonly string[] = [],
+): { routes: ServiceRoute[]; problems: RouteProblem[] } => {
+  const replaced = new Set(
+    [...Object.keys(request.routes), ...without].map((name) => toServiceKey(project, name)),
+  )
+  const requested = Object.entries(request.routes).flatMap(([service, list]) => {
+    const earlier = stored.filter((route) => routeOwner(route) === toServiceKey(project, service))
+    return withAges(list, earlier, nowMs).map((route, index) => ({
+      ...route,
+      project,
+      service,
+      index,
+    }))
+  })
+  const isKept = (route: ServiceRoute): boolean => !replaced.has(routeOwner(route))
+  const routes = [...stored.filter(isKept), ...requested]
+  const [first] = requested
+  if (!first) return { routes, problems: [] }
+  const withAdvice = (message: string, owner: string): string =>
+    projectOfKey(owner) === project && !replaced.has(owner)
+      ? `${message}; if the file has that change, deploy both services, or add --remove-orphans`
+      : message
+  const publisher = findPublisher(services, replaced, settings)
+  const message = findExcess(routes) ?? (publisher && withAdvice(...publisher))
+  if (message)
+    return { routes, problems: [{ service: first.service, index: 0, key: 'url', message }] }
+
+  // A route that lost a partition is no rival, unless this change would let it win.
+  const served = [...resolveRoutes(stored).served, ...resolveRoutes(routes).served].filter(isKept)
+  const rivals = [...new Set(served)]
+  const certified = new Set(routes.filter(({ certificate }) => certificate).flatMap(listRouteNames))
+  const problems = requested.flatMap((route) => {
+    const fault =
+      findRival(route, rivals, withAdvice) ??
+      findUncertifiable(route, certified, settings, request.acme_dns !== undefined)
+    rivals.push(route)
+    return fault ? { service: route.service, index: route.index, ...fault } : []
+  })
+  return { routes, problems }
+}
+
+const findExcess = (routes: readonly Route[]): string | undefined => {
+  const names = new Set(routes.flatMap(listRouteNames)).size
+  return Math.max(routes.length, names) > MAX_ROUTES
+    ? `the cluster would have ${routes.length} routes and ${names} names, and may have ${MAX_ROUTES} of each; remove some, or use a wildcard`
+    : undefined
+}
+
+const findPublisher = (
+  services: ClusterState['services'],
+  replaced: ReadonlySet<string>,
+  { ports }: IngressSettings,
+): [message: string, owner: string] | undefined => {
+  for (const [key, { spec, deleting }] of services) {
+    if (deleting || replaced.has(key) || projectOfKey(key) === INGRESS_PROJECT) continue
+    const port = findPublishedPort(spec, Object.values(ports))
+    if (port)
+      return [
+        `ingress needs port ${port}, which ${key} publishes; remove it there, or ${MOVE_INGRESS}`,
+        key,
+      ]
+  }
+  return undefined
+}
+
+const findRival = (
+  route: Route,
+  rivals: readonly ServiceRoute[],
+  withAdvice: (message: string, owner: string) => string,
+): Fault | undefined => {
+  const names = new Set(listRouteNames(route))
+  for (const rival of rivals) {
+    if (!names.has(rival.name) && !rival.redirect_from?.some((name) => names.has(name))) continue
+    const conflict = findRouteConflict(route, rival, routeOwner(rival))
+    if (conflict) return { ...conflict, message: withAdvice(conflict.message, routeOwner(rival)) }
+  }
+  return undefined
+}
+
+const findUncertifiable = (
+  route: Route,
+  certified: ReadonlySet<string>,
+  { acmeDirectory }: IngressSettings,
+  hasDns: boolean,
+): Fault | undefined => {
+  for (const name of route.scheme === 'https' ? listRouteNames(route) : []) {
+    if (certified.has(name) || (isLocalName(name) && !acmeDirectory)) continue
+    const key = name === route.name ? 'url' : 'redirect_from'
+    if (name.startsWith('*.') && !hasDns)
+      return {
+        key,
+        message: `an authority issues ${name} only by DNS-01; add x-serfnode.acme_dns, or a certificate of your own`,
+      }
+    if (!name.includes('.') && !acmeDirectory)
+      return {
+        key,
+        message: `no public authority issues a certificate for ${name}; write the whole name, ${name}.localhost or http://${name}`,
+      }
+  }
+  return undefined
+}

@@ -1,0 +1,111 @@
+// `ingress` and `acme_dns` in `x-serfnode`.
+import * as v from 'valibot'
+import { isMap, isSeq } from 'yaml'
+import { ipFamily, isAddress, isCidr, normalizeIp } from '../../../lib/ip.ts'
+import {
+  DNS_IMAGE_PATTERN,
+  DNS_PROVIDER_PATTERN,
+  DnsEnvironmentSchema,
+} from '../../ingress/acme-dns.ts'
+import { parseRouteUrl } from '../../ingress/route-url.ts'
+import { routeUrl } from '../../ingress/routes.ts'
+import { setOf } from '../../keys/value-parsers.ts'
+import { transform } from '../../yaml/combinators.ts'
+import { boolean, matching, portNumber } from '../../yaml/scalars.ts'
+import { Hint, listOf, scalar, shortOrLong, type ValueParser } from '../../yaml/value-parser.ts'
+import { report } from '../../yaml/yaml-value.ts'
+import type { ComposeAcmeDns, ComposeRoute } from '../policy-model.ts'
+import type { ParseContext } from './context.ts'
+import { struct, unlessBlank, variables } from './values.ts'
+
+/** Its messages do not quote it, because it may have a password. */
+const url = scalar({
+  expected: 'a name with an optional path, such as shop.example.com/api',
+  secret: true,
+  parse: (text) => {
+    const parsed = parseRouteUrl(text)
+    return 'problem' in parsed ? new Hint(parsed.problem) : routeUrl(parsed)
+  },
+})
+
+const name = scalar({
+  expected: 'a name such as www.example.com',
+  secret: true,
+  parse: (text) => {
+    const parsed = parseRouteUrl(text)
+    if ('problem' in parsed) return new Hint(parsed.problem)
+    return parsed.path === '' ? parsed.name : new Hint('remove the path')
+  },
+})
+
+const range = scalar({
+  expected: 'an address or a range, such as 192.168.1.0/24',
+  parse: (text) => {
+    const cidr = isAddress(text) ? `${text}/${ipFamily(text) === 4 ? 32 : 128}` : text
+    return isCidr(cidr) ? normalizeIp(cidr) : undefined
+  },
+})
+
+/** An empty value is a mistake, and must not open the route to everyone. */
+const ranges = transform(setOf(range), (list, at) =>
+  isSeq(at.node) && at.node.items.length === 0
+    ? report(at, 'the list is empty; add a range, or remove allow to admit everyone')
+    : list,
+)
+
+const secretName = scalar({
+  expected: 'the name of an entry of the top-level secrets',
+  secret: true,
+  parse: (text) => (/^[\w.-]+$/.test(text) ? text : undefined),
+})
+
+const route = shortOrLong<ComposeRoute>(
+  transform(url, (text) => ({ url: text })),
+  struct<ComposeRoute>(
+    {
+      url,
+      port: portNumber(1),
+      strip_path: boolean,
+      redirect_from: setOf(name),
+      basic_auth: secretName,
+      allow: ranges,
+      certificate: secretName,
+    },
+    { required: ['url'] },
+  ),
+)
+
+const routes = listOf(route, { allowSingle: true })
+
+export const ingress: ValueParser<ComposeRoute[]> = {
+  ...routes,
+  read: (value) => (isMap(value.node) ? transform(route, (one) => [one]) : routes).read(value),
+}
+
+const ENVIRONMENT_EXPECTED =
+  'expected a map of up to 50 variables, such as { CF_DNS_API_TOKEN: VALUE }'
+
+/** Its messages quote nothing, because the values are secrets. */
+const environment = ({ lookup }: ParseContext): ValueParser<Record<string, string>> => ({
+  ...variables,
+  read: (value) => {
+    const problems: unknown[] = []
+    const source = { ...value.source, report: (problem: unknown) => void problems.push(problem) }
+    const entries = Object.entries(variables.read({ ...value, source }) ?? {})
+    const values = Object.fromEntries(
+      entries.map(([key, text]) => [key, text ?? lookup(key) ?? '']),
+    )
+    const isValid = problems.length === 0 && v.is(DnsEnvironmentSchema, values)
+    return isValid ? values : report(value, ENVIRONMENT_EXPECTED)
+  },
+})
+
+export const acmeDns = (context: ParseContext): ValueParser<ComposeAcmeDns> =>
+  struct<ComposeAcmeDns>(
+    {
+      provider: matching("lego's code of a DNS provider, such as cloudflare", DNS_PROVIDER_PATTERN),
+      environment: environment(context),
+      image: unlessBlank(matching('the name of an image', DNS_IMAGE_PATTERN)),
+    },
+    { required: ['provider'] },
+  )

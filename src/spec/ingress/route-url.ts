@@ -1,0 +1,37 @@
+import { domainToASCII } from 'node:url'
+import * as v from 'valibot'
+import { type Route, RouteNameSchema, RoutePathSchema } from './routes.ts'
+
+export type RouteLocation = Pick<Route, 'scheme' | 'name' | 'path'>
+
+/** Reads a URL as users write it. `problem` does not repeat it. */
+export const parseRouteUrl = (text: string): RouteLocation | { problem: string } => {
+  const [, written = 'https', host = '', rest = ''] =
+    /^(?:(\w+):\/\/)?([^/]*)(.*)$/s.exec(text.trim()) ?? []
+  const scheme = written.toLowerCase()
+  if (scheme !== 'https' && scheme !== 'http') return { problem: 'the scheme is https or http' }
+  const name = domainToASCII(host).replace(/\.$/, '')
+  const path = rest.replace(/\/$/, '')
+  const problem = findNameProblem(host, name) ?? findPathProblem(path)
+  return problem === undefined ? { scheme, name, path } : { problem }
+}
+
+const findNameProblem = (written: string, name: string): string | undefined => {
+  if (written === '') return 'the name is empty; is its variable set?'
+  if (written.includes('@')) return 'users belong in basic_auth'
+  if (/^\[|^[\d.]+$/.test(name)) return 'an address is no name; use ports for that'
+  if (/:\d+$/.test(written))
+    return "remove the port; the container's is the key port, and the hosts' are the setting ingress_ports"
+  if (/[\s,]/.test(written)) return 'write several names as a list'
+  // `domainToASCII` drops what follows some of these.
+  return !/[?#%\\:]/.test(written) && v.is(RouteNameSchema, name)
+    ? undefined
+    : 'a name has up to 253 characters, in labels of up to 63 letters, digits and "-", and may begin with "*."'
+}
+
+const findPathProblem = (path: string): string | undefined => {
+  if (path.endsWith('*')) return 'remove the "*", since a path includes all below it'
+  return v.is(RoutePathSchema, path)
+    ? undefined
+    : 'a path has up to 200 letters, digits and / . _ ~ @ -, and no segment that is empty, "." or ".."'
+}

@@ -1,0 +1,44 @@
+// Routes and `acme_dns` in the plan of an `up`, without their secrets. Pure.
+import { stableHash } from '../lib/hash.ts'
+import type { AcmeDns } from '../spec/ingress/acme-dns.ts'
+import { type Route, routeUrl } from '../spec/ingress/routes.ts'
+import type { SettingView } from './setting-view.ts'
+
+/** In a dry run, it stands for the port of an image that is yet to be pulled or built. */
+export const PENDING_PORT = 1
+
+type NamedRoute = Route & { service: string }
+
+export const listRouteSettings = (
+  routes: readonly NamedRoute[],
+  dns: AcmeDns | undefined,
+): SettingView[] => [
+  ...routes.map(
+    (route): SettingView => ({
+      kind: 'route',
+      name: routeUrl(route),
+      value: describeRoute(route),
+      hash: stableHash([route.users, route.certificate?.chain]),
+    }),
+  ),
+  ...(dns ? [toDnsSetting(dns)] : []),
+]
+
+const describeRoute = (route: NamedRoute): string =>
+  [
+    route.port === PENDING_PORT ? `to ${route.service}` : `to ${route.service}:${route.port}`,
+    route.strip_path && 'strip_path',
+    route.redirect_from && `redirect_from ${route.redirect_from.join(' ')}`,
+    route.users && 'basic_auth',
+    route.allow && `allow ${route.allow.join(' ')}`,
+    route.certificate && 'own certificate',
+  ]
+    .filter(Boolean)
+    .join(', ')
+
+const toDnsSetting = ({ provider, environment, image }: AcmeDns): SettingView => ({
+  kind: 'acme_dns',
+  name: provider,
+  value: `with ${Object.keys(environment).sort().join(', ') || 'no variables'}${image ? `, in ${image}` : ''}`,
+  hash: stableHash(environment),
+})
