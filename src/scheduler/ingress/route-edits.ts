@@ -91,7 +91,7 @@ const checkEach = (
   const [check, specs] = [createRouteCheck(nowMs), new Map(Object.entries(services))]
   return Object.entries(routes).flatMap(([service, list]) => {
     const spec = specs.get(service)
-    const obstacle = spec && list.length > 0 && findRoutingObstacle(spec)
+    const obstacle = spec && list.length > 0 && findRoutingObstacle(spec, services)
     if (obstacle) return { service, index: 0, key: 'url', message: obstacle }
     return list.flatMap((route, index) =>
       check(route).map((fault) => ({ service, index, ...fault })),

@@ -3,7 +3,14 @@ import { isDeepStrictEqual } from 'node:util'
 import type { Table } from '../../cluster/store/table.ts'
 import { isInProject, splitServiceKey, toServiceKey } from '../../lib/replica-key.ts'
 import { getRecord, putRecord } from '../records/define-record.ts'
-import { alertSettingsCodec, deployCodec, handlersCodec, serviceCodec } from '../records/kinds.ts'
+import {
+  acmeDnsCodec,
+  alertSettingsCodec,
+  deployCodec,
+  handlersCodec,
+  routeCodec,
+  serviceCodec,
+} from '../records/kinds.ts'
 import { type ClusterState, hostName, type ServiceRecord } from '../state.ts'
 import type { ClusterView } from '../view.ts'
 import { nextDeployNumber, trimDeploys } from './deploys.ts'
@@ -59,9 +66,13 @@ const findStableVersion = (service: ServiceRecord | undefined): string | undefin
 
 const readProjectSettings = (table: Table, project: string): ProjectSettings => {
   const alerts = getRecord(table, alertSettingsCodec, project)
+  const routes = table.records().filter(({ key }) => key.startsWith(routeCodec.key(`${project}/`)))
+  const dns = getRecord(table, acmeDnsCodec, project)
   return {
     'alert receivers': alerts && [alerts.destinations, alerts.heartbeats],
     handlers: getRecord(table, handlersCodec, project),
+    routes: routes.length > 0 && new Map(routes.map(({ key, value }) => [key, value])),
+    acme_dns: dns && [dns.provider, dns.environment, dns.image],
   }
 }
 

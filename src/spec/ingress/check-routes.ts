@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { isCidr } from '../../lib/ip.ts'
 import { portsOnEveryHost, portsOnOwnHost } from '../service/host-ports.ts'
 import { routedAttachments } from '../service/networking.ts'
-import { isJob, type ServiceSpec } from '../service/service-spec.ts'
+import { isJob, type ProjectSpec, type ServiceSpec } from '../service/service-spec.ts'
 import { findCertificateProblem, parseOwnCertificate } from './own-certificate.ts'
 import { listRouteNames } from './route-conflicts.ts'
 import { parseRouteUrl } from './route-url.ts'
@@ -64,17 +64,24 @@ const findRangeProblem = (ranges: readonly string[]): string | undefined =>
     ? undefined
     : `expected 1 to ${MAX_RANGES} ranges such as 192.168.1.0/24`
 
-/** Why the proxy cannot reach the service. */
-export const findRoutingObstacle = (spec: ServiceSpec): string | undefined => {
+/** Why the proxy cannot reach the service. `siblings` are those of its project in the same `up`. */
+export const findRoutingObstacle = (
+  spec: ServiceSpec,
+  siblings: ProjectSpec['services'],
+): string | undefined => {
   const { networking } = spec
   if (isJob(spec))
     return 'a job cannot have a route, because it does not keep running; remove ingress'
   if (!networking)
     return 'a host is too old for Compose networks, which a route needs; update it with: serfnode upgrade'
-  const owner = networking.namespaces?.network
-  if (owner) return `it uses the network of ${owner}; give that service the route, with port`
+  const ownerName = networking.namespaces?.network
+  if (ownerName !== undefined) {
+    const { [ownerName]: owner, ...others } = siblings
+    const obstacle = owner && findRoutingObstacle(owner, others)
+    return obstacle && `it has the network of ${ownerName}: ${obstacle}`
+  }
   if (networking.attachments.length === 0)
-    return 'the proxy cannot reach a service with network_mode; remove that'
+    return 'the proxy cannot reach a service with this network_mode; remove that'
   return routedAttachments(networking).some(({ network }) => network.enable_ipv4 !== false)
     ? undefined
     : 'the proxy cannot reach its networks; add one with IPv4 that spans the hosts, such as default'

@@ -91,7 +91,7 @@ const withPorts = (
     const candidates = listPortCandidates(spec)
     const isPending = candidates.length === 0 && spec.image_id === PENDING_IMAGE_ID
     const index = drafts.findIndex(({ port }) => port === undefined)
-    const obstacle = findRoutingObstacle(spec)
+    const obstacle = findRoutingObstacle(spec, specs)
     if (obstacle) problems.push({ service, index: 0, key: 'url', message: obstacle })
     else if (index >= 0 && candidates.length !== 1 && !isPending)
       problems.push({ service, index, key: 'url', message: askForPort(service, candidates) })
