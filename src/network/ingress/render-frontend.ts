@@ -82,7 +82,7 @@ const forwardedForRules = (): string[] => [
   ]),
 ]
 
-/** A name with a slash would choose the route of another path. */
+/** The name becomes part of a map's key, and of redirects. */
 const nameRules = (): string[] => [
   `${notFound()} unless { req.fhdr(host) -m reg '^[\\w.-]+(:\\d+)?$' } { url_beg / http:// https:// }`,
   set('name', 'req.fhdr(host),host_only,rtrim(.)'),
