@@ -10,11 +10,12 @@ import { pause, pollUntil, untilAborted } from '../lib/time.ts'
 import type { ChildRequest } from '../runtime/children/child-control.ts'
 import { HostStoreError } from '../runtime/replicas/host-store.ts'
 import { SchedulerError } from '../scheduler/desired-state.ts'
-import type { ClusterState } from '../scheduler/state.ts'
+import { type ClusterState, findRouteTargets } from '../scheduler/state.ts'
 import { type ClusterView, isSyncing, localTaskStatuses } from '../scheduler/view.ts'
 import type { TaskStatus } from '../spec/task/status.ts'
 import { diagnoseCluster } from '../views/diagnosis/cluster-diagnosis.ts'
 import type { ClusterProblem } from '../views/diagnosis/problem.ts'
+import type { toIngressView } from '../views/ingress-view.ts'
 import { toPlacementView } from '../views/placement-view.ts'
 import type { ServiceView } from '../views/service-view.ts'
 import { controlChild } from './control-child.ts'
@@ -74,10 +75,22 @@ export const createHostServices = (options: HostServicesOptions) => {
   let serviceViews: readonly ServiceView[] = []
   let problem: string | undefined
   let quarantine: Quarantine | undefined
+  /** Loaded with the first route. */
+  let viewIngress: typeof toIngressView | undefined
+  let loadingIngress: Promise<void> | undefined
+
+  const loadIngress = async (): Promise<void> => {
+    viewIngress = (await import('../views/ingress-view.ts')).toIngressView
+    feed.publish(['changed'])
+  }
 
   const describe = (current: ClusterView) => {
     const [now, { members }] = [clock.wall(), options.catalog.snapshot()]
-    const placement = toPlacementView(current, now, serviceViews)
+    const ingress = host && viewIngress?.(host.table, current, now)
+    const placement = {
+      ...toPlacementView(current, now, serviceViews),
+      ...(ingress && { ingress }),
+    }
     const input = { placement, services: serviceViews, members, clock: now }
     // A host that has just started has not heard from the others yet.
     return { ...placement, problems: isSyncing(current) ? [] : diagnoseCluster(input) }
@@ -87,6 +100,7 @@ export const createHostServices = (options: HostServicesOptions) => {
   const onView = (next: ClusterView, services: readonly ServiceView[]): void => {
     view = next
     serviceViews = services
+    if (findRouteTargets(next.state).size > 0) loadingIngress ??= loadIngress()
     options.onChildren(localTaskStatuses(next))
     for (const [topic, text] of listHostWarnings(next, clock.wall())) options.onProblem(topic, text)
     // Changes that arrive during the initial sync happened long ago, so they stay out of the
@@ -177,13 +191,20 @@ export const createHostServices = (options: HostServicesOptions) => {
     throw new HostStoreError('unavailable', reason, { retryable: true })
   }
 
+  const actions = createProjectActions({
+    awaitHost,
+    describe,
+    serviceViews: () => serviceViews,
+    activeQuarantine: () => (quarantine?.isActive() ? quarantine : undefined),
+  })
   const api: ProjectsApi = {
-    ...createProjectActions({
-      awaitHost,
-      describe,
-      serviceViews: () => serviceViews,
-      activeQuarantine: () => (quarantine?.isActive() ? quarantine : undefined),
-    }),
+    ...actions,
+    hosts: async (whatIf) => {
+      const placement = await actions.hosts(whatIf)
+      if (viewIngress || !loadingIngress) return placement
+      await loadingIngress
+      return actions.hosts(whatIf)
+    },
     problems,
     list: () => serviceViews,
     changes: feed.read,

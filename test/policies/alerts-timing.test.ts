@@ -62,6 +62,10 @@ describe('an alert', () => {
       'copy-stale': 30,
       'takeover-blocked': 90,
       promoted: 0,
+      'certificate-failed': 30,
+      'certificate-expiring': 30,
+      'url-taken': 30,
+      'proxy-failed': 30,
     }
     for (const [kind, delay] of Object.entries(seconds))
       assert.deepEqual(attemptsIn([100, [problem(kind as ProblemKind)]], [900, []]), [

@@ -3,6 +3,7 @@ import { setAlertSettings } from '../../src/policies/alerts/alert-settings.ts'
 import { type AlertDelivery, createAlerter } from '../../src/policies/alerts/alerter.ts'
 import type { AlertSettings } from '../../src/spec/service/policies.ts'
 import type { ServiceSpec } from '../../src/spec/service/service-spec.ts'
+import type { ClusterProblem } from '../../src/views/diagnosis/problem.ts'
 import { spec } from '../runtime/replicas/fixtures.ts'
 import { diagnoseView, simulateWith } from './simulated-policies.ts'
 
@@ -17,7 +18,7 @@ type Attempt = AlertDelivery & { sender: string; at: number; error: string | und
 
 export const simulateAlerts = (
   services: Record<string, ServiceSpec> = { web: spec({ replicas: 2 }) },
-  { hosts = 3, seed = 1 } = {},
+  { hosts = 3, seed = 1, extraProblems = [] as ClusterProblem[] } = {},
 ) => {
   const attempts: Attempt[] = []
   const receiver = { answersInMs: 200, refuses: [] as string[] }
@@ -30,7 +31,11 @@ export const simulateAlerts = (
         const { now } = time
         for (const attempt of inFlight)
           if (endOf(attempt) <= now && inFlight.delete(attempt)) attempt.finish(attempt.error, now)
-        const { deliveries, wakeAt } = advance(view, () => diagnoseView(view), now)
+        const { deliveries, wakeAt } = advance(
+          view,
+          () => [...diagnoseView(view), ...extraProblems],
+          now,
+        )
         for (const delivery of deliveries) {
           const error = receiver.refuses.includes(id) ? 'it answered 503' : undefined
           attempts.push({ ...delivery, sender: id, at: now, error })

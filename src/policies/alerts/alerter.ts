@@ -4,6 +4,7 @@ import type { Table } from '../../cluster/store/table.ts'
 import { quorumMargin } from '../../scheduler/liveness.ts'
 import { hostName } from '../../scheduler/state.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
+import { INGRESS_PROJECT } from '../../spec/ingress/system-project.ts'
 import { type AlertReceiver, listReceivers } from '../../spec/service/alert-receivers.ts'
 import { ALERTS_CAPABILITY, remainingUpgradeMs } from '../../spec/service/capabilities.ts'
 import type { ClusterProblem } from '../../views/diagnosis/problem.ts'
@@ -76,7 +77,7 @@ export const createAlerter = (table: Table) => {
         state.peerSentAt = now
       state.records = records
       const { memory, message, wakeAt } = planAlerts(state.memory, {
-        problems: problems.filter(({ project }) => !project || receiver.projects.includes(project)),
+        problems: problems.filter((problem) => concerns(problem, receiver)),
         records,
         canSee: (problem) => canSee(problem, view),
         isPlanned: (problem) => isCausedByUpgrade(problem, view, table.now()),
@@ -110,6 +111,9 @@ export const createAlerter = (table: Table) => {
   }
 }
 
+const concerns = ({ project }: ClusterProblem, { projects }: AlertReceiver): boolean =>
+  !project || project === INGRESS_PROJECT || projects.includes(project)
+
 const isCausedByUpgrade = (
   { kind, host = '' }: ClusterProblem,
   { state }: ClusterView,
@@ -118,8 +122,11 @@ const isCausedByUpgrade = (
   (kind === 'node-stopped' || kind === 'host-lost') &&
   remainingUpgradeMs(state.hostSpecs.get(host)?.labels, unixMs) > 0
 
-/** No all-clear comes from a minority, or for the disk or the links of a host that is away. */
+/** No all-clear comes from a minority, or for the disk, links or proxy of a host that is away. */
 const canSee = ({ kind, host = '' }: ClusterProblem, { liveness }: ClusterView): boolean => {
   const isAway = !['up', 'left', undefined].includes(liveness.get(host))
-  return quorumMargin(liveness) >= 0 && !(isAway && (kind === 'disk-low' || kind === 'partition'))
+  return (
+    quorumMargin(liveness) >= 0 &&
+    !(isAway && ['disk-low', 'partition', 'proxy-failed'].includes(kind))
+  )
 }

@@ -4,6 +4,7 @@
 import { advisePromotion } from './copy-notes.ts'
 import { findStaleCopies } from './custody-notes.ts'
 import { adviseRemoval, findHostFaults } from './host-faults.ts'
+import { findIngressFaults, linkToProxies } from './ingress-faults.ts'
 import { findPolicyFaults } from './policy-faults.ts'
 import {
   bySeverity,
@@ -22,7 +23,8 @@ import { findBlockedTakeovers, findPromotions } from './takeover-faults.ts'
 export const diagnoseCluster = (input: DiagnosisInput): ClusterProblem[] => {
   const faults = [
     ...findHostFaults(input),
-    ...findServiceFaults(input),
+    ...findServiceFaults(input).map((fault) => linkToProxies(fault, input)),
+    ...findIngressFaults(input),
     ...findPolicyFaults(input),
     ...findStaleCopies(input),
     ...findBlockedTakeovers(input),

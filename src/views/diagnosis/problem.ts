@@ -21,8 +21,12 @@ export type ProblemKind =
   | 'copy-stale'
   | 'takeover-blocked'
   | 'promoted'
+  | 'certificate-failed'
+  | 'certificate-expiring'
+  | 'url-taken'
+  | 'proxy-failed'
 
-/** `critical`: a service has no working replica. */
+/** `critical`: a service has no working replica, or an expired certificate. */
 export type Severity = Fault['severity']
 
 /** One thing that is wrong. */

@@ -9,6 +9,7 @@ import {
 } from '../../lib/described-schemas.ts'
 import { TaskStatusSchema } from '../../spec/task/status.ts'
 import { CustodySchema } from './custody.ts'
+import { IngressSchema } from './ingress.ts'
 import { AutoscalerSchema, JobSchema } from './policies.ts'
 import { ClusterProblemSchema } from './problem.ts'
 import { releaseReferenceEntries } from './release.ts'
@@ -144,6 +145,7 @@ export const PlacementSchema = v.strictObject({
   jobs: v.optional(v.array(JobSchema)),
   autoscalers: v.optional(v.array(AutoscalerSchema)),
   custody: v.optional(described(CustodySchema, 'Moves and standby copies of volumes.')),
+  ingress: v.optional(described(IngressSchema, 'URLs and certificates. Absent without a route.')),
   problems: v.optional(v.array(ClusterProblemSchema)),
   notices: v.array(v.strictObject({ text: v.string(), time: TimestampSchema })),
 })

@@ -13,7 +13,7 @@ const faultEntries = {
   kind: describedString('Such as `host-lost` or `crash-loop`. Later releases may add kinds.'),
   severity: described(
     v.picklist(['critical', 'warning']),
-    '`critical`: a service has no working replica.',
+    '`critical`: a service has no working replica, or an expired certificate.',
   ),
   /** A clause with names only: `h1 is lost`. */
   summary: v.string(),

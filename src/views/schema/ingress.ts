@@ -1,0 +1,64 @@
+// The field `ingress` of `GET /v1/hosts`. Read-only clients get it, so it has no key and no password's hash.
+import * as v from 'valibot'
+import {
+  CountSchema,
+  described,
+  describedString,
+  type InferReadonly,
+  TimestampSchema,
+} from '../../lib/described-schemas.ts'
+
+const CertificateStatusSchema = v.strictObject({
+  source: v.picklist(['own', 'local', 'acme']),
+  state: described(
+    v.picklist(['pending', 'failed', 'valid', 'expiring', 'expired']),
+    '`pending` and `failed`: there is none yet. `expiring`: valid, but overdue for replacement.',
+  ),
+  expires: v.optional(TimestampSchema),
+  renews: v.optional(TimestampSchema),
+  failure: v.optional(
+    described(
+      v.strictObject({ reason: v.string(), count: CountSchema, next_attempt: TimestampSchema }),
+      'The last `count` orders or renewals have failed.',
+    ),
+  ),
+})
+
+const UrlSchema = v.strictObject({
+  url: describedString('With its port, unless that is 80 or 443.'),
+  name: describedString('The host name in `url`.'),
+  project: v.string(),
+  service: v.string(),
+  redirects_to: v.optional(
+    describedString('For a name in `redirect_from`: the name of its route.'),
+  ),
+  taken_by: v.optional(
+    describedString('The `PROJECT/SERVICE` that had the URL first, and serves it.'),
+  ),
+  hosts: described(
+    v.array(v.string()),
+    'The names of the hosts that have confirmed it. Empty while it lacks a valid certificate.',
+  ),
+  certificate: v.optional(CertificateStatusSchema),
+})
+
+const ProxySchema = v.strictObject({
+  host: describedString('The id of its host.'),
+  name: describedString('The name of its host.'),
+  state: described(
+    v.picklist(['current', 'outdated', 'starting', 'failed', 'unreachable', 'too-old']),
+    '`current`: it has loaded all routes, certificates and settings.',
+  ),
+  problem: v.optional(v.string()),
+})
+
+export const IngressSchema = v.strictObject({
+  urls: v.array(UrlSchema),
+  proxies: v.array(ProxySchema),
+  root: v.optional(describedString('The certificate of the authority for local names, in PEM.')),
+})
+
+export type IngressView = InferReadonly<typeof IngressSchema>
+export type UrlView = IngressView['urls'][number]
+export type CertificateView = NonNullable<UrlView['certificate']>
+export type ProxyView = IngressView['proxies'][number]
