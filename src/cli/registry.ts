@@ -81,6 +81,8 @@ const CURRENT_COMMANDS = {
   handlers: async () => (await import('./commands/inspect/handlers.ts')).handlers,
   'alerts ls': async () => (await import('./commands/inspect/alerts.ts')).alertsLs,
   'alerts test': async () => (await import('./commands/inspect/alerts.ts')).alertsTest,
+  'ingress ls': async () => (await import('./commands/inspect/ingress.ts')).ingressLs,
+  'ingress root': async () => (await import('./commands/inspect/ingress.ts')).ingressRoot,
   open: async () => (await import('./commands/inspect/open.ts')).open,
 
   'plugin install': async () => (await import('./commands/plugin.ts')).pluginInstall,
@@ -106,11 +108,12 @@ export const PARENT_COMMANDS: Readonly<Record<string, string>> = {
   context: 'manage the clusters and Docker engines that you can choose by name',
   plugin: 'use Serfnode as docker serfnode, or as docker compose',
   jobs: 'list the scheduled jobs, or run one now',
+  ingress: 'list the URLs and their certificates, or print the local root certificate',
   alerts: 'list what is wrong, or test the receivers of alerts',
 }
 
 /** What a parent command runs without a subcommand. */
-export const DEFAULT_SUBCOMMANDS: readonly string[] = ['jobs ls', 'alerts ls']
+export const DEFAULT_SUBCOMMANDS: readonly string[] = ['jobs ls', 'alerts ls', 'ingress ls']
 
 export const COMMANDS: Readonly<Record<string, CommandLoader>> = {
   ...CURRENT_COMMANDS,

@@ -17,7 +17,7 @@ const MACHINE = /^(run|rm|gc|build|deploy|lead|drain|undrain|host (reset|takeove
 
 const READS = [
   /^(ps|top|logs|status|doctor|members|explain|events|handlers|history|what-if)$/,
-  /^(exec|forward|query|token|validate|\w+ ls|host settings|volume export)$/,
+  /^(exec|forward|query|token|validate|\w+ ls|host settings|ingress root|volume export)$/,
   /^compose (events|exec|images|logs|port|ps|stats|top|volumes|wait)$/,
 ]
 
@@ -54,6 +54,8 @@ export const survivesItsHost = (command: string): boolean =>
 /** The screens on which the command prints advice, and neither data nor a container's output. */
 export const listAdviceScreens = (command: string, { json }: Options): ('out' | 'err')[] => {
   if (/\b(logs|exec)$/.test(command)) return []
-  const isReport = /^(ps|explain|doctor|what-if|up|host rm|(alerts|host|volume) ls)$/.test(command)
+  const isReport = /^(ps|explain|doctor|what-if|up|host rm|(alerts|host|ingress|volume) ls)$/.test(
+    command,
+  )
   return isReport && !json ? ['out', 'err'] : ['err']
 }

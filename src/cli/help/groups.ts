@@ -14,7 +14,10 @@ export const HELP_GROUPS: readonly HelpGroup[] = [
       [['history', 'rollback'], 'list the releases; return to an earlier one'],
       [['start', 'stop', 'restart', 'scale'], 'control services, and their number of replicas'],
       [['exec', 'forward'], 'run a command in a service; reach its port'],
-      [['jobs ls', 'jobs run'], 'list the scheduled jobs; run one now'],
+      [
+        ['ingress ls', 'ingress root', 'jobs ls', 'jobs run'],
+        'URLs and certificates; scheduled jobs',
+      ],
       [['config', 'compose'], "print the resolved file; Compose's commands"],
       [['plugin install', 'plugin rm'], 'act as docker serfnode or docker compose; undo'],
     ],

@@ -67,9 +67,10 @@ const withReplicas = (
   { placement, machines }: PlacedCluster,
   nowMs: number,
 ): object[] => {
+  const { ingress, problems } = placement
   const replicas = placement.replicas.map((replica) => toReplicaRow(replica, machines, nowMs))
   return nodes.map((node) =>
-    isHostNode(node, placement) ? { ...node, replicas, problems: placement.problems } : node,
+    isHostNode(node, placement) ? { ...node, replicas, ingress, problems } : node,
   )
 }
 

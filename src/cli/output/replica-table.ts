@@ -2,6 +2,7 @@ import { listUserLabels } from '../../connect/clusters/cluster-labels.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import type { Screen } from '../../lib/terminal/screen.ts'
 import type { VersionedHost } from '../../operations/hosts/host-versions.ts'
+import { INGRESS_PROJECT } from '../../spec/ingress/system-project.ts'
 import { formatAge } from '../../spec/units.ts'
 import {
   describeHandover,
@@ -21,6 +22,7 @@ import { formatImage, stateStyle } from './node-table.ts'
 import { formatProblemLine, formatRemovalAdvice } from './problems.ts'
 import { type ReplicaRow, toReplicaRow } from './replica-rows.ts'
 import { type Column, renderTable } from './table.ts'
+import { renderUrls } from './url-table.ts'
 
 const NONE = '-'
 
@@ -120,7 +122,7 @@ const listCustodyNotes = (placement: PlacementView, nowMs: number): string[] => 
   ]
 }
 
-/** The hosts, the replicas, scheduled jobs, copies of volumes, recent notices, and what is wrong. */
+/** The hosts, the replicas, URLs, scheduled jobs, copies of volumes, recent notices, and what is wrong. */
 export const renderPlacement = (
   placement: DiagnosedPlacement,
   machines: Machines,
@@ -128,11 +130,16 @@ export const renderPlacement = (
   nowMs: number,
   serfnode = 'serfnode',
 ): string => {
-  const { replicas, notices, jobs = [], problems = [] } = placement
-  const rows = replicas.map((replica) => toReplicaRow(replica, machines, nowMs))
+  const { replicas, ingress, notices, jobs = [], problems = [] } = placement
+  const rows = replicas
+    .toSorted(
+      (a, b) => Number(a.project === INGRESS_PROJECT) - Number(b.project === INGRESS_PROJECT),
+    )
+    .map((replica) => toReplicaRow(replica, machines, nowMs))
   return [
     renderHosts(machines, screen),
     rows.length > 0 && renderTable(replicaColumns(nowMs), rows, screen),
+    ingress && renderUrls(ingress, screen),
     jobs.length > 0 && renderJobs(jobs, screen, nowMs),
     listCustodyNotes(placement, nowMs)
       .map((line) => `${printable(line)}\n`)

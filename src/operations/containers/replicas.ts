@@ -9,6 +9,7 @@ import { parseReplicaId, toServiceKey } from '../../lib/replica-key.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import { PORT_PUBLISHER } from '../../runtime/replicas/rollout.ts'
 import type { ComposeProject } from '../../spec/compose/model.ts'
+import { INGRESS_PROJECT } from '../../spec/ingress/system-project.ts'
 import { replicaName, replicaReason } from '../../views/text/replica-labels.ts'
 import type { OperationContext } from '../context.ts'
 import { findProject, type ProjectOptions } from '../project/find-project.ts'
@@ -55,7 +56,8 @@ export const matchReplicas = <Item extends ReplicaIdentity>(
 ): Item[] => {
   const matchers: ((item: Item) => boolean)[] = [
     (item) => item.service === target && item.project === project,
-    (item) => item.service === target,
+    // A bare `proxy` is the user's own.
+    (item) => item.service === target && item.project !== INGRESS_PROJECT,
     (item) => toServiceKey(item.project, item.service) === target,
     (item) => item.container === target,
     (item) => item.project === target,

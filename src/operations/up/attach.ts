@@ -13,6 +13,7 @@ import { followProjectLogs } from '../logs/follow-project.ts'
 import type { LogSink } from '../logs/read-logs.ts'
 import { interceptSignals } from '../streams/intercept-signals.ts'
 import { type AttachOptions, selectAttached, withoutDefaultRestarts } from './attached-services.ts'
+import { confirmUrls, printUrls } from './confirm-urls.ts'
 import {
   type ContainerExit,
   chooseExitCode,
@@ -108,6 +109,7 @@ const runUntilEnded = async (
     throw failure
   }
   const host = createHostClient(prepared.host.docker, prepared.host.id, context.signal)
+  printUrls(await confirmUrls({ ...prepared, host }, options, context), context)
   return host.until('/v1/projects', (state) => {
     const views = state.services.filter(
       ({ project, name }) => project === prepared.project.name && watched.includes(name),

@@ -10,6 +10,7 @@ import { printable } from '../../lib/terminal/printable.ts'
 import { createProgress, type Progress } from '../../lib/terminal/progress.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
+import type { UrlView } from '../../views/ingress-view.ts'
 import type { PlacementView } from '../../views/placement-view.ts'
 import type { ServiceView } from '../../views/service-view.ts'
 import { trackChanges } from '../changes/track-changes.ts'
@@ -34,6 +35,7 @@ import { adviseAfterRollback, adviseOfWaiting, summarizeUp } from '../releases/u
 import type { Specs } from './adjust-specs.ts'
 import { announcePlan } from './announce-plan.ts'
 import { type ApplyOptions, applySpecs } from './apply-specs.ts'
+import { confirmUrls, printUrls } from './confirm-urls.ts'
 import type { UpOptions } from './options.ts'
 import { createOrphanRemover, findOrphans } from './orphans.ts'
 import type { ProjectSettings } from './project-settings.ts'
@@ -77,7 +79,7 @@ export const upProject = async (
   project: LoadedProject,
   options: UpOptions,
   context: OperationContext,
-  showResult?: (services: ServiceView[]) => Promise<void>,
+  showResult?: (services: ServiceView[], urls: readonly UrlView[]) => Promise<void>,
 ): Promise<ServiceView[]> => {
   const prepared = await prepareUp(project, selectUpServices(project, options), options, context)
   const { services, failure, summary } = await applyUp(prepared, options, context)
@@ -88,7 +90,9 @@ export const upProject = async (
     const { awaitCopies } = await import('../mounts/await-copies.ts')
     await awaitCopies(services, prepared, context)
   }
-  await showResult?.(services)
+  const urls = await confirmUrls(prepared, options, context)
+  if (showResult) await showResult(services, urls)
+  else printUrls(urls, context)
   if (canFailOver) await reportRisks(prepared.host, context)
   return services
 }

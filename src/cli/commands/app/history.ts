@@ -4,6 +4,7 @@ import { toServiceKey } from '../../../lib/replica-key.ts'
 import { currentProjectName, matchReplicas } from '../../../operations/containers/replicas.ts'
 import type { ProjectOptions } from '../../../operations/project/find-project.ts'
 import { requireHistory } from '../../../operations/releases/read-releases.ts'
+import { INGRESS_PROJECT } from '../../../spec/ingress/system-project.ts'
 import { argument, defineCommand, jsonOption, option } from '../../command.ts'
 import { projectOptions } from '../../options/project.ts'
 import { renderDeploys, renderReleases } from '../../output/release-table.ts'
@@ -32,7 +33,7 @@ export const history = defineCommand<HistoryCommandOptions>({
     const all = history.releases.filter((each) => each.project === (scope ?? each.project))
     const releases =
       service === undefined
-        ? all
+        ? all.filter((each) => scope || each.project !== INGRESS_PROJECT)
         : matchReplicas(
             all.map((release) => ({ project: release.project, service: release.service, release })),
             service,

@@ -1,13 +1,22 @@
 import { resolveEngineAddress } from '../../../connect/engine/connect.ts'
+import { printable } from '../../../lib/terminal/printable.ts'
 import { requireProject } from '../../../operations/project/find-project.ts'
 import { publishedAddresses } from '../../../operations/project/outcome.ts'
 import type { UpOptions } from '../../../operations/up/options.ts'
 import { upProject } from '../../../operations/up/up-project.ts'
+import type { UrlView } from '../../../views/ingress-view.ts'
+import type { ServiceView } from '../../../views/service-view.ts'
+import { formatUrlLine } from '../../../views/text/url-texts.ts'
 import { argument, defineCommand, jsonOption, option } from '../../command.ts'
 import { projectOptions } from '../../options/project.ts'
 import { upOptions } from '../../options/up.ts'
 
 type UpCommandOptions = UpOptions & { json?: boolean }
+
+const withUrls = (service: ServiceView, all: readonly UrlView[]) => {
+  const urls = all.filter((url) => url.service === service.name)
+  return urls.length > 0 ? { ...service, urls } : service
+}
 
 export const up = defineCommand<UpCommandOptions>({
   summary: 'deploy or update the services of a Compose file',
@@ -44,8 +53,15 @@ export const up = defineCommand<UpCommandOptions>({
       await printUpPlan(project, { ...request, json }, context)
       return 0
     }
-    await upProject(project, request, context, async (requested) => {
-      if (json) out.line(JSON.stringify(requested, null, 2))
+    await upProject(project, request, context, async (requested, urls) => {
+      if (json)
+        out.line(
+          JSON.stringify(
+            requested.map((service) => withUrls(service, urls)),
+            null,
+            2,
+          ),
+        )
       else if (options.start === false) out.line(`${project.name} is created`)
       else {
         const address = await resolveEngineAddress(context)
@@ -53,7 +69,8 @@ export const up = defineCommand<UpCommandOptions>({
         for (const service of requested)
           for (const url of publishedAddresses(service, machine))
             out.line(`${service.name}  ${url}`)
-        if (requested.every(({ open_at }) => open_at.length === 0))
+        for (const url of urls) out.line(printable(formatUrlLine(url)))
+        if (urls.length === 0 && requested.every(({ open_at }) => open_at.length === 0))
           out.line(`${project.name} is running`)
       }
     })

@@ -6,6 +6,7 @@ import {
   listContainerStates,
 } from '../../../operations/containers/container-states.ts'
 import { listProjectContainers } from '../../../operations/containers/project-containers.ts'
+import { INGRESS_PROJECT } from '../../../spec/ingress/system-project.ts'
 import { option } from '../../command.ts'
 import { defineComposeCommand } from '../../compose/define-command.ts'
 import { alignColumns } from '../../compose/format/format-records.ts'
@@ -33,7 +34,7 @@ const countStates = (listed: readonly ListedContainer[]): string =>
 export const composeLs = defineComposeCommand<LsOptions>({
   summary: 'list the projects of the cluster',
   description:
-    'CONFIG FILES is always N/A: a project belongs to the cluster, not to a path on one machine.',
+    'CONFIG FILES is always N/A: a project belongs to the cluster, not to a path on one machine. The project serfnode-ingress, which the hosts manage, is left out.',
   arguments: [],
   options: [
     option('-a, --all', 'also stopped projects and containers'),
@@ -49,7 +50,7 @@ export const composeLs = defineComposeCommand<LsOptions>({
     const cluster = await connectClusterEngines(context)
     const containers = await listProjectContainers(cluster, {}, context)
     const listed = listContainerStates(containers, cluster.placement, {}, Date.now()).filter(
-      (item) => all || isActive(item),
+      (item) => item.project !== INGRESS_PROJECT && (all || isActive(item)),
     )
     const projects = [...new Set(listed.map(({ project }) => project))]
       .filter((name) => filter?.some((pattern) => pattern.test(name)) ?? true)

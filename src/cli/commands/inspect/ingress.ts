@@ -1,0 +1,54 @@
+import { requireHost } from '../../../connect/nodes/find-host.ts'
+import { CommandError } from '../../../lib/command-error.ts'
+import { printable } from '../../../lib/terminal/printable.ts'
+import { requireOwnCapability } from '../../../operations/hosts/check-capabilities.ts'
+import { INGRESS_CAPABILITY } from '../../../spec/service/capabilities.ts'
+import type { IngressView } from '../../../views/ingress-view.ts'
+import { type CommandContext, defineCommand, jsonOption } from '../../command.ts'
+import { renderUrls } from '../../output/url-table.ts'
+
+const readIngress = async (context: CommandContext): Promise<IngressView> => {
+  const host = await requireHost(context)
+  const { ingress } = await host.hosts()
+  // An older node omits the field even if the cluster has routes.
+  if (!ingress) await requireOwnCapability(host, INGRESS_CAPABILITY, 'ingress')
+  return ingress ?? { urls: [], proxies: [] }
+}
+
+export const ingressLs = defineCommand<{ json?: boolean }>({
+  summary: 'list the URLs, their certificates, and the hosts that serve them',
+  description:
+    'A failed order or renewal is shown with its cause and its next attempt. See docs/guides/https.md.',
+  arguments: [],
+  options: [jsonOption()],
+  examples: [['serfnode ingress ls', 'the same as: serfnode ingress']],
+  runsIn: 'anywhere',
+  run: async ({ json }, context) => {
+    const { out, err } = context
+    const { urls, proxies } = await readIngress(context)
+    if (json) out.line(JSON.stringify({ urls, proxies }, null, 2))
+    else if (urls.length > 0) out.write(renderUrls({ urls, proxies }, out))
+    else err.line('no service has a URL; add x-serfnode.ingress to one, and run: serfnode up')
+    return 0
+  },
+})
+
+export const ingressRoot = defineCommand<{ json?: boolean }>({
+  summary: 'print the root certificate that signs local names, such as shop.localhost',
+  description:
+    'Prints it in PEM, for a client to trust. It is valid only for names under .localhost, .test, .internal and .home.arpa.',
+  arguments: [],
+  options: [jsonOption()],
+  examples: [['serfnode ingress root > root.pem', 'for curl --cacert root.pem, or a browser']],
+  runsIn: 'anywhere',
+  run: async ({ json }, context) => {
+    const { root } = await readIngress(context)
+    if (!root)
+      throw new CommandError('not-found', 'no URL has a certificate of the local authority', {
+        hint: 'it signs names such as shop.localhost, unless acme_directory is set; see: serfnode ingress',
+      })
+    if (json) context.out.line(JSON.stringify({ root }, null, 2))
+    else for (const line of root.trim().split('\n')) context.out.line(printable(line))
+    return 0
+  },
+})

@@ -1,0 +1,30 @@
+import { printable } from '../../lib/terminal/printable.ts'
+import type { ComposeProject } from '../../spec/compose/model.ts'
+import type { UrlView } from '../../views/ingress-view.ts'
+import { formatUrlLine } from '../../views/text/url-texts.ts'
+import type { OperationContext } from '../context.ts'
+import type { ClusterConnection } from '../images/cluster-images.ts'
+import type { Specs } from './adjust-specs.ts'
+import type { UpOptions } from './options.ts'
+
+/** `cluster` is from before the `up`. Makes no request for a project that neither has nor had a route. */
+export const confirmUrls = async (
+  { project, specs, host, cluster }: ClusterConnection & { project: ComposeProject; specs: Specs },
+  { start, waitTimeout }: Pick<UpOptions, 'start' | 'waitTimeout'>,
+  context: OperationContext,
+): Promise<readonly UrlView[]> => {
+  const services = Object.keys(specs)
+  const hasRoutes = services.some(
+    (name) => 'ingress' in (project.services[name]?.['x-serfnode'] ?? {}),
+  )
+  const hadRoutes = cluster.ingress?.urls.some((url) => url.project === project.name)
+  if (start === false || !(hasRoutes || hadRoutes)) return []
+  const { awaitUrls, chooseLimits } = await import('./await-urls.ts')
+  const limits = chooseLimits(cluster.ingress, waitTimeout)
+  return awaitUrls({ host, project: project.name, services, limits }, context)
+}
+
+/** For Compose's commands, which keep standard output for logs. */
+export const printUrls = (urls: readonly UrlView[], { err }: OperationContext): void => {
+  if (!err.hidesProgress) for (const url of urls) err.line(printable(formatUrlLine(url)))
+}
