@@ -15,6 +15,9 @@ export type PortLink = {
   protocol?: string
 }
 
+/** `details` names its hosts and its certificate. */
+export type DashboardUrl = { url: string; isLink: boolean; level: StatusLevel; details: string }
+
 // The scheduler's own types depend on Node.js, so these list the fields that the browser shows.
 export type DashboardRun = {
   id: string
@@ -127,6 +130,7 @@ export type DashboardItem = {
   /** The log lines before its last failure. */
   lines?: readonly string[] | undefined
   ports?: readonly PortLink[]
+  urls?: readonly DashboardUrl[] | undefined
   verbs?: readonly ActionVerb[]
   /** The version that a rollback returns to. */
   previous?: string | undefined

@@ -9,6 +9,7 @@ import { serveDashboard } from '../../src/dashboard/server/serve-dashboard.ts'
 import { previousLog } from '../runtime/logs/previous-log.ts'
 import { findRegion, findViolations, openBrowser, regionText } from '../support/browser.ts'
 import { untilEqual, untilMatch } from '../support/eventually.ts'
+import { FAILURE, ingressView, urlView, VALID } from '../views/ingress-fixture.ts'
 import { fakeCluster, SINCE } from './fake-cluster.ts'
 import { createShop, replica } from './shop-fixture.ts'
 
@@ -144,6 +145,30 @@ describe('the dashboard of a fake cluster, in a browser', () => {
     )
     await visit('Hosts', 'h2')
     await untilRegion('Last hour', /100\.0 % 0 −60 min .* 8\.0 GB 0 −60 min/)
+  })
+
+  test("shows a service's URLs with their certificates, and links only to web addresses", async () => {
+    const name = `${'long'.repeat(15)}.test`
+    const certificate = { ...VALID, failure: { ...FAILURE, reason: MARKUP } }
+    const urls = [urlView({ name, certificate }), urlView({ url: 'ftp://shop.test' })]
+    Object.assign(shop.hosts, { ingress: ingressView(['current'], urls) })
+    cluster.changed()
+    await page.keyboard.press('Escape')
+    await untilRegion('Summary', /could not be renewed/)
+    await untilRegion('Services', /https:\/\/longlong/)
+    await assertSound()
+    await visit('Services', 'shop/web')
+    await untilRegion(
+      'URLs',
+      /served by h1 · ACME certificate, valid until 2027-04-01 · the renewal has failed: <img/,
+    )
+    assert.equal(
+      await findRegion(page, 'URLs').getByRole('link').getAttribute('href'),
+      `https://${name}`,
+    )
+    await assertSound()
+    Object.assign(shop.hosts, { ingress: undefined })
+    cluster.changed()
   })
 
   test("shows a service's restarts, autoscaling, scaled curves and merged log", async () => {

@@ -13,6 +13,7 @@ import { postJson, usePolling } from './requests.ts'
 import { byUrgency, type DashboardState, displayKind, getItems } from './state.ts'
 import { StatusDetails } from './summary.tsx'
 import { Timeline } from './timeline.tsx'
+import { Urls } from './urls.tsx'
 import { UsageCharts } from './usage-charts.tsx'
 
 const PARTS_TITLES: Partial<Record<DashboardItem['kind'], string>> = {
@@ -125,6 +126,7 @@ export const ItemPage = ({
               <Gauges gauges={gauges} />
             </Section>
           )}
+          {item.urls && <Urls urls={item.urls} />}
           {job && <JobRuns job={job} />}
           {parts.length > 0 && <Parts parent={item} parts={parts} />}
           {autoscaler && <Autoscaling autoscaler={autoscaler} />}

@@ -7,6 +7,7 @@ import { listReleases, Releases } from './releases.tsx'
 import { Risks } from './risks.tsx'
 import { byUrgency, type DashboardState, displayKind, getItems, type ItemMap } from './state.ts'
 import { Timeline } from './timeline.tsx'
+import { CardUrls } from './urls.tsx'
 
 const GROUPS = [
   ['Hosts', ['host']],
@@ -41,6 +42,7 @@ const Card = ({ item, allParts }: { item: DashboardItem; allParts: readonly Dash
         {formatRestarts(item)}
       </p>
       {gauges && <Gauges gauges={gauges} />}
+      {item.urls && <CardUrls urls={item.urls} />}
       <StandbyAge item={item} />
       {job && <Schedule job={job} />}
       <div class="chips">

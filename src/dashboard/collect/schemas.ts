@@ -12,6 +12,7 @@ import { STATUS_LEVELS } from '../../history/timeline.ts'
 import { dictionary, FiniteNumberSchema, StringListSchema } from '../../lib/json-schemas.ts'
 import { TaskStatusSchema } from '../../spec/task/status.ts'
 import { CustodySchema } from '../../views/schema/custody.ts'
+import { IngressSchema } from '../../views/schema/ingress.ts'
 import { HostSchema, ReplicaSchema } from '../../views/schema/placement.ts'
 import { AutoscalerSchema, JobSchema } from '../../views/schema/policies.ts'
 import { ReleaseSchema, releaseReferenceEntries } from '../../views/schema/release.ts'
@@ -144,6 +145,7 @@ const HostsResponseSchema = watchable({
     ),
   ),
   jobs: v.optional(v.array(loosen(JobSchema))),
+  ingress: v.optional(loosen(IngressSchema)),
   custody: v.optional(loosen(CustodySchema)),
   autoscalers: v.optional(v.array(loosen(AutoscalerSchema))),
   notices: v.array(v.object({ text: v.string(), time })),

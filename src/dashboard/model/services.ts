@@ -1,6 +1,7 @@
 import { hostDisplayState, UNREACHABLE } from '../../cluster/catalog/display-state.ts'
 import { splitHostPort } from '../../lib/net.ts'
 import { replicaKey, serviceKeyOf, toServiceKey } from '../../lib/replica-key.ts'
+import { INGRESS_PROJECT } from '../../spec/ingress/system-project.ts'
 import { UNKNOWN } from '../../spec/task/task-state.ts'
 import {
   diagnoseReplica,
@@ -26,6 +27,7 @@ import {
   toSteps,
 } from './item-status.ts'
 import { serviceStatus } from './service-status.ts'
+import { listServiceUrls } from './urls.ts'
 
 const MAX_UNFIT_HOSTS = 5
 
@@ -57,6 +59,7 @@ export const serviceItems = (context: ModelContext): DashboardItem[] => {
       ports,
     }))
     const item = serviceItem(service, replicas, parts, context)
+    if (service.project === INGRESS_PROJECT) return [item, ...parts]
     return [{ ...item, ports, releases: releases.get(item.name) }, ...parts]
   })
 }
@@ -149,7 +152,9 @@ const serviceItem = (
   parts: readonly DashboardItem[],
   context: ModelContext,
 ): DashboardItem => {
-  const { project, previous, schedule } = service
+  const { project, schedule } = service
+  const isSystem = project === INGRESS_PROJECT
+  const previous = isSystem ? undefined : service.previous
   const { hosts, jobs } = context.data
   const isOwn = (entry: { project: string; service: string }): boolean =>
     entry.project === project && entry.service === service.name
@@ -166,11 +171,13 @@ const serviceItem = (
     ...serviceStatus({ service, replicas, parts, job }, context),
     restarts,
     standby: hosts && findStandby(hosts, name),
+    urls: listServiceUrls(hosts?.ingress, service),
     autoscaler: hosts?.autoscalers?.find(isOwn),
     parts: parts.map(({ id }) => id),
     needs: service.needs.map((dependency) => `service/${project}/${dependency}`),
     names: [{ name: `${service.name}.${project}.serf`, to: backends.map(replicaId) }],
     facts: toFacts({
+      'Managed by': isSystem && 'Serfnode, for as long as any service has a URL',
       Image: formatVersion(service),
       Restarts: !schedule && `${restarts}`,
       'Rollback to': !schedule && previous && formatVersion(previous),
@@ -179,7 +186,7 @@ const serviceItem = (
     previous: previous?.version,
     verbs: [
       'restart',
-      ...(isGlobal ? [] : (['scale'] as const)),
+      ...(isGlobal || isSystem ? [] : (['scale'] as const)),
       ...(previous ? (['rollback'] as const) : []),
     ],
     ...(schedule && {
