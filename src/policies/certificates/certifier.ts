@@ -11,6 +11,7 @@ import {
 } from '../../scheduler/ingress/certificates.ts'
 import { isExposed, type SecretIdentity } from '../../scheduler/ingress/exposed-keys.ts'
 import { issueLocalCertificate } from '../../scheduler/ingress/local-authority.ts'
+import { isChangingAccountKey } from '../../scheduler/ingress/retired-keys.ts'
 import { getRecord, updateRecord } from '../../scheduler/records/define-record.ts'
 import { acmeAccountCodec, certificateCodec } from '../../scheduler/records/kinds.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
@@ -104,7 +105,11 @@ const readAccount = (table: Table, secret: SecretIdentity) => {
     readThumbprint(table),
   ]
   if (!account || !thumbprint) return undefined
-  return { key: account.key, thumbprint, isUsable: !isExposed(account, secret) }
+  return {
+    key: account.key,
+    thumbprint,
+    isUsable: !isExposed(account, secret) && !isChangingAccountKey(table),
+  }
 }
 
 const signLocally = (

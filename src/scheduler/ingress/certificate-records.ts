@@ -42,8 +42,6 @@ export type OrderFailure = v.InferOutput<typeof OrderFailureSchema>
 export const AcmeAccountSchema = v.object({
   key: v.string(),
   secretId: v.optional(v.string()),
-  /** Stored before the authority is asked to change to it. */
-  nextKey: v.optional(v.string()),
 })
 
 export type AcmeAccount = v.InferOutput<typeof AcmeAccountSchema>
