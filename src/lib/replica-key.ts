@@ -40,3 +40,6 @@ export const isInProject = (key: string, project: string): boolean => key.starts
 /** The key of the service `name` in the same project as `serviceKey`. */
 export const siblingServiceKey = (serviceKey: string, name: string): string =>
   toServiceKey(projectOfKey(serviceKey), name)
+
+/** The service name of the container that publishes a legacy project's ports. No real service has it. */
+export const PORT_PUBLISHER = ''

@@ -2,8 +2,9 @@
 // `state` are part of the HTTP API.
 
 import type { InferReadonly } from '../lib/described-schemas.ts'
-import { splitServiceKey } from '../lib/replica-key.ts'
+import { replicaKeyOfId, splitServiceKey } from '../lib/replica-key.ts'
 import { type ClusterNetwork, clusterNetworks } from '../scheduler/addresses/cluster-networks.ts'
+import { listSlowDrains } from '../scheduler/addresses/drains.ts'
 import { hasAnnouncedLeave } from '../scheduler/departed-hosts.ts'
 import { createDependencyChecker } from '../scheduler/dependencies.ts'
 import { describeUnattendedHost } from '../scheduler/fencing.ts'
@@ -89,11 +90,18 @@ const toHostView = (id: string, host: HostRecord, view: ClusterView): HostView =
   }
 }
 
-const findWarnings = (id: string, host: HostRecord, { state, liveness }: ClusterView): string[] => {
+const findWarnings = (id: string, host: HostRecord, view: ClusterView): string[] => {
+  const { state, liveness } = view
   if (isRemovedHost(state, id)) return [REMOVED_HOST_MESSAGE]
   if (liveness.get(id) === 'unattended') return [describeUnattendedHost(host.name)]
-  return liveness.get(id) === 'up' ? listWarnings(host) : []
+  return liveness.get(id) === 'up' ? [...listWarnings(host), ...describeSlowDrains(host, view)] : []
 }
+
+const describeSlowDrains = (host: HostRecord, view: ClusterView): string[] =>
+  listSlowDrains(view, host).map(
+    ({ replicaId, awaited }) =>
+      `an old container of ${replicaKeyOfId(replicaId)} waits for the router of ${awaited.join(', ')} to drop it`,
+  )
 
 const listWarnings = ({ ports, network, warnings = [], ...health }: HostRecord): string[] => [
   ...listHealthWarnings(health),

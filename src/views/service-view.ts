@@ -5,6 +5,7 @@ import type { InferReadonly } from '../lib/described-schemas.ts'
 import { splitServiceKey } from '../lib/replica-key.ts'
 import type { ServicePorts } from '../runtime/ports/port-status.ts'
 import type { ProjectPorts } from '../runtime/replicas/legacy/port-publisher.ts'
+import { listSlowDrains } from '../scheduler/addresses/drains.ts'
 import { createDependencyChecker, formatDependency } from '../scheduler/dependencies.ts'
 import { describeObstacle } from '../scheduler/dependency-obstacles.ts'
 import { listUnmetPlacements } from '../scheduler/held-by-data.ts'
@@ -37,9 +38,18 @@ export const toServiceViews = (
     localPorts,
     dependencies: createDependencyChecker(view),
   }
+  const slowDrains = context.liveHosts.flatMap(([, host]) => listSlowDrains(view, host))
   return [...view.state.services]
     .filter(([, { spec }]) => !isOneOffSpec(spec))
-    .map(([key, service]) => toServiceView(key, service, context))
+    .map(([key, service]) => {
+      const awaited = new Set(
+        slowDrains.flatMap((each) => (each.service === key ? each.awaited : [])),
+      )
+      return {
+        ...toServiceView(key, service, context),
+        ...(awaited.size > 0 && { awaited_routers: [...awaited] }),
+      }
+    })
 }
 
 const toServiceView = (

@@ -8,6 +8,7 @@ import type { RouterConfig, RouterStatus } from '../../src/network/router/router
 import type { TunnelIdentity } from '../../src/network/topology/topology.ts'
 import { splitSubnet } from '../../src/runtime/replicas/service-addresses.ts'
 import { NET } from '../scheduler/addresses/fixtures.ts'
+import { drainingEndpoint } from '../scheduler/simulated-network.ts'
 import { createMemoryStore, runHost, syncingView } from './fixtures.ts'
 import { NOTHING_OBSERVED } from './idle-parts.ts'
 
@@ -54,6 +55,7 @@ const setUp = (changes: Partial<HostNetworkOptions> = {}) => {
     },
     savedFacts: undefined,
     onChange: () => {},
+    onDrainChange: () => {},
     ...changes,
   })
   const update = (input: Partial<Parameters<HostNetwork['update']>[0]> = {}): void =>
@@ -105,7 +107,13 @@ describe('the network of a host', () => {
   test('reports its saved endpoints until it has seen its containers, but no saved verdict', () => {
     const { endpoints } = setUp()
     const { network } = setUp({
-      savedFacts: { endpoints, problems: ['old'], unattendedPeers: ['h2'] },
+      savedFacts: {
+        endpoints,
+        problems: ['old'],
+        unattendedPeers: ['h2'],
+        confirmedDrains: ['a'],
+        lacksRouter: true,
+      },
     })
     assert.deepEqual(network.facts(undefined), { endpoints, problems: [] })
     assert.deepEqual(network.facts(NOTHING_OBSERVED).endpoints, [])
@@ -126,6 +134,35 @@ describe('the network of a host', () => {
     assert.equal(network.isTunnelPending([]), true)
     status.problem = 'it does not start'
     assert.equal(network.isTunnelPending([]), false)
+  })
+
+  test('confirms a drain only once the router has applied a configuration from after its start', () => {
+    let wakes = 0
+    const { network, update, configs, status } = setUp({ onDrainChange: () => wakes++ })
+    const { sim } = runHost()
+    const host = sim.host('h1')
+    update()
+    status.applied = configs[0]!
+    assert.deepEqual(network.routing.awaitedRouters('a'), ['this host'])
+    host.endpoints = [drainingEndpoint('a')]
+    host.wakeAt = 0
+    sim.run(100)
+    update({ view: host.view! })
+    update({ view: host.view! })
+    assert.deepEqual([network.routing.awaitedRouters('a'), wakes], [['h1'], 1])
+    assert.equal(network.facts(undefined).confirmedDrains, undefined)
+    status.applied = configs[1]!
+    assert.deepEqual(network.facts(undefined).confirmedDrains, ['a'])
+  })
+
+  test('lacks a router only if that has failed and has no configuration', () => {
+    const { network, update, configs, status } = setUp()
+    update()
+    assert.equal(network.facts(undefined).lacksRouter, undefined)
+    status.problem = 'it does not start'
+    assert.equal(network.facts(undefined).lacksRouter, true)
+    status.applied = configs[0]!
+    assert.equal(network.facts(undefined).lacksRouter, undefined)
   })
 
   test('counts the connections of published ports while the router is down', async () => {

@@ -10,6 +10,7 @@ import { createHostPass } from '../../src/host/host-pass.ts'
 import type { HostState } from '../../src/host/host-state.ts'
 import type { ContainerEndpoint } from '../../src/network/topology/topology.ts'
 import type { HostAssignments } from '../../src/runtime/replicas/assignments.ts'
+import type { HostNetworkFacts } from '../../src/scheduler/addresses/records.ts'
 import type { ObservedMember } from '../../src/scheduler/liveness.ts'
 import { runLogCodec } from '../../src/scheduler/records/kinds.ts'
 import { SCHEDULER_RETENTION } from '../../src/scheduler/records/retention.ts'
@@ -66,6 +67,7 @@ export const createSimulatedHost = (
           endpoints: [...toEndpoints(host.containers), ...host.endpoints],
           unattendedPeers: host.unattendedPeers,
           problems: [],
+          ...host.routerFacts,
         }),
       },
       onView: (view) => Object.assign(host, { view, lastIndex: table.index() }),
@@ -196,6 +198,7 @@ export const createSimulatedHost = (
     routes: [] as string[],
     /** The result of its probes of other routers. */
     unattendedPeers: [] as string[],
+    routerFacts: {} as Pick<HostNetworkFacts, 'confirmedDrains' | 'lacksRouter'>,
     /** Besides those of its replicas. */
     endpoints: [] as ContainerEndpoint[],
     local: undefined as HostState['local'],

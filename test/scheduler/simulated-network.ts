@@ -42,3 +42,13 @@ export const toEndpoints = (containers: Containers): ContainerEndpoint[] =>
     const service = replicaService(key)
     return { id: key, service, names: [], state: 'ready', addresses: Object.fromEntries(entries) }
   })
+
+/** The predecessor of `shop/web/1`. */
+export const drainingEndpoint = (drainId: string, isSlow = false): ContainerEndpoint => ({
+  id: 'shop/web/1/old',
+  service: 'shop/web',
+  names: [],
+  state: 'draining',
+  drain: { id: drainId, isSlow },
+  addresses: {},
+})

@@ -18,6 +18,7 @@ import type { Routing } from '../../runtime/networks/replica-networks.ts'
 import type { HostAssignments } from '../../runtime/replicas/assignments.ts'
 import type { ObservedReplicas } from '../../runtime/replicas/observed-replicas.ts'
 import type { HostSubnet } from '../../runtime/replicas/service-addresses.ts'
+import { findAwaitedRouters } from '../../scheduler/addresses/drains.ts'
 import { findAddressProblems } from '../../scheduler/addresses/problems.ts'
 import type { HostNetworkFacts } from '../../scheduler/addresses/records.ts'
 import {
@@ -30,6 +31,7 @@ import { toTopology } from '../../scheduler/addresses/topology.ts'
 import { findAbsentPeers } from '../../scheduler/fencing.ts'
 import { type ClusterView, lacksRecords } from '../../scheduler/view.ts'
 import { INGRESS_NETWORK, PROXY_SERVICE } from '../../spec/ingress/system-project.ts'
+import { listDroppedDrains } from './dropped-drains.ts'
 import type { HostNames } from './host-names.ts'
 import type { PortSupervisor } from './host-ports.ts'
 import { createHostPorts } from './host-ports.ts'
@@ -59,6 +61,8 @@ export type HostNetworkOptions = {
   savedFacts: HostNetworkFacts | undefined
   /** Called when `facts` would give another result. */
   onChange(): void
+  /** Called when `routing.awaitedRouters` would give another result. */
+  onDrainChange(): void
 }
 
 type HostNetworkInput = {
@@ -88,6 +92,7 @@ export const createHostNetwork = (options: HostNetworkOptions) => {
   let unroutedPeers = options.savedFacts?.unroutedPeers ?? []
   let tunnelConfig: TunnelConfig | undefined
   let lastView: ClusterView | undefined
+  let awaitedRouters = new Map<string, string[]>()
 
   const update = (input: HostNetworkInput): void => {
     const { view, assignments, observed, memberAddresses, legacyServices } = input
@@ -110,7 +115,11 @@ export const createHostNetwork = (options: HostNetworkOptions) => {
     )
     lastView = view
     planned = planRouter(topology, context)
-    router.apply({ ...planned, ...(tunnelConfig && { tunnel: tunnelConfig }) })
+    const drains = listDroppedDrains(view, topology)
+    router.apply({ ...planned, drains, ...(tunnelConfig && { tunnel: tunnelConfig }) })
+    const awaited = findAwaitedRouters(view, drains)
+    if (!isDeepStrictEqual(awaited, awaitedRouters)) options.onDrainChange()
+    awaitedRouters = awaited
     ports.update({ view, topology, assignments, observed, linkOf: context.links.ofService })
     absentPeers.update(findAbsentPeers(view))
     routes.follow(topology.networks.map(({ subnet }) => subnet))
@@ -143,23 +152,21 @@ export const createHostNetwork = (options: HostNetworkOptions) => {
   /** Other hosts route by these facts, so a saved one is kept until there is a current one. */
   const facts = (observed: ObservedReplicas | undefined): HostNetworkFacts => {
     const identity = tunnel.identity()
-    const { unattendedPeers: _, unroutedPeers: __, ...saved } = options.savedFacts ?? {}
+    const { applied, problem } = router.status()
     const unattendedPeers = absentPeers.unattended()
     return {
       endpoints: [],
-      ...saved,
+      ...withoutVerdicts(options.savedFacts),
       ...routes.facts(),
       ...(observed && { endpoints: observed.endpoints }),
       ...(identity && { tunnel: identity }),
       ...(unattendedPeers.length > 0 && { unattendedPeers }),
       ...(unroutedPeers.length > 0 && { unroutedPeers }),
+      ...(applied?.drains?.length && { confirmedDrains: applied.drains }),
+      ...(!applied && problem !== undefined && { lacksRouter: true }),
       problems: [
         ...new Set(
-          [
-            router.status().problem ?? [],
-            [...(observed?.networkProblems.values() ?? [])],
-            problems,
-          ].flat(),
+          [problem ?? [], [...(observed?.networkProblems.values() ?? [])], problems].flat(),
         ),
       ],
     }
@@ -171,6 +178,8 @@ export const createHostNetwork = (options: HostNetworkOptions) => {
     problem: () => router.status().problem,
     hostDnsOptions: routes.dnsOptions,
     probeAddress: (ipv4) => links?.ofEndpoint(ipv4),
+    // A drain that has just begun is in no view yet.
+    awaitedRouters: (drainId) => awaitedRouters.get(drainId) ?? ['this host'],
     usedAddresses: async () => {
       // A router that is down carries no connections.
       const used = await Promise.all([
@@ -197,6 +206,17 @@ export const createHostNetwork = (options: HostNetworkOptions) => {
   }
 
   return { update, facts, ingressExports, routing, ports, isTunnelPending }
+}
+
+const withoutVerdicts = (facts: Partial<HostNetworkFacts> = {}): Partial<HostNetworkFacts> => {
+  const {
+    unattendedPeers: _a,
+    unroutedPeers: _b,
+    confirmedDrains: _c,
+    lacksRouter: _d,
+    ...rest
+  } = facts
+  return rest
 }
 
 export type HostNetwork = ReturnType<typeof createHostNetwork>

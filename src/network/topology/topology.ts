@@ -18,6 +18,8 @@ export type ContainerEndpoint = {
    * new connections.
    */
   state: 'reserved' | 'running' | 'ready' | 'draining'
+  /** Each host confirms `id` once its router has dropped the container. `isSlow`: some are late. */
+  drain?: { id: string; isSlow?: boolean }
   /** By network name. A network is missing while the container waits for an address there. */
   addresses: Readonly<Record<string, Addresses>>
 }

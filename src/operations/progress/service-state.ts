@@ -35,6 +35,8 @@ export const describeServiceState = (service: ServiceView): string => {
     (what) => what !== THE_ROUTER && what !== ITS_RECORD,
   )
   if (waiting.length > 0) return `waits for ${waiting.join(', ')}`
+  if (service.awaited_routers)
+    return `waits for the router of ${service.awaited_routers.join(', ')} to drop an old container`
   if (service.run !== undefined) return describeRun(service)
   return `${trouble ? 'rolling back' : state}${wanted > 1 ? `, ${describeProgress(service)}` : ''}`
 }

@@ -99,7 +99,7 @@ export const toReplicaEndpoint = (
   replica: NetworkedReplica,
   { container, isReady }: Partial<ObservedReplica> = {},
 ): ContainerEndpoint | undefined => {
-  const { id, project, service, spec, intent, lease } = replica
+  const { id, project, service, spec, intent, drain, lease } = replica
   const addresses = reportedAddresses(replica, container)
   if (Object.keys({ ...addresses, ...lease?.networks }).length === 0) return undefined
   // A legacy container that awaits its replacement has none of these addresses.
@@ -111,6 +111,7 @@ export const toReplicaEndpoint = (
     service: toServiceKey(project, service),
     names: [replicaName(replica), ...(Hostname ? [Hostname] : [])],
     state: isServing ? runningState : 'reserved',
+    ...(drain && { drain }),
     addresses,
   }
 }

@@ -41,6 +41,8 @@ export type Routing = RouterReadiness & {
   hostDnsOptions(): readonly string[]
   /** The address through which the node reaches an address of a local endpoint. */
   probeAddress(ipv4: string): string | undefined
+  /** The names of the hosts whose routers have yet to drop a draining container. */
+  awaitedRouters(drainId: string): readonly string[]
   /** The addresses of local endpoints that have open connections. */
   usedAddresses(): Promise<ReadonlySet<string>>
 }

@@ -3,6 +3,7 @@
 // scheduler says whose turn it is, and the reconciler does the starting and removing. Pure.
 
 import { parseReplicaId, type ReplicaSlot } from '../../lib/replica-key.ts'
+import type { ContainerEndpoint } from '../../network/topology/topology.ts'
 import {
   isJob,
   needsQuorum,
@@ -11,9 +12,9 @@ import {
 } from '../../spec/service/service-spec.ts'
 import type { ObservedContainer } from '../observed-container.ts'
 import type { HostAssignments, ServiceAssignment } from './assignments.ts'
+import { advanceDrain, type Drain, type DrainInput } from './drain.ts'
 
-/** The service name of the container that publishes a legacy project's ports. No real service has it. */
-export const PORT_PUBLISHER = ''
+export { PORT_PUBLISHER } from '../../lib/replica-key.ts'
 
 /**
  * A container that must exist. Any container of an assigned project that is not listed is removed.
@@ -27,27 +28,19 @@ export type Replica = ReplicaSlot & {
    * - `drain`: like `keep`, but it gets no new connections and is about to be removed.
    */
   intent: 'run' | 'keep' | 'drain'
+  drain?: ContainerEndpoint['drain']
 }
 
-/** When each container began to drain, by container id. */
-type DrainingContainers = ReadonlyMap<string, number>
-
-export type RolloutInput = {
+export type RolloutInput = DrainInput & {
   containers: readonly ObservedContainer[]
   /** Whether the container may get connections, or has completed. */
   isReady(container: ObservedContainer): boolean
-  hasConnections(container: ObservedContainer): boolean
-  /** From the previous plan. */
-  draining: DrainingContainers
-  /** How long clients may keep using a container that is about to be removed. */
-  drainMs: number
-  now: number
 }
 
 export type RolloutPlan = {
   /** Within a slot, the replica to run comes first. */
   replicas: readonly Replica[]
-  draining: DrainingContainers
+  draining: DrainInput['draining']
   /** When the passage of time alone may change this plan. */
   wakeAt: number
 }
@@ -62,13 +55,9 @@ type SlotState = {
 /** What one rule contributes to the plan. */
 type RolloutDecision = {
   replica?: Replica
-  draining?: [containerId: string, since: number]
+  draining?: [containerId: string, drain: Drain]
   wakeAt?: number
 }
-
-/** The longest wait for open connections. Those of a connection pool never close. */
-const MAX_CONNECTION_WAIT_MS = 10_000
-const CONNECTION_POLL_MS = 500
 
 /** The task id of a replica. A version that starts beside its predecessor has an id of its own. */
 export const replicaId = (
@@ -128,6 +117,7 @@ const updateSlot = (state: SlotState, input: RolloutInput): RolloutDecision[] =>
     containers,
   } = state
   const id = replicaId(slot, spec)
+  if (!stopsFirst(spec) && isBeingRemoved(id, input)) return awaitRemoval(id, state, input)
   const successor = containers.find(
     ({ taskId, specHash }) => taskId === id && specHash === spec.version,
   )
@@ -148,6 +138,22 @@ const updateSlot = (state: SlotState, input: RolloutInput): RolloutDecision[] =>
     return predecessors.map((container) => drain(state, container, input.drainMs, input))
   return [{ replica: { ...slot, id, spec, intent: 'run' } }, ...predecessors.map(keepUntilReplaced)]
 }
+
+const isBeingRemoved = (id: string, { draining }: RolloutInput): boolean =>
+  [...draining.values()].some(({ taskId, isOver }) => isOver && taskId === id)
+
+/**
+ * A version that is deployed again while its last container stops gets a new one, and the others serve
+ * until then. One more pass follows the removal, in which the reconciler forgets the task.
+ */
+const awaitRemoval = (id: string, state: SlotState, input: RolloutInput): RolloutDecision[] => [
+  ...state.containers.map((container) =>
+    input.draining.has(container.id)
+      ? drain(state, container, input.drainMs, input)
+      : keep(state, container),
+  ),
+  ...(state.containers.some(({ taskId }) => taskId === id) ? [] : [{ wakeAt: input.now }]),
+]
 
 /** An old container must not wait for a successor that may never become ready. */
 const stopsFirst = (spec: ServiceSpec): boolean =>
@@ -176,38 +182,22 @@ const keep = (
   replica: { ...slot, id: taskId, spec, intent: 'keep' },
 })
 
-/**
- * Keeps a running container for `drainMs`, and then for as long as it has connections, within
- * limits.
- */
 const drain = (
   { slot, assignment: { spec } }: SlotState,
   container: ObservedContainer,
   drainMs: number,
   input: RolloutInput,
 ): RolloutDecision => {
-  const since = input.draining.get(container.id) ?? input.now
-  const draining: RolloutDecision['draining'] = [container.id, since]
-  const elapsedMs = input.now - since
-  const isWithinDrainTime = elapsedMs < drainMs
-  const awaitsConnections =
-    drainMs > 0 && elapsedMs < MAX_CONNECTION_WAIT_MS && input.hasConnections(container)
-  if (container.status !== 'running' || !(isWithinDrainTime || awaitsConnections))
-    return { draining }
+  const { drain: next, isSlow, ...timing } = advanceDrain(container, { ...input, drainMs })
+  const draining: RolloutDecision['draining'] = [container.id, next]
+  if (next.isOver) return { draining }
+  const published = { id: next.id, ...(isSlow && { isSlow }) }
   return {
-    replica: { ...slot, id: container.taskId, spec, intent: 'drain' },
+    replica: { ...slot, id: container.taskId, spec, intent: 'drain', drain: published },
     draining,
-    wakeAt: isWithinDrainTime ? since + drainMs : input.now + CONNECTION_POLL_MS,
+    ...timing,
   }
 }
-
-/** Whether the plan that follows this one, at `now`, depends on `hasConnections`. */
-export const dependsOnConnections = (
-  { replicas, draining }: RolloutPlan,
-  { drainMs, now }: Pick<RolloutInput, 'drainMs' | 'now'>,
-): boolean =>
-  replicas.some(({ intent }) => intent === 'drain') &&
-  [...draining.values()].some((since) => now - since >= drainMs)
 
 /** The replicas that begin to run a new version under their old task id. */
 export const findInPlaceUpdates = (before: RolloutPlan, after: RolloutPlan): Replica[] =>

@@ -7,6 +7,7 @@ import { parseReplicaId } from '../../lib/replica-key.ts'
 import { monotonicNow, RESYNC_MS } from '../../lib/time.ts'
 import { createImageFetcher } from '../images/image-fetcher.ts'
 import { LABEL } from '../labels.ts'
+import { addressesOf } from '../networks/replica-addresses.ts'
 import { createReplicaNetworks } from '../networks/replica-networks.ts'
 import { type ObservedContainer, toObservedContainer } from '../observed-container.ts'
 import {
@@ -18,6 +19,7 @@ import {
 import { createStatusTracker } from '../reconciler/task-status.ts'
 import { swarmTaskSlot } from '../swarm-task.ts'
 import { createOwnPauses, type OwnPauses } from '../volumes/copies/own-pauses.ts'
+import { dependsOnConnections, describeUnconfirmedDrains } from './drain.ts'
 import { toOwnerContext } from './join-namespaces.ts'
 import {
   assignedImages,
@@ -36,13 +38,7 @@ import { HOST_VOLUME_SCOPE } from './replica-container.ts'
 import { toReplicaTask } from './replica-tasks.ts'
 import { createRequestHandler } from './request-handler.ts'
 import { findImageFetch } from './required-images.ts'
-import {
-  dependsOnConnections,
-  findInPlaceUpdates,
-  planRollout,
-  type RolloutPlan,
-  withReplaceTimeout,
-} from './rollout.ts'
+import { findInPlaceUpdates, planRollout, type RolloutPlan, withReplaceTimeout } from './rollout.ts'
 import { readUsedAddresses, type SuperviseReplicasOptions } from './supervise-options.ts'
 
 /** Keeps this host's replicas as they are assigned. They keep running when the signal aborts. */
@@ -180,9 +176,14 @@ const createReplicaSource = (
       drainMs,
       now,
       isReady: isContainerReady,
+      awaitedRouters: ({ id }, drainId) =>
+        Object.keys(addressesOf(inspects.get(id))).length > 0
+          ? routing.awaitedRouters(drainId)
+          : [],
       hasConnections: ({ id }) =>
         servingAddresses(inspects.get(id), gateway).some((ip) => usedAddresses?.has(ip)),
     })
+    for (const text of describeUnconfirmedDrains(previous, rollout)) log.warn({}, text)
     // The failures of the previous version say nothing about the new one.
     for (const { id } of findInPlaceUpdates(previous, rollout)) memory.histories.delete(id)
     previous = rollout

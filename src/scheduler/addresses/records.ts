@@ -30,6 +30,10 @@ export type HostNetworkFacts = {
   unattendedPeers?: readonly string[]
   /** The ids of the hosts whose key or route this host's router does not have yet. */
   unroutedPeers?: readonly string[]
+  /** The ids of the drains, on any host, whose containers this host's router has dropped. */
+  confirmedDrains?: readonly string[]
+  /** Its router cannot be started or configured, so no drain waits for it. */
+  lacksRouter?: boolean
   /** For `status`: what does not work on this host, each with the next step. */
   problems: readonly string[]
 }

@@ -45,6 +45,7 @@ const EndpointSchema = v.object({
   names: v.array(v.unknown()),
   oneOff: v.optional(v.object({ usesAliases: v.boolean() })),
   state: v.picklist(['reserved', 'running', 'ready', 'draining']),
+  drain: v.optional(v.object({ id: v.string(), isSlow: v.optional(v.boolean()) })),
   addresses: dictionary(InterfaceAddressesSchema),
 })
 
@@ -72,7 +73,7 @@ export const withValidHostNetwork = ({ network, slices, ...host }: Fields): Fiel
 
 const toNetworkFacts = (facts: Fields): Fields => {
   const { routes, dockerNetworks, endpoints, tunnel, problems, ...others } = facts
-  const { unattendedPeers, unroutedPeers, ...rest } = others
+  const { unattendedPeers, unroutedPeers, confirmedDrains, lacksRouter, ...rest } = others
   return {
     ...rest,
     ...(Array.isArray(routes) && { routes: validItems(routes, CidrSchema) }),
@@ -88,6 +89,10 @@ const toNetworkFacts = (facts: Fields): Fields => {
       unattendedPeers: validItems(unattendedPeers, v.string()),
     }),
     ...(Array.isArray(unroutedPeers) && { unroutedPeers: validItems(unroutedPeers, v.string()) }),
+    ...(Array.isArray(confirmedDrains) && {
+      confirmedDrains: validItems(confirmedDrains, v.string()),
+    }),
+    ...(lacksRouter === true && { lacksRouter }),
     problems: validItems(problems, PrintableSchema),
   }
 }

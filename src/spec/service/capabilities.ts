@@ -75,6 +75,9 @@ export const PROJECT_FILES_CAPABILITY = 'project-files'
 /** The host tells its version, and waits for a host that has announced the replacement of its node. */
 export const UPGRADE_CAPABILITY = 'upgrade'
 
+/** The host confirms that its router has dropped a draining container. */
+export const DRAINS_CAPABILITY = 'drains'
+
 /** The host runs the proxy for `x-serfnode.ingress`, and orders certificates. */
 export const INGRESS_CAPABILITY = 'ingress'
 
@@ -134,6 +137,7 @@ const CAPABILITIES: Readonly<Record<string, Capability>> = {
   [ADDRESS_CAPABILITY]: { feature: 'choosing the address of a host', isNeededBy: () => false },
   [UPGRADE_CAPABILITY]: { feature: 'waiting for an upgrade', isNeededBy: () => false },
   [INGRESS_CAPABILITY]: { feature: 'x-serfnode.ingress', isNeededBy: isSystemSpec },
+  [DRAINS_CAPABILITY]: { feature: 'confirming a drain', isNeededBy: () => false },
   templates: {
     feature: 'x-serfnode.templates',
     isNeededBy: (spec) => spec.templates !== undefined,

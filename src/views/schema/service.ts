@@ -92,6 +92,9 @@ export const ProjectServiceSchema = v.strictObject({
   unchecked: v.optional(
     v.array(describedString('A dependency that meets `service_healthy` without a health check.')),
   ),
+  awaited_routers: v.optional(
+    v.array(describedString('A host whose router is late to drop an old container.')),
+  ),
   misplaced: v.optional(
     v.array(describedString('Why replicas run on a host that the Compose file rules out.')),
   ),

@@ -4,6 +4,9 @@ import type { ObservedContainer } from '../../../src/runtime/observed-container.
 import type { ServiceAssignment } from '../../../src/runtime/replicas/assignments.ts'
 import {
   dependsOnConnections,
+  describeUnconfirmedDrains,
+} from '../../../src/runtime/replicas/drain.ts'
+import {
   planRollout,
   type RolloutInput,
   withReplaceTimeout,
@@ -31,6 +34,7 @@ const decide = (
       draining: new Map(),
       drainMs: DRAIN_MS,
       now: 0,
+      awaitedRouters: () => [],
       hasConnections: () => false,
       ...input,
       isReady: (candidate) => ready.includes(candidate),
@@ -39,6 +43,9 @@ const decide = (
   const summary = plan.replicas.map(({ id, intent }) => `${id} ${intent}`)
   return { ...plan, summary }
 }
+
+const dropped = ({ id, taskId }: ObservedContainer) =>
+  new Map([[id, { id, taskId, since: 0, droppedAt: 0 }]])
 
 const [one, two] = [container('shop/web/1/aaaaaaaa'), container('shop/web/2/aaaaaaaa')]
 const [newOne, newTwo] = ['1', '2'].map((number) =>
@@ -103,7 +110,7 @@ describe('the replicas of a service', () => {
 
   test('are removed once the drain time has passed', () => {
     assert.ok(newOne)
-    const input = { ready: [one, newOne], draining: new Map([[one.id, 0]]) }
+    const input = { ready: [one, newOne], draining: dropped(one) }
     const service = { spec: { ...next, replicas: 1 } }
     const before = decide(service, [one, newOne], { ...input, now: DRAIN_MS - 1 })
     assert.deepEqual([before.summary.length, before.wakeAt], [2, DRAIN_MS])
@@ -112,7 +119,7 @@ describe('the replicas of a service', () => {
   })
 
   test('wait for their last connections, but not indefinitely', () => {
-    const input = { draining: new Map([[two.id, 0]]), hasConnections: () => true }
+    const input = { draining: dropped(two), hasConnections: () => true }
     const count = (now: number) =>
       decide({ spec: spec() }, [one, two], { ...input, now }).summary.length
     assert.deepEqual([count(9_999), count(10_000)], [2, 1])
@@ -128,7 +135,7 @@ describe('the replicas of a service', () => {
 
   test('do not return to service once they drain, even if the next version fails', () => {
     assert.ok(newOne)
-    const draining = new Map([[one.id, 0]])
+    const draining = dropped(one)
     const third = { spec: spec({ version: 'cccccccc' }) }
     const { summary } = decide(third, [one, newOne], { ready: [one, newOne], draining })
     assert.deepEqual(summary, [
@@ -160,6 +167,85 @@ describe('the replicas of a service', () => {
   test('drain from the highest number down when the service is scaled down', () => {
     const { summary } = decide({ spec: spec() }, [one, two], { ready: [one, two] })
     assert.deepEqual(summary, ['shop/web/1/aaaaaaaa run', 'shop/web/2/aaaaaaaa drain'])
+  })
+})
+
+describe('a replica that a router has not dropped', () => {
+  const late = { awaitedRouters: () => ['h2'] }
+  const first = decide({ spec: spec() }, [one, two], late)
+  const after = (
+    { draining }: typeof first,
+    now: number,
+    input: Parameters<typeof decide>[2] = {},
+  ) => decide({ spec: spec() }, [one, two], { draining, now, ...input })
+  const runs = ({ summary }: typeof first) => summary.includes('shop/web/2/aaaaaaaa drain')
+
+  test('runs on, and gets its drain time and the wait for connections after the confirmation', () => {
+    const waiting = after(first, 20_000, late)
+    assert.equal(dependsOnConnections(waiting, { drainMs: DRAIN_MS, now: 21_000 }), false)
+    const confirmed = after(waiting, 25_000)
+    assert.deepEqual(
+      [25_999, 26_000].map((now) => runs(after(confirmed, now))),
+      [true, false],
+    )
+    const busy = { hasConnections: () => true }
+    assert.deepEqual(
+      [34_999, 35_000].map((now) => runs(after(confirmed, now, busy))),
+      [true, false],
+    )
+    assert.deepEqual(describeUnconfirmedDrains(waiting, confirmed), [])
+  })
+
+  test('is reported after 3 s and given up after 30 s, with the host in the log once', () => {
+    const slow = after(first, first.wakeAt, late)
+    assert.deepEqual(
+      [first, slow].map(({ replicas, wakeAt }) => [replicas[1]?.drain?.isSlow, wakeAt]),
+      [
+        [undefined, 3_000],
+        [true, 30_000],
+      ],
+    )
+    const expired = after(slow, 30_000, late)
+    assert.match(describeUnconfirmedDrains(slow, expired).join(), /^h2 did not confirm within 30 s/)
+    const ended = after(expired, 31_000, late)
+    assert.deepEqual([runs(ended), describeUnconfirmedDrains(expired, ended)], [false, []])
+  })
+
+  test('stops at once for a deletion, a volume move or a lost quorum, even while it drains', () => {
+    const once = spec({ placement: { ...spec().placement, is_once: true } })
+    for (const change of [{ deletion: 'now' }, { stopsAtOnce: true }, { spec: once }] as const) {
+      const input = { ...late, draining: first.draining }
+      assert.equal(runs(decide({ spec: spec(), ...change }, [one, two], input)), false)
+    }
+  })
+
+  test('needs new confirmations if it has served again in between', () => {
+    const back = decide({ spec: spec({ replicas: 2 }) }, [one, two], { draining: first.draining })
+    assert.notEqual(after(back, 5, late).replicas[1]?.drain?.id, first.replicas[1]?.drain?.id)
+  })
+})
+
+describe('a version that is deployed again right after its update', () => {
+  const both = [one, newOne!]
+  const redeploy = (now: number) => {
+    const input = { ready: both, draining: dropped(one), now }
+    const { draining } = decide({ spec: { ...next, replicas: 1 } }, both, input)
+    return decide({ spec: spec() }, both, { ...input, draining })
+  }
+
+  test('takes its container back while that drains', () => {
+    assert.deepEqual(redeploy(1).summary, ['shop/web/1/aaaaaaaa run', 'shop/web/1/bbbbbbbb drain'])
+  })
+
+  test('starts afresh once its stopping container is gone, while the other version serves', () => {
+    const stopping = redeploy(DRAIN_MS)
+    assert.deepEqual(stopping.summary, ['shop/web/1/bbbbbbbb keep'])
+    const gone = decide({ spec: spec() }, [newOne!], { draining: stopping.draining, now: 2_000 })
+    assert.deepEqual([gone.summary, gone.wakeAt], [stopping.summary, 2_000])
+    assert.deepEqual(decide({ spec: spec() }, [newOne!], { draining: gone.draining }).summary, [
+      'shop/web/1/aaaaaaaa run',
+      'shop/web/1/bbbbbbbb keep',
+    ])
   })
 })
 

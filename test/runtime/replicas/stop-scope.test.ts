@@ -26,6 +26,7 @@ const fateOf = (
     {
       containers,
       draining: new Map(),
+      awaitedRouters: () => [],
       drainMs: 1_000,
       now: 0,
       hasConnections: () => true,
@@ -117,6 +118,7 @@ describe('a replica that is no longer assigned', () => {
       {
         containers,
         draining: new Map(),
+        awaitedRouters: () => [],
         drainMs: 0,
         now: 0,
         hasConnections: () => false,

@@ -91,6 +91,7 @@ export const openHostNetwork = async (context: HostContext) => {
     names,
     portSupervisor,
     savedFacts: saved.hosts.get(self)?.network,
+    onDrainChange: wakeReplicas,
     onChange,
   })
   const publishers = { image: inspect.Config.Image, addressOf: names.addressOf }
