@@ -10,7 +10,12 @@ import { systemPath } from './system-path.ts'
 const INSTALLERS = ['micromamba', 'mamba', 'conda']
 
 /** Consul 1.7 is under the MPL. Debian builds Prometheus without `consul_sd_configs`. */
-const PACKAGES = { consul: 'consul=1.7.3', prometheus: 'prometheus=2', traefik: 'traefik=3' }
+const PACKAGES = {
+  caddy: 'caddy=2',
+  consul: 'consul=1.7.3',
+  prometheus: 'prometheus=2',
+  traefik: 'traefik=3',
+}
 
 export type CondaProgram = keyof typeof PACKAGES
 
