@@ -7,6 +7,7 @@ import {
   toSettingsStatuses,
 } from '../scheduler/host-settings.ts'
 import { describeFloating, findFloatingClaim } from '../scheduler/ingress/floating-address.ts'
+import { findCertificatesEnd } from '../scheduler/ingress/kept-certificates.ts'
 import { type HostProxy, listProxies } from '../scheduler/ingress/proxies.ts'
 import { readIngressTexts } from '../scheduler/ingress/settings.ts'
 import type { ClusterView } from '../scheduler/view.ts'
@@ -14,6 +15,7 @@ import type { ClusterView } from '../scheduler/view.ts'
 export const toSettingsView = (table: Table, view: ClusterView): ApiBody<'HostSettings'> => {
   const ofNodes = readHostSettings(table)
   const proxies = listProxies(table, view).sort((a, b) => (a.name < b.name ? -1 : 1))
+  const certificates_until = findCertificatesEnd(table)
   const floating = describeFloating(table, view)
 
   const toFloatingStatus = ({ host, name, state }: HostProxy): HostSettingsStatus => {
@@ -30,6 +32,7 @@ export const toSettingsView = (table: Table, view: ClusterView): ApiBody<'HostSe
   return {
     settings: { ...ofNodes, ...readIngressTexts(table) },
     hosts: toSettingsStatuses(view, ofNodes),
+    ...(certificates_until && { certificates_until }),
     ...(proxies.length > 0 && {
       ingress: {
         hosts: proxies.map(toProxyStatus),

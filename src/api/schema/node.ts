@@ -115,6 +115,9 @@ const SettingsStatusesSchema = v.array(
 export const HostSettingsSchema = v.strictObject({
   settings: described(v.record(v.string(), v.string()), 'Those that differ from the default.'),
   hosts: SettingsStatusesSchema,
+  certificates_until: v.optional(
+    described(TimestampSchema, 'When the last stored certificate or back-off ends.'),
+  ),
   ingress: v.optional(
     described(
       v.strictObject({

@@ -46,6 +46,9 @@ export const createHostFloating = (context: PolicyContext): HostPolicy => {
   return {
     update: (view) => {
       if (isSyncing(view)) return Infinity
+      for (const id of view.state.hostSpecs.keys())
+        if (!view.state.hosts.has(id))
+          updateRecord(table, floatingReportCodec, id, undefined, 'amend')
       const status = findFloatingClaim(view.state, self)?.report?.status
       const container = status?.state === 'running' ? status.container : undefined
       const standing = judgeStanding(view)

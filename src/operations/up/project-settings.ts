@@ -2,7 +2,11 @@ import { type Screen, warn } from '../../lib/terminal/screen.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import { listEmptyReceivers, toAlertSettings } from '../../spec/compose/policies.ts'
 import type { IngressRequest } from '../../spec/ingress/ingress-request.ts'
-import { ALERTS_CAPABILITY, HANDLERS_CAPABILITY } from '../../spec/service/capabilities.ts'
+import {
+  ALERTS_CAPABILITY,
+  HANDLERS_CAPABILITY,
+  INGRESS_CAPABILITY,
+} from '../../spec/service/capabilities.ts'
 import { type AlertSettings, hasReceivers } from '../../spec/service/policies.ts'
 import type { ProjectHandler } from '../../spec/service/project-handlers.ts'
 import { checkProjectSupport } from '../hosts/check-capabilities.ts'
@@ -36,6 +40,11 @@ export const selectSupportedSettings = (
 ): Partial<ProjectSettings> => {
   const isSupported = (capability: string, isUsed: boolean): boolean =>
     checkProjectSupport({ capability, isUsed }, cluster, project)
+  // An older host would run none of the handlers, because it does not know this event.
+  isSupported(
+    INGRESS_CAPABILITY,
+    handlers.some(({ events }) => events.includes('ingress-changed')),
+  )
   return {
     ...(isSupported(HANDLERS_CAPABILITY, handlers.length > 0) && { handlers }),
     ...(isSupported(ALERTS_CAPABILITY, hasReceivers(alerts)) && { alerts }),

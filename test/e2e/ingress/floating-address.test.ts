@@ -28,7 +28,7 @@ require('http').createServer((request, response) => request.on('data', (body) =>
   response.end()
 })).listen(8053)`
 
-describe('reaching a living host', { skip: noLab }, () => {
+describe('reaching a living host', { skip: noLab() }, () => {
   let lab: Lab
   let hosts: LabHost[]
   let h1: LabHost
