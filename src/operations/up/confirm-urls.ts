@@ -14,9 +14,7 @@ export const confirmUrls = async (
   context: OperationContext,
 ): Promise<readonly UrlView[]> => {
   const services = Object.keys(specs)
-  const hasRoutes = services.some(
-    (name) => 'ingress' in (project.services[name]?.['x-serfnode'] ?? {}),
-  )
+  const hasRoutes = services.some((name) => project.services[name]?.['x-serfnode']?.ingress?.length)
   const hadRoutes = cluster.ingress?.urls.some((url) => url.project === project.name)
   if (start === false || !(hasRoutes || hadRoutes)) return []
   const { awaitUrls, chooseLimits } = await import('./await-urls.ts')
