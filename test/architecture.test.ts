@@ -15,7 +15,7 @@ const LAYERS = {
   drivers: 'lib',
   spec: 'lib drivers:types',
   cluster: 'lib drivers:types',
-  network: 'lib drivers cluster',
+  network: 'lib drivers spec cluster',
   events: 'lib spec cluster api/client:types',
   runtime: 'lib drivers spec network:types',
   scheduler: 'lib spec cluster:types network:types runtime:types',
