@@ -30,7 +30,11 @@ export const ReplacedSecretSchema = v.strictObject({
 const namesOf = (description: string) => described(v.array(v.string()), description)
 
 export const IngressKeysSchema = v.strictObject({
-  cluster: v.optional(describedString('The public id of the secret that this host uses.')),
+  cluster: v.optional(
+    describedString(
+      'The public id of its secret, if this host knows that it has replaced another.',
+    ),
+  ),
   ingress: v.optional(
     described(
       v.strictObject({

@@ -48,7 +48,7 @@ export const createHostPolicies = (context: PolicyContext) => {
   const mayHaveExposedKeys = (): boolean =>
     context.secret().wasReplaced && table.records().some(({ key }) => RECORDS_WITH_KEYS.test(key))
   const describeKeys = async (view: ClusterView) => ({
-    cluster: context.secret().id,
+    cluster: context.secret().wasReplaced ? context.secret().id : undefined,
     ingress: mayHaveExposedKeys() ? (await keyReplacement()).describe(view) : undefined,
   })
 

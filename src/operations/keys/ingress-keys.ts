@@ -27,7 +27,7 @@ export const fetchIngressKeys = async (
     const answer = await createMemberClient(context, id).get('/v1/keys/ingress').catch(onError)
     if (!answer) continue
     if (answer.cluster === (await readSecretId())) return answer.ingress
-    report ??= { error: `${name} does not use the new secret yet` }
+    report ??= { error: `${name} does not know of the replacement yet` }
   }
   return report
 }

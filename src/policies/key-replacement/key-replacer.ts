@@ -1,5 +1,6 @@
 // Applies `planKeyReplacement` to the table, and hands out the requests to authorities. The hosts take
-// turns, since the first may be unable to reach one. A request that is made twice does no harm.
+// turns, since the first may be unable to reach one, or have joined later and not know of the
+// replacement yet. A step that is made twice does no harm.
 import type { Table } from '../../cluster/store/table.ts'
 import { backoffMs } from '../../lib/time.ts'
 import { LOCAL_ISSUER } from '../../scheduler/ingress/certificates.ts'
@@ -28,7 +29,7 @@ const MAX_TURNS = 6
 export const createKeyReplacer = (table: Table) => {
   const failures = new Map<string, { reason: string; count: number; retryAt: number }>()
   const pausedUntil = new Map<string, number>()
-  let turn = { records: '', since: 0 }
+  let turn = { work: '', since: 0 }
 
   return {
     /** `rank` is this host's among those that can act. The requests are due now. */
@@ -36,18 +37,20 @@ export const createKeyReplacer = (table: Table) => {
       const idle = { requests: [], waitMs: Number.POSITIVE_INFINITY }
       if (rank < 0) return idle
       const [plan, index] = [planKeyReplacement(table, input), table.index()]
-      if (rank === 0) replaceRecords(table, plan, input.secret)
-      // The state of the proxies is out of date after a write.
-      if (table.index() !== index) return { ...idle, waitMs: 0 }
       const requests = listRequests(plan)
       // The turns start over for as long as any host makes progress.
-      const records = requests.map(({ record }) => record).join()
-      if (records !== turn.records) turn = { records, since: now }
+      const work = [input.secret.id, ...requests.map(({ record }) => record)].join()
+      if (work !== turn.work) turn = { work, since: now }
+      const turnAt = turn.since + Math.min(rank, MAX_TURNS) * TURN_MS
+      if (turnAt > now) return { ...idle, waitMs: turnAt - now }
+      replaceRecords(table, plan, input.secret)
+      // The state of the proxies is out of date after a write.
+      if (table.index() !== index) return { ...idle, waitMs: 0 }
       const dueAt = ({ type, record, directory }: AuthorityRequest): number => {
         const isEarly = type === 'change-key' && plan.withOldThumbprint.length > 0
-        const delayMs = Math.min(rank, MAX_TURNS) * TURN_MS + (isEarly ? PROXY_GRACE_MS : 0)
+        const delayMs = isEarly ? PROXY_GRACE_MS : 0
         const retryAt = failures.get(record)?.retryAt ?? 0
-        return Math.max(turn.since + delayMs, retryAt, pausedUntil.get(directory) ?? 0)
+        return Math.max(turnAt + delayMs, retryAt, pausedUntil.get(directory) ?? 0)
       }
       return {
         requests: requests.filter((request) => dueAt(request) <= now),

@@ -49,8 +49,11 @@ const ask = async (t: TestContext, hosts: Record<string, object | undefined>) =>
 describe('the report about the keys of ingress', () => {
   test('comes only from a host with the new secret', async (t) => {
     const h1 = { cluster: 'old', ingress: DONE }
-    assert.deepEqual(await ask(t, { h1, h2: { cluster: 'new', ingress: WAITING } }), WAITING)
-    assert.deepEqual(await ask(t, { h1 }), { error: 'h1 does not use the new secret yet' })
+    assert.deepEqual(
+      await ask(t, { h1, joined: {}, h2: { cluster: 'new', ingress: WAITING } }),
+      WAITING,
+    )
+    assert.deepEqual(await ask(t, { h1 }), { error: 'h1 does not know of the replacement yet' })
   })
 
   test('is absent without a host that has any', async (t) => {

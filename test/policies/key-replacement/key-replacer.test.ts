@@ -91,6 +91,15 @@ describe('the keys of ingress', () => {
     assert.deepEqual([due(0, -1), due(0, 1), due(TURN_MS, 1).length], [[], [], 1])
   })
 
+  test('are replaced by the next host if the first has joined later, and does nothing', () => {
+    const [{ table, due }, key] = [setUp(), createKeyPem()]
+    putOldAccount(table, key)
+    due(0, 1)
+    assert.equal(readAccountKey(table), key)
+    due(TURN_MS, 1)
+    assert.notEqual(readAccountKey(table), key)
+  })
+
   test('of the account change in the proxies first, and a stuck proxy stays pending', () => {
     const key = createKeyPem()
     const proxies = proxy('outdated', { thumbprint: toThumbprint(key) })
