@@ -47,7 +47,6 @@ const shop = () => {
       },
       traefik: {
         ...routing.traefik,
-        deploy: { mode: 'global' },
         image: TOOLS,
         entrypoint: ['/traefik', '--global.checkNewVersion=false'],
         volumes: [`${programPath('traefik')}:/traefik:ro`],

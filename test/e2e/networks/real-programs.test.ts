@@ -139,6 +139,18 @@ describe('real programs on the networks of a Compose file', { skip: noLab() }, (
         }
       })
 
+      test('Caddy sticks to no replica, even for the requests of one connection', async () => {
+        const urls = Array.from({ length: 6 }, () => 'https://blog.example.com/?again')
+        await visitor.exec([
+          ...['curl', '-fsS', '--noproxy', '*', '-m', '30', '--cacert', '/srv/root.crt'],
+          ...['--resolve', `blog.example.com:443:${h1.address}`, ...urls],
+        ])
+        await eventually(async () => {
+          const log = await run(h1, 'logs', 'blog/blog')
+          assert.equal(new Set(log.match(/^[^|\n]+(?=\|.*GET \/\?again )/gm)).size, 2, log)
+        })
+      })
+
       test("a PostgreSQL session sees its client's address, and survives the replacement of the nodes", async () => {
         const session =
           'mkfifo /tmp/in; sleep 1d > /tmp/in & exec psql -At -h db -U postgres < /tmp/in > /tmp/out 2>&1'
