@@ -27,6 +27,7 @@ import { HOST_NODE } from '../hosts/host-node.ts'
 import { listIdleHostData, removeHost, removeReplicas } from '../hosts/remove-host.ts'
 import { deleteSavedLogs } from '../logs/previous-logs.ts'
 import { listOneOffs, removeOneOffs } from '../one-off/one-offs.ts'
+import { awaitProxyRemoval } from '../up/ports/await-proxy-removal.ts'
 import { takeLastCopies } from '../volumes/copy-now.ts'
 import { forgetVolumes } from '../volumes/forget-volumes.ts'
 import {
@@ -115,6 +116,7 @@ export const downProject = async (
     ? data?.length === 0
     : await cleanUpWithoutNode(docker, name, networks, context)
   if (isIdle) await removeHost(docker, node, context)
+  else if (host && placement?.ingress) await awaitProxyRemoval(host)
   await awaitNetworkRemoval(name, networks, { docker, host: isIdle ? undefined : host }, context)
   if (isIdle) {
     context.err.line(`removed ${HOST_NODE} and its own volumes, since nothing else uses this host`)

@@ -1,6 +1,6 @@
-// Checks a user's certificate, because one that the proxy cannot load would block every route.
+// Reads a user's certificate, and says why the proxy or a browser would refuse it.
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto'
-import { createSecureContext } from 'node:tls'
+import { toProxyPem } from './proxy-accepts.ts'
 import type { KeyPair } from './routes.ts'
 
 type Problem = { problem: string }
@@ -31,7 +31,7 @@ export const parseOwnCertificate = (text: string): KeyPair | Problem => {
     return { problem: 'its key belongs to none of its certificates; use the key of the request' }
   const chain = orderChain(leaf, certificates).join('')
   const pair = { chain, key: String(key.export({ format: 'pem', type: 'pkcs8' })) }
-  if (isStrong(key, pair)) return pair
+  if (suitsBrowsers(key) && toProxyPem(pair)) return pair
   return {
     problem:
       'a key or signature in it is weak or unusual; get one with RSA of 2048 bits or more, or ECDSA on P-256, P-384 or P-521, signed with SHA-256 or better',
@@ -67,18 +67,8 @@ const orderChain = (leaf: X509Certificate, all: readonly X509Certificate[]): X50
   return [...chain]
 }
 
-/** The proxy's OpenSSL has security level 2, which also concerns the rest of the chain. */
-const isStrong = (
-  { asymmetricKeyType, asymmetricKeyDetails }: KeyObject,
-  { chain, key }: KeyPair,
-): boolean => {
-  try {
-    createSecureContext({ cert: chain, key, ciphers: 'DEFAULT:@SECLEVEL=2' })
-  } catch {
-    return false
-  }
-  return asymmetricKeyType === 'rsa' || CURVES.includes(asymmetricKeyDetails?.namedCurve ?? '')
-}
+const suitsBrowsers = ({ asymmetricKeyType, asymmetricKeyDetails }: KeyObject): boolean =>
+  asymmetricKeyType === 'rsa' || CURVES.includes(asymmetricKeyDetails?.namedCurve ?? '')
 
 /** Why browsers would refuse a certificate of `parseOwnCertificate` for one of the names. */
 export const findCertificateProblem = (

@@ -1,15 +1,11 @@
 // Reads the htpasswd lines of `basic_auth`. No message quotes one.
 import * as v from 'valibot'
+import { isProxyHash } from './proxy-accepts.ts'
 import { type Route, RouteUserSchema } from './routes.ts'
 
 type Users = NonNullable<Route['users']>
 
 const MAX_USERS = 50
-const BCRYPT = /^\$2[aby]\$(0[4-9]|[1-3]\d)\$[A-Za-z\d./]{53}$/
-const SHA_CRYPT =
-  /^\$(?:5(?=.*\$[^$]{43}$)|6(?=.*\$[^$]{86}$))\$(?:rounds=([1-9]\d{3,8})\$)?[A-Za-z\d./]{1,16}\$[A-Za-z\d./]+$/
-/** The proxy computes the hash for each request, and other routes wait meanwhile. */
-const [MAX_BCRYPT_COST, MAX_SHA_ROUNDS] = [10, 100_000]
 const ADVICE = 'make the line with: htpasswd -nB NAME, or: echo "NAME:$(openssl passwd -6)"'
 
 export const parseRouteUsers = (text: string): Users | { problem: string } => {
@@ -30,9 +26,7 @@ const findUserProblem = (name: string, hash: string): string | undefined => {
   if (hash === '') return `is not NAME:HASH; ${ADVICE}`
   if (!v.is(RouteUserSchema.entries.name, name))
     return 'has an invalid name; use up to 64 ASCII letters, digits and _ . @ + -'
-  const [bcrypt, sha] = [BCRYPT.exec(hash), SHA_CRYPT.exec(hash)]
-  if (!bcrypt && !sha) return `has no hash of bcrypt, SHA-256-crypt or SHA-512-crypt; ${ADVICE}`
-  return Number(bcrypt?.[1]) > MAX_BCRYPT_COST || Number(sha?.[1]) > MAX_SHA_ROUNDS
-    ? `has a cost above ${MAX_BCRYPT_COST} or more than ${MAX_SHA_ROUNDS} rounds, too slow to check for each request; ${ADVICE}`
-    : undefined
+  return isProxyHash(hash)
+    ? undefined
+    : `needs a hash of bcrypt with a cost of up to 12, or of SHA-crypt with up to 100000 rounds; ${ADVICE}`
 }

@@ -95,7 +95,7 @@ export const LIFECYCLE_KEYS = {
     parser: (compose) => compose.extension,
     support: {
       level: 'supported',
-      note: 'ours: [`on_cut`](../operate/failures.md#what-must-not-run-twice), [`restart_unhealthy`](../guides/stopping.md), [`templates` and `api`](../guides/cluster-aware-apps.md), [`schedule`](../guides/schedules.md), [`autoscale`](../guides/autoscaling.md)',
+      note: 'ours: [`on_cut`](../operate/failures.md#what-must-not-run-twice), [`restart_unhealthy`](../guides/stopping.md), [`templates` and `api`](../guides/cluster-aware-apps.md), [`schedule`](../guides/schedules.md), [`autoscale`](../guides/autoscaling.md), [`ingress`](../guides/https.md)',
     },
     child: NOT_FOR_CHILDREN,
   },

@@ -21,6 +21,7 @@ import { formatProblem } from '../../../spec/yaml/config-error.ts'
 import type { PlacementView } from '../../../views/placement-view.ts'
 import { isComposeContainer } from '../../take-over/compose-containers.ts'
 import type { Specs } from '../adjust-specs.ts'
+import { awaitProxyRemoval } from './await-proxy-removal.ts'
 import { findProgram, readListeners } from './listeners.ts'
 import {
   findNewPorts,
@@ -66,6 +67,10 @@ export const checkPorts = async (
   const ofCompose = localContainers.filter((each) => isComposeContainer(each, project.name))
   const isFreed = indexByPort(toPortOwners(ofCompose), ({ ports }) => ports)
 
+  const hasProxies = [...cluster.replicas, ...owners].some(
+    (each) => each.project === INGRESS_PROJECT,
+  )
+  if (hasProxies && newEverywhere.length + newHere.length > 0) await awaitProxyRemoval(node)
   const signal = deadlineSignal(TIMEOUT_MS, node.signal)
   const engines = toHostEngines(createHostClient(node.docker, node.id, signal), cluster)
   const checks = engines.map((engine) => {

@@ -13,7 +13,7 @@ import { setOf } from '../../keys/value-parsers.ts'
 import { transform } from '../../yaml/combinators.ts'
 import { boolean, matching, portNumber } from '../../yaml/scalars.ts'
 import { Hint, listOf, scalar, shortOrLong, type ValueParser } from '../../yaml/value-parser.ts'
-import { report } from '../../yaml/yaml-value.ts'
+import { isNull, mapEntries, report } from '../../yaml/yaml-value.ts'
 import type { ComposeAcmeDns, ComposeRoute } from '../policy-model.ts'
 import type { ParseContext } from './context.ts'
 import { struct, unlessBlank, variables } from './values.ts'
@@ -46,20 +46,13 @@ const range = scalar({
   },
 })
 
-/** An empty value is a mistake, and must not open the route to everyone. */
-const ranges = transform(setOf(range), (list, at) =>
-  isSeq(at.node) && at.node.items.length === 0
-    ? report(at, 'the list is empty; add a range, or remove allow to admit everyone')
-    : list,
-)
-
 const secretName = scalar({
   expected: 'the name of an entry of the top-level secrets',
   secret: true,
   parse: (text) => (/^[\w.-]+$/.test(text) ? text : undefined),
 })
 
-const route = shortOrLong<ComposeRoute>(
+const routeFields = shortOrLong<ComposeRoute>(
   transform(url, (text) => ({ url: text })),
   struct<ComposeRoute>(
     {
@@ -68,12 +61,23 @@ const route = shortOrLong<ComposeRoute>(
       strip_path: boolean,
       redirect_from: setOf(name),
       basic_auth: secretName,
-      allow: ranges,
+      allow: setOf(range),
       certificate: secretName,
     },
     { required: ['url'] },
   ),
 )
+
+/** Elsewhere an empty key counts as absent, which here would open the route to everyone. */
+const route = transform(routeFields, (parsed, at) => {
+  const guards = mapEntries(at)?.filter(({ key }) => key === 'allow' || key === 'basic_auth')
+  const empty = guards?.find(
+    ({ value }) => isNull(value) || (isSeq(value.node) && value.node.items.length === 0),
+  )
+  return empty
+    ? report(empty.at, `${empty.key} is empty; fill it in, or remove it to admit everyone`)
+    : parsed
+})
 
 const routes = listOf(route, { allowSingle: true })
 

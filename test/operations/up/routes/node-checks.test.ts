@@ -41,7 +41,7 @@ describe('the routes of a node', () => {
       [{ allow: [] }, /1 to 200 ranges/],
       [{ allow: ['10.0.0.0/99'] }, /1 to 200 ranges/],
       [{ users: [] }, /no user/],
-      [{ users: [{ name: 'ann', hash: HASHES.bcrypt.slice(0, 40) }] }, /no hash/],
+      [{ users: [{ name: 'ann', hash: HASHES.bcrypt.slice(0, 40) }] }, /needs a hash/],
       [{ certificate: { chain: leaf, key: issue('a.test').key } }, /belongs to none/],
       [{ certificate: { chain: leaf + key, key } }, /only the chain/],
     ] as const)

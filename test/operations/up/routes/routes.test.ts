@@ -117,6 +117,16 @@ describe('up with routes', () => {
     assert.deepEqual(holders(), [])
   })
 
+  test('deploys what config prints as the same routes', async (t) => {
+    const { up, write } = await openRoutedHost(t)
+    write('users', `ann:${HASHES.bcrypt}`)
+    const file =
+      routed('web', '[A.test, { url: b.test/api/, basic_auth: users, allow: 10.0.0.1 }]') + FILES
+    await up(file)
+    write('printed.yaml', await up(file, 'config'))
+    assert.match(await up(PLAIN, 'up -f printed.yaml --dry-run'), /shop would not change/)
+  })
+
   test('warns of another old host, and tells an old node nothing of ingress', async (t) => {
     const { up, refuses, host } = await openRoutedHost(t)
     const old = { capabilities: CAPABILITIES.filter((name) => name !== 'ingress') }
