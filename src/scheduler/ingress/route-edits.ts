@@ -13,11 +13,11 @@ import {
   IngressRequestSchema,
   type RouteProblem,
 } from '../../spec/ingress/ingress-request.ts'
+import { planRoutes } from '../../spec/ingress/plan-routes.ts'
 import type { ProjectSpec } from '../../spec/service/service-spec.ts'
 import { SchedulerError } from '../desired-state.ts'
 import type { ClusterState } from '../state.ts'
 import { readAcmeDns, setAcmeDns } from './acme-dns.ts'
-import { planRoutes } from './plan-routes.ts'
 import { readStoredRoutes, setRoutes } from './routes.ts'
 import { readIngressSettings } from './settings.ts'
 

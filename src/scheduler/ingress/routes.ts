@@ -2,16 +2,20 @@
 // stored one. Every host then serves the older.
 import type { TableEntry } from '../../cluster/store/entry.ts'
 import type { Table } from '../../cluster/store/table.ts'
-import { splitServiceKey, toServiceKey } from '../../lib/replica-key.ts'
-import { findRouteConflict, listRouteNames } from '../../spec/ingress/route-conflicts.ts'
+import { splitServiceKey } from '../../lib/replica-key.ts'
+import {
+  resolveRoutes,
+  routeOwner,
+  type ServiceRoute,
+  type ShadowedRoute,
+  withAges,
+} from '../../spec/ingress/resolve-routes.ts'
 import type { Route } from '../../spec/ingress/routes.ts'
 import { getRecord, putRecord, readRecords, updateRecord } from '../records/define-record.ts'
 import { routeCodec } from '../records/kinds.ts'
 import type { ClusterState } from '../state.ts'
 
-export type ServiceRoute = Route & { project: string; service: string; since: number }
-
-export type ShadowedRoute = ServiceRoute & { takenBy: ServiceRoute }
+export { resolveRoutes, routeOwner, type ServiceRoute, type ShadowedRoute }
 
 type RouteTable = Pick<Table, 'get'>
 type Services = Pick<ClusterState, 'services'>
@@ -35,54 +39,6 @@ export const readStoredRoutes = (table: RouteTable, { services }: Services): Ser
     return routes.map((route) => ({ ...route, project, service }))
   })
 }
-
-export const routeOwner = ({ project, service }: ServiceRoute): string =>
-  toServiceKey(project, service)
-
-const byAge = (a: ServiceRoute, b: ServiceRoute): number =>
-  a.since - b.since || Number(routeOwner(a) > routeOwner(b)) - Number(routeOwner(a) < routeOwner(b))
-
-export const resolveRoutes = (
-  routes: readonly ServiceRoute[],
-): { served: ServiceRoute[]; shadowed: ShadowedRoute[] } => {
-  const sorted = routes.toSorted(byAge)
-  const byName = new Map<string, ServiceRoute[]>()
-  const losers = new Map<ServiceRoute, ServiceRoute>()
-  for (const route of sorted) {
-    const names = listRouteNames(route)
-    const rivals = names.flatMap((name) => byName.get(name) ?? [])
-    const winner = rivals.find((rival) => findRouteConflict(route, rival, ''))
-    if (winner) losers.set(route, winner)
-    else for (const name of names) byName.set(name, [...(byName.get(name) ?? []), route])
-  }
-  for (const [loser, winner] of [...losers]) {
-    for (const route of sorted)
-      if (!losers.has(route) && wouldExpose(route, loser, winner)) losers.set(route, winner)
-  }
-  return {
-    served: sorted.filter((route) => !losers.has(route)),
-    shadowed: [...losers].map(([route, takenBy]) => ({ ...route, takenBy })),
-  }
-}
-
-/** Without a service's guarded `/admin`, its own `/` would pass these requests on unchecked. */
-const wouldExpose = (route: ServiceRoute, loser: ServiceRoute, winner: ServiceRoute): boolean =>
-  Boolean(loser.users ?? loser.allow) &&
-  (winner.name !== loser.name || winner.path !== loser.path) &&
-  route.name === loser.name &&
-  routeOwner(route) === routeOwner(loser) &&
-  loser.path.startsWith(`${route.path}/`)
-
-/** A URL keeps its age for as long as its service has it. */
-export const withAges = (
-  routes: readonly Route[],
-  earlier: readonly (Route & { since: number })[],
-  nowMs: number,
-): (Route & { since: number })[] =>
-  routes.map((route) => {
-    const kept = earlier.find(({ name, path }) => name === route.name && path === route.path)
-    return { ...route, since: kept?.since ?? Math.round(nowMs) }
-  })
 
 /**
  * Checks nothing. An empty list removes the record. Like the service's own record it is written

@@ -1,6 +1,5 @@
 // Gives each route its port, and asks the node whether the routes fit with the rest of the cluster.
 import { CommandError } from '../../../lib/command-error.ts'
-import { planRoutes } from '../../../scheduler/ingress/plan-routes.ts'
 import type { LoadedProject } from '../../../spec/compose/load/open-project.ts'
 import { listPortCandidates } from '../../../spec/compose/route-ports.ts'
 import {
@@ -9,6 +8,7 @@ import {
   findRoutingObstacle,
 } from '../../../spec/ingress/check-routes.ts'
 import type { IngressRequest, RouteProblem } from '../../../spec/ingress/ingress-request.ts'
+import { planRoutes } from '../../../spec/ingress/plan-routes.ts'
 import { parseIngressSettings } from '../../../spec/ingress/settings.ts'
 import { INGRESS_PROJECT } from '../../../spec/ingress/system-project.ts'
 import { INGRESS_CAPABILITY } from '../../../spec/service/capabilities.ts'

@@ -1,18 +1,19 @@
 // How the routes of an `up` fit with the rest of the cluster. Pure.
 import { projectOfKey, toServiceKey } from '../../lib/replica-key.ts'
-import { findPublishedPort, MOVE_INGRESS } from '../../spec/ingress/check-routes.ts'
-import type { IngressRequest, RouteProblem } from '../../spec/ingress/ingress-request.ts'
-import { findRouteConflict, listRouteNames } from '../../spec/ingress/route-conflicts.ts'
-import { isLocalName, type Route } from '../../spec/ingress/routes.ts'
-import type { IngressSettings } from '../../spec/ingress/settings.ts'
-import { INGRESS_PROJECT } from '../../spec/ingress/system-project.ts'
-import type { ClusterState } from '../state.ts'
-import { resolveRoutes, routeOwner, type ServiceRoute, withAges } from './routes.ts'
+import type { ServiceSpec } from '../service/service-spec.ts'
+import { findPublishedPort, MOVE_INGRESS } from './check-routes.ts'
+import type { IngressRequest, RouteProblem } from './ingress-request.ts'
+import { resolveRoutes, routeOwner, type ServiceRoute, withAges } from './resolve-routes.ts'
+import { findRouteConflict, listRouteNames } from './route-conflicts.ts'
+import { isLocalName, type Route } from './routes.ts'
+import type { IngressSettings } from './settings.ts'
+import { INGRESS_PROJECT } from './system-project.ts'
 
 /** In a cluster, and as many names. */
-export const MAX_ROUTES = 1_000
+const MAX_ROUTES = 1_000
 
-export type RouteSurroundings = Pick<ClusterState, 'services'> & {
+type RouteSurroundings = {
+  services: ReadonlyMap<string, { spec: ServiceSpec; deleting?: boolean }>
   stored: readonly ServiceRoute[]
   settings: IngressSettings
   nowMs: number
@@ -74,7 +75,7 @@ const findExcess = (routes: readonly Route[]): string | undefined => {
 }
 
 const findPublisher = (
-  services: ClusterState['services'],
+  services: RouteSurroundings['services'],
   replaced: ReadonlySet<string>,
   { ports }: IngressSettings,
 ): [message: string, owner: string] | undefined => {
