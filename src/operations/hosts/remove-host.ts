@@ -76,6 +76,7 @@ export const listIdleHostData = async (host: HostClient): Promise<string[] | und
         ? `converted volume ${each.volume} (serfnode down -v)`
         : `unfinished conversion (docker volume rm -f ${each.volume}; ${toConvertCommand(each, each.key, '--cancel')})`,
     ),
+    ...(shared?.certificates_until ? ['certificates (serfnode leave)'] : []),
     ...(resets.length > 0 ? [`settings (serfnode host set ${resets.join(' ')})`] : []),
   ]
 }
