@@ -1,4 +1,3 @@
-import { helperConfig } from '../../drivers/docker/helpers/helper-config.ts'
 import { stableHash } from '../../lib/hash.ts'
 import { withCapabilityConstraints } from '../../spec/service/capabilities.ts'
 import { DEFAULT_PLACEMENT, type ServiceSpec } from '../../spec/service/service-spec.ts'
@@ -9,6 +8,9 @@ import { DEFAULT_PLACEMENT, type ServiceSpec } from '../../spec/service/service-
  */
 const REVISION = 1
 
+/** Each host puts in the image of its node. */
+const PLACEHOLDER_IMAGE = 'serfnode-node-image'
+
 export type SystemService = Pick<ServiceSpec, 'host'> &
   Partial<Pick<ServiceSpec, 'in_place' | 'listens' | 'networking'>> & {
     name: string
@@ -18,23 +20,24 @@ export type SystemService = Pick<ServiceSpec, 'host'> &
   }
 
 export const toSystemSpec = (service: SystemService): ServiceSpec => {
-  const { name, inputs, container: config, host: HostConfig, ...rest } = service
-  const { HostConfig: host, ...container } = helperConfig({
-    ...config,
-    Image: 'serfnode-node-image',
-    HostConfig,
-  })
+  const { name, inputs, container, host, ...rest } = service
   return withCapabilityConstraints({
     version: stableHash([name, inputs, REVISION]).slice(0, 16),
     system: { inputs, revision: REVISION },
     replicas: 1,
-    image: container.Image,
+    image: PLACEHOLDER_IMAGE,
     // An image without an id is neither fetched nor tagged.
     image_id: '',
     image_mark: '',
     placement: { ...DEFAULT_PLACEMENT, is_global: true },
-    container,
-    host,
+    container: { ...container, Image: PLACEHOLDER_IMAGE, Healthcheck: { Test: ['NONE'] } },
+    host: {
+      ...host,
+      CapDrop: ['ALL'],
+      SecurityOpt: ['no-new-privileges', ...(host.SecurityOpt ?? [])],
+      // The image declares a volume there.
+      Tmpfs: { ...host.Tmpfs, '/serfnode': 'size=4k' },
+    },
     networking: { attachments: [], addressing: 'virtual', ports: [], links: [] },
     restart: { policy: 'always' },
     in_place: false,

@@ -2,7 +2,7 @@
 import type { ContainerInspect } from '../../drivers/docker/container-types.ts'
 import { describeError } from '../../lib/errors.ts'
 import { PROXY_BUNDLE, PROXY_RELOAD_COMMAND } from '../../network/ingress/proxy-command.ts'
-import type { PolicyContext } from './policy-context.ts'
+import type { PolicyContext } from '../policies/policy-context.ts'
 
 const MIN_RETRY_MS = 1_000
 const MAX_RETRY_MS = 60_000

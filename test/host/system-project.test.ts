@@ -3,17 +3,17 @@ import { describe, test } from 'node:test'
 import {
   advanceSystemProject,
   type SystemProjectStatus,
-} from '../../../src/policies/ingress/advance-system-project.ts'
-import { toProxyService } from '../../../src/policies/ingress/proxy-spec.ts'
-import { findRisks } from '../../../src/policies/risks/find-risks.ts'
-import { updateHostSpec } from '../../../src/scheduler/host-spec.ts'
-import { listProxies } from '../../../src/scheduler/ingress/proxies.ts'
-import { setRoutes } from '../../../src/scheduler/ingress/routes.ts'
-import { writeEdits } from '../../../src/scheduler/write-edits.ts'
-import { parseIngressSettings } from '../../../src/spec/ingress/settings.ts'
-import { PROXY_SERVICE } from '../../../src/spec/ingress/system-project.ts'
-import { spec as serviceSpec } from '../../runtime/replicas/fixtures.ts'
-import { down, drain, listWrites, simulateWith } from '../simulated-policies.ts'
+} from '../../src/host/ingress/advance-system-project.ts'
+import { toProxyService } from '../../src/host/ingress/proxy-spec.ts'
+import { findRisks } from '../../src/policies/risks/find-risks.ts'
+import { updateHostSpec } from '../../src/scheduler/host-spec.ts'
+import { listProxies } from '../../src/scheduler/ingress/proxies.ts'
+import { setRoutes } from '../../src/scheduler/ingress/routes.ts'
+import { writeEdits } from '../../src/scheduler/write-edits.ts'
+import { parseIngressSettings } from '../../src/spec/ingress/settings.ts'
+import { PROXY_SERVICE } from '../../src/spec/ingress/system-project.ts'
+import { down, drain, listWrites, simulateWith } from '../policies/simulated-policies.ts'
+import { spec as serviceSpec } from '../runtime/replicas/fixtures.ts'
 
 const CAPABILITY_LABEL = 'io.serfnode.capability.ingress'
 
