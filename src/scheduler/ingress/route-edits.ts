@@ -1,4 +1,5 @@
 // The routes in a node's `up` and its preview.
+
 import * as v from 'valibot'
 import type { Table } from '../../cluster/store/table.ts'
 import { toServiceKey } from '../../lib/replica-key.ts'
@@ -16,6 +17,8 @@ import {
 import { planRoutes } from '../../spec/ingress/plan-routes.ts'
 import type { ProjectSpec } from '../../spec/service/service-spec.ts'
 import { SchedulerError } from '../desired-state.ts'
+import { getRecord } from '../records/define-record.ts'
+import { serviceCodec } from '../records/kinds.ts'
 import type { ClusterState } from '../state.ts'
 import { readAcmeDns, setAcmeDns } from './acme-dns.ts'
 import { readStoredRoutes, setRoutes } from './routes.ts'
@@ -45,7 +48,7 @@ export const previewRoutes = (
   return { request, stored, routes: plan.routes, problems, ports: Object.values(settings.ports) }
 }
 
-/** Throws SchedulerError, or returns the edit that stores the routes. */
+/** Throws SchedulerError, or returns the edit that stores the routes, once the services are stored. */
 export const prepareRoutes = (
   table: Table,
   state: ClusterState,
@@ -72,8 +75,11 @@ export const prepareRoutes = (
       throw new SchedulerError('conflict', `${project}/${name}: ${describeIngressPort(port)}`)
   }
   return () => {
-    for (const [name, list] of Object.entries(request.routes))
-      setRoutes(table, toServiceKey(project, name), list)
+    for (const [name, list] of Object.entries(request.routes)) {
+      const serviceKey = toServiceKey(project, name)
+      const version = getRecord(table, serviceCodec, serviceKey)?.spec.version
+      setRoutes(table, serviceKey, list, { state, version })
+    }
     setAcmeDns(table, project, request.acme_dns)
   }
 }

@@ -1,10 +1,17 @@
 import * as v from 'valibot'
-import { readonlyArray, UnixTimeSchema } from '../../lib/json-schemas.ts'
+import { dictionary, readonlyArray, UnixTimeSchema } from '../../lib/json-schemas.ts'
 import { RouteSchema } from '../../spec/ingress/routes.ts'
 
 /** `route/PROJECT/SERVICE`. `since` is when the service got the URL: of two services the older keeps it. */
 export const ServiceRoutesSchema = v.object({
-  routes: readonlyArray(v.object({ ...RouteSchema.entries, since: UnixTimeSchema })),
+  routes: readonlyArray(
+    v.object({
+      ...RouteSchema.entries,
+      since: UnixTimeSchema,
+      /** By version of the service, where it was another. */
+      earlierPorts: v.optional(dictionary(RouteSchema.entries.port)),
+    }),
+  ),
 })
 
 /** `proxy/HOST`: what the proxy of that host has loaded. Written only by that host. */

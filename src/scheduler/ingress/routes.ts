@@ -13,30 +13,40 @@ import {
 import type { Route } from '../../spec/ingress/routes.ts'
 import { getRecord, putRecord, readRecords, updateRecord } from '../records/define-record.ts'
 import { routeCodec } from '../records/kinds.ts'
-import type { ClusterState } from '../state.ts'
+import {
+  findEarlierPorts,
+  findServingVersion,
+  type RoutedState,
+  type RoutedUpdate,
+} from './earlier-ports.ts'
 
 export { resolveRoutes, routeOwner, type ServiceRoute, type ShadowedRoute }
 
 type RouteTable = Pick<Table, 'get'>
-type Services = Pick<ClusterState, 'services'>
 
 /** Those that proxies serve, the oldest first. They contain keys and password hashes. */
-export const readRoutes = (table: RouteTable, state: Services): ServiceRoute[] =>
+export const readRoutes = (table: RouteTable, state: RoutedState): ServiceRoute[] =>
   resolveRoutes(readStoredRoutes(table, state)).served
 
-export const readShadowedRoutes = (table: RouteTable, state: Services): ShadowedRoute[] =>
+export const readShadowedRoutes = (table: RouteTable, state: RoutedState): ShadowedRoute[] =>
   resolveRoutes(readStoredRoutes(table, state)).shadowed
 
 const decoded = new WeakMap<TableEntry, unknown>()
 
 /** The record of a removed service does not count: an older host leaves it behind at `down`. */
-export const readStoredRoutes = (table: RouteTable, { services }: Services): ServiceRoute[] => {
-  const entries = [...services].flatMap(([key, { deleting }]) =>
+export const readStoredRoutes = (table: RouteTable, state: RoutedState): ServiceRoute[] => {
+  const entries = [...state.services].flatMap(([key, { deleting }]) =>
     deleting ? [] : (table.get(routeCodec.key(key)) ?? []),
   )
   return [...readRecords(entries, routeCodec, decoded)].flatMap(([key, { routes }]) => {
     const [project, service] = splitServiceKey(key)
-    return routes.map((route) => ({ ...route, project, service }))
+    const version = findServingVersion(key, state)
+    return routes.map(({ earlierPorts, ...route }) => ({
+      ...route,
+      port: earlierPorts?.[version] ?? route.port,
+      project,
+      service,
+    }))
   })
 }
 
@@ -44,8 +54,17 @@ export const readStoredRoutes = (table: RouteTable, { services }: Services): Ser
  * Checks nothing. An empty list removes the record. Like the service's own record it is written
  * even if it is unchanged, so that after a partition both come from the last `up`.
  */
-export const setRoutes = (table: Table, serviceKey: string, routes: readonly Route[]): void => {
+export const setRoutes = (
+  table: Table,
+  serviceKey: string,
+  routes: readonly Route[],
+  update?: RoutedUpdate,
+): void => {
   const earlier = getRecord(table, routeCodec, serviceKey)?.routes ?? []
+  const stored = withAges(routes, earlier, table.now()).map((route) => ({
+    ...route,
+    ...(update && findEarlierPorts(serviceKey, route, earlier, update)),
+  }))
   if (routes.length === 0) updateRecord(table, routeCodec, serviceKey, undefined)
-  else putRecord(table, routeCodec, serviceKey, { routes: withAges(routes, earlier, table.now()) })
+  else putRecord(table, routeCodec, serviceKey, { routes: stored })
 }

@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { Table } from '../../cluster/store/table.ts'
 import { isInProject, splitServiceKey, toServiceKey } from '../../lib/replica-key.ts'
-import { getRecord, putRecord } from '../records/define-record.ts'
+import { getRecord, putRecord, readRecords } from '../records/define-record.ts'
 import {
   acmeDnsCodec,
   alertSettingsCodec,
@@ -71,7 +71,14 @@ const readProjectSettings = (table: Table, project: string): ProjectSettings => 
   return {
     'alert receivers': alerts && [alerts.destinations, alerts.heartbeats],
     handlers: getRecord(table, handlersCodec, project),
-    routes: routes.length > 0 && new Map(routes.map(({ key, value }) => [key, value])),
+    routes:
+      routes.length > 0 &&
+      new Map(
+        [...readRecords(routes, routeCodec)].map(([key, record]) => [
+          key,
+          record.routes.map(({ earlierPorts: _, ...route }) => route),
+        ]),
+      ),
     acme_dns: dns && [dns.provider, dns.environment, dns.image],
   }
 }

@@ -1,8 +1,10 @@
 // How the routes of an `up` fit with the rest of the cluster. Pure.
+
 import { projectOfKey, toServiceKey } from '../../lib/replica-key.ts'
 import type { ServiceSpec } from '../service/service-spec.ts'
 import { findPublishedPort, MOVE_INGRESS } from './check-routes.ts'
 import type { IngressRequest, RouteProblem } from './ingress-request.ts'
+import { weighHash } from './proxy-accepts.ts'
 import { resolveRoutes, routeOwner, type ServiceRoute, withAges } from './resolve-routes.ts'
 import { findRouteConflict, listRouteNames } from './route-conflicts.ts'
 import { isLocalName, type Route } from './routes.ts'
@@ -11,6 +13,8 @@ import { INGRESS_PROJECT } from './system-project.ts'
 
 /** In a cluster, and as many names. */
 const MAX_ROUTES = 1_000
+/** HAProxy computes every hash when it loads its routes, which delays each change of any route. */
+const MAX_HASH_WEIGHT = 1_000
 
 type RouteSurroundings = {
   services: ReadonlyMap<string, { spec: ServiceSpec; deleting?: boolean }>
@@ -68,6 +72,11 @@ export const planRoutes = (
 }
 
 const findExcess = (routes: readonly Route[]): string | undefined => {
+  const weight = routes
+    .flatMap(({ users = [] }) => users)
+    .reduce((sum, { hash }) => sum + weighHash(hash), 0)
+  if (weight > MAX_HASH_WEIGHT)
+    return `the basic_auth of all routes would take as long to load as ${Math.ceil(weight)} hashes of the default cost, and may take ${MAX_HASH_WEIGHT}; remove users, or make their lines with: htpasswd -nB NAME`
   const names = new Set(routes.flatMap(listRouteNames)).size
   return Math.max(routes.length, names) > MAX_ROUTES
     ? `the cluster would have ${routes.length} routes and ${names} names, and may have ${MAX_ROUTES} of each; remove some, or use a wildcard`

@@ -25,3 +25,9 @@ export const isProxyHash = (hash: string): boolean => BCRYPT.test(hash) || SHA_C
 
 const BCRYPT = /^\$2[aby]\$(?:0[4-9]|1[0-2])\$[./A-Za-z\d]{53}$/
 const SHA_CRYPT = /^\$[56]\$(?:rounds=(?:[1-9]\d{3,4}|100000)\$)?[\w./]{1,16}\$[./A-Za-z\d]{43,86}$/
+
+/** How long a hash takes, as a multiple of one with the default cost of `htpasswd -B` or `openssl passwd`. */
+export const weighHash = (hash: string): number =>
+  BCRYPT.test(hash)
+    ? 2 ** (Number(hash.slice(4, 6)) - 5)
+    : Number(/rounds=(\d+)/.exec(hash)?.[1] ?? 5000) / 5000

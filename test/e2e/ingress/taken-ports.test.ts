@@ -5,11 +5,11 @@ import { after, before, describe, test } from 'node:test'
 import { INGRESS_PROJECT } from '../../../src/spec/ingress/system-project.ts'
 import { HASHES } from '../../spec/ingress/secrets.ts'
 import { IMAGE } from '../../support/images.ts'
-import { APP_PORT, echoing, fetchEcho, visit } from '../../support/ingress.ts'
+import { APP_PORT, echoing, fetchEcho, untilServed, visit } from '../../support/ingress.ts'
 import type { LabHost } from '../../support/lab/host.ts'
 import { type Lab, openLab } from '../../support/lab/lab.ts'
 import { noLab } from '../../support/lab/requirements.ts'
-import { replicasOn, run, up } from '../../support/lab/shop.ts'
+import { replicasOn, run, serving, up } from '../../support/lab/shop.ts'
 
 const SITE = 'http://shop.test/'
 const PUBLISHED = { services: { web: { ...echoing('own'), ports: [`80:${APP_PORT}`] } } }
@@ -71,6 +71,26 @@ describe('the ports of ingress', { skip: noLab() }, () => {
       assert.equal((await visit(SITE, onH1('-u', `${name}:wrong`))).status, 401)
     }
     assert.deepEqual(await replicasOn([h1]), containers)
+  })
+
+  test('fail up if nothing listens on the routed one', async () => {
+    await assert.rejects(
+      up(h1, routed({ url: SITE, port: 81 })),
+      /not listen on port 81, but on 3000/,
+    )
+    await up(h1, routed(SITE))
+  })
+
+  test('follow the program to another, and back in a rollback', async () => {
+    const moved = (text: string) => ({
+      services: { web: { ...serving(text), 'x-serfnode': { ingress: SITE } } },
+    })
+    await assert.rejects(up(h1, moved('')), /no text/)
+    assert.equal((await untilServed(SITE, onH1())).version, 'routed')
+    await up(h1, moved('moved'))
+    assert.match((await visit(SITE, onH1())).body, /^moved/)
+    await run(h1, 'rollback', '-y', '-p', 'shop', 'web')
+    assert.equal((await untilServed(SITE, onH1())).version, 'routed')
   })
 
   test('stay with the proxy until the last route is removed', async () => {

@@ -63,10 +63,11 @@ const readOwnListeners = async (): Promise<Listener[]> => {
   return parseListeners((await Promise.all(tables)).flat())
 }
 
-const readThroughHelper = async (
+export const readThroughHelper = async (
   docker: Docker,
   image: string,
   signal: AbortSignal,
+  networkMode = 'host',
 ): Promise<Listener[]> => {
   const name = `serfnode-ports-${randomBytes(4).toString('hex')}`
   const config = helperConfig({
@@ -75,8 +76,8 @@ const readThroughHelper = async (
     Cmd: ['-sE', ` (${STATE.tcp}|${STATE.udp}) `, ...TABLES],
     Labels: { [LABEL.helper]: 'reading' },
     HostConfig: {
-      NetworkMode: 'host',
-      UsernsMode: 'host',
+      NetworkMode: networkMode,
+      ...(networkMode === 'host' && { UsernsMode: 'host' }),
       LogConfig: { Type: 'json-file' },
     },
   })

@@ -40,6 +40,12 @@ describe('the routes of a node', () => {
       [{ deny: ['10.0.0.0/8'] }, /expected the routes/],
       [{ allow: [] }, /1 to 200 ranges/],
       [{ allow: ['10.0.0.0/99'] }, /1 to 200 ranges/],
+      [
+        {
+          users: [...'abcdefgh'].map((name) => ({ name, hash: HASHES.bcrypt.replace('05', '12') })),
+        },
+        /as 1024 hashes/,
+      ],
       [{ users: [] }, /no user/],
       [{ users: [{ name: 'ann', hash: HASHES.bcrypt.slice(0, 40) }] }, /needs a hash/],
       [{ certificate: { chain: leaf, key: issue('a.test').key } }, /belongs to none/],
@@ -77,6 +83,22 @@ describe('the routes of a node', () => {
     await up('shop')
     await actions.scale('shop', { web: 0 })
     assert.deepEqual(listServed(sim), ['https://b.test shop/web:80'])
+  })
+
+  test('have the port of the version that serves', async () => {
+    const { sim, up, actions } = setUp()
+    const readPort = () => listServed(sim)[0]?.split(':').at(-1)
+    await up('shop', [{}])
+    const ingress = { routes: { web: [{ ...ROUTE, port: 81 }] } }
+    await actions.up('shop', { web: await specOf('shop', 'user: ann') }, { ingress })
+    assert.equal(readPort(), '80')
+    sim.run(10_000)
+    assert.equal(readPort(), '81')
+    await actions.rollback('shop', { service: 'web' })
+    sim.run(10_000)
+    assert.equal(readPort(), '80')
+    await up('shop', [{ port: 82 }])
+    assert.equal(readPort(), '82')
   })
 
   test("do not return after an older host's down", async () => {

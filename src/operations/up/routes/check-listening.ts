@@ -1,0 +1,100 @@
+// A replica counts as ready even if it never opens its port, and a changed `port` restarts nothing.
+// So `up` looks at the sockets of one container of each routed service.
+import { createHostClient } from '../../../connect/api/host-client.ts'
+import { toHostEngines } from '../../../connect/engine/cluster-engines.ts'
+import { requireHostNode } from '../../../connect/nodes/find-host.ts'
+import { CommandError } from '../../../lib/command-error.ts'
+import { ipFamily } from '../../../lib/ip.ts'
+import { warn } from '../../../lib/terminal/screen.ts'
+import { deadlineSignal, pollUntil } from '../../../lib/time.ts'
+import type { IngressRequest } from '../../../spec/ingress/ingress-request.ts'
+import { type Route, routeUrl } from '../../../spec/ingress/routes.ts'
+import { listEngineContainers } from '../../containers/project-containers.ts'
+import type { OperationContext } from '../../context.ts'
+import type { ClusterConnection } from '../../images/cluster-images.ts'
+import type { Specs } from '../adjust-specs.ts'
+import { type Listener, readThroughHelper } from '../ports/listeners.ts'
+
+export type RoutedUp = ClusterConnection & {
+  project: { name: string }
+  specs: Specs
+  settings?: { ingress?: IngressRequest }
+}
+
+const DEFAULT_WAIT_S = 15
+const READ_TIMEOUT_MS = 30_000
+const CONCURRENCY = 4
+const DOCKER_DNS = '127.0.0.11'
+
+/** Throws CommandError `failed` if nothing listens on the port of a route. */
+export const checkListening = async (
+  up: RoutedUp,
+  waitTimeoutS: number | undefined,
+  { err, signal }: Pick<OperationContext, 'err' | 'signal'>,
+): Promise<void> => {
+  const limits = { timeoutMs: (waitTimeoutS || DEFAULT_WAIT_S) * 1000, intervalMs: 2_000, signal }
+  const problems = new Map<string, string | undefined>()
+  const check = async (service: string, routes: readonly Route[]): Promise<boolean> => {
+    const listeners = await readServiceListeners(up, service).catch(() => {
+      if (!signal.aborted) warn(err, `could not check that ${service} listens on its routed ports`)
+      return undefined
+    })
+    problems.set(service, listeners && findClosedPort(service, routes, listeners))
+    return !problems.get(service)
+  }
+  // A runtime such as gVisor keeps its sockets out of the kernel's tables.
+  const queue = Object.entries(up.settings?.ingress?.routes ?? {})
+    .filter(([service, routes]) => routes.length > 0 && !up.specs[service]?.host.Runtime)
+    .values()
+  const work = async (): Promise<void> => {
+    for (const [service, routes] of queue) await pollUntil(() => check(service, routes), limits)
+  }
+  await Promise.all(Array.from({ length: CONCURRENCY }, work))
+  signal.throwIfAborted()
+  const lines = [...problems.values()].filter(Boolean)
+  if (lines.length === 0) return
+  throw new CommandError('failed', lines.join('\n'), {
+    hint: 'the route is deployed; correct this, and repeat serfnode up; a program that starts slowly needs a healthcheck',
+  })
+}
+
+export const findClosedPort = (
+  service: string,
+  routes: readonly Route[],
+  listeners: readonly Listener[],
+): string | undefined => {
+  const own = listeners.filter(
+    ({ protocol, address }) => protocol === 'tcp' && address !== DOCKER_DNS,
+  )
+  const open = new Set(own.filter(isReachable).map(({ port }) => port))
+  const route = routes.find(({ port }) => !open.has(port))
+  if (!route) return undefined
+  const subject = `${routeUrl(route)} does not answer: ${service}`
+  const hidden = own.find(({ port }) => port === route.port)
+  if (hidden)
+    return `${subject} has port ${route.port} only at ${hidden.address}; make it listen at 0.0.0.0`
+  const others = open.size > 0 ? `, but on ${[...open].slice(0, 5).join(', ')}` : ''
+  return `${subject} does not listen on port ${route.port}${others}`
+}
+
+const isReachable = ({ address = '::' }: Listener): boolean =>
+  address === '::' || (ipFamily(address) === 4 && !address.startsWith('127.'))
+
+/** Undefined if no container of the service runs. */
+const readServiceListeners = async (
+  { host, cluster, project }: RoutedUp,
+  service: string,
+): Promise<Listener[] | undefined> => {
+  const signal = deadlineSignal(READ_TIMEOUT_MS, host.signal)
+  for (const engine of toHostEngines(createHostClient(host.docker, host.id, signal), cluster)) {
+    const [newest] = (
+      await listEngineContainers(engine, { project: project.name, services: [service] })
+    )
+      .filter(({ summary }) => summary.State === 'running')
+      .sort((a, b) => b.summary.Created - a.summary.Created)
+    if (!newest) continue
+    const { Image } = await requireHostNode(engine.docker, engine.host)
+    return readThroughHelper(engine.docker, Image, signal, `container:${newest.containerId}`)
+  }
+  return undefined
+}
