@@ -31,3 +31,5 @@ export const routeNames = ({ name, path, redirect_from = [] }: ProxiedRoute): st
   if (!isValidName(name) || !v.is(RoutePathSchema, path)) return []
   return name.startsWith('*') ? [name] : [name, ...redirect_from.filter(isValidName)]
 }
+
+export const isGuarded = ({ users, allow }: ProxiedRoute): boolean => Boolean(users ?? allow)

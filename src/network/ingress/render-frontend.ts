@@ -1,7 +1,7 @@
 // The rules that every request passes. They leave these variables for the backends: `name`, `visitor`,
 // `is_hidden`, `scheme`, and for redirects `http_port` and `https_port` (`:8443`, or unset).
 import { HEALTH_PATH } from '../../spec/ingress/system-project.ts'
-import { isValidRange, isValidThumbprint } from './check-input.ts'
+import { isGuarded, isValidRange, isValidThumbprint } from './check-input.ts'
 import { PROXY_PORTS } from './proxy-command.ts'
 import type { ProxyInput } from './proxy-input.ts'
 
@@ -17,7 +17,8 @@ export const renderFrontend = (input: ProxyInput): string =>
     ...challengeRules(input.thumbprint),
     ...lookUp('route', 'path', 'routes.map'),
     `${notFound()} unless { var(req.route) -m found }`,
-    ...ambiguousPathRules(),
+    dotSegmentRule(),
+    ...(input.routes.some(isGuarded) ? guardedPathRules() : []),
     ...redirectPortRules(input.settings),
     ...HEADER_RULES,
     'use_backend %[var(req.route),field(1,:)]-pooled if { method GET HEAD } !{ req.hdr(upgrade) -m found }',
@@ -106,21 +107,26 @@ const lookUp = (result: string, path: string, map: string, condition = 'TRUE'): 
       `${set(result, `${name},concat(,req.${path},/),map_beg(${map})`)} if ${condition} !{ var(req.${result}) -m found }`,
   )
 
+const SLASH = String.raw`/|\\|%(25)*(2f|5c)`
+
+const refusePath = (): string => answer(400, 'This path is ambiguous.')
+
+/** `/api/../x` would leave its route. Browsers resolve such segments themselves. */
+const dotSegmentRule = (): string =>
+  `${refusePath()} if { path_reg -i '(${SLASH})(\\.|%(25)*2e){1,2}($|;|%3b|${SLASH})' }`
+
 /**
  * A service gets the path as it was sent, and may take `/%61dmin`, `//admin`, `/admin;x` or `/ADMIN` for `/admin`.
  * So on a name with a password or `allow`, the loosest reading of a path must lead to the same route as the literal one.
  */
-const ambiguousPathRules = (): string[] => {
-  const refuse = answer(400, 'This path is ambiguous.')
-  const slash = String.raw`/|\\|%(25)*(2f|5c)`
+const guardedPathRules = (): string[] => {
   const decode = String.raw`regsub("%(25)+(?=[2-7][0-9a-f])",%,gi),url_dec,lower`
   const tidy = String.raw`regsub("\x5c",/,g),regsub(";[^/]*",,g),regsub("/+",/,g)`
   return [
-    `${refuse} if { path_reg -i '(${slash})(\\.|%(25)*2e){1,2}($|;|%3b|${slash})' }`,
     `${set('is_guarded', 'bool(1)')} if { var(req.name) -m str -f guarded.list } || { str(*.),concat(,req.domain) -m str -f guarded.list }`,
     'acl is_guarded var(req.is_guarded) -m found',
     // Parsers differ on these: `//x/admin` may start with a host, a parameter may hide a slash, and NUL may end the path.
-    `${refuse} if is_guarded { path_reg -i '^/(${slash})|;[^/]*(?!/)(${slash})|%00' }`,
+    `${refusePath()} if is_guarded { path_reg -i '^/(${SLASH})|;[^/]*(?!/)(${SLASH})|%00' }`,
     `${set('loose_path', `'path,${decode},${tidy}'`)} if is_guarded`,
     ...lookUp(
       'loose_route',
@@ -128,7 +134,7 @@ const ambiguousPathRules = (): string[] => {
       'loose.map',
       'is_guarded { var(req.loose_path) -m found }',
     ),
-    `${refuse} if is_guarded !{ var(req.route),field(2,:),strcmp(req.loose_route) eq 0 }`,
+    `${refusePath()} if is_guarded !{ var(req.route),field(2,:),strcmp(req.loose_route) eq 0 }`,
   ]
 }
 

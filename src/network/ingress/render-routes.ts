@@ -1,6 +1,6 @@
 // A request finds its route in a map, and the route's rules are in its backends, so the number of
 // routes does not slow a request down. The variables are those of render-frontend.ts.
-import { isValidRoute, type ProxiedRoute, routeNames } from './check-input.ts'
+import { isGuarded, isValidRoute, type ProxiedRoute, routeNames } from './check-input.ts'
 import { answer } from './render-frontend.ts'
 
 /** What becomes of the requests of a URL. */
@@ -21,7 +21,7 @@ export const renderRoutes = (routes: readonly ProxiedRoute[]) => {
     files: {
       'routes.map': routeMap.map(({ prefix, loose, id }) => `${prefix} ${id}:${loose}`),
       'loose.map': routeMap.map(({ loose }) => `${loose} ${loose}`),
-      'guarded.list': namesOf(routes.filter(({ users, allow }) => users || allow)),
+      'guarded.list': namesOf(routes.filter(isGuarded)),
       'https.list': namesOf(routes.filter(({ scheme }) => scheme === 'https')),
     },
   }

@@ -1,9 +1,10 @@
 // @test tier=fast needs=docker
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
+import { connect } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { after, before, describe, it } from 'node:test'
-import { PROXY_STOP_SIGNAL } from '../../../src/network/ingress/proxy-command.ts'
+import { PROXY_PORTS, PROXY_STOP_SIGNAL } from '../../../src/network/ingress/proxy-command.ts'
 import { renderProxyBundle } from '../../../src/network/ingress/render-bundle.ts'
 import { HEALTH_PATH } from '../../../src/spec/ingress/system-project.ts'
 import { docker, inspect, sweep } from '../../support/docker.ts'
@@ -70,6 +71,16 @@ describe('the life of the real proxy', () => {
     socket.write('still here')
     assert.equal(String(await once(socket, 'data')), 'still here')
     socket.destroy()
+  })
+
+  it('answers once more on a connection that was idle during a reload', async () => {
+    const socket = connect(PROXY_PORTS.http, proxy.address)
+    const request = `POST ${HEALTH_PATH} HTTP/1.1\r\nHost: any\r\nContent-Length: 0\r\n\r\n`
+    socket.write(request)
+    await once(socket, 'readable')
+    await proxy.load(serving('idle.test'))
+    socket.write(request)
+    assert.equal((await text(socket)).match(/200 OK/g)?.length, 2)
   })
 
   it('ends old processes, and starts none for the same bundle', async () => {
