@@ -26,6 +26,7 @@ export const openCgroup = (containerId: string) => {
       : Number(read('cpuacct', 'cpuacct.usage')) / 1e6
   const start = { cpuMs: cpuMs(), at: performance.now() }
   return {
+    cpuMs,
     /** In percent of one core, since the cgroup was opened. */
     cpu: (): number => (100 * (cpuMs() - start.cpuMs)) / (performance.now() - start.at),
     /** In megabytes. */

@@ -77,6 +77,12 @@ export const SECTIONS: readonly FigureSection[] = [
       '[Failures](../docs/operate/failures.md#faults-and-their-times) has the times of every fault.',
     onlyTargets: true,
   },
+  {
+    title: 'HTTPS by host name',
+    scenarios: ['ingress'],
+    about:
+      'Three hosts serve a site, and a fourth visits it. All share the CPUs of one machine, so their proxies also compete when they load a new route.',
+  },
   { title: 'Alerts and autoscaling', scenarios: ['alerts', 'autoscaling'] },
   {
     title: 'Moves and standby copies',

@@ -23,6 +23,7 @@ import { http } from './http.ts'
 import { idle, idleHost } from './idle.ts'
 import { image } from './image.ts'
 import { imageUpdate } from './image-update.ts'
+import { ingress } from './ingress.ts'
 import { join } from './join.ts'
 import { keys } from './keys.ts'
 import { largeCluster } from './large-cluster.ts'
@@ -79,6 +80,7 @@ export const SCENARIOS: readonly Scenario[] = [
   deadFirstHost,
   nodeList,
   networks,
+  ingress,
   takeover,
   takeoverTwoHosts,
   faults,
