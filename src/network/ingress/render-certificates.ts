@@ -1,3 +1,4 @@
+import { stableHash } from '../../lib/hash.ts'
 import { toProxyPem } from '../../spec/ingress/proxy-accepts.ts'
 import type { KeyPair } from '../../spec/ingress/routes.ts'
 import { isValidName } from './check-input.ts'
@@ -7,11 +8,14 @@ export const renderCertificates = (certificates: ReadonlyMap<string, KeyPair>) =
   const pems = encodeAll(certificates)
   const names = [...pems.keys()].filter(isValidName).sort()
   const served = names.filter((name) => pems.get(name))
-  const distinct = [...new Set(served.map((name) => pems.get(name) ?? ''))]
-  const list = served.map((name) =>
-    [`${distinct.indexOf(pems.get(name) ?? '')}.pem`, name, ...exceptions(name, served)].join(' '),
-  )
-  const files = Object.fromEntries(distinct.map((pem, index) => [`${index}.pem`, [pem.trimEnd()]]))
+  const files: Record<string, string[]> = {}
+  const list = served.map((name) => {
+    const pem = pems.get(name) ?? ''
+    // Named after its content, so that a reload writes only the new ones.
+    const file = `${stableHash(pem)}.pem`
+    files[file] = [pem.trimEnd()]
+    return [file, name, ...exceptions(name, served)].join(' ')
+  })
   return {
     files: { 'certificates.list': list, ...files },
     refused: names.filter((name) => !pems.get(name)),

@@ -120,7 +120,7 @@ const dotSegmentRule = (): string =>
  * So on a name with a password or `allow`, the loosest reading of a path must lead to the same route as the literal one.
  */
 const guardedPathRules = (): string[] => {
-  const decode = String.raw`regsub("%(25)+(?=[2-7][0-9a-f])",%,gi),url_dec,lower`
+  const decode = 'regsub("%(25)+(?=[2-7][0-9a-f])",%,gi),url_dec,lower'
   const tidy = String.raw`regsub("\x5c",/,g),regsub(";[^/]*",,g),regsub("/+",/,g)`
   return [
     `${set('is_guarded', 'bool(1)')} if { var(req.name) -m str -f guarded.list } || { str(*.),concat(,req.domain) -m str -f guarded.list }`,
