@@ -21,7 +21,14 @@ const { spec } = service
 /** A table with records of every kind. A kind that has a function to write it goes through that. */
 export const writeEveryKind = (): Table => {
   const table = createTable({ by: 'h1', incarnation: '1', now: () => at })
-  for (const write of [writePlacement, writeData, writeProject, writeSchedule, writeAlerts])
+  for (const write of [
+    writePlacement,
+    writeData,
+    writeProject,
+    writeSchedule,
+    writeAlerts,
+    writeIngress,
+  ])
     write(table)
   return table
 }
@@ -142,4 +149,50 @@ const writeAlerts = (table: Table): void => {
   recordSent(table, 'hook', { status: 'firing', problem, openedAt: at, sentAt: at, relapses: 0 })
   recordReceiverError(table, 'hook', 'refused')
   putRecord(table, kinds.reportedCodec, 'risks', { digest: 'ab12' })
+}
+
+const writeIngress = (table: Table): void => {
+  const [name, key, issuer] = ['a.test', 'K', 'local']
+  const route = {
+    name,
+    path: '/api',
+    scheme: 'https',
+    port: 81,
+    strip_path: true,
+    redirect_from: ['b.test'],
+    users: [{ name: 'ann', hash: `$5$salt$${'a'.repeat(43)}` }],
+    allow: ['10.0.0.0/8'],
+    certificate: { chain: 'C', key },
+    since: at,
+    earlierPorts: { ab12: 80 },
+  } as const
+  putRecord(table, kinds.routeCodec, 'shop/web', { routes: [route] })
+  putRecord(table, kinds.acmeDnsCodec, 'shop', { provider: 'exec', environment: { A: 'b' } })
+  putRecord(table, kinds.proxyReportCodec, 'h1', { digest: 'ab12', thumbprint: 'T' })
+  putRecord(table, kinds.floatingReportCodec, 'h1', {
+    address: '10.0.0.50',
+    state: 'holding',
+    mac: '02:00:00:00:00:01',
+  })
+  putRecord(table, kinds.certificateCodec, 'a.test/1', {
+    chain: 'C',
+    key,
+    name,
+    issuer,
+    notBefore: 1,
+    notAfter: 3,
+    renewAt: 2,
+  })
+  putRecord(table, kinds.orderFailureCodec, name, {
+    reason: 'r',
+    count: 1,
+    at: 1,
+    retryAt: 2,
+    issuer,
+    host: 'h1',
+  })
+  putRecord(table, kinds.orderBudgetCodec, 'cluster', { fullAt: 1 })
+  putRecord(table, kinds.acmeAccountCodec, 'cluster', { key })
+  putRecord(table, kinds.localAuthorityCodec, 'a1', { root: 'R', key, createdAt: 1, secretId: 's' })
+  putRecord(table, kinds.retiredKeyCodec, 'k1', { key, directory: 'https://ca.test/dir' })
 }

@@ -63,7 +63,7 @@ describe('the records of every kind', () => {
     const broken = withUnknown.map((entry) => ({ ...entry, value: 7 }))
     assert.equal(
       kindsOf(keepUsableEntries(broken, true)),
-      'alert alert-error alerts deploy future handlers image reported schedule-request schedule-vote setting',
+      'acme-budget alert alert-error alerts certificate-failure deploy floating future handlers image proxy reported schedule-request schedule-vote setting',
     )
   })
 
