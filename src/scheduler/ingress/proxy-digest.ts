@@ -5,18 +5,29 @@ import { stableHash } from '../../lib/hash.ts'
 import { groupByService, isAtRest, type Slot } from '../slots.ts'
 import { findRouteTargets } from '../state.ts'
 import type { ClusterView } from '../view.ts'
+import { readStoredRoutes } from './routes.ts'
 
 /** Hosts compare their digests, so this list is fixed. */
 const INPUT_KEYS = /^(?:route|certificate|local-authority|acme-account|setting)\//
 
-export const computeProxyDigest = (table: Pick<Table, 'records'>, view: ClusterView): string => {
+export const computeProxyDigest = (
+  table: Pick<Table, 'get' | 'records'>,
+  view: ClusterView,
+): string => {
   const versions = table
     .records()
     .flatMap(({ key, epoch, by }) => (INPUT_KEYS.test(key) ? `${key} ${epoch} ${by}` : []))
+  // A route's port also changes without a write, with the version that serves.
+  const ports = readStoredRoutes(table, view.state).map(
+    ({ name, path, port }) => `${name}${path}:${port}`,
+  )
   return stableHash(
-    [versions.sort(), [...findRouteTargets(view.state)], [...findServingTargets(view).keys()]].join(
-      '\n',
-    ),
+    [
+      versions.sort(),
+      ports.sort(),
+      [...findRouteTargets(view.state)],
+      [...findServingTargets(view).keys()],
+    ].join('\n'),
   )
 }
 

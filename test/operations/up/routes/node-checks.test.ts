@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { deleteServices } from '../../../../src/scheduler/desired-state.ts'
+import { computeProxyDigest } from '../../../../src/scheduler/ingress/proxy-digest.ts'
 import { readShadowedRoutes } from '../../../../src/scheduler/ingress/routes.ts'
 import { toServiceSpec } from '../../../../src/spec/compose/service-spec.ts'
 import { INGRESS_PROJECT } from '../../../../src/spec/ingress/system-project.ts'
@@ -92,8 +93,11 @@ describe('the routes of a node', () => {
     const ingress = { routes: { web: [{ ...ROUTE, port: 81 }] } }
     await actions.up('shop', { web: await specOf('shop', 'user: ann') }, { ingress })
     assert.equal(readPort(), '80')
+    const readDigest = () => computeProxyDigest(sim.host('h1').table, sim.host('h1').view!)
+    const digest = readDigest()
     sim.run(10_000)
     assert.equal(readPort(), '81')
+    assert.notEqual(readDigest(), digest)
     await actions.rollback('shop', { service: 'web' })
     sim.run(10_000)
     assert.equal(readPort(), '80')
