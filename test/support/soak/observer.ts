@@ -13,7 +13,7 @@ import { readHandledMarks, readLives } from './evidence/journal.ts'
 import { readListing } from './evidence/listing.ts'
 import type { Write } from './evidence/writes.ts'
 import { findMiscountedJobs } from './invariants/jobs.ts'
-import { findDisagreements, findUnsettled } from './invariants/ps.ts'
+import { findDisagreements, findUnconfirmedHosts, findUnsettled } from './invariants/ps.ts'
 import {
   type Deployment,
   type Expectation,
@@ -82,13 +82,19 @@ const checkRecovery = async (
   const running = await listRunning(hosts)
   assertHolds({ [RECOVERS]: findMisplacedReplicas(running, expected) })
   const deployments = listDeployments(running, readLives(await logs.read(`${PROJECT}-web`)))
+  const findUnserved = (isHttps: boolean) =>
+    findUnservedHosts(
+      history.writes.filter((write) => write.isHttps === isHttps),
+      names,
+      since,
+    )
   assertHolds({
     'what runs is what the user deployed': findWrongVersions(deployments, expected),
-    [RECOVERS]: findUnservedHosts(history.writes, names, since),
+    [RECOVERS]: [...findUnserved(false), ...findUnserved(true).map((text) => `HTTPS ${text}`)],
   })
   for (const listing of await Promise.all(hosts.map(readListing))) {
     assertHolds({
-      [RECOVERS]: findUnsettled(listing, names),
+      [RECOVERS]: [...findUnsettled(listing, names), ...findUnconfirmedHosts(listing, names)],
       [PS_AGREES]: findDisagreements(listing, running),
     })
   }

@@ -3,6 +3,8 @@ import { IMAGE } from '../../images.ts'
 import { NETWORK_PROGRAMS } from '../../network-programs.ts'
 
 export const PROJECT = 'soak'
+/** A local name, so no authority is asked. */
+export const SITE = 'soak.test'
 export const VOLUME = `${PROJECT}_data`
 export const WEB_REPLICAS = 3
 export const JOB = 'migrate'
@@ -77,6 +79,7 @@ export const composeFile = (
       restart: 'unless-stopped',
       scale: WEB_REPLICAS,
       ports: ['8080:80'],
+      'x-serfnode': { ingress: [{ url: SITE, port: 80 }] },
       depends_on: { [JOB]: { condition: 'service_completed_successfully' } },
     },
     singleton: {

@@ -1,5 +1,6 @@
 import { readdir, readFile } from 'node:fs/promises'
 import { HOST_NODE } from '../../../../src/operations/hosts/host-node.ts'
+import { INGRESS_PROJECT } from '../../../../src/spec/ingress/system-project.ts'
 import { listDescendants } from '../../lab/freeze.ts'
 import type { LabHost } from '../../lab/host.ts'
 import { PROJECT } from '../app/compose-file.ts'
@@ -7,7 +8,7 @@ import { engineOf, listRunning } from './engines.ts'
 
 /** What Serfnode uses on one host. */
 export type Resources = {
-  /** Resident memory and open descriptors of all processes in its nodes and its router. */
+  /** Resident memory and open descriptors of all processes in its nodes, its router and its proxy. */
   memoryMb: number
   descriptors: number
   /** Volumes other than the database's and its copies, and the engine's files of containers, such as logs. */
@@ -34,7 +35,11 @@ export const measureResources = async (host: LabHost): Promise<Resources> => {
   // The engine's pids are those of the host's namespace.
   const proc = `/proc/${await host.pid()}/root/proc`
   const pids: number[] = []
-  for (const { Id } of await engine.listContainers({ names: OWN_CONTAINERS })) {
+  const own = [
+    ...(await engine.listContainers({ names: OWN_CONTAINERS })),
+    ...(await engine.listContainers({ labels: [`com.docker.compose.project=${INGRESS_PROJECT}`] })),
+  ]
+  for (const { Id } of own) {
     const { Pid } = (await engine.inspectContainer(Id)).State
     pids.push(Pid, ...(await listDescendants(Pid, proc)))
   }

@@ -5,12 +5,20 @@ import { pause } from '../../../../src/lib/time.ts'
 import { enterHostArgs } from '../../lab/engine.ts'
 import type { LabHost } from '../../lab/host.ts'
 import { hostEnv } from '../../lab/programs.ts'
+import { SITE } from '../app/compose-file.ts'
 
 const WRITER = join(import.meta.dirname, '../app/writer.mjs')
 const RESTART_MS = 500
 
 /** A request to write a row, from a client on `host`. Without `error` it was acknowledged. */
-export type Write = { host: string; row: string; at: number; end: number; error?: string }
+export type Write = {
+  host: string
+  row: string
+  at: number
+  end: number
+  isHttps?: boolean
+  error?: string
+}
 
 /** Keeps a client running on the host whenever that is on, until the signal aborts. */
 export const recordWrites = async (
@@ -21,7 +29,7 @@ export const recordWrites = async (
   for (; !signal.aborted; await pause(RESTART_MS, signal)) {
     const pid = await host.pid().catch(() => undefined) // the host is off
     if (pid === undefined || signal.aborted) continue
-    const writer = spawn('nsenter', [...enterHostArgs(pid), process.execPath, WRITER], {
+    const writer = spawn('nsenter', [...enterHostArgs(pid), process.execPath, WRITER, SITE], {
       env: hostEnv(),
       stdio: ['pipe', 'pipe', 'ignore'],
     })

@@ -1,3 +1,4 @@
+import { INGRESS_PROJECT } from '../../../../src/spec/ingress/system-project.ts'
 import { diagnoseReplica } from '../../../../src/views/diagnosis/replica-diagnosis.ts'
 import type { ReplicaView } from '../../../../src/views/placement-view.ts'
 import { JOB } from '../app/compose-file.ts'
@@ -13,7 +14,7 @@ export const findDisagreements = (
     const shown = diagnoseReplica(replica, view.hosts)
     const runs = shown.state === 'running' || shown.status?.state === 'running'
     const name = `${replica.service}.${replica.number} on ${shown.host?.name}`
-    return runs && replica.service !== JOB ? name : []
+    return runs && replica.project !== INGRESS_PROJECT && replica.service !== JOB ? name : []
   })
   const actual = running
     .filter(({ service }) => service !== JOB)
@@ -40,6 +41,14 @@ const describeUnsettled = (replica: ReplicaView, view: Listing['view']): string 
   // Data keeps a replica on a drained host.
   return host?.state === 'drained' ? undefined : stuck
 }
+
+/** `ps` shows the app's URL as served by every host. */
+export const findUnconfirmedHosts = ({ host, view }: Listing, hosts: readonly string[]): string[] =>
+  hosts
+    .filter((name) => !view.ingress?.urls[0]?.hosts.includes(name))
+    .map(
+      (name) => `ps on ${host} shows no URL on ${name}: ${JSON.stringify(view.ingress?.proxies)}`,
+    )
 
 /** What `ps` still shows as a problem, or as on its way. */
 export const findUnsettled = ({ host, view }: Listing, hosts: readonly string[]): string[] => {

@@ -11,7 +11,10 @@ export const findLostRequests = (writes: readonly Write[], periods: readonly Per
   periods
     .flatMap((period) => sentWithin(writes, period))
     .filter(({ error }) => error !== undefined)
-    .map(({ host, at, error }) => `the request of ${host} at ${formatTime(at)} failed: ${error}`)
+    .map(
+      ({ host, at, isHttps, error }) =>
+        `the ${isHttps ? 'HTTPS ' : ''}request of ${host} at ${formatTime(at)} failed: ${error}`,
+    )
 
 /** In a row, so that each of the web replicas has had its turn. */
 const SUCCESSES = 4
