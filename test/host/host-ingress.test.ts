@@ -101,6 +101,13 @@ describe("a host's proxy", () => {
     assert.match(bundles[1] ?? '', /a\.test/)
   })
 
+  test('waits a second for the certificate of a new local name, and no longer', async () => {
+    const { table, bundles, run } = await setUp()
+    setRoutes(table, 'shop/web', [{ scheme: 'https', name: 'b.test', path: '', port: 80 }])
+    assert.deepEqual([await run(0.5), bundles.length], ['outdated', 0])
+    assert.deepEqual([await run(2), bundles.length], ['current', 1])
+  })
+
   test('is not current before the router has its addresses', async () => {
     const { world, run, route } = await setUp()
     world.isApplied = false

@@ -4,6 +4,7 @@ import type { FileToWrite } from '../../drivers/docker/api/archive.ts'
 import { toServiceKey } from '../../lib/replica-key.ts'
 import { RESYNC_MS } from '../../lib/time.ts'
 import { PROXY_BUNDLE } from '../../network/ingress/proxy-command.ts'
+import type { ProxyInput } from '../../network/ingress/proxy-input.ts'
 import { listRefused, renderProxyBundle } from '../../network/ingress/render-bundle.ts'
 import type { ObservedReplicas } from '../../runtime/replicas/observed-replicas.ts'
 import { computeProxyDigest } from '../../scheduler/ingress/proxy-digest.ts'
@@ -11,6 +12,7 @@ import { getRecord, updateRecord } from '../../scheduler/records/define-record.t
 import { proxyReportCodec } from '../../scheduler/records/kinds.ts'
 import { findRouteTargets } from '../../scheduler/state.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
+import { isLocalName } from '../../spec/ingress/routes.ts'
 import { PROXY_SERVICE } from '../../spec/ingress/system-project.ts'
 import { advanceSystemProject } from '../ingress/advance-system-project.ts'
 import { listHiddenRanges, planProxyInput } from '../ingress/plan-proxy.ts'
@@ -28,7 +30,11 @@ type RenderedProxy = {
   bundle: string
   thumbprint: string | undefined
   problem: string | undefined
+  heldUntil: number | undefined
 }
+
+/** A local certificate follows its route within moments. Waiting for it saves a reload. */
+const LOCAL_CERTIFICATE_WAIT_MS = 1_000
 
 export const createHostIngress = (context: IngressContext) => {
   const { self, table, state, ingressExports } = context
@@ -50,6 +56,9 @@ export const createHostIngress = (context: IngressContext) => {
       bundle: renderProxyBundle(input),
       thumbprint: input.thumbprint,
       problem,
+      heldUntil: lacksLocalCertificate(input)
+        ? (rendered?.heldUntil ?? context.now() + LOCAL_CERTIFICATE_WAIT_MS)
+        : undefined,
     }
     return rendered
   }
@@ -70,7 +79,9 @@ export const createHostIngress = (context: IngressContext) => {
     if (!hasRoutes) rendered = undefined
     const container = hasRoutes && findReadyProxy(state.observed)
     if (!container) return Infinity
-    const { digest, bundle, thumbprint, problem } = render(view)
+    const { digest, bundle, thumbprint, problem, heldUntil = -Infinity } = render(view)
+    const holdMs = heldUntil - context.now()
+    if (holdMs > 0) return holdMs
     const outcome = load(container, bundle)
     if (project.isCurrent && outcome.problem) reportFailure(view, outcome.problem)
     else if (project.isCurrent && outcome.isLoaded && ingressExports.isApplied())
@@ -89,6 +100,12 @@ export const createHostIngress = (context: IngressContext) => {
     },
   }
 }
+
+const lacksLocalCertificate = ({ routes, certificates, settings }: ProxyInput): boolean =>
+  !settings.acmeDirectory &&
+  routes.some(
+    ({ scheme, name }) => scheme === 'https' && isLocalName(name) && !certificates.has(name),
+  )
 
 /** Not a container that is being replaced: it may be of an image that reads another format. */
 const findReadyProxy = (observed: ObservedReplicas | undefined) => {
