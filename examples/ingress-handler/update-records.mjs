@@ -21,6 +21,8 @@ export default {
     // Resolvers would remember that the name has no address.
     if (subjects.length === 0) return
     const addresses = subjects.map(({ address, labels }) => labels.public_address ?? address)
+    if (addresses.includes(undefined))
+      throw new Error('a host has no address: serfnode host label NAME public_address=ADDRESS')
     // Serfnode does not run a failed handler again.
     for (let attempt = 1; ; attempt += 1) {
       try {

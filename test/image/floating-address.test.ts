@@ -13,9 +13,12 @@ const LABEL = `--label=${TEST_LABEL}=${LAN}`
 const SCRIPT = '/usr/lib/serfnode/floating-address'
 const SOURCE = fileURLToPath(new URL(`../../image/rootfs${SCRIPT}`, import.meta.url))
 
+/** It ignores loopback, which on a real host does not lead to the host's own proxy. */
 const PROXY = `use IO::Socket::INET; $SIG{PIPE} = 'IGNORE';
   my $server = IO::Socket::INET->new(LocalPort => 80, Listen => 9);
   while (my $client = $server->accept) {
+    next if $client->sockhost eq '127.0.0.1';
+    next if (<$client> =~ /^PROXY/ xor -e '/tmp/proxy-protocol');
     while (<$client>) { last if /^\\r/ }
     print $client 'HTTP/1.0 ', (-e '/tmp/broken' ? 503 : 200), " -\\r\\n\\r\\n";
   }`
@@ -132,8 +135,9 @@ describe('the script of the floating address', { concurrency: 3 }, () => {
     assert.equal(await host.holds(), false)
   })
 
-  test('only a host whose proxy answers holds it', async (t) => {
+  test('only a host whose proxy answers holds it, with or without the PROXY protocol', async (t) => {
     const { low, high } = await startWithLowHolding(t)
+    await high.sh('touch /tmp/proxy-protocol')
     await low.sh('touch /tmp/broken')
     await high.until('holding')
     await high.signal('TERM')

@@ -56,7 +56,10 @@ export const serfInput = (event: NodeEvent): Buffer => {
   }
   if ('subjects' in event) {
     const lines = event.subjects.map(({ id, host = '', reason = '', address, labels = {} }) => {
-      const fields = address ? [id, address, formatPairs(labels)] : [id, host, reason]
+      const fields =
+        event.type === 'ingress-changed'
+          ? [id, address ?? '-', formatPairs(labels)]
+          : [id, host, reason]
       return `${fields.map(escapeField).join('\t')}\n`
     })
     return Buffer.from(lines.join(''))

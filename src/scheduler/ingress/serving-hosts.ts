@@ -20,13 +20,18 @@ const listServingHosts = (
   addresses: ReadonlyMap<string, string>,
   previous: readonly EventSubject[],
 ): EventSubject[] => {
-  const serving = [...state.hosts].flatMap(([id, { name, member }]) => {
+  const serving = [...state.hosts].flatMap(([id, { name, member, isSyncing }]) => {
     const known = previous.find(({ host }) => host === name)
     const address = addresses.get(member) ?? known?.address
-    if (!address || isDown(liveness.get(id)) || !(runsProxy(state, id) ?? known)) return []
+    // The record of a host that has just returned still has the proxy from before its power cut.
+    const runs = liveness.get(id) === 'up' && !isSyncing ? runsProxy(state, id) : undefined
+    if (isDown(liveness.get(id)) || !(runs ?? known)) return []
     const spec = state.hostSpecs.get(id)
     const { [UPGRADE_LABEL]: _, ...labels } = spec?.labels ?? {}
-    return { isDrained: spec?.isDrained, subject: { id: name, host: name, address, labels } }
+    return {
+      isDrained: spec?.isDrained,
+      subject: { id: name, host: name, ...(address && { address }), labels },
+    }
   })
   const undrained = serving.filter(({ isDrained }) => !isDrained)
   return (undrained.length > 0 ? undrained : serving)

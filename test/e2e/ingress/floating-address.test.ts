@@ -28,6 +28,12 @@ require('http').createServer((request, response) => request.on('data', (body) =>
   response.end()
 })).listen(8053)`
 
+/** `docker pause` can hang the engine if it meets an exec of the node. */
+const signalScript = async (host: LabHost, signal: string): Promise<void> => {
+  const readPid = () => host.docker('inspect', '-f', '{{.State.Pid}}', CONTAINER)
+  await host.exec(['sh', '-c', `kill -${signal} ${await untilMatch(readPid, /^[1-9]\d*$/)}`])
+}
+
 describe('reaching a living host', { skip: noLab() }, () => {
   let lab: Lab
   let hosts: LabHost[]
@@ -52,9 +58,9 @@ describe('reaching a living host', { skip: noLab() }, () => {
     )
 
   const moveAddressTo = async (host: LabHost): Promise<void> => {
-    for (const other of without(host)) await other.docker('pause', CONTAINER)
+    for (const other of without(host)) await signalScript(other, 'STOP')
     await untilEqual(listHolders, [host.name])
-    for (const other of without(host)) await other.docker('unpause', CONTAINER)
+    for (const other of without(host)) await signalScript(other, 'CONT')
     await untilMatch(() => run(h1, 'host', 'settings'), RegExp(`held by ${host.name}$`, 'm'))
     await untilSettled(host, 3)
     await untilVisited()
@@ -94,6 +100,11 @@ describe('reaching a living host', { skip: noLab() }, () => {
     await deployOnAll({ hosts }, SHOP)
     await trustLocalRoot(h1, [visitor])
     await untilRecords(hosts)
+    assert.doesNotMatch(
+      await visitor.docker('logs', 'provider'),
+      /^172\./m,
+      "a container's address",
+    )
     assert.equal(await h1.docker('ps', '-aq', `--filter=name=${CONTAINER}`), '')
   })
 

@@ -81,6 +81,7 @@ test('ingress-changed lists all serving hosts, again for another audience, and n
     [{}, NEW_NODE, 'a', undefined],
     [{}, DRAINED, 'a', 'h1'],
     [{}, DOWN, 'b', 'h1'],
+    [{}, { liveness: 'suspect' }, 'b', undefined],
     [NO_PROXY, DRAINED, 'b', 'h2'],
     [NO_PROXY, NO_PROXY, 'b', ''],
     [NO_PROXY, NO_PROXY, 'c', undefined],

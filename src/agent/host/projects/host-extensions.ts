@@ -64,7 +64,8 @@ export const createHostExtensions = (context: HostContext) => {
       node.assignHandlers(assignment)
       replicas.apply(toReplicaListing(view, addresses))
       if (view.state.projects.has(INGRESS_PROJECT)) loading ??= loadIngressDiffer()
-      const event = diffIngress?.(view, addresses, assignment)
+      // Until a first host opens its ports, its node knows only the address of its own container.
+      const event = diffIngress?.(view, boot.reach === 'hosts' ? addresses : new Map(), assignment)
       if (event) node.publishEvent(event)
     },
     onObserved: (observed: ObservedReplicas): void => {
