@@ -2,6 +2,7 @@ import {
   PROXY_COMMAND,
   PROXY_PORTS,
   PROXY_STOP_SIGNAL,
+  PROXY_SYSCTLS,
   PROXY_UID,
 } from '../../network/ingress/proxy-command.ts'
 import type { SystemService } from '../../policies/ingress/system-spec.ts'
@@ -21,7 +22,7 @@ export const toProxyService = (
     StopSignal: PROXY_STOP_SIGNAL,
   },
   // The command must be PID 1, also on an engine whose default is an init.
-  host: { Init: false },
+  host: { Init: false, Sysctls: PROXY_SYSCTLS },
   listens: [PROXY_PORTS.http],
   networking: {
     // Other projects would reach a service on a default network.

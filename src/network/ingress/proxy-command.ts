@@ -13,8 +13,11 @@ export const PROXY_STOP_SIGNAL = 'SIGUSR1'
 
 export const PROXY_UID = 60_002
 
-/** In the container, which may not bind a port below 1024 on every engine. */
-export const PROXY_PORTS = { http: 8080, https: 8443 } as const
+/** In the container. Firewall rules in `DOCKER-USER` see these, so they are the usual ones. */
+export const PROXY_PORTS = { http: 80, https: 443 } as const
+
+/** Not every engine lets a container bind these ports without a capability. */
+export const PROXY_SYSCTLS = { 'net.ipv4.ip_unprivileged_port_start': '0' }
 
 export const PROXY_BUNDLE = {
   path: '/tmp/ingress.bundle',
