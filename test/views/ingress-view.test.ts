@@ -29,7 +29,10 @@ describe('the view of ingress', () => {
 
   test('has no key and no hash', () => {
     const { table, route } = setUp()
-    const certificate = issueLocalCertificate(table, ROUTE.name, { wasReplaced: false })
+    const certificate = issueLocalCertificate(table, ROUTE.name, {
+      id: undefined,
+      wasReplaced: false,
+    })
     const users = [{ name: 'ann', hash: `$6$${'x'.repeat(30)}` }]
     const view = v.parse(IngressSchema, route('web', { ...ROUTE, certificate, users }))
     assert.equal(view.urls[0]?.certificate?.source, 'own')

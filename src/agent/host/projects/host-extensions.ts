@@ -63,7 +63,7 @@ export const createHostExtensions = (context: HostContext) => {
       }
       node.assignHandlers(assignment)
       replicas.apply(toReplicaListing(view, addresses))
-      if (view.state.projects.has(INGRESS_PROJECT)) loading ??= loadIngressDiffer()
+      if (!loading && view.state.projects.has(INGRESS_PROJECT)) loading = loadIngressDiffer()
       // Until a first host opens its ports, its node knows only the address of its own container.
       const event = diffIngress?.(view, boot.reach === 'hosts' ? addresses : new Map(), assignment)
       if (event) node.publishEvent(event)
