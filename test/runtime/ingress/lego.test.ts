@@ -6,7 +6,8 @@ import { after, afterEach, before, describe, test } from 'node:test'
 import { checkChain } from '../../../src/drivers/acme/chain.ts'
 import { connectAcme } from '../../../src/drivers/acme/client.ts'
 import { createKeyPem } from '../../../src/drivers/acme/jws.ts'
-import { connectDocker } from '../../../src/drivers/docker/client.ts'
+import { connectDocker, type Docker } from '../../../src/drivers/docker/client.ts'
+import { findEngineHost } from '../../../scripts/setup/engine-socket.ts'
 import { createCsr } from '../../../src/lib/x509.ts'
 import { startAttachedHelper } from '../../../src/runtime/attached-helper.ts'
 import { orderWithLego } from '../../../src/runtime/ingress/lego.ts'
@@ -17,10 +18,9 @@ import { buildLego, DNS_TOKEN, LEGO_STAND_IN, pebbleDns } from '../../support/le
 import { type Pebble, startPebble } from '../../support/pebble.ts'
 
 const HELPER_LABEL = 'io.serfnode.helper=lego'
-const socketPath = process.env['DOCKER_HOST']?.replace('unix://', '') ?? '/var/run/docker.sock'
 
 describe('an order through lego', () => {
-  const docker = connectDocker({ socketPath, timeoutMs: 30_000 })
+  let docker: Docker
   const [accountKey, key] = [createKeyPem(), createKeyPem()]
   const { signal } = new AbortController()
   let pebble: Pebble
@@ -39,6 +39,8 @@ describe('an order through lego', () => {
     untilMatch(async () => cli('top', await listContainers()), /sleep 3600/)
 
   before(async () => {
+    const socketPath = (await findEngineHost(process.env)).replace('unix://', '')
+    docker = connectDocker({ socketPath, timeoutMs: 30_000 })
     await buildLego()
     const route = await cli('run', '--rm', '--entrypoint', 'ip', LEGO_STAND_IN, 'route')
     pebble = await startPebble({ address: /via (\S+)/.exec(route)?.[1] ?? assert.fail(route) })
