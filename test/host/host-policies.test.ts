@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict'
 import { describe, type TestContext, test } from 'node:test'
+import { ACME_POLICIES } from '../../src/agent/host/certificates/acme-policies.ts'
 import { createCatalog } from '../../src/cluster/catalog/catalog.ts'
 import type { Docker } from '../../src/drivers/docker/client.ts'
 import { createHostPolicies } from '../../src/host/policies/host-policies.ts'
+import type { PolicyContext } from '../../src/host/policies/policy-context.ts'
 import { setAlertSettings } from '../../src/policies/alerts/alert-settings.ts'
 import { createOwnPauses } from '../../src/runtime/volumes/copies/own-pauses.ts'
 import type { ServiceSpec } from '../../src/spec/service/service-spec.ts'
@@ -18,7 +20,7 @@ const setUp = (t: TestContext, services?: Record<string, ServiceSpec>) => {
   const { table, state, view } = runHost(services)
   const [log, wake] = [recordingLogger(), t.mock.fn()]
   const sent: string[] = []
-  const policies = createHostPolicies({
+  const context: PolicyContext = {
     self: 'h1',
     table: { ...createMemoryTable(), ...table },
     cluster: 'default',
@@ -41,7 +43,8 @@ const setUp = (t: TestContext, services?: Record<string, ServiceSpec>) => {
     wake,
     log,
     signal: signalOf(t),
-  })
+  }
+  const policies = createHostPolicies(context, ACME_POLICIES)
   return { policies, table, view, log, sent, wakes: () => wake.mock.callCount() }
 }
 

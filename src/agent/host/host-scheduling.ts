@@ -18,6 +18,7 @@ import { createIdentityGuard } from '../../host/identity/identity-guard.ts'
 import { createPeerFilter } from '../../host/peer-filter.ts'
 import type { HostPolicies } from '../../host/policies/host-policies.ts'
 import { createHostPolicies } from '../../host/policies/host-policies.ts'
+import type { PolicyContext } from '../../host/policies/policy-context.ts'
 import { createRemovalWatcher } from '../../host/removal-watcher.ts'
 import { createRunLogSaver } from '../../host/run-log-saver.ts'
 import type { RunningHost } from '../../host/running-host.ts'
@@ -40,6 +41,7 @@ import { readUsedAddresses } from '../network/proxy-service.ts'
 import { findProxyPort } from '../node/boot.ts'
 import { REPLICA_FILES, SAVED_LOGS_DIR } from '../node/paths.ts'
 import { followDamageWarnings } from '../node/state-files.ts'
+import { ACME_POLICIES } from './certificates/acme-policies.ts'
 import type { HostContext, IdentifiedHost } from './host-context.ts'
 import { SYSTEM_CLOCK } from './host-context.ts'
 import { createHostEngines } from './host-engines.ts'
@@ -219,7 +221,7 @@ const connectPolicies = (
   const { boot, catalog, channel, log } = context.node
   const { docker, inspect, socketPath } = context.engine
   const socket = findHostPath(socketPath, inspect.Mounts) ?? socketPath
-  return createHostPolicies({
+  const policyContext: PolicyContext = {
     self: identity.self,
     table: identity.table,
     cluster: boot.cluster,
@@ -239,7 +241,8 @@ const connectPolicies = (
     wake,
     log,
     signal,
-  })
+  }
+  return createHostPolicies(policyContext, ACME_POLICIES)
 }
 
 const connectPass = (context: HostContext, parts: HostParts, policies: HostPolicies): HostPass => {

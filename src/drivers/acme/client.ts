@@ -1,8 +1,8 @@
 // A session with an ACME authority (RFC 8555). It stores nothing: an account is found by its key.
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto'
 import * as v from 'valibot'
+import { signJws, toJwk } from '../../lib/jws.ts'
 import { isAcmeProblem } from './errors.ts'
-import { signJws, toJwk } from './jws.ts'
 import { AccountSchema, DirectorySchema, RenewalInfoSchema, UrlSchema } from './schemas.ts'
 import {
   type AcmeAnswer,
@@ -94,7 +94,7 @@ export const connectAcme = async (connection: AcmeConnection) => {
     },
 
     /** ARI (RFC 9773), in Unix ms. Undefined if the authority does not offer it. */
-    readRenewalWindow: async (ariId: string): Promise<RenewalWindow | undefined> => {
+    readRenewalWindow: async (ariId: string) => {
       if (!directory.renewalInfo) return undefined
       const answer = await get(`${directory.renewalInfo.replace(/\/$/, '')}/${ariId}`)
       const { suggestedWindow } = parseAnswer(RenewalInfoSchema, answer, 'renewal window')
@@ -104,8 +104,6 @@ export const connectAcme = async (connection: AcmeConnection) => {
 }
 
 export type AcmeClient = Awaited<ReturnType<typeof connectAcme>>
-
-export type RenewalWindow = { start: number; end: number; retryAfterMs?: number | undefined }
 
 const ignoreProblem =
   (type: string) =>

@@ -2,7 +2,6 @@
 // the edits, and so knows what prevents them, but only one writes them.
 import type { Table } from '../../cluster/store/table.ts'
 import { toServiceKey } from '../../lib/replica-key.ts'
-import { toSystemSpec } from '../../policies/ingress/system-spec.ts'
 import { clusterNetworks } from '../../scheduler/addresses/cluster-networks.ts'
 import { AddressError } from '../../scheduler/addresses/errors.ts'
 import { withNetworks } from '../../scheduler/addresses/plan-edits.ts'
@@ -22,6 +21,7 @@ import { writeEdits } from '../../scheduler/write-edits.ts'
 import { INGRESS_PROJECT } from '../../spec/ingress/system-project.ts'
 import { isSystemSpec, type ServiceSpec } from '../../spec/service/service-spec.ts'
 import { listSystemServices } from './system-services.ts'
+import { toSystemSpec } from './system-spec.ts'
 
 /** `isCurrent`: the records of the view have the current settings. `problem`: why they cannot. */
 export type SystemProjectStatus = { isCurrent: boolean; problem?: string }

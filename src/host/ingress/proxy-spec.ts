@@ -5,10 +5,10 @@ import {
   PROXY_SYSCTLS,
   PROXY_UID,
 } from '../../network/ingress/proxy-command.ts'
-import type { SystemService } from '../../policies/ingress/system-spec.ts'
 import type { IngressSettings } from '../../spec/ingress/settings.ts'
 import { INGRESS_NETWORK, INGRESS_PROJECT } from '../../spec/ingress/system-project.ts'
 import type { NetworkDefinition } from '../../spec/service/networking.ts'
+import type { SystemService } from './system-spec.ts'
 
 export const toProxyService = (
   { ports, hasIpv6 }: IngressSettings,

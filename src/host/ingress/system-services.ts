@@ -1,7 +1,7 @@
-import { listFloatingServices } from '../../policies/ingress/floating-spec.ts'
-import type { SystemService } from '../../policies/ingress/system-spec.ts'
 import type { IngressSettings } from '../../spec/ingress/settings.ts'
+import { listFloatingServices } from './floating-spec.ts'
 import { toProxyService } from './proxy-spec.ts'
+import type { SystemService } from './system-spec.ts'
 
 /** What every host runs while a route exists. A new network gets its subnet from `pool`. */
 export const listSystemServices = (settings: IngressSettings, pool?: string): SystemService[] => [

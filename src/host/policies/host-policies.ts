@@ -1,6 +1,7 @@
 // Runs the policies after each pass of the scheduler, while its view matches the table. Each is
 // loaded when a project first uses it.
 
+import type { ApiBody } from '../../api/schema/components.ts'
 import { describeError } from '../../lib/errors.ts'
 import { RESYNC_MS } from '../../lib/time.ts'
 import { readAlertSettings } from '../../policies/alerts/alert-settings.ts'
@@ -13,13 +14,21 @@ import type { HostPolicy, PolicyContext } from './policy-context.ts'
 const CERTIFICATE_KEYS = /^(?:route|certificate|certificate-failure|acme-account)\//
 const RECORDS_WITH_KEYS = /^(?:route|certificate|acme-\w+|local-authority|retired-key)\//
 
-export const createHostPolicies = (context: PolicyContext) => {
+type PolicyLoader<Policy> = () => Promise<(context: PolicyContext) => Policy>
+
+/** They connect to authorities, so the agent supplies them. */
+export type AcmePolicies = {
+  certificates: PolicyLoader<HostPolicy>
+  keyReplacement: PolicyLoader<
+    HostPolicy & { describe(view: ClusterView): ApiBody<'IngressKeys'>['ingress'] }
+  >
+}
+
+export const createHostPolicies = (context: PolicyContext, acme: AcmePolicies) => {
   const { table, log } = context
   const active = new Set<HostPolicy>()
 
-  const onDemand = <Policy extends HostPolicy>(
-    load: () => Promise<(context: PolicyContext) => Policy>,
-  ) => {
+  const onDemand = <Policy extends HostPolicy>(load: PolicyLoader<Policy>) => {
     let loading: Promise<Policy> | undefined
     return (): Promise<Policy> => {
       loading ??= load().then((create) => {
@@ -39,12 +48,8 @@ export const createHostPolicies = (context: PolicyContext) => {
   const ingress = onDemand(async () => (await import('./host-ingress.ts')).createHostIngress)
   const floating = onDemand(async () => (await import('./host-floating.ts')).createHostFloating)
   const custody = onDemand(async () => (await import('./host-custody.ts')).createHostCustody)
-  const certificates = onDemand(
-    async () => (await import('./host-certificates.ts')).createHostCertificates,
-  )
-  const keyReplacement = onDemand(
-    async () => (await import('./host-key-replacement.ts')).createHostKeyReplacement,
-  )
+  const certificates = onDemand(acme.certificates)
+  const keyReplacement = onDemand(acme.keyReplacement)
   const mayHaveExposedKeys = (): boolean =>
     context.secret().wasReplaced && table.records().some(({ key }) => RECORDS_WITH_KEYS.test(key))
   const describeKeys = async (view: ClusterView) => ({

@@ -1,8 +1,7 @@
 // Applies `planOrders` to the table. It signs local names itself, and hands out what needs an authority.
 import type { Table } from '../../cluster/store/table.ts'
-import type { RenewalWindow } from '../../drivers/acme/client.ts'
-import { createKeyPem } from '../../drivers/acme/jws.ts'
 import { describeError } from '../../lib/errors.ts'
+import { createKeyPem } from '../../lib/jws.ts'
 import { CLUSTER_RECORD } from '../../scheduler/ingress/certificate-records.ts'
 import {
   readThumbprint,
@@ -28,7 +27,7 @@ import {
   recordStart,
 } from './order-records.ts'
 import { type OrderMemory, type ProxyStatus, planOrders } from './plan-orders.ts'
-import { chooseRenewalTime, windowPauseMs } from './renewal.ts'
+import { chooseRenewalTime, type RenewalWindow, windowPauseMs } from './renewal.ts'
 import { endInterruptedOrders, removeExpiredRecords } from './tidy-records.ts'
 
 /** `finish` must be called once. */

@@ -1,8 +1,10 @@
-import type { RenewalWindow } from '../../drivers/acme/client.ts'
 import { quickHash } from '../../lib/hash.ts'
 import type { Certificate } from '../../scheduler/ingress/certificate-records.ts'
 import { issueTime } from '../../scheduler/ingress/certificates.ts'
 import { HOUR_MS } from './limits.ts'
+
+/** When the authority suggests a renewal, in Unix ms. */
+export type RenewalWindow = { start: number; end: number; retryAfterMs?: number | undefined }
 
 const MIN_AGE_MS = 12 * HOUR_MS
 

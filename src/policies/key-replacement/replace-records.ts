@@ -1,7 +1,7 @@
 // The steps of a replacement that need no authority.
 import { randomBytes } from 'node:crypto'
 import type { Table } from '../../cluster/store/table.ts'
-import { createKeyPem } from '../../drivers/acme/jws.ts'
+import { createKeyPem } from '../../lib/jws.ts'
 import { CLUSTER_RECORD } from '../../scheduler/ingress/certificate-records.ts'
 import {
   LOCAL_ISSUER,

@@ -2,7 +2,7 @@
 import { X509Certificate } from 'node:crypto'
 import type { TableEntry } from '../../cluster/store/entry.ts'
 import type { Table } from '../../cluster/store/table.ts'
-import { toThumbprint } from '../../drivers/acme/jws.ts'
+import { toThumbprint } from '../../lib/jws.ts'
 import { isLocalName, type KeyPair, type Route } from '../../spec/ingress/routes.ts'
 import { getRecord, readRecords } from '../records/define-record.ts'
 import { acmeAccountCodec, certificateCodec, orderFailureCodec } from '../records/kinds.ts'

@@ -7,7 +7,7 @@ import { getRecord } from '../records/define-record.ts'
 import { floatingReportCodec } from '../records/kinds.ts'
 import type { Claim, ClusterState } from '../state.ts'
 import type { ClusterView } from '../view.ts'
-import { runsProxy } from './serving-hosts.ts'
+import { runsProxy } from './proxies.ts'
 import { readIngressSettings } from './settings.ts'
 
 export const FLOATING_SCRIPT = '/usr/lib/serfnode/floating-address'

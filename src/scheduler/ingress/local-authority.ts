@@ -1,7 +1,8 @@
 // The cluster's own authority, for names such as `shop.localhost`. Each one that a host creates has a
 // record, and the oldest counts: a user may trust its root already.
-import { createPrivateKey, generateKeyPairSync, type KeyObject, randomBytes } from 'node:crypto'
+import { createPrivateKey, randomBytes } from 'node:crypto'
 import type { Table } from '../../cluster/store/table.ts'
+import { createKeyPem } from '../../lib/jws.ts'
 import { createAuthorityPem, createLeafPem } from '../../lib/x509.ts'
 import { type KeyPair, LOCAL_DOMAINS } from '../../spec/ingress/routes.ts'
 import { putRecord, readRecords } from '../records/define-record.ts'
@@ -32,11 +33,11 @@ export const issueLocalCertificate = (
   secret: SecretIdentity,
 ): KeyPair => {
   const authority = ensureLocalAuthority(table, secret)
-  const key = createKey()
+  const key = createKeyPem()
   const notBeforeMs = table.now() - BACKDATE_MS
   const validity = { notBeforeMs, notAfterMs: notBeforeMs + LEAF_LIFETIME_MS }
-  const leaf = createLeafPem(key, name, createPrivateKey(authority.key), validity)
-  return { chain: `${leaf}${authority.root}`, key: exportKey(key) }
+  const leaf = createLeafPem(createPrivateKey(key), name, createPrivateKey(authority.key), validity)
+  return { chain: `${leaf}${authority.root}`, key }
 }
 
 /** False for a local certificate whose authority has lost to another, or was replaced. */
@@ -50,13 +51,9 @@ export const ensureLocalAuthority = (table: Table, secret: SecretIdentity) => {
   for (const { id } of authorities)
     if (id !== kept?.id) putRecord(table, localAuthorityCodec, id, undefined)
   if (kept) return kept
-  const key = createKey()
-  const root = createAuthorityPem(key, LOCAL_DOMAINS, ROOT_VALIDITY)
-  const created = { root, key: exportKey(key), createdAt: table.now(), secretId: secret.id }
+  const key = createKeyPem()
+  const root = createAuthorityPem(createPrivateKey(key), LOCAL_DOMAINS, ROOT_VALIDITY)
+  const created = { root, key, createdAt: table.now(), secretId: secret.id }
   putRecord(table, localAuthorityCodec, randomBytes(8).toString('hex'), created)
   return created
 }
-
-const createKey = (): KeyObject => generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey
-
-const exportKey = (key: KeyObject): string => String(key.export({ format: 'pem', type: 'pkcs8' }))

@@ -76,3 +76,10 @@ const judgeReplica = (
   }
   return { state: hasPorts && serves === 'ready' ? 'outdated' : 'starting' }
 }
+
+/** Undefined while a new node of that host has not looked at its containers. */
+export const runsProxy = ({ hosts }: ClusterState, id: string): boolean | undefined => {
+  const claim = hosts.get(id)?.claims[`${PROXY_SERVICE}/1`]
+  if (!claim || claim.phase === 'releasing') return false
+  return claim.report && (claim.report.serves === 'ready' || claim.report.wasReady === true)
+}

@@ -1,5 +1,5 @@
 // The real certifier on simulated hosts, with an authority that can be slow or refuse.
-import type { RenewalWindow } from '../../../src/drivers/acme/client.ts'
+
 import {
   type CertificateOrder,
   createCertifier,
@@ -7,6 +7,7 @@ import {
 import { DAY_MS } from '../../../src/policies/certificates/limits.ts'
 import type { FailedOrder } from '../../../src/policies/certificates/order-records.ts'
 import type { ProxyStatus } from '../../../src/policies/certificates/plan-orders.ts'
+import type { RenewalWindow } from '../../../src/policies/certificates/renewal.ts'
 import {
   chooseCertificates,
   describeCertificates,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { createKeyPem, toThumbprint } from '../../../src/drivers/acme/jws.ts'
+import { createKeyPem, toThumbprint } from '../../../src/lib/jws.ts'
 import { PROXY_GRACE_MS, TURN_MS } from '../../../src/policies/certificates/plan-orders.ts'
 import { listPendingSteps } from '../../../src/policies/key-replacement/describe-key-replacement.ts'
 import { createKeyReplacer } from '../../../src/policies/key-replacement/key-replacer.ts'

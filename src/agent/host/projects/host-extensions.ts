@@ -2,8 +2,8 @@
 // their handlers and templates, and admits them to the API.
 
 import { createHostSettings } from '../../../host/host-settings.ts'
+import type { createIngressDiffer } from '../../../host/ingress/serving-hosts.ts'
 import type { ObservedReplicas } from '../../../runtime/replicas/observed-replicas.ts'
-import type { createIngressDiffer } from '../../../scheduler/ingress/serving-hosts.ts'
 import { rankHandlerHosts, readProjectHandlers } from '../../../scheduler/project-handlers.ts'
 import { type ClusterView, isSyncing } from '../../../scheduler/view.ts'
 import { INGRESS_PROJECT } from '../../../spec/ingress/system-project.ts'
@@ -43,9 +43,7 @@ export const createHostExtensions = (context: HostContext) => {
   let diffIngress: ReturnType<typeof createIngressDiffer> | undefined
   let loading: Promise<void> | undefined
   const loadIngressDiffer = async (): Promise<void> => {
-    diffIngress = (
-      await import('../../../scheduler/ingress/serving-hosts.ts')
-    ).createIngressDiffer()
+    diffIngress = (await import('../../../host/ingress/serving-hosts.ts')).createIngressDiffer()
     wake()
   }
   return {

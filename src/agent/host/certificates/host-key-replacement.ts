@@ -1,26 +1,26 @@
-import { connectAcme } from '../../drivers/acme/client.ts'
-import { AcmeError } from '../../drivers/acme/errors.ts'
-import { retireKey } from '../../drivers/acme/retire-key.ts'
-import { describeError } from '../../lib/errors.ts'
+import { connectAcme } from '../../../drivers/acme/client.ts'
+import { AcmeError } from '../../../drivers/acme/errors.ts'
+import { retireKey } from '../../../drivers/acme/retire-key.ts'
+import type { PolicyContext } from '../../../host/policies/policy-context.ts'
+import { describeError } from '../../../lib/errors.ts'
 import {
   listPendingSteps,
   listUserSecrets,
-} from '../../policies/key-replacement/describe-key-replacement.ts'
+} from '../../../policies/key-replacement/describe-key-replacement.ts'
 import {
   type AuthorityRequest,
   createKeyReplacer,
-} from '../../policies/key-replacement/key-replacer.ts'
-import { planKeyReplacement } from '../../policies/key-replacement/plan-key-replacement.ts'
-import { rankHosts } from '../../policies/rank-hosts.ts'
-import { CLUSTER_RECORD } from '../../scheduler/ingress/certificate-records.ts'
-import { listProxies } from '../../scheduler/ingress/proxies.ts'
-import { readRoutes, readStoredRoutes } from '../../scheduler/ingress/routes.ts'
-import { getRecord } from '../../scheduler/records/define-record.ts'
-import { acmeAccountCodec } from '../../scheduler/records/kinds.ts'
-import type { ClusterView } from '../../scheduler/view.ts'
-import { INGRESS_CAPABILITY } from '../../spec/service/capabilities.ts'
+} from '../../../policies/key-replacement/key-replacer.ts'
+import { planKeyReplacement } from '../../../policies/key-replacement/plan-key-replacement.ts'
+import { rankHosts } from '../../../policies/rank-hosts.ts'
+import { CLUSTER_RECORD } from '../../../scheduler/ingress/certificate-records.ts'
+import { listProxies } from '../../../scheduler/ingress/proxies.ts'
+import { readRoutes, readStoredRoutes } from '../../../scheduler/ingress/routes.ts'
+import { getRecord } from '../../../scheduler/records/define-record.ts'
+import { acmeAccountCodec } from '../../../scheduler/records/kinds.ts'
+import type { ClusterView } from '../../../scheduler/view.ts'
+import { INGRESS_CAPABILITY } from '../../../spec/service/capabilities.ts'
 import { toConnection } from './acme-issuer.ts'
-import type { PolicyContext } from './policy-context.ts'
 
 /** RFC 5280, 5.3.1. */
 const KEY_COMPROMISE = 1

@@ -1,10 +1,10 @@
 // Turns the error of an order into its cause and the next step. Pure.
-import { AcmeError } from '../../drivers/acme/errors.ts'
-import { describeError } from '../../lib/errors.ts'
-import type { HostProxy } from '../../scheduler/ingress/proxies.ts'
-import type { IngressSettings } from '../../spec/ingress/settings.ts'
-import { HOUR_MS } from './limits.ts'
-import type { FailedOrder } from './order-records.ts'
+import { AcmeError } from '../../../drivers/acme/errors.ts'
+import { describeError } from '../../../lib/errors.ts'
+import { HOUR_MS } from '../../../policies/certificates/limits.ts'
+import type { FailedOrder } from '../../../policies/certificates/order-records.ts'
+import type { HostProxy } from '../../../scheduler/ingress/proxies.ts'
+import type { IngressSettings } from '../../../spec/ingress/settings.ts'
 
 export type FailureFacts = {
   name: string

@@ -1,18 +1,10 @@
 // Which hosts visitors should be sent to, and when handlers hear of that.
 import { isDeepStrictEqual } from 'node:util'
 import type { EventSubject, ServiceEvent } from '../../events/bus/types.ts'
-import { PROXY_SERVICE } from '../../spec/ingress/system-project.ts'
+import { runsProxy } from '../../scheduler/ingress/proxies.ts'
+import { isDown } from '../../scheduler/liveness.ts'
+import type { ClusterView } from '../../scheduler/view.ts'
 import { UPGRADE_LABEL } from '../../spec/service/capabilities.ts'
-import { isDown } from '../liveness.ts'
-import type { ClusterState } from '../state.ts'
-import type { ClusterView } from '../view.ts'
-
-/** Undefined while a new node of that host has not looked at its containers. */
-export const runsProxy = ({ hosts }: ClusterState, id: string): boolean | undefined => {
-  const claim = hosts.get(id)?.claims[`${PROXY_SERVICE}/1`]
-  if (!claim || claim.phase === 'releasing') return false
-  return claim.report && (claim.report.serves === 'ready' || claim.report.wasReady === true)
-}
 
 /** `addresses` is by member name. Drained hosts count only if there is no other. */
 const listServingHosts = (

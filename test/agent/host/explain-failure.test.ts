@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
+import { explainFailure } from '../../../src/agent/host/certificates/explain-failure.ts'
 import { AcmeError } from '../../../src/drivers/acme/errors.ts'
-import { explainFailure } from '../../../src/policies/certificates/explain-failure.ts'
 
 const explain = (type: string, addresses?: string[]) =>
   explainFailure(new AcmeError('validation', 'detail', { facts: { type } }), {

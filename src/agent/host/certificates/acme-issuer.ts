@@ -1,20 +1,20 @@
 // Gets a certificate from an ACME authority, by HTTP-01 or through lego.
 import { createPrivateKey } from 'node:crypto'
-import { checkChain } from '../../drivers/acme/chain.ts'
-import { connectAcme } from '../../drivers/acme/client.ts'
-import { AcmeError } from '../../drivers/acme/errors.ts'
-import { createKeyPem } from '../../drivers/acme/jws.ts'
-import { orderCertificate } from '../../drivers/acme/order.ts'
-import { deadlineSignal } from '../../lib/time.ts'
-import { createCsr, readAriId } from '../../lib/x509.ts'
-import type { CertificateOrder } from '../../policies/certificates/certifier.ts'
-import { ORDER_LIMITS } from '../../policies/certificates/limits.ts'
-import type { IssuedPair } from '../../policies/certificates/order-records.ts'
-import type { Certificate } from '../../scheduler/ingress/certificate-records.ts'
-import { LETS_ENCRYPT, readValidity } from '../../scheduler/ingress/certificates.ts'
-import { readIngressSettings } from '../../scheduler/ingress/settings.ts'
-import { INVALID_DIRECTORY } from '../../spec/ingress/settings.ts'
-import type { PolicyContext } from './policy-context.ts'
+import { checkChain } from '../../../drivers/acme/chain.ts'
+import { connectAcme } from '../../../drivers/acme/client.ts'
+import { AcmeError } from '../../../drivers/acme/errors.ts'
+import { orderCertificate } from '../../../drivers/acme/order.ts'
+import type { PolicyContext } from '../../../host/policies/policy-context.ts'
+import { createKeyPem } from '../../../lib/jws.ts'
+import { deadlineSignal } from '../../../lib/time.ts'
+import { createCsr, readAriId } from '../../../lib/x509.ts'
+import type { CertificateOrder } from '../../../policies/certificates/certifier.ts'
+import { ORDER_LIMITS } from '../../../policies/certificates/limits.ts'
+import type { IssuedPair } from '../../../policies/certificates/order-records.ts'
+import type { Certificate } from '../../../scheduler/ingress/certificate-records.ts'
+import { LETS_ENCRYPT, readValidity } from '../../../scheduler/ingress/certificates.ts'
+import { readIngressSettings } from '../../../scheduler/ingress/settings.ts'
+import { INVALID_DIRECTORY } from '../../../spec/ingress/settings.ts'
 
 type IssuerContext = Pick<PolicyContext, 'table' | 'engine' | 'signal'>
 
@@ -47,7 +47,7 @@ export const issueByAcme = async (
         csr,
         replaces: earlier && readAriId(earlier.chain),
       })
-    const { orderWithLego } = await import('../../runtime/ingress/lego.ts')
+    const { orderWithLego } = await import('../../../runtime/ingress/lego.ts')
     return orderWithLego({
       ...connection,
       docker: context.engine.docker,

@@ -1,16 +1,16 @@
-import { AcmeError } from '../../drivers/acme/errors.ts'
-import { describeError } from '../../lib/errors.ts'
+import { AcmeError } from '../../../drivers/acme/errors.ts'
+import type { PolicyContext } from '../../../host/policies/policy-context.ts'
+import { describeError } from '../../../lib/errors.ts'
 import {
   type CertificateOrder,
   createCertifier,
   type WindowQuery,
-} from '../../policies/certificates/certifier.ts'
-import { explainFailure } from '../../policies/certificates/explain-failure.ts'
-import { listProxies } from '../../scheduler/ingress/proxies.ts'
-import { readIngressSettings } from '../../scheduler/ingress/settings.ts'
-import { hostName } from '../../scheduler/state.ts'
-import type { ClusterView } from '../../scheduler/view.ts'
-import type { PolicyContext } from './policy-context.ts'
+} from '../../../policies/certificates/certifier.ts'
+import { listProxies } from '../../../scheduler/ingress/proxies.ts'
+import { readIngressSettings } from '../../../scheduler/ingress/settings.ts'
+import { hostName } from '../../../scheduler/state.ts'
+import type { ClusterView } from '../../../scheduler/view.ts'
+import { explainFailure } from './explain-failure.ts'
 
 export const createHostCertificates = (context: PolicyContext) => {
   const { self, table, catalog, secret, wake, log, signal } = context
@@ -18,7 +18,7 @@ export const createHostCertificates = (context: PolicyContext) => {
   let view: ClusterView
 
   const explain = async (name: string, error: unknown) => {
-    const { findTargets } = await import('../../drivers/acme/targets.ts')
+    const { findTargets } = await import('../../../drivers/acme/targets.ts')
     const isValidation = error instanceof AcmeError && error.code === 'validation'
     const addresses = isValidation ? await findTargets(name, error) : undefined
     const { members } = catalog.snapshot()
