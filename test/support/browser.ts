@@ -1,20 +1,32 @@
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
+import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { createRequire } from 'node:module'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type BrowserContextOptions, chromium, type Page } from 'playwright-core'
 import { PATIENCE_MS } from './eventually.ts'
+import { runLocally } from './lab/programs.ts'
+
+/** A root in PEM that the user has installed (`needs=certutil`), and the address of all names in `.test`. */
+type BrowserSite = { root: string; address: string }
 
 /** Launches the `chromium` on the PATH; with `pid`, in the network namespace of that process. */
-export const openBrowser = async (pid?: number) => {
+export const openBrowser = async (pid?: number, site?: BrowserSite) => {
   const folder = await mkdtemp(join(tmpdir(), 'serfnode-browser-'))
   const executablePath = join(folder, 'chromium')
   const prefix = pid === undefined ? '' : `nsenter --target ${pid} --net`
   await writeFile(executablePath, `#!/bin/sh\nexec ${prefix} chromium "$@"\n`, { mode: 0o755 })
   const args = ['--disable-gpu', '--disable-quic', '--no-proxy-server']
-  const browser = await chromium
-    .launch({ executablePath, args })
-    .finally(() => rm(folder, { recursive: true }))
+  const removeFolder = () => rm(folder, { recursive: true, force: true, maxRetries: 3 })
+  const launch = async () => {
+    if (!site) return chromium.launch({ executablePath, args })
+    await installRoot(folder, site.root)
+    args.push(`--host-resolver-rules=MAP *.test ${site.address}`)
+    return chromium.launch({ executablePath, args, env: { ...process.env, HOME: folder } })
+  }
+  const browser = await launch().catch(async (error: unknown) => {
+    await removeFolder()
+    throw error
+  })
   return {
     /** Opens a blank window with its own cookies and storage. */
     window: async (options: BrowserContextOptions = {}): Promise<Page> => {
@@ -22,8 +34,17 @@ export const openBrowser = async (pid?: number) => {
       page.setDefaultTimeout(PATIENCE_MS)
       return page
     },
-    close: () => browser.close(),
+    close: () => browser.close().finally(removeFolder),
   }
+}
+
+const installRoot = async (home: string, root: string): Promise<void> => {
+  const store = join(home, '.pki/nssdb')
+  await mkdir(store, { recursive: true })
+  await runLocally('certutil', ['-d', `sql:${store}`, '-N', '--empty-password'])
+  await runLocally('certutil', ['-d', `sql:${store}`, '-A', '-a', '-n', 'root', '-t', 'C,,'], {
+    input: root,
+  })
 }
 
 const AXE = createRequire(import.meta.url).resolve('axe-core/axe.min.js')
