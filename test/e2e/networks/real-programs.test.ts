@@ -147,7 +147,7 @@ describe('real programs on the networks of a Compose file', { skip: noLab() }, (
         ])
         await eventually(async () => {
           const log = await run(h1, 'logs', 'blog/blog')
-          assert.equal(new Set(log.match(/^[^|\n]+(?=\|.*GET \/\?again )/gm)).size, 2, log)
+          assert.equal(new Set(log.match(/^\S+(?= .*GET \/\?again )/gm)).size, 2, log)
         })
       })
 
