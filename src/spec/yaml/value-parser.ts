@@ -46,7 +46,7 @@ export const scalar = <T>(options: {
   expected: string
   parse: (text: string) => T | Hint | undefined
   schema?: YamlJsonSchema
-  secret?: boolean
+  secret?: boolean | ((text: string) => boolean)
 }): ValueParser<T> => {
   const { expected, parse, schema = { type: 'string' }, secret = false } = options
   return {

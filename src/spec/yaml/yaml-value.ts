@@ -57,10 +57,14 @@ export const warn = (value: YamlValue, message: string): void =>
 export const reportInvalid = (
   value: YamlValue,
   expected: string,
-  { hint, secret = false }: { hint?: string | undefined; secret?: boolean } = {},
+  {
+    hint,
+    secret = false,
+  }: { hint?: string | undefined; secret?: boolean | ((text: string) => boolean) } = {},
 ): undefined => {
   const text = scalarText(value)
-  const found = secret && text !== undefined ? maskValue(text) : describeValue(value)
+  const isMasked = text !== undefined && (typeof secret === 'function' ? secret(text) : secret)
+  const found = isMasked ? maskValue(text) : describeValue(value)
   const isPlain = isScalar(value.node) && value.node.type === Scalar.PLAIN
   const explanation = hint ?? (text === undefined ? undefined : findTypo(text, isPlain))
   report(value, `found ${found}, expected ${expected}${explanation ? `; ${explanation}` : ''}`)

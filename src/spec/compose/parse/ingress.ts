@@ -18,10 +18,12 @@ import type { ComposeAcmeDns, ComposeRoute } from '../policy-model.ts'
 import type { ParseContext } from './context.ts'
 import { struct, unlessBlank, variables } from './values.ts'
 
-/** Its messages do not quote it, because it may have a password. */
+/** A login or a query. */
+const mayHaveSecret = (text: string): boolean => /[@?]/.test(text)
+
 const url = scalar({
   expected: 'a name with an optional path, such as shop.example.com/api',
-  secret: true,
+  secret: mayHaveSecret,
   parse: (text) => {
     const parsed = parseRouteUrl(text)
     return 'problem' in parsed ? new Hint(parsed.problem) : routeUrl(parsed)
@@ -30,7 +32,7 @@ const url = scalar({
 
 const name = scalar({
   expected: 'a name such as www.example.com',
-  secret: true,
+  secret: mayHaveSecret,
   parse: (text) => {
     const parsed = parseRouteUrl(text)
     if ('problem' in parsed) return new Hint(parsed.problem)
