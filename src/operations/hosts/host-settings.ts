@@ -46,6 +46,8 @@ export const applyHostSettings = async (
 export const findLaterEffect = (name: string, { ingress }: SettingsView): string | undefined => {
   if (!isIngressSetting(name)) return undefined
   if (!ingress) return 'the first route'
+  if (name === 'acme_directory')
+    return 'new orders for all names, local ones too; follow them with: serfnode ingress'
   return name.startsWith('acme_') ? 'the next order of a certificate' : undefined
 }
 

@@ -4,7 +4,7 @@ import type { UrlView } from '../../views/ingress-view.ts'
 import { formatUrlLine } from '../../views/text/url-texts.ts'
 import type { OperationContext } from '../context.ts'
 import type { UpOptions } from './options.ts'
-import type { RoutedUp } from './routes/check-listening.ts'
+import { checkListening, type RoutedUp } from './routes/check-listening.ts'
 
 /** `cluster` is from before the `up`. Makes no request for a project that neither has nor had a route. */
 export const confirmUrls = async (
@@ -20,7 +20,6 @@ export const confirmUrls = async (
   const { awaitUrls, chooseLimits } = await import('./await-urls.ts')
   const limits = chooseLimits(cluster.ingress, waitTimeout)
   const urls = await awaitUrls({ host, project: project.name, services, limits }, context)
-  const { checkListening } = await import('./routes/check-listening.ts')
   await checkListening(up, waitTimeout, context)
   return urls
 }

@@ -96,7 +96,7 @@ describe('bad input', () => {
       '/v1/projects/shop/up',
       { servics: {} },
       'json',
-      'unknown field "servics"; expected services, recreate, rollback, handlers, alerts, user, git, removed',
+      'unknown field "servics"; expected services, recreate, rollback, handlers, alerts, ingress, user, git, removed',
     ],
     ['/v1/projects/shop/up', {}, 'payload', 'services is missing'],
     [

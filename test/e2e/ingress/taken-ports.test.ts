@@ -73,10 +73,18 @@ describe('the ports of ingress', { skip: noLab() }, () => {
     assert.deepEqual(await replicasOn([h1]), containers)
   })
 
-  test('fail up if nothing listens on the routed one', async () => {
+  test('keep a site up if the port of its route is mistyped', async () => {
     await assert.rejects(
       up(h1, routed({ url: SITE, port: 81 })),
-      /not listen on port 81, but on 3000/,
+      /:1:\d+: .*ingress.port: web does not listen on port 81, but on 3000/,
+    )
+    assert.notEqual((await visit(SITE, onH1())).status, 503)
+  })
+
+  test('fail up if nothing listens on the routed one', async () => {
+    await assert.rejects(
+      up(h1, routed([SITE, { url: `${SITE}new`, port: 81 }])),
+      /new does not answer: web does not listen on port 81, but on 3000/,
     )
     await up(h1, routed(SITE))
   })

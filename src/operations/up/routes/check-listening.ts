@@ -7,7 +7,7 @@ import { CommandError } from '../../../lib/command-error.ts'
 import { ipFamily } from '../../../lib/ip.ts'
 import { warn } from '../../../lib/terminal/screen.ts'
 import { deadlineSignal, pollUntil } from '../../../lib/time.ts'
-import type { IngressRequest } from '../../../spec/ingress/ingress-request.ts'
+import type { IngressRequest, RouteProblem } from '../../../spec/ingress/ingress-request.ts'
 import { type Route, routeUrl } from '../../../spec/ingress/routes.ts'
 import { listEngineContainers } from '../../containers/project-containers.ts'
 import type { OperationContext } from '../../context.ts'
@@ -58,23 +58,63 @@ export const checkListening = async (
   })
 }
 
+/** Before the `up`: which of these URLs would be sent to a closed port of containers that stay. */
+export const findBrokenRoutes = async (
+  up: RoutedUp,
+  { routes }: IngressRequest,
+  urls: readonly string[],
+): Promise<RouteProblem[]> => {
+  const problems: RouteProblem[] = []
+  const isChanged = (route: Route): boolean => urls.includes(routeUrl(route))
+  for (const [service, list] of Object.entries(routes)) {
+    if (!list.some(isChanged) || !keepsContainers(up, service)) continue
+    // The check after the `up` warns if the sockets cannot be read.
+    const listeners = (await readServiceListeners(up, service).catch(() => undefined)) ?? []
+    // A program without any port may be starting.
+    if (!listeners.some(isOwnSocket)) continue
+    for (const [index, route] of list.entries()) {
+      const message = isChanged(route) && describeClosedPort(service, route, listeners)
+      if (message) problems.push({ service, index, key: 'port', message })
+    }
+  }
+  return problems
+}
+
+const keepsContainers = ({ project, cluster, specs }: RoutedUp, service: string): boolean => {
+  const replicas = cluster.replicas.filter(
+    (each) => each.project === project.name && each.service === service,
+  )
+  return replicas.length > 0 && replicas.every(({ version }) => version === specs[service]?.version)
+}
+
 export const findClosedPort = (
   service: string,
   routes: readonly Route[],
   listeners: readonly Listener[],
 ): string | undefined => {
-  const own = listeners.filter(
-    ({ protocol, address }) => protocol === 'tcp' && address !== DOCKER_DNS,
-  )
+  for (const route of routes) {
+    const cause = describeClosedPort(service, route, listeners)
+    if (cause) return `${routeUrl(route)} does not answer: ${cause}`
+  }
+  return undefined
+}
+
+const isOwnSocket = ({ protocol, address }: Listener): boolean =>
+  protocol === 'tcp' && address !== DOCKER_DNS
+
+const describeClosedPort = (
+  service: string,
+  route: Route,
+  listeners: readonly Listener[],
+): string | undefined => {
+  const own = listeners.filter(isOwnSocket)
   const open = new Set(own.filter(isReachable).map(({ port }) => port))
-  const route = routes.find(({ port }) => !open.has(port))
-  if (!route) return undefined
-  const subject = `${routeUrl(route)} does not answer: ${service}`
+  if (open.has(route.port)) return undefined
   const hidden = own.find(({ port }) => port === route.port)
   if (hidden)
-    return `${subject} has port ${route.port} only at ${hidden.address}; make it listen at 0.0.0.0`
+    return `${service} has port ${route.port} only at ${hidden.address}; make it listen at 0.0.0.0`
   const others = open.size > 0 ? `, but on ${[...open].slice(0, 5).join(', ')}` : ''
-  return `${subject} does not listen on port ${route.port}${others}`
+  return `${service} does not listen on port ${route.port}${others}`
 }
 
 const isReachable = ({ address = '::' }: Listener): boolean =>

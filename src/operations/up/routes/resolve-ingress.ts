@@ -24,6 +24,7 @@ import type { WantedPort } from '../ports/port-owners.ts'
 import { withVariableNames } from '../variables/missing-variables.ts'
 import { findDnsSources } from '../variables/variable-sources.ts'
 import { type DeclaredRoutes, throwRouteProblems } from './read-routes.ts'
+import { findBrokenRoutes } from './check-listening.ts'
 
 type ResolvedIngress = {
   /** Absent for an older node, which refuses even an empty one. */
@@ -55,9 +56,17 @@ export const resolveIngress = async (
   )
   if (!service) return { ingress, ports: [], warnings }
 
-  const { ports, problems } = await checkInCluster(project, ingress, connection, options)
+  const {
+    ports,
+    problems,
+    changedUrls = [],
+  } = await checkInCluster(project, ingress, connection, options)
   throwRouteProblems(project, problems)
   assertUnpublished(project, specs, ports)
+  throwRouteProblems(
+    project,
+    await findBrokenRoutes({ ...connection, project, specs }, ingress, changedUrls),
+  )
   if (outdated.length > 0) {
     const names = outdated.map(({ name }) => name).join(', ')
     warnings.push(
@@ -117,7 +126,11 @@ const checkInCluster = async (
   ingress: IngressRequest,
   { host, cluster }: ClusterConnection,
   { removeOrphans }: Pick<UpOptions, 'removeOrphans'>,
-): Promise<{ ports: readonly number[]; problems: readonly RouteProblem[] }> => {
+): Promise<{
+  ports: readonly number[]
+  problems: readonly RouteProblem[]
+  changedUrls?: string[]
+}> => {
   if (cluster.hosts.length > 0) {
     const without = removeOrphans ? findOrphans(project, await host.services()) : []
     const preview = await host.post(`/v1/projects/${project.name}/preview`, {
@@ -125,7 +138,11 @@ const checkInCluster = async (
       ingress,
       without,
     })
-    if (preview.ingress) return preview.ingress
+    const before = new Map(preview.deployed?.settings.map(({ name, value }) => [name, value]))
+    const changedUrls = (preview.settings ?? []).flatMap(({ kind, name, value }) =>
+      kind === 'route' && (before.get(name) ?? value) !== value ? name : [],
+    )
+    if (preview.ingress) return { ...preview.ingress, changedUrls }
   }
   // A dry run on a host without a node.
   const settings = parseIngressSettings({})
