@@ -41,7 +41,7 @@ describe('x-serfnode.ingress', () => {
       ['is empty', '', '/api'],
       ['scheme', 'ws://a.test'],
       ['basic_auth', 'https://ann:hunter@a.test'],
-      ['remove the port', 'a.test:8080'],
+      ['"a.test:8080".*remove the port', 'a.test:8080'],
       ['an address', '10.0.0.1', '[::1]'],
       ['as a list', 'a.test, b.test', 'a.test\nb.test'],
       [

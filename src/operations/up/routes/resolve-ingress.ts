@@ -23,8 +23,8 @@ import { findOrphans } from '../orphans.ts'
 import type { WantedPort } from '../ports/port-owners.ts'
 import { withVariableNames } from '../variables/missing-variables.ts'
 import { findDnsSources } from '../variables/variable-sources.ts'
-import { type DeclaredRoutes, throwRouteProblems } from './read-routes.ts'
 import { findBrokenRoutes } from './check-listening.ts'
+import { type DeclaredRoutes, throwRouteProblems } from './read-routes.ts'
 
 type ResolvedIngress = {
   /** Absent for an older node, which refuses even an empty one. */
