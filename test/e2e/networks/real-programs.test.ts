@@ -146,8 +146,11 @@ describe('real programs on the networks of a Compose file', { skip: noLab() }, (
           ...['--resolve', `blog.example.com:443:${h1.address}`, ...urls],
         ])
         await eventually(async () => {
-          const log = await run(h1, 'logs', 'blog/blog')
-          assert.equal(new Set(log.match(/^\S+(?= .*GET \/\?again )/gm)).size, 2, log)
+          for (const replica of ['blog-blog-1', 'blog-blog-2']) {
+            const read = (host: LabHost) => host.tryExec(['docker', 'logs', replica])
+            const logs = await Promise.all(hosts.map(read))
+            assert.match(logs.map(({ stdout, stderr }) => stdout + stderr).join(), /GET \/\?again /)
+          }
         })
       })
 
