@@ -21,7 +21,7 @@ type PebbleOptions = {
   env?: Record<string, string>
 }
 
-/** Every order is validated anew, and at once. */
+/** Pebble reuses no authorization, and validates without a delay. */
 const ENV = { PEBBLE_VA_NOSLEEP: '1', PEBBLE_AUTHZREUSE: '0' }
 /** Only DNS, and only the records that a test adds. */
 const UNUSED = ['http01', 'https01', 'tlsalpn01', 'doh', 'defaultIPv4', 'defaultIPv6']

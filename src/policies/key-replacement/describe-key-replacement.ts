@@ -1,4 +1,4 @@
-// What a user is told about a replacement. Read-only clients see it, so it has no key.
+// The progress report of a key replacement. Read-only clients see it, so it has no key.
 import type { Table } from '../../cluster/store/table.ts'
 import { readLocalRoot } from '../../scheduler/ingress/local-authority.ts'
 import type { HostProxy } from '../../scheduler/ingress/proxies.ts'

@@ -53,7 +53,7 @@ export type HttpsName<R extends Route = Route> = {
   name: string
   /** Of the name's routes, the first with a certificate of the user's own, or else the first. */
   route: R
-  /** Who is to issue its next certificate. */
+  /** The issuer of its next certificate: the URL of an ACME directory, or `local`. */
   issuer: string
   /** The best is first. */
   issued: StoredCertificate[]

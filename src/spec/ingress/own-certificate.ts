@@ -10,7 +10,7 @@ const CURVES = ['prime256v1', 'secp384r1', 'secp521r1']
 const CLOCK_TOLERANCE_MS = 300_000
 const PEM_BLOCK = /-----BEGIN (CERTIFICATE|(?:RSA |EC )?PRIVATE KEY)-----([^-]*)/g
 
-/** `text` has the PEM blocks in any order. The result is encoded anew, and has nothing else. */
+/** `text` has the PEM blocks in any order. The result is re-encoded, and has only the chain and the key. */
 export const parseOwnCertificate = (text: string): KeyPair | Problem => {
   if (text.length > MAX_LENGTH) return { problem: 'it exceeds 64 KiB; keep one chain and its key' }
   if (/BEGIN ENCRYPTED|Proc-Type: 4,ENCRYPTED/.test(text))

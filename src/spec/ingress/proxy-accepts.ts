@@ -3,7 +3,7 @@ import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { createSecureContext } from 'node:tls'
 import type { KeyPair } from './routes.ts'
 
-/** The chain and key, encoded anew, without any other text. Undefined if they are damaged, too weak, or no pair. */
+/** The chain and key, re-encoded, without any other text. Undefined if they are damaged, too weak, or no pair. */
 export const toProxyPem = (pair: KeyPair): string | undefined => {
   try {
     const blocks = pair.chain.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g)

@@ -7,7 +7,7 @@ const LIMITS = { timeoutMs: 60_000, intervalMs: 250 }
 
 /**
  * The proxies hold their ports for a moment after the last route. Resolves at once while a route
- * exists, and also when the time is up: whoever then needs a port is told who has it.
+ * exists, and also after the timeout: the port check of `up` then names the port's owner.
  */
 export const awaitProxyRemoval = async (node: HostClient): Promise<void> => {
   const isSettled = async (): Promise<boolean> => {
