@@ -57,7 +57,7 @@ describe('the guide to backups, with PostgreSQL and uploads on different hosts',
       'RESTIC_REPOSITORY=/srv/restic',
       'RESTIC_PASSWORD_FILE=/srv/password',
     ])
-  const guide = (heading: string): string => snippet('guides/backups.md', heading, 'sh')
+  const guide = (heading: string): string => snippet('data/backups.md', heading, 'sh')
   const onH1 = (commands: string) => followGuide(lab.host('h1'), commands, [])
   const inService = (host: string, service: string, script: string) =>
     lab.host(host).docker('exec', `shop-${service}-1`, 'bash', '-ec', script)
@@ -101,14 +101,14 @@ describe('the guide to backups, with PostgreSQL and uploads on different hosts',
       'head -c 2M /dev/urandom >/uploads/picture; cksum /uploads/picture',
     )
     await lab.host('h2').docker('exec', '-d', 'shop-web-1', 'bash', '-c', WRITER)
-    await offSite(guide('Setting up'))
+    await offSite(guide('Set up off-site backups'))
   })
   after(() => lab?.close())
 
   test('a backup under a writer names what it leaves out, and leaves no copy behind', async () => {
     ordersBeforeBackup = await countOrders('h1')
     assert.match(
-      await offSite(guide('Every night')),
+      await offSite(guide('Store an archive every night')),
       /the archive lacks the volume shop_memory.*snapshot \w+ saved/s,
     )
     assert.equal(await listLitter(), '')
@@ -145,14 +145,14 @@ describe('the guide to backups, with PostgreSQL and uploads on different hosts',
     await sql('h1', 'drop table orders')
     await inService('h2', 'web', 'rm /uploads/picture')
     await run(lab.host('h1'), 'stop', 'web')
-    await offSite(guide('Restoring'))
+    await offSite(guide('Restore volumes'))
     await run(lab.host('h1'), 'start', 'web')
     await assertRestored('h1', 'h2')
   })
 
   test('a rehearsal under another name starts on the backup, beside the original', async () => {
     await sql('h1', 'create table later ()')
-    await offSite(guide('Restoring').replace('shop --yes', 'shop/db --as trial'))
+    await offSite(guide('Restore volumes').replace('shop --yes', 'shop/db --as trial'))
     await onH1('serfnode up -p trial db')
     const listTables = `${ENGINES.pg.sql} 'select relname from pg_stat_user_tables'`
     assert.equal(
@@ -166,7 +166,7 @@ describe('the guide to backups, with PostgreSQL and uploads on different hosts',
     await onH1('serfnode volume export shop_uploads -o uploads.tar')
     await lab.kill('h2')
     await untilEqual(async () => (await readPlacement(lab.host('h1'))).hosts[1]?.state, 'gone')
-    await assert.rejects(offSite(guide('Every night')), /h2 is unreachable/)
+    await assert.rejects(offSite(guide('Store an archive every night')), /h2 is unreachable/)
     assert.equal(JSON.parse(await offSite('restic snapshots --json')).length, 1)
   })
 
@@ -181,11 +181,13 @@ describe('the guide to backups, with PostgreSQL and uploads on different hosts',
 
   test('after the loss of all three hosts, the shop comes back on new ones', async () => {
     await Promise.all([lab.kill('h1'), lab.kill('h3')])
-    const commands = guide('When all hosts are lost')
-      .replace('10.0.0.6', lab.host('h5').address)
-      .replace('10.0.0.7', lab.host('h6').address)
-      .replace('label h2', 'label h6')
-    await offSite(commands, 'h4')
+    const newCluster = [
+      'export DOCKER_HOST="ssh://$DEPLOY_HOST"',
+      'serfnode host set log_level=',
+      ...['h5', 'h6'].map((name) => `serfnode host add root@${lab.host(name).address}`),
+    ]
+    await offSite(newCluster.join('\n'), 'h4')
+    await offSite(guide('Restore after losing all hosts').replace('label h2', 'label h6'), 'h4')
     await assertRestored('h4', 'h6')
   })
 })

@@ -19,8 +19,8 @@ import { keepLatestCopy } from './steps.ts'
 const standby = { every: '6h', host: 'h2', failover: { max_loss: '12h', after: '2m' } }
 
 const [DRAIN = [], STOP = [], START = [], UNDRAIN = []] = snippet(
-  'guides/standby.md',
-  'Rebooting a host without loss',
+  'operate/reboot.md',
+  'Reboot without losing a write',
   'sh',
 )
   .split('\n')
