@@ -119,7 +119,7 @@ describe('a project of Docker Compose, with PostgreSQL on an anonymous volume', 
   })
 
   test('goes back to Compose by the steps of the manual', async () => {
-    await shell.run(snippet('migrate/taking-over.md', 'The way back', 'sh'))
+    await shell.run(snippet('migrate/from-compose.md', 'The way back', 'sh'))
     await assertServes('2')
     const names = await shell.run('docker ps -a --format {{.Names}} | sort | xargs')
     assert.equal(names, 'shop-api-1 shop-api-2 shop-web-1 the-db')

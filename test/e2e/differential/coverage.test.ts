@@ -31,8 +31,8 @@ describe('the comparison with Docker Compose', () => {
     assert.deepEqual(unused.sort(), KEYS_THAT_NO_ENGINE_RUNS)
   })
 
-  test('allows only the differences that the migration page explains', () => {
-    const page = readFileSync(join(ROOT, 'docs/migrate/from-compose.md'), 'utf8')
+  test('allows only the differences that the reference explains', () => {
+    const page = readFileSync(join(ROOT, 'docs/reference/compose-differences.md'), 'utf8')
     const section = page.split('## What `docker inspect` shows\n')[1]?.split('\n## ')[0] ?? ''
     const listed = [...section.matchAll(/^\| `(\w+)`/gm)].map(([, name]) => name)
     assert.deepEqual(

@@ -1,14 +1,18 @@
-import { readFileSync } from 'node:fs'
-import { join } from 'node:path'
 import type { Setup } from '../../cli/config/layouts/layout.ts'
-import { ROOT } from '../../support/docs.ts'
+import { snippet } from '../../support/docs.ts'
 
-export const POLICY_GUIDES = ['alerts', 'schedules', 'autoscaling']
+/** The page and the heading of each policy's example. */
+const EXAMPLES: Record<string, [page: string, heading: string]> = {
+  alerts: ['operate/alerts.md', 'Set up receivers'],
+  schedules: ['deploy/jobs.md', 'Run a job on a schedule'],
+  autoscaling: ['deploy/scaling.md', 'Scale with the load'],
+}
 
-/** The project with which a guide opens. */
+export const POLICY_GUIDES = Object.keys(EXAMPLES)
+
+/** The project with which a guide introduces its policy. */
 export const readGuideProject = (guide: string): Setup => {
-  const page = readFileSync(join(ROOT, 'docs/guides', `${guide}.md`), 'utf8')
-  const file = /```yaml\n([\s\S]*?)```/.exec(page)![1]!
+  const file = snippet(...EXAMPLES[guide]!, 'yaml')
   return {
     files: {
       'compose.yaml': file.includes('services:') ? file : `${file}services: {web: {image: a}}\n`,

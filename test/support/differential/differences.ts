@@ -1,4 +1,4 @@
-// Compares two snapshots, except for the differences that docs/migrate/from-compose.md explains.
+// Compares two snapshots, except for the differences that docs/reference/compose-differences.md explains.
 import { isDeepStrictEqual } from 'node:util'
 import type { ComposeProject, ComposeService } from '../../../src/spec/compose/model.ts'
 import type { Difference, KnownDifference } from './known-difference.ts'

@@ -43,8 +43,8 @@ describe('the sequences that are compared with Docker Compose', () => {
     })
   }
 
-  test('allow only the differences that the migration page explains', () => {
-    const page = readFileSync(join(ROOT, 'docs/migrate/from-compose.md'), 'utf8')
+  test('allow only the differences that the reference explains', () => {
+    const page = readFileSync(join(ROOT, 'docs/reference/compose-differences.md'), 'utf8')
     const rows = STEPS.flatMap(({ differs }) => differs?.row ?? [])
     assert.deepEqual(
       rows.filter((row) => !page.includes(`\n| ${row} |`)),

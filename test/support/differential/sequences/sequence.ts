@@ -6,7 +6,7 @@ export type Step = {
   line: string
   /** Another shell line, which is run once the first has printed `@out`. */
   during?: string
-  /** `row` is the first cell of the row of docs/migrate/from-compose.md that explains it. */
+  /** `row` is the first cell of the row of docs/reference/compose-differences.md that explains it. */
   differs?: { row: string; serfnode: Outcome }
 }
 
