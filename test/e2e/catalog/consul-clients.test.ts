@@ -9,6 +9,7 @@ import { parse } from 'yaml'
 import { programPath } from '../../../scripts/setup/conda.ts'
 import { ROOT } from '../../../scripts/setup/paths.ts'
 import { buildClientTools, CLIENT_TOOLS as TOOLS } from '../../support/client-tools.ts'
+import { snippet } from '../../support/docs.ts'
 import { eventually, untilEqual, untilMatch } from '../../support/eventually.ts'
 import { IMAGE } from '../../support/images.ts'
 import type { LabHost } from '../../support/lab/host.ts'
@@ -26,7 +27,7 @@ const blocksOf = (guide: string) =>
 /** The guides' files, with this machine's programs in place of the images, and shorter intervals. */
 const shop = () => {
   const [monitoring, config] = blocksOf('prometheus.md')
-  const [{ services: routing }] = blocksOf('traefik.md')
+  const { services: routing } = parse(snippet('deploy/own-proxy.md', 'Traefik', 'yaml'))
   const [discovery] = config.scrape_configs
   discovery.consul_sd_configs[0].refresh_interval = '1s'
   const prometheus = {

@@ -100,7 +100,7 @@ describe('servers with a public and a private interface, and a firewall', { skip
       (await h2.tryExec(['docker', 'exec', 'second', 'serfnode', 'status'])).stdout
     const UNREACHABLE = /is\s+not\s+reachable\s+from\s+h2/
     await untilMatch(status, UNREACHABLE)
-    // What the commands of docs/operate/networking.md make ufw add.
+    // What the commands of docs/reference/addresses-and-ports.md make ufw add.
     const change = (action: string) => {
       const rule = 'INPUT -i $bridge -p $proto -m multiport --dports 7840:7843,7946:7953 -j ACCEPT'
       const loop = `for bridge in docker0 br-+; do for proto in tcp udp; do iptables -w ${action} ${rule}; done; done`

@@ -98,7 +98,7 @@ describe('a machine that needs a VPN', { skip: noLab() }, () => {
     await describeVpn(h1, { peer: h2, key: await makeVpnKey(h2) })
     await describeVpn(h2, { peer: h1, key: keyOfH1, endpoint: h1.address })
     for (const host of lab.hosts) await startVpn(host)
-    await followGuide(h1, snippet('guides/vpn.md', 'Add the host', 'sh'), [])
+    await followGuide(h1, snippet('operate/vpn.md', 'Add the host', 'sh'), [])
     await untilHealed()
   })
 

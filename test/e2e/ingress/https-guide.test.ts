@@ -12,7 +12,7 @@ import { type Lab, openLab } from '../../support/lab/lab.ts'
 import { noLab } from '../../support/lab/requirements.ts'
 import { run, SHOP_FILE, serving } from '../../support/lab/shop.ts'
 
-const PAGE = 'guides/https.md'
+const PAGE = 'deploy/https.md'
 const FIRST_STEPS = 'Try it on one machine'
 
 describe('the guide to HTTPS', { skip: noLab() }, () => {

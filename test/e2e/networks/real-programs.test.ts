@@ -13,7 +13,7 @@ import { fetchShop, run, untilSettled, up } from '../../support/lab/shop.ts'
 import { buildNetworkPrograms, NETWORK_PROGRAMS } from '../../support/network-programs.ts'
 import { GUIDE_IMAGES, PROGRAMS_PROJECT, ZONES } from './real-programs-project.ts'
 
-const GUIDE = 'guides/reverse-proxy.md'
+const GUIDE = 'deploy/own-proxy.md'
 const APPS = ['blog', 'wiki']
 const NEXT_IMAGE = 'sntest-next-version'
 

@@ -1,9 +1,9 @@
-// A real WireGuard VPN between hosts of the lab, set up as docs/guides/vpn.md says. Declare `needs=wireguard`.
+// A real WireGuard VPN between hosts of the lab, set up as docs/operate/vpn.md says. Declare `needs=wireguard`.
 
 import { snippet } from '../docs.ts'
 import type { LabHost } from './host.ts'
 
-const PAGE = 'guides/vpn.md'
+const PAGE = 'operate/vpn.md'
 
 /** Each host gets a folder of its own. */
 const PREPARE = `mkdir -p /srv/wireguard; mountpoint -q /etc/wireguard || mount --bind /srv/wireguard /etc/wireguard`

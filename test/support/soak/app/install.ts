@@ -21,7 +21,7 @@ export const buildImages = async (): Promise<string[]> => {
 export const writeRelease = (host: LabHost, release: Release, hasStandby: boolean): Promise<void> =>
   host.write(COMPOSE_FILE, JSON.stringify(composeFile(release, hasStandby)))
 
-/** Starts a host's node with the command that docs/guides/adding-hosts.md gives. */
+/** Starts a host's node with the command that docs/reference/hosts.md gives. */
 export const joinHost = async (host: LabHost, token: string): Promise<void> => {
   const env = ['SERFNODE_HOST=1', 'NODE_NAME={host}', `PEER=${token}`]
   await host.docker(
