@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
+import { parse, stringify } from 'yaml'
 import { buildDatabases, DATABASES } from '../../support/databases.ts'
 import { snippet } from '../../support/docs.ts'
 import { untilEqual, untilMatch } from '../../support/eventually.ts'
@@ -14,18 +15,55 @@ import { noLab } from '../../support/lab/requirements.ts'
 import { fetchShop, SHOP_FILE, serving } from '../../support/lab/shop.ts'
 import { installSshKey, openSsh } from '../../support/lab/ssh.ts'
 
-describe('the commands of the guide to production', { skip: noLab() }, () => {
+const SHOP = parse(`
+name: shop
+x-serfnode:
+  alerts:
+    ntfy: \${NTFY_URL:?}
+    heartbeat: \${HEARTBEAT_URL:?}
+services:
+  web:
+    image: \${WEB_IMAGE:?}
+    ports: ["8080:80"]
+    depends_on: { db: { condition: service_healthy } }
+    x-serfnode:
+      autoscale: { min: 2, max: 6, cpu: 60% }
+  db:
+    image: postgres:17
+    restart: always
+    environment:
+      POSTGRES_PASSWORD: \${DB_PASSWORD:?}
+    volumes: [data:/var/lib/postgresql/data]
+    healthcheck: { test: pg_isready -h 127.0.0.1 -U postgres, interval: 5s, start_period: 1m }
+volumes:
+  data:
+`)
+
+const BACKUP = parse(snippet('data/backups.md', 'Dump the database every night', 'yaml'))
+
+const FILE = stringify({
+  ...SHOP,
+  services: { ...SHOP.services, ...BACKUP.services },
+  volumes: { ...SHOP.volumes, ...BACKUP.volumes },
+})
+
+const ALERTS = ['Set up receivers', 'See what is open']
+  .map((heading) => snippet('operate/alerts.md', heading, 'console'))
+  .map((block) => /^\$ (serfnode alerts.*)/m.exec(block)![1])
+  .join('\n')
+const DUMP = snippet('data/backups.md', 'Dump the database every night', 'sh')
+// This shop has no worker.
+const RESTORE = snippet('data/backups.md', 'Restore a dump', 'sh').replaceAll(' worker', '')
+const DEPLOY_FROM_CI = snippet('deploy/teams-and-ci.md', 'Deploy from CI', 'sh')
+
+describe('the commands of the guides to alerts, dumps and CI', { skip: noLab() }, () => {
   let lab: Lab
   let receiver: LabReceiver
   /** `outside` is no host of the cluster. */
   let [h1, h2, outside] = [] as unknown as [LabHost, LabHost, LabHost]
 
-  const follow = (host: LabHost, heading: string, ...env: string[]) =>
-    followGuide(
-      host,
-      snippet('guides/production.md', heading, 'sh').replace('10.0.0.6', h2.address),
-      [`DEPLOY_HOST=root@${h2.address}`, ...env],
-    )
+  const follow = (host: LabHost, commands: string, ...env: string[]) =>
+    followGuide(host, commands, [`DEPLOY_HOST=root@${h2.address}`, ...env])
   const sql = (statement: string) =>
     h1.docker('exec', 'shop-db-1', 'psql', '-U', 'postgres', '-Atc', statement)
   const buildWeb = async (host: LabHost, version: string) => {
@@ -43,7 +81,7 @@ describe('the commands of the guide to production', { skip: noLab() }, () => {
     const env = `NTFY_URL=${receiver.url}/ntfy\nHEARTBEAT_URL=${receiver.url}/beat\nWEB_IMAGE=web:one\nDB_PASSWORD=secret\n`
     for (const host of [h1, outside]) {
       await installSshKey(host, ssh)
-      await host.write(SHOP_FILE, snippet('guides/production.md', 'The file', 'yaml'))
+      await host.write(SHOP_FILE, FILE)
       await host.write('/srv/shop/.env', env)
     }
     for (const host of [h1, h2]) await host.docker('tag', DATABASES, 'postgres:17')
@@ -52,25 +90,31 @@ describe('the commands of the guide to production', { skip: noLab() }, () => {
   after(() => lab?.close())
 
   test('deploy the shop, and reach the receiver and the monitor', async () => {
-    await follow(h1, 'The first deployment')
+    const firstDeploy = [
+      'serfnode up db',
+      `serfnode host add root@${h2.address}`,
+      'serfnode host label h2 backups=yes',
+      'serfnode up',
+    ]
+    await follow(h1, firstDeploy.join('\n'))
     assert.match(await fetchShop(h2), /^one /)
-    assert.match(await follow(h1, 'Alerts'), /no alert is open/)
+    assert.match(await follow(h1, ALERTS), /no alert is open/)
     assert.equal((await receiver.requests('/ntfy')).length, 1)
     await untilEqual(async () => (await receiver.requests('/beat')).length > 0, true)
   })
 
   test('dump the database on the other host, and restore it', async () => {
     await sql('create table orders as select 42 as id')
-    assert.match(await follow(h1, 'The nightly backup'), / on h2 .*\.dump/s)
+    assert.match(await follow(h1, DUMP), / on h2 .*\.dump/s)
     await sql('delete from orders')
-    await follow(h1, 'Restoring')
+    await follow(h1, RESTORE)
     assert.equal(await sql('select id from orders'), '42')
     await untilMatch(() => fetchShop(h1), /^one /)
   })
 
   test('deploy a new version from CI', async () => {
     await buildWeb(h2, 'two')
-    await follow(outside, 'Deploying from CI', 'WEB_IMAGE=web:two')
+    await follow(outside, DEPLOY_FROM_CI, 'WEB_IMAGE=web:two')
     assert.match(await fetchShop(h1), /^two /)
     assert.equal(await sql('select id from orders'), '42')
   })
