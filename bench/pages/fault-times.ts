@@ -1,13 +1,13 @@
-// The table of faults in docs/operate/failures.md is written by hand, except for its times.
+// The table of faults in docs/reference/failures.md is written by hand, except for its times.
 import { formatValue } from '../report/format-value.ts'
 import { type SavedResults, selectScenarios } from './results.ts'
 
 /** The last columns of the table. */
 const MEASURES = ['shown', 'failed requests', 'longest wait', 'recovered'] as const
 
-/** A row whose first cell ends with the name of a kind of the soak test. */
+/** A row whose first cell ends with a comment that names a kind of the soak test. */
 const FAULT_ROW = new RegExp(
-  `^(\\|[^|\\n]*\\(\`([a-z-]+)\`\\) \\|[^|\\n]*\\|)(?:[^|\\n]*\\|){${MEASURES.length}}$`,
+  `^(\\|[^|\\n]*<!-- ([a-z-]+) --> \\|[^|\\n]*\\|)(?:[^|\\n]*\\|){${MEASURES.length}}$`,
   'gm',
 )
 

@@ -8,7 +8,7 @@ import { renderMethodPage } from './method-page.ts'
 import { renderPerformancePage } from './performance-page.ts'
 import type { SavedResults } from './results.ts'
 
-export const FAILURES_PAGE = 'docs/operate/failures.md'
+export const FAILURES_PAGE = 'docs/reference/failures.md'
 
 /** Renders the generated pages, keyed by their path in the repository. */
 export const renderPages = (results: SavedResults): Record<string, string> => ({

@@ -13,7 +13,7 @@ import {
 import { listReceivers } from '../../src/spec/service/alert-receivers.ts'
 import { snippet } from '../support/docs.ts'
 
-const DOCUMENTED = JSON.parse(snippet('guides/alerts.md', 'The webhook', 'json'))
+const DOCUMENTED = JSON.parse(snippet('reference/alerts.md', 'The webhook', 'json'))
 const HOSTILE = '\x1b[31m<!channel> @everyone ```\r\nClick: <https://example.com|here> \u202e"}'
 
 describe('the format of an alert', () => {

@@ -20,7 +20,7 @@ import { joinHosts, run, serving, untilSettled, up } from '../../support/lab/sho
 
 /** The YAML blocks of a guide. */
 const blocksOf = (guide: string) =>
-  [...readFileSync(join(ROOT, 'docs/guides', guide), 'utf8').matchAll(/```yaml\n(.*?)```/gs)].map(
+  [...readFileSync(join(ROOT, 'docs/operate', guide), 'utf8').matchAll(/```yaml\n(.*?)```/gs)].map(
     ([, text = '']) => parse(text),
   )
 

@@ -32,7 +32,7 @@ describe('a plain Serf agent with the keyring of a cluster', () => {
     await inside(web, '/me')
     const folder = join(cluster.folder, 'plain')
     mkdirSync(folder)
-    // As described in docs/operate/security.md.
+    // As described in docs/reference/security.md.
     writeFileSync(join(folder, 'keyring.json'), await inside(web, 'serfnode', 'keys', 'export'))
     const script = '#!/bin/sh\n[ "$SERF_EVENT" = query ] && echo from-plain\n'
     writeFileSync(join(folder, 'answer.sh'), script, { mode: 0o755 })
