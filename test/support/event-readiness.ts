@@ -1,6 +1,6 @@
 import { eventually } from './eventually.ts'
 
-/** A node receives all events three seconds after its Serf is up (docs/nodes/events.md). Its timer may be late. */
+/** A node receives all events three seconds after its Serf is up (docs/reference/events.md). Its timer may be late. */
 const READY_AFTER_MS = 4_000
 
 type RunDocker = (...args: string[]) => Promise<string>

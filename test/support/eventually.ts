@@ -3,7 +3,7 @@ import { pause } from '../../src/lib/time.ts'
 
 /**
  * How long a condition may take to come true. It only ends a test that would hang: speed depends on the
- * machine and is measured in bench/. An event may legitimately be a minute late (docs/nodes/events.md).
+ * machine and is measured in bench/. An event may legitimately be a minute late (docs/reference/events.md).
  * A wait may pass a longer `within`, but never a shorter one.
  */
 export const PATIENCE_MS = Number(process.env['TEST_PATIENCE_MS'] ?? 180_000)

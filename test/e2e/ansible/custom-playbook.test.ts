@@ -15,7 +15,7 @@ import { noLab } from '../../support/lab/requirements.ts'
 import { openSsh } from '../../support/lab/ssh.ts'
 
 const IMAGE = 'sntest-own'
-const guide = readFileSync(new URL('../../../docs/operate/ansible.md', import.meta.url), 'utf8')
+const guide = readFileSync(new URL('../../../docs/nodes/ansible.md', import.meta.url), 'utf8')
 const [, PLAYBOOK = ''] = /```yaml\n([\s\S]*?)```/.exec(guide) ?? []
 
 describe('the custom playbook in the Ansible guide', { skip: noLab() }, () => {

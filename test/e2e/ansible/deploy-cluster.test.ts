@@ -41,7 +41,7 @@ const buildChild = (version: number) =>
 const STATE_FOLDER = '/srv/serfnode'
 
 /** The commands are taken from the guide, in its order. */
-const guide = readFileSync(new URL('../../../docs/operate/ansible.md', import.meta.url), 'utf8')
+const guide = readFileSync(new URL('../../../docs/nodes/ansible.md', import.meta.url), 'utf8')
 const [UP = '', DOWN = ''] = [...guide.matchAll(/```sh\n(.*)\n```/g)].map(([, line]) => line)
 
 describe('a cluster deployed with Ansible', { skip: noLab() }, () => {

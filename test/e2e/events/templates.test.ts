@@ -58,7 +58,7 @@ describe('nginx with a template', () => {
   before(async () => {
     await buildTools(TOOLS, resolve(import.meta.dirname, '../../support/proxy-tools'))
     await start('one')
-    const example = snippet('nodes/templates.md', 'Examples', 'liquid nginx')
+    const example = snippet('nodes/templates.md', 'Write the template', 'liquid nginx')
     await cluster.start('proxy', { role: 'proxy', yml: nginx(example) })
     await untilMembers(cluster.container('proxy'), 2)
   })

@@ -10,14 +10,14 @@ import { IMAGE } from '../../support/images.ts'
 import { type Lab, openLab } from '../../support/lab/lab.ts'
 import { noLab } from '../../support/lab/requirements.ts'
 
-/** The sh blocks of the guide's section on node images. */
+/** The sh blocks of the guide, from its section on several hosts on. */
 const blocks = (): string[] => {
-  const guide = readFileSync(join(ROOT, 'docs/guides/adding-hosts.md'), 'utf8')
-  const section = guide.split('\n## Hosts for node images\n')[1] ?? ''
+  const guide = readFileSync(join(ROOT, 'docs/nodes/running.md'), 'utf8')
+  const section = guide.split('\n## Start nodes on several hosts\n')[1] ?? ''
   return [...section.matchAll(/```sh\n([\s\S]*?)```/g)].map(([, text = '']) => text)
 }
 
-describe('the guide to adding hosts', { skip: noLab() }, () => {
+describe('the guide to starting nodes on several hosts', { skip: noLab() }, () => {
   let lab: Lab
   before(async () => {
     lab = await openLab({ hosts: 2, images: [IMAGE, ...exampleImages(MYSQL_NGINX)] })

@@ -5,7 +5,7 @@ import { existsSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { docker, tryDocker } from '../../support/docker.ts'
-import { normalizeOutput, ROOT, readTour, runDocCommand } from '../../support/docs.ts'
+import { normalizeOutput, ROOT, readTour, runDocCommand, snippet } from '../../support/docs.ts'
 import { untilEqual } from '../../support/eventually.ts'
 
 const GUIDE = readFileSync(join(ROOT, 'docs/getting-started.md'), 'utf8')
@@ -88,7 +88,10 @@ describe('the getting-started guide', () => {
   })
 
   test('builds and runs a node image, command by command', async () => {
-    for (const command of shBlock('serfnode init')) await succeeds(command)
+    const commands = ['Build and start', 'Stop or remove a node'].flatMap((heading) =>
+      snippet('nodes/running.md', heading, 'sh').trimEnd().split('\n'),
+    )
+    for (const command of commands) await succeeds(`npx ${command}`)
     assert.equal(await docker('ps', '-aq', '--filter', 'name=^/first$'), '')
   })
 

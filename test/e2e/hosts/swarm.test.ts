@@ -74,7 +74,7 @@ describe('two hosts in a Docker swarm', { skip: noLab() }, () => {
   let h2: LabHost
 
   const runGuideSection = (heading: string): Promise<string> =>
-    h1.exec(['sh', '-ec', snippet('operate/inside-swarm.md', heading, 'sh')])
+    h1.exec(['sh', '-ec', snippet('nodes/swarm.md', heading, 'sh')])
 
   /** Waits until `count` tasks run and see each other, each with one child, and nothing else runs. */
   const untilConverged = (count: number, version: string) =>
