@@ -1,6 +1,8 @@
 import { writeFile } from 'node:fs/promises'
 import { fileURLToPath } from 'node:url'
 import { cliReferencePage } from '../src/cli/help/reference-page.ts'
+import { composeSchema } from '../src/spec/compose/extension-reference/compose-schema.ts'
+import { extensionPage } from '../src/spec/compose/extension-reference/extension-page.ts'
 import { composeKeysPage } from '../src/spec/compose/reference-page.ts'
 import { settingsPage } from '../src/spec/node-file/reference-page.ts'
 import { serfnodeSchema } from '../src/spec/node-file/serfnode-yml.ts'
@@ -13,6 +15,8 @@ export const generatedFiles = (): Record<string, string> => ({
   'docs/reference/cli.md': cliReference,
   'docs/reference/compose-keys.md': composeKeysPage(),
   'docs/reference/serfnode-yml.md': settingsPage(),
+  'docs/reference/x-serfnode.md': extensionPage(),
+  'x-serfnode.schema.json': `${JSON.stringify(composeSchema(), null, 2)}\n`,
   'serfnode.schema.json': `${JSON.stringify(serfnodeSchema(), null, 2)}\n`,
 })
 

@@ -28,7 +28,7 @@ const NUMBER = '\\d+(?:\\.\\d+)?'
 // `ms` precedes `m` in NANOSECONDS, so the longer unit matches first.
 const TERM = `(${NUMBER})(${Object.keys(NANOSECONDS).join('|')})`
 const BARE_NUMBER = new RegExp(`^${NUMBER}$`)
-const DURATION = new RegExp(`^(?:${TERM})+$`)
+export const DURATION = new RegExp(`^(?:${TERM})+$`)
 const TERMS = new RegExp(TERM, 'g')
 
 /**

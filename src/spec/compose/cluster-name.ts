@@ -1,4 +1,4 @@
-const CLUSTER_NAME = /^[a-z0-9][a-z0-9_-]{0,62}$/
+export const CLUSTER_NAME = /^[a-z0-9][a-z0-9_-]{0,62}$/
 
 export const CLUSTER_NAME_RULE = 'up to 63 lowercase letters, digits, - and _, and not "default"'
 

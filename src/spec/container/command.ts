@@ -47,7 +47,10 @@ export const tokenizeCommand = (
 /** A command as a string or as a list of words. */
 export const commandParser: ValueParser<string[]> = {
   expected: 'a command, or a list of its words',
-  schema: { type: ['string', 'array'], items: { type: ['string', 'number', 'boolean'] } },
+  schema: {
+    type: ['string', 'number', 'boolean', 'array'],
+    items: { type: ['string', 'number', 'boolean'] },
+  },
   read: (value) =>
     scalarText(value) === undefined
       ? wordList.read(value)

@@ -41,7 +41,7 @@ export const boolean: ValueParser<boolean> = scalar({
   parse: (text) => BOOLEANS.get(text.toLowerCase()),
 })
 
-const BOOLEANS = new Map([
+export const BOOLEANS = new Map([
   ...['true', 'yes', 'y', 'on', '1'].map((word) => [word, true] as const),
   ...['false', 'no', 'n', 'off', '0'].map((word) => [word, false] as const),
 ])

@@ -6,8 +6,8 @@ const wordList = listOf(text)
 
 /** A list of words, or a string that is split into words. Messages never quote it. */
 export const command: ValueParser<string[]> = {
-  ...wordList,
   expected: 'a command, or a list of its words',
+  schema: { anyOf: [text.schema, wordList.schema] },
   read: (value) => {
     const line = scalarText(value)
     if (line === undefined) return wordList.read(value)

@@ -2,6 +2,7 @@
 
 import { restartUnhealthy } from '../../container/restart.ts'
 import { type RawTemplate, templateKeys } from '../../container/templates.ts'
+import { FIXED_EVENT_KEYS, NAMED_EVENT_KEY } from '../../event-names.ts'
 import { text } from '../../keys/value-parsers.ts'
 import { handlerKeys, readEvent } from '../../node-file/handlers.ts'
 import { MAX_PROJECT_HANDLERS } from '../../service/project-handlers.ts'
@@ -10,7 +11,7 @@ import { fieldsOf, recordOf, transform } from '../../yaml/combinators.ts'
 import { boolean, oneOf } from '../../yaml/scalars.ts'
 import { listOf, shortOrLong, type ValueParser } from '../../yaml/value-parser.ts'
 import { report } from '../../yaml/yaml-value.ts'
-import { CLUSTER_NAME_RULE, isClusterName } from '../cluster-name.ts'
+import { CLUSTER_NAME, CLUSTER_NAME_RULE, isClusterName } from '../cluster-name.ts'
 import type {
   ComposeHandler,
   ComposeTemplate,
@@ -26,8 +27,9 @@ import { struct, unlessBlank } from './values.ts'
 
 const toDuration = (ms: number): string => formatGoDuration(ms * 1e6)
 
-const clusterName = transform(text, (name, at) =>
-  isClusterName(name) ? name : report(at, `expected ${CLUSTER_NAME_RULE}`),
+const clusterName = transform(
+  { ...text, schema: { ...text.schema, pattern: CLUSTER_NAME.source } },
+  (name, at) => (isClusterName(name) ? name : report(at, `expected ${CLUSTER_NAME_RULE}`)),
 )
 
 const commonFields = {
@@ -76,8 +78,17 @@ const template = ({ resolve }: ParseContext): ValueParser<ComposeTemplate> =>
     },
   )
 
-const eventKey: ValueParser<string> = transform(text, (key, at) =>
-  key === 'start' || key === 'stop'
+const isNodeEvent = (key: string): boolean => key === 'start' || key === 'stop'
+
+const eventSchema = {
+  anyOf: [
+    { enum: [...new Set(FIXED_EVENT_KEYS)].filter((key) => !isNodeEvent(key)) },
+    { pattern: NAMED_EVENT_KEY.source },
+  ],
+}
+
+const eventKey: ValueParser<string> = transform({ ...text, schema: eventSchema }, (key, at) =>
+  isNodeEvent(key)
     ? report(
         at,
         `"${key}" is an event of a node; a project has release-finished and replica-${key === 'stop' ? 'stopped' : 'started'}`,

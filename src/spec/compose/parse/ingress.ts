@@ -48,10 +48,13 @@ const range = scalar({
   },
 })
 
+const SECRET_NAME = /^[\w.-]+$/
+
 const secretName = scalar({
   expected: 'the name of an entry of the top-level secrets',
+  schema: { type: ['string', 'number'], pattern: SECRET_NAME.source },
   secret: true,
-  parse: (text) => (/^[\w.-]+$/.test(text) ? text : undefined),
+  parse: (text) => (SECRET_NAME.test(text) ? text : undefined),
 })
 
 const routeFields = shortOrLong<ComposeRoute>(

@@ -71,13 +71,17 @@ const warnAboutUnknownFlags = (flags: readonly string[], at: YamlValue): void =>
     )
 }
 
+const OCTAL_MODE = /^(?:0o?)?([0-7]{1,4})$/
+
 /** YAML has already read an unquoted `0440` as a number; a string is octal. */
 export const fileMode: ValueParser<number> = {
   ...integer(0, 0o7777),
+  // An editor reads 04755 as a decimal number.
+  schema: { type: ['integer', 'string'], minimum: 0, maximum: 7777, pattern: OCTAL_MODE.source },
   read: (value) => {
     const isNumber = isScalar(value.node) && typeof value.node.value === 'number'
     if (isNumber) return integer(0, 0o7777).read(value)
-    const [, octal] = /^(?:0o?)?([0-7]{1,4})$/.exec(scalarText(value) ?? '') ?? []
+    const [, octal] = OCTAL_MODE.exec(scalarText(value) ?? '') ?? []
     return octal ? Number.parseInt(octal, 8) : reportInvalid(value, 'a mode such as 0440')
   },
 }

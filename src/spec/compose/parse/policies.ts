@@ -12,12 +12,15 @@ import type { ComposeAlerts, ComposeAutoscale, ComposeSchedule } from '../policy
 import { toMilliseconds } from '../units.ts'
 import { duration, struct, unlessBlank } from './values.ts'
 
-export const durationBetween = (min: string, max: string): ValueParser<string> =>
-  transform(duration, (value, at) =>
+export const durationBetween = (min: string, max: string): ValueParser<string> => ({
+  ...transform(duration, (value, at) =>
     toMilliseconds(value) < toMilliseconds(min) || toMilliseconds(value) > toMilliseconds(max)
       ? report(at, `found ${value}, expected a duration from ${min} to ${max}`)
       : value,
-  )
+  ),
+  // JSON Schema cannot compare durations, so the range is only stated.
+  schema: { ...duration.schema, $comment: `duration, \`${min}\` to \`${max}\`` },
+})
 
 const cron = scalar({
   expected: 'a cron expression such as "30 2 * * *"',
@@ -53,9 +56,12 @@ export const schedule: ValueParser<ComposeSchedule> = shortOrLong<ComposeSchedul
   ),
 )
 
+const PERCENT = /^[1-9]\d{0,4} ?%?$/
+
 const percent = scalar({
   expected: 'a percentage of one core, such as 60%',
-  parse: (text) => (/^[1-9]\d{0,4} ?%?$/.test(text) ? Number.parseInt(text, 10) : undefined),
+  schema: { type: ['string', 'integer'], pattern: PERCENT.source, minimum: 1, maximum: 99_999 },
+  parse: (text) => (PERCENT.test(text) ? Number.parseInt(text, 10) : undefined),
 })
 
 export const autoscale: ValueParser<ComposeAutoscale> = transform(

@@ -51,6 +51,8 @@ const ipam = struct<Ipam>({
   options: stringMap,
 })
 
+export const networkExtension = struct<SubnetPoolSetting>({ subnet_pool: subnetPool })
+
 const network = struct<Written<ComposeNetwork>>(
   {
     ...common,
@@ -60,7 +62,7 @@ const network = struct<Written<ComposeNetwork>>(
     attachable: boolean,
     enable_ipv4: boolean,
     enable_ipv6: boolean,
-    'x-serfnode': struct<SubnetPoolSetting>({ subnet_pool: subnetPool }),
+    'x-serfnode': networkExtension,
   },
   { keepsEmpty: ['external', 'enable_ipv4', 'enable_ipv6'] },
 )

@@ -5,7 +5,7 @@
 import { isMap } from 'yaml'
 import { keyValues } from '../../container/key-values.ts'
 import { setOf, text } from '../../keys/value-parsers.ts'
-import { formatGoDuration } from '../../units.ts'
+import { DURATION, formatGoDuration } from '../../units.ts'
 import { fieldsOf, recordOf, transform } from '../../yaml/combinators.ts'
 import {
   type FieldSpecs,
@@ -56,6 +56,7 @@ const isEmpty = (value: unknown): boolean =>
 /** An empty string, as from an unset variable, counts as no value. */
 export const unlessBlank = <T>(parser: ValueParser<T>): ValueParser<T> => ({
   ...parser,
+  schema: { anyOf: [parser.schema, { type: 'string', pattern: '^$' }] },
   read: (value) => (scalarText(value) === '' ? undefined : parser.read(value)),
 })
 
@@ -81,6 +82,7 @@ export const number: ValueParser<number> = scalar({
 
 export const duration: ValueParser<ComposeDuration> = scalar({
   expected: 'a duration such as 30s',
+  schema: { type: 'string', pattern: DURATION.source },
   parse: (period) => {
     const ns = parseDurationNs(period)
     if (ns !== undefined) return formatGoDuration(Math.round(ns))

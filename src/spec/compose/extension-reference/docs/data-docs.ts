@@ -1,0 +1,79 @@
+import type { SettingDocs } from '../key-doc.ts'
+
+export const DATA_DOCS: SettingDocs = {
+  standby: {
+    purpose: 'keep a copy of a volume on another host',
+    meaning:
+      'Keeps a copy of the volume on another host, so that its service can start there when its own host is lost. What was written after the last copy is missing then. `standby: 5m` is short for `{ every: 5m }`.',
+    type: 'duration or map',
+    example: `
+services:
+  db:
+    image: postgres:17
+    volumes: ["data:/var/lib/postgresql/data"]
+volumes:
+  data:
+    x-serfnode:
+      standby:
+        every: 5m
+        failover: { max_loss: 15m }`,
+    keys: {
+      every: { meaning: 'The interval between copies.' },
+      host: {
+        type: 'name of a host',
+        default: 'a host that fits the services',
+        meaning: 'The host that gets the copy. It does not apply while the data itself is there.',
+      },
+      max_age: {
+        default: 'twice `every`, or `every` plus 5 minutes if that is more',
+        meaning: 'An older copy is an alert. It must be longer than `every`.',
+      },
+      consistency: {
+        default: '`pause`, or `hook` if there is one',
+        meaning:
+          'What holds the writers while the last changes are copied. `pause` freezes their containers, `stop` stops the services, and `hook` runs your commands.',
+      },
+      max_pause: {
+        default: '`30s`',
+        meaning:
+          'The longest pause. After this time the containers go on, even if the node has died, and that copy is given up.',
+      },
+      hook: {
+        meaning:
+          'Commands that make the data consistent. Nothing else holds the writers then. `consistency` must be `hook` or absent.',
+      },
+      'hook.service': {
+        type: 'name of a service',
+        meaning:
+          'The commands run in a container of this service. It must mount one of the copied volumes.',
+      },
+      'hook.before': {
+        type: 'command',
+        meaning: 'Runs before the last changes are copied. It may take an hour.',
+      },
+      'hook.after': {
+        type: 'command',
+        meaning:
+          'Runs after them, also if `before` has failed. It may take an hour. It can run twice, so make it safe to repeat.',
+      },
+      failover: {
+        meaning:
+          "Promotes the copy automatically when the service's host is lost. That takes three hosts or more. In return, the service stops while its host is in a minority.",
+      },
+      'failover.max_loss': {
+        meaning:
+          'The loss of writes that you accept. The copy is promoted only if it was at most this old when the host was lost. It must be longer than `every`.',
+      },
+      'failover.after': {
+        default: '`5m`',
+        meaning: "How long more than half of all hosts must have been without the service's host.",
+      },
+    },
+    notes: [
+      'All volumes of a service are copied together, with those of the services that share one. Give `standby` to one of them, or the same to each.',
+      'It is refused for a volume with another driver or with `driver_opts`, and for a service with a writable folder or `mode: global`.',
+    ],
+    guide: ['Standby copies', 'data/standby.md'],
+    rules: 'standby.md',
+  },
+}

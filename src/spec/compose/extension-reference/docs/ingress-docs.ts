@@ -1,0 +1,95 @@
+import type { SettingDocs } from '../key-doc.ts'
+
+export const INGRESS_DOCS: SettingDocs = {
+  ingress: {
+    purpose: 'serve a service by name, with HTTPS',
+    meaning:
+      'The routes of the service. Every host accepts requests for these URLs, and passes them to a replica. A URL alone is short for `{ url: URL }`.',
+    type: 'URL, map, or a list of either',
+    example: `
+services:
+  web:
+    image: my_web
+    x-serfnode:
+      ingress: shop.example.com
+  api:
+    image: my_api
+    x-serfnode:
+      ingress:
+        - { url: shop.example.com/api, port: 8000, strip_path: true }
+        - { url: admin.example.com, port: 9000, allow: [198.51.100.0/24] }`,
+    keys: {
+      url: {
+        type: 'URL',
+        meaning:
+          '`NAME` or `NAME/PATH`, optionally after `https://` or `http://`. `*.NAME` matches exactly one more label. With `http://` the route has no certificate and no redirect to HTTPS.',
+      },
+      port: {
+        default: 'the only TCP port in `expose` and `ports`, or else in the image',
+        meaning:
+          'The port at which the containers serve HTTP/1.1. If the service has no health check, only its routed ports decide whether a replica is ready.',
+      },
+      strip_path: {
+        default: '`false`',
+        meaning:
+          "Removes the route's path from each request, and sends it in the header `X-Forwarded-Prefix`.",
+      },
+      redirect_from: {
+        type: 'name, or a list of up to 20',
+        meaning:
+          'Other names, such as `www.example.com`. Each gets a certificate, and redirects to this name with a 308. A wildcard `url` cannot have them.',
+      },
+      basic_auth: {
+        type: 'name of a top-level secret',
+        meaning:
+          'Asks visitors for a password. The secret has one line of `NAME:HASH` for each user.',
+      },
+      allow: {
+        type: 'address or range, or a list of up to 200',
+        default: 'everyone',
+        meaning: 'Admits only these visitors. Others get a 403.',
+      },
+      certificate: {
+        type: 'name of a top-level secret',
+        default: 'an automatic certificate',
+        meaning:
+          'Your own certificate. The secret has the chain and its unencrypted key, in PEM. It serves all paths of the name.',
+      },
+    },
+    notes: ['An empty `allow` or `basic_auth` is an error, because it would admit everyone.'],
+    guide: ['HTTPS', 'deploy/https.md'],
+    rules: 'ingress.md',
+  },
+  acme_dns: {
+    purpose: 'order certificates through DNS, also for wildcards',
+    meaning:
+      "Orders all of the project's ACME certificates with the DNS-01 challenge. A one-off container of lego writes the DNS records.",
+    example: `
+x-serfnode:
+  acme_dns:
+    provider: cloudflare
+    environment:
+      CF_DNS_API_TOKEN: \${CF_DNS_API_TOKEN:?}
+services:
+  web:
+    image: my_web
+    x-serfnode:
+      ingress: "*.shop.example.com"`,
+    keys: {
+      provider: { type: 'string', meaning: "lego's code of the DNS provider." },
+      environment: {
+        type: 'map, or a list of `NAME=value`',
+        meaning:
+          'The variables that lego needs for that provider, up to 50. No file is mounted, so the `*_FILE` variables do not work.',
+      },
+      image: {
+        type: 'image name',
+        default: '`goacme/lego:v4.35.2`',
+        meaning:
+          "The image of lego, which is pulled at the first order. Another image needs `/lego` of version 4 and BusyBox's commands. It gets the key of the ACME account.",
+      },
+    },
+    guide: ['HTTPS', 'deploy/https.md'],
+    rules: 'ingress.md',
+  },
+}

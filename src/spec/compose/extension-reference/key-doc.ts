@@ -1,0 +1,27 @@
+// What the reference says about the keys of `x-serfnode`. Which keys exist, where they may stand and
+// which are required is not written here: `settings.ts` takes that from the parsers.
+
+/** All texts are Markdown without links, since editors show them too. */
+export type KeyDoc = {
+  meaning: string
+  /** Needed unless the parser's schema says all: a boolean, a choice, a range. */
+  type?: string
+  default?: string
+}
+
+/** A key directly below `x-serfnode`. */
+export type SettingDoc = KeyDoc & {
+  /** For the table of all settings. */
+  purpose: string
+  /** A whole Compose file. */
+  example: string
+  /** By dotted path. List items and the entries of `handlers` add nothing to a path. */
+  keys?: Readonly<Record<string, KeyDoc>>
+  notes?: readonly string[]
+  /** The title of the guide, and its path below docs/. */
+  guide?: readonly [title: string, path: string]
+  /** The page of docs/reference with the exact rules. */
+  rules: string
+}
+
+export type SettingDocs = Readonly<Record<string, SettingDoc>>
