@@ -23,7 +23,7 @@ const assertOutsideImage = (): void => {
 export const pluginInstall = defineCommand<PluginOptions>({
   summary: 'make this command available as docker serfnode',
   description:
-    'Writes a script into ~/.docker/cli-plugins. A plugin of the same name is kept. Repeat it if Node.js or Serfnode moves to another folder.',
+    'Writes a script into ~/.docker/cli-plugins. An existing plugin of that name is set aside, and plugin rm restores it. Repeat the command if Node.js or Serfnode moves to another folder.',
   arguments: [],
   options: [option('--compose', 'also as docker compose'), systemOption()],
   examples: [

@@ -1,6 +1,7 @@
 // Generates docs/reference/cli.md from the command definitions; see scripts/generate-docs.ts.
 
 import type { Argument, Option } from 'commander'
+import { linkPages } from '../../lib/link-pages.ts'
 import { anyNodeOption, type Command, jsonOption, nodeOption } from '../command.ts'
 import { globalOptions } from '../compose/global-options.ts'
 import { COMPOSE_COMMANDS, UNSUPPORTED_COMMANDS } from '../compose/registry.ts'
@@ -171,9 +172,6 @@ const describeInput = (input: Argument | Option): string => {
     .filter(Boolean)
     .join('; ')
 }
-
-/** Help texts name pages by their path in the project; this page is in docs/reference. */
-const linkPages = (text: string): string => text.replace(/docs\/([\w/-]+\.md)/g, '[$1](../$1)')
 
 const link = (name: string): string => `[${name}](#serfnode-${name.replaceAll(' ', '-')})`
 

@@ -14,7 +14,7 @@ export const LIFECYCLE_KEYS = {
   depends_on: {
     parser: (compose) => compose.dependencies,
     support: partial(
-      'a service that others wait for with `service_completed_successfully` is a [job](../guides/jobs.md); a replica that fails over does not wait for unreachable hosts',
+      '`service_completed_successfully` makes the awaited service a [job](../deploy/jobs.md). A replica that fails over does not wait for dependencies on unreachable hosts',
     ),
     child: {
       parser: dependsOn,
@@ -39,7 +39,7 @@ export const LIFECYCLE_KEYS = {
   restart: {
     parser: (compose) => compose.restart,
     support: partial(
-      'the default is `on-failure`: a service is restarted when it fails, but not when it exits with code 0. For a [job](../guides/jobs.md) the default is `no`, and `always` means `on-failure`',
+      'the default is `on-failure`: a service is restarted when it fails, but not when it exits with code 0. For a [job](../deploy/jobs.md) the default is `no`, and `always` means `on-failure`',
     ),
     child: {
       parser: restart,
@@ -95,7 +95,7 @@ export const LIFECYCLE_KEYS = {
     parser: (compose) => compose.extension,
     support: {
       level: 'supported',
-      note: 'ours: [`on_cut`](../operate/failures.md#what-must-not-run-twice), [`restart_unhealthy`](../guides/stopping.md), [`templates` and `api`](../guides/cluster-aware-apps.md), [`schedule`](../guides/schedules.md), [`autoscale`](../guides/autoscaling.md), [`ingress`](../guides/https.md)',
+      note: "[Serfnode's own settings](x-serfnode.md)",
     },
     child: NOT_FOR_CHILDREN,
   },

@@ -25,7 +25,7 @@ export const RESOURCE_KEYS = {
       ),
       labels: ignored('a service is not a Docker object here; use `labels`'),
       mode: rejected(
-        'use `replicated` or `global`; a job is a service with `restart: "no"`',
+        'use `replicated` or `global`; for a job, let another service depend on it with `service_completed_successfully`, or give it `x-serfnode.schedule`',
         ({ mode }) => (mode === 'replicated' || mode === 'global' ? undefined : mode),
       ),
       'placement.constraints': partial('every host satisfies any `node.role` constraint'),

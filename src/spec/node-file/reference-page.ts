@@ -1,3 +1,4 @@
+import { linkPages } from '../../lib/link-pages.ts'
 import { childKeys } from '../keys/table.ts'
 import type { Setting } from '../settings/setting.ts'
 import { settingList } from '../settings/settings.ts'
@@ -16,7 +17,7 @@ export const settingsPage = (): string =>
         setting.variables.map(code).join(', ') || '-',
         setting.key === false ? '-' : code(setting.name),
         defaultCell(setting),
-        setting.description,
+        linkPages(setting.description),
       ]),
     ),
     UNKNOWN_VARIABLES,
@@ -40,7 +41,7 @@ const keysTable = (fields: Record<string, { description: string; required?: bool
     ['Key', 'Description'],
     Object.entries(fields).map(([name, { description, required }]) => [
       code(name),
-      `${description}${required ? ' Required.' : ''}`,
+      `${linkPages(description)}${required ? ' Required.' : ''}`,
     ]),
   )
 
@@ -69,10 +70,10 @@ file, line and column:
 serfnode.yml:4:5: children.web: unknown key "imge"; did you mean "image"?
 \`\`\`
 
-\`serfnode validate\` checks a project without starting it. Editors that support JSON Schema can use
-\`serfnode.schema.json\` to validate and complete serfnode.yml.
+\`serfnode validate\` checks a project without starting it. Editors can check and complete serfnode.yml with the JSON Schema
+\`serfnode.schema.json\`. It is in the package, and \`serfnode init\` writes it into a new project.
 
-For the keys of a Compose file, see [Compose keys](compose-keys.md).`
+For the keys of a Compose file, see [Compose keys](compose-keys.md) and [x-serfnode](x-serfnode.md).`
 
 const NODE = 'In serfnode.yml, these keys go under `serfnode:`.'
 
@@ -140,8 +141,8 @@ handlers:
 
 The events are \`user:NAME\`, \`query:NAME\`, \`user\` and \`query\` (all events of that type), \`member-join\`,
 \`member-leave\`, \`member-failed\`, \`member-update\` and \`member-reap\` (or \`join\`, \`leave\`, \`fail\`, \`update\` and
-\`reap\` for short), \`supervisor\`, \`start\`, \`stop\`, \`split\`, \`healed\` and \`*\`. Events that name the same file share
-one handler.`
+\`reap\` for short), \`supervisor\`, \`start\`, \`stop\`, \`split\`, \`healed\` and \`*\`. [Events](events.md) explains them, and
+lists those of services and hosts, such as \`host-lost\`. Events that name the same file share one handler.`
 
 const LIMITS = `| What | Limit |
 | --- | --- |

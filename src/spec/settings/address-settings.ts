@@ -63,15 +63,15 @@ export const addressSettings: { readonly [K in keyof AddressValues]: Setting<Add
     key: true,
     defaultText: 'automatic',
     description:
-      'From where the node must be reachable: `engine` (its own Docker engine only) or `hosts` (every host of the cluster). See docs/operate/networking.md.',
+      'From where the node must be reachable: `engine` (its own Docker engine only) or `hosts` (every host of the cluster). See docs/reference/addresses-and-ports.md.',
     parser: oneOf(['engine', 'hosts']),
   },
   cluster_bind: {
     variables: ['SERFNODE_CLUSTER_BIND'],
     key: true,
-    defaultText: 'address on a new host with a private address, else all',
+    defaultText: '"address" on a new host that has a private address; otherwise "all"',
     description:
-      "Where the cluster's own ports listen on the host: at the advertised `address` only, or at `all` of its addresses. See docs/operate/networking.md.",
+      "Where the cluster's own ports listen on the host: at the advertised `address` only, or at `all` of its addresses. See docs/reference/addresses-and-ports.md.",
     parser: oneOf(['address', 'all']),
   },
 }

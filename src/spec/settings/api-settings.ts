@@ -47,7 +47,7 @@ export const apiSettings: { readonly [K in keyof ApiValues]: Setting<ApiValues[K
     key: true,
     default: 'events',
     description:
-      'What children may do through the HTTP API: `read` (and `serfnode exec` from other machines is refused); `events` (also send events and queries); `control` (also restart, stop and start children); or `off` (nothing, and other nodes cannot read this node). See docs/reference/http-api.md.',
+      'What children may do through the HTTP API. `read` only reads, and also refuses `serfnode exec` from other machines. `events` also sends events and queries. `control` also restarts, stops and starts children. `off` allows nothing, and other nodes cannot read this node either. See docs/reference/http-api.md.',
     parser: oneOf(['events', 'read', 'control', 'off']),
   },
   api_port: {

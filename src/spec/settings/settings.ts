@@ -116,7 +116,7 @@ const settings: { readonly [K in keyof NodeValues]: Setting<NodeValues[K]> } = {
     key: false,
     default: false,
     description:
-      '`1` makes the node run Compose services on its host. `serfnode up` starts such a node. See docs/guides/compose-apps.md.',
+      '`1` makes the node run Compose services on its host. `serfnode up` starts such a node. See docs/reference/hosts.md.',
     parser: boolean,
   },
   drain: {

@@ -10,7 +10,7 @@ type ExecCommandOptions = ProjectOptions & ExecFlags & { service: string }
 export const exec = defineCommand<ExecCommandOptions>({
   summary: 'run a command in a container of a service or role',
   description:
-    'Runs the command in a running replica, or in a child of a node, on any machine of the cluster. Of a role it takes the oldest node, or the one that --index counts from there. It gets a TTY if you run it from a terminal.',
+    'Runs the command in a running replica, or in a child of a node, on any machine of the cluster. For a role it takes the oldest node; --index chooses another, counting from the oldest. It gets a TTY if you run it from a terminal.',
   arguments: [
     argument(
       '<service>',

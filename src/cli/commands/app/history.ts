@@ -18,7 +18,7 @@ type HistoryCommandOptions = ProjectOptions & {
 export const history = defineCommand<HistoryCommandOptions>({
   summary: 'list the last ten releases of each service, and the last deploys',
   description:
-    'Shows when each release was made and from where, its image and git commit, the names of the settings that it changed, and how it went. Without a service: those of the project in this folder, or else of all projects, and on a terminal also each serfnode up that changed something. See docs/guides/updates.md.',
+    'Shows when each release was made and from where, its image and git commit, the names of the settings that it changed, and how it went. Without a service, it lists the project in this folder, or all projects if the folder has none. On a terminal it then also lists the deploys: each serfnode up that changed something. See docs/deploy/updates.md.',
   arguments: [argument('[service]', 'SERVICE, PROJECT/SERVICE or PROJECT')],
   options: [...projectOptions(), option('--deploys', 'list only the deploys'), jsonOption()],
   examples: [['serfnode history web', 'the newest release comes first']],

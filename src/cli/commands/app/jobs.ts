@@ -26,7 +26,7 @@ const describeRun = (run: JobRunView): string => {
 export const jobsLs = defineCommand<ProjectOptions & { job?: string; json?: boolean }>({
   summary: 'list the scheduled jobs, with their next run and their last ones',
   description:
-    'With a job: its last ten runs, each with the last 20 lines of its output. Times are in UTC. See docs/guides/schedules.md.',
+    'With a job: its last ten runs, each with the last 20 lines of its output. Times are in UTC. See docs/deploy/jobs.md.',
   arguments: [argument('[job]', 'SERVICE or PROJECT/SERVICE')],
   options: [...projectOptions(), jsonOption()],
   examples: [
@@ -58,7 +58,7 @@ export const jobsLs = defineCommand<ProjectOptions & { job?: string; json?: bool
 export const jobsRun = defineCommand<ProjectOptions & { job: string; detach?: boolean }>({
   summary: 'run a scheduled job now',
   description:
-    'A run that is in progress ends first; one that keeps failing is not retried further. Waits for the job, prints the last 20 lines of its output, and exits with its exit code. The run goes on if you close the command, and the schedule stays as it is.',
+    'If a run is in progress, the new one starts after it. A run that keeps failing gets no further retry. Waits for the job, prints the last 20 lines of its output, and exits with its exit code. The run goes on if you close the command, and the schedule stays as it is.',
   arguments: [argument('<job>', 'SERVICE or PROJECT/SERVICE')],
   options: [option('-d, --detach', 'do not wait for it'), ...projectOptions()],
   examples: [['serfnode jobs run backup', 'a backup before a risky update']],

@@ -25,7 +25,7 @@ type RestartCommandOptions = ProjectOptions & {
 export const restart = defineCommand<RestartCommandOptions>({
   summary: 'restart the containers of services',
   description:
-    'Restarts one replica at a time and waits until it is ready, and then the services that depend on these with restart: true. A job is restarted only if it is named. In the folder of the project, the files of configs and secrets are read again. Changes to the Compose file are not applied; use serfnode up for that.',
+    'Restarts one replica at a time, and waits until it is ready. Then restarts the services that depend on these with restart: true. A job is restarted only if it is named. In the folder of the project, the files of configs and secrets are read again. Changes to the Compose file are not applied; use serfnode up for that.',
   arguments: [argument('[services...]', 'services or container names; default: the whole project')],
   options: [...projectOptions(), noDepsOption(), stopTimeoutOption()],
   examples: [['serfnode restart web', 'all replicas of web']],

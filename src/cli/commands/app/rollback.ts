@@ -22,7 +22,7 @@ type RollbackCommandOptions = ProjectOptions & {
 export const rollback = defineCommand<RollbackCommandOptions>({
   summary: 'undo the last deploy, or roll back the services that you name',
   description:
-    'Without a service, it shows which services the last serfnode up of this project updated, asks, and rolls them back together; repeating it changes nothing more. Data is not rolled back. A second rollback of a named service undoes the first if that has finished, and otherwise completes it. The Compose file stays as it is, so the next serfnode up updates the service again. If a variable, secret or config would get an old value, it says so first, and asks on a terminal.',
+    'Without a service, it shows what the last serfnode up of this project updated, asks, and rolls those services back together. Repeating that changes nothing more.\n\nIf you name a service, a second rollback undoes the first. If the first has not finished yet, the second completes it instead.\n\nData is not rolled back. The Compose file stays as it is, so the next serfnode up updates the service again. If a variable, secret or config would get an old value, it says so first, and asks on a terminal.',
   arguments: [argument('[services...]', 'SERVICE or PROJECT/SERVICE')],
   options: [
     ...projectOptions(),

@@ -21,7 +21,7 @@ const withUrls = (service: ServiceView, all: readonly UrlView[]) => {
 export const up = defineCommand<UpCommandOptions>({
   summary: 'deploy or update the services of a Compose file',
   description:
-    'Starts the services of the compose.yaml in this folder, or applies what has changed, and waits until they are ready. Services find each other by name. An update replaces one replica at a time, so that no connection is lost, and is rolled back if it fails. The first run also starts the node that manages the services of this host. See docs/guides/compose-apps.md.',
+    'Starts the services of the compose.yaml in this folder, or applies what has changed, and waits until they are ready. Services find each other by name. An update replaces one replica at a time, so that no connection is lost, and is rolled back if it fails. The first run also starts the node that manages the services of this host. See docs/deploy/compose-file.md.',
   arguments: [argument('[services...]', 'only these services and their dependencies')],
   options: [
     ...projectOptions(),

@@ -29,7 +29,7 @@ const findDefaultUser = async (address: SshAddress): Promise<string> => {
 export const contextAdd = defineCommand<ContextAddOptions>({
   summary: 'connect this machine to a cluster, through any of its hosts',
   description:
-    "Remembers the cluster's name and the ssh logins of all its hosts, but no secret, and tries each login. Commands then use whichever host answers. On a machine without a Docker engine, the first cluster is also selected. See docs/guides/laptop.md.",
+    "Remembers the cluster's name and the ssh logins of all its hosts, but no secret, and tries each login. Commands then use whichever host answers. On a machine without a Docker engine, the first cluster is also selected. See docs/deploy/teams-and-ci.md.",
   arguments: [argument('<address>', '[USER@]HOST[:PORT]; default user: root')],
   options: [
     option('--name <name>', 'names a cluster that has no name yet, and refuses one with another'),

@@ -28,7 +28,7 @@ export const parseSshAddress = (
 export const hostAdd = defineCommand<HostAddCommandOptions>({
   summary: 'add machines as hosts over ssh, or found a cluster on them',
   description:
-    'Checks all machines first, and offers to install Docker where it is missing. Copies the Serfnode image to each, starts its node, and waits until it has joined the cluster. Then runs the checks of serfnode doctor, and fails unless the machine reaches another host through the tunnel. With --new, this machine needs no Docker and does not become a host. After a failure, the same command continues. Running replicas stay where they are; to spread them: serfnode rebalance. See docs/guides/adding-hosts.md.',
+    'Checks all machines first, and offers to install Docker where it is missing. Copies the Serfnode image to each, starts its node, and waits until it has joined the cluster. Then runs the checks of serfnode doctor, and fails unless the machine reaches another host through the tunnel. With --new, this machine needs no Docker and does not become a host. After a failure, the same command continues. Running replicas stay where they are; to spread them: serfnode rebalance. See docs/operate/servers.md.',
   arguments: [argument('<address...>', '[USER@]HOST[:PORT]')],
   options: [
     option(

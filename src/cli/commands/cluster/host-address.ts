@@ -30,7 +30,7 @@ const COLUMNS: Column<HostAddressRow>[] = [
 export const hostAddress = defineCommand<HostAddressOptions>({
   summary: 'show or change the addresses at which the hosts reach each other',
   description:
-    'The other hosts try a new address before it is taken. Containers keep running, and traffic between them pauses for some seconds. The address outlasts reboots and upgrades, and overrides SERF_IP. See docs/operate/networking.md.',
+    'The other hosts try a new address before it is taken. Containers keep running, and traffic between them pauses for some seconds. The address outlasts reboots and upgrades, and overrides SERF_IP. See docs/operate/servers.md.',
   arguments: [
     argument('[name]', 'the host; all by default'),
     argument('[address]', 'its new IPv4 address, or auto for that of its route to the other hosts'),

@@ -26,7 +26,7 @@ type HostRmOptions = Omit<SshLoginOptions, 'ip'> & {
 export const hostRm = defineCommand<HostRmOptions>({
   summary: 'remove or replace a host that will not come back',
   description:
-    'Shows what that means for all projects, and asks once. Then starts the services of that host on their copies, removes it, and waits until they run. A service without a copy starts with empty volumes. If the machine comes back, it stays out until it is added again. For a host that is up, use serfnode leave. See docs/operate/dead-server.md.',
+    'Shows what the removal means for all projects, and asks once. Then starts the services of that host on their copies, removes it, and waits until they run. A service without a copy starts with empty volumes. If the machine comes back, it stays out until it is added again. For a host that is up, use serfnode leave. See docs/operate/dead-server.md.',
   arguments: [argument('<name>', 'the host')],
   options: [
     option(

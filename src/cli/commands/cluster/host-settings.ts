@@ -45,7 +45,7 @@ const reportHosts = (hosts: readonly HostStatus[], { err }: CommandContext): voi
 
 export const hostSet = defineCommand<{ settings: string[] }>({
   summary: 'change settings of the nodes of all hosts',
-  description: `The settings are ${HOST_SETTING_NAMES.join(', ')}, with the values that they have in serfnode.yml, and api_token. Each host publishes the ports itself. The settings outlast upgrades, and new hosts get them too. Containers keep running. For x-serfnode.ingress there are ${INGRESS_SETTING_NAMES.join(', ')}; acme_ca names a file on this machine, and new ports or IPv6 replace the proxies.`,
+  description: `The settings outlast upgrades, and new hosts get them too. Containers keep running.\n\nThese take the same values as in serfnode.yml: ${HOST_SETTING_NAMES.join(', ')}. Each host publishes the ports itself. api_token is the token of the published APIs.\n\nThese are for x-serfnode.ingress: ${INGRESS_SETTING_NAMES.join(', ')}. acme_ca names a file on this machine. A change of ingress_ports or ingress_ipv6 replaces the HTTPS proxies. See docs/reference/ingress.md.`,
   arguments: [
     argument('<settings...>', 'NAME=VALUE; NAME= restores the default, or makes a new api_token'),
   ],

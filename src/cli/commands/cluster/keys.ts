@@ -80,7 +80,7 @@ const rotate = async (json: boolean, context: CommandContext): Promise<void> => 
 export const keys = defineCommand<KeysCommandOptions>({
   summary: 'list, rotate or export the gossip keys, or replace the secret',
   description:
-    'Gossip keys encrypt the traffic between members. `rotate` gives all members a new key while they run. The old key is removed once all members use the new one and none is unreachable. `export` prints the keys as a keyring file for a plain serf agent. Keys are numbered; the number is called the epoch. `replace-secret` gives the members a new secret and new keys while services run; the old token then opens nothing. The hosts then replace the keys of HTTPS, and the command exits with 1 if they have not finished within 5 minutes; `list` shows what remains. `rejoin` brings back a member that was away at that time, with the new token on stdin. See docs/operate/security.md.',
+    'Gossip keys encrypt the traffic between members. Each key has a number, called its epoch.\n\n`rotate` gives all members a new key while they run. The old key is removed once all members use the new one and none is unreachable.\n\n`export` prints the keys as a keyring file for a plain serf agent.\n\n`replace-secret` gives the members a new secret and new keys while services run. The old token stops working. The hosts then replace the keys of HTTPS. If that takes more than 5 minutes, the command exits with 1, and `list` shows what remains.\n\n`rejoin` brings back a member that was away during `replace-secret`. It reads the new token from stdin.\n\nSee docs/operate/security.md.',
   arguments: [argument('[action]', 'what to do').choices(ACTIONS).default('list')],
   options: [
     listOption(

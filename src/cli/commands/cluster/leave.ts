@@ -10,7 +10,7 @@ import { argument, type CommandContext, defineCommand, option } from '../../comm
 export const leave = defineCommand<{ name?: string; yes?: boolean }>({
   summary: 'uninstall Serfnode from a host, and keep its data',
   description:
-    'Moves its services to the other hosts, with their volumes. Then removes its node, containers, networks and rules, and lists the data that stays. It asks first if a service has to stop, and on the last host. A node that is stopped is started for this; if it is gone or does not start, the replicas are removed without a handover. See docs/operate/uninstalling.md.',
+    'Moves its services to the other hosts, with their volumes. Then removes its node, containers, networks and rules, and lists the data that stays. It asks first if a service has to stop, and on the last host. If the node of the host is stopped, the command starts it. If the node is gone or does not start, the replicas are removed without a handover. See docs/operate/uninstalling.md.',
   arguments: [argument('[name]', "the host, reached over ssh; default: this engine's")],
   options: [option('-y, --yes', 'do not ask for confirmation')],
   examples: [

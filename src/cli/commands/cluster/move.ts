@@ -9,7 +9,7 @@ import { projectOptions } from '../../options/project.ts'
 export const move = defineCommand<MoveRequest>({
   summary: 'move a service with its volumes to another host',
   description:
-    'Copies while the service runs, and stops it only for the last pass. Services that share a volume or a namespace with it move too. The old volumes are kept under another name. The move goes on if you close the command. See docs/guides/moving-data.md.',
+    'Copies while the service runs, and stops it only for the last pass. Services that share a volume or a namespace with it move too. The old volumes are kept under another name. The move goes on if you close the command. See docs/data/moving.md.',
   arguments: [
     argument('<service>', 'SERVICE or PROJECT/SERVICE'),
     argument('[host]', 'default: one that fits'),
@@ -26,7 +26,7 @@ export const move = defineCommand<MoveRequest>({
 export const promote = defineCommand<PromoteRequest & { yes?: boolean }>({
   summary: 'start services on copies of their data, such as after their host is lost',
   description:
-    'Takes the newest complete copy on a host that answers: a standby copy, an outdated one, or superseded volumes. What was written after the copy is missing then. The data that it replaces is kept under another name. If one of the services would not run there, it says why and changes nothing. See docs/guides/standby.md.',
+    'Takes the newest complete copy on a host that answers: a standby copy, an outdated one, or superseded volumes. What was written after the copy is missing then. The data that it replaces is kept under another name. If one of the services would not run there, it says why and changes nothing. See docs/data/standby.md.',
   arguments: [argument('<services...>', 'SERVICE or PROJECT/SERVICE')],
   options: [
     option('--copy <name>', 'take this copy from serfnode volume ls, even if nothing is lost'),

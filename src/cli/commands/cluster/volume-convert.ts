@@ -11,7 +11,7 @@ import { projectOptions } from '../../options/project.ts'
 export const volumeConvert = defineCommand<ConvertOptions & { cancel?: boolean; yes?: boolean }>({
   summary: 'turn a mounted folder into a volume, which can move to other hosts',
   description:
-    'Copies the folder on the host that has it, leaves it as it is, and prints the change to the Compose file. The services that mount it are stopped for the last changes, and stay stopped until serfnode up with the changed file. See docs/guides/moving-data.md.',
+    'Copies the folder on the host that has it, leaves it as it is, and prints the change to the Compose file. The services that mount it are stopped for the last changes, and stay stopped until serfnode up with the changed file. See docs/data/volumes.md.',
   arguments: [
     argument('<path>', 'the folder, as the Compose file names it'),
     argument('[name]', "the volume's name in the file; default: that of the folder"),

@@ -51,7 +51,7 @@ const COLUMNS: readonly Column<ListedVolume>[] = [
 
 export const volumeLs = defineCommand<{ json?: boolean }>({
   summary: 'list the volumes of services on all hosts, with their size and copies',
-  description: 'docs/guides/moving-data.md explains the states.',
+  description: 'For the states, see docs/reference/volumes.md.',
   arguments: [],
   options: [jsonOption()],
   examples: [['serfnode volume ls', 'what is where, and how old the standby copies are']],
@@ -68,7 +68,7 @@ export const volumeLs = defineCommand<{ json?: boolean }>({
 export const volumeCopy = defineCommand<ProjectOptions & { service: string; force?: boolean }>({
   summary: 'renew the standby copy of a service now',
   description:
-    'Returns when the other host has everything that was written before, in all volumes of the service. See docs/guides/standby.md.',
+    'Copies all volumes of the service. Returns when the other host has everything that was written before the command. See docs/data/standby.md.',
   arguments: [argument('<service>', 'SERVICE or PROJECT/SERVICE')],
   options: [
     option('--force', 'also if the service is not ready, or its data looks wiped'),
@@ -104,7 +104,7 @@ export const volumeRm = defineCommand<{ name: string; on?: string; yes?: boolean
 export const volumeAccept = defineCommand<{ name: string; yes?: boolean }>({
   summary: 'start on a volume although its copy may be newer',
   description:
-    'After a boot, a service with a standby copy or an unfinished move waits for the other host, which may have taken over. With failover, it also waits while its host is in a minority. It also waits if its host was restored from a snapshot that is older than the copy. This ends such a wait once. See docs/guides/standby.md.',
+    'A service waits when another host may have newer data. This command ends that wait, once. A service waits in three cases:\n\n- Its host has booted, and has not heard from the host of its standby copy or unfinished move.\n- It has failover, and its host is in a minority.\n- Its host was restored from a snapshot that is older than the copy.\n\nSee docs/reference/standby.md.',
   arguments: [argument('<name>', 'the volume, as serfnode ps names it')],
   options: [option('-y, --yes', 'do not ask for confirmation')],
   examples: [
@@ -122,7 +122,7 @@ export const volumeAccept = defineCommand<{ name: string; yes?: boolean }>({
 export const volumeForget = defineCommand<{ name: string; yes?: boolean }>({
   summary: 'accept an empty volume in place of one that is gone',
   description:
-    'A replica whose volume was removed waits, and serfnode ps names the volume. After this command it starts with an empty one. To keep the data instead, run serfnode promote if it has a copy, or restore the volume. See docs/guides/data.md.',
+    'A replica whose volume was removed waits, and serfnode ps names the volume. After this command it starts with an empty one. To keep the data instead, run serfnode promote if it has a copy, or restore the volume. See docs/data/volumes.md.',
   arguments: [argument('<name>', 'the volume, as serfnode ps names it')],
   options: [option('-y, --yes', 'do not ask for confirmation')],
   examples: [['serfnode volume forget shop_data', 'there is no backup to restore']],

@@ -32,7 +32,7 @@ const printRisks = async (host: HostClient, json: boolean | undefined, out: Scre
 export const whatIf = defineCommand<WhatIfCommandOptions>({
   summary: 'show what would stop or move if a host died',
   description:
-    "Lists the services that one host's death would stop, each with the reason and the smallest change that helps. With --kill, shows which hosts would take over. This is a simulation: nothing changes. See docs/guides/surviving-a-host.md.",
+    "Lists the services that one host's death would stop, each with the reason and the smallest change that helps. With --kill, shows which hosts would take over. This is a simulation: nothing changes. See docs/data/surviving-a-host.md.",
   arguments: [],
   options: [listOption('--kill <host>', 'the host that dies (may be repeated)'), jsonOption()],
   examples: [

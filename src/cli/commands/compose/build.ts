@@ -28,7 +28,7 @@ const OBSOLETE_FLAGS = ['--compress', '--force-rm', '--no-rm', '--parallel']
 export const composeBuild = defineComposeCommand<ComposeBuildOptions>({
   summary: 'build the images of services',
   description:
-    'Builds on this host. The next `up` starts the new images, and copies them to the hosts that need them.',
+    'Builds on the host that takes the command, also if you run it from a laptop. The next `up` starts the new images, and copies them to the hosts that need them.',
   arguments: [argument('[services...]', 'only these services')],
   options: [
     listOption('--build-arg <variable>', 'set NAME=VALUE, or pass on NAME (may be repeated)'),

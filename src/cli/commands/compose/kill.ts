@@ -21,7 +21,7 @@ const parseSignal = (text: string): string => {
 export const composeKill = defineComposeCommand<KillCommandOptions>({
   summary: 'send a signal to the containers of services',
   description:
-    'A replica that SIGKILL, SIGTERM, SIGINT or SIGQUIT ends stays stopped until start or up. After another signal its restart policy applies.',
+    'If SIGKILL, SIGTERM, SIGINT or SIGQUIT ends a replica, it stays stopped until start or up. After any other signal, its restart policy applies.',
   arguments: [argument('[services...]', 'default: all')],
   options: [
     option('-s, --signal <signal>', 'the signal to send').default('SIGKILL').argParser(parseSignal),

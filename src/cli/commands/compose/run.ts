@@ -10,7 +10,7 @@ type RunCommandOptions = RunOptions & { quiet?: boolean }
 export const composeRun = defineComposeCommand<RunCommandOptions>({
   summary: 'run a command in a new container of a service',
   description:
-    "Starts the service's dependencies, then a one-off container with its settings on the host that has its volumes, and exits with the command's code. The container gets none of the service's connections. See docs/guides/up-and-run.md.",
+    "Starts the service's dependencies, then a one-off container with its settings on the host that has its volumes, and exits with the command's code. The container gets none of the service's connections. See docs/reference/lifecycle.md.",
   arguments: [
     argument('<service>', 'a service of the file'),
     argument('[command...]', "the command with its arguments; default: the service's"),

@@ -44,7 +44,7 @@ const checkAttachFlags = (options: UpCommandOptions): void => {
 export const composeUp = defineComposeCommand<UpCommandOptions>({
   summary: 'create and start the services, and print their logs',
   description:
-    'Ends when all have exited, and Ctrl-C stops them. With --detach it returns once they are ready, and rolls back an update that fails. See docs/guides/up-and-run.md.',
+    'Ends when all have exited, and Ctrl-C stops them. With --detach it returns once they are ready, and rolls back an update that fails. See docs/reference/lifecycle.md.',
   arguments: [argument('[services...]', 'only these services and their dependencies')],
   options: [
     option('-d, --detach', 'leave the services running in the background'),

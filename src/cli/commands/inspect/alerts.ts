@@ -39,7 +39,7 @@ const receiverName = ({ name, projects }: AlertsView['receivers'][number]): stri
 export const alertsLs = defineCommand<{ json?: boolean }>({
   summary: 'list what is wrong in the cluster, and who is told',
   description:
-    'Each alert is a cause with its symptoms. One that is resolving is over, but not yet for long enough to say so. See docs/guides/alerts.md.',
+    'Each alert is a cause with its symptoms. "resolving" means that the problem is gone, and the all-clear waits to see whether it returns. See docs/operate/alerts.md.',
   arguments: [],
   options: [jsonOption()],
   examples: [['serfnode alerts ls', 'the same as: serfnode alerts']],

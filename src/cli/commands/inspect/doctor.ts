@@ -9,7 +9,7 @@ import { defineCommand, jsonOption } from '../../command.ts'
 export const doctor = defineCommand<{ json?: boolean }>({
   summary: 'check all hosts and the network between them',
   description:
-    "Tries the cluster's ports, the tunnel and full-size packets between each pair of hosts. On each host it checks names, clock, disk, load, version and the engine's settings. Prints a fix for each problem, and changes nothing. The exit code is 1 if a check has failed, and 0 after mere warnings. See docs/guides/troubleshooting.md.",
+    "Tries the cluster's ports, the tunnel and full-size packets between each pair of hosts. On each host it checks names, clock, disk, load, version and the engine's settings. Prints a fix for each problem, and changes nothing. The exit code is 1 if a check has failed, and 0 after mere warnings. See docs/operate/troubleshooting.md.",
   arguments: [],
   options: [jsonOption()],
   examples: [

@@ -87,7 +87,7 @@ const printRemoteEvents = async (
 export const events = defineCommand<EventsCommandOptions>({
   summary: 'show the events that a node has received',
   description:
-    'The last 1,000 events of the node: members that joined or left, user events, queries, and its own start, each with the handlers that ran. --json prints one object per line. With --follow, a handler that finishes later is printed as another object with the index of its event, but not for a node on another host.',
+    'The last 1,000 events of the node: members that joined or left, user events, queries, and its own start, each with the handlers that ran. --json prints one object per line. With --follow, a handler that finishes later is printed as another object, with the index of its event. A node on another host does not report such handlers.',
   arguments: [],
   options: [
     option('-f, --follow', 'keep printing new events'),

@@ -18,7 +18,7 @@ const readIngress = async (context: CommandContext): Promise<IngressView> => {
 export const ingressLs = defineCommand<{ json?: boolean }>({
   summary: 'list the URLs, their certificates, and the hosts that serve them',
   description:
-    'A failed order or renewal is shown with its cause and its next attempt. See docs/guides/https.md.',
+    'A failed order or renewal is shown with its cause and its next attempt. See docs/deploy/https.md.',
   arguments: [],
   options: [jsonOption()],
   examples: [['serfnode ingress ls', 'the same as: serfnode ingress']],

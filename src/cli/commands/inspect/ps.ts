@@ -43,7 +43,7 @@ const printCluster = async (
 export const ps = defineCommand<PsCommandOptions>({
   summary: 'list the nodes of this engine, their children, and the replicas of services',
   description:
-    'Includes stopped nodes and children that are not created yet. On a host, lists all hosts and the replicas of Compose files, with the image and release that each one runs, and the URLs with their certificates; with --json, the node of the host has them as replicas and ingress. Inside a node, lists only that node. With --node, lists one node on any host of the cluster. With --cluster, lists all nodes of the cluster on all hosts, with the ports that they advertise; a node that does not answer within 5 s is listed with the reason.',
+    'Includes stopped nodes and children that are not created yet. Inside a node, lists only that node.\n\nOn a host, it also lists all hosts, the replicas with their images and releases, and the URLs with their certificates. With --json, these are in the fields replicas and ingress of the node of that host.\n\n--node lists one node on any host. --cluster lists the nodes of all hosts, with the ports that they advertise. A node that does not answer within 5 s is listed with the reason.',
   arguments: [],
   options: [
     anyNodeOption(),

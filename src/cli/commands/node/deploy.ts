@@ -28,7 +28,7 @@ const describeRemoval = (removal: MachineRemoval, ip: string): string => {
 export const deploy = defineCommand<DeployCommandOptions>({
   summary: 'copy a node image to another machine and start a node there',
   description:
-    'Works over ssh and needs no registry. Copies the image and the images of its children from this Docker engine to the other machine, unless they are there already. The node joins the cluster of the nodes here, and its address is printed. If nothing has changed, a second run does nothing. Without an image, after serfnode up, this is serfnode host add. A node image can also deploy itself: docker run --rm -v /var/run/docker.sock:/var/run/docker.sock IMAGE --deploy --ip HOST',
+    'Works over ssh and needs no registry. Copies the image and the images of its children from this Docker engine to the other machine, unless they are there already. The node joins the cluster of the nodes here, and its address is printed. If nothing has changed, a second run does nothing. On a host of Compose files, deploy without an image does the same as serfnode host add. A node image can also deploy itself: docker run --rm -v /var/run/docker.sock:/var/run/docker.sock IMAGE --deploy --ip HOST',
   arguments: [
     argument(
       '[image]',
