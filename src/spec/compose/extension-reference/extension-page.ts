@@ -59,7 +59,7 @@ const VALUES = `## Values
 - A command is a list of words, or a string that is split into words. No shell runs it.
 - A relative path starts at the project's folder.
 - Any string, number or boolean may come from a variable: \`max: \${MAX_REPLICAS:-8}\`. Write \`$$\` for a dollar sign.
-- A key without a value counts as absent, except for \`allow\` and \`basic_auth\` of a route.
+- A key without a value counts as absent. It is an error only for an event of \`handlers\`, and for \`allow\` and \`basic_auth\` of a route.
 - An unknown key is an error. One that begins with \`x-\` is ignored, except directly below \`restart_unhealthy\` or \`handlers\`.`
 
 const EDITORS = `## In an editor
