@@ -1,3 +1,4 @@
+import { stripVTControlCharacters } from 'node:util'
 import type { BuildProgress } from '../../drivers/docker/api/build.ts'
 import { printableLines } from '../../lib/terminal/printable.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
@@ -19,7 +20,9 @@ export const createBuildOutput = (screen: Screen) => {
         if (!isHiddenBar) progress.update(redactUrls([id, status].filter(Boolean).join(': ')))
         return
       }
-      const text = printableLines(redactUrls(stream ?? '').replaceAll('\r', ''))
+      // The classic builder colours the standard error of a step.
+      const plain = stripVTControlCharacters(stream ?? '').replaceAll('\r', '')
+      const text = printableLines(redactUrls(plain))
       if (text.trim() === '' && !started) return
       started = true
       progress.done()

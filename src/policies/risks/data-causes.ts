@@ -6,6 +6,7 @@ import {
 } from '../../scheduler/custody/data-unit.ts'
 import { listCurrentSeries } from '../../scheduler/custody/standby-series.ts'
 import { listStoredCopies } from '../../scheduler/custody/stored-copies.ts'
+import { listLoggedRuns } from '../../scheduler/jobs/scheduled-runs.ts'
 import { quorumMargin } from '../../scheduler/liveness.ts'
 import type { ClusterState } from '../../scheduler/state.ts'
 import type { ServiceSpec } from '../../spec/service/service-spec.ts'
@@ -92,6 +93,12 @@ const findTargetCauses = (unit: StrandedUnit): RiskCause[] => {
   return outdated ? [...causes, { code: 'old-host', subject: outdated }] : causes
 }
 
+/** The volume of a scheduled job is created by its first run. */
+const awaitsFirstRun = ({ after: { state }, serviceKeys }: StrandedUnit): boolean =>
+  serviceKeys.every(
+    (key) => state.services.get(key)?.spec?.schedule && listLoggedRuns(state, key).length === 0,
+  )
+
 /** Asks the rules by which the copy's host would decide. */
 const findCopyCauses = (unit: StrandedUnit): RiskCause[] => {
   const { after, clock } = unit
@@ -99,6 +106,7 @@ const findCopyCauses = (unit: StrandedUnit): RiskCause[] => {
   const copy = listStoredCopies(after.state).find(({ id }) => id === series?.id)
   if (series?.error && !series.to)
     return [{ code: 'other', subject: `the standby copy has no host: ${series.error}` }]
+  if (!copy && awaitsFirstRun(unit)) return [{ code: 'no-run' }]
   if (!series || !copy || copy.lacks) return [{ code: 'no-copy' }]
   const obstacle = checkTakeover(after, copy) ?? findFailoverObstacle(after, series, clock)
   return obstacle

@@ -57,6 +57,10 @@ export const RISK_TEXTS = {
     'a standby copy without failover',
     `write standby: { every: 5m, ${FAILOVER} } if that much may be lost, and keep its other keys; otherwise after a loss run: serfnode promote SERVICE`,
   ],
+  'no-run': [
+    'the job has not run yet, so its volume has no standby copy',
+    'wait for its first run, or start one now: serfnode jobs run SERVICE',
+  ],
   'no-copy': [
     'the standby copy is not complete yet',
     'wait for it with: serfnode volume copy SERVICE',

@@ -37,6 +37,13 @@ describe("the risks of a host's death", () => {
     )
   })
 
+  test('ask for a first run of a scheduled job, since there is no volume to copy before it', async () => {
+    const sim = await openCluster()
+    const job = { volumes: ['dumps:/dumps'], 'x-serfnode': { schedule: '0 3 * * *' } }
+    await sim.deploy(app(job, { volumes: { dumps: WITH_FAILOVER } }))
+    assert.deepEqual(sim.causes(), ['no-run'])
+  })
+
   test('name the service that holds those in its namespace', async () => {
     const sim = await openCluster()
     const [vpn, client] = [{ devices: ['/dev/net/tun'] }, { network_mode: 'service:vpn' }]
